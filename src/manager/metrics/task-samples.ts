@@ -1,0 +1,20 @@
+/** What a task has used between two measurements of its node, which are usually 5 seconds apart. */
+export interface TaskSample {
+  /** When the leader received the sample, by its `clock.monotonic()`. The clocks of other nodes play no part. */
+  readonly atMs: number;
+  /** In cores: 0.5 is half of one core. */
+  readonly cpus: number;
+  /** Excludes inactive page cache, as in `docker stats`. */
+  readonly memoryBytes: number;
+  /** Accepted TCP connections; undefined for a task in the host's network. */
+  readonly connectionsPerSecond: number | undefined;
+}
+
+/** The leader's recent measurements. A new leader begins without any. */
+export interface TaskSamples {
+  /**
+   * The last samples of a running task, six at most, oldest first. They may be old if its node has fallen silent.
+   * There are none in a task's first seconds, or if its node runs a version without metrics.
+   */
+  recentSamples(taskId: string): readonly TaskSample[];
+}
