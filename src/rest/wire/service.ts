@@ -1,3 +1,4 @@
+import type { AutoscaleJson } from "./autoscale.ts";
 import type { DriverJson, ObjectJson, VersionJson } from "./common.ts";
 
 /** A port of a service or task. With PublishedPort 0, the cluster chooses one. */
@@ -197,6 +198,8 @@ export interface ServiceJson extends ObjectJson {
   UpdateStatus?: UpdateStatusJson;
   /** Not part of Docker's API: the tasks are being spread over the nodes again. */
   Rebalancing?: boolean;
+  /** Not part of Docker's API: set while the service has an autoscaling policy. */
+  Autoscale?: AutoscaleJson;
   ServiceStatus?: { RunningTasks: number; DesiredTasks: number; CompletedTasks: number };
   JobStatus?: { JobIteration: VersionJson; LastExecution?: string };
 }
