@@ -19,6 +19,16 @@ export interface TagOrigin {
   readonly kind: "pulled" | "made" | "copied";
   /** A copy has the time of its original. */
   readonly atMs: number;
+  /** Whether the tag has been pushed since. */
+  readonly isPushed?: boolean;
+}
+
+/** A manifest list of which all platforms are stored. */
+export interface StoredList {
+  readonly digest: string;
+  readonly manifests: readonly string[];
+  /** The configurations and layers of all manifests. */
+  readonly blobs: readonly string[];
 }
 
 /** An image as it is stored in the index file. */
@@ -27,6 +37,8 @@ export interface StoredImage {
   readonly id: string;
   /** The digest of the image's manifest; absent for an image from a `docker save` archive. */
   readonly manifest?: string;
+  /** The list with which the image was loaded. It is pushed and saved in place of the image. */
+  readonly list?: StoredList;
   readonly layers: readonly StoredLayer[];
   readonly tags: readonly string[];
   /** Indexes of earlier versions do not have it. */
@@ -74,8 +86,15 @@ export function withImage(images: readonly StoredImage[], added: StoredImage): S
   const digests = [...new Set([...(existing?.digests ?? []), ...added.digests])];
   const rest = images.filter((image) => image.id !== added.id);
   const tagOrigins = existing?.tagOrigins ?? {};
-  const joined = { ...added, digests, tagOrigins, tags: existing?.tags ?? [] };
-  return added.tags.reduce((list, tag) => withTag(list, added.id, tag), [...rest, joined]);
+  const list = existing?.manifest === added.manifest ? existing?.list : undefined;
+  const joined = {
+    ...(list && { list }),
+    ...added,
+    digests,
+    tagOrigins,
+    tags: existing?.tags ?? [],
+  };
+  return added.tags.reduce((all, tag) => withTag(all, added.id, tag), [...rest, joined]);
 }
 
 /** The digests that an image has in registries, without the names of the repositories. */
@@ -89,8 +108,14 @@ export function blobsOf(images: readonly StoredImage[]): Set<string> {
     images.flatMap((image) => [
       image.id,
       ...digestsOf(image),
+      ...listContent(image),
       ...(image.manifest === undefined ? [] : [image.manifest]),
       ...image.layers.map((layer) => layer.blob),
     ]),
   );
+}
+
+/** The digests of everything that belongs to the manifest list of an image. */
+export function listContent({ list }: StoredImage): string[] {
+  return list === undefined ? [] : [list.digest, ...list.manifests, ...list.blobs];
 }

@@ -4,10 +4,12 @@ import tar from "tar-stream";
 import { ClusterError } from "../../base/errors.ts";
 import type { Platform } from "../../model/images/image-platform.ts";
 import type { ContentStore } from "../content-store.ts";
+import type { StoredList } from "../image-index.ts";
 import { decompress } from "../layers/decompress.ts";
 import { feedTar } from "../layers/tar-feed.ts";
 import { choosePlatform, type Descriptor, parseManifest } from "../manifest.ts";
 import { isDigest } from "../reference.ts";
+import { completeList } from "../stored-list.ts";
 
 const entriesMax = 20_000;
 /** PATH_MAX. A tar file itself allows names of 4 MiB. */
@@ -20,6 +22,7 @@ export interface ArchivedImage {
   readonly config: string;
   /** Absent for an archive without an index. Its manifest.json is not the manifest of an image. */
   readonly manifest?: string;
+  readonly list?: StoredList | undefined;
   /** The layers, lowest first. `mediaType` is "" when the archive does not name it. */
   readonly layers: readonly { readonly blob: string; readonly mediaType: string }[];
   /** The names in the archive, which have not been validated. */
@@ -192,6 +195,7 @@ async function readOciArchive(
     images.push({
       config: manifest.config.digest,
       manifest: digest,
+      list: await completeList(descriptor.digest, content),
       layers: manifest.layers.map((layer) => ({ blob: layer.digest, mediaType: layer.mediaType })),
       names: namesOf(descriptor),
     });

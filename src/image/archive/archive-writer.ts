@@ -1,7 +1,8 @@
 import { PassThrough, type Readable } from "node:stream";
 import tar from "tar-stream";
 import type { ContentStore } from "../content-store.ts";
-import type { StoredImage } from "../image-index.ts";
+import { listContent, type StoredImage } from "../image-index.ts";
+import { readManifest } from "../stored-list.ts";
 import { describeBlob, manifestFor } from "../stored-manifest.ts";
 
 /**
@@ -20,7 +21,7 @@ export function writeArchive(
     const manifests: object[] = [];
     await writeEntry(pack, "oci-layout", Buffer.from('{"imageLayoutVersion":"1.0.0"}'));
     for (const { image, names } of images) {
-      const blobs = [image.id, ...image.layers.map((layer) => layer.blob)];
+      const blobs = [image.id, ...image.layers.map((layer) => layer.blob), ...listContent(image)];
       for (const digest of blobs) {
         if (written.has(digest)) continue;
         written.add(digest);
@@ -31,7 +32,9 @@ export function writeArchive(
       const described = await Promise.all(
         image.layers.map(({ blob }) => describeBlob(blob, content)),
       );
-      const { bytes, digest, mediaType } = await manifestFor(image, described, "oci", content);
+      const { bytes, digest, mediaType } = image.list
+        ? await readManifest(image.list.digest, content)
+        : await manifestFor(image, described, "oci", content);
       if (!written.has(digest)) await writeEntry(pack, blobPath(digest), bytes);
       written.add(digest);
       const descriptor = { mediaType, digest, size: bytes.length };

@@ -1,3 +1,4 @@
+import { defined } from "../../base/defined.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { ContentStore } from "../content-store.ts";
 import type { OnProgress } from "../image.ts";
@@ -31,6 +32,6 @@ export async function unpackArchived(
     await deps.layers.ensure(diffId, blob);
     layers.push({ diffId, blob, size: await deps.content.size(blob), mediaType });
   }
-  const manifest = archived.manifest === undefined ? {} : { manifest: archived.manifest };
-  return { id: archived.config, ...manifest, layers, tags, digests: [] };
+  const { manifest, list } = archived;
+  return { id: archived.config, ...defined({ manifest, list }), layers, tags, digests: [] };
 }

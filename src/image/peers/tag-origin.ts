@@ -20,6 +20,12 @@ export function withOrigin(
   }));
 }
 
+/** Records that a tag of the image was pushed. */
+export function withPushedTag(image: StoredImage, tag: string): StoredImage {
+  const origin = { ...originOf(image, tag), isPushed: true };
+  return { ...image, tagOrigins: { ...image.tagOrigins, [tag]: origin } };
+}
+
 /** The latest digest that the image has in the repository of `tag`; "" when it has none. */
 export function repositoryDigest(image: StoredImage, tag: string): string {
   const prefix = `${tag.slice(0, tag.lastIndexOf(":"))}@`;

@@ -5,11 +5,13 @@ import type { StoredImage } from "../image-index.ts";
 import { mustFind, tagsNamed } from "../image-lookup.ts";
 import type { ImageStore } from "../image-store.ts";
 import type { ManifestBytes } from "../manifest.ts";
+import { withPushedTag } from "../peers/tag-origin.ts";
 import { familiarDigest, parseReference } from "../reference.ts";
 import { RegistryClient } from "../registry/registry-client.ts";
 import { transferLayers } from "../registry/transfer-layers.ts";
 import { type LayerBlob, manifestFor } from "../stored-manifest.ts";
 import { type PushDeps, pushLayer } from "./push-layer.ts";
+import { pushList } from "./push-list.ts";
 import { hasBlob, putManifest, uploadBlob } from "./uploads.ts";
 
 export interface PushOptions {
@@ -56,7 +58,7 @@ export async function pushImages(
         .writeBytes(manifest.bytes)
         .then((digest) =>
           store.update(image.id, (current) =>
-            withPush(current, familiarDigest(reference, digest), sent),
+            withPush(withPushedTag(current, name), familiarDigest(reference, digest), sent),
           ),
         )
         .catch((err: unknown) =>
@@ -79,6 +81,7 @@ async function pushImage(
   image: StoredImage,
   deps: PushDeps,
 ): Promise<{ manifest: ManifestBytes; sent: SentLayers }> {
+  if (image.list) return { manifest: await pushList(image.list, deps), sent: new Map() };
   const { client, content, onProgress } = deps;
   const distinct = [
     ...new Map(image.layers.map((layer) => [layer.blob, layer])).values(),

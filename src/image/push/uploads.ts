@@ -90,11 +90,15 @@ export async function uploadBlob(
   });
 }
 
-/** Stores a manifest under the client's tag, which makes the image visible in the registry. */
-export async function putManifest(client: RegistryClient, manifest: ManifestBytes): Promise<void> {
+/** Stores a manifest under its digest, or by default under the client's tag, which makes the image visible. */
+export async function putManifest(
+  client: RegistryClient,
+  manifest: ManifestBytes,
+  name = client.reference.tag,
+): Promise<void> {
   const { reference } = client;
   const subject = `manifest for ${familiarTag(reference)}`;
-  const path = `${reference.repository}/manifests/${reference.tag}`;
+  const path = `${reference.repository}/manifests/${name}`;
   const headers = { "content-type": manifest.mediaType };
   const response = await client.retry(() =>
     send(client, subject, { method: "PUT", path, headers, body: manifest.bytes }),

@@ -1,0 +1,27 @@
+import type { StoredList } from "../image-index.ts";
+import type { ManifestBytes } from "../manifest.ts";
+import { transferLayers } from "../registry/transfer-layers.ts";
+import { readManifest } from "../stored-list.ts";
+import type { PushDeps } from "./push-layer.ts";
+import { hasBlob, putManifest, uploadBlob } from "./uploads.ts";
+
+/** Pushes all platforms of a manifest list unchanged, so that its digest stays. The tag is set last. */
+export async function pushList(
+  { digest, manifests, blobs }: StoredList,
+  { client, content, onProgress }: PushDeps,
+): Promise<ManifestBytes> {
+  const push = async (blob: string): Promise<void> => {
+    const id = blob.slice(7, 19);
+    if (await hasBlob(client, blob)) return onProgress({ id, status: "Layer already exists" });
+    onProgress({ id, status: "Pushing" });
+    await uploadBlob(client, () => content.stream(blob), blob);
+    onProgress({ id, status: "Pushed" });
+  };
+  // The first blob is a small configuration, which settles the login before several uploads run at once.
+  await transferLayers(blobs.slice(0, 1), push);
+  await transferLayers(blobs.slice(1), push);
+  for (const one of manifests) await putManifest(client, await readManifest(one, content), one);
+  const list = await readManifest(digest, content);
+  await putManifest(client, list);
+  return list;
+}
