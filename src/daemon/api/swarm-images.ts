@@ -1,8 +1,8 @@
 import type { Clock } from "../../base/clock.ts";
 import { isClusterError } from "../../base/errors.ts";
+import { Holdings } from "../../manager/images/holdings.ts";
 import { resolveTag } from "../../manager/images/resolve-tag.ts";
-import type { DistributionData } from "../../rest/backend/images.ts";
-import type { SwarmImages } from "../../rest/backend/swarm-images.ts";
+import type { MadeImage, SwarmImages } from "../../rest/backend/swarm-images.ts";
 import type { NodeRunner } from "../cluster/node-runner.ts";
 
 type Member = Pick<NodeRunner, "manager" | "worker">;
@@ -30,19 +30,22 @@ async function resolve(
   member: Member | undefined,
   reference: string,
   clock: Clock,
-): Promise<DistributionData | undefined> {
+): Promise<MadeImage | undefined> {
   const manager = member?.manager();
   if (manager === undefined) return undefined;
   const worker = member?.worker();
   const fromOwnState = () =>
-    resolveTag([...manager.store.view().all("node")], reference, clock.now());
+    resolveTag(
+      { view: manager.store.view(), holdings: new Holdings(), nowMs: clock.now() },
+      reference,
+    );
   // A follower may not have applied the newest tag yet, so its own state is the second choice.
-  const { digest, architecture } =
+  const { digest, architecture, isPushed } =
     worker?.hasSession && !manager.isLeader()
       ? await worker.sharing.catalog.resolveTag({ reference }).catch(fromOwnState)
       : fromOwnState();
   if (digest === "") return undefined;
   const platforms = architecture === "" ? [] : [{ os: "linux", architecture }];
   // Managers know the digest, but not the document that it names.
-  return { digest, mediaType: "application/octet-stream", sizeBytes: 0, platforms };
+  return { digest, mediaType: "application/octet-stream", sizeBytes: 0, platforms, isPushed };
 }

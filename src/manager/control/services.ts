@@ -9,6 +9,8 @@ import { isJob, isReplicated, serviceModeOf } from "../../model/service-mode.ts"
 import { toTimestamp } from "../../model/time.ts";
 import { validateServiceSpec } from "../../model/validate/service.ts";
 import type { Transaction } from "../../store/store-view.ts";
+import { Holdings } from "../images/holdings.ts";
+import { tagWarnings } from "../images/tag-warnings.ts";
 import { matchesService } from "./filters.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 import { checkPublishedPorts } from "./published-ports.ts";
@@ -30,6 +32,17 @@ type ServiceMethods = Pick<
 
 /** Control methods for services. */
 export function serviceMethods({ store, readBarrier, clock, random }: ControlDeps): ServiceMethods {
+  const holdings = new Holdings();
+  function written(id: string) {
+    const view = store.view();
+    const service = view.get("service", id) ?? null;
+    const image = service?.spec?.task?.container?.image ?? "";
+    const isNew = image !== service?.previousSpec?.task?.container?.image;
+    return {
+      service,
+      warnings: isNew ? tagWarnings({ view, holdings, nowMs: clock.now() }, image) : [],
+    };
+  }
   return {
     async getService({ ref }) {
       await readBarrier();
@@ -53,7 +66,7 @@ export function serviceMethods({ store, readBarrier, clock, random }: ControlDep
         const jobStatus = jobStatusOf(resolved, undefined, clock.now());
         tx.create("service", { id, spec: resolved, specVersion: null, jobStatus });
       });
-      return { service: store.view().get("service", id) ?? null, warnings: [] };
+      return written(id);
     },
     async updateService(request) {
       const wanted = request.rollback ? null : required(request.spec, "the service's spec");
@@ -68,7 +81,7 @@ export function serviceMethods({ store, readBarrier, clock, random }: ControlDep
         tx.update("service", updated);
         return service.id;
       });
-      return { service: store.view().get("service", id) ?? null, warnings: [] };
+      return written(id);
     },
     async removeService({ ref }) {
       await store.update((tx) => {

@@ -7,6 +7,7 @@ import type { RoleRule } from "../../rpc/roles.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { notLeader } from "../control/control-server.ts";
 import type { Manager } from "../manager.ts";
+import { Holdings } from "./holdings.ts";
 import { checkReader, ImageCatalog } from "./image-catalog.ts";
 import { resolveTag } from "./resolve-tag.ts";
 
@@ -31,7 +32,7 @@ export function catalogHandlers(
   };
   return {
     resolveTag: async ({ reference }) =>
-      resolveTag([...view().all("node")], reference, clock.now()),
+      resolveTag({ view: view(), holdings: new Holdings(), nowMs: clock.now() }, reference),
     locateImage: async (request, context) => catalog.locate(view(), callerOf(context), request),
     async abandonFetch({ digest }, context) {
       catalog.abandon(callerOf(context), digest);

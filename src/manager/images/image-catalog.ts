@@ -8,7 +8,7 @@ import { taskStateOrder } from "../../model/task-state.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { FetchTable } from "./fetch-table.ts";
 import { architectureOf, canServe, Holdings, hostnameOf, namesOf } from "./holdings.ts";
-import { tagClaims } from "./resolve-tag.ts";
+import { tagClaims } from "./tag-claims.ts";
 
 /** How long a node has to delete a released image and report that. Afterwards its copy counts again. */
 const releaseMs = 60_000;
@@ -32,7 +32,7 @@ export class ImageCatalog {
     const key = imageKey(request.reference);
     const architecture = architectureOf(view.get("node", nodeId));
     const find = (name: string) => this.#holdings.find(view.all("node"), name);
-    const claims = tagClaims(find(key.tag), key.tag, this.#clock.now());
+    const claims = tagClaims({ view, holdings: this.#holdings, nowMs: this.#clock.now() }, key.tag);
     const claim = claims.find(({ node }) => architectureOf(node) === architecture) ?? claims[0];
     const digest = key.digest || request.digest || (claim?.digest ?? "");
     const holdings = find(digest || key.tag).filter(

@@ -10,8 +10,8 @@ const tagKinds = { pulled: "TAG_PULLED", made: "TAG_MADE", copied: "TAG_COPIED" 
 /** Pure: what managers know of an image. */
 export function heldImage(image: StoredImage, architecture: string): HeldImage {
   const tags = image.tags.map((name) => {
-    const { kind, atMs } = originOf(image, name);
-    return { name, kind: tagKinds[kind], atMs, digest: repositoryDigest(image, name) };
+    const { kind, atMs, isPushed = false } = originOf(image, name);
+    return { name, kind: tagKinds[kind], atMs, isPushed, digest: repositoryDigest(image, name) };
   });
   return { id: image.id, digests: digestsOf(image), tags, architecture };
 }

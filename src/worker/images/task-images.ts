@@ -143,7 +143,10 @@ export class TaskImages {
     const digests = digest === image.id ? [] : [familiarDigest(parseReference(reference), digest)];
     const mayTag = (this.#kindOf(key.tag) ?? "copied") === "copied";
     const tags = mayTag && (made !== null || key.digest === "") ? [key.tag] : [];
-    const origin = made === null ? undefined : ({ kind: "copied", atMs: made.atMs } as const);
+    const origin =
+      made === null
+        ? undefined
+        : ({ kind: "copied", atMs: made.atMs, isPushed: made.isPushed } as const);
     return await images.add({ ...image, tags, digests }, origin);
   }
 

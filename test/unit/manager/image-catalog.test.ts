@@ -3,8 +3,10 @@ import { must } from "../../../src/base/assert.ts";
 import type { HeldImageInput } from "../../../src/gen/skep/HeldImage.ts";
 import type { Node, NodeInput } from "../../../src/gen/skep/Node.ts";
 import type { TagKind } from "../../../src/gen/skep/TagKind.ts";
+import { Holdings } from "../../../src/manager/images/holdings.ts";
 import { checkReader, ImageCatalog } from "../../../src/manager/images/image-catalog.ts";
 import { resolveTag } from "../../../src/manager/images/resolve-tag.ts";
+import { tagWarnings } from "../../../src/manager/images/tag-warnings.ts";
 import { imageKey } from "../../../src/model/images/image-key.ts";
 import { aNode, aService, aServiceSpec, aTask } from "../../support/builders.ts";
 import { createMemoryStore } from "../../support/memory-proposer.ts";
@@ -24,6 +26,14 @@ const tagged =
   });
 const [made, pulled, copied] = [tagged("TAG_MADE"), tagged("TAG_PULLED"), tagged("TAG_COPIED")];
 const down: NodeInput = { status: { state: "DOWN" } };
+
+/** A cluster of these nodes, with one service that runs `image`. */
+function contextOf(nodes: Node[], image = "other") {
+  const { store, seed } = createMemoryStore();
+  seed("node", ...nodes);
+  seed("service", aService({ spec: aServiceSpec({ task: { container: { image } } }) }));
+  return { view: store.view(), holdings: new Holdings(), nowMs: 10 };
+}
 
 describe("imageKey", () => {
   const id = `sha256:${"a".repeat(64)}`;
@@ -94,16 +104,67 @@ describe("resolveTag", () => {
     },
   ];
   for (const { name, given, want } of rows) {
-    it(name, () => assert.equal(resolveTag(given, "docker.io/library/app:1", 10).digest, want));
+    it(name, () =>
+      assert.equal(resolveTag(contextOf(given), "docker.io/library/app:1").digest, want),
+    );
   }
+
+  for (const [name, maker, running, want] of [
+    ["lets no worker redefine an official image that a service runs", "w2", "app:1@d", ""],
+    ["lets a manager redefine such an image", "m", "app:1@d", "b"],
+    ["lets a worker replace an image that was made in the swarm", "w2", "app:1@a", "b"],
+    ["lets a worker replace an image that is lost", "w2", "app:1@gone", "b"],
+    ["lets a worker make another tag of an official image", "w2", "app:2@d", "b"],
+  ] as const) {
+    it(name, () => {
+      const nodes = [node("w1", [{ id: "a", digests: ["d"] }]), node(maker, [made("b", 2)])];
+      assert.equal(resolveTag(contextOf(nodes, running), "app:1").digest, want);
+    });
+  }
+
+  it("leaves a pushed tag to its registry when a node is too old to fetch it", () => {
+    const maker = node("w", [
+      { id: "a", tags: [{ name: "app:1", kind: "TAG_MADE", isPushed: true }] },
+    ]);
+    assert.equal(resolveTag(contextOf([maker]), "app:1").isPushed, true);
+    assert.equal(resolveTag(contextOf([maker, aNode()]), "app:1").digest, "");
+  });
 
   it("pins nothing that some nodes could not run", () => {
     const beside = (other: Node) => () =>
-      resolveTag([node("m", [made("a", 1)]), other], "app:1", 10);
+      resolveTag(contextOf([node("m", [made("a", 1)]), other]), "app:1");
     assert.throws(beside(aNode()), /node host1 .* upgrade/);
     assert.throws(
       beside(node("w", [{ ...made("b", 2), architecture: "arm64" }])),
       /several architectures/,
+    );
+  });
+});
+
+describe("tagWarnings", () => {
+  for (const [name, onManager, reference, want] of [
+    ["names the worker of a pinned image", made("a", 1), "app:1@b", /is the one .* worker w$/],
+    [
+      "names the worker of a copied, unpinned image",
+      copied("b", 2),
+      "app:1",
+      /is the one .* worker w$/,
+    ],
+    ["says why a worker's image is passed over", pulled("a", 1), "app:1@d", /is not the one/],
+    ["is silent when a manager has made the same image", made("b", 1), "app:1@b", /^$/],
+    ["is silent about a manager's newer image", made("a", 3), "app:1@a", /^$/],
+    ["is silent about a digest that the user chose", made("a", 1), "app:1@a", /^$/],
+  ] as const) {
+    it(name, () => {
+      const context = contextOf([node("m", [onManager]), node("w", [made("b", 2)])]);
+      assert.match(tagWarnings(context, reference).join(), want);
+    });
+  }
+
+  it("is not silenced by a worker that calls its image a copy", () => {
+    assert.match(
+      tagWarnings(contextOf([node("w", [copied("b", 2)])]), "app:1@b").join(),
+      /worker w/,
     );
   });
 });

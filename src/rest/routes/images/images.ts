@@ -17,6 +17,9 @@ import { createdAtMs, type ImageAge, matchesImage } from "./image-filters.ts";
 import { loadLines, pullLines, startStream } from "./image-progress.ts";
 import { commitContainer, importImage, pushImage } from "./image-writes.ts";
 
+/** How long a registry has to name a newer image for a tag that was pushed from the swarm. */
+const pushedTagTimeoutMs = 5_000;
+
 /** /images, /commit, /distribution and the paths below them */
 export const imageRoutes: readonly Route[] = [
   { method: "GET", pattern: "/images/json", handler: list },
@@ -197,9 +200,11 @@ async function distribution(request: RestRequest, { backend }: RestContext): Pro
   const auth = parseRegistryAuth(request.headers["x-registry-auth"]);
   const name = param(request, "name");
   const { images, swarmImages } = backend.node;
-  const found =
-    (await swarmImages.resolve(withTag(name))) ??
-    (await images.resolveDigest(withTag(name), auth, request.signal));
+  const made = await swarmImages.resolve(withTag(name));
+  const askRegistry = (signal: AbortSignal) => images.resolveDigest(withTag(name), auth, signal);
+  const found = made?.isPushed
+    ? await askRegistry(AbortSignal.timeout(pushedTagTimeoutMs)).catch(() => made)
+    : (made ?? (await askRegistry(request.signal)));
   return ok({
     Descriptor: { mediaType: found.mediaType, digest: found.digest, size: found.sizeBytes },
     Platforms: found.platforms.map(({ os, architecture }) => ({ architecture, os })),
