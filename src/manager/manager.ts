@@ -28,6 +28,8 @@ import { currentUnlockKey } from "./control/unlock-key.ts";
 import type { Dispatcher } from "./dispatcher/dispatcher.ts";
 import { dispatcherHandlers, dispatcherRoles } from "./dispatcher/dispatcher-server.ts";
 import { EventHistory } from "./events/event-history.ts";
+import { execInTask, type RemoteProcess, type TaskCommand } from "./exec/exec-client.ts";
+import { taskExecHandlers, taskExecRoles } from "./exec/exec-server.ts";
 import { Leadership } from "./leadership.ts";
 import type { LogBroker } from "./logs/log-broker.ts";
 import {
@@ -186,6 +188,11 @@ export class Manager {
       }),
   };
 
+  /** Runs a command in a task on any node. */
+  exec(command: TaskCommand): Promise<RemoteProcess> {
+    return execInTask(command, this.leaderAddress(), this.#deps.channels);
+  }
+
   /** Whether this manager is the leader and its loops run. */
   isLeader(): boolean {
     return this.#leadership?.isLeading ?? false;
@@ -324,6 +331,7 @@ export class Manager {
     add("Control", controlHandlers({ local, leaderAddress, store, clock }), controlRoles);
     const active = (): Dispatcher | undefined => this.#leadership?.dispatcher;
     add("Dispatcher", dispatcherHandlers({ active, leaderAddress }), dispatcherRoles);
+    add("TaskExec", taskExecHandlers({ active, leaderAddress }), taskExecRoles);
     const readBarrier = (): Promise<void> => this.#readBarrier();
     const state = caStateOver({ store, isLeader, leaderAddress, readBarrier });
     add("NodeCa", caHandlers({ state, signer: this.#signer, clock, random }), caRoles);

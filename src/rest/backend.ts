@@ -4,7 +4,7 @@ import type { NodeAvailability } from "../gen/skep/NodeAvailability.ts";
 import type { PortConfig } from "../gen/skep/PortConfig.ts";
 import type { LocalBuilder } from "./backend/builder.ts";
 import type { ClusterApi } from "./backend/cluster-api.ts";
-import type { LocalContainers } from "./backend/containers.ts";
+import type { ExecOptions, LocalContainers, StdioSession } from "./backend/containers.ts";
 import type { HostReportData } from "./backend/host-report.ts";
 import type { ImageWriter } from "./backend/image-writer.ts";
 import type { LocalImages } from "./backend/images.ts";
@@ -120,6 +120,8 @@ export interface LocalNode {
   readonly networks: NetworkBackend;
   /** Events of this node until `signal` is aborted. With `sinceMs`, stored events since then come first. */
   events(sinceMs: number | undefined, signal: AbortSignal): AsyncIterable<LocalEvent>;
+  /** Runs a command in a task on any node. Managers only. */
+  execInTask(taskId: string, options: ExecOptions): Promise<StdioSession>;
   /** Merged log lines of the requested tasks from all nodes. It ends after the last line unless `follow` is set. */
   serviceLogs(request: ServiceLogsRequest, signal: AbortSignal): AsyncIterable<LogMessage>;
 }

@@ -5,6 +5,8 @@ import type { ExecOptions, StdioSession } from "./backend/containers.ts";
 export interface ExecRecord {
   readonly id: string;
   readonly containerId: string;
+  /** Set if the instance was created for a task, whose container may be on another node. */
+  readonly taskId?: string;
   readonly options: Omit<ExecOptions, "stdin">;
   readonly attachStdin: boolean;
   readonly attachStdout: boolean;

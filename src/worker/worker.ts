@@ -23,6 +23,7 @@ import {
 } from "./agent/assignment-set.ts";
 import { AssignmentStore } from "./agent/assignment-store.ts";
 import { DispatcherClient, type SessionListener } from "./agent/dispatcher-client.ts";
+import { ExecRunner } from "./agent/exec-runner.ts";
 import { describeHeldPorts } from "./agent/held-ports.ts";
 import { Prober } from "./agent/prober.ts";
 import { Reporter } from "./agent/reporter.ts";
@@ -83,6 +84,7 @@ export class Worker implements SessionListener {
   readonly #controller: ContainerTasks;
   readonly #executor: Executor;
   readonly #reporter: Reporter;
+  readonly #execs: ExecRunner;
   readonly #prober: Prober;
   readonly #client: DispatcherClient;
   readonly #logs: LogPublisher;
@@ -120,6 +122,7 @@ export class Worker implements SessionListener {
       networksReady: (task, signal) => this.#networking.networksReady(task, signal),
       clock,
     });
+    this.#execs = new ExecRunner(deps);
     this.#prober = new Prober(deps);
     this.#reporter = new Reporter({ clock, log: deps.log.child({ module: "reporter" }) });
     this.#executor = new Executor({
@@ -203,6 +206,7 @@ export class Worker implements SessionListener {
 
   /** Stops the worker. Its containers keep running. */
   async stop(): Promise<void> {
+    this.#execs.stop();
     await this.sharing.stop();
     await this.#logs.stop();
     await this.#client.stop();
@@ -246,6 +250,7 @@ export class Worker implements SessionListener {
     this.attachments.connected(attach);
     this.#reporter.connected(send, this.#executor.statuses());
     this.#logs.connected(address);
+    this.#execs.connected(address);
     this.#prober.connected(address);
   }
 
@@ -264,6 +269,7 @@ export class Worker implements SessionListener {
   message(message: SessionMessage): void {
     this.sharing.message(message);
     this.#deps.onSession(message);
+    for (const id of message.execIds) this.#execs.take(id);
     if (message.probeOrder) this.#prober.take(message.probeOrder);
   }
 

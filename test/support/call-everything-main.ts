@@ -25,7 +25,16 @@ const channels = new ChannelPool({
   }),
   log: silentLogger,
 });
-const services = ["Control", "Dispatcher", "NodeCa", "Raft", "RaftMembership", "Logs", "LogBroker"];
+const services = [
+  "Control",
+  "Dispatcher",
+  "NodeCa",
+  "Raft",
+  "RaftMembership",
+  "Logs",
+  "LogBroker",
+  "TaskExec",
+];
 const open = new Map<string, string>();
 
 for (const address of addresses) {

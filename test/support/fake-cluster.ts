@@ -15,6 +15,7 @@ import type { Service, ServiceInput } from "../../src/gen/skep/Service.ts";
 import type { Task } from "../../src/gen/skep/Task.ts";
 import type { Version, VersionInput } from "../../src/gen/skep/Version.ts";
 import type { WatchMessage } from "../../src/gen/skep/WatchMessage.ts";
+import { nextUpdateStatus } from "../../src/manager/control/pause-update.ts";
 import { desiredReplicas } from "../../src/model/service-mode.ts";
 import { toTimestamp } from "../../src/model/time.ts";
 import type { ClusterApi } from "../../src/rest/backend/cluster-api.ts";
@@ -129,6 +130,14 @@ export class FakeCluster implements ClusterApi {
     for (const task of this.tasks.values()) {
       if (task.serviceId === service.id) this.tasks.delete(task.id);
     }
+    return {};
+  };
+  readonly setUpdatePaused: ClusterApi["setUpdatePaused"] = async ({ ref, paused = false }) => {
+    const service = find("service", this.services, ref);
+    this.services.set(service.id, {
+      ...service,
+      updateStatus: nextUpdateStatus(service, paused, 0),
+    });
     return {};
   };
   readonly rebalanceService: ClusterApi["rebalanceService"] = async ({ ref }) => {

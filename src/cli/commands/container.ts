@@ -1,8 +1,7 @@
 import type { Command } from "commander";
-import { invalid } from "../input/values.ts";
 import { addInspect } from "../output/inspect.ts";
 import { formatHelp } from "../output/list.ts";
-import { copyLogs, frames, type LogFlags } from "../output/logs.ts";
+import { copyLogs, type LogFlags } from "../output/logs.ts";
 import { formatAge, shortId } from "../output/units.ts";
 import {
   collect,
@@ -12,6 +11,7 @@ import {
   printList,
   type Session,
 } from "../session.ts";
+import { addExec } from "./exec.ts";
 
 interface ContainerSummary {
   readonly Id: string;
@@ -31,14 +31,6 @@ interface ContainerSummary {
     Type: string;
     IP?: string;
   }[];
-}
-
-interface ExecOptions {
-  env?: string[];
-  interactive?: boolean;
-  tty?: boolean;
-  user?: string;
-  workdir?: string;
 }
 
 interface ListOptions {
@@ -75,20 +67,11 @@ export function addContainerCommands(program: Command, open: OpenSession): void 
     .option("--format <format>", formatHelp)
     .option("-q, --quiet", "print only IDs")
     .action(async (options: ListOptions) => list(open(), options));
-  program
-    .command("exec")
-    .description("Run a command in a running container of this node")
-    .argument("<container>")
-    .argument("<command...>")
-    .option("-e, --env <variable>", "set an environment variable, NAME=value", collect)
-    .option("-i, --interactive", "connect standard input")
-    .option("-t, --tty", "allocate a terminal")
-    .option("-u, --user <user>", "run as user[:group]")
-    .option("-w, --workdir <path>", "working directory")
-    .passThroughOptions()
-    .action(async (container: string, command: string[], options: ExecOptions) => {
-      process.exitCode = await exec(open(), container, command, options);
-    });
+  addExec(program, open, {
+    description: "Run a command in a running container of this node",
+    argument: "<container>",
+    pathOf: async (_session, name) => `/containers/${encodeURIComponent(name)}`,
+  });
   program
     .command("logs")
     .description("Show the logs of a container of this node")
@@ -140,54 +123,4 @@ async function list(session: Session, options: ListOptions): Promise<void> {
 
 function shortCommand(command: string): string {
   return command.length > 20 ? `${command.slice(0, 19)}…` : command;
-}
-
-/** Runs a command in a container and resolves with its exit code. */
-async function exec(
-  session: Session,
-  container: string,
-  command: readonly string[],
-  options: ExecOptions,
-): Promise<number> {
-  for (const text of options.env ?? []) {
-    if (!/^[^=]/.test(text)) throw invalid("--env", text, "NAME=value");
-  }
-  if (options.workdir?.startsWith("/") === false) {
-    throw invalid("--workdir", options.workdir, "an absolute path");
-  }
-  const interactive = options.interactive ?? false;
-  const tty = options.tty ?? false;
-  const path = `/containers/${encodeURIComponent(container)}/exec`;
-  const { Id } = await session.client.post<{ Id: string }>(path, {
-    body: {
-      AttachStdin: interactive,
-      AttachStdout: true,
-      AttachStderr: true,
-      Tty: tty,
-      Cmd: command,
-      Env: options.env ?? [],
-      User: options.user ?? "",
-      WorkingDir: options.workdir ?? "",
-    },
-  });
-  const { input, output } = await session.client.hijack(`/exec/${Id}/start`, {
-    Detach: false,
-    Tty: tty,
-  });
-  // In raw mode, keys such as Ctrl-C reach the container instead of ending this program.
-  const isRaw = tty && interactive && process.stdin.isTTY;
-  if (isRaw) process.stdin.setRawMode(true);
-  if (interactive) process.stdin.pipe(input);
-  try {
-    for await (const { stream, data } of frames(output, tty)) {
-      (stream === "stderr" ? process.stderr : process.stdout).write(data);
-    }
-  } finally {
-    if (isRaw) process.stdin.setRawMode(false);
-    process.stdin.unpipe(input);
-    process.stdin.pause();
-    input.end();
-  }
-  const { ExitCode } = await session.client.get<{ ExitCode: number | null }>(`/exec/${Id}/json`);
-  return ExitCode ?? 0;
 }

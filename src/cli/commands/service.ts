@@ -24,6 +24,8 @@ import {
   printList,
   type Session,
 } from "../session.ts";
+import { addServiceExec } from "./service-exec.ts";
+import { addServicePause } from "./service-pause.ts";
 import { addServiceRebalance } from "./service-rebalance.ts";
 
 /** The flags of `service ls` and `stack services`. */
@@ -87,6 +89,8 @@ export function addServiceCommands(program: Command, open: OpenSession): void {
         return name;
       });
     });
+  addServiceExec(service, open);
+  addServicePause(service, open);
   addServiceRebalance(service, open);
   addQueries(service, open);
 }

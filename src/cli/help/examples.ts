@@ -57,6 +57,9 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   "service rollback": ["skep service rollback web"],
   "service scale": ["skep service scale web=5 api=2"],
   "service rm": ["skep service rm web api"],
+  "service exec": ["skep service exec -it web sh", "skep service exec web.2 cat /etc/hosts"],
+  "service pause": ["skep service pause web"],
+  "service resume": ["skep service resume web"],
   "service rebalance": ["skep service rebalance web"],
   "service ls": ["skep service ls --filter label=tier=front", "skep service ls --format json"],
   "service ps": [

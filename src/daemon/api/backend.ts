@@ -116,6 +116,8 @@ function makeLocalNode(deps: BackendDeps): LocalNode {
     volumes: new NodeVolumes(host.volumes, random),
     networks: localNetworks(host.localNetworks, swarm),
     events: (sinceMs, signal) => events.follow(sinceMs, signal),
+    execInTask: (taskId, { args, env, consoleSize = null, ...options }) =>
+      managerOf(swarm).exec({ ...options, taskId, args: [...args], env: [...env], consoleSize }),
     serviceLogs: (request, signal) => serviceLogs(swarm, request, signal),
   };
 }

@@ -6,6 +6,7 @@ import { dryRunMethods } from "./dry-run-control.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 import { networkMethods } from "./networks.ts";
 import { nodeMethods } from "./nodes.ts";
+import { pauseUpdateMethods } from "./pause-update.ts";
 import { configMethods, secretMethods } from "./secrets-and-configs.ts";
 import { serviceMethods } from "./services.ts";
 import { taskMethods } from "./tasks.ts";
@@ -15,6 +16,7 @@ export function createControl(deps: ControlDeps): ControlMethods {
   return {
     ...nodeMethods(deps),
     ...serviceMethods(deps),
+    ...pauseUpdateMethods(deps),
     ...taskMethods(deps),
     ...networkMethods(deps),
     ...networkCheckMethods(deps),

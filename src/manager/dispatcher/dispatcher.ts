@@ -16,6 +16,7 @@ import { clusterSettingsOf } from "../../model/defaults.ts";
 import type { HostWatches } from "../../rpc/host-watch.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
+import { ExecRelay } from "../exec/exec-relay.ts";
 import { formerRaftIds } from "../membership/removed-members.ts";
 import { ProbeOrders } from "../network-check/probe-orders.ts";
 import { AssignmentFeed } from "./assignment-feed.ts";
@@ -60,6 +61,7 @@ interface Session {
  * It exists for one term of leadership.
  */
 export class Dispatcher {
+  readonly execRelay: ExecRelay;
   readonly probeOrders: ProbeOrders;
   readonly #deps: DispatcherDeps;
   readonly #log: Logger;
@@ -85,7 +87,9 @@ export class Dispatcher {
     });
     this.#intake = new StatusIntake(deps);
     this.#attacher = new NetworkAttacher(deps);
-    this.probeOrders = new ProbeOrders(deps, (id) => this.#sessions.get(id)?.wakeup.wake());
+    const wakeSession = (nodeId: string): void => this.#sessions.get(nodeId)?.wakeup.wake();
+    this.probeOrders = new ProbeOrders(deps, wakeSession);
+    this.execRelay = new ExecRelay(deps, wakeSession);
     this.#sessionLimit = new SessionRateLimit(deps.clock);
     this.#reconnects = new ReconnectTracker(deps.clock);
     this.#heartbeats = new Heartbeats({
@@ -120,6 +124,7 @@ export class Dispatcher {
     this.#unsubscribe();
     this.#heartbeats.stop();
     this.#silent.stop();
+    this.execRelay.stop();
     const reason = new ClusterError("NOT_LEADER", "this manager is no longer the leader");
     for (const { ended } of this.#sessions.values()) ended.abort(reason);
     this.#sessions.clear();
@@ -277,6 +282,7 @@ export class Dispatcher {
       managers: this.#deps.peers().map((peer) => ({ peer, weight: 1 })),
       rootCa: rootCa ? Buffer.from(trustBundleOf(rootCa)) : Buffer.alloc(0),
       formerRaftIds: formerRaftIds(cluster, session.nodeId),
+      ...this.execRelay.offersFor(session.nodeId),
       ...this.probeOrders.orderFor(session.nodeId),
     };
   }

@@ -12,6 +12,7 @@ type ControlMethod =
   | "CreateService"
   | "UpdateService"
   | "RemoveService"
+  | "SetUpdatePaused"
   | "GetTask"
   | "ListTasks"
   | "GetNetwork"

@@ -28,6 +28,8 @@ export const serviceRoutes: readonly Route[] = [
   { method: "DELETE", pattern: "/services/{id}", handler: remove, cluster: true },
   { method: "POST", pattern: "/services/{id}/update", handler: update, cluster: true },
   { method: "POST", pattern: "/services/{id}/rebalance", handler: rebalance, cluster: true },
+  { method: "POST", pattern: "/services/{id}/pause", handler: setPaused(true), cluster: true },
+  { method: "POST", pattern: "/services/{id}/resume", handler: setPaused(false), cluster: true },
   { method: "GET", pattern: "/services/{id}/logs", handler: logs, cluster: true },
 ];
 
@@ -109,6 +111,15 @@ async function rebalance(request: RestRequest, { backend }: RestContext): Promis
   const ref = param(request, "id");
   await clusterGet("service", ref, backend.cluster.rebalanceService({ ref }));
   return empty(200);
+}
+
+// Not part of Docker's API, where only failures pause an update.
+function setPaused(paused: boolean): Route["handler"] {
+  return async (request, { backend }) => {
+    const ref = param(request, "id");
+    await clusterGet("service", ref, backend.cluster.setUpdatePaused({ ref, paused }));
+    return empty(200);
+  };
 }
 
 async function logs(request: RestRequest, context: RestContext): Promise<Reply> {

@@ -54,7 +54,8 @@ async function logs(request: RestRequest, context: RestContext): Promise<Reply> 
   });
 }
 
-async function getTask({ backend }: RestContext, ref: string): Promise<Task> {
+/** Finds a task by its ID or a unique prefix. Throws status 404. */
+export async function getTask({ backend }: RestContext, ref: string): Promise<Task> {
   const { task } = await clusterGet("task", ref, backend.cluster.getTask({ ref }));
   return must(task, `task ${ref}`);
 }

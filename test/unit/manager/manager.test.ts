@@ -83,7 +83,16 @@ describe("a manager", () => {
     assert.equal(manager.leaderAddress(), address);
     assert.deepEqual(
       setup.services,
-      new Set(["Control", "Dispatcher", "Health", "LogBroker", "Logs", "NodeCa", "RaftMembership"]),
+      new Set([
+        "Control",
+        "Dispatcher",
+        "Health",
+        "LogBroker",
+        "Logs",
+        "NodeCa",
+        "RaftMembership",
+        "TaskExec",
+      ]),
     );
   });
 

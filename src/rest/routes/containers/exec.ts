@@ -1,4 +1,7 @@
 import { newContainerId } from "../../../base/ids.ts";
+import { checkTakesCommands } from "../../../model/task-exec.ts";
+import { containerIdOf } from "../../../model/task-name.ts";
+import type { ExecOptions, StdioSession } from "../../backend/containers.ts";
 import type { ExecRecord } from "../../exec-registry.ts";
 import { readJson, readOptionalJson } from "../../http/body.ts";
 import { parseDetachKeys } from "../../http/detach-keys.ts";
@@ -7,6 +10,7 @@ import { created, empty, ok, type Reply } from "../../http/reply.ts";
 import { param, type RestContext, type RestRequest, type Route } from "../../http/request.ts";
 import { JsonObject } from "../../translate/fields/json-object.ts";
 import { orNull } from "../../translate/images/image.ts";
+import { getTask } from "../tasks.ts";
 import { emitContainerEvent } from "./container-event.ts";
 import { outputType, terminalSize } from "./container-streams.ts";
 import { findContainer } from "./find-container.ts";
@@ -15,9 +19,10 @@ import { serveStdio } from "./serve-stdio.ts";
 /** Events are kept in memory, so a longer command is cut off in them. */
 const eventCommandMax = 4096;
 
-/** /containers/{id}/exec, and the paths below /exec */
+/** /containers/{id}/exec, /tasks/{id}/exec, and the paths below /exec */
 export const execRoutes: readonly Route[] = [
   { method: "POST", pattern: "/containers/{id}/exec", handler: create },
+  { method: "POST", pattern: "/tasks/{id}/exec", handler: createInTask, cluster: true },
   { method: "POST", pattern: "/exec/{id}/start", handler: start },
   { method: "POST", pattern: "/exec/{id}/resize", handler: resize },
   { method: "GET", pattern: "/exec/{id}/json", handler: inspect },
@@ -33,13 +38,32 @@ async function create(request: RestRequest, context: RestContext): Promise<Reply
   if (container.state !== "running") {
     throw new HttpError(409, `container ${container.id} is not running`);
   }
+  const record = newRecord(object, container.id, context);
+  context.execs.add(record);
+  emitContainerEvent(context, container, `exec_create: ${commandOf(record)}`, {
+    execID: record.id,
+  });
+  return created({ Id: record.id });
+}
+
+// Not part of Docker's API, which reaches only the containers of one node.
+async function createInTask(request: RestRequest, context: RestContext): Promise<Reply> {
+  const object = new JsonObject(await readJson(request));
+  const task = await getTask(context, param(request, "id"));
+  checkTakesCommands(task);
+  const record = { ...newRecord(object, containerIdOf(task.id), context), taskId: task.id };
+  context.execs.add(record);
+  return created({ Id: record.id });
+}
+
+function newRecord(object: JsonObject, containerId: string, context: RestContext): ExecRecord {
   const args = object.texts("Cmd");
   if (args.length === 0) throw badRequest("No exec command specified");
   const detachKeys = object.text("DetachKeys");
   parseDetachKeys(detachKeys); // It throws for unknown keys.
-  const record: ExecRecord = {
+  return {
     id: newContainerId(context.random),
-    containerId: container.id,
+    containerId,
     options: {
       args,
       env: object.texts("Env"),
@@ -55,31 +79,20 @@ async function create(request: RestRequest, context: RestContext): Promise<Reply
     detachKeys,
     started: false,
   };
-  context.execs.add(record);
-  emitContainerEvent(context, container, `exec_create: ${commandOf(record)}`, {
-    execID: record.id,
-  });
-  return created({ Id: record.id });
 }
 
 async function start(request: RestRequest, context: RestContext): Promise<Reply> {
   const record = getExec(request, context);
   const object = new JsonObject((await readOptionalJson(request)) ?? {});
   if (record.started) throw new HttpError(409, `exec ${record.id} has been started already`);
-  // If the container was removed meanwhile, the client must get an error instead of empty output.
-  const container = await findContainer(context, record.containerId);
-  const emit: EmitExecEvent = (action, extra) =>
-    emitContainerEvent(context, container, action, { execID: record.id, ...extra });
+  const { run, emit } = await targetOf(record, context);
   const options = {
     ...record.options,
     consoleSize: readConsoleSize(object) ?? record.options.consoleSize,
   };
   record.started = true;
-  const { containers } = context.backend.node;
   if (object.flag("Detach")) {
-    const session = await startExec(record, emit, () =>
-      containers.exec(record.containerId, options),
-    );
+    const session = await startExec(record, emit, () => run(options));
     session.stdout.resume();
     session.stderr.resume();
     return empty(200);
@@ -94,8 +107,7 @@ async function start(request: RestRequest, context: RestContext): Promise<Reply>
     stderr: record.attachStderr,
     detachKeys: record.options.tty ? parseDetachKeys(record.detachKeys) : undefined,
     onDetach: () => emit("exec_detach"),
-    open: (stdin) =>
-      startExec(record, emit, () => containers.exec(record.containerId, { ...options, stdin })),
+    open: (stdin) => startExec(record, emit, () => run({ ...options, stdin })),
     ended: () => record.ended,
   });
 }
@@ -160,10 +172,32 @@ function commandOf({ options }: ExecRecord): string {
 
 type EmitExecEvent = (action: string, extra?: Readonly<Record<string, string>>) => void;
 
+interface ExecTarget {
+  readonly run: (options: ExecOptions) => Promise<StdioSession>;
+  readonly emit: EmitExecEvent;
+}
+
+async function targetOf(
+  { id, taskId, containerId }: ExecRecord,
+  context: RestContext,
+): Promise<ExecTarget> {
+  const { node } = context.backend;
+  // A node has events only for its own containers.
+  if (taskId !== undefined)
+    return { run: (options) => node.execInTask(taskId, options), emit() {} };
+  // If the container was removed meanwhile, the client must get an error instead of empty output.
+  const container = await findContainer(context, containerId);
+  return {
+    run: (options) => node.containers.exec(containerId, options),
+    emit: (action, extra) =>
+      emitContainerEvent(context, container, action, { execID: id, ...extra }),
+  };
+}
+
 async function startExec(
   record: ExecRecord,
   emit: EmitExecEvent,
-  open: () => ReturnType<RestContext["backend"]["node"]["containers"]["exec"]>,
+  open: () => Promise<StdioSession>,
 ) {
   const note = (exitCode: number) => {
     record.exitCode = exitCode;

@@ -6,6 +6,15 @@ export interface OtherRows {
   readonly rows: BadFlagTable;
 }
 
+const exec = {
+  rest: ["web.1.abc", "true"],
+  rows: {
+    "--env": [bad("--env", "=x", "NAME=value")],
+    "--user": { none: "the container's own names: only the container's node knows them" },
+    "--workdir": [bad("--workdir", "tmp", "an absolute path")],
+  },
+};
+
 const count = "a whole number of at least 0";
 const duration = "a duration such as 10s or 1m30s";
 const availability = "active, pause, drain";
@@ -315,14 +324,8 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
     },
   },
   ps: { rest: [], rows: list },
-  exec: {
-    rest: ["web.1.abc", "true"],
-    rows: {
-      "--env": [bad("--env", "=x", "NAME=value")],
-      "--user": { none: "the container's own names: only the container's node knows them" },
-      "--workdir": [bad("--workdir", "tmp", "an absolute path")],
-    },
-  },
+  exec,
+  "service exec": exec,
   logs: { rest: ["web.1.abc"], rows: { ...logTimes, "--tail": tail } },
   inspect: { rest: ["web.1.abc"], rows: inspect },
   version: { rest: [], rows: inspect },

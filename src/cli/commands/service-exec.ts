@@ -1,0 +1,49 @@
+import type { Command } from "commander";
+import { ClusterError } from "../../base/errors.ts";
+import type { TaskJson } from "../../rest/wire/task.ts";
+import { ApiError } from "../connection/client.ts";
+import { filterQuery, type OpenSession, type Session } from "../session.ts";
+import { addExec } from "./exec.ts";
+
+/** Adds `skep service exec` */
+export function addServiceExec(service: Command, open: OpenSession): void {
+  addExec(service, open, {
+    description:
+      "Run a command in a task on any node; name a service, a slot such as web.2, or a task's ID",
+    argument: "<service>",
+    pathOf: async (session, name) => `/tasks/${encodeURIComponent(await taskIdOf(session, name))}`,
+  });
+}
+
+/** Accepts SERVICE, SERVICE.SLOT, SERVICE.NODE_ID, the name of a task's container, and a task's ID. */
+async function taskIdOf({ client }: Session, name: string): Promise<string> {
+  const [service = "", slot, taskId] = name.split(".");
+  if (taskId !== undefined) return taskId;
+  const filters = filterQuery([], { service: [service] });
+  const tasks = await client.get<TaskJson[]>("/tasks", { filters }).catch(unlessMissing);
+  if (tasks === undefined) {
+    const task = await client
+      .get<TaskJson>(`/tasks/${encodeURIComponent(name)}`)
+      .catch(unlessMissing);
+    if (task === undefined) throw new ApiError(404, `no such task or service: ${name}`);
+    return task.ID;
+  }
+  const candidates = tasks
+    .filter(({ DesiredState }) => DesiredState === "running" || DesiredState === "complete")
+    .filter(
+      ({ Slot = 0, NodeID }) => slot === undefined || slot === String(Slot) || slot === NodeID,
+    )
+    .sort((a, b) => (a.Slot ?? 0) - (b.Slot ?? 0));
+  const inState = (state: string) => candidates.find(({ Status }) => Status.State === state);
+  const task = inState("running") ?? inState("starting");
+  if (task !== undefined) return task.ID;
+  throw new ClusterError(
+    "FAILED_PRECONDITION",
+    `${name} has no running task; see \`skep service ps ${service}\``,
+  );
+}
+
+function unlessMissing(error: unknown): undefined {
+  if (error instanceof ApiError && error.status === 404) return undefined;
+  throw error;
+}

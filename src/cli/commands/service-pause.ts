@@ -1,0 +1,38 @@
+import type { Command } from "commander";
+import { waitForService } from "../service/wait.ts";
+import { getService } from "../service/write.ts";
+import { forEachName, type OpenSession } from "../session.ts";
+
+/** Adds `skep service pause` and `resume`. */
+export function addServicePause(service: Command, open: OpenSession): void {
+  service
+    .command("pause")
+    .description("Pause the update or rollback of services; their tasks keep running")
+    .argument("<service...>")
+    .action(async (names: string[]) => {
+      const session = open();
+      await forEachName(session, names, async (name) => {
+        await session.client.post(`/services/${encodeURIComponent(name)}/pause`);
+        return name;
+      });
+    });
+  service
+    .command("resume")
+    .description("Continue an update or rollback that was paused on request or by failures")
+    .argument("<service>")
+    .option("-d, --detach", "do not wait until the service has converged")
+    .option("-q, --quiet", "do not show progress")
+    .action(
+      async (
+        name: string,
+        { detach = false, quiet = false }: { detach?: boolean; quiet?: boolean },
+      ) => {
+        const session = open();
+        const { ID, UpdateStatus } = await getService(session, name);
+        await session.client.post(`/services/${ID}/resume`);
+        session.print(name);
+        const rollback = UpdateStatus?.State?.startsWith("rollback") === true;
+        if (!detach) await waitForService(session, ID, { quiet, rollback });
+      },
+    );
+}

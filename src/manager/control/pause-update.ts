@@ -1,0 +1,45 @@
+import { ClusterError } from "../../base/errors.ts";
+import type { Service } from "../../gen/skep/Service.ts";
+import type { UpdateStatus } from "../../gen/skep/UpdateStatus.ts";
+import { toTimestamp } from "../../model/time.ts";
+import { isUpdating } from "../orchestrator/updates/update.ts";
+import { isPaused, isRollback } from "../orchestrator/updates/update-status.ts";
+import type { ControlDeps, ControlMethods } from "./methods.ts";
+import { resolve } from "./resolve.ts";
+
+/** The control method that pauses and resumes updates and rollbacks. */
+export function pauseUpdateMethods({
+  store,
+  clock,
+}: ControlDeps): Pick<ControlMethods, "setUpdatePaused"> {
+  return {
+    async setUpdatePaused({ ref, paused }) {
+      await store.update((tx) => {
+        const service = resolve(tx, "service", ref);
+        const updateStatus = nextUpdateStatus(service, paused, clock.now());
+        if (updateStatus !== service.updateStatus)
+          tx.update("service", { ...service, updateStatus });
+      });
+      return {};
+    },
+  };
+}
+
+/** Pure: the status after a request to pause or resume. Throws FAILED_PRECONDITION without an unfinished update. */
+export function nextUpdateStatus(service: Service, paused: boolean, nowMs: number): UpdateStatus {
+  const status = service.updateStatus;
+  if (status === null || !(isUpdating(service) || isPaused(service))) {
+    const name = service.spec?.annotations?.name ?? service.id;
+    const missing = paused ? "update in progress to pause" : "paused update to resume";
+    throw new ClusterError("FAILED_PRECONDITION", `service ${name} has no ${missing}`);
+  }
+  if (isPaused(service) === paused) return status;
+  const [noun, pausedState, activeState] = isRollback(service)
+    ? (["rollback", "ROLLBACK_PAUSED", "ROLLBACK_STARTED"] as const)
+    : (["update", "UPDATE_PAUSED", "UPDATING"] as const);
+  const onRequest = `${noun} paused on request`;
+  if (paused) return { ...status, state: pausedState, message: onRequest };
+  // Failures count from the start. Those that have paused the update would pause it again immediately.
+  const startedAt = status.message === onRequest ? status.startedAt : toTimestamp(nowMs);
+  return { ...status, state: activeState, startedAt, message: `${noun} in progress` };
+}

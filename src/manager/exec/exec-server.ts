@@ -1,0 +1,39 @@
+import { must } from "../../base/assert.ts";
+import type { TaskExecHandlers } from "../../gen/skep/TaskExec.ts";
+import type { ServiceHandlers } from "../../rpc/api.ts";
+import type { RoleRule } from "../../rpc/roles.ts";
+import { notLeader } from "../control/control-server.ts";
+import type { DispatcherServerDeps } from "../dispatcher/dispatcher-server.ts";
+import type { ExecRelay } from "./exec-relay.ts";
+
+export const taskExecRoles = {
+  Run: "manager",
+  SendInput: "manager",
+  Take: "worker",
+  SendOutput: "worker",
+} as const satisfies Record<string, RoleRule>;
+
+/** Handles the TaskExec service. A manager that is not the leader responds with the leader's address. */
+export function taskExecHandlers(deps: DispatcherServerDeps): ServiceHandlers<TaskExecHandlers> {
+  const relay = (): ExecRelay => {
+    const active = deps.active()?.execRelay;
+    if (active === undefined) throw notLeader(deps.leaderAddress());
+    return active;
+  };
+  return {
+    async run(command, { signal }, stream) {
+      await relay().run(command, stream, signal);
+    },
+    async sendInput(messages) {
+      await relay().input(messages);
+      return {};
+    },
+    async take({ execId }, { peer, signal }, stream) {
+      await relay().take(must(peer, "the caller's certificate").nodeId, execId, stream, signal);
+    },
+    async sendOutput(messages, { peer }) {
+      await relay().output(must(peer, "the caller's certificate").nodeId, messages);
+      return {};
+    },
+  };
+}

@@ -1,0 +1,124 @@
+import { untilAborted } from "../../base/async/deadline.ts";
+import { errorMessage } from "../../base/errors.ts";
+import type { Logger } from "../../base/log.ts";
+import type { ExecCommand } from "../../gen/skep/ExecCommand.ts";
+import type { ExecInput } from "../../gen/skep/ExecInput.ts";
+import type { ExecOutputInput } from "../../gen/skep/ExecOutput.ts";
+import { containerIdOf } from "../../model/task-name.ts";
+import type { ChannelPool } from "../../rpc/channel-pool.ts";
+import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
+import type { ExecSession } from "../../runtime/exec/exec.ts";
+
+/** Keeps each message below the size that managers accept from workers. */
+const chunkBytesMax = 32 * 1024;
+
+export interface ExecRunnerDeps {
+  readonly channels: Pick<ChannelPool, "serverStream" | "upload">;
+  readonly runtime: Pick<ContainerRuntime, "exec">;
+  readonly log: Logger;
+}
+
+type Send = (output: ExecOutputInput) => Promise<void>;
+
+/** Runs the commands that managers start in this node's tasks. A command is killed when its caller is gone. */
+export class ExecRunner {
+  readonly #deps: ExecRunnerDeps;
+  readonly #running = new Map<string, AbortController>();
+  #leader = "";
+
+  constructor(deps: ExecRunnerDeps) {
+    this.#deps = deps;
+  }
+
+  connected(leaderAddress: string): void {
+    this.#leader = leaderAddress;
+  }
+
+  /** Fetches and runs a command. The session repeats its id until the leader has handed it out. */
+  take(execId: string): void {
+    if (this.#running.has(execId)) return;
+    const ended = new AbortController();
+    this.#running.set(execId, ended);
+    void this.#run(this.#leader, execId, ended.signal)
+      .catch((err: unknown) => this.#deps.log.debug({ err }, "a command in a task lost its caller"))
+      .finally(() => {
+        ended.abort();
+        this.#running.delete(execId);
+      });
+  }
+
+  /** Kills all commands. */
+  stop(): void {
+    for (const ended of this.#running.values()) ended.abort();
+  }
+
+  async #run(leader: string, execId: string, signal: AbortSignal): Promise<void> {
+    const { channels } = this.#deps;
+    const inputs = channels.serverStream<object, ExecInput>(
+      leader,
+      "TaskExec",
+      "Take",
+      { execId },
+      { signal },
+    );
+    const command = (await inputs.next()).value?.command;
+    if (!command) return;
+    const upload = channels.upload<ExecOutputInput, object>(leader, "TaskExec", "SendOutput", {
+      signal,
+    });
+    const send: Send = (output) => upload.write({ ...output, execId });
+    const session = await this.#start(command).catch((error: unknown) =>
+      send({ error: errorMessage(error) }),
+    );
+    try {
+      if (session) {
+        copyInput(inputs, session, signal).catch(() => {}); // The upload ends for the same reason.
+        await Promise.race([copyOutput(session, send), upload.response]);
+      }
+      upload.end();
+      await upload.response;
+    } finally {
+      await session?.kill("SIGKILL");
+    }
+  }
+
+  // The container's id is derived from the task's, so no request can reach a standalone container.
+  async #start(command: ExecCommand): Promise<ExecSession> {
+    const { taskId, workingDir, consoleSize, ...spec } = command;
+    this.#deps.log.info({ taskId }, "a manager runs a command in a task");
+    return await this.#deps.runtime.exec(containerIdOf(taskId), {
+      ...spec,
+      cwd: workingDir,
+      ...(consoleSize === null ? {} : { consoleSize }),
+    });
+  }
+}
+
+async function copyInput(
+  inputs: AsyncIterable<ExecInput>,
+  session: ExecSession,
+  signal: AbortSignal,
+): Promise<void> {
+  for await (const { stdin, closeStdin, resize } of inputs) {
+    if (resize !== null) session.resize(resize.height, resize.width);
+    if (stdin.length > 0)
+      await untilAborted(new Promise((written) => session.stdin.write(stdin, written)), signal);
+    if (closeStdin) session.stdin.end();
+  }
+}
+
+async function copyOutput(session: ExecSession, send: Send): Promise<void> {
+  // Output is read to its end even without a caller, because runc cannot exit before.
+  const offer: Send = (output) => send(output).catch(() => {});
+  const copy = async (name: "stdout" | "stderr"): Promise<void> => {
+    const chunks: AsyncIterable<Buffer> = session[name];
+    for await (const chunk of chunks) {
+      for (let at = 0; at < chunk.length; at += chunkBytesMax) {
+        await offer({ [name]: chunk.subarray(at, at + chunkBytesMax) });
+      }
+    }
+  };
+  await offer({ pid: await session.pid() });
+  await Promise.all([copy("stdout"), copy("stderr")]);
+  await offer({ exitCode: await session.wait() });
+}

@@ -1,0 +1,73 @@
+import assert from "node:assert/strict";
+import type { ExecCommand, ExecCommandInput } from "../../../src/gen/skep/ExecCommand.ts";
+import type { ExecOutput } from "../../../src/gen/skep/ExecOutput.ts";
+import { ExecRelay } from "../../../src/manager/exec/exec-relay.ts";
+import { Handoff } from "../../../src/manager/logs/handoff.ts";
+import { messageCodec } from "../../../src/rpc/load-proto.ts";
+import { aTask } from "../../support/builders.ts";
+import { settle } from "../../support/fake-clock.ts";
+import { createMemoryStore } from "../../support/memory-proposer.ts";
+import { seededRandom } from "../../support/seeded-random.ts";
+
+const codec = messageCodec<ExecCommandInput, ExecCommand>("ExecCommand");
+
+function started(task = aTask({ status: { state: "RUNNING" } })) {
+  const memory = createMemoryStore();
+  memory.seed("task", task);
+  const relay = new ExecRelay({ ...memory, random: seededRandom(1) }, () => {});
+  const [caller, node] = [new AbortController(), new AbortController()];
+  const sink = { write: async () => {} };
+  const ran = relay.run(codec.decode(codec.encode({ taskId: task.id })), sink, caller.signal);
+  const [execId = ""] = relay.offersFor("node1").execIds ?? [];
+  const take = (nodeId: string) => relay.take(nodeId, execId, sink, node.signal);
+  const publish = async (nodeId: string) => {
+    const outputs = new Handoff<ExecOutput>();
+    await outputs.push({ execId, pid: 1, error: "", stdout: Buffer.of(), stderr: Buffer.of() });
+    await relay.output(nodeId, outputs);
+  };
+  return { relay, clock: memory.clock, caller, node, ran, take, publish };
+}
+
+describe("the relay of commands in tasks", () => {
+  it("hands a command to the task's node only, and only once", async () => {
+    const { relay, take, publish } = started();
+    assert.deepEqual(relay.offersFor("node2"), {});
+    await assert.rejects(take("node2"), /another caller/);
+    await assert.rejects(publish("node2"), /another caller/);
+    void take("node1");
+    assert.deepEqual(relay.offersFor("node1"), {});
+    await assert.rejects(take("node1"), /another caller/);
+  });
+
+  it("ends both streams of the node when the caller leaves", async () => {
+    const { caller, ran, take, publish } = started();
+    const streams = [take("node1"), publish("node1")];
+    await settle();
+    caller.abort();
+    await assert.doesNotReject(Promise.all([ran, ...streams]));
+  });
+
+  it("tells the caller of a lost node", async () => {
+    const { node, ran, take } = started();
+    void take("node1");
+    node.abort();
+    await assert.rejects(ran, /connection to node node1 was lost/);
+  });
+
+  it("tells the caller of a new leader", async () => {
+    const { relay, ran } = started();
+    relay.stop();
+    await assert.rejects(ran, /leader changed/);
+  });
+
+  it("withdraws a command that the node does not take", async () => {
+    const { relay, clock, ran } = started();
+    await Promise.all([assert.rejects(ran, /node1 does not answer/), clock.advance(15_000)]);
+    assert.deepEqual(relay.offersFor("node1"), {});
+  });
+
+  it("refuses tasks that have ended, and standalone containers", async () => {
+    await assert.rejects(started(aTask({ status: { state: "FAILED" } })).ran, /state is failed/);
+    await assert.rejects(started(aTask({ serviceId: "" })).ran, /standalone container/);
+  });
+});
