@@ -68,6 +68,7 @@ export class ImageStore {
   readonly #architecture = goArchitecture(process.arch);
   readonly #images = new Map<string, Image>();
   readonly #listeners = new Set<() => Promise<void>>();
+  readonly #held = new Set<StoredImage>();
   #stored: readonly StoredImage[] = [];
   /** The number of open leases. While there is one, nothing is removed. */
   #leases = 0;
@@ -275,6 +276,17 @@ export class ImageStore {
     }
   }
 
+  /** Keeps the content of an image until `ended`, even if the image is removed. Throws NOT_FOUND. */
+  hold(id: string, ended: AbortSignal): StoredImage {
+    const held = { ...mustFind(this.#stored, id) };
+    this.#held.add(held);
+    ended.addEventListener("abort", () => {
+      this.#held.delete(held);
+      if (!this.#images.has(id)) void this.#tryCollect();
+    });
+    return held;
+  }
+
   /** Removes unused blobs and layers: immediately, or at the end of the last lease. */
   async collectGarbage(): Promise<void> {
     this.#hasGarbage = true;
@@ -310,12 +322,13 @@ export class ImageStore {
   }
 
   async #collect(): Promise<void> {
-    const blobs = blobsOf(this.#stored);
+    const kept = [...this.#stored, ...this.#held];
+    const blobs = blobsOf(kept);
     for (const name of await readdir(join(this.#options.root, "blobs"))) {
       const digest = `sha256:${name}`;
       if (!blobs.has(digest)) await this.#content.remove(digest);
     }
-    const diffIds = this.#stored.flatMap((image) => image.layers.map((layer) => layer.diffId));
+    const diffIds = kept.flatMap((image) => image.layers.map((layer) => layer.diffId));
     const used = new Set(this.#options.usedLayerPaths?.() ?? []);
     await this.#layers.removeExcept(new Set(diffIds), used);
   }

@@ -26,6 +26,7 @@ import {
   checkedLabels,
   checkedPort,
   checkedRemap,
+  checkedSize,
   duplicateOptions,
 } from "./option-checks.ts";
 import { realFolder } from "./real-folder.ts";
@@ -45,6 +46,7 @@ export interface DaemonConfig {
   readonly genericResources: readonly GenericResource[];
   readonly registries: Required<RegistrySettings>;
   readonly defaultAdvertiseAddress: string;
+  readonly buildCacheBytes: number;
   readonly cgroupParent: string;
   /** "default", USER or USER:GROUP; "" = containers have the host's users. */
   readonly usernsRemap: string;
@@ -246,6 +248,7 @@ function checkedConfig(
       process.env,
     ),
     defaultAdvertiseAddress: textOf(values, "swarm-default-advertise-addr", ""),
+    buildCacheBytes: checkedSize("build-cache-size", textOf(values, "build-cache-size", "10GB")),
     cgroupParent: checkedCgroup(textOf(values, "cgroup-parent", "/skep")),
     usernsRemap: checkedRemap(textOf(values, "userns-remap", "")),
     dns: listOf(values, "dns"),

@@ -75,6 +75,7 @@ export const flags: readonly Flag[] = [
   },
   { name: "log-driver", kind: "string", help: "default log driver of containers" },
   { name: "log-opt", kind: "list", help: "default log option key=value", key: "log-opts" },
+  { name: "build-cache-size", kind: "string", help: "size above which the build cache is emptied" },
   { name: "cgroup-parent", kind: "string", help: "parent cgroup of all containers" },
   {
     name: "userns-remap",

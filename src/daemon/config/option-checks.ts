@@ -1,9 +1,17 @@
 import { isIP } from "node:net";
 import { ClusterError } from "../../base/errors.ts";
+import { parseSize } from "../../model/containers/log-config.ts";
 
 /** The INVALID_ARGUMENT error that names the option and what its value must be. */
 export function badOption(name: string, text: string, wanted: string): ClusterError {
   return new ClusterError("INVALID_ARGUMENT", `option --${name}: "${text}" is not ${wanted}`);
+}
+
+/** The bytes of an option that is a size. Throws INVALID_ARGUMENT. */
+export function checkedSize(name: string, text: string): number {
+  const bytes = parseSize(text);
+  if (bytes === undefined) throw badOption(name, text, "a positive size such as 500MB or 20GB");
+  return bytes;
 }
 
 /** Why the daemon cannot run under this effective user id; undefined for root. */

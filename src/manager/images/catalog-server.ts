@@ -12,7 +12,7 @@ import { checkReader, ImageCatalog } from "./image-catalog.ts";
 import { resolveTag } from "./resolve-tag.ts";
 
 export const catalogRoles = {
-  ResolveTag: "manager",
+  ResolveTag: "worker",
   LocateImage: "worker",
   AbandonFetch: "worker",
   CheckReader: "worker",

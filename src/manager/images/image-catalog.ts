@@ -89,8 +89,9 @@ export class ImageCatalog {
   }
 }
 
-/** Throws PERMISSION_DENIED unless the node is to run a task with this image. */
+/** Throws PERMISSION_DENIED unless the node is to run a task with this image, or is a manager and so could make one. */
 export function checkReader(view: StoreView, nodeId: string, reference: string): void {
+  if (view.get("node", nodeId)?.role === "MANAGER") return;
   const hasTask = view
     .tasksOfNode(nodeId)
     .some(

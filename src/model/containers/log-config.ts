@@ -89,7 +89,8 @@ export function logTag(
   return tag.slice(0, tagLengthMax).replace(/\p{Cc}/gu, " ");
 }
 
-function parseSize(text: string): number | undefined {
+/** The bytes of a positive size such as "20k" or "1.5GB"; undefined for any other text. */
+export function parseSize(text: string): number | undefined {
   const [, digits, unit = " "] =
     /^(\d{1,15}(?:\.\d+)?) ?(?:([kmgt])i?)?b?$/.exec(text.toLowerCase()) ?? [];
   const bytes = Math.floor(Number(digits) * 1024 ** " kmgt".indexOf(unit));

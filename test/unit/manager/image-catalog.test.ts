@@ -217,7 +217,13 @@ describe("ImageCatalog", () => {
     assert.deepEqual([sourcesOf("w"), sourcesOf("w", "a")], ["a,b,m", "m"]);
   });
 
-  it("lets a node read only the images of tasks that it is to run", () => {
+  it("lets a manager read any image", () => {
+    const { store, seed } = clusterOf(origin);
+    seed("node", node("m"));
+    assert.doesNotThrow(() => checkReader(store.view(), "m", "other:1"));
+  });
+
+  it("lets a worker read only the images of tasks that it is to run", () => {
     const { store, seed } = clusterOf(origin);
     seed("node", node("w"));
     seed("task", aTask({ nodeId: "w", spec, desiredState: "SHUTDOWN" }));
