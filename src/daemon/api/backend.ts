@@ -111,7 +111,7 @@ function makeLocalNode(deps: BackendDeps): LocalNode {
     }),
     imageWriter: new NodeImageWriter({ config, registries, host, containers, events, clock, log }),
     containers,
-    builder: NodeBuilder.start({ config, host, events, random, log }),
+    builder: NodeBuilder.start({ config, host, swarm, events, random, log }),
     swarmImages: swarmImages(() => swarm.member(), clock),
     volumes: new NodeVolumes(host.volumes, random),
     networks: localNetworks(host.localNetworks, swarm),

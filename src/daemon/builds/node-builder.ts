@@ -14,6 +14,7 @@ import { cgroupFolders, removeCgroups } from "../../runtime/cgroups/cgroup-paths
 import { Limiter } from "../../runtime/limiter.ts";
 import { folderSize } from "../../worker/volumes/folder-size.ts";
 import type { LocalEvents } from "../api/local-events.ts";
+import type { ClusterMembership } from "../cluster/cluster-membership.ts";
 import type { DaemonConfig } from "../config/config.ts";
 import type { HostParts } from "../host-parts.ts";
 import { openBuildNetwork } from "./build-network.ts";
@@ -26,6 +27,7 @@ export interface NodeBuilderDeps {
   readonly config: Pick<DaemonConfig, "dataRoot" | "execRoot" | "cgroupParent">;
   readonly host: Pick<HostParts, "images" | "localNetworks" | "runtime">;
   readonly events: LocalEvents;
+  readonly swarm: Pick<ClusterMembership, "member">;
   readonly random: Random;
   readonly log: Logger;
 }
