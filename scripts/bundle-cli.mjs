@@ -40,6 +40,7 @@ async function makeBundle() {
     platform: "node",
     target: "node20",
     format: "cjs",
+    define: { "import.meta.dirname": "__dirname" },
     // `import()` would start Node's loader for ES modules.
     supported: { "dynamic-import": false },
     plugins: [{ name: "late-child-process", setup: lateChildProcess }],

@@ -57,6 +57,7 @@ function copyProgram() {
     "bin/check-node.cjs",
     "dist/skep/skep.cjs",
     "dist/skep/skepd.mjs",
+    "dist/skep/console",
     "proto",
     "package.json",
   ]) {
@@ -88,7 +89,7 @@ function copyProgram() {
   put("usr/lib/systemd/system/skepd.service", readFileSync(join(root, "packaging/skepd.service")));
   put("usr/share/doc/skep/copyright", readFileSync(join(root, "LICENSE")));
   put("usr/share/doc/skep/licences/node", readFileSync(join(node, "../../LICENSE")));
-  for (const bundle of ["skep.cjs", "skepd.mjs"])
+  for (const bundle of ["skep.cjs", "skepd.mjs", "console"])
     put(`usr/share/doc/skep/licences/${bundle}`, readFileSync(join(root, `dist/skep/${bundle}.licences`)));
   mkdirSync(join(tree, "etc/skep"), { recursive: true });
 }

@@ -53,7 +53,7 @@ const readmeLinesMax = 40;
 const root = findRoot();
 const source = join(root, "src");
 const files = readdirSync(source, { recursive: true, encoding: "utf8" })
-  .filter((path) => path.endsWith(".ts") && !path.startsWith("gen/"))
+  .filter((path) => /\.(tsx?|css)$/.test(path) && !path.startsWith("gen/"))
   .map((path) => ({ path, text: withoutComments(readFileSync(join(source, path), "utf8")) }));
 const folders = [...new Set(files.map(({ path }) => folderOf(path)))].filter(
   (name) => name !== undefined,

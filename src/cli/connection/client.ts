@@ -42,6 +42,15 @@ export class ApiClient {
     this.#host = host;
   }
 
+  get host(): string {
+    return this.#host;
+  }
+
+  /** A client of the same daemon that shares no connections with this one. */
+  separate(): ApiClient {
+    return new ApiClient(this.#host, this.#tls);
+  }
+
   async get<T>(
     path: string,
     query: CallOptions["query"] = {},
@@ -61,7 +70,7 @@ export class ApiClient {
 
   /** Returns the response as a stream. Aborting `signal` ends it. */
   async stream(
-    method: "GET" | "POST",
+    method: "GET" | "POST" | "DELETE",
     path: string,
     options: CallOptions = {},
     signal?: AbortSignal,

@@ -1,0 +1,23 @@
+// Creates dist/skep/console, the page that `skep dashboard` serves, from src/dashboard.
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+import { build } from "esbuild";
+import { writeLicences } from "./licences.mjs";
+
+const root = join(import.meta.dirname, "..");
+const outdir = join(root, "dist/skep/console");
+
+rmSync(outdir, { recursive: true, force: true });
+const { metafile } = await build({
+  entryPoints: ["main.tsx", "index.html", "icon.svg"].map((name) => join(root, "src/dashboard", name)),
+  outdir,
+  loader: { ".html": "copy", ".svg": "copy" },
+  bundle: true,
+  splitting: true,
+  minify: true,
+  format: "esm",
+  target: ["chrome120", "firefox121", "safari17"],
+  metafile: true,
+  logLevel: "warning",
+});
+writeLicences(metafile, `${outdir}.licences`);

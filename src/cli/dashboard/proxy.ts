@@ -1,0 +1,28 @@
+import type { ServerResponse } from "node:http";
+import { pipeline } from "node:stream/promises";
+import { ApiError } from "../connection/client.ts";
+import { type JsonCall, type SocketCall, sendAll } from "./route.ts";
+
+/** Passes a request to the daemon. None of the browser's headers reach it, so it never sees the token. */
+export async function forwardToApi(
+  method: string | undefined,
+  path: string,
+  { client, body, signal }: JsonCall,
+  response: ServerResponse,
+): Promise<void> {
+  if (method !== "GET" && method !== "POST" && method !== "DELETE") {
+    throw new ApiError(405, "The console forwards only GET, POST and DELETE requests.");
+  }
+  const answer = await client.stream(method, path, { body }, signal);
+  response.writeHead(answer.statusCode ?? 502, { "Content-Type": "application/json" });
+  await pipeline(answer, response);
+}
+
+/** Sends the response to GET `?path=`, which may be endless, over a WebSocket. */
+export async function followApi({ client, query, socket, signal }: SocketCall): Promise<void> {
+  const path = query.get("path") ?? "";
+  if (!path.startsWith("/")) throw new ApiError(400, "The path must begin with a slash.");
+  // Over ssh, a client has few connections, and endless responses would occupy all of them.
+  const options = { headers: { Connection: "close" } };
+  await sendAll(socket, await client.separate().stream("GET", path, options, signal));
+}

@@ -1,0 +1,75 @@
+import { errorMessage } from "../../base/errors.ts";
+import type { ConsoleDaemonJson, ConsoleProblemJson } from "../../rest/wire/console.ts";
+import type { NodeJson } from "../../rest/wire/node.ts";
+import type { ServiceJson } from "../../rest/wire/service.ts";
+import type { InfoJson } from "../../rest/wire/system.ts";
+import type { TaskJson } from "../../rest/wire/task.ts";
+import { type ApiClient, ApiError } from "../connection/client.ts";
+
+/** The cluster as it was last read. With a problem, the objects are those from before it. */
+export interface ClusterReading {
+  readonly daemon?: ConsoleDaemonJson;
+  readonly problem?: ConsoleProblemJson;
+  readonly nodes: readonly NodeJson[];
+  readonly services: readonly ServiceJson[];
+  readonly tasks: readonly TaskJson[];
+}
+
+export const nothingRead: ClusterReading = { nodes: [], services: [], tasks: [] };
+
+const deadlineMs = 30_000;
+
+/** Reads nodes, services and tasks. Never rejects. Aborting `cancel` ends the requests. */
+export async function readCluster(
+  client: ApiClient,
+  before: ClusterReading,
+  cancel: AbortController,
+): Promise<ClusterReading> {
+  const { signal } = cancel;
+  const timer = setTimeout(() => cancel.abort(), deadlineMs);
+  const get = <T>(path: string): Promise<T> => client.get<T>(path, {}, { signal });
+  try {
+    let { daemon } = before;
+    if (daemon === undefined || before.problem !== undefined) {
+      const info = await get<InfoJson>("/info");
+      const problem = swarmProblem(info);
+      if (problem !== undefined) return { ...before, problem };
+      daemon = { host: client.host, name: info.Name, nodeId: info.Swarm.NodeID };
+    }
+    // One request after the other needs only one connection, which saves logins over ssh.
+    const nodes = await get<NodeJson[]>("/nodes");
+    const services = await get<ServiceJson[]>("/services?status=true");
+    return { daemon, nodes, services, tasks: await get<TaskJson[]>("/tasks") };
+  } catch (error) {
+    if (signal.aborted) return { ...before, problem: noAnswer(client.host) };
+    const title =
+      error instanceof ApiError ? "The cluster cannot be read" : "The daemon cannot be reached";
+    return { ...before, problem: { title, detail: errorMessage(error) } };
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+export function noAnswer(host: string): ConsoleProblemJson {
+  return {
+    title: "The daemon does not answer",
+    detail: `The daemon at ${host} may be overloaded or cut off, or the swarm may have no leader.`,
+  };
+}
+
+/** Pure: why this daemon cannot show a cluster, if it cannot. */
+function swarmProblem({ Name, Swarm }: InfoJson): ConsoleProblemJson | undefined {
+  if (Swarm.LocalNodeState === "inactive") {
+    const detail = 'Run "skep swarm init" to create one, or "skep swarm join" to join one.';
+    return { title: `${Name} is not in a swarm`, detail };
+  }
+  if (Swarm.LocalNodeState === "locked") {
+    return { title: `${Name} is locked`, detail: 'Run "skep swarm unlock" to unlock it.' };
+  }
+  if (Swarm.ControlAvailable || Swarm.LocalNodeState !== "active") return undefined;
+  const manager = Swarm.RemoteManagers?.[0]?.Addr.replace(/:\d+$/, "") ?? "MANAGER";
+  return {
+    title: `${Name} is a worker`,
+    detail: `Only managers know the cluster. Connect to one, as in "skep -H ssh://${manager} dashboard".`,
+  };
+}

@@ -1,0 +1,44 @@
+import type { WebSocket } from "ws";
+import { errorMessage, isClusterError } from "../../base/errors.ts";
+import type { SocketErrorJson } from "../../rest/wire/console.ts";
+import { type ApiClient, ApiError } from "../connection/client.ts";
+
+export interface JsonCall {
+  readonly client: ApiClient;
+  /** The parsed body, which the route must check. */
+  readonly body: unknown;
+  /** Aborted when the browser has left. */
+  readonly signal: AbortSignal;
+}
+
+export interface SocketCall {
+  readonly client: ApiClient;
+  readonly query: URLSearchParams;
+  /** The route may send only binary messages, because a text message reports an error. */
+  readonly socket: WebSocket;
+  /** Aborted when the socket has closed. */
+  readonly signal: AbortSignal;
+}
+
+/** Answers a POST request with JSON. */
+export type JsonRoute = (call: JsonCall) => Promise<unknown>;
+
+/** Serves a WebSocket, which is closed when the promise settles. The page receives the error of a rejection. */
+export type SocketRoute = (call: SocketCall) => Promise<void>;
+
+/** Sends the chunks no faster than the browser reads them. */
+export async function sendAll(socket: WebSocket, chunks: AsyncIterable<Buffer>): Promise<void> {
+  for await (const chunk of chunks) {
+    await new Promise<void>((resolve, reject) => {
+      socket.send(chunk, (error) => (error ? reject(error) : resolve()));
+    });
+  }
+}
+
+/** Pure: the HTTP status and the message with which the page learns of an error. */
+export function failureOf(error: unknown): SocketErrorJson {
+  const message = errorMessage(error);
+  if (error instanceof ApiError) return { status: error.status, message };
+  if (isClusterError(error, "INVALID_ARGUMENT")) return { status: 400, message };
+  return { status: isClusterError(error, "UNAVAILABLE") ? 502 : 500, message };
+}

@@ -1,0 +1,42 @@
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { hostname } from "node:os";
+import { errnoCode, errorMessage } from "../../base/errors.ts";
+import type { Session } from "../session.ts";
+import { readAssets } from "./assets.ts";
+import { openBrowser } from "./open-browser.ts";
+import { ConsoleServer } from "./server.ts";
+
+/** Serves the console until Ctrl-C. */
+export async function runConsole(session: Session, port: number, open: boolean): Promise<void> {
+  const { client, interrupted } = session;
+  await client.get("/_ping");
+  const server = new ConsoleServer(client, readAssets());
+  await server.listen(port).catch((error: unknown) => {
+    const reason = errnoCode(error) === "EADDRINUSE" ? "it is in use" : errorMessage(error);
+    throw new Error(`cannot listen on port ${port}: ${reason}; choose another one with --port`);
+  });
+  const printAddress = (): void => session.print(`  ${server.newAddress()}`);
+  process.on("SIGUSR2", printAddress);
+  const keyboard = process.stdin.isTTY && isInForeground();
+  if (keyboard) process.stdin.on("data", printAddress).on("error", () => process.stdin.destroy());
+  session.print(`The console for ${client.host} is at\n`);
+  printAddress();
+  const another = keyboard ? "press Enter" : `run "kill -USR2 ${process.pid}"`;
+  session.print(`\nThe address admits one browser. For another address, ${another}.`);
+  if (process.env["SSH_CONNECTION"] !== undefined) {
+    const forward = `ssh -N -L ${server.port}:127.0.0.1:${server.port} ${hostname()}`;
+    session.print(`On the machine with your browser, first run "${forward}".`);
+  } else if (open && session.terminal) openBrowser(session, server.newAddress());
+  if (!interrupted.aborted) await once(interrupted, "abort");
+  process.stdin.destroy();
+  server.close();
+}
+
+// The kernel stops a background job that reads from its terminal.
+function isInForeground(): boolean {
+  if (process.platform !== "linux") return true;
+  const stat = readFileSync("/proc/self/stat", "utf8");
+  const [, , group, , , foregroundGroup] = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+  return group === foregroundGroup;
+}

@@ -1,0 +1,53 @@
+import type { SocketErrorJson } from "../../rest/wire/console.ts";
+import { ApiError, type Query, serverGone, token, withQuery } from "./client.ts";
+
+export interface ConsoleSocket {
+  /** Messages that are sent before the socket has opened wait for that. */
+  send(data: string | Uint8Array<ArrayBuffer>): void;
+  /** Resolves when the route has finished or the signal is aborted. Rejects with an ApiError otherwise. */
+  readonly ended: Promise<void>;
+}
+
+type OnData = (bytes: Uint8Array) => void;
+
+/** Opens a WebSocket of the console's server. Aborting `signal` closes it. */
+export function openSocket(
+  path: string,
+  query: Query,
+  onData: OnData,
+  signal: AbortSignal,
+): ConsoleSocket {
+  const socket = new WebSocket(`ws://${location.host}${withQuery(path, query)}`, ["skep", token()]);
+  socket.binaryType = "arraybuffer";
+  const close = (): void => socket.close();
+  if (signal.aborted) close();
+  signal.addEventListener("abort", close);
+  const ended = new Promise<void>((resolve, reject) => {
+    socket.onmessage = ({ data }: MessageEvent<string | ArrayBuffer>) => {
+      if (typeof data !== "string") return onData(new Uint8Array(data));
+      const { status, message } = JSON.parse(data) as SocketErrorJson;
+      reject(new ApiError(status, message));
+    };
+    socket.onclose = ({ code }) => {
+      signal.removeEventListener("abort", close);
+      if (code === 1000 || signal.aborted) resolve();
+      else reject(new ApiError(0, `The connection was lost. ${serverGone}`));
+    };
+  });
+  const send: ConsoleSocket["send"] = (data) => {
+    if (socket.readyState === WebSocket.OPEN) socket.send(data);
+    else if (socket.readyState === WebSocket.CONNECTING)
+      socket.addEventListener("open", () => socket.send(data), { once: true });
+  };
+  return { send, ended };
+}
+
+/** Follows the response to a GET request of the daemon's API, such as logs, until it ends. */
+export function streamApi(
+  path: string,
+  query: Query,
+  onData: OnData,
+  signal: AbortSignal,
+): Promise<void> {
+  return openSocket("/console/stream", { path: withQuery(path, query) }, onData, signal).ended;
+}

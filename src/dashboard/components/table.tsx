@@ -1,0 +1,37 @@
+import type { ComponentChildren } from "preact";
+
+/** The content of each column, by its heading. */
+export type Columns<T> = Readonly<Record<string, (row: T) => ComponentChildren>>;
+
+interface Props<T> {
+  readonly label: string;
+  readonly rows: readonly T[];
+  readonly keyOf: (row: T) => string;
+  readonly columns: Columns<T>;
+}
+
+/** On a phone, each row becomes a block that repeats the headings. */
+export function Table<T>({ label, rows, keyOf, columns }: Props<T>) {
+  return (
+    <table class="table" aria-label={label}>
+      <thead>
+        <tr>
+          {Object.keys(columns).map((heading) => (
+            <th key={heading}>{heading}</th>
+          ))}
+        </tr>
+      </thead>
+      <tbody>
+        {rows.map((row) => (
+          <tr key={keyOf(row)}>
+            {Object.entries(columns).map(([heading, cell]) => (
+              <td key={heading} data-heading={heading}>
+                {cell(row)}
+              </td>
+            ))}
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  );
+}

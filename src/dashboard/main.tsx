@@ -1,0 +1,15 @@
+import "./styles/theme.css";
+import "./styles/elements.css";
+import "./styles/components.css";
+import "./styles/table.css";
+import "./shell/shell.css";
+import { render } from "preact";
+import { readAddress } from "./shell/address.ts";
+import { App } from "./shell/app.tsx";
+import { followTheme } from "./shell/theme.ts";
+import { followCluster } from "./state/live.ts";
+
+followTheme();
+addEventListener("hashchange", () => void readAddress());
+void readAddress().then(followCluster);
+render(<App />, document.body);

@@ -1,0 +1,107 @@
+import { useErrorBoundary, useLayoutEffect, useRef } from "preact/hooks";
+import { errorMessage } from "../../base/errors.ts";
+import { Empty, Page, Problem } from "../components/page.tsx";
+import { Status } from "../components/status.tsx";
+import { refused, useCluster } from "../state/live.ts";
+import { useStore } from "../state/store.ts";
+import { keyProblem, path } from "./address.ts";
+import { href } from "./location.ts";
+import { Route } from "./routes.tsx";
+import { sections } from "./sections.ts";
+import { Shortcuts } from "./shortcuts.tsx";
+import { switchTheme, theme } from "./theme.ts";
+
+export function App() {
+  const parts = useStore(path);
+  const main = useRef<HTMLElement>(null);
+  // Further parts of the address select something within the same page.
+  const page = href(...parts.slice(0, 2));
+  useLayoutEffect(() => {
+    if (!main.current?.contains(document.activeElement)) main.current?.focus();
+    scrollTo(0, 0);
+  }, [page]);
+  if (useStore(refused)) return <KeyNeeded />;
+  return (
+    <>
+      <TopBar section={parts[0] ?? ""} />
+      <main ref={main} tabIndex={-1}>
+        <Content key={page} parts={parts} />
+      </main>
+    </>
+  );
+}
+
+function TopBar({ section }: { readonly section: string }) {
+  const { daemon, problem } = useCluster();
+  const dark = useStore(theme) === "dark";
+  return (
+    <header class="top">
+      <a class="brand" href={href()}>
+        <img src="/icon.svg" alt="" width="26" height="26" />
+        Skep
+      </a>
+      <nav aria-label="Sections">
+        {sections.map((each) => (
+          <a key={each.path} href={href(each.path)} aria-current={each.path === section && "page"}>
+            {each.title}
+          </a>
+        ))}
+      </nav>
+      <div class="row muted">
+        <span title={daemon?.host}>
+          {problem && <Status tone="bad" text="Not live" />}
+          {!problem && daemon && <Status tone="good" text={`Live from ${daemon.name}`} />}
+        </span>
+        <Shortcuts />
+        <button type="button" class="quiet" onClick={switchTheme}>
+          {dark ? "Light" : "Dark"} theme
+        </button>
+      </div>
+    </header>
+  );
+}
+
+function Content({ parts }: { readonly parts: readonly string[] }) {
+  const { daemon, problem } = useCluster();
+  const [error] = useErrorBoundary((cause) => reportError(cause));
+  if (error !== undefined) {
+    return (
+      <Page title="This page cannot be shown">
+        <Problem error={`${errorMessage(error)}. Reload the page to try again.`} />
+      </Page>
+    );
+  }
+  if (daemon === undefined) {
+    return (
+      <Page title={problem?.title ?? "Connecting…"}>
+        {problem && <Empty>{problem.detail}</Empty>}
+      </Page>
+    );
+  }
+  return (
+    <>
+      {problem && (
+        <div class="notice bad" role="alert">
+          <strong>{problem.title}.</strong> This is the last known state; the console keeps trying.
+          <p>{problem.detail}</p>
+        </div>
+      )}
+      <Route path={parts} />
+    </>
+  );
+}
+
+function KeyNeeded() {
+  return (
+    <main class="alone">
+      <img src="/icon.svg" alt="" width="56" height="56" />
+      <Page title="This browser needs a key">
+        <Problem error={useStore(keyProblem)} />
+        <p>
+          Each address that <code>skep dashboard</code> prints admits one browser. Press Enter in
+          its terminal to get a new address, and open that here.
+        </p>
+      </Page>
+    </main>
+  );
+}

@@ -1,0 +1,10 @@
+/** The entries of the navigation. Typing "g" and then `key` opens one. */
+export const sections = [
+  { path: "", title: "Overview", key: "o" },
+  { path: "services", title: "Services", key: "s" },
+  { path: "stacks", title: "Stacks", key: "t" },
+  { path: "nodes", title: "Nodes", key: "n" },
+  { path: "networks", title: "Networks", key: "w" },
+  { path: "secrets", title: "Secrets", key: "e" },
+  { path: "configs", title: "Configs", key: "c" },
+] as const;

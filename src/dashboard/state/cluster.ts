@@ -1,0 +1,47 @@
+import type {
+  ChangesJson,
+  ClusterChangesJson,
+  ConsoleDaemonJson,
+  ConsoleProblemJson,
+} from "../../rest/wire/console.ts";
+import type { NodeJson } from "../../rest/wire/node.ts";
+import type { ServiceJson } from "../../rest/wire/service.ts";
+import type { TaskJson } from "../../rest/wire/task.ts";
+
+/** The cluster's objects by ID. Objects and maps keep their identity until they change. */
+export interface Cluster {
+  /** Undefined until the cluster has been read once. */
+  readonly daemon?: ConsoleDaemonJson | undefined;
+  readonly problem?: ConsoleProblemJson | undefined;
+  readonly nodes: ReadonlyMap<string, NodeJson>;
+  readonly services: ReadonlyMap<string, ServiceJson>;
+  readonly tasks: ReadonlyMap<string, TaskJson>;
+}
+
+export const emptyCluster: Cluster = { nodes: new Map(), services: new Map(), tasks: new Map() };
+
+/** Pure: the cluster after a message of the server. */
+export function applyChanges(cluster: Cluster, changes: ClusterChangesJson): Cluster {
+  return {
+    daemon: changes.daemon,
+    problem: changes.problem,
+    nodes: applyTo(cluster.nodes, changes.nodes),
+    services: applyTo(cluster.services, changes.services),
+    tasks: applyTo(cluster.tasks, changes.tasks),
+  };
+}
+
+export function nodeName(node: NodeJson): string {
+  return node.Description.Hostname || node.ID;
+}
+
+function applyTo<T extends { ID: string }>(
+  objects: ReadonlyMap<string, T>,
+  { changed, removed }: ChangesJson<T>,
+): ReadonlyMap<string, T> {
+  if (changed.length + removed.length === 0) return objects;
+  const next = new Map(objects);
+  for (const id of removed) next.delete(id);
+  for (const object of changed) next.set(object.ID, object);
+  return next;
+}

@@ -1,0 +1,46 @@
+import type { NodeJson } from "../../rest/wire/node.ts";
+import type { ServiceJson } from "../../rest/wire/service.ts";
+import type { TaskJson } from "../../rest/wire/task.ts";
+
+/** Each tone has its own colour and shape. */
+export type Tone = "good" | "busy" | "bad" | "idle";
+
+export interface Health {
+  readonly tone: Tone;
+  readonly text: string;
+}
+
+export function taskHealth({ Status, DesiredState }: TaskJson): Health {
+  const text = Status.State ?? "new";
+  if (["failed", "rejected", "orphaned"].includes(text)) return { tone: "bad", text };
+  if (["complete", "shutdown", "remove"].includes(text)) return { tone: "idle", text };
+  if (DesiredState === "shutdown" || DesiredState === "remove") {
+    return { tone: "idle", text: "stopping" };
+  }
+  if (text === "running") return { tone: "good", text };
+  return { tone: Status.Err ? "bad" : "busy", text };
+}
+
+export function nodeHealth({ Status, Spec, ManagerStatus }: NodeJson): Health {
+  const text = Status.State ?? "unknown";
+  if (text !== "ready") return { tone: text === "unknown" ? "busy" : "bad", text };
+  if (ManagerStatus?.Reachability === "unreachable") return { tone: "bad", text: "unreachable" };
+  if (Spec.Availability === "drain") return { tone: "idle", text: "drained" };
+  if (Spec.Availability === "pause") return { tone: "idle", text: "paused" };
+  return { tone: "good", text };
+}
+
+export function serviceHealth({ ServiceStatus, UpdateStatus, JobStatus }: ServiceJson): Health {
+  const { RunningTasks = 0, DesiredTasks = 0 } = ServiceStatus ?? {};
+  const update = UpdateStatus?.State;
+  if (update === "paused") return { tone: "bad", text: "update paused" };
+  if (update === "rollback_paused") return { tone: "bad", text: "rollback paused" };
+  if (update === "updating") return { tone: "busy", text: "updating" };
+  if (update === "rollback_started") return { tone: "busy", text: "rolling back" };
+  if (JobStatus !== undefined) {
+    return RunningTasks > 0 ? { tone: "good", text: "running" } : { tone: "idle", text: "idle" };
+  }
+  if (DesiredTasks === 0) return { tone: "idle", text: "stopped" };
+  if (RunningTasks >= DesiredTasks) return { tone: "good", text: "running" };
+  return RunningTasks === 0 ? { tone: "bad", text: "down" } : { tone: "busy", text: "degraded" };
+}
