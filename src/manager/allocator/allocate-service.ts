@@ -4,6 +4,7 @@ import type { Network } from "../../gen/skep/Network.ts";
 import type { PortConfig } from "../../gen/skep/PortConfig.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { VirtualIp } from "../../gen/skep/VirtualIp.ts";
+import { fullSubnetsReason } from "../../model/networks/full-subnets.ts";
 import { hostNetwork } from "../../model/networks/host-network.ts";
 import type { Outcome } from "./allocate-network.ts";
 import { dynamicPorts, type Ledger } from "./ledger.ts";
@@ -67,9 +68,8 @@ export function missingAddressReason(
   const pool = ledger.pool(network.id);
   if (pool === undefined) return `network ${name} has no subnet yet`;
   if (requested !== undefined) return `network ${name}: address ${requested} is already in use`;
-  const subnets = pool.subnets.filter((subnet) => familyOf(subnet) === family).join(" or ");
-  const all = family === 4 ? `all ${pool.capacity}` : "all";
-  return `network ${name}: no free address in ${subnets}, ${all} are in use`;
+  const subnets = pool.subnets.filter((subnet) => familyOf(subnet) === family);
+  return fullSubnetsReason(name, subnets, family === 4 ? pool.capacity : undefined);
 }
 
 /** Explains the effect of a full ingress network, and how to solve it. */

@@ -10,7 +10,12 @@ export type DesiredState = Extract<
 
 /** The actions that orchestration decisions return. `apply-action.ts` applies them. */
 export type Action =
-  | { readonly kind: "createTask"; readonly task: Task }
+  | {
+      readonly kind: "createTask";
+      readonly task: Task;
+      /** The spec version that the decision was based on, if the task has an older one. */
+      readonly specVersion?: number;
+    }
   | { readonly kind: "setDesired"; readonly taskId: string; readonly desired: DesiredState }
   /** Sets an observed state that an agent cannot report (its node is lost) or must not decide (constraints). */
   | {

@@ -28,7 +28,7 @@ export function applyAction(tx: ActionStore, action: Action, nowMs: number): voi
     case "createTask": {
       const service = tx.get("service", action.task.serviceId);
       if (service === undefined || service.pendingDelete) return;
-      if (specVersionOf(service) !== specVersionOf(action.task)) return;
+      if (specVersionOf(service) !== (action.specVersion ?? specVersionOf(action.task))) return;
       tx.create("task", action.task);
       return;
     }

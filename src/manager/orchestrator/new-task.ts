@@ -23,7 +23,7 @@ export function createTask(
   key: SlotKey,
   desired: DesiredState,
   context: DecisionContext,
-): Action {
+): Extract<Action, { kind: "createTask" }> {
   return {
     kind: "createTask",
     task: {

@@ -6,6 +6,8 @@ import { promotionTimeMs, replacementTimeMs } from "./restart-policy.ts";
 import { isMoving, isOccupied, type Slot } from "./slots.ts";
 import { isUnassigned, type NodeLookup, observedState, stopTask } from "./task-facts.ts";
 import { keepsPlace } from "./updates/handover.ts";
+import { planStandIn } from "./updates/stand-in.ts";
+import { isUpdating } from "./updates/update.ts";
 
 /** How the slots of a service are supervised. */
 export interface SlotRules {
@@ -38,10 +40,13 @@ export function superviseSlot(
   }
   const surplus = surplusTasks(slot, rules.startFirst || isMoving(slot));
   actions.push(...surplus.map(stopTask));
+  if (rules.mayCreate(slot)) actions.push(...planStandIn(service, slot, nodes, context));
   for (const task of [...slot.clean, ...slot.dirty]) {
     if (task.desiredState !== "READY" || surplus.includes(task)) continue;
     // The wait for a predecessor begins only when that one has been asked to stop.
     if (slot.dirty.some((old) => old !== task && !isUnassigned(old))) continue;
+    // A successor without a place stays READY, so that it also waits for an old task that is restarted meanwhile.
+    if (isUpdating(service) && isUnassigned(task) && slot.clean.includes(task)) continue;
     const atMs = promotionTimeMs(task, slot.tasks, nodes);
     if (atMs <= context.nowMs) {
       actions.push({ kind: "setDesired", taskId: task.id, desired: rules.desiredState });

@@ -6,8 +6,14 @@ import type { Action } from "../actions.ts";
 import { createTask, type DecisionContext } from "../new-task.ts";
 import { isOccupied, nodeSlot, type Slot, slotsOf } from "../slots.ts";
 import { superviseSlot } from "../supervise-slot.ts";
-import { keepsTasks, type NodeLookup, stopTask } from "../task-facts.ts";
-import { isStartFirst, planUpdate } from "../updates/update.ts";
+import {
+  isUnassigned,
+  keepsTasks,
+  type NodeLookup,
+  specVersionOf,
+  stopTask,
+} from "../task-facts.ts";
+import { isStartFirst, isUpdating, planUpdate } from "../updates/update.ts";
 
 /** Nodes that can also be iterated. */
 export interface NodeList extends NodeLookup {
@@ -24,6 +30,12 @@ export function reconcileGlobal(
   const slots = slotsOf(service, tasks, nodes, nodeSlot);
   const slotByNode = new Map(slots.map((slot) => [slot.key.nodeId, slot]));
   const eligible = eligibleNodes(service, nodes);
+  if (eligible.size === 0) {
+    for (const slot of slots) {
+      const node = nodes.get(slot.key.nodeId);
+      if (keepsTasks(node) && isExcludedByUpdate(service, slot, node)) eligible.set(node.id, node);
+    }
+  }
   const actions: Action[] = [];
   const rules = {
     desiredState: "RUNNING",
@@ -58,6 +70,18 @@ export function eligibleNodes(service: Service, nodes: NodeList): Map<string, No
 /** Whether the node keeps its tasks but accepts no new ones. */
 export function isPaused(node: Node | undefined): boolean {
   return node?.spec?.availability === "PAUSE";
+}
+
+/**
+ * Whether it is an update that excludes the slot's node, and not a change of the node. If the update excludes all
+ * nodes, such a slot keeps its task, and gets a successor whose status names the problem.
+ */
+function isExcludedByUpdate(service: Service, slot: Slot, node: Node): boolean {
+  const old = slot.tasks.findLast((task) => !isUnassigned(task));
+  if (old === undefined || (!isOccupied(slot) && slot.lost.length === 0)) return false;
+  if (!isUpdating(service) && (node.meta?.version?.index ?? 0) > specVersionOf(service))
+    return false;
+  return matchesConstraints((old.spec?.placement?.constraints ?? []).map(parseConstraint), node);
 }
 
 /** Stops the tasks on a node that is no longer eligible. */

@@ -1,6 +1,6 @@
-import { formatSubnet, parseSubnet } from "../../../base/ip.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import { hasClaim } from "../../../model/claim.ts";
+import { needsAddressOf } from "../../../model/networks/full-subnets.ts";
 import { isUnassigned, observedState } from "../task-facts.ts";
 
 /**
@@ -9,17 +9,14 @@ import { isUnassigned, observedState } from "../task-facts.ts";
  * 0033).
  */
 export function keepsPlace(old: Task, next: Task, startFirst: boolean): boolean {
-  if (old.desiredState !== "RUNNING" || isUnassigned(old) || hasClaim(next)) return false;
+  if (old.desiredState !== "RUNNING" || hasClaim(next)) return false;
+  if (isUnassigned(old)) return fitsNowhere(next);
   const overlaps = startFirst && next.desiredState !== "READY";
   if (isUnassigned(next)) return overlaps || !needsAddressOf(old, next);
   return overlaps && observedState(old) === "RUNNING" && observedState(next) !== "RUNNING";
 }
 
-// The allocator names the subnet that is full in the status of a NEW task.
-function needsAddressOf(old: Task, { status }: Task): boolean {
-  if (status?.state !== "NEW" || status.err === "") return false;
-  return old.networks.some(
-    ({ addresses: [address] }) =>
-      address !== undefined && status.err.includes(` ${formatSubnet(parseSubnet(address))}`),
-  );
+/** Whether the scheduler has looked for a place for the task, and has found none. */
+export function fitsNowhere({ status }: Task): boolean {
+  return status?.state === "PENDING" && status.err !== "";
 }

@@ -3,6 +3,7 @@ import { must } from "../../../../src/base/assert.ts";
 import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
 import { isUnassigned } from "../../../../src/manager/orchestrator/task-facts.ts";
 import { isServing } from "../../../../src/model/networks/endpoint-assignments.ts";
+import { toTimestamp } from "../../../../src/model/time.ts";
 import { nodeInfoOf } from "../../../../src/scheduler/node-info.ts";
 import { Pipeline } from "../../../../src/scheduler/pipeline.ts";
 import { aNetwork, aNode } from "../../../support/builders.ts";
@@ -129,6 +130,16 @@ describe("the handover from an old task to its successor", function () {
       given: [2, { global: {} }, cpus(5)],
       want: ["v1@1 v1@2", 2],
     },
+    {
+      name: "keeps global tasks if no node meets the new constraints",
+      given: [2, { global: {} }, nowhere],
+      want: ["v1@1 v1@2", 2],
+    },
+    {
+      name: "takes global tasks off the nodes that are excluded, if one is left",
+      given: [2, { global: {} }, { task: { placement: { constraints: ["node.id==node2"] } } }],
+      want: ["v2@2", 0],
+    },
   ];
   for (const { name, given, want } of cases) {
     it(name, async () => {
@@ -141,6 +152,51 @@ describe("the handover from an old task to its successor", function () {
       assert.deepEqual([serving(), Math.min(...counts)], want);
     });
   }
+
+  async function crashAll(): Promise<void> {
+    const { store, clock } = leader.memory;
+    const timestamp = toTimestamp(clock.now());
+    await store.update((tx) => {
+      for (const task of leader.tasks.filter(isServing)) {
+        tx.update("task", {
+          ...task,
+          status: { ...must(task.status, "the status"), state: "FAILED", timestamp },
+        });
+      }
+    });
+    await leader.settle();
+    assert.equal(serving(), "");
+    await clock.run(5_000);
+    await leader.settle();
+  }
+
+  for (const [name, spec] of Object.entries({
+    replicated: replicas(2),
+    global: { global: {} },
+    "start-first": { ...replicas(2), ...startFirst },
+  })) {
+    it(`restarts the old tasks of a ${name} service while their successors fit nowhere`, async () => {
+      await update(2, spec, nowhere);
+      await crashAll();
+      await crashAll();
+      assert.match(serving(), /^v1@. v1@.$/);
+      leader.memory.seed("node", aNode({ id: "none" }));
+      await leader.settle();
+      assert.match(serving(), /^v2@( v2@)?$/);
+    });
+  }
+
+  it("restarts an old task no more often than its own policy allows", async () => {
+    await update(
+      1,
+      { ...replicas(1), task: { restart: { condition: "RESTART_ANY", maxAttempts: 1 } } },
+      nowhere,
+    );
+    await crashAll();
+    assert.equal(serving(), "v1@1");
+    await crashAll();
+    assert.equal(serving(), "");
+  });
 
   it("says what is missing besides the old task's resources, and can be taken back", async () => {
     const before = { ...replicas(1), ...cpus(3) };
