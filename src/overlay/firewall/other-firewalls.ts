@@ -30,7 +30,9 @@ export async function addExceptions(
       await applyNft(planNftExceptions({ chain, own: ownChain, exceptions, present }));
     } catch (error) {
       // Only its owner can change a table with the owner flag. `findRefusals` then finds what it refuses.
-      if (!errorMessage(error).includes("Operation not permitted")) throw error;
+      // A firewall that reloads may have deleted the table or the rule, which causes another check.
+      if (!/Operation not permitted|No such file or directory/.test(errorMessage(error)))
+        throw error;
     }
   }
   for (const family of families.filter(usesLegacyRules)) {

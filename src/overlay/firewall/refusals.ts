@@ -50,7 +50,9 @@ async function nftBaseChains(): Promise<BaseChain[]> {
     const ofIptables = key === "ip filter" ? await iptablesBaseChains("iptables-nft") : [];
     baseChains.push(...ofIptables);
     if (ofIptables.length > 0) continue;
-    const listing = await runIn(undefined, "nft", ["-j", "list", "table", ...key.split(" ")]);
+    const listing = await tryIn(undefined, "nft", ["-j", "list", "table", ...key.split(" ")]);
+    // A firewall that reloads may have deleted the table. Its return causes another check.
+    if (listing.exitCode !== 0) continue;
     const chains = nftChains(listing.stdout);
     for (const { family, table, name, hook, policy } of bases) {
       if (`${family} ${table}` !== key) continue;
