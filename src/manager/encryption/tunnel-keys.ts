@@ -10,7 +10,7 @@ import type { Reconciler } from "../../store/reconcile-loop.ts";
 export const renewalMs = 12 * 3_600_000;
 const seedBytes = 32;
 
-/** Creates and renews the keys of encrypted networks. A cluster that never had such a network has no keys. */
+/** Creates and renews the keys of encrypted networks. They are deleted with the last such network. */
 export function tunnelKeysReconciler(random: Random): Reconciler {
   const newSeed = (): Buffer => Buffer.from(random.bytes(seedBytes));
   return {
@@ -21,11 +21,14 @@ export function tunnelKeysReconciler(random: Random): Reconciler {
         event.table === "cluster" || (event.table === "node" && event.kind !== "update");
       return matters && view.cluster()?.tunnelKeys ? ["keys"] : [];
     },
-    allKeys: (view) => ([...view.all("network")].some(isEncrypted) ? ["keys"] : []),
+    allKeys: (view) =>
+      view.cluster()?.tunnelKeys || [...view.all("network")].some(isEncrypted) ? ["keys"] : [],
     reconcile(view, _key, { nowMs }) {
       const cluster = view.cluster();
-      if (cluster === undefined || ![...view.all("network")].some(isEncrypted)) {
-        return { changes: [] };
+      if (cluster === undefined) return { changes: [] };
+      if (![...view.all("network")].some(isEncrypted)) {
+        const { tunnelKeys, ...withoutKeys } = cluster;
+        return { changes: tunnelKeys ? [(tx) => tx.update("cluster", withoutKeys)] : [] };
       }
       const nodeIds = [...view.all("node")].map(({ id }) => id);
       const tunnelKeys = nextTunnelKeys(cluster, nodeIds, nowMs, newSeed);

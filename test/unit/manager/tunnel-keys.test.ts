@@ -1,8 +1,14 @@
 import assert from "node:assert/strict";
 import type { ClusterInput } from "../../../src/gen/skep/Cluster.ts";
 import { withoutKeys } from "../../../src/manager/control/clusters.ts";
-import { nextTunnelKeys, renewalMs } from "../../../src/manager/encryption/tunnel-keys.ts";
+import {
+  nextTunnelKeys,
+  renewalMs,
+  tunnelKeysReconciler,
+} from "../../../src/manager/encryption/tunnel-keys.ts";
 import { aCluster } from "../../support/builders.ts";
+import { createMemoryStore } from "../../support/memory-proposer.ts";
+import { seededRandom } from "../../support/seeded-random.ts";
 
 describe("the keys of encrypted networks", () => {
   const startMs = 1_700_000_000_000;
@@ -14,6 +20,18 @@ describe("the keys of encrypted networks", () => {
 
   it("stay as they are until a renewal is due", () => {
     assert.deepEqual(next({}, renewalMs - 1), aCluster({ tunnelKeys }).tunnelKeys);
+  });
+
+  it("are deleted when no encrypted network is left", async () => {
+    const memory = createMemoryStore();
+    memory.seed("cluster", aCluster({ tunnelKeys }));
+    const { changes } = tunnelKeysReconciler(seededRandom(1)).reconcile(
+      memory.store.view(),
+      "keys",
+      { nowMs: startMs, newId: () => "" },
+    );
+    await memory.store.batch(changes);
+    assert.ok(!memory.store.view().cluster()?.tunnelKeys);
   });
 
   const renewals: readonly { name: string; given?: ClusterInput; afterMs?: number }[] = [
