@@ -155,6 +155,7 @@ export class FakeCluster implements ClusterApi {
     paths: [],
     problems: [],
     omitted: 0,
+    warnings: [],
   });
 
   readonly dryRun: ClusterApi["dryRun"] = async ({ services }) => ({

@@ -97,7 +97,7 @@ function makeLocalNode(deps: BackendDeps): LocalNode {
     initSwarm: (options) => swarm.init(options),
     joinSwarm: (options, signal) => swarm.join(options, signal),
     swarmWarnings: () => swarm.warnings(),
-    portWarnings: (ports) => portWarnings(ports).catch(() => []),
+    portWarnings: (ports) => portWarnings(ports, clusterApi(swarm)).catch(() => []),
     leaveSwarm: (force) => swarm.leave(force),
     backupSwarm: ({ stale }) =>
       makeBackup(managerOf(swarm), { nodeId: swarm.state().nodeId, stale }, { clock, random }),

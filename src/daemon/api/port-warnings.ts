@@ -1,23 +1,26 @@
 import { hostname } from "node:os";
 import type { PortConfig } from "../../gen/skep/PortConfig.ts";
 import { heldPortNote } from "../../model/held-port-note.ts";
-import { planHolders } from "../../overlay/host/held-ports.ts";
-import { hostListeners } from "../../overlay/kernel/listeners.ts";
-import { describeHeldPorts } from "../../worker/agent/held-ports.ts";
+import type { Backend } from "../../rest/backend.ts";
+import { findHeldPorts } from "../../worker/agent/held-ports.ts";
 
-/** Warns of programs of this host that will keep ports which a service is about to publish. */
-export async function portWarnings(ports: readonly PortConfig[]): Promise<string[]> {
-  const published = new Set(
-    ports
-      .filter(({ publishMode, publishedPort }) => publishMode === "INGRESS" && publishedPort !== 0)
-      .map(({ publishedPort, protocol }) => `${publishedPort}/${protocol.toLowerCase()}`),
-  );
-  const find = async (withPrograms: boolean) =>
-    planHolders(await hostListeners(withPrograms), published, {
-      published: new Set(),
-      holders: [],
-    });
-  if (published.size === 0 || (await find(false)).length === 0) return [];
-  const held = describeHeldPorts(await find(true)).map((one) => ({ ...one, node: hostname() }));
-  return held.length === 0 ? [] : [heldPortNote(held)];
+/** No network has this name, so a leader of an earlier version refuses the request instead of probing all networks. */
+const noNetwork = "(ports)";
+
+/** Warns of programs on the nodes that will keep ports which a service is about to publish. */
+export async function portWarnings(
+  configs: readonly PortConfig[],
+  cluster: Pick<Backend["cluster"], "checkNetwork">,
+): Promise<string[]> {
+  const ports = configs
+    .filter(({ publishMode, publishedPort }) => publishMode === "INGRESS" && publishedPort !== 0)
+    .map(({ publishedPort, protocol }) => `${publishedPort}/${protocol.toLowerCase()}`);
+  if (ports.length === 0) return [];
+  // This host is also examined directly, because the leader may be busy with another check.
+  const [survey, own] = await Promise.all([
+    cluster.checkNetwork({ ref: noNetwork, ports }).catch(() => undefined),
+    findHeldPorts(ports),
+  ]);
+  if (survey !== undefined && survey.warnings.length > 0) return survey.warnings;
+  return own.length === 0 ? [] : [heldPortNote(own.map((one) => ({ ...one, node: hostname() })))];
 }

@@ -9,6 +9,7 @@ import { judgePaths } from "./judge-paths.ts";
 import { type Outcome, pathsByNodes, summaryOf } from "./paths.ts";
 import { planOrders, trialGroup, trialId } from "./plan-orders.ts";
 import { groupsOf, hostnameOf, type Member, planProbes } from "./plan-probes.ts";
+import { surveyPorts } from "./survey-ports.ts";
 
 /** The maximum number of problems in a response. The measurements of their paths are reported regardless. */
 const problemsMax = 200;
@@ -21,10 +22,18 @@ export function networkCheckMethods({
   random,
 }: ControlDeps): Pick<ControlMethods, "checkNetwork"> {
   return {
-    async checkNetwork({ ref }) {
+    async checkNetwork({ ref, ports }) {
       await readBarrier();
       const orders = probeOrders?.();
       if (orders === undefined) throw new ClusterError("NOT_LEADER", "the leader is not ready yet");
+      if (ports.length > 0) {
+        return {
+          paths: [],
+          problems: [],
+          omitted: 0,
+          warnings: await surveyPorts(ports, store.view(), orders),
+        };
+      }
       const only = ref === "" ? undefined : resolve(store.view(), "network", ref);
       const groups = groupsOf(store.view(), only);
       const [hosts = []] = groups;
@@ -61,6 +70,7 @@ export function networkCheckMethods({
         paths: paths.flat().map(summaryOf),
         problems: [...distinct.values()].slice(0, problemsMax),
         omitted,
+        warnings: [],
       };
     },
   };

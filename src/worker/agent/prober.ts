@@ -14,6 +14,7 @@ import type { Overlay } from "../../overlay/overlay.ts";
 import { probeTargets } from "../../overlay/probes/probe-targets.ts";
 import { makeTrialNetwork, type TrialSettings } from "../../overlay/probes/trial-network.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
+import { findHeldPorts } from "./held-ports.ts";
 
 const reportTimeoutMs = 5_000;
 /** The sources begin this far apart, because each starts a program. */
@@ -52,7 +53,7 @@ export class Prober {
     });
   }
 
-  async #carryOut({ id, probes, trial }: ProbeOrder): Promise<void> {
+  async #carryOut({ id, probes, trial, ports }: ProbeOrder): Promise<void> {
     const sourceOf = ({ networkId, source }: Probe): string => `${networkId}/${source}`;
     const sources = new Map(probes.map((probe) => [sourceOf(probe), probe]));
     const results = new Map<Probe, ProbeResultInput | undefined>();
@@ -72,7 +73,11 @@ export class Prober {
       this.#leader,
       "Dispatcher",
       "ReportProbes",
-      { orderId: id, results: probes.map((probe) => results.get(probe) ?? {}) },
+      {
+        orderId: id,
+        results: probes.map((probe) => results.get(probe) ?? {}),
+        heldPorts: await findHeldPorts(ports),
+      },
       { timeoutMs: reportTimeoutMs },
     );
   }

@@ -107,6 +107,21 @@ describe("a check of the networks", () => {
     assert.equal(plan(9, 4), "ab,ac,bc,ca +2");
   });
 
+  it("waits for a survey of ports, which leaves out slow nodes", async () => {
+    const clock = new FakeClock();
+    const orders = new ProbeOrders({ clock, random: seededRandom(1) }, () => {});
+    const survey = orders.survey(["a", "slow"], ["22/tcp"]);
+    const check = orders.run(new Map());
+    const heldPorts = [{ port: "22/tcp", address: "", program: "sshd" }];
+    orders.report("a", {
+      orderId: orders.orderFor("a").probeOrder?.id ?? "",
+      results: [],
+      heldPorts,
+    });
+    await clock.advance(1_000);
+    assert.deepEqual(await Promise.all([survey, check]), [new Map([["a", heldPorts]]), new Map()]);
+  });
+
   it("runs alone, and ends without the nodes that send no fitting report", async () => {
     const clock = new FakeClock();
     const orders = new ProbeOrders({ clock, random: seededRandom(1) }, () => {});
@@ -115,9 +130,9 @@ describe("a check of the networks", () => {
     const running = orders.run(probes);
     await assert.rejects(orders.run(probes), /another check/);
     const orderId = orders.orderFor("a").probeOrder?.id ?? "";
-    orders.report("a", { orderId, results: [sound] });
-    orders.report("b", { orderId, results: [] });
-    orders.report("b", { orderId: "earlier", results: [sound] });
+    orders.report("a", { orderId, results: [sound], heldPorts: [] });
+    orders.report("b", { orderId, results: [], heldPorts: [] });
+    orders.report("b", { orderId: "earlier", results: [sound], heldPorts: [] });
     await clock.advance(20_000);
     assert.deepEqual(await running, new Map([["a", [sound]]]));
     assert.deepEqual(orders.orderFor("b"), {});
