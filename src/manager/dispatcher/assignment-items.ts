@@ -15,11 +15,11 @@ import { mayStillRun } from "../../model/may-still-run.ts";
 import { drainPeriodMs, keepSourcePorts } from "../../model/networks/balancer-labels.ts";
 import { isServing } from "../../model/networks/endpoint-assignments.ts";
 import { isOverlay } from "../../model/networks/network-drivers.ts";
+import { taskHostname } from "../../model/networks/task-hostname.ts";
 import { taskName } from "../../model/task-name.ts";
 import { atLeast } from "../../model/task-state.ts";
 import { toDuration } from "../../model/time.ts";
 import { stackLabel } from "../../model/validate/annotations.ts";
-import { taskHostname } from "./task-hostname.ts";
 
 /** The key of an assignment within a node's set: "task/ID", "endpoint/NETWORK/TASK" and so on. */
 export type ItemKey = `${ItemKind}/${string}`;

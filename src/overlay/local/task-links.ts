@@ -2,7 +2,7 @@ import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
 import type { EndpointOptions } from "../../model/networks/endpoint-options.ts";
 import { listLinks } from "../kernel/commands.ts";
 import { namespaceExists } from "../kernel/namespace-file.ts";
-import type { LocalNetworkRequest } from "./local-network.ts";
+import type { LocalNetworkRequest, LocalSandbox } from "./local-network.ts";
 import type { NetworkRegistry } from "./network-registry.ts";
 import type { SandboxRegistry } from "./sandbox-registry.ts";
 
@@ -26,9 +26,19 @@ export class TaskLinks {
     this.#sandboxes = sandboxes;
   }
 
+  /** The tasks of this node that have such links. */
+  tasks(): readonly LocalSandbox[] {
+    return this.#sandboxes.all().filter(({ taskNamespace }) => taskNamespace !== undefined);
+  }
+
   /** Adds the links to the task's namespace. Throws the errors of `NetworkRegistry.create` and `SandboxRegistry.open`. */
   async connect(
-    task: { readonly containerId: string; readonly name: string; readonly taskNamespace: string },
+    task: {
+      readonly containerId: string;
+      readonly name: string;
+      readonly hostname: string;
+      readonly taskNamespace: string;
+    },
     links: readonly TaskLink[],
   ): Promise<void> {
     if (links.length === 0) return;
@@ -46,7 +56,7 @@ export class TaskLinks {
         if (this.#networks.find(network.swarmId) === undefined)
           await this.#networks.create(network);
       }
-      await this.#sandboxes.open({ ...task, hostname: "", endpoints, ports: [] });
+      await this.#sandboxes.open({ ...task, endpoints, ports: [] });
     });
   }
 

@@ -7,6 +7,7 @@ import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { ImageStore } from "../../image/image-store.ts";
 import { usesHostNetwork } from "../../model/networks/host-network.ts";
+import { taskHostname } from "../../model/networks/task-hostname.ts";
 import { containerIdOf } from "../../model/task-name.ts";
 import { durationMs } from "../../model/time.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
@@ -166,11 +167,12 @@ export class ContainerTasks implements TaskController {
       container.registryAuth,
       signal,
     );
+    const node = this.#deps.describe();
+    const hostname = taskHostname(task, { id: this.#deps.nodeId, description: node });
     const networkNamespacePath = usesHostNetwork(task.spec)
       ? undefined
-      : await networking.attach(task, id, signal);
+      : await networking.attach(task, id, hostname, signal);
     const assignments = this.#deps.assignments();
-    const node = this.#deps.describe();
     const layerPaths = images.layerPaths(image);
     const mounts = await volumes.prepare({
       containerId: id,

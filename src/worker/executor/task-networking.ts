@@ -1,6 +1,7 @@
 import type { Clock } from "../../base/clock.ts";
 import { sleep } from "../../base/clock.ts";
 import { ClusterError } from "../../base/errors.ts";
+import { localNames } from "../../dns/local-names.ts";
 import { NameIndex } from "../../dns/name-index.ts";
 import type { DnsServer } from "../../dns/server.ts";
 import { makeZone, type Zone } from "../../dns/zone.ts";
@@ -61,7 +62,12 @@ export class TaskNetworking {
   }
 
   /** Creates the network namespace of a task with its addresses and its resolver. Returns the namespace's path. */
-  async attach(task: Task, containerId: string, signal: AbortSignal): Promise<string> {
+  async attach(
+    task: Task,
+    containerId: string,
+    hostname: string,
+    signal: AbortSignal,
+  ): Promise<string> {
     await this.networksReady(task, signal);
     const { attachments, links } = planTaskLinks(task, this.#set);
     const internalOnly =
@@ -78,9 +84,10 @@ export class TaskNetworking {
       external: !internalOnly,
     });
     await this.#deps.taskLinks.connect(
-      { containerId, name: taskName(task), taskNamespace: namespacePath },
+      { containerId, name: taskName(task), hostname, taskNamespace: namespacePath },
       links,
     );
+    if (links.length > 0) this.#zones.clear();
     await this.#serveNames(task, containerId, namespacePath);
     return namespacePath;
   }
@@ -102,9 +109,9 @@ export class TaskNetworking {
   }
 
   async detach(containerId: string): Promise<void> {
-    this.#zones.delete(containerId);
     await this.#deps.dns.removeSandbox(containerId);
     await this.#deps.taskLinks.disconnect(containerId);
+    this.#zones.clear();
     await this.#deps.overlay.removeSandbox(containerId);
   }
 
@@ -149,8 +156,27 @@ export class TaskNetworking {
     const stack = task.serviceAnnotations?.labels[stackLabel] ?? "";
     const dnsOptions = task.spec?.container?.dns?.options ?? [];
     // Resolvers cache answers as long as they get the same zone object, so a change needs a new one.
-    const zone = makeZone({ attachments, ownNames, stack, dnsOptions }, this.#names);
+    const zone = makeZone(
+      { attachments, ownNames, stack, dnsOptions },
+      this.#names,
+      ...this.#neighbours(task),
+    );
     this.#zones.set(containerId, { set, zone });
     return zone;
+  }
+
+  // Only this node knows the addresses that it has given out on macvlan, ipvlan and bridge networks.
+  #neighbours(task: Task): NameIndex[] {
+    const networks = task.networks.flatMap(({ networkId }) => {
+      const network = this.#set.network.get(networkId);
+      return network?.localSpec ? { ...network, hasNames: true } : [];
+    });
+    if (networks.length === 0) return [];
+    const tasks = this.#deps.taskLinks
+      .tasks()
+      .map((one) => ({ ...one, hostnames: [one.hostname] }));
+    const index = new NameIndex();
+    index.update(localNames(networks, tasks));
+    return [index];
   }
 }

@@ -1,13 +1,16 @@
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Task } from "../../gen/skep/Task.ts";
-import { fillPlaceholders } from "../../model/placeholder.ts";
-import { placeholderContext } from "../../model/placeholder-context.ts";
+import { fillPlaceholders } from "../placeholder.ts";
+import { placeholderContext } from "../placeholder-context.ts";
 
 /** The maximum length of a DNS name. A longer hostname is not sent to other nodes. */
 const hostnameMax = 253;
 
 /** The hostname that a service gives its task, by which its neighbours can resolve it; "" if there is none. */
-export function taskHostname(task: Task, node: Node | undefined): string {
+export function taskHostname(
+  task: Task,
+  node: Pick<Node, "id" | "description"> | undefined,
+): string {
   const text = task.spec?.container?.hostname ?? "";
   if (text === "" || !node?.description) return "";
   try {
