@@ -9,6 +9,8 @@ import { setSocketOption } from "./socket-options.ts";
 
 const afInet = 2;
 const afInet6 = 10;
+const afNetlink = 16;
+const netlinkNetfilter = 12;
 const sockStream = 1;
 const sockDatagram = 2;
 const sockNonblock = 0x800;
@@ -16,6 +18,7 @@ const sockCloexec = 0x80000;
 
 const libc = koffi.load(null);
 const sysSocket = libc.func("int socket(int domain, int type, int protocol)");
+const sysGetsockname = libc.func("int getsockname(int fd, uint8_t *address, uint32_t *length)");
 const sysBind = libc.func("int bind(int fd, const uint8_t *address, uint32_t length)");
 
 /**
@@ -42,10 +45,31 @@ export function bindInNamespace(
 
 /** Creates an unbound socket in the network namespace at `path`. The caller owns the file descriptor. */
 export function socketInNamespace(path: string, kind: "udp" | "tcp", family: 4 | 6): number {
+  return openSocket(
+    path,
+    family === 4 ? afInet : afInet6,
+    kind === "udp" ? sockDatagram : sockStream,
+    0,
+  );
+}
+
+/** Creates a netlink socket for the nftables of the network namespace at `path`. The caller closes it. */
+export function netfilterSocketIn(path: string): number {
+  return openSocket(path, afNetlink, sockDatagram, netlinkNetfilter);
+}
+
+/** The port of a socket that is bound to this IPv4 address; 0 for any other file. */
+export function boundPort(fd: number, ip: string): number {
+  const address = Buffer.alloc(16);
+  if (sysGetsockname(fd, address, [address.length]) !== 0) return 0;
+  const port = address.readUInt16BE(2);
+  return address.equals(socketAddress(ip, port)) ? port : 0;
+}
+
+function openSocket(path: string, domain: number, type: number, protocol: number): number {
   return inNetworkNamespace(path, () => {
-    const type = (kind === "udp" ? sockDatagram : sockStream) | sockNonblock | sockCloexec;
-    const fd: number = sysSocket(family === 4 ? afInet : afInet6, type, 0);
-    if (fd < 0) throw socketError(`make a ${kind} socket`);
+    const fd: number = sysSocket(domain, type | sockNonblock | sockCloexec, protocol);
+    if (fd < 0) throw socketError(`make a socket in ${path}`);
     return fd;
   });
 }

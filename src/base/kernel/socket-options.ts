@@ -12,6 +12,7 @@ const tcpSynSent = 2;
 const options = {
   SO_REUSEADDR: [solSocket, 2],
   SO_KEEPALIVE: [solSocket, 9],
+  SO_RCVBUFFORCE: [solSocket, 33],
   TCP_KEEPIDLE: [ipprotoTcp, 4],
   TCP_KEEPINTVL: [ipprotoTcp, 5],
   TCP_USER_TIMEOUT: [ipprotoTcp, 18],
