@@ -3,6 +3,7 @@ import type { Clock } from "../../base/clock.ts";
 import type { Random } from "../../base/random.ts";
 import type { ControlDefinition } from "../../gen/skep/Control.ts";
 import type { Store } from "../../store/store.ts";
+import type { Autoscaler } from "../autoscaler/autoscaler.ts";
 import type { ProbeOrders } from "../network-check/probe-orders.ts";
 
 /** The unary methods of the Control service, with decoded requests and complete responses. */
@@ -29,6 +30,8 @@ export interface ControlDeps {
   readonly readBarrier: () => Promise<void>;
   /** Reaches the sessions of the nodes; undefined until the dispatcher runs. */
   readonly probeOrders?: () => ProbeOrders | undefined;
+  /** Knows the reasons of its latest decisions; undefined until the leader's loops run. */
+  readonly autoscaler?: () => Pick<Autoscaler, "explain"> | undefined;
   readonly clock: Clock;
   readonly random: Random;
 }

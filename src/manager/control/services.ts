@@ -4,11 +4,13 @@ import type { JobStatus } from "../../gen/skep/JobStatus.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { UpdateServiceRequest } from "../../gen/skep/UpdateServiceRequest.ts";
+import { withAutoscaledReplicas } from "../../model/autoscale.ts";
 import { scheduleOf } from "../../model/job-schedule.ts";
-import { isJob, isReplicated, serviceModeOf } from "../../model/service-mode.ts";
+import { desiredReplicas, isJob, isReplicated, serviceModeOf } from "../../model/service-mode.ts";
 import { toTimestamp } from "../../model/time.ts";
 import { validateServiceSpec } from "../../model/validate/service.ts";
 import type { Transaction } from "../../store/store-view.ts";
+import { admitSpec } from "../autoscaler/admit-spec.ts";
 import { Holdings } from "../images/holdings.ts";
 import { tagWarnings } from "../images/tag-warnings.ts";
 import { matchesService } from "./filters.ts";
@@ -31,57 +33,58 @@ type ServiceMethods = Pick<
 >;
 
 /** Control methods for services. */
-export function serviceMethods({ store, readBarrier, clock, random }: ControlDeps): ServiceMethods {
+export function serviceMethods(deps: ControlDeps): ServiceMethods {
+  const { store, readBarrier, clock, random } = deps;
+  const explained = (service: Service): Service => deps.autoscaler?.()?.explain(service) ?? service;
   const holdings = new Holdings();
-  function written(id: string) {
+  function written(id: string, specWarnings: readonly string[]) {
     const view = store.view();
     const service = view.get("service", id) ?? null;
     const image = service?.spec?.task?.container?.image ?? "";
     const isNew = image !== service?.previousSpec?.task?.container?.image;
-    return {
-      service,
-      warnings: isNew ? tagWarnings({ view, holdings, nowMs: clock.now() }, image) : [],
-    };
+    const imageWarnings = isNew ? tagWarnings({ view, holdings, nowMs: clock.now() }, image) : [];
+    return { service, warnings: [...specWarnings, ...imageWarnings] };
   }
   return {
     async getService({ ref }) {
       await readBarrier();
-      return { service: resolve(store.view(), "service", ref) };
+      return { service: explained(resolve(store.view(), "service", ref)) };
     },
     async listServices({ filters }) {
       await readBarrier();
       const services = [...store.view().all("service")].filter(
         (service) => !isPendingDelete(service) && matchesService(filters, service),
       );
-      return { services };
+      return { services: services.map(explained) };
     },
     async createService({ spec }) {
       const wanted = required(spec, "the service's spec");
       validateServiceSpec(wanted);
       const id = newId(random);
-      await store.update((tx) => {
-        const resolved = resolveReferences(tx, wanted);
+      const warnings = await store.update((tx) => {
+        const { spec: resolved, warnings } = admitSpec(tx, resolveReferences(tx, wanted));
         checkName(tx, resolved);
         checkPublishedPorts(tx, resolved, id);
         const jobStatus = jobStatusOf(resolved, undefined, clock.now());
         tx.create("service", { id, spec: resolved, specVersion: null, jobStatus });
+        return warnings;
       });
-      return written(id);
+      return written(id, warnings);
     },
     async updateService(request) {
       const wanted = request.rollback ? null : required(request.spec, "the service's spec");
       if (wanted !== null) validateServiceSpec(wanted);
-      const id = await store.update((tx) => {
+      const { id, warnings } = await store.update((tx) => {
         const service = resolve(tx, "service", request.serviceId);
         checkVersion(service, request.version);
-        const updated =
+        const { updated, warnings } =
           wanted === null
-            ? rolledBack(tx, service, clock.now())
+            ? { updated: rolledBack(tx, service, clock.now()), warnings: [] }
             : changed(tx, service, wanted, request, clock.now());
         tx.update("service", updated);
-        return service.id;
+        return { id: service.id, warnings };
       });
-      return written(id);
+      return written(id, warnings);
     },
     async removeService({ ref }) {
       await store.update((tx) => {
@@ -123,7 +126,7 @@ function changed(
   wanted: ServiceSpec,
   request: UpdateServiceRequest,
   nowMs: number,
-): Service {
+): { readonly updated: Service; readonly warnings: string[] } {
   if (wanted.annotations?.name !== service.spec?.annotations?.name) {
     throw new ClusterError("UNIMPLEMENTED", "renaming services is not supported");
   }
@@ -132,15 +135,18 @@ function changed(
   }
   const resolved = resolveReferences(tx, wanted);
   checkPublishedPorts(tx, resolved, service.id);
-  return {
+  const complete = withRegistryAuth(service, resolved, request.registryAuthFrom);
+  const { spec, warnings } = admitSpec(tx, complete, service);
+  const updated = {
     ...service,
-    spec: withRegistryAuth(service, resolved, request.registryAuthFrom),
+    spec,
     specVersion: null, // The store sets the version of this write.
     previousSpec: service.spec,
     previousSpecVersion: service.specVersion,
     updateStatus: null,
     jobStatus: jobStatusOf(resolved, service, nowMs),
   };
+  return { updated, warnings };
 }
 
 /** Swaps the current and the previous spec, so that a second rollback undoes the first. */
@@ -156,7 +162,7 @@ function rolledBack(tx: Transaction, service: Service, nowMs: number): Service {
   checkPublishedPorts(tx, service.previousSpec, service.id);
   return {
     ...service,
-    spec: service.previousSpec,
+    spec: withAutoscaledReplicas(service.previousSpec, desiredReplicas(service)),
     specVersion: null,
     previousSpec: service.spec,
     previousSpecVersion: service.specVersion,

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { BoundedQueue } from "../../base/async/bounded-queue.ts";
 import type { Clock } from "../../base/clock.ts";
 import { ClusterError } from "../../base/errors.ts";
@@ -112,7 +113,17 @@ function attributesOf(event: StoreEvent, isRemoval: boolean): Record<string, str
   const named = isRemoval && event.previous !== undefined ? event.previous : event.object;
   const attributes = { name: named.spec?.annotations?.name ?? "" };
   if (event.table !== "service" || isRemoval) return attributes;
-  return { ...attributes, ...changesOf(event.previous, event.object, event.kind, serviceFacts) };
+  return {
+    ...attributes,
+    ...changesOf(event.previous, event.object, event.kind, serviceFacts),
+    ...autoscaleReason(event.previous, event.object),
+  };
+}
+
+function autoscaleReason(before: Service | undefined, after: Service): Record<string, string> {
+  const change = after.autoscale?.changes[0];
+  if (change === undefined || isDeepStrictEqual(change, before?.autoscale?.changes[0])) return {};
+  return { "autoscale.reason": change.reason };
 }
 
 function changesOf<T>(

@@ -2,6 +2,7 @@ import { errorMessage } from "../../base/errors.ts";
 import { parseSubnet, type Subnet, subnetsOverlap } from "../../base/ip.ts";
 import type { ClusterSpec } from "../../gen/skep/ClusterSpec.ts";
 import type { ExternalCa } from "../../gen/skep/ExternalCa.ts";
+import { checkPrometheusUrl } from "../autoscale.ts";
 import { defaultAddressPools, defaultSubnetSize } from "../defaults.ts";
 import { durationMs } from "../time.ts";
 import { checkLabels } from "./annotations.ts";
@@ -16,6 +17,7 @@ const nodeCertExpiryMinMs = 3_600_000;
 export function validateClusterSpec(spec: ClusterSpec): void {
   checkLabels("cluster", spec.annotations);
   checkSize("cluster", spec);
+  checkPrometheusUrl(spec);
   const heartbeatMs = durationMs(spec.dispatcher?.heartbeatPeriod, 0);
   if (heartbeatMs !== 0 && !(heartbeatMs >= heartbeatMinMs)) {
     throw invalid("dispatcher-heartbeat", "give at least 1s");

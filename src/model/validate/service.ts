@@ -1,5 +1,6 @@
 import type { NetworkAttachmentConfig } from "../../gen/skep/NetworkAttachmentConfig.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
+import { checkAutoscale } from "../autoscale.ts";
 import { checkSchedule } from "../job-schedule.ts";
 import { checkBalancerLabels } from "../networks/balancer-labels.ts";
 import { usesHostNetwork } from "../networks/host-network.ts";
@@ -43,6 +44,7 @@ export function validateServiceSpec(spec: ServiceSpec): void {
   if (usesHostNetwork(task)) checkHostNetwork(spec);
   checkSchedule(spec);
   checkRebalance(spec);
+  checkAutoscale(spec);
   checkBalancerLabels(spec.annotations?.labels);
 }
 

@@ -8,6 +8,7 @@ import { objectJson } from "../fields/common.ts";
 import { nameFor, updateStateNames } from "../fields/enum-names.ts";
 import { omitEmpty, omitUndefined } from "../fields/omit-empty.ts";
 import { timestampJson } from "../fields/time.ts";
+import { autoscaleJson } from "./autoscale.ts";
 import { endpointSpecJson, portJson } from "./endpoint.ts";
 import { serviceSpecJson } from "./service-spec.ts";
 
@@ -35,6 +36,7 @@ export function serviceJson(service: Service, options: ServiceJsonOptions = {}):
     ...omitUndefined({
       UpdateStatus: updateStatusJson(service.updateStatus),
       Rebalancing: service.rebalancing ? true : undefined,
+      Autoscale: autoscaleJson(service),
       ServiceStatus:
         counts === undefined
           ? undefined

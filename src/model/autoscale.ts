@@ -1,0 +1,90 @@
+import {
+  type AutoscalePolicy,
+  autoscaleLabel,
+  parsePolicy,
+  prometheusLabel,
+  withinBounds,
+} from "../base/autoscale/policy.ts";
+import { invalidPolicy } from "../base/autoscale/policy-fields.ts";
+import type { ClusterSpec } from "../gen/skep/ClusterSpec.ts";
+import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
+import { usesHostNetwork } from "./networks/host-network.ts";
+import { isReplicated } from "./service-mode.ts";
+import { invalid } from "./validate/common-checks.ts";
+
+/** The amount of a resource that counts as 100%, in nano-CPUs or bytes. */
+export interface Basis {
+  readonly amount: number;
+  readonly name: string;
+}
+
+/** The autoscaling policy as the user wrote it. */
+export function policyTextOf(spec: ServiceSpec | null): string | undefined {
+  return spec?.annotations?.labels[autoscaleLabel];
+}
+
+/** The policy of a stored spec. An invalid label, which an earlier version may have accepted, counts as none. */
+export function policyOf(spec: ServiceSpec | null): AutoscalePolicy | undefined {
+  try {
+    return spec === null ? undefined : checkAutoscale(spec);
+  } catch {
+    return undefined;
+  }
+}
+
+/** Validates the policy together with the rest of the spec, and returns it. Throws INVALID_ARGUMENT. */
+export function checkAutoscale(spec: ServiceSpec): AutoscalePolicy | undefined {
+  const text = policyTextOf(spec);
+  if (text === undefined) return undefined;
+  const policy = parsePolicy(text);
+  if (!isReplicated({ spec })) {
+    throw invalidPolicy("only replicated services can be autoscaled, not global services or jobs");
+  }
+  if (policy.memory && "percent" in policy.memory && basisOf(spec, "memoryBytes") === undefined) {
+    throw invalidPolicy(
+      `memory=${policy.memory.percent} is a percentage of the memory reservation or limit; set one of them, or give a size such as memory=256m`,
+    );
+  }
+  if (policy.connectionsPerSecond !== undefined && usesHostNetwork(spec.task)) {
+    throw invalidPolicy("connections cannot be counted in the host's network; use cpu or a query");
+  }
+  return policy;
+}
+
+/** What percentages refer to: the reservation, as in Kubernetes, or else the limit. */
+export function basisOf(
+  spec: ServiceSpec | null,
+  resource: "nanoCpus" | "memoryBytes",
+): Basis | undefined {
+  const resources = spec?.task?.resources;
+  return [
+    { amount: resources?.reservations?.[resource] ?? 0, name: "the reservation" },
+    { amount: resources?.limits?.[resource] ?? 0, name: "the limit" },
+  ].find(({ amount }) => amount > 0);
+}
+
+/** If `spec` is autoscaled, gives it these replicas as far as its bounds allow. Other specs stay as they are. */
+export function withAutoscaledReplicas(spec: ServiceSpec, replicas: number): ServiceSpec {
+  const policy = policyOf(spec);
+  if (policy === undefined) return spec;
+  return { ...spec, replicated: { replicas: withinBounds(policy, replicas) } };
+}
+
+/** The URL of the Prometheus server that answers the queries of all policies. */
+export function prometheusUrlOf(spec: ClusterSpec | null | undefined): string | undefined {
+  return spec?.annotations?.labels[prometheusLabel];
+}
+
+/** Throws INVALID_ARGUMENT unless the swarm has no Prometheus server, or one with a plain HTTP or HTTPS URL. */
+export function checkPrometheusUrl(spec: ClusterSpec): void {
+  const text = prometheusUrlOf(spec);
+  if (text === undefined) return;
+  const field = "autoscale-prometheus";
+  if (!/^https?:\/\/[^?#]+$/.test(text) || !URL.canParse(text)) {
+    throw invalid(field, "give the base URL of the server, such as http://10.0.0.5:9090");
+  }
+  const { username, password } = new URL(text);
+  if (username !== "" || password !== "") {
+    throw invalid(field, "omit the credentials, because all who may inspect the swarm see the URL");
+  }
+}
