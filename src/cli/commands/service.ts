@@ -2,6 +2,7 @@ import type { Command } from "commander";
 import type { ServiceJson } from "../../rest/wire/service.ts";
 import type { TaskJson } from "../../rest/wire/task.ts";
 import { formatPort } from "../input/ports.ts";
+import { autoscaleLines } from "../output/autoscale.ts";
 import { addInspect } from "../output/inspect.ts";
 import { formatHelp } from "../output/list.ts";
 import { prettyService } from "../output/pretty-service.ts";
@@ -116,11 +117,15 @@ function addQueries(service: Command, open: OpenSession): void {
     .option("-q, --quiet", "print only IDs")
     .action(async (names: string[], options: TaskListOptions & { filter?: string[] }) => {
       const session = open();
-      const ids: string[] = [];
-      for (const name of names) ids.push((await getService(session, name)).ID);
-      const filters = filterQuery(options.filter, { service: ids });
+      const services: ServiceJson[] = [];
+      for (const name of names) services.push(await getService(session, name));
+      const filters = filterQuery(options.filter, { service: services.map(({ ID }) => ID) });
       const tasks = await session.client.get<TaskJson[]>("/tasks", { filters });
       await printTasks(session, tasks, options);
+      if (options.quiet === true || options.format !== undefined) return;
+      for (const line of services.flatMap((one) => autoscaleLines(one, session.now()))) {
+        session.print(line);
+      }
     });
   addInspect(service, open, {
     description: "Show details of services",

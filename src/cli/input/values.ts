@@ -1,5 +1,6 @@
 import { readDurationNanos } from "../../base/duration.ts";
 import { ClusterError } from "../../base/errors.ts";
+import { readBytes } from "../../base/size.ts";
 
 // These functions parse flag values like docker's CLI. Each error names the flag and describes a valid value.
 
@@ -12,10 +13,9 @@ export function parseDuration(flag: string, text: string): number {
 
 /** Parses "512m", "1.5g" or "1024" as bytes. */
 export function parseBytes(flag: string, text: string): number {
-  const match = /^(\d+(?:\.\d+)?)\s*([kmgt]?)i?b?$/i.exec(text);
-  if (match === null) throw invalid(flag, text, "a size such as 256m or 1g");
-  const power = ["", "k", "m", "g", "t"].indexOf((match[2] ?? "").toLowerCase());
-  return Math.round(Number(match[1]) * 1024 ** power);
+  const bytes = readBytes(text);
+  if (bytes === undefined) throw invalid(flag, text, "a size such as 256m or 1g");
+  return bytes;
 }
 
 /** Parses a number of CPUs such as "0.5" as billionths. */

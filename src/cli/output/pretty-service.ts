@@ -19,6 +19,7 @@ export function prettyService(service: ServiceJson): string {
     ["Name", Spec.Name],
     ["Labels", labelLines(Spec.Labels)],
     ["Mode", modeText(service)],
+    ["Autoscaling", service.Autoscale?.Reason],
     [
       "Update status",
       [

@@ -1,3 +1,5 @@
+import { autoscaleLabel } from "../../base/autoscale/policy.ts";
+import { ClusterError } from "../../base/errors.ts";
 import type { ServiceModeJson, ServiceSpecJson } from "../../rest/wire/service.ts";
 import { invalid, parseChoice, parseCount } from "../input/values.ts";
 import type { ServiceFlags } from "./flags.ts";
@@ -40,8 +42,14 @@ export function modeOf(flags: ServiceFlags): ServiceModeJson {
   }
 }
 
-/** Sets the number of replicas. Throws INVALID_ARGUMENT for a global service. */
+/** Sets the number of replicas. Throws for a global or autoscaled service. */
 export function setReplicas(spec: ServiceSpecJson, replicas: number): void {
+  if (spec.Labels?.[autoscaleLabel] !== undefined) {
+    throw new ClusterError(
+      "FAILED_PRECONDITION",
+      `service ${spec.Name} is autoscaled; change min and max with service update --autoscale, or use --autoscale off --replicas ${replicas}`,
+    );
+  }
   const { Replicated, ReplicatedJob } = spec.Mode;
   if (Replicated !== undefined) Replicated.Replicas = replicas;
   else if (ReplicatedJob !== undefined) ReplicatedJob.TotalCompletions = replicas;

@@ -1,3 +1,5 @@
+import { autoscaleLabel, parsePolicy } from "../../base/autoscale/policy.ts";
+import { ClusterError, errorMessage } from "../../base/errors.ts";
 import { invalid, parseChoice, parseDuration } from "../input/values.ts";
 
 /**
@@ -5,6 +7,7 @@ import { invalid, parseChoice, parseDuration } from "../input/values.ts";
  * set them.
  */
 export interface SkepFlags {
+  readonly autoscale?: string;
   readonly schedule?: string;
   readonly scheduleTimezone?: string;
   readonly scheduleOverlap?: string;
@@ -14,6 +17,10 @@ export interface SkepFlags {
 
 /** The help texts of these flags. */
 export const skepFlags: readonly (readonly [flags: string, help: string])[] = [
+  [
+    "--autoscale <policy>",
+    "scale with the load, such as min=2,max=20,cpu=70 (also by memory, connections, query or window), or off",
+  ],
   ["--schedule <cron>", 'run the job on a cron schedule, such as "30 3 * * *" or @hourly'],
   ["--schedule-timezone <name>", "time zone of the schedule (default UTC)"],
   [
@@ -28,6 +35,7 @@ export const skepFlags: readonly (readonly [flags: string, help: string])[] = [
 ];
 
 const names = {
+  autoscale: autoscaleLabel,
   schedule: "skep.schedule",
   scheduleTimezone: "skep.schedule.timezone",
   scheduleOverlap: "skep.schedule.overlap",
@@ -51,7 +59,10 @@ export function withSkepLabels(
       : parseChoice("--schedule-overlap", flags.scheduleOverlap, ["skip", "queue", "replace"]);
   const { stopDrainPeriod } = flags;
   if (stopDrainPeriod !== undefined) parseDuration("--stop-drain-period", stopDrainPeriod);
+  const autoscale = flags.autoscale === "off" ? "" : flags.autoscale;
+  if (autoscale) checkPolicy(autoscale);
   const values = {
+    autoscale,
     stopDrainPeriod,
     schedule: flags.schedule,
     scheduleTimezone: flags.scheduleTimezone,
@@ -64,6 +75,16 @@ export function withSkepLabels(
     else if (value !== undefined) changed[name] = value;
   }
   return changed;
+}
+
+function checkPolicy(text: string): void {
+  try {
+    parsePolicy(text);
+  } catch (error) {
+    throw new ClusterError("INVALID_ARGUMENT", `--autoscale "${text}": ${errorMessage(error)}`, {
+      cause: error,
+    });
+  }
 }
 
 /** Throws INVALID_ARGUMENT for empty values: they remove a schedule, and a new service has none to remove. */

@@ -37,7 +37,6 @@ export function updatedSpec(
   const container = task.ContainerSpec;
   if (flags.image !== undefined) container.Image = flags.image;
   if (flags.args !== undefined) container.Args = splitWords(flags.args, "--args");
-  if (flags.replicas !== undefined) setReplicas(spec, parseCount("--replicas", flags.replicas));
   if (flags.maxConcurrent !== undefined) {
     setMaxConcurrent(spec, parseCount("--max-concurrent", flags.maxConcurrent));
   }
@@ -50,6 +49,7 @@ export function updatedSpec(
     changedLabels(spec.Labels, "label", flags.labelAdd, flags.labelRm),
     flags,
   );
+  if (flags.replicas !== undefined) setReplicas(spec, parseCount("--replicas", flags.replicas));
   changeEndpoint(spec, flags);
   const update = updateConfigOf("update", flags, spec.UpdateConfig);
   if (update !== undefined) spec.UpdateConfig = update;

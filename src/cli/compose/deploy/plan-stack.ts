@@ -1,3 +1,4 @@
+import { autoscaleLabel, parsePolicy, withinBounds } from "../../../base/autoscale/policy.ts";
 import { defined } from "../../../base/defined.ts";
 import type { NetworkJson } from "../../../rest/wire/network.ts";
 import type { ServiceJson, ServiceSpecJson } from "../../../rest/wire/service.ts";
@@ -87,9 +88,10 @@ export function planStack(
   const servicesByName = new Map(state.services.map((service) => [service.Spec.Name, service]));
   const services = model.services.map(({ name, dependsOn }): ServiceStep => {
     const full = scopedName(stack, name);
-    const spec = specs.find(({ Name }) => Name === full);
-    if (spec === undefined) throw new Error(`no spec was made for service ${full}`);
+    const written = specs.find(({ Name }) => Name === full);
+    if (written === undefined) throw new Error(`no spec was made for service ${full}`);
     const existing = servicesByName.get(full);
+    const spec = withCurrentReplicas(written, existing);
     return {
       name: full,
       spec,
@@ -127,6 +129,20 @@ export function hasChanges(plan: StackPlan, prune: boolean): boolean {
     plan.services.some(({ present, changes }) => present === undefined || changes.length > 0) ||
     (prune && plan.orphans.length > 0)
   );
+}
+
+// For an autoscaled service, `deploy.replicas` is only the number to start with.
+function withCurrentReplicas(
+  spec: ServiceSpecJson,
+  existing: ServiceJson | undefined,
+): ServiceSpecJson {
+  const policy = spec.Labels[autoscaleLabel];
+  if (policy === undefined || spec.Mode.Replicated === undefined) return spec;
+  const current = (existing?.Spec ?? spec).Mode.Replicated?.Replicas ?? 0;
+  return {
+    ...spec,
+    Mode: { Replicated: { Replicas: withinBounds(parsePolicy(policy), current) } },
+  };
 }
 
 interface PresentFile {

@@ -36,7 +36,8 @@ function filled(tree: Tree, variables: Variables, problems: Problems): Tree {
 function entriesOf(tree: MapTree, change: (value: Tree) => Tree): MapTree {
   const entries = new Map<string, Entry>();
   for (const [key, entry] of tree.entries) {
-    entries.set(key, key.startsWith("x-") ? entry : { ...entry, value: change(entry.value) });
+    const isForeign = key.startsWith("x-") && key !== "x-autoscale";
+    entries.set(key, isForeign ? entry : { ...entry, value: change(entry.value) });
   }
   return { ...tree, entries };
 }

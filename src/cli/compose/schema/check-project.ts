@@ -18,6 +18,7 @@ export function checkProject(
     const check = new ServiceCheck(service, project, problems);
     check.image(purpose);
     check.deploy();
+    check.autoscale();
     check.ports();
     check.volumes();
     check.references();
@@ -128,6 +129,17 @@ class ServiceCheck {
         ["deploy", "resources", "reservations", "generic_resources"],
         `${path}.resources.reservations.generic_resources needs discrete_resource_spec with kind and value`,
       );
+    }
+  }
+
+  autoscale(): void {
+    const key = "x-autoscale";
+    const { deploy = {}, [key]: outer } = this.#service.fields;
+    const { mode = "replicated", [key]: inner } = deploy;
+    if (outer !== undefined && inner !== undefined) {
+      this.#error([key], `${this.#path} has both ${key} and deploy.${key}; remove one`);
+    } else if (mode !== "replicated" && (outer ?? inner ?? "off") !== "off") {
+      this.#error(["deploy", "mode"], `${this.#path}: ${key} has no meaning in mode ${mode}`);
     }
   }
 

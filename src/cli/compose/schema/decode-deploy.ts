@@ -14,6 +14,7 @@ import {
   record,
   textOrNumber,
 } from "./decode.ts";
+import { autoscale } from "./decode-autoscale.ts";
 
 const updateFields = {
   parallelism: integer(),
@@ -37,6 +38,7 @@ export const deploy = record(
     mode: choice("replicated", "global", "replicated-job", "global-job"),
     endpoint_mode: choice("vip", "dnsrr"),
     replicas: integer(),
+    "x-autoscale": autoscale,
     labels: mapOf(anyText, ""),
     update_config: record({
       ...updateFields,

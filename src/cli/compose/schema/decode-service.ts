@@ -17,6 +17,7 @@ import {
   text,
   textOrNumber,
 } from "./decode.ts";
+import { autoscale } from "./decode-autoscale.ts";
 import { deploy, healthcheck } from "./decode-deploy.ts";
 
 const absolutePath: Decode<string> = (tree, path, problems) => {
@@ -223,6 +224,7 @@ export const service = record(
     user: textOrNumber,
     volumes: list(volume),
     working_dir: nonEmptyText,
+    "x-autoscale": autoscale,
   },
   ignored,
   refused,

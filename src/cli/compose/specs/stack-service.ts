@@ -34,10 +34,11 @@ export function serviceSpecOf(
   const deploy: Deploy = fields.deploy ?? {};
   const labels = { ...stackLabels(stack, deploy.labels), [imageLabel]: fields.image ?? "" };
   const ports = portsOf(fields);
+  const autoscale = deploy["x-autoscale"] ?? fields["x-autoscale"];
   const spec: ServiceSpecJson = {
     Name: scopedName(stack, service.name),
     Labels: withKeepSource(
-      withSkepLabels(labels, defined({ stopDrainPeriod: fields.stop_drain_period })),
+      withSkepLabels(labels, defined({ autoscale, stopDrainPeriod: fields.stop_drain_period })),
       ports,
     ),
     TaskTemplate: taskOf(stack, service, model, ids),
