@@ -101,6 +101,10 @@ const groups: readonly Group[] = [
     load: async () => (await import("./commands/system-group.ts")).addSystemGroup,
   },
   {
+    words: { access: "Make certificates for the API, and show your rights" },
+    load: async () => (await import("./access/access-commands.ts")).addAccessCommands,
+  },
+  {
     words: { context: "Manage contexts, which are named connections to daemons" },
     load: async () => (await import("./commands/context.ts")).addContextCommands,
   },

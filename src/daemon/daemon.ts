@@ -13,6 +13,7 @@ import { RestApp } from "../rest/app.ts";
 import { type ListenAddress, RestServer } from "../rest/server.ts";
 import { stopAll } from "../runtime/stop-all.ts";
 import type { StandaloneContainers } from "../worker/containers/standalone-containers.ts";
+import { openAccess } from "./access/access-options.ts";
 import { makeBackend } from "./api/backend.ts";
 import { LocalEvents } from "./api/local-events.ts";
 import { ClusterMembership } from "./cluster/cluster-membership.ts";
@@ -119,8 +120,10 @@ export class Daemon {
       random,
       log,
     });
+    const access = openAccess(config.access, { clock, log: log.child({ module: "access" }) });
     const rest = new RestServer({
-      app: new RestApp({ backend, clock, random, log: log.child({ module: "rest" }) }),
+      app: new RestApp({ ...access, backend, clock, random, log: log.child({ module: "rest" }) }),
+      audit: access.audit,
       clock,
       log: log.child({ module: "rest" }),
     });

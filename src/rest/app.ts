@@ -3,12 +3,15 @@ import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/log.ts";
 import type { Random } from "../base/random.ts";
 import { dockerVersion } from "../base/version.ts";
+import { type Audit, audited } from "./access/audit.ts";
+import type { Caller } from "./access/caller.ts";
+import { Gate, type ReadPolicy } from "./access/gate.ts";
 import type { Backend } from "./backend.ts";
 import { ExecRegistry } from "./exec-registry.ts";
 import { apiVersionMax, apiVersionText, splitVersion } from "./http/api-version.ts";
 import { fromCluster, fromLocal, HttpError, notManagerError } from "./http/http-error.ts";
 import type { Reply } from "./http/reply.ts";
-import type { RestContext, RestRequest } from "./http/request.ts";
+import type { RestContext, RestRequest, Route } from "./http/request.ts";
 import { Router } from "./http/router.ts";
 import { allRoutes } from "./routes/all-routes.ts";
 
@@ -20,6 +23,7 @@ export interface AppRequest {
   readonly headers: Readonly<Record<string, string | undefined>>;
   readonly body: Readable;
   readonly signal: AbortSignal;
+  readonly caller: Caller;
 }
 
 export interface AppDeps {
@@ -27,6 +31,9 @@ export interface AppDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
+  /** Turns roles on. */
+  readonly readPolicy?: ReadPolicy | undefined;
+  readonly audit?: Audit | undefined;
 }
 
 /** Headers of every response. */
@@ -41,8 +48,12 @@ export const commonHeaders: Readonly<Record<string, string>> = {
 export class RestApp {
   readonly #context: RestContext;
   readonly #router = new Router(allRoutes);
+  readonly #gate: Gate;
+  readonly #audit: Audit | undefined;
 
-  constructor(deps: AppDeps) {
+  constructor({ readPolicy, audit, ...deps }: AppDeps) {
+    this.#gate = new Gate(readPolicy, deps.clock);
+    this.#audit = audit;
     this.#context = { ...deps, execs: new ExecRegistry() };
   }
 
@@ -73,11 +84,19 @@ export class RestApp {
       body: request.body,
       signal: request.signal,
     };
-    if (found.route.cluster !== true) return found.route.handler(restRequest, this.#context);
+    const [{ route }, { caller }, audit] = [found, request, this.#audit];
+    const serve = (served: RestRequest) => this.#serve(caller, route, served);
+    if (audit === undefined) return serve(restRequest);
+    return audited({ audit, caller, route, request: restRequest, context: this.#context }, serve);
+  }
+
+  async #serve(caller: Caller, route: Route, request: RestRequest): Promise<Reply> {
+    const context = this.#gate.admit(caller, route, request, this.#context);
+    if (route.cluster !== true) return route.handler(request, context);
     const refusal = notManagerError(this.#context.backend.node.swarmState());
     if (refusal !== undefined) throw refusal;
     try {
-      return await found.route.handler(restRequest, this.#context);
+      return await route.handler(request, context);
     } catch (error) {
       throw fromCluster(error);
     }

@@ -13,6 +13,8 @@ import { anySignal } from "../base/async/any-signal.ts";
 import type { Clock } from "../base/clock.ts";
 import { ClusterError, isClusterError } from "../base/errors.ts";
 import type { Logger } from "../base/log.ts";
+import type { Audit } from "./access/audit.ts";
+import { Callers } from "./access/caller.ts";
 import { commonHeaders, type RestApp } from "./app.ts";
 import { writeReply, writeUpgrade } from "./http/write-reply.ts";
 import { type ApiTls, createTlsServer } from "./tls-server.ts";
@@ -31,6 +33,7 @@ export interface RestServerDeps {
   readonly app: RestApp;
   readonly clock: Clock;
   readonly log: Logger;
+  readonly audit?: Audit | undefined;
 }
 
 /** Serves a RestApp over HTTP or HTTPS on unix sockets and TCP ports. */
@@ -39,6 +42,7 @@ export class RestServer {
   readonly #servers: Server[] = [];
   /** Connections that the HTTP servers may not know: upgraded ones, and those of TLS, during the handshake. */
   readonly #rawSockets = new Set<Duplex>();
+  readonly #callers = new Callers();
   readonly #stopping = new AbortController();
 
   constructor(deps: RestServerDeps) {
@@ -92,7 +96,7 @@ export class RestServer {
   #createServer(address: ListenAddress): Server {
     const options = { maxHeaderSize: headerBytesMax };
     if (address.kind === "unix" || address.tls === undefined) return createServer(options);
-    return createTlsServer(address.tls, options, this.#deps.log).on("connection", (socket) => {
+    return createTlsServer(address.tls, options, this.#deps).on("connection", (socket) => {
       this.#rawSockets.add(socket);
       socket.on("close", () => this.#rawSockets.delete(socket));
     });
@@ -104,13 +108,16 @@ export class RestServer {
     response.on("error", () => disconnected.abort(clientDisconnected()));
     const signal = anySignal(disconnected.signal, this.#stopping.signal);
     try {
-      const reply = await this.#deps.app.handle({
-        method: request.method ?? "GET",
-        url: request.url ?? "/",
-        headers: flatHeaders(request),
-        body: request,
-        signal,
-      });
+      const reply =
+        this.#callers.assume(request) ??
+        (await this.#deps.app.handle({
+          method: request.method ?? "GET",
+          url: request.url ?? "/",
+          headers: flatHeaders(request),
+          body: request,
+          caller: this.#callers.of(request.socket),
+          signal,
+        }));
       if (disconnected.signal.aborted) return;
       await writeReply(reply, response, commonHeaders, signal, this.#deps.log);
     } catch (error) {
@@ -146,6 +153,7 @@ export class RestServer {
         url: request.url ?? "/",
         headers: flatHeaders(request),
         body: Readable.from(body.length === 0 ? [] : [body]),
+        caller: this.#callers.of(request.socket),
         signal,
       });
       if (reply.kind === "upgrade") await writeUpgrade(reply, socket, commonHeaders, signal);

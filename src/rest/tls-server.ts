@@ -1,6 +1,6 @@
 import type { Server, ServerOptions } from "node:http";
 import { createServer } from "node:https";
-import type { Logger } from "../base/log.ts";
+import { reportTlsRefusals, type TlsRefusalDeps } from "./access/tls-refusals.ts";
 
 /** The server's certificate and key, and the CAs whose clients it accepts, as PEM. */
 export interface ApiTls {
@@ -12,7 +12,7 @@ export interface ApiTls {
 const handshakeMaxMs = 30_000;
 
 /** Creates an HTTPS server that reads requests only from clients with a valid certificate. */
-export function createTlsServer(tls: ApiTls, options: ServerOptions, log: Logger): Server {
+export function createTlsServer(tls: ApiTls, options: ServerOptions, deps: TlsRefusalDeps): Server {
   const server = createServer({
     ...options,
     ...tls,
@@ -25,12 +25,6 @@ export function createTlsServer(tls: ApiTls, options: ServerOptions, log: Logger
   server.on("secureConnection", (socket) => {
     socket.allowHalfOpen = true;
   });
-  // This listener comes first, because Node passes the error on as that of an HTTP request, which would be answered.
-  server.prependListener("tlsClientError", (error, socket) => {
-    const reason = socket.authorizationError;
-    if (reason) log.warn({ reason }, "refused the TLS certificate of a client");
-    else log.debug({ err: error.message }, "a TLS handshake failed");
-    socket.destroy();
-  });
+  reportTlsRefusals(server, deps);
   return server;
 }

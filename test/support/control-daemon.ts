@@ -9,6 +9,7 @@ import { problemText, type Session } from "../../src/cli/session.ts";
 import { createControlApi } from "../../src/manager/control/control-api.ts";
 import { createControl } from "../../src/manager/control/local-control.ts";
 import { RestApp } from "../../src/rest/app.ts";
+import type { Backend } from "../../src/rest/backend.ts";
 import { RestServer } from "../../src/rest/server.ts";
 import { aCluster, aNode } from "./builders.ts";
 import { FakeBackend } from "./fake-backend.ts";
@@ -31,6 +32,8 @@ export interface CommandOutcome {
 export class ControlDaemon {
   readonly memory: MemoryStore;
   readonly backend: FakeBackend;
+  /** The real control API with the fake node. */
+  readonly served: Backend;
   readonly #folder = mkdtempSync(join(tmpdir(), "skep-control-"));
   readonly #server: RestServer;
 
@@ -55,6 +58,7 @@ export class ControlDaemon {
       random,
     });
     const backend = { cluster, node: this.backend.node };
+    this.served = backend;
     this.#server = new RestServer({ app: new RestApp({ backend, ...deps }), ...deps });
   }
 

@@ -1,5 +1,9 @@
 import { Duplex, PassThrough, Readable } from "node:stream";
+import type { Caller } from "../../src/rest/access/caller.ts";
 import { commonHeaders, type RestApp } from "../../src/rest/app.ts";
+
+/** Root on the unix socket. */
+const localCaller: Caller = { via: "socket", user: "uid=0", from: "local", disconnect() {} };
 
 /** A request without a socket. */
 export interface InjectRequest {
@@ -10,6 +14,7 @@ export interface InjectRequest {
   readonly body?: unknown;
   readonly headers?: Readonly<Record<string, string>>;
   readonly signal?: AbortSignal;
+  readonly caller?: Caller;
 }
 
 export interface InjectResponse {
@@ -35,6 +40,7 @@ export async function inject(app: RestApp, request: InjectRequest): Promise<Inje
     headers,
     body: Readable.from(body === undefined ? [] : [body]),
     signal,
+    caller: request.caller ?? localCaller,
   });
   switch (reply.kind) {
     case "json":

@@ -1,4 +1,7 @@
+import type { Duplex } from "node:stream";
 import type { Command } from "commander";
+import { assumeUser } from "../access/assume-user.ts";
+import { checkUserName } from "../access/user-name.ts";
 import type { OpenSession } from "../session.ts";
 import { addDoctorCommand } from "./system-doctor.ts";
 
@@ -9,8 +12,14 @@ export function addSystemGroup(program: Command, open: OpenSession): void {
   system
     .command("dial-stdio")
     .description("Connect standard input and output to the daemon, for clients of ssh:// hosts")
-    .action(async () => {
+    .option("--user <name>", "allow only what the daemon's access file allows this user")
+    .action(async ({ user }: { user?: string }) => {
+      if (user !== undefined) checkUserName("--user", user);
+      const from = process.env["SSH_CONNECTION"]?.split(" ")[0] ?? "";
+      const prepare = async (connection: Duplex): Promise<void> => {
+        if (user !== undefined) await assumeUser(connection, user, from);
+      };
       const { client, interrupted } = open();
-      await client.relay(process.stdin, process.stdout, interrupted);
+      await client.relay(process.stdin, process.stdout, interrupted, prepare);
     });
 }

@@ -1,5 +1,5 @@
 import type { ClientRequest, IncomingMessage } from "node:http";
-import type { Readable, Writable } from "node:stream";
+import type { Duplex, Readable, Writable } from "node:stream";
 import { ClusterError, errnoCode } from "../../base/errors.ts";
 import { decodeWarnings, warningHeader } from "../../rest/wire/warning-header.ts";
 import { type Address, parseAddress, type TlsSettings } from "./endpoint.ts";
@@ -106,14 +106,19 @@ export class ApiClient {
     });
   }
 
-  /** Connects two streams to the daemon, until the daemon closes the connection or `signal` is aborted. */
-  async relay(input: Readable, output: Writable, signal: AbortSignal): Promise<void> {
+  /** After `prepare`, connects two streams to the daemon until it closes the connection or `signal` is aborted. */
+  async relay(
+    input: Readable,
+    output: Writable,
+    signal: AbortSignal,
+    prepare: (connection: Duplex) => Promise<void>,
+  ): Promise<void> {
     const connection = (await this.#open()).dial();
     try {
       await new Promise((resolve, reject) => {
         signal.addEventListener("abort", resolve, { once: true });
         connection.on("end", resolve).on("error", (error) => reject(this.#unreachable(error)));
-        input.pipe(connection).pipe(output);
+        prepare(connection).then(() => input.pipe(connection).pipe(output), reject);
       });
     } finally {
       input.destroy();

@@ -147,7 +147,13 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
     "skep events --format '{{.Type}} {{.Action}}'",
   ],
   "system doctor": ["skep system doctor", "skep system doctor --format json"],
-  "system dial-stdio": ["skep system dial-stdio"],
+  "system dial-stdio": ["skep system dial-stdio", "skep system dial-stdio --user alice"],
+  "access server-cert": ["skep access server-cert west.example.com 10.0.0.1"],
+  "access client-cert": [
+    "skep access client-cert alice",
+    "skep access client-cert --days 30 --out ci-certs ci",
+  ],
+  "access whoami": ["skep access whoami"],
   "context create": [
     "skep context create test --host unix:///run/test/skep.sock",
     "skep context create east --host ssh://admin@east",

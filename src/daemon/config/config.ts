@@ -16,6 +16,7 @@ import {
   parseAddressPool,
 } from "../../overlay/local/subnet-pool.ts";
 import type { ApiTls } from "../../rest/tls-server.ts";
+import { type AccessOptions, accessWarnings, readAccessOptions } from "../access/access-options.ts";
 import { apiTlsWarnings, readApiTls } from "./api-tls.ts";
 import { type Flag, flags, ignoredFlags } from "./flags.ts";
 import { parseGenericResources } from "./generic-resources.ts";
@@ -37,6 +38,7 @@ export interface DaemonConfig {
   readonly hosts: readonly string[];
   /** Applies to all TCP sockets among `hosts`. */
   readonly tls: ApiTls | undefined;
+  readonly access: AccessOptions;
   /** Without symbolic links in its path, as is `execRoot`. */
   readonly dataRoot: string;
   readonly execRoot: string;
@@ -109,7 +111,11 @@ export function readConfig(argv: readonly string[]): { config: DaemonConfig; war
   const ignored = ignoredFlags
     .filter(({ name }) => values.has(name) && !(name === "tls" && config.tls !== undefined))
     .map(({ name }) => `option --${name} of dockerd has no effect in skepd and is ignored`);
-  return { config, warnings: [...ignored, ...log.warnings, ...apiTlsWarnings(config.tls)] };
+  const ofApi = [
+    ...apiTlsWarnings(config.tls),
+    ...accessWarnings(config.access, config.validateOnly),
+  ];
+  return { config, warnings: [...ignored, ...log.warnings, ...ofApi] };
 }
 
 function parseFlags(argv: readonly string[]): Map<string, RawValue> {
@@ -236,6 +242,7 @@ function checkedConfig(
   return {
     hosts: hosts.length > 0 ? hosts : ["unix:///var/run/skep.sock"],
     tls,
+    access: readAccessOptions(values, dataRoot),
     dataRoot,
     execRoot: folderOf(values, "exec-root", "/var/run/skep"),
     pidFile: textOf(values, "pidfile", ""),

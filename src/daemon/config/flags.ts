@@ -31,6 +31,16 @@ export const flags: readonly Flag[] = [
   },
   { name: "tlscert", kind: "string", help: "certificate of the API (default ~/.docker/cert.pem)" },
   { name: "tlskey", kind: "string", help: "key of that certificate (default ~/.docker/key.pem)" },
+  {
+    name: "access-file",
+    kind: "string",
+    help: "file with the rights of client certificates and ssh keys",
+  },
+  {
+    name: "audit-log",
+    kind: "string",
+    help: "file that records changes and refusals (default with --access-file: audit.log in --data-root)",
+  },
   { name: "data-root", kind: "string", help: "folder for data that must survive a reboot" },
   {
     name: "exec-root",

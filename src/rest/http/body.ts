@@ -26,7 +26,9 @@ export async function readOptionalJson(request: RestRequest): Promise<unknown> {
     throw badRequest(`unsupported Content-Type header (${type}): must be 'application/json'`);
   }
   try {
-    return JSON.parse(text);
+    const body: unknown = JSON.parse(text);
+    request.onJson?.(body);
+    return body;
   } catch (error) {
     throw badRequest(`invalid JSON: ${errorMessage(error)}`);
   }

@@ -4,6 +4,7 @@ import type { Logger } from "../../base/log.ts";
 import type { Random } from "../../base/random.ts";
 import type { Backend } from "../backend.ts";
 import type { ExecRegistry } from "../exec-registry.ts";
+import type { WhoAmIJson } from "../wire/access.ts";
 import type { Reply } from "./reply.ts";
 
 /** A request to a route. */
@@ -21,6 +22,8 @@ export interface RestRequest {
   readonly body: Readable;
   /** Aborted when the client disconnects or the server stops. */
   readonly signal: AbortSignal;
+  /** Gets the JSON body when the route has read it, for the audit log. */
+  readonly onJson?: (body: unknown) => void;
 }
 
 /** The dependencies of routes. */
@@ -30,6 +33,7 @@ export interface RestContext {
   readonly random: Random;
   readonly log: Logger;
   readonly execs: ExecRegistry;
+  readonly identity?: WhoAmIJson;
 }
 
 export type Handler = (request: RestRequest, context: RestContext) => Promise<Reply>;

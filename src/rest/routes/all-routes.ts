@@ -1,4 +1,5 @@
 import type { Route } from "../http/request.ts";
+import { accessRoutes } from "./access.ts";
 import { containerArchiveRoutes } from "./containers/container-archive.ts";
 import { containerRoutes } from "./containers/containers.ts";
 import { execRoutes } from "./containers/exec.ts";
@@ -21,6 +22,7 @@ import { volumeRoutes } from "./volumes.ts";
 /** Every route of the API. */
 export const allRoutes: readonly Route[] = [
   ...systemRoutes,
+  ...accessRoutes,
   ...doctorRoutes,
   ...eventRoutes,
   ...swarmRoutes,

@@ -332,6 +332,22 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
   info: { rest: [], rows: inspect },
   events: { rest: [], rows: { ...list, ...logTimes } },
   "system doctor": { rest: [], rows: inspect },
+  "system dial-stdio": { rest: [], rows: { "--user": [bad("--user", "", "a name of up to 64")] } },
+  "access server-cert": {
+    rest: ["west"],
+    rows: {
+      "--dir": { none: "a missing folder is created" },
+      "--days": [bad("--days", "0", "from 1 to 7300")],
+    },
+  },
+  "access client-cert": {
+    rest: ["alice"],
+    rows: {
+      "--dir": [{ args: ["--dir=/nonexistent"], want: /has no CA/, exitCode: 1 }],
+      "--days": [bad("--days", "7301", "from 1 to 7300")],
+      "--out": { none: "a missing folder is created" },
+    },
+  },
   "context create": {
     rest: ["c1"],
     rows: {

@@ -1,0 +1,77 @@
+import { isIP } from "node:net";
+import { join, resolve } from "node:path";
+import type { Command } from "commander";
+import type { WhoAmIJson } from "../../rest/wire/access.ts";
+import { invalid, parseCount } from "../input/values.ts";
+import type { OpenSession } from "../session.ts";
+import { caDays, ensureCa, issueClient, issueServer } from "./api-certificates.ts";
+import { checkUserName } from "./user-name.ts";
+
+interface CertificateFlags {
+  readonly dir: string;
+  readonly days: string;
+  readonly out?: string;
+}
+
+/** Adds `skep access …` */
+export function addAccessCommands(program: Command, open: OpenSession): void {
+  const access = program
+    .command("access")
+    .description("Make certificates for the API, and show your rights");
+  const issuing = (usage: string): Command =>
+    access
+      .command(usage)
+      .option("--dir <folder>", "folder of the CA and the daemon's certificate", "/etc/skep/tls")
+      .option("--days <number>", "how long the certificate is valid", "365");
+  issuing("server-cert <hosts...>")
+    .description(
+      "Make the daemon's certificate for these names and addresses, and a CA if there is none",
+    )
+    .action((hosts: string[], flags: CertificateFlags) => {
+      const [session, folder, days] = [open(), resolve(flags.dir), parseDays(flags.days)];
+      const wrong = hosts.find((host) => !isIP(host) && !/^(\*\.)?\w[\w.-]{0,252}$/.test(host));
+      if (wrong !== undefined) throw invalid("<hosts>", wrong, "a host name or an IP address");
+      if (ensureCa(folder))
+        session.print(`Created a CA. Whoever has ${folder}/ca-key.pem can act as any user.`);
+      issueServer(folder, hosts, days);
+      session.print(
+        "Created the certificate. Add these settings to /etc/skep/daemon.json, and restart skepd:",
+      );
+      session.print(JSON.stringify(daemonSettings(folder), null, 2));
+    });
+  issuing("client-cert <user>")
+    .description("Make a folder with the certificate and key of a user")
+    .option("--out <folder>", "folder to create (default: the user's name)")
+    .action((user: string, { dir, days, out = user }: CertificateFlags) => {
+      const session = open();
+      issueClient(resolve(dir), resolve(out), checkUserName("<user>", user), parseDays(days));
+      session.print(`Created ca.pem, cert.pem and key.pem in ${resolve(out)}.`);
+      session.print(`Add a line such as "${user}: read" to the daemon's --access-file.`);
+      session.print("A daemon without that option gives all rights to every certificate.");
+    });
+  access
+    .command("whoami")
+    .description("Show your name and rights at the daemon")
+    .action(async () => {
+      const session = open();
+      const { User, Via, Rights } = await session.client.get<WhoAmIJson>("/access/whoami");
+      session.print(`${User} (${Via}): ${Rights.join(", ")}`);
+    });
+}
+
+function parseDays(text: string): number {
+  const days = parseCount("--days", text);
+  if (days < 1 || days > caDays) throw invalid("--days", text, `a number from 1 to ${caDays}`);
+  return days;
+}
+
+function daemonSettings(folder: string): object {
+  return {
+    hosts: ["unix:///var/run/skep.sock", "tcp://0.0.0.0:2376"],
+    tlsverify: true,
+    tlscacert: join(folder, "ca.pem"),
+    tlscert: join(folder, "server.pem"),
+    tlskey: join(folder, "server-key.pem"),
+    "access-file": "/etc/skep/access",
+  };
+}

@@ -1,0 +1,115 @@
+import { spawnSync } from "node:child_process";
+import { generateKeyPairSync } from "node:crypto";
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { isIP } from "node:net";
+import { join } from "node:path";
+import { ClusterError, errnoCode } from "../../base/errors.ts";
+import { readKeyPair, validityProblem } from "../../base/tls-files.ts";
+
+/** A certificate to issue, and the folder for it and its new key. */
+interface Order {
+  readonly folder: string;
+  readonly files: { readonly cert: string; readonly key: string };
+  readonly name: string;
+  readonly days: number;
+  readonly extensions: readonly string[];
+}
+
+export const caDays = 7300;
+const caFiles = { cert: "ca.pem", key: "ca-key.pem" };
+
+/** Creates the API's CA in `folder`, unless it has one. Returns whether it did. */
+export function ensureCa(folder: string): boolean {
+  if (Object.values(caFiles).some((file) => existsSync(join(folder, file)))) return false;
+  const extensions = ["basicConstraints=critical,CA:TRUE", "keyUsage=critical,keyCertSign"];
+  issue({ folder, files: caFiles, name: "Skep API CA", days: caDays, extensions }, []);
+  return true;
+}
+
+/** Writes server.pem and server-key.pem beside the CA, and replaces earlier ones. */
+export function issueServer(folder: string, hosts: readonly string[], days: number): void {
+  const names = hosts.map((host) => `${isIP(host) ? "IP" : "DNS"}:${host}`);
+  const extensions = ["extendedKeyUsage=serverAuth", `subjectAltName=${names.join(",")}`];
+  const files = { cert: "server.pem", key: "server-key.pem" };
+  issueBy(folder, { folder, files, name: "skepd", days, extensions });
+}
+
+/** Writes ca.pem, cert.pem and key.pem into `folder`, as DOCKER_CERT_PATH expects them. */
+export function issueClient(caFolder: string, folder: string, name: string, days: number): void {
+  const files = { cert: "cert.pem", key: "key.pem" };
+  const present = [...Object.values(files), caFiles.cert].find((file) =>
+    existsSync(join(folder, file)),
+  );
+  if (present !== undefined) {
+    throw new ClusterError(
+      "ALREADY_EXISTS",
+      `${join(folder, present)} already exists; name another folder with --out`,
+    );
+  }
+  const ca = issueBy(caFolder, {
+    folder,
+    files,
+    name,
+    days,
+    extensions: ["extendedKeyUsage=clientAuth"],
+  });
+  writeFileSync(join(folder, caFiles.cert), ca);
+}
+
+// Returns the CA's certificate.
+function issueBy(caFolder: string, order: Order): string {
+  const [certPath, keyPath] = [join(caFolder, caFiles.cert), join(caFolder, caFiles.key)];
+  if (!existsSync(certPath)) {
+    throw new ClusterError(
+      "NOT_FOUND",
+      `${caFolder} has no CA that you may read; run "skep access server-cert" first, or name its folder with --dir`,
+    );
+  }
+  const { cert } = readKeyPair(certPath, keyPath);
+  const problem = validityProblem(cert, Date.now());
+  if (problem !== undefined) {
+    throw new ClusterError(
+      "FAILED_PRECONDITION",
+      `the CA ${certPath} ${problem}; create a new one in another --dir`,
+    );
+  }
+  const extensions = [
+    ...order.extensions,
+    "basicConstraints=critical,CA:FALSE",
+    "keyUsage=critical,digitalSignature",
+    "authorityKeyIdentifier=keyid",
+  ];
+  issue({ ...order, extensions }, ["-CA", certPath, "-CAkey", keyPath]);
+  return cert;
+}
+
+// Works in a temporary folder, so that a failure leaves earlier files as they are.
+function issue({ folder, files, name, days, extensions }: Order, signer: readonly string[]): void {
+  mkdirSync(folder, { recursive: true });
+  const work = mkdtempSync(join(folder, ".new-"));
+  try {
+    const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
+    writeFileSync(join(work, files.key), privateKey.export({ type: "pkcs8", format: "pem" }), {
+      mode: 0o600,
+    });
+    openssl([
+      ...["req", "-x509", "-config", "/dev/null", "-utf8", "-subj", `/CN=${name}`, ...signer],
+      ...["-days", String(days), "-key", join(work, files.key), "-out", join(work, files.cert)],
+      ...["subjectKeyIdentifier=hash", ...extensions].flatMap((text) => ["-addext", text]),
+    ]);
+    for (const file of Object.values(files)) renameSync(join(work, file), join(folder, file));
+  } finally {
+    rmSync(work, { recursive: true, force: true });
+  }
+}
+
+function openssl(args: readonly string[]): void {
+  const { status, stderr, error } = spawnSync("openssl", args, { encoding: "utf8" });
+  if (status === 0) return;
+  const cause =
+    errnoCode(error) === "ENOENT" ? "it is not installed" : (error?.message ?? stderr.trim());
+  throw new ClusterError(
+    "FAILED_PRECONDITION",
+    `cannot make the certificate with openssl, version 3 or later: ${cause}`,
+  );
+}

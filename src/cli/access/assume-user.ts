@@ -1,0 +1,31 @@
+import type { Duplex } from "node:stream";
+import { ClusterError } from "../../base/errors.ts";
+import { assumeUserPath } from "../../rest/wire/access.ts";
+
+/**
+ * Limits a new connection to the rights of a user. Nothing of the client may be relayed before it resolves. `from` is
+ * the client's address, for the audit log.
+ */
+export function assumeUser(connection: Duplex, user: string, from: string): Promise<void> {
+  const query = new URLSearchParams({ user, from });
+  connection.write(
+    `POST ${assumeUserPath}?${query} HTTP/1.1\r\nHost: skep\r\nContent-Length: 0\r\n\r\n`,
+  );
+  return new Promise((resolve, reject) => {
+    let head = "";
+    const onData = (chunk: Buffer): void => {
+      head += chunk.toString();
+      if (!head.includes("\r\n\r\n")) return;
+      connection.off("data", onData).pause();
+      if (head.startsWith("HTTP/1.1 204 ")) resolve();
+      else
+        reject(
+          new ClusterError(
+            "FAILED_PRECONDITION",
+            "the daemon does not accept --user; connect to the unix socket of a current skepd",
+          ),
+        );
+    };
+    connection.on("data", onData);
+  });
+}

@@ -1,0 +1,8 @@
+import { isUserName, userNameRule } from "../../rest/wire/access.ts";
+import { invalid } from "../input/values.ts";
+
+/** Throws INVALID_ARGUMENT for a name that the access file cannot hold. */
+export function checkUserName(flag: string, name: string): string {
+  if (!isUserName(name)) throw invalid(flag, name, `a name of ${userNameRule}`);
+  return name;
+}

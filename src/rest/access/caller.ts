@@ -1,0 +1,64 @@
+import type { IncomingMessage } from "node:http";
+import { isIP, type Socket } from "node:net";
+import { type PeerCertificate, TLSSocket } from "node:tls";
+import { readPeerUid } from "../../base/kernel/peer-user.ts";
+import { descriptorOf } from "../../base/kernel/socket-options.ts";
+import { empty, type Reply } from "../http/reply.ts";
+import { assumeUserPath, isUserName, userNameRule } from "../wire/access.ts";
+
+/** Who is at the other end of a connection. */
+export interface Caller {
+  /** "socket" stands for unix sockets and loopback ports without TLS, to which no roles apply. */
+  readonly via: "socket" | "tls" | "ssh";
+  readonly user: string;
+  /** An IP address, or "local". */
+  readonly from: string;
+  /** The end of the certificate's validity, which a connection may outlast. */
+  readonly untilMs?: number;
+  disconnect(): void;
+}
+
+/** Knows the caller of each open connection. */
+export class Callers {
+  readonly #known = new WeakMap<Socket, Caller>();
+
+  of(socket: Socket): Caller {
+    const caller = this.#known.get(socket) ?? identify(socket);
+    this.#known.set(socket, caller);
+    return caller;
+  }
+
+  /**
+   * Answers the request by which `skep system dial-stdio --user` gives up its rights. Undefined for other requests,
+   * and for connections that already have a user: they can never get another one.
+   */
+  assume({ method, url = "", socket }: IncomingMessage): Reply | undefined {
+    if (method !== "POST" || !url.startsWith(`${assumeUserPath}?`)) return undefined;
+    const caller = this.of(socket);
+    if (caller.via !== "socket") return undefined;
+    const query = new URLSearchParams(url.slice(assumeUserPath.length));
+    const [user, from] = [query.get("user") ?? "", query.get("from") ?? ""];
+    if (!isUserName(user)) {
+      return { kind: "json", status: 400, body: { message: `a user's name has ${userNameRule}` } };
+    }
+    this.#known.set(socket, { ...caller, via: "ssh", user, from: isIP(from) ? from : "local" });
+    return empty(204);
+  }
+}
+
+/** The user's name in a certificate. Without exactly one common name, it is one that no access file can hold. */
+export function commonName(certificate: Partial<PeerCertificate> | null): string {
+  const name: unknown = certificate?.subject?.CN;
+  return typeof name === "string" ? name : "(no common name)";
+}
+
+function identify(socket: Socket): Caller {
+  const common = { from: socket.remoteAddress ?? "local", disconnect: () => void socket.destroy() };
+  if (socket instanceof TLSSocket) {
+    const certificate: PeerCertificate | null = socket.getPeerCertificate(); // null once it is closed
+    const untilMs = Date.parse(certificate?.valid_to ?? "") || 0;
+    return { ...common, via: "tls", user: commonName(certificate), untilMs };
+  }
+  const uid = readPeerUid(descriptorOf(socket));
+  return { ...common, via: "socket", user: uid === undefined ? "(unknown)" : `uid=${uid}` };
+}

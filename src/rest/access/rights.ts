@@ -1,0 +1,45 @@
+import { ClusterError } from "../../base/errors.ts";
+import { isUserName, userNameRule } from "../wire/access.ts";
+
+/** The rights of one user as they are written, such as "read" and "deploy=shop". */
+export type Rights = ReadonlySet<string>;
+
+/** The rights of each user. */
+export type Policy = ReadonlyMap<string, Rights>;
+
+const rightForm =
+  /^(admin|read|deploy=[a-zA-Z0-9][\w-]*|(network|secret|config|volume)=[a-zA-Z0-9][\w.-]*|port=[1-9]\d{0,4})$/;
+
+/** Pure: parses lines such as "ci: read, deploy=shop". Throws INVALID_ARGUMENT with the file and the line. */
+export function parsePolicy(text: string, file: string): Policy {
+  const policy = new Map<string, Rights>();
+  for (const [index, whole] of text.split("\n").entries()) {
+    const fail = (why: string) =>
+      new ClusterError("INVALID_ARGUMENT", `${file}:${index + 1}: ${why}`);
+    const line = whole.replace(/#.*/s, "").replaceAll(/\s+/g, " ").trim().normalize();
+    if (line === "") continue;
+    const colon = line.indexOf(":");
+    if (colon < 0) throw fail('write a name, a colon and the rights, as in "alice: read"');
+    const user = line.slice(0, colon).trim();
+    if (!isUserName(user)) throw fail(`a name has ${userNameRule}`);
+    if (policy.has(user)) throw fail(`${user} is listed twice; put all rights on one line`);
+    const rights =
+      line
+        .slice(colon + 1)
+        .replaceAll(/ ?= ?/g, "=")
+        .match(/[^ ,;]+/g) ?? [];
+    const unknown = rights.find((right) => !rightForm.test(right));
+    if (unknown !== undefined) {
+      throw fail(
+        `"${unknown.slice(0, 80)}" is not a right; use admin, read, deploy=STACK, network=NAME, secret=NAME, config=NAME, volume=NAME or port=NUMBER`,
+      );
+    }
+    policy.set(user, new Set(rights));
+  }
+  return policy;
+}
+
+/** The stacks that these rights allow to deploy. */
+export function deployedStacks(rights: Rights): string[] {
+  return [...rights].flatMap((right) => /^deploy=(.*)/.exec(right)?.[1] ?? []);
+}

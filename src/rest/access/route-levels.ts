@@ -1,0 +1,104 @@
+import type { Route } from "../http/request.ts";
+
+/**
+ * Who may call a route besides administrators:
+ * - open: every client that could connect. Docker's clients ping first, and would hide the reason of a refusal.
+ * - view: readers; deployers too, with a backend that is limited to their stacks.
+ * - read: readers.
+ * - deploy: deployers, with that backend.
+ */
+export type Level = "open" | "view" | "read" | "deploy" | "admin";
+
+type ByMethod = Readonly<Record<string, readonly string[]>>;
+
+const below = (parent: string, words: string): string[] =>
+  words.split(" ").map((word) => `${parent}/${word}`);
+const stackObjects = ["/services", "/networks", "/secrets", "/configs"];
+
+const table: readonly (readonly [Level, ByMethod])[] = [
+  ["open", { GET: ["/_ping"], HEAD: ["/_ping"] }],
+  [
+    "view",
+    {
+      GET: [
+        ...[
+          "/version",
+          "/info",
+          "/access/whoami",
+          "/networks/",
+          "/services/{id}/logs",
+          "/tasks/{id}/logs",
+        ],
+        ...[...stackObjects, "/tasks", "/nodes"].flatMap((list) => [list, `${list}/{id}`]),
+      ],
+    },
+  ],
+  [
+    "read",
+    {
+      GET: [
+        ...["/events", "/plugins", "/system/df", "/volumes", "/volumes/{name}", "/containers/json"],
+        ...below("/containers/{id}", "json logs top stats"),
+        ...below("/images", "json search {name*}/json {name*}/history"),
+        ...[
+          "/swarm/metrics",
+          "/nodes/{id}/metrics",
+          "/services/{id}/metrics",
+          "/tasks/{id}/metrics",
+        ],
+      ],
+    },
+  ],
+  [
+    "deploy",
+    {
+      GET: ["/distribution/{name*}/json"],
+      POST: [
+        ...["/auth", "/secrets/{id}/update", "/configs/{id}/update"],
+        ...stackObjects.map((list) => `${list}/create`),
+        ...below("/services", "dry-run {id}/update {id}/rebalance {id}/pause {id}/resume"),
+      ],
+      DELETE: stackObjects.map((list) => `${list}/{id}`),
+    },
+  ],
+  [
+    "admin",
+    {
+      GET: [
+        ...["/swarm", "/swarm/unlockkey", "/system/doctor", "/exec/{id}/json"],
+        ...below("/containers/{id}", "archive export changes"),
+        ...below("/images", "get {name*}/get"),
+      ],
+      HEAD: ["/containers/{id}/archive"],
+      PUT: ["/containers/{id}/archive"],
+      POST: [
+        ...["/nodes/{id}/update", "/tasks/{id}/exec", "/build", "/build/prune", "/commit"],
+        ...below("/swarm", "init join leave update unlock backup restore"),
+        ...below("/networks", "prune check {id}/connect {id}/disconnect"),
+        ...below("/containers", "create prune"),
+        ...below("/containers/{id}", "start stop restart kill pause unpause update rename"),
+        ...below("/containers/{id}", "resize wait attach exec"),
+        ...below("/exec/{id}", "start resize"),
+        ...below("/images", "create load prune {name*}/tag {name*}/push"),
+        ...below("/volumes", "create prune"),
+      ],
+      DELETE: [
+        "/nodes/{id}",
+        "/containers/{id}",
+        "/containers/{id*}",
+        "/images/{name*}",
+        "/volumes/{name}",
+      ],
+    },
+  ],
+];
+
+/** The level that the table gives to a route, if any. */
+export function declaredLevel({ method, pattern }: Route): Level | undefined {
+  return table.find(([, patterns]) => patterns[method]?.includes(pattern))?.[0];
+}
+
+/** A route that is not in the table needs an administrator. */
+export function levelOf(route: Route): Level {
+  return declaredLevel(route) ?? "admin";
+}

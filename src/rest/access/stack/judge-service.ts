@@ -1,0 +1,113 @@
+import { isDeepStrictEqual } from "node:util";
+import { must } from "../../../base/assert.ts";
+import { ClusterError } from "../../../base/errors.ts";
+import type { NetworkAttachmentConfig } from "../../../gen/skep/NetworkAttachmentConfig.ts";
+import type { Service } from "../../../gen/skep/Service.ts";
+import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
+import type { UpdateServiceRequestInput } from "../../../gen/skep/UpdateServiceRequest.ts";
+import type { ClusterApi } from "../../backend/cluster-api.ts";
+import { noFilters } from "../../translate/cluster/list-filters.ts";
+import { withDefaults } from "../../translate/services/service-defaults.ts";
+import { serviceSpecJson } from "../../translate/services/service-spec.ts";
+import { type Annotated, type Deployer, nameOf } from "./deployer.ts";
+import { serviceNeeds } from "./spec-needs.ts";
+import { StackNames } from "./stack-names.ts";
+
+/** An X-Registry-Auth header without credentials. An empty one would keep those of the service. */
+const noCredentials = Buffer.from("{}").toString("base64");
+
+/** Reads the services, whose stacks and volumes limit the names that a deployer may use. */
+export async function readStackNames(cluster: ClusterApi, deployer: Deployer): Promise<StackNames> {
+  const { services } = await cluster.listServices({ filters: noFilters });
+  return new StackNames(
+    deployer,
+    services.flatMap(({ spec }) => spec ?? []),
+  );
+}
+
+/**
+ * Throws a Refusal if the spec reaches beyond the user's rights. The result has the IDs of the networks that were
+ * judged, because a name could mean another network a moment later.
+ */
+export async function judgeSpec(
+  cluster: ClusterApi,
+  deployer: Deployer,
+  spec: ServiceSpec,
+): Promise<ServiceSpec> {
+  deployer.requireOwn("deploy the service", spec);
+  const names = await readStackNames(cluster, deployer);
+  deployer.require(serviceNeeds(spec, names));
+  if (spec.task === null) return spec;
+  const use = (kind: string, used: Annotated): void => {
+    if (deployer.owns(used)) return;
+    const name = nameOf(used);
+    deployer.require([
+      { right: `${kind}=${name}`, action: `use the ${kind} ${name} in ${nameOf(spec)}` },
+    ]);
+  };
+  for (const { secretId: ref } of spec.task.container?.secrets ?? []) {
+    use("secret", (await cluster.getSecret({ ref })).secret?.spec);
+  }
+  for (const { configId: ref } of spec.task.container?.configs ?? []) {
+    use("config", (await cluster.getConfig({ ref })).config?.spec);
+  }
+  const networks: NetworkAttachmentConfig[] = [];
+  for (const attachment of spec.task.networks) {
+    const network = must(
+      (await cluster.getNetwork({ ref: attachment.target })).network,
+      "the network",
+    );
+    use("network", network.spec);
+    const taken = attachment.aliases.find((alias) => names.isForeignService(alias));
+    if (taken !== undefined && !deployer.owns(network.spec)) {
+      deployer.require([
+        {
+          right: "admin",
+          action: `use the name of the service ${taken} as an alias on a shared network`,
+        },
+      ]);
+    }
+    networks.push({ ...attachment, target: network.id });
+  }
+  return { ...spec, task: { ...spec.task, networks } };
+}
+
+/** Judges the spec that `service` would have after an update or a rollback, and returns the request to send. */
+export async function judgeUpdate(
+  cluster: ClusterApi,
+  deployer: Deployer,
+  service: Service,
+  request: UpdateServiceRequestInput & { spec: ServiceSpec },
+): Promise<UpdateServiceRequestInput> {
+  // With a later version, the leader could apply the request to other specs than those that are judged here.
+  if (Number(request.version?.index) > (service.meta?.version?.index ?? 0)) {
+    throw new ClusterError("OUT_OF_DATE", "update out of sequence");
+  }
+  const pinned = { ...request, serviceId: service.id };
+  const current = must(service.spec, "the service's spec");
+  if (request.rollback) {
+    if (service.previousSpec !== null) await judgeSpec(cluster, deployer, service.previousSpec);
+    return pinned;
+  }
+  const spec = onlyScales(current, request.spec)
+    ? request.spec
+    : await judgeSpec(cluster, deployer, request.spec);
+  const source = request.registryAuthFrom === "previous-spec" ? service.previousSpec : current;
+  return { ...pinned, spec: withoutForeignCredentials(spec, source) };
+}
+
+// A service to which an administrator gave a bind mount or the like may still be scaled.
+function onlyScales(current: ServiceSpec, wanted: ServiceSpec): boolean {
+  const rest = (spec: ServiceSpec) => ({ ...serviceSpecJson(withDefaults(spec)), Mode: {} });
+  return Boolean(wanted.replicated) && isDeepStrictEqual(rest(current), rest(wanted));
+}
+
+// The stored credentials may be an administrator's, so they must not go to a registry of the deployer's choice.
+function withoutForeignCredentials(spec: ServiceSpec, source: ServiceSpec | null): ServiceSpec {
+  const [wanted, stored] = [spec.task?.container, source?.task?.container];
+  if (!spec.task || wanted?.registryAuth !== "" || !stored?.registryAuth) return spec;
+  const registry = (image: string) =>
+    /^([^/]*[.:][^/]*|localhost)\//.exec(image)?.[1] ?? "docker.io";
+  if (registry(wanted.image) === registry(stored.image)) return spec;
+  return { ...spec, task: { ...spec.task, container: { ...wanted, registryAuth: noCredentials } } };
+}

@@ -1,0 +1,96 @@
+import type { Mount } from "../../../gen/skep/Mount.ts";
+import type { NetworkSpecInput } from "../../../gen/skep/NetworkSpec.ts";
+import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
+import { defaultVxlanPort, workerImagePort } from "../../../model/defaults.ts";
+import { defaultWireguardPort } from "../../../model/networks/encrypted-network.ts";
+import { hostNetwork } from "../../../model/networks/host-network.ts";
+import { stackLabel } from "../../../model/validate/annotations.ts";
+import type { Need } from "../refusal.ts";
+import { stackOf } from "./deployer.ts";
+import type { StackNames } from "./stack-names.ts";
+
+/** The other drivers make the daemon write to the host's journal, or connect to an address. */
+const fileLogDrivers = ["", "json-file", "local", "none"];
+/** Labels that begin with "skep." are settings. These affect only their own service. */
+const harmlessSetting =
+  /^skep\.(schedule(\.timezone|\.overlap)?|autoscale|rebalance|stop-drain-period|keep-source)$/;
+const harmlessNetworkOptions = ["encrypted", "com.docker.network.driver.mtu"];
+const daemonPorts = [2375, 2376, 2377, defaultVxlanPort, workerImagePort, defaultWireguardPort];
+
+/** Pure: the rights that a service needs for all that reaches beyond its stack, except for objects of the cluster. */
+export function* serviceNeeds(spec: ServiceSpec, names: StackNames): Iterable<Need> {
+  const { task } = spec;
+  for (const [key, value] of Object.entries(spec.annotations?.labels ?? {})) {
+    if (key.startsWith("skep.") && !harmlessSetting.test(key)) yield admin(`set the label ${key}`);
+    if (key === "skep.autoscale" && value.includes("query")) {
+      yield { right: "read", action: "autoscale by a query, which can read all of Prometheus" };
+    }
+  }
+  for (const { publishedPort: port } of spec.endpoint?.ports ?? []) {
+    const isReserved = port < 1024 ? ![0, 80, 443].includes(port) : daemonPorts.includes(port);
+    if (isReserved) yield { right: `port=${port}`, action: `publish the port ${port}` };
+  }
+  const logDriver = task?.logDriver?.name ?? "";
+  if (!fileLogDrivers.includes(logDriver)) yield admin(`use the log driver ${logDriver}`);
+  // Without a name, the options go to the node's default driver.
+  for (const option of Object.keys(task?.logDriver?.options ?? {})) {
+    if (option.startsWith("syslog-")) yield admin(`set the log option ${option}`);
+  }
+  for (const { target } of task?.networks ?? []) {
+    if (target === hostNetwork) yield admin("use the host's network");
+  }
+  const container = task?.container;
+  if (!container) return;
+  yield* labelNeeds("containers", container.labels);
+  for (const name of container.capabilityAdd) {
+    // This default capability is commonly added again after all have been dropped.
+    if (!/^(CAP_)?NET_BIND_SERVICE$/i.test(name)) yield admin(`add the capability ${name}`);
+  }
+  if (container.oomScoreAdj < 0) yield admin("lower the OOM score");
+  for (const { name } of container.ulimits) {
+    if (/rtprio|nice/i.test(name)) yield admin(`set the ulimit ${name}`);
+  }
+  for (const mount of container.mounts) yield* mountNeeds(mount, spec, names);
+}
+
+/** Pure: the rights that a network needs unless it is an ordinary overlay network. */
+export function* networkNeeds({ driver, ingress }: NetworkSpecInput): Iterable<Need> {
+  if (driver?.name !== "overlay") yield admin(`create a network with the driver ${driver?.name}`);
+  if (ingress) yield admin("create the ingress network");
+  for (const option of Object.keys(driver?.options ?? {})) {
+    if (!harmlessNetworkOptions.includes(option)) yield admin(`set the network option ${option}`);
+  }
+}
+
+function* mountNeeds(mount: Mount, spec: ServiceSpec, names: StackNames): Iterable<Need> {
+  const { type, source, target, volume } = mount;
+  if (type === "TMPFS") return;
+  if (type !== "VOLUME") yield admin(`use a bind mount of ${source}`);
+  if (
+    (volume?.driver || "local") !== "local" ||
+    Object.keys(volume?.driverOptions ?? {}).length > 0
+  ) {
+    yield admin(`set a driver or driver options for the volume at ${target}`);
+  }
+  yield* labelNeeds("volumes", volume?.labels ?? {});
+  if (source === "" || names.ownsVolume(mount, spec)) return;
+  const stack = stackOf(spec);
+  yield {
+    right: source.includes("{{") ? "admin" : `volume=${source}`,
+    action: `mount the volume ${source}, which does not belong to the stack ${stack}`,
+  };
+  // The label would make the volume look like this stack's, and so lock its owner out.
+  if (volume?.labels[stackLabel] !== undefined) {
+    yield admin(`define the volume ${source} in the stack ${stack}; declare it as external`);
+  }
+}
+
+function* labelNeeds(objects: string, labels: Readonly<Record<string, string>>): Iterable<Need> {
+  const stack = labels[stackLabel];
+  if (stack !== undefined)
+    yield { right: `deploy=${stack}`, action: `give ${objects} the label of that stack` };
+}
+
+function admin(action: string): Need {
+  return { right: "admin", action };
+}

@@ -1,0 +1,55 @@
+import type { Backend } from "../../backend.ts";
+import { lacks } from "../refusal.ts";
+import type { Deployer } from "./deployer.ts";
+import { stackReads } from "./stack-reads.ts";
+import { stackWrites } from "./stack-writes.ts";
+
+/**
+ * The backend as a deployer may use it. The routes run on it unchanged, so it judges exactly the specs and objects that
+ * they use, however the request spelled them.
+ */
+export function stackBackend({ cluster, node }: Backend, deployer: Deployer): Backend {
+  // Every member that is not named refuses, also one that is added to the backend later.
+  const only = <T extends object>(whole: T, allowed: Partial<T>, action: string): T =>
+    new Proxy(whole, {
+      get: (_, key) =>
+        Reflect.get(allowed, key) ??
+        (() => {
+          throw lacks(deployer.user, { right: "admin", action });
+        }),
+    });
+  const { networks, images, containers, swarmImages } = node;
+  const manageNode = "manage this node";
+  const local: Partial<Backend["node"]> = {
+    info: () => node.info(),
+    version: () => node.version(),
+    swarmState: () => node.swarmState(),
+    portWarnings: async (ports) => (await node.portWarnings?.(ports)) ?? [],
+    serviceLogs: (...args) => node.serviceLogs(...args), // The routes read the service or task first.
+    networks: only(
+      networks,
+      { list: () => networks.list(), ofSwarm: () => networks.ofSwarm() },
+      "change the local networks of this node",
+    ),
+    containers: only(containers, { list: async () => [] }, manageNode),
+    images: only(
+      images,
+      {
+        list: async () => [],
+        login: (...args) => images.login(...args),
+        resolveDigest: (...args) => images.resolveDigest(...args),
+      },
+      manageNode,
+    ),
+    swarmImages: only(
+      swarmImages,
+      { resolve: (...args) => swarmImages.resolve(...args) },
+      manageNode,
+    ),
+  };
+  const calls = { ...stackReads(cluster, deployer), ...stackWrites(cluster, deployer) };
+  return {
+    cluster: only(cluster, calls, "manage the cluster"),
+    node: only(node, local, manageNode),
+  };
+}

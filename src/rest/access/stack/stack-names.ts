@@ -1,0 +1,84 @@
+import type { Mount } from "../../../gen/skep/Mount.ts";
+import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
+import { stackLabel } from "../../../model/validate/annotations.ts";
+import type { Need } from "../refusal.ts";
+import { type Annotated, type Deployer, nameOf, stackOf } from "./deployer.ts";
+
+/** Pure: tells which names belong to a deployer. "shop_eu_db" begins like the stacks "shop" and "shop_eu". */
+export class StackNames {
+  readonly #deployer: Deployer;
+  readonly #foreignServices: readonly ServiceSpec[];
+  readonly #stacks: readonly string[];
+
+  /** `services` are all of the cluster. */
+  constructor(deployer: Deployer, services: readonly ServiceSpec[]) {
+    this.#deployer = deployer;
+    this.#foreignServices = services.filter((spec) => !deployer.owns(spec));
+    this.#stacks = [...new Set([...deployer.listedStacks, ...services.map(stackOf)])];
+  }
+
+  /** The rights that the name of a new object needs. */
+  *needsOfNew(kind: string, spec: Annotated): Iterable<Need> {
+    const [name, stack] = [nameOf(spec), stackOf(spec)];
+    const action = `name a ${kind} ${name}`;
+    if (!name.startsWith(`${stack}_`)) {
+      yield { right: "admin", action: `${action}; begin the name with ${stack}_` };
+    }
+    for (const owner of this.#owners(name)) yield { right: `deploy=${owner}`, action };
+  }
+
+  /** Whether an alias would answer for the name of somebody else's service. */
+  isForeignService(alias: string): boolean {
+    const name = alias
+      .toLowerCase()
+      .replace(/^tasks\./, "")
+      .split(".")[0];
+    return this.#foreignServices.some((spec) => nameOf(spec).toLowerCase() === name);
+  }
+
+  /** Volumes exist only on nodes, so the name decides, and the mounts of other stacks. */
+  ownsVolume(mount: Mount, service: ServiceSpec): boolean {
+    const wanted = volumeNames(mount, service);
+    const owners = this.#owners(wanted.start);
+    // The cluster ignores the case of names, but the nodes' volumes do not.
+    if (!owners.some((stack) => wanted.start.startsWith(`${stack}_`))) return false;
+    const reached = this.#stacks.filter(
+      (stack) => wanted.isOpen && `${stack}_`.startsWith(wanted.start),
+    );
+    if (![...owners, ...reached].every((stack) => this.#deployer.deploys(stack))) return false;
+    return !this.#foreignServices.some((spec) =>
+      spec.task?.container?.mounts.some(
+        (other) =>
+          other.volume?.labels[stackLabel] === stackOf(spec) &&
+          other.source !== "" &&
+          overlap(wanted, volumeNames(other, spec)),
+      ),
+    );
+  }
+
+  // The longest stack with which the name begins. There are several if they differ only in case.
+  #owners(name: string): string[] {
+    const fitting = this.#stacks.filter((stack) =>
+      name.toLowerCase().startsWith(`${stack.toLowerCase()}_`),
+    );
+    return fitting.filter(({ length }) => fitting.every((other) => other.length <= length));
+  }
+}
+
+/** One name, or with `isOpen` all that begin with `start`, because a placeholder follows. */
+interface VolumeNames {
+  readonly start: string;
+  readonly isOpen: boolean;
+}
+
+function volumeNames({ source }: Mount, service: ServiceSpec): VolumeNames {
+  const filled = source.replace(/^\{\{ ?\.Service\.Name ?\}\}/, () => nameOf(service));
+  const [start = "", ...rest] = filled.split("{{");
+  return { start, isOpen: rest.length > 0 };
+}
+
+function overlap(a: VolumeNames, b: VolumeNames): boolean {
+  const covers = (x: VolumeNames, y: VolumeNames) =>
+    x.isOpen && x.start !== "" && y.start.startsWith(x.start);
+  return a.start === b.start || covers(a, b) || covers(b, a);
+}

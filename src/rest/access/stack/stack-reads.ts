@@ -1,0 +1,71 @@
+import type { ListFiltersInput } from "../../../gen/skep/ListFilters.ts";
+import type { Task } from "../../../gen/skep/Task.ts";
+import { stackLabel } from "../../../model/validate/annotations.ts";
+import type { ClusterApi } from "../../backend/cluster-api.ts";
+import { type Annotated, type Deployer, nameOf, stackOf } from "./deployer.ts";
+
+/**
+ * What a deployer sees: the services, tasks and config data of the own stacks. Nodes, networks and the names of secrets
+ * and configs are not hidden, because clients look them up for a deployment.
+ */
+export function stackReads(cluster: ClusterApi, deployer: Deployer): Partial<ClusterApi> {
+  const checkVisible = (kind: string, spec: Annotated): void => {
+    if (deployer.owns(spec) || deployer.readsAll) return;
+    const stack = stackOf(spec);
+    const right = stack === "" ? "read" : `deploy=${stack}`;
+    deployer.require([{ right, action: `access the ${kind} ${nameOf(spec)}` }]);
+  };
+  // An empty list would wrongly tell that the stack does not exist.
+  const checkFilters = (filters: ListFiltersInput | null | undefined): void => {
+    for (const [key, stack] of filters?.labels?.map((label) => label.split("=")) ?? []) {
+      if (key === stackLabel && stack)
+        deployer.require([{ right: `deploy=${stack}`, action: `access the stack ${stack}` }]);
+    }
+  };
+  const serviceOf = (task: Task | null) => ({ annotations: task?.serviceAnnotations ?? null });
+  return {
+    getNode: (request) => cluster.getNode(request),
+    listNodes: (request) => cluster.listNodes(request),
+    getCluster: (request) => cluster.getCluster(request),
+    listNetworks: (request) => cluster.listNetworks(request),
+    getSecret: (request) => cluster.getSecret(request),
+    listSecrets: (request) => cluster.listSecrets(request),
+    listServiceCounts: (request) => cluster.listServiceCounts(request),
+    async getService(request) {
+      const answer = await cluster.getService(request);
+      checkVisible("service", answer.service?.spec);
+      return answer;
+    },
+    async listServices(request) {
+      checkFilters(request.filters);
+      const answer = await cluster.listServices(request);
+      const named = answer.services.find(({ spec }) =>
+        request.filters?.namePrefixes?.includes(nameOf(spec)),
+      );
+      if (named !== undefined) checkVisible("service", named.spec);
+      return { ...answer, services: answer.services.filter(({ spec }) => deployer.owns(spec)) };
+    },
+    async getTask(request) {
+      const answer = await cluster.getTask(request);
+      checkVisible("tasks of the service", serviceOf(answer.task));
+      return answer;
+    },
+    async listTasks(request) {
+      checkFilters(request.filters);
+      const answer = await cluster.listTasks(request);
+      return { ...answer, tasks: answer.tasks.filter((task) => deployer.owns(serviceOf(task))) };
+    },
+    async getConfig(request) {
+      const answer = await cluster.getConfig(request);
+      checkVisible("config", answer.config?.spec);
+      return answer;
+    },
+    async listConfigs(request) {
+      const configs = (await cluster.listConfigs(request)).configs.map(({ spec, ...rest }) => ({
+        ...rest,
+        spec: spec === null || deployer.owns(spec) ? spec : { ...spec, data: Buffer.alloc(0) },
+      }));
+      return { configs };
+    },
+  };
+}
