@@ -9,9 +9,9 @@ import { installPeer, installProgram } from "../install-peer.ts";
 import { median } from "../median.ts";
 import { removeWireguard, vxlanByHand, wireguardByHand } from "./by-hand.ts";
 import { image, publishedPort, type Services, startDocker, startServices } from "./setup.ts";
-import { connections, gigabits, queries, startServers } from "./traffic.ts";
+import { connections, gigabits, giveEachACore, queries, startServers } from "./traffic.ts";
 
-// Compares Skep's networks with links made by hand, and its DNS with Docker's. Usage: main [--seconds 1] [--rounds 7]
+// Compares Skep's networks with links made by hand, and its DNS with Docker's. Usage: main [--seconds 1] [--rounds 15]
 
 interface Contender {
   readonly name: string;
@@ -22,7 +22,7 @@ interface Contender {
 }
 
 const { values } = parseArgs({
-  options: { seconds: { type: "string", default: "1" }, rounds: { type: "string", default: "7" } },
+  options: { seconds: { type: "string", default: "1" }, rounds: { type: "string", default: "15" } },
 });
 const [seconds, rounds] = [Number(values.seconds), Number(values.rounds)];
 if (![seconds, rounds].every((count) => Number.isInteger(count) && count >= 1 && count <= 60)) {
@@ -57,6 +57,7 @@ async function compareTraffic({
   const host = `/run/netns/${hosts[0].name}`;
   const [vxlan, wireguard] = [await vxlanByHand(hosts), await wireguardByHand(hosts)];
   await Promise.all([server, `/run/netns/${hosts[1].name}`].map(startServers));
+  await giveEachACore(hosts);
   const stream = (from: string, ip: string, port?: number) => () =>
     gigabits(from, ip, seconds, port);
   return [
@@ -64,7 +65,16 @@ async function compareTraffic({
       { name: "VXLAN by hand", measure: stream(host, vxlan) },
       { name: "overlay", measure: stream(client, plain), ratioMin: 0.95 },
       { name: "virtual IP", measure: stream(client, vip), ratioMin: 0.95 },
-      { name: "routing mesh", measure: stream(host, hosts[0].ip, publishedPort), ratioMin: 0.9 },
+      {
+        name: "mesh, the task's node",
+        measure: stream(host, hosts[1].ip, publishedPort),
+        ratioMin: 0.9,
+      },
+      {
+        name: "mesh, another node",
+        measure: stream(host, hosts[0].ip, publishedPort),
+        ratioMin: 0.9,
+      },
     ])),
     ...(await compare("Gbit/s", [
       { name: "WireGuard by hand", measure: stream(host, wireguard) },

@@ -1,5 +1,6 @@
 import { spawn } from "node:child_process";
 import { runCommand } from "../../src/base/command.ts";
+import type { TestHost } from "../../test/support/test-hosts.ts";
 import { until } from "../../test/support/until.ts";
 
 // The programs run in the network namespace of a host or a container, which is given by its path.
@@ -27,7 +28,18 @@ export async function startServers(namespace: string): Promise<void> {
   });
 }
 
-/** Gbit/s of one TCP stream, as its receiver counts them. */
+/**
+ * Makes the first host receive packets on the first core, and the second on the second. Otherwise the sender's core
+ * would do the work of both hosts' kernels, unlike between real machines.
+ */
+export async function giveEachACore(hosts: readonly TestHost[]): Promise<void> {
+  for (const [core, { name }] of hosts.entries()) {
+    const steer = `echo ${1 << core} | tee /sys/class/net/eth0/queues/rx-*/rps_cpus`;
+    await runCommand("ip", ["netns", "exec", name, "sh", "-c", steer]);
+  }
+}
+
+/** Gbit/s of one TCP stream from the first core to the second, as its receiver counts them. */
 export async function gigabits(
   namespace: string,
   ip: string,
@@ -36,9 +48,10 @@ export async function gigabits(
 ): Promise<number> {
   // The server refuses a client while it winds up the one before.
   const output = await until(`a stream to ${ip}`, 10_000, () =>
-    run(namespace, `iperf3 -c ${ip} -p ${port} -t ${seconds} -f m --connect-timeout 3000`).catch(
-      () => undefined,
-    ),
+    run(
+      namespace,
+      `iperf3 -c ${ip} -p ${port} -t ${seconds} -A 0,1 -f m --connect-timeout 3000`,
+    ).catch(() => undefined),
   );
   return figure(output, /([\d.]+) Mbits\/sec +receiver/) / 1000;
 }
