@@ -38,6 +38,8 @@ export interface HostNames {
   readonly localPortPrefix: string;
   /** The nftables table of local networks. It is separate because they remain when the node leaves the swarm. */
   readonly localTable: string;
+  /** The nftables table that exempts VXLAN from connection tracking. */
+  readonly vxlanTable: string;
 }
 
 /** `instance` distinguishes the daemons of a host. Its first six letters and digits become part of each name. */
@@ -54,6 +56,7 @@ export function hostNames(instance: string): HostNames {
     localBridgePrefix: `${prefix}n`,
     localPortPrefix: `${prefix}v`,
     localTable: `skep_${prefix.slice(2)}_local`,
+    vxlanTable: `skep_${prefix.slice(2)}_vxlan`,
   };
 }
 

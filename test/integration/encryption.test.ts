@@ -65,6 +65,31 @@ describe("encrypted networks", function () {
     assert.equal((await tryCommand("sh", ["-c", fragments])).stdout, "");
   });
 
+  it("merge the TCP segments that WireGuard delivers one at a time", async () => {
+    const { Id } = await getJson<NetworkJson>(cluster.first, "/networks/secure");
+    const read = "mount -t sysfs sysfs /sys; cat /sys/class/net/vxlan0/gro_flush_timeout";
+    const namespace = `--net=${join(worker.host.stateDir, "x/netns", `net-${Id}`)}`;
+    const { stdout } = await runCommand("nsenter", [namespace, "unshare", "-m", "sh", "-c", read]);
+    assert.equal(stdout, "50000\n");
+  });
+
+  it("run beside plain networks, whose VXLAN is tracked only while a firewall needs it", async () => {
+    const { host } = worker;
+    const isUntracked = async (): Promise<boolean> => {
+      await host.exec(["conntrack", "-F"]);
+      await answers("plain");
+      return !(await host.exec(["conntrack", "-L"])).includes("dport=4789");
+    };
+    await until("VXLAN without tracking", waitMs, isUntracked);
+    const rules = "udp dport 4789 ct state new accept; udp dport 4789 drop;";
+    await host.exec([
+      "nft",
+      `table ip wall { chain c { type filter hook input priority 0; ${rules} }; }`,
+    ]);
+    assert.equal(await isUntracked(), false);
+    await host.exec(["nft", "delete table ip wall"]);
+  });
+
   it("ignore plain VXLAN, which other networks accept", async () => {
     await inside(
       server,

@@ -98,7 +98,10 @@ function makeLocalNode(deps: BackendDeps): LocalNode {
     joinSwarm: (options, signal) => swarm.join(options, signal),
     swarmWarnings: () => swarm.warnings(),
     portWarnings: (ports) => portWarnings(ports, clusterApi(swarm)).catch(() => []),
-    leaveSwarm: (force) => swarm.leave(force),
+    leaveSwarm: async (force) => {
+      await swarm.leave(force);
+      await host.firewall.trackVxlan();
+    },
     backupSwarm: ({ stale }) =>
       makeBackup(managerOf(swarm), { nodeId: swarm.state().nodeId, stale }, { clock, random }),
     restoreSwarm: (options, file) => swarm.restore(options, file),

@@ -21,6 +21,7 @@ import { Ipv6Forwarding } from "./ipv6-forwarding.ts";
 import { addExceptions, removeExceptions, usesLegacyRules } from "./other-firewalls.ts";
 import { containerBridges, hasAttachedContainers } from "./plan-guard.ts";
 import { findRefusals } from "./refusals.ts";
+import { removeUntrackedVxlan, updateUntrackedVxlan } from "./untracked-vxlan.ts";
 
 export interface HostFirewallOptions {
   /** Unique per daemon on this machine. */
@@ -84,11 +85,19 @@ export class HostFirewall {
     this.#timer = undefined;
     this.#events?.close();
     this.#events = undefined;
-    await this.#run.idle();
+    // Nothing would notice a firewall that starts from now on.
+    await this.trackVxlan();
     if (hasAttachedContainers(await listLinks(undefined), this.#namedBridges())) return;
     await this.#forwarding.release();
     await this.#ipv6.release();
     await removeExceptions(exceptionChain(this.#names.linkPrefix), this.#families());
+  }
+
+  /** Waits for a running check, and then ends the exemption of VXLAN from connection tracking until the next one. */
+  async trackVxlan(): Promise<void> {
+    await this.#run.idle();
+    this.#basis = "";
+    await removeUntrackedVxlan(this.#names.vxlanTable);
   }
 
   /** Traffic that Skep needs but the host's firewall refused at the last check. */
@@ -117,6 +126,7 @@ export class HostFirewall {
       planExceptions(patterns, otherEngines),
       this.#families(),
     );
+    await updateUntrackedVxlan(this.#names.vxlanTable, this.#options.clusterTraffic());
     await this.#findProblems(links, patterns);
   }
 

@@ -143,7 +143,7 @@ export function planHostRules(input: HostRulesInput): readonly Chain[] {
     {
       name: "guard",
       hook: "type filter hook prerouting priority -300",
-      rules: [`iifname ${ownLinks} ip daddr 127.0.0.0/8 drop`],
+      rules: [`ip daddr 127.0.0.0/8 iifname ${ownLinks} drop`],
     },
     { name: "publish", hook: "type nat hook prerouting priority -100", rules: publish },
     { name: "publish_local", hook: "type nat hook output priority -100", rules: publish },

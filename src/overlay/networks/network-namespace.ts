@@ -11,6 +11,7 @@ import {
   tryIn,
 } from "../kernel/commands.ts";
 import { makeNamespace, namespaceExists, removeNamespaceFile } from "../kernel/namespace-file.ts";
+import { mergeReceivedSegments } from "../kernel/receive-offload.ts";
 import { networkVxlan } from "../names.ts";
 import { withChangedRemotes } from "./changed-remotes.ts";
 import { type ForwardingEntry, type NeighbourEntry, observedNetwork } from "./observed-network.ts";
@@ -130,12 +131,22 @@ export class NetworkNamespace {
         cause: error,
       });
     }
+    if (plan.hostIpLines.length > 0) await this.#tuneNewDevice();
     for (const port of plan.lostPorts) {
       const { networkId, log } = this.#options;
       log.error({ networkId, port }, "a sandbox has lost its link to a network");
     }
     this.#warnOf(wanted.unreachable);
     this.#known = { observed, applied: wanted };
+  }
+
+  async #tuneNewDevice(): Promise<void> {
+    const { carrier, networkId, log } = this.#options;
+    // Packets that are not encrypted have been merged by the host's network card.
+    if (carrier() === undefined) return;
+    await mergeReceivedSegments(this.path, networkVxlan).catch((err: unknown) =>
+      log.warn({ err, networkId }, "cannot tune an encrypted network, which is therefore slower"),
+    );
   }
 
   #warnOf(unreachable: ReadonlySet<string>): void {
