@@ -14,6 +14,7 @@ import type { Random } from "../base/random.ts";
 import type { LogConfig } from "../model/containers/log-config.ts";
 import { signalNumber } from "../model/containers/signal.ts";
 import { cgroupFolders, removeCgroups } from "./cgroups/cgroup-paths.ts";
+import { type CounterReader, counterReader } from "./cgroups/counters.ts";
 import { type ContainerStats, cgroupReader, readStats } from "./cgroups/stats.ts";
 import { listProcesses, type ProcessRow } from "./cgroups/top.ts";
 import { exists, readContainers } from "./container/adopt-containers.ts";
@@ -291,6 +292,14 @@ export class ContainerRuntime {
     const { cgroupVersion } = this.#deps.host;
     const read = cgroupReader(cgroupVersion, this.#cgroupOf(id));
     return await readStats(cgroupVersion, read, record.process.pid, this.#deps.clock.now());
+  }
+
+  /** A cheap reader for regular measurements; undefined unless the container runs. */
+  counters(id: string): CounterReader | undefined {
+    const info = this.find(id);
+    if (info?.state !== "running") return undefined;
+    const pid = this.spec(id).hostNetwork === true ? 0 : info.pid;
+    return counterReader(this.#deps.host.cgroupVersion, this.#cgroupOf(id), pid);
   }
 
   /** The running processes of the container. */

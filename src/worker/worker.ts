@@ -27,6 +27,7 @@ import { ExecRunner } from "./agent/exec-runner.ts";
 import { describeHeldPorts } from "./agent/held-ports.ts";
 import { Prober } from "./agent/prober.ts";
 import { Reporter } from "./agent/reporter.ts";
+import { UsageMeter } from "./agent/usage-meter.ts";
 import {
   AttachmentTasks,
   type RequestAttachment,
@@ -141,6 +142,11 @@ export class Worker implements SessionListener {
         heldPorts: describeHeldPorts(deps.overlay.portHolders()),
       }),
       listener: this,
+      meter: new UsageMeter({
+        statuses: () => this.#executor.statuses(),
+        readerOf: (taskId) => deps.runtime.counters(containerIdOf(taskId)),
+        clock,
+      }),
       clock,
       random,
       log: deps.log.child({ module: "agent" }),

@@ -8,6 +8,7 @@ import { makeProgram } from "../../src/cli/program.ts";
 import { problemText, type Session } from "../../src/cli/session.ts";
 import { createControlApi } from "../../src/manager/control/control-api.ts";
 import { createControl } from "../../src/manager/control/local-control.ts";
+import { ClusterMetrics } from "../../src/manager/metrics/cluster-metrics.ts";
 import { RestApp } from "../../src/rest/app.ts";
 import type { Backend } from "../../src/rest/backend.ts";
 import { RestServer } from "../../src/rest/server.ts";
@@ -34,6 +35,7 @@ export class ControlDaemon {
   readonly backend: FakeBackend;
   /** The real control API with the fake node. */
   readonly served: Backend;
+  readonly metrics: ClusterMetrics;
   readonly #folder = mkdtempSync(join(tmpdir(), "skep-control-"));
   readonly #server: RestServer;
 
@@ -43,7 +45,9 @@ export class ControlDaemon {
     this.memory = createMemoryStore(clock);
     this.backend = new FakeBackend(deps);
     const { store } = this.memory;
-    const methods = createControl({ store, readBarrier: async () => {}, clock, random });
+    this.metrics = new ClusterMetrics({ store, clock });
+    const metrics = (): ClusterMetrics => this.metrics;
+    const methods = createControl({ store, metrics, readBarrier: async () => {}, clock, random });
     const cluster = createControlApi({
       local: () => methods,
       leaderAddress: () => undefined,

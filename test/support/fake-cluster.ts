@@ -151,6 +151,18 @@ export class FakeCluster implements ClusterApi {
     }),
   });
 
+  getMetrics: ClusterApi["getMetrics"] = async () => ({
+    nodes: [],
+    services: [],
+    tasks: [],
+    omittedTasks: 0,
+  });
+
+  getMetricsHistory: ClusterApi["getMetricsHistory"] = async () => ({
+    stepSeconds: 10,
+    points: [],
+  });
+
   readonly checkNetwork: ClusterApi["checkNetwork"] = async () => ({
     paths: [],
     problems: [],

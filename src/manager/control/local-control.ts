@@ -1,5 +1,6 @@
 import { must } from "../../base/assert.ts";
 import { serviceDefinition } from "../../rpc/load-proto.ts";
+import { metricsMethods } from "../metrics/metrics-methods.ts";
 import { networkCheckMethods } from "../network-check/check-network.ts";
 import { clusterMethods } from "./clusters.ts";
 import { dryRunMethods } from "./dry-run-control.ts";
@@ -24,6 +25,7 @@ export function createControl(deps: ControlDeps): ControlMethods {
     ...configMethods(deps),
     ...clusterMethods(deps),
     ...dryRunMethods(deps),
+    ...metricsMethods(deps),
   };
 }
 

@@ -4,6 +4,7 @@ import type { Random } from "../../base/random.ts";
 import type { ControlDefinition } from "../../gen/skep/Control.ts";
 import type { Store } from "../../store/store.ts";
 import type { Autoscaler } from "../autoscaler/autoscaler.ts";
+import type { ClusterMetrics } from "../metrics/cluster-metrics.ts";
 import type { ProbeOrders } from "../network-check/probe-orders.ts";
 
 /** The unary methods of the Control service, with decoded requests and complete responses. */
@@ -32,6 +33,8 @@ export interface ControlDeps {
   readonly probeOrders?: () => ProbeOrders | undefined;
   /** Knows the reasons of its latest decisions; undefined until the leader's loops run. */
   readonly autoscaler?: () => Pick<Autoscaler, "explain"> | undefined;
+  /** Undefined until the dispatcher runs. */
+  readonly metrics?: () => ClusterMetrics | undefined;
   readonly clock: Clock;
   readonly random: Random;
 }

@@ -56,8 +56,9 @@ export function dispatcherHandlers(
       return { period: toDuration(periodMs), takesStream: true };
     },
     async streamHeartbeats(heartbeats, context) {
-      for await (const { sessionId, period } of heartbeats) {
+      for await (const { sessionId, period, usages } of heartbeats) {
         const wantedMs = active().heartbeat(nodeIdOf(context), sessionId);
+        if (usages.length > 0) active().metrics.report(nodeIdOf(context), usages);
         if (!fitsPeriod(durationMs(period, 0), wantedMs)) break;
       }
       return {};

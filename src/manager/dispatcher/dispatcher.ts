@@ -18,6 +18,7 @@ import type { StoreEvent } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
 import { ExecRelay } from "../exec/exec-relay.ts";
 import { formerRaftIds } from "../membership/removed-members.ts";
+import { ClusterMetrics } from "../metrics/cluster-metrics.ts";
 import { ProbeOrders } from "../network-check/probe-orders.ts";
 import { AssignmentFeed } from "./assignment-feed.ts";
 import { graceFactor, Heartbeats, nextBeatMs, unknownGraceFactor } from "./heartbeats.ts";
@@ -63,6 +64,7 @@ interface Session {
 export class Dispatcher {
   readonly execRelay: ExecRelay;
   readonly probeOrders: ProbeOrders;
+  readonly metrics: ClusterMetrics;
   readonly #deps: DispatcherDeps;
   readonly #log: Logger;
   readonly #sessions = new Map<string, Session>();
@@ -90,6 +92,7 @@ export class Dispatcher {
     const wakeSession = (nodeId: string): void => this.#sessions.get(nodeId)?.wakeup.wake();
     this.probeOrders = new ProbeOrders(deps, wakeSession);
     this.execRelay = new ExecRelay(deps, wakeSession);
+    this.metrics = new ClusterMetrics(deps);
     this.#sessionLimit = new SessionRateLimit(deps.clock);
     this.#reconnects = new ReconnectTracker(deps.clock);
     this.#heartbeats = new Heartbeats({
@@ -124,6 +127,7 @@ export class Dispatcher {
     this.#unsubscribe();
     this.#heartbeats.stop();
     this.#silent.stop();
+    this.metrics.stop();
     this.execRelay.stop();
     const reason = new ClusterError("NOT_LEADER", "this manager is no longer the leader");
     for (const { ended } of this.#sessions.values()) ended.abort(reason);
@@ -332,6 +336,7 @@ export class Dispatcher {
   #apply(events: readonly StoreEvent[]): void {
     for (const event of events) {
       this.#silent.apply(event);
+      this.metrics.apply(event);
       if (event.table === "cluster") this.peersChanged();
       if (event.table !== "node") continue;
       const { id } = event.object;

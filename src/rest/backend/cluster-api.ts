@@ -33,6 +33,8 @@ type ControlMethod =
   | "GetCluster"
   | "UpdateCluster"
   | "ListServiceCounts"
+  | "GetMetrics"
+  | "GetMetricsHistory"
   | "DryRun"
   | "RebalanceService";
 

@@ -8,6 +8,7 @@ import { dryRunRoutes } from "./dry-run.ts";
 import { eventRoutes } from "./events.ts";
 import { buildRoutes } from "./images/build.ts";
 import { imageRoutes } from "./images/images.ts";
+import { metricsRoutes } from "./metrics.ts";
 import { networkEndpointRoutes } from "./networks/network-endpoints.ts";
 import { networkRoutes } from "./networks/networks.ts";
 import { nodeRoutes } from "./nodes.ts";
@@ -31,6 +32,7 @@ export const allRoutes: readonly Route[] = [
   ...serviceRoutes,
   ...dryRunRoutes,
   ...taskRoutes,
+  ...metricsRoutes,
   ...networkRoutes,
   ...networkEndpointRoutes,
   ...secretAndConfigRoutes,

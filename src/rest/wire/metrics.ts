@@ -15,9 +15,9 @@ export interface MetricsRowJson {
   readonly ID: string;
   /** The hostname of a node, the name of a service, or a task's name such as "web.2". */
   readonly Name: string;
-  /** Null without a current measurement. */
+  /** Null if tasks run, but none has a current measurement. */
   readonly Usage: UsageJson | null;
-  /** How many tasks have ended unasked in the last hour. For a task, these are its predecessors in the slot. */
+  /** How many tasks the restart policy has replaced in the last hour. For a task, these are those of its slot. */
   readonly Restarts: number;
 }
 

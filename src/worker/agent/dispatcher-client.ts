@@ -21,7 +21,7 @@ import type { UpdateNodeDescriptionRequestInput } from "../../gen/skep/UpdateNod
 import type { UpdateTaskStatusRequestInput } from "../../gen/skep/UpdateTaskStatusRequest.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import { ManagerPicker } from "./manager-picker.ts";
-import { sendHeartbeats } from "./send-heartbeats.ts";
+import { type HeartbeatDeps, sendHeartbeats } from "./send-heartbeats.ts";
 
 const callTimeoutMs = 5_000;
 /** Short, because a node that leaves must not wait for an unavailable leader. */
@@ -58,7 +58,7 @@ export interface SessionListener {
   assignments(message: AssignmentsMessage): Promise<void>;
 }
 
-export interface DispatcherClientDeps {
+export interface DispatcherClientDeps extends Pick<HeartbeatDeps, "meter"> {
   readonly channels: Pick<ChannelPool, "unary" | "serverStream" | "upload">;
   /** The addresses of the managers, beginning with the most likely leader. */
   readonly managers: () => readonly string[];

@@ -5,7 +5,9 @@ import type { HeartbeatRequestInput } from "../../gen/skep/HeartbeatRequest.ts";
 import type { HeartbeatResponse } from "../../gen/skep/HeartbeatResponse.ts";
 import type { StreamedHeartbeatInput } from "../../gen/skep/StreamedHeartbeat.ts";
 import { durationMs, toDuration } from "../../model/time.ts";
+import { usageIntervalMs, usagesPerHeartbeatMax } from "../../model/usage.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
+import type { UsageMeter } from "./usage-meter.ts";
 
 const timeoutMs = 5_000;
 const periodDefaultMs = 5_000;
@@ -22,6 +24,8 @@ export interface HeartbeatSession {
 
 export interface HeartbeatDeps {
   readonly channels: Pick<ChannelPool, "unary" | "upload">;
+  /** Its measurements travel with the heartbeats. Older managers ignore them. */
+  readonly meter?: Pick<UsageMeter, "measure">;
   readonly clock: Clock;
 }
 
@@ -41,7 +45,7 @@ export async function sendHeartbeats(
         { timeoutMs, signal },
       );
       const periodMs = durationMs(response.period, periodDefaultMs);
-      await sleep(deps.clock, periodMs, signal);
+      await sleep(deps.clock, periodMs / (response.takesStream ? ticksIn(periodMs) : 1), signal);
       if (response.takesStream) await streamHeartbeats(session, periodMs, deps);
     } catch (error) {
       // A slow manager is no reason to end the session. A broken connection ends the session's stream.
@@ -55,7 +59,7 @@ export async function sendHeartbeats(
 async function streamHeartbeats(
   { address, sessionId, signal }: HeartbeatSession,
   periodMs: number,
-  { channels, clock }: HeartbeatDeps,
+  { channels, clock, meter }: HeartbeatDeps,
 ): Promise<void> {
   const call = channels.upload<StreamedHeartbeatInput, object>(
     address,
@@ -66,11 +70,22 @@ async function streamHeartbeats(
   const ended = new AbortController();
   const stopped = anySignal(signal, ended.signal);
   const send = async (): Promise<void> => {
-    for (;;) {
-      await call.write({ sessionId, period: toDuration(periodMs) });
-      await sleep(clock, periodMs, stopped);
+    const period = toDuration(periodMs);
+    const ticks = ticksIn(periodMs);
+    for (let tick = 0; ; tick += 1) {
+      const usages = (await meter?.measure()) ?? [];
+      if (usages.length === 0 && tick % ticks === 0) await call.write({ sessionId, period });
+      while (usages.length > 0) {
+        await call.write({ sessionId, period, usages: usages.splice(0, usagesPerHeartbeatMax) });
+      }
+      await sleep(clock, periodMs / ticks, stopped);
     }
   };
   send().catch(() => {}); // The response tells why the stream has ended.
   await call.response.finally(() => ended.abort());
+}
+
+/** Into how many parts a long period is divided, so that it does not delay measurements. */
+function ticksIn(periodMs: number): number {
+  return Math.max(1, Math.round(periodMs / usageIntervalMs));
 }

@@ -1,9 +1,13 @@
 import assert from "node:assert/strict";
 import { ClusterError } from "../../../src/base/errors.ts";
+import type { StreamedHeartbeatInput } from "../../../src/gen/skep/StreamedHeartbeat.ts";
 import { fitsPeriod, nextBeatMs } from "../../../src/manager/dispatcher/heartbeats.ts";
+import { anonymousBytesMax } from "../../../src/rpc/limits.ts";
+import { messageCodec } from "../../../src/rpc/load-proto.ts";
 import { type HeartbeatDeps, sendHeartbeats } from "../../../src/worker/agent/send-heartbeats.ts";
 import { FakeClock, settle } from "../../support/fake-clock.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
+import { aUsage } from "../../support/usage.ts";
 
 describe("heartbeats in a stream", () => {
   it("follow a new period, and end when the leader refuses one", async () => {
@@ -39,6 +43,39 @@ describe("heartbeats in a stream", () => {
     await assert.rejects(sending, /no such session/);
     assert.equal(clock.pending, 0);
   });
+
+  for (const { name, tasks, want } of [
+    { name: "are not more frequent on a node without tasks", tasks: 0, want: [0] },
+    { name: "carry measurements every 5 s despite a longer period", tasks: 2, want: [2, 2] },
+    { name: "are split to fit the leader's limit", tasks: 1_001, want: [1_000, 1, 1_000, 1] },
+  ]) {
+    it(name, async () => {
+      const clock = new FakeClock();
+      const sent: StreamedHeartbeatInput[] = [];
+      const channels: HeartbeatDeps["channels"] = {
+        unary: async <_, Response>() =>
+          ({ period: { seconds: 10, nanos: 0 }, takesStream: true }) as Response,
+        upload: () => ({
+          write: async (message) => void sent.push(message as StreamedHeartbeatInput),
+          response: new Promise(() => {}),
+          end() {},
+          cancel() {},
+        }),
+      };
+      const id = "x".repeat(25);
+      const measure = async () =>
+        Array.from({ length: tasks }, () => ({ taskId: id, usage: aUsage() }));
+      const session = { address: "m1", sessionId: id, signal: new AbortController().signal };
+      void sendHeartbeats(session, { channels, clock, meter: { measure } });
+      await settle();
+      await clock.run(10_000);
+      assert.deepEqual(
+        sent.map(({ usages = [] }) => usages.length),
+        want,
+      );
+      assert.ok(messageCodec("StreamedHeartbeat").encode(sent[0] ?? {}).length < anonymousBytesMax);
+    });
+  }
 
   it("keep any period that the leader has chosen, until the setting changes", () => {
     const random = seededRandom(1);

@@ -1,0 +1,169 @@
+import { BigMap } from "../../base/big-map.ts";
+import { type Clock, sleep, type Timer } from "../../base/clock.ts";
+import type { GetMetricsHistoryResponse } from "../../gen/skep/GetMetricsHistoryResponse.ts";
+import type { Task } from "../../gen/skep/Task.ts";
+import type { TaskUsage } from "../../gen/skep/TaskUsage.ts";
+import { isPlausible, usageIntervalMs } from "../../model/usage.ts";
+import type { StoreEvent } from "../../store/objects.ts";
+import type { Store } from "../../store/store.ts";
+import { endedByItself, observedAtMs } from "../orchestrator/task-facts.ts";
+import { historyMs } from "./history.ts";
+import { HistoryTable } from "./history-table.ts";
+import { RecentSamples } from "./recent-samples.ts";
+import { causesRestart, Restarts } from "./restarts.ts";
+import { type Scope, type TallyVisitor, tally } from "./tally.ts";
+import type { TaskSample, TaskSamples } from "./task-samples.ts";
+
+/** After this time, a pass over all tasks lets other work of the event loop run. */
+const sliceMs = 4;
+
+export interface ClusterMetricsDeps {
+  readonly store: Pick<Store, "view">;
+  readonly clock: Clock;
+}
+
+/**
+ * The metrics that the leader keeps in memory during one term. All times are those of its monotonic clock. Its timer
+ * runs only while there are measured tasks.
+ */
+export class ClusterMetrics implements TaskSamples {
+  readonly #deps: ClusterMetricsDeps;
+  /** Has entries only for tasks that are running according to the store. */
+  readonly #recent = new BigMap<string, RecentSamples>();
+  readonly #restarts = new Restarts();
+  readonly #histories = {
+    task: new HistoryTable(36e6),
+    service: new HistoryTable(12e6),
+    node: new HistoryTable(12e6),
+  };
+  readonly #startedAtMs: number;
+  #earlierRestarts: Promise<void> | undefined;
+  #timer: Timer | undefined;
+  #isStopped = false;
+
+  constructor(deps: ClusterMetricsDeps) {
+    this.#deps = deps;
+    this.#startedAtMs = deps.clock.now();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+  }
+
+  /** Takes a node's measurements. Impossible values, and tasks that do not run on this node, are ignored. */
+  report(nodeId: string, usages: readonly TaskUsage[]): void {
+    const view = this.#deps.store.view();
+    const nowMs = this.#deps.clock.monotonic();
+    for (const { taskId, usage } of usages) {
+      const task = view.get("task", taskId);
+      if (task?.nodeId !== nodeId || task.status?.state !== "RUNNING") continue;
+      if (usage === null || !isPlausible(usage)) continue;
+      let recent = this.#recent.get(task.id);
+      if (recent === undefined) {
+        recent = new RecentSamples();
+        this.#recent.set(task.id, recent);
+      }
+      recent.add(nowMs, usage);
+    }
+    if (this.#timer === undefined) this.#recordAfter(0);
+  }
+
+  /** Must be called for each change of the store. */
+  apply(event: StoreEvent): void {
+    if (event.table !== "task" && event.table !== "service" && event.table !== "node") return;
+    if (event.kind === "remove") {
+      this.#recent.delete(event.object.id);
+      this.#histories[event.table].remove(event.object.id);
+    } else if (event.table === "task" && event.previous !== undefined) {
+      this.#taskChanged(event.previous, event.object);
+    }
+  }
+
+  recentSamples(taskId: string): readonly TaskSample[] {
+    return this.#recent.get(taskId)?.all() ?? [];
+  }
+
+  /** Visits the current values. See `tally`. */
+  async visit(scope: Scope, visitor: TallyVisitor): Promise<void> {
+    const { store, clock } = this.#deps;
+    this.#earlierRestarts ??= this.#inSlices(this.#countEarlierRestarts());
+    await this.#earlierRestarts;
+    const nowMs = clock.monotonic();
+    this.#restarts.expire(nowMs);
+    const usageOf = (taskId: string) => this.#recent.get(taskId)?.current(nowMs) ?? null;
+    await this.#inSlices(tally({ store, restarts: this.#restarts, usageOf }, scope, visitor));
+  }
+
+  history(
+    kind: "node" | "service" | "task",
+    id: string,
+    spanMs: number,
+  ): GetMetricsHistoryResponse {
+    const { clock } = this.#deps;
+    const nowMs = clock.monotonic();
+    return this.#histories[kind].read(id, nowMs - Math.min(spanMs, historyMs), clock.now() - nowMs);
+  }
+
+  #taskChanged(previous: Task, task: Task): void {
+    if (previous.status?.state === task.status?.state) return;
+    if (previous.status?.state === "RUNNING") {
+      this.#recent.delete(task.id);
+      this.#histories.task.end(task.id);
+    }
+    if (!causesRestart(task, this.#deps.store.view())) return;
+    const nowMs = this.#deps.clock.monotonic();
+    this.#restarts.expire(nowMs);
+    this.#restarts.add(task, nowMs);
+  }
+
+  /** Counts restarts under former leaders, as far as the task history still shows them. */
+  *#countEarlierRestarts(): Generator<void> {
+    const { store, clock } = this.#deps;
+    for (const { id } of [...store.view().all("node")]) {
+      for (const task of store.view().tasksOfNode(id).filter(endedByItself)) {
+        const ageMs = clock.now() - observedAtMs(task);
+        if (observedAtMs(task) >= this.#startedAtMs || ageMs > historyMs) continue;
+        if (causesRestart(task, store.view())) this.#restarts.add(task, clock.monotonic() - ageMs);
+      }
+      yield;
+    }
+  }
+
+  #recordAfter(delayMs: number): void {
+    const isIdle = this.#isStopped || this.#recent.size === 0;
+    this.#timer = isIdle
+      ? undefined
+      : this.#deps.clock.setTimer(delayMs, () => void this.#record());
+  }
+
+  async #record(): Promise<void> {
+    const { store, clock } = this.#deps;
+    const { task, service, node } = this.#histories;
+    const nowMs = clock.monotonic();
+    task.fit(this.#recent.size);
+    service.fit(store.view().count("service"));
+    node.fit(store.view().count("node"));
+    await this.visit(
+      { serviceId: "", nodeId: "" },
+      {
+        task: ({ id }, totals) => {
+          if (this.#recent.has(id)) task.add(id, nowMs, totals);
+        },
+        service: ({ id }, totals) => service.add(id, nowMs, totals),
+        node: ({ id }, totals) => node.add(id, nowMs, totals),
+      },
+    );
+    this.#recordAfter(usageIntervalMs);
+  }
+
+  async #inSlices(steps: Iterable<void>): Promise<void> {
+    const { clock } = this.#deps;
+    let sliceStartMs = clock.monotonic();
+    for (const _ of steps) {
+      if (clock.monotonic() - sliceStartMs < sliceMs) continue;
+      await sleep(clock, 0);
+      sliceStartMs = clock.monotonic();
+    }
+  }
+}

@@ -1,0 +1,52 @@
+import type { GetMetricsResponse } from "../../gen/skep/GetMetricsResponse.ts";
+import type { Task } from "../../gen/skep/Task.ts";
+import type { TaskMetrics } from "../../gen/skep/TaskMetrics.ts";
+import type { ClusterMetrics } from "./cluster-metrics.ts";
+import type { Scope, Totals } from "./tally.ts";
+
+/** Of more tasks, an answer lists those that use the most CPU. */
+const tasksMax = 5_000;
+
+/** Collects the current values of the nodes, services and tasks in `scope`. */
+export async function currentRows(
+  metrics: Pick<ClusterMetrics, "visit">,
+  scope: Scope,
+  withTasks: boolean,
+): Promise<GetMetricsResponse> {
+  const rows: GetMetricsResponse = { nodes: [], services: [], tasks: [], omittedTasks: 0 };
+  const keepBusiest = (): void => {
+    rows.tasks.sort((a, b) => (b.row?.usage?.cpus ?? -1) - (a.row?.usage?.cpus ?? -1));
+    rows.omittedTasks += rows.tasks.splice(tasksMax).length;
+  };
+  await metrics.visit(scope, {
+    task(task, totals) {
+      if (withTasks) rows.tasks.push(taskRow(task, totals));
+      if (rows.tasks.length >= 2 * tasksMax) keepBusiest();
+    },
+    service({ id, spec }, totals) {
+      rows.services.push({ id, name: spec?.annotations?.name ?? "", ...totals });
+    },
+    node({ id, description, status }, totals) {
+      rows.nodes.push({
+        row: { id, name: description?.hostname || id, ...totals },
+        state: status?.state ?? "UNKNOWN",
+        nanoCpus: description?.resources?.nanoCpus ?? 0,
+        memoryBytes: description?.resources?.memoryBytes ?? 0,
+      });
+    },
+  });
+  if (rows.tasks.length > tasksMax) keepBusiest();
+  return rows;
+}
+
+function taskRow(task: Task, totals: Totals): TaskMetrics {
+  const { id, serviceId, nodeId, slot } = task;
+  const limits = task.spec?.resources?.limits;
+  return {
+    row: { id, name: `${task.serviceAnnotations?.name ?? ""}.${slot || nodeId}`, ...totals },
+    serviceId,
+    nodeId,
+    limitNanoCpus: limits?.nanoCpus ?? 0,
+    limitMemoryBytes: limits?.memoryBytes ?? 0,
+  };
+}

@@ -1,0 +1,33 @@
+import { ClusterError } from "../../base/errors.ts";
+import type { ControlDeps, ControlMethods } from "../control/methods.ts";
+import { resolve } from "../control/resolve.ts";
+import type { ClusterMetrics } from "./cluster-metrics.ts";
+import { currentRows } from "./current-rows.ts";
+
+/** The control methods that read the leader's metrics. */
+export function metricsMethods(
+  deps: ControlDeps,
+): Pick<ControlMethods, "getMetrics" | "getMetricsHistory"> {
+  const leadersMetrics = async (): Promise<ClusterMetrics> => {
+    await deps.readBarrier();
+    const metrics = deps.metrics?.();
+    if (metrics !== undefined) return metrics;
+    throw new ClusterError("UNAVAILABLE", "the leader has only just been elected; try again");
+  };
+  return {
+    async getMetrics({ serviceRef, nodeRef, withTasks }) {
+      const metrics = await leadersMetrics();
+      const view = deps.store.view();
+      const serviceId = serviceRef && resolve(view, "service", serviceRef).id;
+      const nodeId = nodeRef && resolve(view, "node", nodeRef).id;
+      return await currentRows(metrics, { serviceId, nodeId }, withTasks);
+    },
+    async getMetricsHistory({ kind, ref, seconds }) {
+      if (kind !== "node" && kind !== "service" && kind !== "task") {
+        throw new ClusterError("INVALID_ARGUMENT", "only nodes, services and tasks have metrics");
+      }
+      const metrics = await leadersMetrics();
+      return metrics.history(kind, resolve(deps.store.view(), kind, ref).id, seconds * 1_000);
+    },
+  };
+}

@@ -1,0 +1,76 @@
+import type { MetricsRow } from "../../gen/skep/MetricsRow.ts";
+import type { Node } from "../../gen/skep/Node.ts";
+import type { Service } from "../../gen/skep/Service.ts";
+import type { Task } from "../../gen/skep/Task.ts";
+import type { Usage } from "../../gen/skep/Usage.ts";
+import { addUsage, usageAt } from "../../model/usage.ts";
+import type { Store } from "../../store/store.ts";
+import type { Restarts } from "./restarts.ts";
+
+export type Totals = Omit<MetricsRow, "id" | "name">;
+
+/** Only the tasks of this service on this node count; "" means all. */
+export interface Scope {
+  readonly serviceId: string;
+  readonly nodeId: string;
+}
+
+export interface TallySource {
+  readonly store: Pick<Store, "view">;
+  readonly restarts: Pick<Restarts, "of" | "ofSlot">;
+  readonly usageOf: (taskId: string) => Usage | null;
+}
+
+export interface TallyVisitor {
+  task(task: Task, totals: Totals): void;
+  node(node: Node, totals: Totals): void;
+  service(service: Service, totals: Totals): void;
+}
+
+const noUsage = usageAt([0, 0, 0, 0, 0], 0);
+
+/**
+ * Visits the running tasks, and the nodes and services with their sums. Tasks on nodes that are down do not count as
+ * running. The caller may let the store change at each `yield`; a visited object always exists.
+ */
+export function* tally(source: TallySource, scope: Scope, visit: TallyVisitor): Generator<void> {
+  const { store, restarts, usageOf } = source;
+  const idsOf = (table: "node" | "service", only: string): string[] =>
+    only === "" ? Array.from(store.view().all(table), ({ id }) => id) : [only];
+  const services = new Map<string, Totals>();
+  for (const id of idsOf("service", scope.serviceId)) {
+    if (store.view().get("service", id)?.pendingDelete) continue;
+    services.set(id, emptyTotals(restarts.of(id, scope.nodeId)));
+  }
+  for (const id of idsOf("node", scope.nodeId)) {
+    const node = store.view().get("node", id);
+    if (node === undefined) continue;
+    const ofNode = emptyTotals(restarts.of(scope.serviceId, id));
+    for (const task of node.status?.state === "DOWN" ? [] : store.view().tasksOfNode(id)) {
+      const ofService = services.get(task.serviceId);
+      if (ofService === undefined || task.status?.state !== "RUNNING") continue;
+      const usage = usageOf(task.id);
+      const ofTask = emptyTotals(restarts.ofSlot(task));
+      for (const totals of [ofTask, ofService, ofNode]) addTask(totals, usage);
+      visit.task(task, ofTask);
+    }
+    visit.node(node, ofNode);
+    yield;
+  }
+  for (const [id, totals] of services) {
+    const service = store.view().get("service", id);
+    if (service !== undefined) visit.service(service, totals);
+    yield;
+  }
+}
+
+function emptyTotals(restarts: number): Totals {
+  return { usage: noUsage, restarts, runningTasks: 0, measuredTasks: 0 };
+}
+
+function addTask(totals: Totals, usage: Usage | null): void {
+  if (totals.measuredTasks === 0) totals.usage = usage;
+  else if (totals.usage !== null && usage !== null) totals.usage = addUsage(totals.usage, usage);
+  totals.runningTasks += 1;
+  if (usage !== null) totals.measuredTasks += 1;
+}

@@ -1,0 +1,79 @@
+import { must } from "../../../base/assert.ts";
+import type { GetMetricsHistoryResponse } from "../../../gen/skep/GetMetricsHistoryResponse.ts";
+import type { GetMetricsResponse } from "../../../gen/skep/GetMetricsResponse.ts";
+import type { MetricsRow } from "../../../gen/skep/MetricsRow.ts";
+import type { Usage } from "../../../gen/skep/Usage.ts";
+import type {
+  ClusterMetricsJson,
+  CurveJson,
+  GroupMetricsJson,
+  MetricsHistoryJson,
+  MetricsRowJson,
+  UsageJson,
+} from "../../wire/metrics.ts";
+import { nameFor, nodeStateNames } from "../fields/enum-names.ts";
+
+export function clusterMetricsJson(metrics: GetMetricsResponse): ClusterMetricsJson {
+  return {
+    Nodes: metrics.nodes.map((node) => ({
+      ...groupJson(must(node.row, "the node's values")),
+      State: nameFor(nodeStateNames, node.state),
+      TotalCPUs: node.nanoCpus / 1e9,
+      TotalMemoryBytes: node.memoryBytes,
+    })),
+    Services: metrics.services.map(groupJson),
+    // Object.assign is several times as fast as a spread, and there may be thousands of tasks.
+    Tasks: metrics.tasks.map((task) =>
+      Object.assign(rowJson(must(task.row, "the task's values")), {
+        ServiceID: task.serviceId,
+        NodeID: task.nodeId,
+        LimitCPUs: task.limitNanoCpus / 1e9,
+        LimitMemoryBytes: task.limitMemoryBytes,
+      }),
+    ),
+    OmittedTasks: metrics.omittedTasks,
+  };
+}
+
+export function historyJson({
+  stepSeconds,
+  points,
+}: GetMetricsHistoryResponse): MetricsHistoryJson {
+  const usages = points.map(({ usage }) => usageJson(usage));
+  const curve = (key: keyof UsageJson): CurveJson => usages.map((usage) => usage?.[key] ?? null);
+  return {
+    StepSeconds: stepSeconds,
+    Times: points.map(({ time }) => time),
+    CPUs: curve("CPUs"),
+    MemoryBytes: curve("MemoryBytes"),
+    ReceivedBytesPerSecond: curve("ReceivedBytesPerSecond"),
+    SentBytesPerSecond: curve("SentBytesPerSecond"),
+    ConnectionsPerSecond: curve("ConnectionsPerSecond"),
+    MeasuredTasks: points.map(({ measuredTasks }) => rounded(measuredTasks, 0)),
+    Restarts: points.map(({ restarts }) => rounded(restarts, 0)),
+  };
+}
+
+function groupJson(row: MetricsRow): GroupMetricsJson {
+  return { ...rowJson(row), RunningTasks: row.runningTasks, MeasuredTasks: row.measuredTasks };
+}
+
+function rowJson({ id, name, usage, restarts }: MetricsRow): MetricsRowJson {
+  return { ID: id, Name: name, Usage: usageJson(usage), Restarts: restarts };
+}
+
+function usageJson(usage: Usage | null): UsageJson | null {
+  const cpus = usage && rounded(usage.cpus, 4);
+  if (usage === null || cpus === null) return null;
+  return {
+    CPUs: cpus,
+    MemoryBytes: Math.round(usage.memoryBytes),
+    ReceivedBytesPerSecond: rounded(usage.receivedBytesPerSecond, 0),
+    SentBytesPerSecond: rounded(usage.sentBytesPerSecond, 0),
+    ConnectionsPerSecond: rounded(usage.connectionsPerSecond, 2),
+  };
+}
+
+function rounded(value: number, decimals: number): number | null {
+  return Number.isNaN(value) ? null : Math.round(value * 10 ** decimals) / 10 ** decimals;
+}

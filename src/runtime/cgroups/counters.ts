@@ -1,0 +1,82 @@
+import { readFileSync } from "node:fs";
+import type { CgroupVersion } from "../host-facts.ts";
+import { cgroupFolder } from "./cgroup-paths.ts";
+import { parseNetDev } from "./stats.ts";
+
+/** The few statistics that are read regularly. The last three are NaN without a network namespace. */
+export interface Counters {
+  readonly cpuNanos: number;
+  /** Excludes inactive page cache, as in `docker stats`. */
+  readonly memoryBytes: number;
+  readonly receivedBytes: number;
+  readonly sentBytes: number;
+  /** Accepted TCP connections, over IPv4 and IPv6. */
+  readonly connections: number;
+}
+
+/** Returns undefined when the container's cgroup is gone. */
+export type CounterReader = () => Counters | undefined;
+
+const formats = {
+  v1: {
+    cpuFile: "cpuacct.usage",
+    cpuTime: /^(\d+)/,
+    nanosPerUnit: 1,
+    memoryFile: "memory.usage_in_bytes",
+    inactive: /^total_inactive_file (\d+)/m,
+  },
+  v2: {
+    cpuFile: "cpu.stat",
+    cpuTime: /^usage_usec (\d+)/m,
+    nanosPerUnit: 1_000,
+    memoryFile: "memory.current",
+    inactive: /^inactive_file (\d+)/m,
+  },
+};
+
+/** PassiveOpens is the sixth value of this line in /proc/PID/net/snmp. */
+const passiveOpens = /^Tcp:(?: -?\d+){5} (\d+)/m;
+
+/**
+ * Makes a reader for a cgroup and for the network namespace of `pid`, which is 0 for none. It reads synchronously: these
+ * files never wait for a disk, and the thread pool would multiply the CPU time.
+ */
+export function counterReader(
+  version: CgroupVersion,
+  cgroupsPath: string,
+  pid: number,
+  read: (path: string) => string = readIfPresent,
+): CounterReader {
+  const format = version === "v2" ? formats.v2 : formats.v1;
+  const cpuFolder = cgroupFolder(version, "cpuacct", cgroupsPath);
+  const memoryFolder = cgroupFolder(version, "memory", cgroupsPath);
+  return () => {
+    const usedBytes = Number(read(`${memoryFolder}/${format.memoryFile}`));
+    const inactiveBytes = numberIn(read(`${memoryFolder}/memory.stat`), format.inactive) || 0;
+    const cpuTime = numberIn(read(`${cpuFolder}/${format.cpuFile}`), format.cpuTime);
+    if (Number.isNaN(cpuTime)) return undefined;
+    const netDev = pid === 0 ? "" : read(`/proc/${pid}/net/dev`);
+    const snmp = pid === 0 ? "" : read(`/proc/${pid}/net/snmp`);
+    const links = Object.values(parseNetDev(netDev));
+    const initial = netDev === "" ? Number.NaN : 0;
+    return {
+      cpuNanos: cpuTime * format.nanosPerUnit,
+      memoryBytes: Math.max(0, usedBytes - inactiveBytes),
+      receivedBytes: links.reduce((sum, link) => sum + link.receivedBytes, initial),
+      sentBytes: links.reduce((sum, link) => sum + link.sentBytes, initial),
+      connections: numberIn(snmp, passiveOpens),
+    };
+  };
+}
+
+function numberIn(text: string, pattern: RegExp): number {
+  return Number(pattern.exec(text)?.[1]);
+}
+
+function readIfPresent(path: string): string {
+  try {
+    return readFileSync(path, "utf8");
+  } catch {
+    return ""; // The container has just ended, or the host lacks this controller.
+  }
+}
