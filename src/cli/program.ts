@@ -37,6 +37,10 @@ const groups: readonly Group[] = [
     load: async () => (await import("./commands/stack.ts")).addStackCommands,
   },
   {
+    words: { top: "Show the resource usage of services, nodes and tasks" },
+    load: async () => (await import("./commands/top.ts")).addTopCommand,
+  },
+  {
     words: { network: "Manage networks" },
     load: async () => (await import("./commands/network.ts")).addNetworkCommands,
   },

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { readmeCommands } from "../support/readme-commands.ts";
+import { until } from "../support/until.ts";
 import { dockerCli, fetchFrom, type Hosts, joinCommandIn } from "./hosts.ts";
 
 /** Runs the commands of "A cluster in five minutes" in README.md. Later checks use the cluster and its service. */
@@ -37,5 +38,11 @@ export function checkFiveMinutes(hosts: () => Hosts): void {
       } else await debian12.run(command);
     }
     assert.equal(await fetchFrom(debian12, "http://host2:8080/"), "1.27\n");
+    // These machines have cgroup v2, whose files differ from those of v1.
+    const top = "skep top --format '{{.CPUPerc}} {{.MemUsage}} {{.Connections}}'";
+    const measured = /^\d+\.\d% [\d.]+[KM]iB \d+\.\d$/m;
+    await until("the service's metrics", 60_000, async () =>
+      measured.test(await debian12.run(top)),
+    );
   });
 }

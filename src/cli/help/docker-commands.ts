@@ -2,7 +2,7 @@ import { CliCommand } from "../command.ts";
 
 const dockerOnly = [
   ..."run create start stop restart kill pause unpause update rename rm wait".split(" "),
-  ..."cp attach top stats port diff export container".split(" "),
+  ..."cp attach stats port diff export container".split(" "),
 ];
 
 /**

@@ -26,6 +26,11 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
     "skep swarm restore --key-file swarm.key --advertise-addr 10.0.0.1 swarm.backup",
   ],
   "swarm leave": ["skep swarm leave", "skep swarm leave --force"],
+  top: [
+    "skep top",
+    "skep top tasks --filter service=web --sort memory",
+    "skep top nodes --format json",
+  ],
   "node ls": [
     "skep node ls --filter role=manager",
     "skep node ls --format '{{.Hostname}} {{.Status}}'",

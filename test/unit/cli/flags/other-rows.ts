@@ -94,6 +94,14 @@ const settings: BadFlagTable = {
 
 /** Boolean flags are tested by their definition alone. */
 export const otherRows: Readonly<Record<string, OtherRows>> = {
+  top: {
+    rest: [],
+    rows: {
+      "--format": format,
+      "--sort": [bad("--sort", "disk", "name, cpu, memory")],
+      "--filter": [bad("--filter", "web", "service=NAME"), bad("--filter", "node=", "node=NAME")],
+    },
+  },
   "swarm init": {
     rest: [],
     rows: {

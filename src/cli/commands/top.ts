@@ -1,0 +1,65 @@
+import type { Command } from "commander";
+import { invalid, parseChoice, splitPair } from "../input/values.ts";
+import { checkFormat, formatHelp } from "../output/list.ts";
+import { collect, type OpenSession, printList } from "../session.ts";
+import { fetchMetrics } from "../top/fetch-metrics.ts";
+import { showLive } from "../top/live.ts";
+import { type Selection, sortKeys, views } from "../top/selection.ts";
+import { columnsOf, omittedNote, rowsOf } from "../top/table.ts";
+
+interface TopOptions {
+  readonly sort: string;
+  readonly filter?: readonly string[];
+  readonly format?: string;
+  readonly stream: boolean;
+}
+
+/** Adds `skep top`. */
+export function addTopCommand(program: Command, open: OpenSession): void {
+  program
+    .command("top")
+    .description("Show the resource usage of services, nodes and tasks")
+    .argument("[view]", "services, nodes or tasks", "services")
+    .option("--sort <column>", sortKeys.join(", "), "cpu")
+    .option("-f, --filter <filter>", "service=NAME, node=NAME, or name=PART of a name", collect)
+    .option("--format <format>", `print once as ${formatHelp}`)
+    .option("--no-stream", "print one table and exit, as on a pipe")
+    .action(async (view: string, options: TopOptions) => {
+      const selection = selectionOf(view, options);
+      checkFormat(options.format);
+      const session = open();
+      const metrics = await fetchMetrics(session.client, selection, session.interrupted);
+      if (metrics === undefined) return;
+      const hasScreen = session.terminal && process.stdin.isTTY && process.env["TERM"] !== "dumb";
+      if (hasScreen && options.stream && options.format === undefined) {
+        return await showLive(session, selection, metrics);
+      }
+      const columns = columnsOf(selection.view);
+      printList(
+        session,
+        [["ID", "ID", "hidden"], ...columns.map(({ title, field }) => [title, field] as const)],
+        rowsOf(metrics, selection).map((row) => [row.ID, ...columns.map(({ text }) => text(row))]),
+        options,
+      );
+      if (metrics.OmittedTasks > 0) session.warn(omittedNote(metrics));
+    });
+}
+
+function selectionOf(word: string, options: TopOptions): Selection {
+  const view = views.find((name) => name === word || name === `${word}s`);
+  if (view === undefined) {
+    const wanted = "services, nodes or tasks; docker top shows the processes of a container";
+    throw invalid("[view]", word, wanted);
+  }
+  const filters = { service: "", node: "", name: "" };
+  for (const text of options.filter ?? []) {
+    const [key, value] = splitPair(text);
+    if ((key !== "service" && key !== "node" && key !== "name") || value === "") {
+      throw invalid("--filter", text, "service=NAME, node=NAME or name=PART");
+    }
+    if (filters[key] !== "") throw invalid("--filter", text, `the only filter by ${key}`);
+    filters[key] = value;
+  }
+  const sort = parseChoice("--sort", options.sort, sortKeys);
+  return { view, sort, isReversed: false, ...filters };
+}

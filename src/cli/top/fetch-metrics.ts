@@ -1,0 +1,25 @@
+import { ClusterError } from "../../base/errors.ts";
+import type { ClusterMetricsJson } from "../../rest/wire/metrics.ts";
+import { type ApiClient, ApiError } from "../connection/client.ts";
+import type { Selection } from "./selection.ts";
+
+/** The query for the values that a selection needs. */
+export function queryOf({ view, service, node }: Selection): Record<string, string | boolean> {
+  return { service, node, tasks: view === "tasks" };
+}
+
+/** Requests the current values. Resolves with undefined when `signal` is aborted first. */
+export async function fetchMetrics(
+  client: ApiClient,
+  selection: Selection,
+  signal: AbortSignal,
+): Promise<ClusterMetricsJson | undefined> {
+  try {
+    return await client.get<ClusterMetricsJson>("/swarm/metrics", queryOf(selection), { signal });
+  } catch (error) {
+    if (signal.aborted) return undefined;
+    if (!(error instanceof ApiError) || error.message !== "page not found") throw error;
+    const text = "this daemon has no metrics of the cluster: skep top needs a current skepd";
+    throw new ClusterError("UNIMPLEMENTED", text, { cause: error });
+  }
+}

@@ -1,0 +1,138 @@
+import type {
+  ClusterMetricsJson,
+  MetricsRowJson,
+  NodeMetricsJson,
+} from "../../rest/wire/metrics.ts";
+import { escapeControl } from "../output/escape-control.ts";
+import { formatMemory } from "../output/units.ts";
+import type { TopState } from "./keys.ts";
+import { views } from "./selection.ts";
+import { columnsOf, omittedNote, type Row, rowsOf } from "./table.ts";
+
+export interface Size {
+  readonly columns: number;
+  readonly rows: number;
+}
+
+/** The last values, and why there are no newer ones. */
+export interface Content {
+  readonly metrics: ClusterMetricsJson;
+  readonly problem: string;
+}
+
+/** The lines that are not rows: the summary, the views, a note, the titles and the keys. */
+export const frameLines = 5;
+
+const gap = "  ";
+/** Columns are left out before names are cut to less than this. */
+const nameWidthMin = 16;
+const cellWidthMax = 20;
+/** The order in which a narrow screen loses columns. It keeps the one by which it is sorted. */
+const dispensable =
+  "Cores MemPerc Sent Received Connections State Restarts Tasks Node MemUsage CPUPerc".split(" ");
+const leftAligned = ["Name", "Node", "State"];
+
+/** The lines of the live view. They fill the screen exactly, and none is too long. */
+export function screenLines(content: Content, state: TopState, size: Size): string[] {
+  const { metrics } = content;
+  const clip = (line: string): string => escapeControl(line).slice(0, size.columns);
+  const notes = noteLines(content, size.columns);
+  const rows = rowsOf(metrics, state);
+  const marked = Math.max(
+    0,
+    rows.findIndex(({ ID }) => ID === state.markedId),
+  );
+  const pageRows = Math.max(1, size.rows - frameLines - notes.length + 1);
+  const first = marked - (marked % pageRows);
+  const page = rows.slice(first, first + pageRows);
+  const [titles = "", ...body] = tableLines(page, state, size.columns).map(clip);
+  const range =
+    rows.length > pageRows ? `${first + 1}-${first + page.length} of ${rows.length}` : "";
+  const keys = state.isTyping
+    ? `Name contains: ${state.name}_  (Enter keeps, Esc clears)`
+    : "q quit  Tab view  < > sort  r reverse  / filter  Enter tasks  Esc back";
+  return [
+    clip(summary(metrics.Nodes)),
+    clip([...headings(metrics, state), range].join(gap)),
+    ...[...notes, titles].map((line) => `\x1b[1m${line}\x1b[m`),
+    ...Array.from({ length: pageRows }, (_, index) => {
+      const line = body[index];
+      if (line === undefined) return index === 0 ? clip(`No ${state.view} to show.`) : "";
+      return index === marked - first ? `\x1b[7m${line}\x1b[m` : line;
+    }),
+    clip(keys),
+  ].slice(0, size.rows);
+}
+
+function summary(nodes: readonly NodeMetricsJson[]): string {
+  const up = nodes.filter(({ State }) => State !== "down");
+  const sum = (of: (node: NodeMetricsJson) => number | undefined): number =>
+    up.reduce((total, node) => total + (of(node) ?? 0), 0);
+  const usedMemory = formatMemory(sum((node) => node.Usage?.MemoryBytes));
+  return [
+    `Nodes ${up.length}/${nodes.length}`,
+    `Tasks ${sum((node) => node.RunningTasks)}`,
+    `Cores ${sum((node) => node.Usage?.CPUs).toFixed(2)}/${sum((node) => node.TotalCPUs)}`,
+    `Memory ${usedMemory}/${formatMemory(sum((node) => node.TotalMemoryBytes))}`,
+  ].join(gap);
+}
+
+function headings({ Services, Nodes }: ClusterMetricsJson, state: TopState): string[] {
+  const nameOf = (rows: readonly MetricsRowJson[], ref: string): string =>
+    rows.find(({ ID }) => ID === ref)?.Name ?? ref;
+  const filters = {
+    service: nameOf(Services, state.service),
+    node: nameOf(Nodes, state.node),
+    name: state.name,
+  };
+  return [
+    views.map((view) => (view === state.view ? `[${view}]` : ` ${view} `)).join(""),
+    ...Object.entries(filters).flatMap(([key, value]) => (value === "" ? [] : `${key}=${value}`)),
+  ];
+}
+
+/** One to four lines, wrapped between words where possible. */
+function noteLines({ metrics, problem }: Content, width: number): string[] {
+  const omitted = metrics.OmittedTasks > 0 ? omittedNote(metrics) : "";
+  const note = problem === "" ? omitted : `Not up to date, trying again. ${problem}`;
+  const line = new RegExp(`\\S.{0,${width - 1}}(?= |$)|\\S{${width}}`, "g");
+  return escapeControl(note.replaceAll("\n", " ")).match(line)?.slice(0, 4) ?? [""];
+}
+
+function tableLines(rows: readonly Row[], state: TopState, width: number): string[] {
+  const arrow = (state.sort === "name") === state.isReversed ? " v" : " ^";
+  let columns = columnsOf(state.view).map(({ title, field, sort, text }) => {
+    const isSorted = sort === state.sort;
+    const cells = [title + (isSorted ? arrow : ""), ...rows.map((row) => escapeControl(text(row)))];
+    // Numbers get room to grow, so that the columns do not jump with each update.
+    const longest = Math.max(sort === undefined ? 0 : 7, ...cells.map(({ length }) => length));
+    return {
+      field,
+      isSorted,
+      cells,
+      width: field === "Name" ? longest : Math.min(longest, cellWidthMax),
+    };
+  });
+  const nameWidth = columns[0]?.width ?? 0;
+  const nameRoom = (): number =>
+    columns.slice(1).reduce((room, column) => room - gap.length - column.width, width);
+  for (const dropped of dispensable) {
+    if (nameRoom() >= Math.min(nameWidth, nameWidthMin)) break;
+    columns = columns.filter(({ field, isSorted }) => isSorted || field !== dropped);
+  }
+  const padded = columns.map(({ field, cells, width: wanted }) => {
+    const room = field === "Name" ? Math.max(4, Math.min(wanted, nameRoom())) : wanted;
+    return cells.map((cell) =>
+      leftAligned.includes(field) ? shortened(cell, room).padEnd(room) : cell.padStart(room),
+    );
+  });
+  return Array.from({ length: rows.length + 1 }, (_, line) =>
+    padded.map((cells) => cells[line]).join(gap),
+  );
+}
+
+/** Keeps the end too, because names often differ only in their last digits. */
+function shortened(text: string, width: number): string {
+  const tail = Math.floor(width / 3);
+  return text.length <= width ? text : `${text.slice(0, width - tail - 1)}~${text.slice(-tail)}`;
+}

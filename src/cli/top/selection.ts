@@ -1,0 +1,27 @@
+export const views = ["services", "nodes", "tasks"] as const;
+export type View = (typeof views)[number];
+
+/** In the order of the columns. */
+export const sortKeys = [
+  "name",
+  "cpu",
+  "memory",
+  "received",
+  "sent",
+  "connections",
+  "restarts",
+] as const;
+export type SortKey = (typeof sortKeys)[number];
+
+/** Which rows `skep top` shows, and in which order. An empty filter matches everything. */
+export interface Selection {
+  readonly view: View;
+  /** Names ascend and numbers descend, unless the order is reversed. */
+  readonly sort: SortKey;
+  readonly isReversed: boolean;
+  /** Only the tasks of this service and this node count. */
+  readonly service: string;
+  readonly node: string;
+  /** A part of the row's name. */
+  readonly name: string;
+}

@@ -1,0 +1,102 @@
+import type {
+  ClusterMetricsJson,
+  MetricsRowJson,
+  NodeMetricsJson,
+  TaskMetricsJson,
+} from "../../rest/wire/metrics.ts";
+import { formatBytes, formatMemory } from "../output/units.ts";
+import type { Selection, SortKey, View } from "./selection.ts";
+
+/** A service, a node, or a task with the hostname of its node. */
+export type Row = MetricsRowJson & Partial<NodeMetricsJson & TaskMetricsJson & { Node: string }>;
+
+export interface TopColumn {
+  readonly title: string;
+  /** Its name in `--format`. */
+  readonly field: string;
+  readonly sort?: SortKey;
+  readonly text: (row: Row) => string;
+}
+
+type Value = number | null | undefined;
+
+const values: Readonly<Record<SortKey, (row: Row) => Value>> = {
+  name: () => 0, // Equal values are ordered by name.
+  cpu: ({ Usage }) => Usage?.CPUs,
+  memory: ({ Usage }) => Usage?.MemoryBytes,
+  received: ({ Usage }) => Usage?.ReceivedBytesPerSecond,
+  sent: ({ Usage }) => Usage?.SentBytesPerSecond,
+  connections: ({ Usage }) => Usage?.ConnectionsPerSecond,
+  restarts: ({ Restarts }) => Restarts,
+};
+
+const name: TopColumn = { title: "NAME", field: "Name", sort: "name", text: (row) => row.Name };
+const node: TopColumn = { title: "NODE", field: "Node", text: (row) => row.Node ?? "" };
+const state: TopColumn = { title: "STATE", field: "State", text: (row) => row.State ?? "" };
+const cores: TopColumn = { title: "CORES", field: "Cores", text: (row) => `${row.TotalCPUs}` };
+const tasks: TopColumn = {
+  title: "TASKS",
+  field: "Tasks",
+  text: ({ MeasuredTasks: measured, RunningTasks: running }) =>
+    measured === running ? `${running}` : `${measured}/${running}`,
+};
+const memoryShare: TopColumn = {
+  title: "MEM %",
+  field: "MemPerc",
+  text: ({ Usage, TotalMemoryBytes, LimitMemoryBytes }) => {
+    const wholeBytes = TotalMemoryBytes ?? LimitMemoryBytes;
+    return Usage && wholeBytes ? percent(Usage.MemoryBytes / wholeBytes) : "-";
+  },
+};
+const cpu = numeric("CPU %", "CPUPerc", "cpu", percent);
+const memory = numeric("MEMORY", "MemUsage", "memory", formatMemory);
+const activity = [
+  numeric("RX/S", "Received", "received", formatBytes),
+  numeric("TX/S", "Sent", "sent", formatBytes),
+  numeric("CONN/S", "Connections", "connections", (rate) => rate.toFixed(1)),
+  numeric("RESTARTS", "Restarts", "restarts", String),
+];
+
+const names = new Intl.Collator("en", { numeric: true });
+
+export function columnsOf(view: View): TopColumn[] {
+  if (view === "services") return [name, tasks, cpu, memory, ...activity];
+  if (view === "tasks") return [name, node, cpu, memory, memoryShare, ...activity];
+  return [name, state, tasks, cores, cpu, memory, memoryShare, ...activity];
+}
+
+/** Filters and sorts the rows of a view. A missing value counts as less than 0. */
+export function rowsOf(metrics: ClusterMetricsJson, selection: Selection): Row[] {
+  const rank = (row: Row): number => values[selection.sort](row) ?? -1;
+  const rows = allRows(metrics, selection.view)
+    .filter(({ Name }) => Name.toLowerCase().includes(selection.name.toLowerCase()))
+    .sort((a, b) => rank(b) - rank(a) || names.compare(a.Name, b.Name));
+  return selection.isReversed ? rows.reverse() : rows;
+}
+
+export function omittedNote({ OmittedTasks }: ClusterMetricsJson): string {
+  return `${OmittedTasks} tasks that use less CPU are left out; choose a service or a node`;
+}
+
+function allRows({ Services, Nodes, Tasks }: ClusterMetricsJson, view: View): readonly Row[] {
+  if (view !== "tasks") return view === "nodes" ? Nodes : Services;
+  const hostnames = new Map(Nodes.map(({ ID, Name }) => [ID, Name]));
+  return Tasks.map((task) => ({ ...task, Node: hostnames.get(task.NodeID) ?? task.NodeID }));
+}
+
+function numeric(
+  title: string,
+  field: string,
+  sort: SortKey,
+  format: (value: number) => string,
+): TopColumn {
+  const text = (row: Row): string => {
+    const value = values[sort](row);
+    return typeof value === "number" ? format(value) : "-";
+  };
+  return { title, field, sort, text };
+}
+
+function percent(share: number): string {
+  return `${(100 * share).toFixed(1)}%`;
+}
