@@ -11,6 +11,7 @@ import { SimulatedAgent } from "./simulated-agent.ts";
 export type AgentsRequest =
   | { readonly kind: "join"; readonly count: number }
   | { readonly kind: "vanish"; readonly count: number }
+  | { readonly kind: "metrics"; readonly isOn: boolean }
   | { readonly kind: "report" };
 
 /** The answer to each request. */
@@ -36,6 +37,9 @@ async function answer(request: AgentsRequest): Promise<void> {
   try {
     if (request.kind === "join") await join(request.count);
     else if (request.kind === "vanish") await vanish(request.count);
+    else if (request.kind === "metrics") {
+      for (const agent of agents) agent.sendsMetrics = request.isOn;
+    }
   } catch (cause) {
     error = String(cause);
   }

@@ -19,6 +19,8 @@ import {
 } from "../src/worker/agent/assignment-set.ts";
 import { DispatcherClient } from "../src/worker/agent/dispatcher-client.ts";
 import { Reporter } from "../src/worker/agent/reporter.ts";
+import { UsageMeter } from "../src/worker/agent/usage-meter.ts";
+import { madeUpCounters } from "./metrics/made-up-counters.ts";
 
 /** Simulated time to start or stop a container, in milliseconds. */
 const containerMs = 200;
@@ -26,9 +28,10 @@ const deps = { clock: systemClock, random: systemRandom, log: silentLogger };
 
 /**
  * A worker node without containers. It uses the real agent's connection, session, heartbeats, assignments and reports.
- * Its tasks only change their state.
+ * Its tasks only change their state, and their counters are made up.
  */
 export class SimulatedAgent {
+  sendsMetrics = true;
   readonly #client: DispatcherClient;
   readonly #channels: ChannelPool;
   readonly #reporter = new Reporter(deps);
@@ -48,6 +51,11 @@ export class SimulatedAgent {
       channels: this.#channels,
       managers: () => this.#managers,
       describe: () => description,
+      meter: new UsageMeter({
+        statuses: () => (this.sendsMetrics ? this.#statuses : []),
+        readerOf: madeUpCounters,
+        clock: systemClock,
+      }),
       listener: {
         connected: (address, send) => {
           this.#sessions += 1;
