@@ -31,8 +31,12 @@ export function addStackRemoval(stack: Command, open: OpenSession): void {
     });
 }
 
-// Networks are removed last, with retries while stopping tasks still use them.
-async function removeStack(session: Session, name: string, detach: boolean): Promise<string[]> {
+/** Resolves with what has failed. Networks are removed last, with retries while stopping tasks still use them. */
+export async function removeStack(
+  session: Session,
+  name: string,
+  detach: boolean,
+): Promise<string[]> {
   const filters = filterQuery([], { label: [`${stackLabel}=${name}`] });
   const services = await servicesOf(session, name);
   const secrets = await session.client.get<SecretOrConfig[]>("/secrets", { filters });

@@ -3,8 +3,8 @@ import { dirname, resolve } from "node:path";
 import type { Command } from "commander";
 import { decodeText } from "../../base/decode-text.ts";
 import { ClusterError } from "../../base/errors.ts";
-import type { DryRunResponseJson } from "../../rest/wire/dry-run.ts";
 import { deployStack } from "../compose/deploy/deploy-stack.ts";
+import { dryRun, tryDryRun, withChangedSecrets } from "../compose/deploy/dry-run.ts";
 import { makePlan } from "../compose/deploy/make-plan.ts";
 import { hasChanges, type StackPlan } from "../compose/deploy/plan-stack.ts";
 import { diffText, placementText } from "../compose/deploy/print-diff.ts";
@@ -16,7 +16,6 @@ import { problemLine } from "../compose/problems.ts";
 import { readStack } from "../compose/read-stack.ts";
 import type { Purpose } from "../compose/schema/check-project.ts";
 import type { StackModel } from "../compose/stack-model.ts";
-import { ApiError } from "../connection/client.ts";
 import { checkFileSize, readBounded, readFlagFile } from "../input/flag-file.ts";
 import { parseChoice, parseDuration } from "../input/values.ts";
 import { escapeControlInLines } from "../output/escape-control.ts";
@@ -112,9 +111,9 @@ function withPlanFlags(command: Command): Command {
 
 async function deploy(session: Session, name: string, flags: DeployFlags): Promise<void> {
   const waitTimeoutMs = parseDuration("--wait-timeout", flags.waitTimeout) / 1e6;
-  const { plan, secrets } = await planOf(session, name, flags);
+  const plan = await planOf(session, name, flags);
   if (flags.dryRun === true) {
-    await showPlan(session, plan, secrets, flags.prune ?? false);
+    await showPlan(session, plan, flags.prune ?? false);
     return;
   }
   await deployStack(session, plan, {
@@ -128,19 +127,14 @@ async function deploy(session: Session, name: string, flags: DeployFlags): Promi
 
 async function diff(session: Session, name: string, options: DiffOptions): Promise<void> {
   const prune = options.prune ?? false;
-  const { plan, secrets } = await planOf(session, name, options);
-  const preview = await tryDryRun(session, plan, secrets, prune);
+  const plan = await planOf(session, name, options);
+  const preview = await tryDryRun(session, plan, prune);
   const complete = preview === undefined ? plan : withChangedSecrets(plan, preview.ChangedSecrets);
   printChanges(session, complete, prune);
 }
 
-async function showPlan(
-  session: Session,
-  plan: StackPlan,
-  secrets: StackPlan["secrets"],
-  prune: boolean,
-): Promise<void> {
-  const result = await dryRun(session, plan, secrets, prune);
+async function showPlan(session: Session, plan: StackPlan, prune: boolean): Promise<void> {
+  const result = await dryRun(session, plan, prune);
   printChanges(session, withChangedSecrets(plan, result.ChangedSecrets), prune);
   session.print(`\nPlacement:\n${escapeControlInLines(placementText(result))}`);
   const refused = result.Services.filter(({ Refusal }) => Refusal !== "").map(({ Name }) => Name);
@@ -159,11 +153,7 @@ function printChanges(session: Session, plan: StackPlan, prune: boolean): void {
   if (hasChanges(plan, prune)) process.exitCode = changesExitCode;
 }
 
-async function planOf(
-  session: Session,
-  name: string,
-  options: DiffOptions,
-): Promise<{ plan: StackPlan; secrets: StackPlan["secrets"] }> {
+async function planOf(session: Session, name: string, options: DiffOptions): Promise<StackPlan> {
   checkStackName(name);
   const when: ResolveImage = parseChoice("--resolve-image", options.resolveImage, [
     "always",
@@ -172,43 +162,7 @@ async function planOf(
   ]);
   const { model, warnings } = await readModel(options, "deploy");
   for (const warning of warnings) session.warn(warning);
-  const plan = await makePlan(session, name, model, when);
-  return { plan, secrets: plan.secrets.filter(({ action }) => action === "check") };
-}
-
-async function dryRun(
-  session: Session,
-  plan: StackPlan,
-  secrets: StackPlan["secrets"],
-  prune: boolean,
-): Promise<DryRunResponseJson> {
-  return await session.client.post<DryRunResponseJson>("/services/dry-run", {
-    body: {
-      Services: plan.services.map(({ spec }) => spec),
-      RemovedServices: prune ? plan.orphans.map(({ ID }) => ID) : [],
-      Secrets: secrets.map(({ request }) => request),
-    },
-  });
-}
-
-// dockerd does not have this route, so the data of secrets cannot be compared there.
-async function tryDryRun(
-  ...args: Parameters<typeof dryRun>
-): Promise<DryRunResponseJson | undefined> {
-  try {
-    return await dryRun(...args);
-  } catch (error) {
-    if (error instanceof ApiError && (error.status === 404 || error.status === 405))
-      return undefined;
-    throw error;
-  }
-}
-
-function withChangedSecrets(plan: StackPlan, names: readonly string[]): StackPlan {
-  const secrets = plan.secrets.map((step) =>
-    names.includes(step.request.Name) ? { ...step, action: "changed" as const } : step,
-  );
-  return { ...plan, secrets };
+  return await makePlan(session, name, model, when);
 }
 
 /** Reads the files of `--compose-file`. Throws all errors together, each with its source location. */

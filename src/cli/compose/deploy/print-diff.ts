@@ -1,6 +1,6 @@
 import type { DryRunResponseJson, DryRunServiceJson } from "../../../rest/wire/dry-run.ts";
 import { byText } from "../names.ts";
-import { flatFields } from "./compare-specs.ts";
+import { type FieldChange, flatFields } from "./compare-specs.ts";
 import type { FileStep, ServiceStep, StackPlan } from "./plan-stack.ts";
 
 /** Pure: lists what a deployment creates (+), changes (~, with all fields) and removes (-). Empty without changes. */
@@ -53,14 +53,14 @@ function serviceLines({ name, spec, present, changes }: ServiceStep): string[] {
     ];
   }
   if (changes.length === 0) return [];
-  return [
-    `~ service ${name}`,
-    ...changes.map(({ field, before, after }) => {
-      if (before === undefined) return `    + ${field}${valueText(after)}`;
-      if (after === undefined) return `    - ${field}${valueText(before)}`;
-      return `    ~ ${field}: ${before} -> ${after}`;
-    }),
-  ];
+  return [`~ service ${name}`, ...changes.map((change) => `    ${changeLine(change)}`)];
+}
+
+/** Pure: describes a field that is added (+), removed (-) or changed (~). */
+export function changeLine({ field, before, after }: FieldChange): string {
+  if (before === undefined) return `+ ${field}${valueText(after)}`;
+  if (after === undefined) return `- ${field}${valueText(before)}`;
+  return `~ ${field}: ${before} -> ${after}`;
 }
 
 function valueText(value: string | undefined): string {

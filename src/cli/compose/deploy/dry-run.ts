@@ -1,0 +1,42 @@
+import type { DryRunResponseJson } from "../../../rest/wire/dry-run.ts";
+import { ApiError } from "../../connection/client.ts";
+import type { Session } from "../../session.ts";
+import type { StackPlan } from "./plan-stack.ts";
+
+/** Asks the leader where the tasks of a plan would run, and which of its secrets have other data now. */
+export async function dryRun(
+  session: Session,
+  plan: StackPlan,
+  prune: boolean,
+): Promise<DryRunResponseJson> {
+  return await session.client.post<DryRunResponseJson>("/services/dry-run", {
+    body: {
+      Services: plan.services.map(({ spec }) => spec),
+      RemovedServices: prune ? plan.orphans.map(({ ID }) => ID) : [],
+      Secrets: plan.secrets
+        .filter(({ action }) => action === "check")
+        .map(({ request }) => request),
+    },
+  });
+}
+
+/** Like `dryRun`, but resolves with undefined for dockerd, which does not have this route. */
+export async function tryDryRun(
+  ...args: Parameters<typeof dryRun>
+): Promise<DryRunResponseJson | undefined> {
+  try {
+    return await dryRun(...args);
+  } catch (error) {
+    if (error instanceof ApiError && (error.status === 404 || error.status === 405))
+      return undefined;
+    throw error;
+  }
+}
+
+/** Pure: marks the secrets whose data differs from that in the cluster. */
+export function withChangedSecrets(plan: StackPlan, names: readonly string[]): StackPlan {
+  const secrets = plan.secrets.map((step) =>
+    names.includes(step.request.Name) ? { ...step, action: "changed" as const } : step,
+  );
+  return { ...plan, secrets };
+}

@@ -1,0 +1,120 @@
+import { stringify } from "yaml";
+import type {
+  ContainerSpecJson,
+  FileTargetJson,
+  MountJson,
+  ServiceSpecJson,
+} from "../../../rest/wire/service.ts";
+import type { StackState } from "../deploy/stack-state.ts";
+import { scopedName } from "../names.ts";
+import { containerFields, deployFields, imageOf, portsOf } from "./export-fields.ts";
+import { compact, ownLabels, unless } from "./export-values.ts";
+
+type Section = "networks" | "volumes" | "secrets" | "configs";
+/** Adds an object to a top-level section, and returns its key. Without a definition it is external. */
+type Declare = (section: Section, name: string, definition?: object) => string;
+
+/**
+ * Pure: a compose file for the services of a running stack. Networks, secrets and configs are external in it, because a
+ * deployment cannot change them, and the data of secrets cannot be read.
+ */
+export function exportStack(
+  stack: string,
+  state: Pick<StackState, "services" | "networks">,
+): string {
+  const prefix = scopedName(stack, "");
+  const shortName = (name: string) => (name.startsWith(prefix) ? name.slice(prefix.length) : name);
+  const sections: Partial<Record<Section, Record<string, { name: string }>>> = {};
+  const declare: Declare = (section, name, definition = { external: true }) => {
+    const objects = sections[section] ?? {};
+    let key = shortName(name).replaceAll(/[^\w.-]/g, "");
+    while (key in objects && objects[key]?.name !== name) key += "_";
+    sections[section] = { ...objects, [key]: { name, ...definition } };
+    return key;
+  };
+  const networkNames = new Map(state.networks.map(({ Id, Name }) => [Id, Name]));
+  const services = state.services.map(({ Spec }) => {
+    const name = shortName(Spec.Name);
+    const networks = (Spec.TaskTemplate.Networks ?? []).map(
+      ({ Target = "", Aliases = [], DriverOpts }) => {
+        const aliases = Aliases.filter((_, at) => at !== Aliases.lastIndexOf(name));
+        const key = declare("networks", networkNames.get(Target) ?? Target);
+        return [key, compact({ aliases, driver_opts: DriverOpts }) ?? null];
+      },
+    );
+    return [name, serviceFields(Spec, Object.fromEntries(networks), declare)];
+  });
+  return stringify(
+    { services: Object.fromEntries(services), ...sections },
+    (_key, value: unknown) => (typeof value === "string" ? value.split("$").join("$$") : value),
+    { lineWidth: 0, nullStr: "", aliasDuplicateObjects: false, compat: "yaml-1.1" },
+  );
+}
+
+function serviceFields(
+  spec: ServiceSpecJson,
+  networks: object,
+  declare: Declare,
+): object | undefined {
+  const { ContainerSpec: container = {}, LogDriver } = spec.TaskTemplate;
+  return compact({
+    image: imageOf(spec),
+    ...containerFields(container),
+    ports: portsOf(spec),
+    networks,
+    volumes: container.Mounts?.map((mount) => volumeOf(mount, declare)),
+    ...filesOf(container, declare),
+    logging: compact({ driver: LogDriver?.Name, options: LogDriver?.Options }),
+    deploy: deployFields(spec),
+  });
+}
+
+function filesOf({ Secrets, Configs }: ContainerSpecJson, declare: Declare): object {
+  const reference = (source: string, file: FileTargetJson | undefined) => {
+    const options = compact({
+      target: unless(source, file?.Name),
+      uid: unless("0", file?.UID),
+      gid: unless("0", file?.GID),
+      mode: unless(0o444, file?.Mode),
+    });
+    return options === undefined ? source : { source, ...options };
+  };
+  return {
+    secrets: Secrets?.map(({ SecretName, File }) =>
+      reference(declare("secrets", SecretName), File),
+    ),
+    configs: Configs?.map(({ ConfigName, File }) =>
+      reference(declare("configs", ConfigName), File),
+    ),
+  };
+}
+
+function volumeOf(mount: MountJson, declare: Declare): object | undefined {
+  const {
+    Type = "volume",
+    Source,
+    BindOptions = {},
+    VolumeOptions = {},
+    TmpfsOptions = {},
+  } = mount;
+  const { Labels, DriverConfig, NoCopy, Subpath } = VolumeOptions;
+  const own = compact({
+    labels: ownLabels(Labels),
+    driver: DriverConfig?.Name,
+    driver_opts: DriverConfig?.Options,
+  });
+  // Only volumes that the stack defines have its label.
+  const definition = own ?? (Labels && {});
+  return compact({
+    type: Type,
+    source: Type === "volume" && Source ? declare("volumes", Source, definition) : Source,
+    target: mount.Target,
+    read_only: mount.ReadOnly,
+    bind: compact({
+      propagation: BindOptions.Propagation,
+      create_host_path: BindOptions.CreateMountpoint,
+    }),
+    volume: compact({ nocopy: NoCopy, subpath: Subpath }),
+    tmpfs: compact({ size: TmpfsOptions.SizeBytes, mode: TmpfsOptions.Mode }),
+  });
+}

@@ -1,0 +1,115 @@
+import { once } from "node:events";
+import { decodeText } from "../../../base/decode-text.ts";
+import type { StackDraftJson, StackPreviewJson } from "../../../rest/wire/console-stack.ts";
+import { removeStack } from "../../commands/stack-removal.ts";
+import { deployStack } from "../../compose/deploy/deploy-stack.ts";
+import { tryDryRun, withChangedSecrets } from "../../compose/deploy/dry-run.ts";
+import { makePlan } from "../../compose/deploy/make-plan.ts";
+import { hasChanges, type StackPlan } from "../../compose/deploy/plan-stack.ts";
+import { diffText, placementText } from "../../compose/deploy/print-diff.ts";
+import { readState } from "../../compose/deploy/stack-state.ts";
+import { exportStack } from "../../compose/export/export-stack.ts";
+import { checkStackName } from "../../compose/names.ts";
+import { ApiError } from "../../connection/client.ts";
+import type { Session } from "../../session.ts";
+import { textField } from "../fields.ts";
+import type { JsonCall, SocketCall } from "../route.ts";
+import { parseDraft, readDraft } from "./read-draft.ts";
+
+/** How long a service waits for its dependencies, as in `stack deploy`. */
+const waitTimeoutMs = 600_000;
+
+/** A compose file for the running stack `name`. */
+export async function stackText(call: JsonCall): Promise<string> {
+  const name = checkStackName(textField(call.body, "name"));
+  return exportStack(name, await readState(sessionOf(call), name));
+}
+
+/** Decodes a file that the user has opened, by the rules of the command line. */
+export async function fileText({ body }: JsonCall): Promise<string> {
+  return decodeText(Buffer.from(textField(body, "content"), "base64"), textField(body, "name"));
+}
+
+/** What a deployment of the draft would do. */
+export async function previewDraft(call: JsonCall): Promise<StackPreviewJson> {
+  return (await planDraft(call, parseDraft(call.body))).preview;
+}
+
+/** Takes one message, a draft with the `diff` that the user has seen, and sends the progress of its deployment. */
+export async function deployDraft(call: SocketCall): Promise<void> {
+  const { socket, signal } = call;
+  const body: unknown = JSON.parse(String((await once(socket, "message", { signal }))[0]));
+  const draft = parseDraft(body);
+  const { preview, plan } = await planDraft(call, draft);
+  if (
+    plan === undefined ||
+    preview.errors.length > 0 ||
+    preview.plan?.diff !== textField(body, "diff")
+  ) {
+    throw new ApiError(
+      409,
+      "The cluster has changed since the preview, so nothing was deployed. Preview again.",
+    );
+  }
+  const session = sessionOf(call, (line) => socket.send(Buffer.from(`${line}\n`)));
+  await deployStack(session, plan, { ...draft, detach: true, quiet: true, waitTimeoutMs });
+}
+
+/** Does what `stack rm` does. */
+export async function removeNamedStack(call: JsonCall): Promise<object> {
+  const name = checkStackName(textField(call.body, "name"));
+  const problems = await removeStack(sessionOf(call), name, true);
+  if (problems.length > 0) throw new ApiError(409, problems.join("\n"));
+  return {};
+}
+
+type Call = Pick<JsonCall, "client" | "signal">;
+
+async function planDraft(
+  call: Call,
+  draft: StackDraftJson,
+): Promise<{ preview: StackPreviewJson; plan?: StackPlan }> {
+  const { model, ...problems } = readDraft(draft);
+  if (problems.errors.length > 0) return { preview: problems };
+  const printed: string[] = [];
+  const session = sessionOf(call, (line) => printed.push(line));
+  const unchecked = await makePlan(session, draft.name, model, "always");
+  const result = await tryDryRun(session, unchecked, draft.prune);
+  const plan = withChangedSecrets(unchecked, result?.ChangedSecrets ?? []);
+  const refusals = [
+    ...(result?.Services ?? []).flatMap(({ Name, Refusal }) =>
+      Refusal === "" ? [] : [`service ${Name} would be refused: ${Refusal}`],
+    ),
+    ...[...plan.secrets, ...plan.configs].flatMap(({ action, request }) =>
+      action === "changed"
+        ? [`the data of ${request.Name} cannot be changed; choose another name`]
+        : [],
+    ),
+  ];
+  const preview = {
+    errors: refusals.map((message) => ({ message })),
+    warnings: [
+      ...problems.warnings,
+      ...[...printed, ...plan.warnings].map((message) => ({ message })),
+    ],
+    plan: {
+      diff: diffText(plan, draft.prune),
+      placement: result ? placementText(result) : "This daemon cannot predict the placement.",
+      hasChanges: hasChanges(plan, draft.prune),
+    },
+  };
+  return { preview, plan };
+}
+
+/** A session for the code of the command line. A browser that leaves interrupts it like Ctrl-C. */
+function sessionOf({ client, signal }: Call, print: (line: string) => void = () => {}): Session {
+  return {
+    client,
+    print,
+    warn: print,
+    terminal: false,
+    columns: 80,
+    interrupted: signal,
+    now: Date.now,
+  };
+}

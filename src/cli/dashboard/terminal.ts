@@ -1,0 +1,72 @@
+import { once } from "node:events";
+import type { Readable } from "node:stream";
+import type { SocketCall } from "./route.ts";
+
+/** Output pauses while the page has this much left to draw, so that Ctrl-C works at once during endless output. */
+const undrawnBytesMax = 128 * 1024;
+const bestShell = ["sh", "-c", "command -v bash >/dev/null && exec bash; exec sh"];
+
+/**
+ * Connects the page to a shell in `?task=`, or to the words of `?command=`. Binary messages are input and output. The
+ * page also sends the texts "size ROWS COLUMNS" and "drawn BYTES".
+ */
+export async function serveTerminal(call: SocketCall): Promise<void> {
+  const { client, socket, signal } = call;
+  // What the user types waits in the socket until the shell runs.
+  socket.pause();
+  const { id, input, output } = await startShell(call).finally(() => socket.resume());
+  const progress = { drawnBytes: 0 };
+  let resized: Promise<unknown> = Promise.resolve();
+  input.on("drain", () => socket.resume()).on("error", () => {}); // Reading the output fails too.
+  socket.on("message", (data: Buffer, isBinary) => {
+    if (isBinary) {
+      if (!input.write(data)) socket.pause();
+      return;
+    }
+    const [kind, first, second] = data.toString().split(" ");
+    if (kind === "drawn") progress.drawnBytes += Number(first) || 0;
+    if (kind !== "size") return;
+    const query = { h: first, w: second };
+    // A resize fails only when the shell does not run.
+    resized = resized.then(() => client.post(`/exec/${id}/resize`, { query })).catch(() => {});
+  });
+  // The API cannot hang up a terminal. Ctrl-C ends the program in the foreground, and the closed input ends the shell.
+  const hangUp = () => input.end("\x03", () => output.destroy());
+  if (signal.aborted) hangUp();
+  signal.addEventListener("abort", hangUp);
+  await sendOutput(call, output, progress).finally(() => socket.resume());
+  const { ExitCode } = await client.get<{ ExitCode: number | null }>(`/exec/${id}/json`);
+  socket.send(Buffer.from(`\r\n[exit code ${ExitCode ?? "unknown"}]\r\n`));
+}
+
+async function startShell({ client, query }: SocketCall) {
+  const path = `/tasks/${encodeURIComponent(query.get("task") ?? "")}/exec`;
+  const { Id } = await client.post<{ Id: string }>(path, {
+    body: {
+      AttachStdin: true,
+      AttachStdout: true,
+      Tty: true,
+      Cmd: query.get("command")?.match(/\S+/g) ?? bestShell,
+      Env: ["TERM=xterm-256color"],
+      ConsoleSize: [Number(query.get("rows")), Number(query.get("columns"))],
+    },
+  });
+  return { id: Id, ...(await client.separate().hijack(`/exec/${Id}/start`, { Tty: true })) };
+}
+
+async function sendOutput(
+  { socket, signal }: SocketCall,
+  output: Readable,
+  progress: { readonly drawnBytes: number },
+): Promise<void> {
+  const chunks: AsyncIterable<Buffer> = output;
+  let sentBytes = 0;
+  for await (const chunk of chunks) {
+    await new Promise((sent) => socket.send(chunk, sent));
+    sentBytes += chunk.length;
+    // During a long paste the page's reports are stuck behind its input, whose echo must go on.
+    while (sentBytes - progress.drawnBytes > undrawnBytesMax && !socket.isPaused) {
+      await once(socket, "message", { signal });
+    }
+  }
+}

@@ -1,0 +1,51 @@
+import { useEffect, useState } from "preact/hooks";
+import { errorMessage } from "../../base/errors.ts";
+import { streamApi } from "../api/socket.ts";
+import { LogBuffer, type LogLine } from "./log-buffer.ts";
+
+const drawEveryMs = 250;
+const retryMs = 3000;
+
+/** Follows the log of the service or task at `path`. After an interruption it reads the last `tail` lines again. */
+export function useLog(
+  path: string,
+  tty: boolean,
+  tail: number,
+): { lines: readonly LogLine[]; error: string | undefined } {
+  const [lines, setLines] = useState<readonly LogLine[]>([]);
+  const [error, setError] = useState<string>();
+  useEffect(() => {
+    const closed = new AbortController();
+    const query = { stdout: 1, stderr: 1, follow: 1, timestamps: 1, details: 1, tail };
+    let changed: LogBuffer | undefined;
+    let timer: number | undefined;
+    const follow = async (): Promise<void> => {
+      const buffer = new LogBuffer(tty);
+      const take = (bytes: Uint8Array): void => {
+        buffer.push(bytes);
+        if (buffer.error === undefined) changed = buffer;
+      };
+      // A silent log gives no sign that it works, except that it stays open.
+      timer = setTimeout(() => setError(undefined), retryMs);
+      const why = await streamApi(`${path}/logs`, query, take, closed.signal).then(
+        () => buffer.error,
+        errorMessage,
+      );
+      clearTimeout(timer);
+      if (closed.signal.aborted) return;
+      setError(`The log is interrupted; the console keeps trying.\n${why ?? ""}`);
+      timer = setTimeout(() => void follow(), retryMs);
+    };
+    const drawing = setInterval(() => {
+      if (changed !== undefined) setLines(changed.lines());
+      changed = undefined;
+    }, drawEveryMs);
+    void follow();
+    return () => {
+      closed.abort();
+      clearInterval(drawing);
+      clearTimeout(timer);
+    };
+  }, [path, tty, tail]);
+  return { lines, error };
+}

@@ -1,0 +1,85 @@
+import "uplot/dist/uPlot.min.css";
+import "./metrics.css";
+import { useState } from "preact/hooks";
+import type { MetricsHistoryJson } from "../../rest/wire/metrics.ts";
+import { Card, Empty, Problem } from "../components/page.tsx";
+import { usePolled } from "../state/use-polled.ts";
+import { Chart, type Unit } from "./chart.tsx";
+
+const powersOfTwo = Array.from({ length: 50 }, (_, exponent) => 2 ** exponent);
+const cores: Unit = { format: (value) => `${rounded(value * 100)}%`, top: 0.04 };
+const bytes: Unit = { format: bytesText, top: 2 ** 20, steps: powersOfTwo };
+const traffic: Unit = { format: (value) => `${bytesText(value)}/s`, top: 1024, steps: powersOfTwo };
+const rate: Unit = { format: (value) => `${rounded(value)}/s`, top: 1 };
+const count: Unit = { format: String, top: 2, steps: powersOfTwo };
+
+/** The curves of the service, node or task at `path`, such as "/nodes/ID". */
+export function Metrics({
+  path,
+  title = "Metrics",
+}: {
+  readonly path: string;
+  readonly title?: string;
+}) {
+  const [seconds, setSeconds] = useState("900");
+  const { value, error } = usePolled<MetricsHistoryJson>(`${path}/metrics?seconds=${seconds}`);
+  const times = value?.Times ?? [];
+  const period = (
+    <select
+      aria-label="Period"
+      value={seconds}
+      onChange={(event) => setSeconds(event.currentTarget.value)}
+    >
+      <option value="300">5 minutes</option>
+      <option value="900">15 minutes</option>
+      <option value="3600">1 hour</option>
+    </select>
+  );
+  return (
+    <Card title={title} actions={period}>
+      <Problem error={error && `The metrics cannot be read: ${error}`} />
+      {!error && times.length === 0 && (
+        <Empty>There are no measurements yet. Running tasks are measured every few seconds.</Empty>
+      )}
+      {value && times.length > 0 && (
+        <div class="charts">
+          <Chart title="CPU" unit={cores} times={times} curves={{ "of a core": value.CPUs }} />
+          <Chart title="Memory" unit={bytes} times={times} curves={{ used: value.MemoryBytes }} />
+          <Chart
+            title="Network"
+            unit={traffic}
+            times={times}
+            curves={{ in: value.ReceivedBytesPerSecond, out: value.SentBytesPerSecond }}
+          />
+          <Chart
+            title="Connections"
+            unit={rate}
+            times={times}
+            curves={{ new: value.ConnectionsPerSecond }}
+          />
+          <Chart
+            title="Tasks"
+            unit={count}
+            times={times}
+            curves={{ measured: value.MeasuredTasks }}
+          />
+          <Chart
+            title="Restarts"
+            unit={count}
+            times={times}
+            curves={{ "in an hour": value.Restarts }}
+          />
+        </div>
+      )}
+    </Card>
+  );
+}
+
+function rounded(value: number): number {
+  return Number(value.toFixed(value < 100 ? 1 : 0));
+}
+
+function bytesText(value: number): string {
+  const power = Math.min(4, Math.floor(Math.log2(Math.max(1, value)) / 10));
+  return `${rounded(value / 1024 ** power)} ${["B", "KiB", "MiB", "GiB", "TiB"][power]}`;
+}

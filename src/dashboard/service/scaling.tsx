@@ -1,0 +1,94 @@
+import type { AutoscaleJson } from "../../rest/wire/autoscale.ts";
+import type { ServiceJson } from "../../rest/wire/service.ts";
+import { ConfirmButton } from "../components/dialog.tsx";
+import { Card } from "../components/page.tsx";
+import { Table } from "../components/table.tsx";
+import { changeService } from "./change-service.ts";
+import { ago } from "./task-rows.ts";
+
+const policyLabel = "skep.autoscale";
+
+/** Sets the replicas of a replicated service, or the policy by which the autoscaler sets them. */
+export function ScaleButtons({
+  service: { ID, Spec, UpdateStatus },
+}: {
+  readonly service: ServiceJson;
+}) {
+  const policy = Spec.Labels[policyLabel];
+  const scale = (fields: FormData) =>
+    changeService(ID, (spec) => ({
+      ...spec,
+      Mode: { Replicated: { Replicas: Number(fields.get("replicas")) } },
+    }));
+  const autoscale = (fields: FormData) =>
+    changeService(ID, (spec) => {
+      const { [policyLabel]: _, ...others } = spec.Labels;
+      const text = String(fields.get("policy")).trim();
+      return { ...spec, Labels: text === "" ? others : { ...others, [policyLabel]: text } };
+    });
+  const warning = UpdateStatus?.State?.endsWith("paused") && (
+    <p class="notice busy">
+      This change resumes the paused update, and a rollback then undoes only this change.
+    </p>
+  );
+  return (
+    <>
+      {policy === undefined && (
+        <ConfirmButton label="Scale" title={`Scale ${Spec.Name}`} action={scale}>
+          <label class="field">
+            Replicas
+            <input
+              name="replicas"
+              type="number"
+              min="0"
+              required
+              defaultValue={String(Spec.Mode.Replicated?.Replicas ?? 0)}
+            />
+          </label>
+          {warning}
+        </ConfirmButton>
+      )}
+      <ConfirmButton
+        label="Set autoscaling"
+        title={`Autoscaling of ${Spec.Name}`}
+        action={autoscale}
+      >
+        <label class="field">
+          Policy
+          <input
+            name="policy"
+            class="mono"
+            placeholder="min=2,max=20,cpu=70"
+            autocapitalize="off"
+            defaultValue={policy ?? ""}
+          />
+        </label>
+        <p class="muted">
+          Write it as for <code>--autoscale</code>. An empty policy turns autoscaling off.
+        </p>
+        {warning}
+      </ConfirmButton>
+    </>
+  );
+}
+
+/** The autoscaler's policy, its current reason, and its last changes. */
+export function Autoscaling({ Policy, Reason, Changes }: AutoscaleJson) {
+  return (
+    <Card title="Autoscaling" actions={<code class="tag">{Policy}</code>}>
+      <p>{Reason}</p>
+      {Changes.length > 0 && (
+        <Table
+          label="Changes of the autoscaler"
+          rows={Changes}
+          keyOf={({ At }) => At}
+          columns={{
+            Replicas: ({ From, To }) => `${From} → ${To}`,
+            When: ({ At }) => ago(At),
+            Reason: (change) => change.Reason,
+          }}
+        />
+      )}
+    </Card>
+  );
+}

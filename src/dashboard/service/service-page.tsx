@@ -1,0 +1,126 @@
+import "./service.css";
+import { useEffect, useRef, useState } from "preact/hooks";
+import type { ServiceJson } from "../../rest/wire/service.ts";
+import { Empty, Page } from "../components/page.tsx";
+import { Status } from "../components/status.tsx";
+import { Logs } from "../logs/logs.tsx";
+import { Metrics } from "../metrics/metrics.tsx";
+import { href } from "../shell/location.ts";
+import { stackOf } from "../stacks/stack-list.tsx";
+import { serviceHealth } from "../state/health.ts";
+import { useCluster } from "../state/live.ts";
+import { TaskTerminal } from "../terminal/task-terminal.tsx";
+import { Autoscaling, ScaleButtons } from "./scaling.tsx";
+import { ago, taskRows } from "./task-rows.ts";
+import { Tasks } from "./tasks.tsx";
+import { RollBack, UpdateProgress } from "./update.tsx";
+
+/** How often texts such as "3 minutes ago" are renewed while the cluster does not change. */
+const ageEveryMs = 5000;
+
+/** `path` is a service's ID or name, and may go on with "tasks" or "terminal" and a task's ID. */
+export function ServicePage({
+  path: [ref = "", view, taskId = ""],
+}: {
+  readonly path: readonly string[];
+}) {
+  const { services } = useCluster();
+  const seenName = useRef<string | undefined>(undefined);
+  const name = seenName.current ?? ref;
+  const service =
+    services.get(ref) ?? [...services.values()].find(({ Spec }) => Spec.Name === name);
+  if (service !== undefined) {
+    seenName.current = service.Spec.Name;
+    return (
+      <Service
+        key={service.ID}
+        service={service}
+        taskId={taskId}
+        hasTerminal={view === "terminal"}
+      />
+    );
+  }
+  return (
+    <Page title={seenName.current ?? "Service not found"}>
+      <Empty>
+        <span role="alert">
+          {seenName.current ? `The service ${name} was removed.` : `There is no service ${name}.`}
+        </span>{" "}
+        See <a href={href("services")}>all services</a>.
+      </Empty>
+    </Page>
+  );
+}
+
+interface Props {
+  readonly service: ServiceJson;
+  readonly taskId: string;
+  readonly hasTerminal: boolean;
+}
+
+function Service({ service, taskId, hasTerminal }: Props) {
+  const { ID, Spec, UpdateStatus } = service;
+  const [, setNow] = useState(0);
+  useEffect(() => {
+    const timer = setInterval(() => setNow(Date.now()), ageEveryMs);
+    return () => clearInterval(timer);
+  }, []);
+  const rows = taskRows(service, useCluster());
+  const selected = rows.find(({ task }) => task.ID === taskId);
+  const path = selected ? `/tasks/${taskId}` : `/services/${ID}`;
+  const of = selected ? ` of ${selected.name} (${taskId.slice(0, 12)})` : "";
+  const names = new Map((selected ? [selected] : rows).map(({ task, name }) => [task.ID, name]));
+  const tty = (selected?.task.Spec ?? Spec.TaskTemplate).ContainerSpec?.TTY === true;
+  const actions = (
+    <>
+      {Spec.Mode.Replicated && <ScaleButtons service={service} />}
+      {service.PreviousSpec && <RollBack service={service} />}
+    </>
+  );
+  return (
+    <Page title={Spec.Name} subtitle={<Summary service={service} />} actions={actions}>
+      {taskId !== "" && !selected && <p class="notice">The task {taskId} no longer exists.</p>}
+      {hasTerminal && (
+        <TaskTerminal task={taskId} title={`Terminal${of}`} closeHref={href("services", ID)} />
+      )}
+      {UpdateStatus?.State?.endsWith("completed") === false && <UpdateProgress service={service} />}
+      {service.Autoscale && <Autoscaling {...service.Autoscale} />}
+      <Tasks rows={rows} selected={selected} />
+      <Metrics title={`Metrics${of}`} path={path} />
+      <Logs key={path} title={`Logs${of}`} path={path} tty={tty} names={names} />
+    </Page>
+  );
+}
+
+function Summary({ service }: Pick<Props, "service">) {
+  const { Spec, ServiceStatus, Endpoint, UpdateStatus, JobStatus } = service;
+  const { RunningTasks = 0, DesiredTasks = 0, CompletedTasks = 0 } = ServiceStatus ?? {};
+  const image = Spec.TaskTemplate.ContainerSpec?.Image;
+  const stack = stackOf(service);
+  const ports = Endpoint.Ports?.map(
+    (port) => `${port.PublishedPort ?? "*"} → ${port.TargetPort}/${port.Protocol}`,
+  );
+  return (
+    <>
+      <Status {...serviceHealth(service)} />
+      <span>
+        {JobStatus ? `${CompletedTasks} completed` : `${RunningTasks} of ${DesiredTasks} tasks`}
+      </span>
+      {Spec.Mode.Global && <span class="tag">global</span>}
+      <code class="tag" title={image}>
+        {image?.replace(/@.*/, "")}
+      </code>
+      {ports?.map((port) => (
+        <code key={port} class="tag">
+          {port}
+        </code>
+      ))}
+      {stack && <a href={href("stacks", stack)}>Stack {stack}</a>}
+      {UpdateStatus?.CompletedAt && (
+        <span>
+          {UpdateStatus.Message} {ago(UpdateStatus.CompletedAt)}
+        </span>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,47 @@
+import { elapsedInWords } from "../../base/elapsed.ts";
+import type { ServiceJson } from "../../rest/wire/service.ts";
+import type { TaskJson } from "../../rest/wire/task.ts";
+import { type Cluster, nodeName } from "../state/cluster.ts";
+
+export interface TaskRow {
+  readonly task: TaskJson;
+  /** "web.2", or "agent.HOSTNAME" in a global service. */
+  readonly name: string;
+  readonly node: string;
+  /** A newer task has taken its slot, and it no longer runs. */
+  readonly isEarlier: boolean;
+  /** Why it failed or waits, or else why its predecessor failed; "" if all is well. */
+  readonly problem: string;
+}
+
+/** Pure: the tasks of a service by slot, with the newest of each slot first. */
+export function taskRows({ ID, Spec }: ServiceJson, { tasks, nodes }: Cluster): TaskRow[] {
+  const isGlobal = (Spec.Mode.Global ?? Spec.Mode.GlobalJob) !== undefined;
+  const { compare } = new Intl.Collator("en", { numeric: true });
+  const rows = [...tasks.values()]
+    .filter(({ ServiceID }) => ServiceID === ID)
+    .map((task) => {
+      const { NodeID = "", Slot = 0 } = task;
+      const found = nodes.get(NodeID);
+      const node = found ? nodeName(found) : NodeID;
+      return { task, node, name: `${Spec.Name}.${isGlobal ? node : Slot}` };
+    })
+    .sort(
+      (a, b) =>
+        compare(a.name, b.name) || Date.parse(b.task.CreatedAt) - Date.parse(a.task.CreatedAt),
+    );
+  return rows.map((row, at) => {
+    const { State, Err } = row.task.Status;
+    const isNewest = rows[at - 1]?.name !== row.name;
+    const older = rows[at + 1];
+    // In a crash loop the newest task waits for its start, and only its predecessor has the reason.
+    const inherited = isNewest && older?.name === row.name && older.task.Status.Err;
+    const problem = Err || (inherited ? `Previous task: ${inherited}` : "");
+    return { ...row, isEarlier: !isNewest && State !== "running", problem };
+  });
+}
+
+/** An RFC 3339 time as "3 minutes ago". */
+export function ago(time: string): string {
+  return `${elapsedInWords(Date.now() - Date.parse(time)).toLowerCase()} ago`;
+}

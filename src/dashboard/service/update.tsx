@@ -1,0 +1,85 @@
+import { useState } from "preact/hooks";
+import type { ServiceJson, ServiceSpecJson } from "../../rest/wire/service.ts";
+import type { TaskJson } from "../../rest/wire/task.ts";
+import { api, withQuery } from "../api/client.ts";
+import { Dialog } from "../components/dialog.tsx";
+import { Diff } from "../components/diff.tsx";
+import { Card, Problem } from "../components/page.tsx";
+import { taskHealth } from "../state/health.ts";
+import { useAction } from "../state/use-action.ts";
+import { useConsoleCall } from "../state/use-console-call.ts";
+import { usePolled } from "../state/use-polled.ts";
+import { changeService } from "./change-service.ts";
+
+interface Props {
+  readonly service: ServiceJson;
+}
+
+/** The progress of an unfinished update or rollback. */
+export function UpdateProgress({ service: { ID, UpdateStatus = {}, ServiceStatus } }: Props) {
+  const { State = "", Message } = UpdateStatus;
+  const filters = JSON.stringify({ service: [ID], "_up-to-date": ["true"] });
+  const { value: tasks = [] } = usePolled<TaskJson[]>(withQuery("/tasks", { filters }), 1500);
+  const { busy, error, run } = useAction();
+  const done = tasks.filter((task) => taskHealth(task).tone === "good").length;
+  const total = Math.max(done, ServiceStatus?.DesiredTasks ?? 0);
+  const verb = State.endsWith("paused") ? "Resume" : "Pause";
+  const button = (
+    <button
+      type="button"
+      aria-disabled={busy}
+      onClick={() => run(() => api.post(`/services/${ID}/${verb.toLowerCase()}`))}
+    >
+      {verb}
+    </button>
+  );
+  return (
+    <Card title={State.startsWith("rollback") ? "Rollback" : "Update"} actions={button}>
+      <progress
+        class="update-progress"
+        aria-label="Tasks that are up to date"
+        value={done}
+        max={total}
+      />
+      <p role="status">
+        {done} of {total} tasks are up to date: {Message}.
+      </p>
+      <Problem error={error} />
+    </Card>
+  );
+}
+
+/** Shows what a rollback would change, and then starts it. */
+export function RollBack({ service }: Props) {
+  const [seen, setSeen] = useState<string>();
+  // A second rollback undoes the first, and the cluster may have rolled back by itself while the dialog was open.
+  const unchanged = (spec: ServiceSpecJson): ServiceSpecJson => {
+    if (JSON.stringify(spec) === seen) return spec;
+    throw new Error("The service has changed meanwhile. Close this dialog, and look at it again.");
+  };
+  const action = () => changeService(service.ID, unchanged, { rollback: "previous" });
+  return (
+    <>
+      <button type="button" onClick={() => setSeen(JSON.stringify(service.Spec))}>
+        Roll back
+      </button>
+      {seen && (
+        <Dialog
+          title={`Roll back ${service.Spec.Name}`}
+          submit={{ label: "Roll back", action }}
+          onClose={() => setSeen(undefined)}
+        >
+          <p>A rollback undoes the last change of the service:</p>
+          <RollbackChanges service={service} />
+        </Dialog>
+      )}
+    </>
+  );
+}
+
+function RollbackChanges({ service }: Props) {
+  const { value = "Comparing…", error } = useConsoleCall<string>("/console/rollback-diff", {
+    id: service.ID,
+  });
+  return error ? <Problem error={error} /> : <Diff text={value || "No setting differs."} />;
+}

@@ -1,0 +1,118 @@
+import { useRef, useState } from "preact/hooks";
+import type { StackDraftJson, StackPreviewJson } from "../../rest/wire/console-stack.ts";
+import { callConsole } from "../api/client.ts";
+import { openSocket } from "../api/socket.ts";
+import { Card, Empty, Problem } from "../components/page.tsx";
+import { useAction } from "../state/use-action.ts";
+import { CodeArea, selectLine } from "./code-area.tsx";
+import { DraftOptions, FileButton, textOf } from "./draft-options.tsx";
+import { keepDraft, keptDraft } from "./drafts.ts";
+import { Preview } from "./preview.tsx";
+import { StackServices } from "./stack-list.tsx";
+
+interface Props {
+  /** The key under which edits are kept. */
+  readonly page: string;
+  /** Without a name, the editor asks for one. */
+  readonly start: StackDraftJson;
+}
+
+/** Edits a compose file. It deploys only a draft whose preview the user has seen. */
+export function StackEditor({ page, start }: Props) {
+  const [draft, setDraft] = useState(keptDraft(page) ?? start);
+  const [seen, setSeen] = useState<StackPreviewJson & { draft: StackDraftJson }>();
+  const [progress, setProgress] = useState("");
+  const { busy, error, run } = useAction();
+  const area = useRef<HTMLTextAreaElement>(null);
+  const edit = (change: Partial<StackDraftJson>): void =>
+    setDraft((old) => {
+      const next = { ...old, ...change };
+      keepDraft(page, next);
+      return next;
+    });
+  const preview = async (): Promise<void> => {
+    setProgress("");
+    setSeen(undefined);
+    setSeen({ ...(await callConsole<StackPreviewJson>("/console/stack/preview", draft)), draft });
+  };
+  const deploy = async (): Promise<void> => {
+    setSeen(undefined);
+    const print = (text: string) => setProgress((old) => old + text);
+    // The socket outlives this component, so that a look at another page does not interrupt the deployment.
+    const socket = openSocket(
+      "/console/stack/deploy",
+      {},
+      (bytes) => print(new TextDecoder().decode(bytes)),
+      new AbortController().signal,
+    );
+    socket.send(JSON.stringify({ ...draft, diff: seen?.plan?.diff }));
+    await socket.ended;
+    if (keptDraft(page) === draft) keepDraft(page, undefined);
+    print(`Stack ${draft.name} is deployed.`);
+  };
+  const mayDeploy =
+    seen?.draft === draft &&
+    seen.errors.length === 0 &&
+    (seen.plan?.hasChanges || draft.withRegistryAuth);
+  const open = ([file]: readonly File[]) =>
+    file && run(async () => edit({ text: await textOf(file) }));
+  const buttons = (
+    <>
+      <button type="submit" aria-disabled={busy}>
+        Preview
+      </button>
+      <button
+        type="button"
+        class="primary"
+        aria-disabled={!mayDeploy}
+        onClick={() => mayDeploy && run(deploy)}
+      >
+        Deploy
+      </button>
+    </>
+  );
+  return (
+    <form
+      class="stack-editor"
+      onSubmit={(event) => {
+        event.preventDefault();
+        run(preview);
+      }}
+    >
+      <Card title="Compose file" actions={<FileButton label="Open file" onFiles={open} />}>
+        {start.name === "" && (
+          <label class="field">
+            Name of the stack
+            <input
+              required
+              autocapitalize="off"
+              value={draft.name}
+              onInput={(event) => edit({ name: event.currentTarget.value.trim() })}
+            />
+          </label>
+        )}
+        <CodeArea area={area} text={draft.text} onText={(text) => edit({ text })} />
+        <DraftOptions draft={draft} edit={edit} />
+      </Card>
+      <Card title="Changes" actions={buttons}>
+        <Problem error={error} />
+        {seen && (
+          <Preview
+            preview={seen}
+            isStale={seen.draft !== draft}
+            goTo={(line) => selectLine(area.current, line)}
+          />
+        )}
+        {progress && <pre role="status">{progress}</pre>}
+        {progress && <StackServices name={draft.name} />}
+        {!(seen || progress || error) && (
+          <Empty>
+            {busy
+              ? "Asking the cluster…"
+              : "Preview (Ctrl+Enter) shows what would change, and where the tasks would run."}
+          </Empty>
+        )}
+      </Card>
+    </form>
+  );
+}

@@ -1,0 +1,91 @@
+import assert from "node:assert/strict";
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { flatFields } from "../../../../src/cli/compose/deploy/compare-specs.ts";
+import { exportStack } from "../../../../src/cli/compose/export/export-stack.ts";
+import { readStack } from "../../../../src/cli/compose/read-stack.ts";
+import { serviceSpecOf } from "../../../../src/cli/compose/specs/stack-service.ts";
+import type { StackModel } from "../../../../src/cli/compose/stack-model.ts";
+import { parseDraft, readDraft } from "../../../../src/cli/dashboard/stacks/read-draft.ts";
+import { composeFolder } from "../../../support/compose-files.ts";
+
+const read = (text: string, more = {}) =>
+  readDraft(parseDraft({ name: "shop", text, variables: "", ...more }));
+const web = (fields: string) => `services:\n  web:\n    image: a\n    ${fields}\n`;
+
+describe("a draft of the stack editor", () => {
+  const refused = [
+    [
+      "a file on this machine",
+      `env_file: ${join(composeFolder, "web/web.env")}`,
+      /^4 .*no file .*Attach files/,
+    ],
+    ["a missing file", "env_file: ../a.env", /^4 .*no file \.\.\/a\.env;/],
+    ["a relative bind mount", "volumes: [./html:/www]", / \.\/html is relative/],
+    ["a bind mount of a parent folder", "volumes: [../../x:/www]", / \.\.\/\.\.\/x is relative/],
+  ] as const;
+  for (const [name, fields, want] of refused) {
+    it(`refuses ${name}`, () => {
+      const [error] = read(web(fields)).errors;
+      assert.match(`${error?.line} ${error?.message}`, want);
+    });
+  }
+
+  it("gets its own variables and files, and nothing of the environment", () => {
+    const text = web("environment: [PATH, A=$TAG]\n    env_file: conf/b.env");
+    const { model } = read(text, { variables: "TAG=1", files: { "b.env": btoa("B=2") } });
+    assert.deepEqual(model.services[0]?.fields.environment, { PATH: null, A: "1", B: "2" });
+  });
+
+  it("does not take one attached file for two", () => {
+    assert.throws(
+      () => read(web("env_file: [a/e, b/e]"), { files: { e: "" } }),
+      /a\/e and \.\/b\/e have the same/,
+    );
+  });
+
+  it("must be well-formed", () => {
+    assert.throws(() => parseDraft(null), /"name" of the request/);
+    assert.throws(() => read("", { name: "my shop" }), /cannot be the name of a stack/);
+  });
+});
+
+describe("the compose file of a running stack", () => {
+  const ids = { secrets: new Map(), configs: new Map() };
+  const specsOf = (model: StackModel) =>
+    model.services
+      .map((service) => serviceSpecOf("shop", service, model, ids))
+      .sort((a, b) => a.Name.localeCompare(b.Name));
+
+  function assertRoundTrip(model: StackModel): void {
+    const object = { ID: "", Version: { Index: 1 }, CreatedAt: "", UpdatedAt: "", Endpoint: {} };
+    const services = specsOf(model).map((Spec) => ({ ...object, Spec }));
+    const again = read(exportStack("shop", { services, networks: [] }));
+    assert.ok(services.length > 0);
+    assert.deepEqual([...again.errors, ...again.warnings], []);
+    assert.deepEqual(
+      specsOf(again.model).map((spec) => flatFields(spec)),
+      services.map(({ Spec }) => flatFields(Spec)),
+    );
+  }
+
+  for (const name of ["monitoring", "short", "two", "voting", "web"]) {
+    it(`gives the same specs as the example "${name}"`, () => {
+      const folder = join(composeFolder, name);
+      const file = join(folder, "compose.yml");
+      const files = {
+        readBytes: (path: string) => (existsSync(path) ? readFileSync(path) : undefined),
+      };
+      assertRoundTrip(
+        readStack([{ file, text: readFileSync(file, "utf8") }], folder, () => undefined, files)
+          .model,
+      );
+    });
+  }
+
+  it("keeps values that YAML or variables could change", () => {
+    assertRoundTrip(
+      read(web('environment: [A=$$HOME, B=, C, D=010, E=no, "F=a=\\nb", G=null]')).model,
+    );
+  });
+});
