@@ -11,7 +11,7 @@ rmSync(outdir, { recursive: true, force: true });
 const { metafile } = await build({
   entryPoints: ["main.tsx", "index.html", "icon.svg"].map((name) => join(root, "src/dashboard", name)),
   outdir,
-  loader: { ".html": "copy", ".svg": "copy" },
+  loader: { ".html": "copy", ".svg": "copy", ".woff2": "file" },
   bundle: true,
   splitting: true,
   minify: true,

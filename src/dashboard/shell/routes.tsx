@@ -1,10 +1,21 @@
 import { Empty, Page } from "../components/page.tsx";
+import { NetworksPage } from "../lists/networks-page.tsx";
+import { ConfigsPage, SecretsPage } from "../lists/secrets-and-configs.tsx";
+import { ServicesPage } from "../lists/services-page.tsx";
+import { NodePage } from "../nodes/node-page.tsx";
+import { NodesPage } from "../nodes/nodes-page.tsx";
+import { OverviewPage } from "../overview/overview-page.tsx";
 import { href } from "./location.ts";
 
 /** The page for the parts of an address. */
 export function Route({ path }: { readonly path: readonly string[] }) {
-  const [section = ""] = path;
-  if (section === "") return <Page title="Overview" />;
+  const [section = "", id] = path;
+  if (section === "") return <OverviewPage />;
+  if (section === "services" && id === undefined) return <ServicesPage />;
+  if (section === "nodes") return id === undefined ? <NodesPage /> : <NodePage id={id} />;
+  if (section === "networks") return <NetworksPage />;
+  if (section === "secrets") return <SecretsPage />;
+  if (section === "configs") return <ConfigsPage />;
   return (
     <Page title="Page not found">
       <Empty>

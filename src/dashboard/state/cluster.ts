@@ -35,6 +35,10 @@ export function nodeName(node: NodeJson): string {
   return node.Description.Hostname || node.ID;
 }
 
+export function nodeRole({ ManagerStatus, Spec }: NodeJson): string {
+  return ManagerStatus?.Leader ? "leader" : (Spec.Role ?? "worker");
+}
+
 function applyTo<T extends { ID: string }>(
   objects: ReadonlyMap<string, T>,
   { changed, removed }: ChangesJson<T>,

@@ -1,0 +1,31 @@
+import { formatAge } from "../../cli/output/units.ts";
+
+/** Stands for a value that is unknown or empty. */
+export const none = "–";
+
+export function Age({ time }: { readonly time: string }) {
+  const date = new Date(time);
+  return <time title={date.toLocaleString()}>{formatAge(Date.now() - date.getTime())}</time>;
+}
+
+export function Tags({ texts }: { readonly texts: readonly string[] }) {
+  if (texts.length === 0) return none;
+  return (
+    <span class="row">
+      {texts.map((text) => (
+        <span class="tag" key={text}>
+          {text}
+        </span>
+      ))}
+    </span>
+  );
+}
+
+export function labelTexts(labels: Readonly<Record<string, string>> | null | undefined): string[] {
+  return Object.entries(labels ?? {}).map(([key, value]) => (value ? `${key}=${value}` : key));
+}
+
+/** Formats 0.25 as "25.0%". */
+export function percent(share: number): string {
+  return `${(share * 100).toFixed(1)}%`;
+}

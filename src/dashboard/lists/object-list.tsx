@@ -1,0 +1,101 @@
+import type { ComponentChildren } from "preact";
+import type { ServiceJson } from "../../rest/wire/service.ts";
+import { api } from "../api/client.ts";
+import { ConfirmButton } from "../components/dialog.tsx";
+import { useFilter } from "../components/filter.tsx";
+import { Empty, Page, Problem } from "../components/page.tsx";
+import { type Columns, Table } from "../components/table.tsx";
+import { Age, none } from "../components/values.tsx";
+import { href } from "../shell/location.ts";
+import { useCluster } from "../state/live.ts";
+import { sortedByName } from "../state/sort.ts";
+import { usePolled } from "../state/use-polled.ts";
+
+interface Props<T> {
+  readonly kind: "network" | "secret" | "config";
+  readonly title: string;
+  readonly subtitle: string;
+  /** The query of the request for the list, with its question mark. */
+  readonly query?: string;
+  readonly identify: (object: T) => { id: string; name: string; created: string };
+  readonly columns: Columns<T>;
+  readonly isUsedBy: (service: ServiceJson, id: string) => boolean | undefined;
+  /** The fields for a new object, besides its name. */
+  readonly children: ComponentChildren;
+  readonly specOf: (fields: FormData) => object;
+}
+
+/** A page that lists, creates and removes objects that services refer to. */
+export function ObjectList<T>(props: Props<T>) {
+  const { kind, title, identify, query = "" } = props;
+  const { services, problem } = useCluster();
+  const { value, error, reload } = usePolled<T[]>(`/${kind}s${query}`);
+  const filter = useFilter(`Filter ${kind}s`);
+  const nameOf = (object: T): string => identify(object).name;
+  const idOf = (object: T): string => identify(object).id;
+  const rows = sortedByName(value ?? [], nameOf).filter((each) => filter.matches(nameOf(each)));
+  const create = async (fields: FormData): Promise<void> => {
+    await api.post(`/${kind}s/create`, { Name: fields.get("name"), ...props.specOf(fields) });
+    reload();
+  };
+  const columns: Columns<T> = {
+    Name: nameOf,
+    ...props.columns,
+    "Used by": (object) => (
+      <ServiceLinks
+        services={[...services.values()].filter((each) => props.isUsedBy(each, idOf(object)))}
+      />
+    ),
+    Created: (object) => <Age time={identify(object).created} />,
+    Actions: (object) => (
+      <ConfirmButton
+        label="Remove"
+        title={`Remove the ${kind} ${nameOf(object)}?`}
+        danger
+        action={() => api.remove(`/${kind}s/${idOf(object)}`).then(reload)}
+      >
+        <p>This cannot be undone. It is refused while a service uses the {kind}.</p>
+      </ConfirmButton>
+    ),
+  };
+  const actions = (
+    <>
+      {filter.field}
+      <ConfirmButton label="Create" title={`Create a ${kind}`} action={create}>
+        <label class="field">
+          Name
+          <input name="name" required autocomplete="off" autocapitalize="off" />
+        </label>
+        {props.children}
+      </ConfirmButton>
+    </>
+  );
+  return (
+    <Page title={title} subtitle={props.subtitle} actions={actions}>
+      {problem === undefined && <Problem error={error} />}
+      {rows.length > 0 && (
+        <div class="card">
+          <Table label={title} rows={rows} keyOf={idOf} columns={columns} />
+        </div>
+      )}
+      {value && rows.length === 0 && (
+        <Empty>
+          {filter.active ? `No ${kind} matches the filter.` : `There are no ${kind}s yet.`}
+        </Empty>
+      )}
+    </Page>
+  );
+}
+
+function ServiceLinks({ services }: { readonly services: readonly ServiceJson[] }) {
+  if (services.length === 0) return none;
+  return (
+    <span class="row">
+      {services.map(({ ID, Spec }) => (
+        <a key={ID} href={href("services", ID)}>
+          {Spec.Name}
+        </a>
+      ))}
+    </span>
+  );
+}

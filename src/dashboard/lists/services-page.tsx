@@ -1,0 +1,85 @@
+import { formatMemory } from "../../cli/output/units.ts";
+import type { UsageJson } from "../../rest/wire/metrics.ts";
+import type { PortJson, ServiceJson } from "../../rest/wire/service.ts";
+import { useFilter } from "../components/filter.tsx";
+import { Empty, Page } from "../components/page.tsx";
+import { Status } from "../components/status.tsx";
+import { Table } from "../components/table.tsx";
+import { none, percent, Tags } from "../components/values.tsx";
+import { href } from "../shell/location.ts";
+import { serviceHealth } from "../state/health.ts";
+import { useCluster } from "../state/live.ts";
+import { sortedByName } from "../state/sort.ts";
+import { type UsageById, useUsage } from "../state/use-usage.ts";
+
+export function ServicesPage() {
+  const all = [...useCluster().services.values()];
+  const usage = useUsage();
+  const { field, matches } = useFilter("Filter services");
+  const services = all.filter((each) =>
+    matches(each.Spec.Name, imageOf(each), serviceHealth(each).text),
+  );
+  return (
+    <Page title="Services" actions={field}>
+      {all.length === 0 && <NoServices />}
+      {all.length > 0 && services.length === 0 && <Empty>No service matches the filter.</Empty>}
+      {services.length > 0 && (
+        <div class="card">
+          <ServiceTable services={services} usage={usage} />
+        </div>
+      )}
+    </Page>
+  );
+}
+
+export function NoServices() {
+  return (
+    <Empty>
+      There are no services yet. <a href={href("stacks")}>Deploy a stack</a>, or run{" "}
+      <code>skep service create --name web -p 8080:80 nginx</code>.
+    </Empty>
+  );
+}
+
+interface TableProps {
+  readonly services: readonly ServiceJson[];
+  readonly usage: UsageById;
+}
+
+export function ServiceTable({ services, usage }: TableProps) {
+  const measured = (format: (used: UsageJson) => string) => (service: ServiceJson) => {
+    const used = usage.get(service.ID);
+    return used ? format(used) : none;
+  };
+  return (
+    <Table
+      label="Services"
+      rows={sortedByName(services, ({ Spec }) => Spec.Name)}
+      keyOf={({ ID }) => ID}
+      columns={{
+        Name: ({ ID, Spec }) => <a href={href("services", ID)}>{Spec.Name}</a>,
+        State: (service) => <Status {...serviceHealth(service)} />,
+        Tasks: tasksText,
+        Image: (service) => <code>{imageOf(service)}</code>,
+        Ports: ({ Endpoint }) => <Tags texts={Endpoint.Ports?.map(portText) ?? []} />,
+        CPU: measured(({ CPUs }) => percent(CPUs)),
+        Memory: measured(({ MemoryBytes }) => formatMemory(MemoryBytes)),
+        "Conn./s": measured(({ ConnectionsPerSecond }) => ConnectionsPerSecond?.toFixed(1) ?? none),
+      }}
+    />
+  );
+}
+
+function tasksText({ Spec, ServiceStatus, JobStatus }: ServiceJson): string {
+  const { RunningTasks = 0, DesiredTasks = 0, CompletedTasks = 0 } = ServiceStatus ?? {};
+  if (JobStatus !== undefined) return `${RunningTasks} running, ${CompletedTasks} completed`;
+  return `${RunningTasks}/${DesiredTasks}${Spec.Mode.Global ? " global" : ""}`;
+}
+
+function imageOf({ Spec }: ServiceJson): string | undefined {
+  return Spec.TaskTemplate.ContainerSpec?.Image?.replace(/@sha256:.*/, "");
+}
+
+function portText({ PublishedPort, TargetPort, Protocol = "tcp" }: PortJson): string {
+  return `${PublishedPort ?? "any"} → ${TargetPort}${Protocol === "tcp" ? "" : `/${Protocol}`}`;
+}

@@ -1,0 +1,54 @@
+import { useFilter } from "../components/filter.tsx";
+import { Empty, Page } from "../components/page.tsx";
+import { Status } from "../components/status.tsx";
+import { Table } from "../components/table.tsx";
+import { labelTexts, Tags } from "../components/values.tsx";
+import { currentCells, groupBy } from "../overview/placement.ts";
+import { href } from "../shell/location.ts";
+import { nodeName, nodeRole } from "../state/cluster.ts";
+import { nodeHealth } from "../state/health.ts";
+import { useCluster } from "../state/live.ts";
+import { sortedByName } from "../state/sort.ts";
+import { useUsage } from "../state/use-usage.ts";
+import { NodeMeters } from "./node-meters.tsx";
+
+export function NodesPage() {
+  const cluster = useCluster();
+  const usage = useUsage();
+  const { field, matches } = useFilter("Filter nodes");
+  const tasks = groupBy(currentCells(cluster), ({ task }) => task.NodeID);
+  const nodes = sortedByName(cluster.nodes.values(), nodeName).filter((node) =>
+    matches(
+      nodeName(node),
+      nodeRole(node),
+      node.Spec.Role,
+      nodeHealth(node).text,
+      node.Status.Addr,
+      ...labelTexts(node.Spec.Labels),
+    ),
+  );
+  return (
+    <Page title="Nodes" actions={field}>
+      {nodes.length === 0 ? (
+        <Empty>No node matches the filter.</Empty>
+      ) : (
+        <div class="card">
+          <Table
+            label="Nodes"
+            rows={nodes}
+            keyOf={({ ID }) => ID}
+            columns={{
+              Name: (node) => <a href={href("nodes", node.ID)}>{nodeName(node)}</a>,
+              State: (node) => <Status {...nodeHealth(node)} />,
+              Role: nodeRole,
+              Address: (node) => node.Status.Addr,
+              Tasks: ({ ID }) => tasks.get(ID)?.length ?? 0,
+              Labels: ({ Spec }) => <Tags texts={labelTexts(Spec.Labels)} />,
+              Usage: (node) => <NodeMeters node={node} usage={usage.get(node.ID)} />,
+            }}
+          />
+        </div>
+      )}
+    </Page>
+  );
+}

@@ -1,0 +1,69 @@
+import "./overview.css";
+import { useMemo } from "preact/hooks";
+import { useFilter } from "../components/filter.tsx";
+import { Card, Empty, Page } from "../components/page.tsx";
+import { Status } from "../components/status.tsx";
+import { NoServices, ServiceTable } from "../lists/services-page.tsx";
+import { nodeName } from "../state/cluster.ts";
+import { useCluster } from "../state/live.ts";
+import { sortedByName } from "../state/sort.ts";
+import { useUsage } from "../state/use-usage.ts";
+import { NodeTile } from "./node-tile.tsx";
+import { currentCells, groupBy } from "./placement.ts";
+import { Attention, Totals } from "./summary.tsx";
+
+/** With more nodes or tasks, the grid becomes dense. With more services, their list is left to its own page. */
+const roomFor = { nodes: 15, tasks: 120, services: 12 };
+
+/** Placement and health of all tasks. */
+export function OverviewPage() {
+  const cluster = useCluster();
+  const usage = useUsage();
+  const filter = useFilter("Filter tasks");
+  const cells = useMemo(() => currentCells(cluster), [cluster]);
+  const matching = cells.filter(({ name, text, task }) =>
+    filter.matches(name, text, cluster.nodes.get(task.NodeID ?? "")?.Description.Hostname),
+  );
+  const byNode = groupBy(matching, ({ task }) => task.NodeID ?? "");
+  const waiting = byNode.get("");
+  const nodes = sortedByName(
+    cluster.nodes.values(),
+    (node) => node.Spec.Role + nodeName(node),
+  ).filter((node) => byNode.has(node.ID) || filter.matches(nodeName(node)));
+  const dense = nodes.length > roomFor.nodes || matching.length > roomFor.tasks;
+  const services = [...cluster.services.values()];
+  return (
+    <Page title="Overview" actions={filter.field}>
+      <Totals cluster={cluster} cells={cells} usage={usage} />
+      <div class="heading">
+        <h2>Placement</h2>
+        <p class="row legend muted">
+          <Status tone="good" text="running" />
+          <Status tone="busy" text="starting" />
+          <Status tone="bad" text="failing" />
+          <Status tone="idle" text="stopping" />
+        </p>
+      </div>
+      <ul class={dense ? "tiles dense" : "tiles"} aria-label="Nodes and their tasks">
+        {nodes.map((node) => (
+          <NodeTile
+            key={node.ID}
+            node={node}
+            cells={byNode.get(node.ID) ?? []}
+            usage={usage.get(node.ID)}
+            dense={dense}
+          />
+        ))}
+        {waiting && <NodeTile node={undefined} cells={waiting} dense={dense} />}
+      </ul>
+      {nodes.length === 0 && !waiting && <Empty>No task, state or node matches the filter.</Empty>}
+      <Attention cluster={cluster} cells={cells} />
+      {services.length === 0 && <NoServices />}
+      {services.length > 0 && services.length <= roomFor.services && (
+        <Card title="Services">
+          <ServiceTable services={services} usage={usage} />
+        </Card>
+      )}
+    </Page>
+  );
+}

@@ -1,0 +1,75 @@
+import type { ServiceJson } from "../../rest/wire/service.ts";
+import type { TaskJson } from "../../rest/wire/task.ts";
+import type { Cluster } from "../state/cluster.ts";
+import { type Health, taskHealth } from "../state/health.ts";
+import { sortedByName } from "../state/sort.ts";
+
+/** A task as the grid shows it. */
+export interface Cell extends Health {
+  readonly task: TaskJson;
+  readonly service: ServiceJson;
+  /** Such as "web.2". */
+  readonly name: string;
+  /** Why the task cannot start, or why it or its predecessor has failed. */
+  readonly reason: string | undefined;
+}
+
+/** Pure: the tasks that matter now, without the history of their slots, ordered by service and slot. */
+export function currentCells({ tasks, services, nodes }: Cluster): Cell[] {
+  const byService = groupBy(tasks.values(), (task) => task.ServiceID);
+  return sortedByName(services.values(), ({ Spec }) => Spec.Name)
+    .flatMap((service) => {
+      const own = (byService.get(service.ID) ?? [])
+        .filter((task) => task.JobIteration?.Index === service.JobStatus?.JobIteration.Index)
+        .sort((a, b) => (a.Slot ?? 0) - (b.Slot ?? 0));
+      const { Global, GlobalJob } = service.Spec.Mode;
+      const slots = groupBy(own, (task) => (Global || GlobalJob ? task.NodeID : task.Slot));
+      return [...slots.values()].flatMap((slot) => cellsOfSlot(service, slot));
+    })
+    .filter(({ task: { NodeID }, tone }) => {
+      if (!NodeID) return tone !== "idle";
+      // A node that is down never reports that its tasks have stopped.
+      const node = nodes.get(NodeID);
+      return node !== undefined && !(tone === "idle" && node.Status.State === "down");
+    });
+}
+
+export function groupBy<T, Key>(items: Iterable<T>, keyOf: (item: T) => Key): Map<Key, T[]> {
+  const groups = new Map<Key, T[]>();
+  for (const item of items) {
+    const group = groups.get(keyOf(item));
+    if (group === undefined) groups.set(keyOf(item), [item]);
+    else group.push(item);
+  }
+  return groups;
+}
+
+function cellsOfSlot(service: ServiceJson, slot: TaskJson[]): Cell[] {
+  const [newest, ...older] = slot.sort((a, b) => Date.parse(b.CreatedAt) - Date.parse(a.CreatedAt));
+  const running = slot.filter(({ Status }) => Status.State === "running");
+  const cells = running.map((task) => cellOf(service, task));
+  if (newest === undefined || running.includes(newest)) return cells;
+  const cell = cellOf(service, newest);
+  const [previous] = older;
+  if (cell.tone === "idle" || cell.text === "orphaned") return cells;
+  if (hasFailed(newest) && hasAllReplicas(service)) return cells;
+  // A task that keeps crashing spends most of its time as a harmless successor that waits for the restart delay.
+  if (cell.tone === "busy" && previous !== undefined && hasFailed(previous)) {
+    return [...cells, { ...cell, tone: "bad", text: "restarting", reason: previous.Status.Err }];
+  }
+  return [...cells, cell];
+}
+
+function cellOf(service: ServiceJson, task: TaskJson): Cell {
+  const name = task.Slot ? `${service.Spec.Name}.${task.Slot}` : service.Spec.Name;
+  return { task, service, name, reason: task.Status.Err, ...taskHealth(task) };
+}
+
+function hasFailed({ Status }: TaskJson): boolean {
+  return Status.State === "failed" || Status.State === "rejected";
+}
+
+function hasAllReplicas({ Spec, ServiceStatus }: ServiceJson): boolean {
+  const replicas = Spec.Mode.Replicated?.Replicas;
+  return replicas !== undefined && (ServiceStatus?.RunningTasks ?? 0) >= replicas;
+}
