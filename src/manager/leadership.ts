@@ -6,6 +6,7 @@ import type { Peer } from "../gen/skep/Peer.ts";
 import type { HostWatches } from "../rpc/host-watch.ts";
 import type { Store } from "../store/store.ts";
 import type { Transaction } from "../store/store-view.ts";
+import { Autoscaler } from "./autoscaler/autoscaler.ts";
 import type { NewCluster } from "./cluster-init.ts";
 import { Dispatcher } from "./dispatcher/dispatcher.ts";
 import { startLeaderLoops } from "./leader-loops.ts";
@@ -35,6 +36,7 @@ export interface LeadershipDeps {
 interface LeaderParts {
   readonly dispatcher: Dispatcher;
   readonly logBroker: LogBroker;
+  readonly autoscaler: Autoscaler;
   readonly loops: { stop(): Promise<void> };
 }
 
@@ -79,6 +81,10 @@ export class Leadership {
 
   get logBroker(): LogBroker | undefined {
     return this.isLeading ? this.#parts?.logBroker : undefined;
+  }
+
+  get autoscaler(): Autoscaler | undefined {
+    return this.isLeading ? this.#parts?.autoscaler : undefined;
   }
 
   start(): void {
@@ -136,7 +142,10 @@ export class Leadership {
       await dispatcher.stop();
       throw error;
     }
+    const autoscaler = new Autoscaler({ ...this.#deps, samples: dispatcher.metrics });
+    autoscaler.start();
     this.#parts = {
+      autoscaler,
       dispatcher,
       logBroker: new LogBroker({ store, clock, random }),
       loops: startLeaderLoops(this.#deps),
@@ -150,7 +159,7 @@ export class Leadership {
     if (parts === undefined) return;
     this.#parts = undefined;
     parts.logBroker.stop();
-    await Promise.all([parts.dispatcher.stop(), parts.loops.stop()]);
+    await Promise.all([parts.dispatcher.stop(), parts.autoscaler.stop(), parts.loops.stop()]);
     this.#log.info({}, "this manager is no longer the leader");
   }
 

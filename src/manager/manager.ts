@@ -145,6 +145,7 @@ export class Manager {
       store,
       readBarrier: () => this.#readBarrier(),
       probeOrders: () => this.#leadership?.dispatcher?.probeOrders,
+      autoscaler: () => this.#leadership?.autoscaler,
       metrics: () => this.#leadership?.dispatcher?.metrics,
       clock,
       random,

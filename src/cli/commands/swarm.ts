@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import { prometheusLabel } from "../../base/autoscale/policy.ts";
 import type { NodeJson } from "../../rest/wire/node.ts";
 import type { SwarmJson, SwarmSpecJson } from "../../rest/wire/swarm.ts";
 import type { InfoJson } from "../../rest/wire/system.ts";
@@ -19,6 +20,7 @@ interface SettingFlags {
   taskHistoryLimit?: string;
   snapshotInterval?: string;
   maxSnapshots?: string;
+  autoscalePrometheus?: string;
   autolock?: string | boolean;
 }
 
@@ -121,6 +123,10 @@ export function addSwarmCommands(program: Command, open: OpenSession): void {
     .option("--task-history-limit <n>", "number of finished tasks to keep for each slot")
     .option("--snapshot-interval <n>", "number of Raft log entries between snapshots")
     .option("--max-snapshots <n>", "number of older Raft snapshots to keep")
+    .option(
+      "--autoscale-prometheus <url>",
+      "Prometheus server for the queries of autoscaling, or off",
+    )
     .option("--autolock [true|false]", "lock managers after a restart until they are given a key")
     .option(
       "--external-ca <spec>",
@@ -263,6 +269,9 @@ const defaultSpec: SwarmSpecJson = {
 // Applies the flags to the settings.
 function withSettings(before: SwarmSpecJson, flags: SettingFlags): SwarmSpecJson {
   const spec = structuredClone(before);
+  const prometheus = flags.autoscalePrometheus;
+  if (prometheus === "off" || prometheus === "") delete spec.Labels[prometheusLabel];
+  else if (prometheus !== undefined) spec.Labels[prometheusLabel] = prometheus;
   if (flags.taskHistoryLimit !== undefined) {
     const limit = parseCount("--task-history-limit", flags.taskHistoryLimit);
     spec.Orchestration.TaskHistoryRetentionLimit = limit;

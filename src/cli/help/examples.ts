@@ -51,6 +51,7 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   "service create": [
     "skep service create --name web --replicas 3 -p 8080:80 nginx:1.27",
     "skep service create --name db --mount source=data,target=/var/lib/db --secret password db:2",
+    "skep service create --name api --limit-cpu 1 --autoscale min=2,max=20,cpu=70 api:1",
     "skep service create --name agent --mode global --constraint node.role==worker agent:1",
     "skep service create --name nightly --mode replicated-job --schedule '30 3 * * *' backup:1",
   ],

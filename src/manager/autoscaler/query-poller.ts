@@ -8,7 +8,7 @@ import { queryPrometheus } from "./prometheus-query.ts";
 export const noPrometheus =
   "the swarm has no Prometheus server; set one with skep swarm update --autoscale-prometheus URL";
 
-const queryEveryMs = 5_000;
+const queryEveryMs = 6_000;
 const timeoutMs = 5_000;
 
 /** Repeats one service's query in the background, one request at a time, so that a slow server delays no decision. */

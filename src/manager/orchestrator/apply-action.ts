@@ -1,5 +1,7 @@
 import { unreachable } from "../../base/assert.ts";
 import type { Service } from "../../gen/skep/Service.ts";
+import { withAutoscaledReplicas } from "../../model/autoscale.ts";
+import { desiredReplicas } from "../../model/service-mode.ts";
 import { taskStateOrder } from "../../model/task-state.ts";
 import { toTimestamp } from "../../model/time.ts";
 import type { Transaction } from "../../store/store-view.ts";
@@ -84,7 +86,7 @@ function rollBack(tx: ActionStore, service: Service, status: Service["updateStat
   if (service.previousSpec === null) return;
   tx.update("service", {
     ...service,
-    spec: service.previousSpec,
+    spec: withAutoscaledReplicas(service.previousSpec, desiredReplicas(service)),
     // An empty version is replaced by the version of this write.
     specVersion: null,
     previousSpec: null,

@@ -136,7 +136,16 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
       "--availability": [bad("--availability", "away", availability)],
     },
   },
-  "swarm update": { rest: [], rows: settings },
+  "swarm update": {
+    rest: [],
+    rows: {
+      ...settings,
+      "--autoscale-prometheus": [
+        bad("--autoscale-prometheus", "localhost:9090", "base URL", "daemon"),
+        bad("--autoscale-prometheus", "http://a:b@localhost", "omit the credentials", "daemon"),
+      ],
+    },
+  },
   "swarm ca": {
     rest: [],
     rows: {
