@@ -64,7 +64,10 @@ export function readRun(bytes: Buffer): { records: SegmentRecord[]; end: number 
 
 /** Searches from offset `from` for an intact record with a number above `sequence`. Returns its number. */
 export function findLaterRecord(bytes: Buffer, from: number, sequence: number): number | undefined {
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   for (let offset = from; offset + headerBytes <= bytes.length; offset += alignment) {
+    // The unused megabytes of a segment are zeros, which a DataView skips much faster than the methods of Buffer.
+    if (view.getInt32(offset + 8) === 0 && view.getInt32(offset + 12) === 0) continue;
     const found = sequenceAt(bytes, offset);
     if (found > sequence && isWholeAt(bytes, offset)) return found;
   }
