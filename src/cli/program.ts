@@ -101,6 +101,10 @@ const groups: readonly Group[] = [
     load: async () => (await import("./commands/system.ts")).addSystemCommands,
   },
   {
+    words: { dashboard: "Open the console of the swarm in a browser" },
+    load: async () => (await import("./commands/dashboard.ts")).addDashboardCommand,
+  },
+  {
     words: { system: "Diagnose this node, or connect to its API" },
     load: async () => (await import("./commands/system-group.ts")).addSystemGroup,
   },

@@ -170,6 +170,7 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   "context show": ["skep context show"],
   "context inspect": ["skep context inspect test"],
   "context rm": ["skep context rm test"],
+  dashboard: ["skep dashboard", "skep dashboard --port 8377 --no-open"],
   completion: [
     "source <(skep completion bash)",
     "source <(skep completion zsh)",

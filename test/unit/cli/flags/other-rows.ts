@@ -206,6 +206,7 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
       "--label-rm": [bad("--label-rm", "a=b", "a key, without =value")],
     },
   },
+  dashboard: { rest: [], rows: { "--port": [bad("--port", "70000", "a port from 0 to 65535")] } },
   "node drain": { rest: ["self"], rows: { "--timeout": [bad("--timeout", "soon", duration)] } },
   "service ls": { rest: [], rows: list },
   "service ps": { rest: ["web"], rows: list },
