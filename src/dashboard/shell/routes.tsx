@@ -5,6 +5,9 @@ import { ServicesPage } from "../lists/services-page.tsx";
 import { NodePage } from "../nodes/node-page.tsx";
 import { NodesPage } from "../nodes/nodes-page.tsx";
 import { OverviewPage } from "../overview/overview-page.tsx";
+import { ServicePage } from "../service/service-page.tsx";
+import { StackList } from "../stacks/stack-list.tsx";
+import { StackPage } from "../stacks/stack-page.tsx";
 import { href } from "./location.ts";
 
 /** The page for the parts of an address. */
@@ -12,6 +15,8 @@ export function Route({ path }: { readonly path: readonly string[] }) {
   const [section = "", id] = path;
   if (section === "") return <OverviewPage />;
   if (section === "services" && id === undefined) return <ServicesPage />;
+  if (section === "services") return <ServicePage path={path.slice(1)} />;
+  if (section === "stacks") return id === undefined ? <StackList /> : <StackPage name={id} />;
   if (section === "nodes") return id === undefined ? <NodesPage /> : <NodePage id={id} />;
   if (section === "networks") return <NetworksPage />;
   if (section === "secrets") return <SecretsPage />;

@@ -69,7 +69,7 @@ describe("the compose file of a running stack", () => {
     );
   }
 
-  for (const name of ["monitoring", "short", "two", "voting", "web"]) {
+  for (const name of ["extended", "monitoring", "short", "two", "voting", "web"]) {
     it(`gives the same specs as the example "${name}"`, () => {
       const folder = join(composeFolder, name);
       const file = join(folder, "compose.yml");
@@ -77,8 +77,12 @@ describe("the compose file of a running stack", () => {
         readBytes: (path: string) => (existsSync(path) ? readFileSync(path) : undefined),
       };
       assertRoundTrip(
-        readStack([{ file, text: readFileSync(file, "utf8") }], folder, () => undefined, files)
-          .model,
+        readStack(
+          [{ file, text: readFileSync(file, "utf8") }],
+          folder,
+          (key) => (key === "TAG" ? "1" : undefined),
+          files,
+        ).model,
       );
     });
   }
