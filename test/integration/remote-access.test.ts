@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { readConfig } from "../../src/daemon/config/config.ts";
 import { ContainerClient } from "../support/container-client.ts";
-import { startSshd, writeApiCertificates } from "../support/remote-access.ts";
-import { binaries, TestDaemon } from "../support/test-daemon.ts";
+import { runAsClient, startSshd, writeApiCertificates } from "../support/remote-access.ts";
+import { TestDaemon } from "../support/test-daemon.ts";
 import { createHosts, type TestHost, type TestNetwork } from "../support/test-hosts.ts";
 import { buildTestImage } from "../support/test-image.ts";
 import { until } from "../support/until.ts";
@@ -71,10 +71,12 @@ describe("the API from another machine", function () {
       );
     });
 
-    it(`is reached by a context with ${name}`, async () => {
-      const create = `skep context create ${name} --docker ${endpoint}`;
-      assert.match(await sh(`${create} && cd / && skep -c ${name} ps`), /box\s+exit 0$/);
-    });
+    for (const cli of ["skep", "docker"]) {
+      it(`is reached by a context of ${cli} with ${name}`, async () => {
+        const create = `${cli} context create ${name} --docker ${endpoint}`;
+        assert.match(await sh(`${create} && cd / && ${cli} -c ${name} ps`), /box\s+exit 0$/);
+      });
+    }
   }
 
   const as = (cert: string, key = cert, ca = "ca"): string =>
@@ -100,6 +102,25 @@ describe("the API from another machine", function () {
     assert.match(await sh(`docker ${as("server")} ps`), /exit 1$/);
     await until("the reason", 30_000, async () =>
       readFileSync(daemon.logFile, "utf8").includes("INVALID_PURPOSE"),
+    );
+  });
+
+  it("has logged who was refused, from where and why", async () => {
+    for (const [user, reason] of [
+      ["expired", "the certificate or its CA has expired"],
+      ["foreign", "the certificate cannot be verified"],
+      ["(unknown)", "the client has no certificate"],
+    ]) {
+      const want = `"user":"${user}","from":"${laptop.ip}","reason":"${reason}`;
+      await until(want, 30_000, async () => readFileSync(daemon.logFile, "utf8").includes(want));
+    }
+  });
+
+  it("refuses an ssh key with a role while roles are off", async () => {
+    const request = "printf 'GET /info HTTP/1.0\\r\\n\\r\\n'";
+    assert.match(
+      await sh(`${request} | skep -H unix://$SOCKET system dial-stdio --user bob`),
+      /403 Forbidden.*start skepd with --access-file/s,
     );
   });
 
@@ -137,14 +158,7 @@ describe("the API from another machine", function () {
     ];
   }
 
-  // Runs a script on the client's host. The result is its output, followed by its exit code.
   function sh(script: string): Promise<string> {
-    const { ip } = daemon.host;
-    return laptop.exec([
-      ...["env", "-i", `HOME=${laptop.stateDir}`],
-      `PATH=${at("bin")}:${join(binaries.skep, "..")}:${process.env["PATH"]}`,
-      ...[`TCP=tcp://${ip}:2376`, `SSH=ssh://root@${ip}`, `SOCKET=${daemon.socket}`],
-      ...["sh", "-c", `cd; exec 2>&1; ${script}; printf "exit $?"`],
-    ]);
+    return runAsClient(laptop, daemon, script);
   }
 });

@@ -2,7 +2,19 @@ import { execFileSync } from "node:child_process";
 import { copyFileSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { binaries, projectRoot, type TestDaemon } from "./test-daemon.ts";
+import type { TestHost } from "./test-hosts.ts";
 import { until } from "./until.ts";
+
+/** Runs a script on the client's host. The result is its output, followed by its exit code. */
+export function runAsClient(laptop: TestHost, daemon: TestDaemon, script: string): Promise<string> {
+  const { ip } = daemon.host;
+  return laptop.exec([
+    ...["env", "-i", `HOME=${laptop.stateDir}`],
+    `PATH=${join(laptop.stateDir, "bin")}:${join(binaries.skep, "..")}:${process.env["PATH"]}`,
+    ...[`TCP=tcp://${ip}:2376`, `SSH=ssh://root@${ip}`, `SOCKET=${daemon.socket}`],
+    ...["sh", "-c", `cd; exec 2>&1; ${script}; printf "exit $?"`],
+  ]);
+}
 
 /** Creates the folders server, good, expired and foreign, each with ca.pem, cert.pem and key.pem. */
 export function writeApiCertificates(folder: string, serverIp: string): void {
@@ -23,9 +35,13 @@ export function writeApiCertificates(folder: string, serverIp: string): void {
 
 /**
  * Starts sshd on the daemon's host, whose sessions find only `skep` and the package's `docker`. It ends with the host.
- * `folder`/bin gets an `ssh` that uses the test's keys instead of the user's.
+ * `folder`/bin gets an `ssh` that uses the test's keys instead of the user's. With `user`, the key has that role.
  */
-export async function startSshd({ host, socket }: TestDaemon, folder: string): Promise<void> {
+export async function startSshd(
+  { host, socket }: TestDaemon,
+  folder: string,
+  user?: string,
+): Promise<void> {
   const at = (name: string): string => join(folder, name);
   for (const name of ["bin", "remote", ".ssh"]) mkdirSync(at(name));
   const key = at(".ssh/id_ed25519");
@@ -36,14 +52,21 @@ export async function startSshd({ host, socket }: TestDaemon, folder: string): P
   symlinkSync(binaries.skep, at("remote/skep"));
   symlinkSync(process.execPath, at("remote/node"));
   copyFileSync(join(projectRoot, "packaging/debian/docker"), at("remote/docker"));
+  const command =
+    user === undefined
+      ? '/bin/sh -c \\"$SSH_ORIGINAL_COMMAND\\"'
+      : `skep system dial-stdio --user ${user}`;
+  writeFileSync(
+    at("authorized_keys"),
+    `restrict,command="PATH=${at("remote")} ${command}" ${readFileSync(`${key}.pub`)}`,
+  );
   const settings = [
     `ListenAddress ${host.ip}`,
     `HostKey ${key}`,
-    `AuthorizedKeysFile ${key}.pub`,
+    `AuthorizedKeysFile ${at("authorized_keys")}`,
     "AuthenticationMethods publickey",
     "StrictModes no",
     `SetEnv HOME=${folder} SKEP_HOST=unix://${socket}`,
-    `ForceCommand PATH=${at("remote")} /bin/sh -c "$SSH_ORIGINAL_COMMAND"`,
   ];
   writeFileSync(at("sshd_config"), `${settings.join("\n")}\n`);
   const script = `mount -t tmpfs tmpfs /run; mkdir /run/sshd; exec /usr/sbin/sshd -D -f ${at("sshd_config")}`;
