@@ -27,6 +27,8 @@ const requestsPerSecond = 200;
 const { step, say, quote, figure } = narrator();
 
 const keep = process.argv.includes("--keep");
+/** With --picture=FILE, the tour ends with a picture of the console as soon as the services run. */
+const picture = process.argv.map((word) => /^--picture=(.+)/.exec(word)?.[1]).find(Boolean);
 const creating = TestCluster.create({ managers: 0, spares: 5 });
 let failedRequests = 0;
 /** The service's own address, learnt by name from inside a container. */
@@ -41,7 +43,8 @@ try {
   await tour();
   if (keep) explainKeep();
   else await cluster.destroy();
-  figure("requests sent during updates that failed", String(failedRequests));
+  if (picture === undefined)
+    figure("requests sent during updates that failed", String(failedRequests));
   process.exit(failedRequests === 0 ? 0 : 1);
 } catch (error) {
   if (!interrupted) {
@@ -59,6 +62,9 @@ async function tour(): Promise<void> {
   await makeCluster(leader, managers, workers);
   await loadImages(daemons);
   await startServices(leader);
+  if (picture !== undefined) {
+    return await (await import("./console-picture.ts")).takePicture(cluster, port, picture);
+  }
   await showDnsAndSpread(leader, daemons);
   await updateUnderLoad(leader, must(workers[0], "a worker"));
   const next = await killLeader(leader, must(managers[1], "another manager"));
@@ -280,6 +286,7 @@ function explainKeep(): void {
   const socket = must(cluster.daemons[1], "a manager").socket;
   step("the cluster stays up");
   say(`skep:    bin/skep -H unix://${socket} node ls`);
+  say(`console: bin/skep -H unix://${socket} dashboard`);
   say(`docker:  docker -H unix://${socket} service ls`);
   say(
     `web:     nsenter --net=/run/netns/${cluster.daemons[1]?.host.name} curl http://127.0.0.1:${port}/`,
