@@ -3,6 +3,7 @@ import { Card, Empty, Facts, Page } from "../components/page.tsx";
 import { Status } from "../components/status.tsx";
 import { type Columns, Table } from "../components/table.tsx";
 import { Age, labelTexts } from "../components/values.tsx";
+import { Metrics } from "../metrics/metrics.tsx";
 import { type Cell, currentCells } from "../overview/placement.ts";
 import { href } from "../shell/location.ts";
 import { nodeName, nodeRole } from "../state/cluster.ts";
@@ -59,6 +60,7 @@ export function NodePage({ id }: { readonly id: string }) {
       <div class="card">
         <Facts facts={facts} />
       </div>
+      <Metrics path={`/nodes/${node.ID}`} />
       <NodeLabels node={node} />
       <Card title="Tasks">
         {cells.length === 0 ? (
