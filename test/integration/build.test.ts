@@ -7,8 +7,9 @@ import { runCommand, tryCommand } from "../../src/base/command.ts";
 import { mount, unmount } from "../../src/base/kernel/linux.ts";
 import { type BuildCall, postBuild, postContext } from "../support/build-client.ts";
 import { docker, getJson, skep, TestCluster } from "../support/test-cluster.ts";
-import type { TestDaemon } from "../support/test-daemon.ts";
-import { packTar } from "../support/test-image.ts";
+import { binaries, type TestDaemon } from "../support/test-daemon.ts";
+import { packImage, packTar, testImageLayer } from "../support/test-image.ts";
+import { basic, TestRegistry } from "../support/test-registry.ts";
 import { until } from "../support/until.ts";
 
 const from = "FROM base:1";
@@ -102,6 +103,79 @@ describe("builds", function () {
     }
   });
 
+  it("leaves the targets of mounts as they were, and creates each WORKDIR", async () => {
+    const run = "RUN --mount=type=cache,target=/home --mount=type=tmpfs,target=/new echo > /home/x";
+    const { id, output } = await built([
+      ...[
+        "FROM scratch",
+        "COPY --from=base:1 /bin /bin",
+        "WORKDIR /home",
+        "COPY --chown=7 Dockerfile .",
+        run,
+        "WORKDIR /last",
+      ],
+      ...[
+        from,
+        "RUN --mount=from=0,target=/s cd /s && echo $(stat -c %n:%u * home/*)",
+        "WORKDIR /end",
+      ],
+    ]);
+    assert.match(output, /^bin:0 home:0 last:0 home\/Dockerfile:7$/m);
+    assert.match(output, /^Step 9\/9 : WORKDIR \/end\n ---> \w+\nSuccessfully/m);
+    const history = await getJson<{ CreatedBy: string }[]>(daemon, `/images/${id}/history`);
+    assert.match(history[0]?.CreatedBy ?? "", /WORKDIR \/end/);
+    assert.doesNotMatch(JSON.stringify(history), /skep-mount|context-|COPY/);
+  });
+
+  it("uses the layers of a base in place, even if one is repeated and the image is removed meanwhile", async () => {
+    const twice = await packTar([{ name: "only-in-store", content: "kept\n" }]);
+    const file = join(daemon.host.stateDir, "odd.tar");
+    writeFileSync(file, await packImage({ tag: "odd" }, [twice, await testImageLayer(), twice]));
+    await docker(daemon, "load", "-i", file);
+    let removal: Promise<{ status: number }> | undefined;
+    const onOutput = (): void => {
+      removal ??= daemon.api("DELETE", "/images/odd");
+    };
+    const { id } = await built(["FROM odd", "RUN cp /only-in-store /copy"], { onOutput });
+    assert.equal((await removal)?.status, 200);
+    assert.equal(
+      (await runCommand("find", [inData("build"), "-name", "only-in-store"])).stdout,
+      "",
+    );
+    assert.match(
+      await docker(daemon, "run", "--rm", id, "cat", "/copy", "/only-in-store"),
+      /^kept\nkept/,
+    );
+  });
+
+  it("pulls a base image with the client's login", async () => {
+    const registry = await TestRegistry.start(daemon.host, "host");
+    try {
+      const open = `${(await registry.serve()).address}/private`;
+      await daemon.api("POST", `/images/base:1/tag?repo=${open}`);
+      await docker(daemon, "push", open);
+      const { address } = await registry.serve((request, answer) => {
+        if (request.headers.authorization === basic("ann:secret"))
+          registry.forward(request, answer);
+        else answer.writeHead(401, { "www-authenticate": 'Basic realm="test"' }).end();
+      });
+      const Dockerfile = `FROM ${address}/private`;
+      assert.match((await postBuild(daemon, [Dockerfile])).error, /^Dockerfile line 1: .*login/);
+      const auths = { [address]: { auth: btoa("ann:secret") } };
+      const folder = project("login", { Dockerfile, "config.json": JSON.stringify({ auths }) });
+      const env = { ...process.env, DOCKER_BUILDKIT: "0", DOCKER_CONFIG: folder };
+      for (const client of ["docker", binaries.skep]) {
+        const args = ["-H", `unix://${daemon.socket}`, "build", "--pull", folder];
+        assert.match(
+          (await runCommand(client, args, { env, timeoutMs: 100_000 })).stdout,
+          /Pulling.*Successfully built/s,
+        );
+      }
+    } finally {
+      registry.close();
+    }
+  });
+
   it("does not take an image of another platform from the cache", async () => {
     for (const architecture of ["s390x", "riscv64"]) {
       const query = { platform: `linux/${architecture}` };
@@ -152,6 +226,7 @@ describe("builds", function () {
   for (const [line, want] of [
     ["RUNN true", /^dockerfile parse error on line 3: unknown instruction: RUNN$/],
     ["RUN exit 7", /^Dockerfile line 3: The command '.* exit 7' returned a non-zero code: 7$/],
+    ["RUN false no space left on device", /returned a non-zero code: 1$/],
     ["COPY missing /", /^Dockerfile line 3: COPY failed: .*missing.*no such file/],
     ["FROM Upper", /^Dockerfile line 3: invalid reference format/],
   ] as const) {
@@ -218,7 +293,7 @@ describe("builds", function () {
   }
 
   it("shows and prunes the cache, and keeps the images", async () => {
-    const { id } = await built([from]);
+    const { id } = await built([from, "RUN cp /bin/busybox /copy"]);
     const usage = await getJson<{ BuilderSize: number }>(daemon, "/system/df");
     assert.ok(usage.BuilderSize > 100_000);
     assert.match(await skep(daemon, "builder", "prune"), /Total reclaimed space: [\d.]+ ?MB/);

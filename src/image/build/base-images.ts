@@ -8,13 +8,32 @@ import {
 } from "../../model/images/image-platform.ts";
 import type { RegistryAuth } from "../../model/images/registry-auth.ts";
 import type { Image } from "../image.ts";
+import type { StoredImage, StoredLayer } from "../image-index.ts";
 import type { ImageStore } from "../image-store.ts";
 import { goArchitecture } from "../parse-image-config.ts";
 import { isDigest, parseReference } from "../reference.ts";
 import type { BuildPlan, Source } from "./dockerfile/plan-stages.ts";
 
+/**
+ * If a name was made in the swarm, returns the id of its image, which is on this node by then. Returns undefined
+ * when this node or the registry decides what the name means.
+ */
+export type FindInSwarm = (
+  name: string,
+  pull: boolean,
+  signal: AbortSignal,
+) => Promise<string | undefined>;
+
+export interface BaseImage {
+  readonly image: Image;
+  readonly layers: readonly StoredLayer[];
+}
+
 export interface BaseImageDeps {
   readonly images: Pick<ImageStore, "find" | "pull">;
+  readonly findInSwarm: FindInSwarm;
+  /** Keeps the content of an image until the build ends, even if the image is removed. */
+  readonly hold: (id: string) => StoredImage;
   readonly onOutput: OnBuildOutput;
   readonly signal: AbortSignal;
 }
@@ -24,8 +43,8 @@ export async function resolveImages(
   plan: BuildPlan,
   request: BuildRequest,
   deps: BaseImageDeps,
-): Promise<Map<Source, Image>> {
-  const found = new Map<Source, Image>();
+): Promise<Map<Source, BaseImage>> {
+  const found = new Map<Source, BaseImage>();
   const uses = plan.stages.flatMap(({ platform, steps }) =>
     steps.flatMap(({ line, sources }) =>
       [...sources.values()].map((source) => ({ source, line, platform })),
@@ -35,7 +54,9 @@ export async function resolveImages(
     if (source.kind !== "image") continue;
     try {
       const wanted = { ...request, platform: platform || request.platform };
-      found.set(source, await findOrPull(source.name, wanted, deps));
+      const inSwarm = await deps.findInSwarm(source.name, request.pull, deps.signal);
+      const image = await findOrPull(inSwarm ?? source.name, wanted, deps);
+      found.set(source, { image, layers: deps.hold(image.id).layers });
     } catch (cause) {
       if (!isClusterError(cause)) throw cause;
       throw new ClusterError(cause.code, `Dockerfile line ${line}: ${cause.message}`, { cause });
@@ -47,7 +68,7 @@ export async function resolveImages(
 /** The platform of the result: that of the image on which the target is based, or for scratch the requested one. */
 export function resultPlatform(
   plan: BuildPlan,
-  bases: ReadonlyMap<Source, Image>,
+  bases: ReadonlyMap<Source, BaseImage>,
   requested: string,
 ): Platform {
   let wanted = plan.stages.at(-1)?.name;
@@ -55,7 +76,7 @@ export function resultPlatform(
     const [source] = steps[0]?.sources.values() ?? [];
     if (name !== wanted || source === undefined) continue;
     if (source.kind === "scratch") return platformOf(platform || requested);
-    const base = bases.get(source);
+    const base = bases.get(source)?.image;
     if (base !== undefined) {
       return {
         os: base.os,
@@ -96,6 +117,10 @@ async function findOrPull(
   const local = images.find(name);
   const fits = platform === "" || local?.architecture === platformOf(platform).architecture;
   if (local !== undefined && fits && (!pull || isDigest(name))) return local;
+  if (local !== undefined && isDigest(name)) {
+    const message = `image ${local.repoTags[0] ?? name} is for ${local.architecture}, not for ${platform}`;
+    throw new ClusterError("FAILED_PRECONDITION", message);
+  }
   const auth = loginFor(name, logins);
   await onOutput(`Pulling ${name}\n`);
   return await images.pull(name, { auth, platform: platform || undefined, signal });

@@ -1,4 +1,4 @@
-import { rm, writeFile } from "node:fs/promises";
+import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Readable } from "node:stream";
 import { ClusterError } from "../../base/errors.ts";
@@ -9,11 +9,14 @@ import { type BaseImageDeps, platformArgs, resolveImages, resultPlatform } from 
 import { BuildContext } from "./build-context.ts";
 import { type BuildEnvironment, buildFlags } from "./buildah/build-flags.ts";
 import { BuildOutput } from "./buildah/build-output.ts";
-import { type Exchange, giveImage, takeImage } from "./buildah/exchange-images.ts";
+import { type Exchange, type GivenImage, giveImage } from "./buildah/give-image.ts";
+import { runtimeWrapper } from "./buildah/runtime-wrapper.ts";
+import { takeImage } from "./buildah/take-image.ts";
 import { checkSyntax, isAtLeast } from "./dockerfile/check-syntax.ts";
 import { parseDockerfile } from "./dockerfile/instructions.ts";
-import { planStages, type Step } from "./dockerfile/plan-stages.ts";
+import { planStages, type Source, type Step } from "./dockerfile/plan-stages.ts";
 import { rewriteDockerfile } from "./dockerfile/rewrite.ts";
+import { emptyContext, withWorkdirSteps } from "./dockerfile/workdir-steps.ts";
 import { digestMounts, mountAwareVersion } from "./mount-digests.ts";
 
 /** What one build works with. `cwd` and `runFolder` are empty folders, which the caller removes afterwards. */
@@ -37,11 +40,18 @@ export async function buildImage(
   const dockerfile = parseDockerfile(await context.dockerfile(request.dockerfile));
   if (request.isDockerfileAdded) await rm(join(context.folder, request.dockerfile));
   for (const instruction of dockerfile.instructions) checkSyntax(instruction, version);
-  const plan = planStages(dockerfile.instructions, { ...request, predefined });
+  const written = planStages(dockerfile.instructions, { ...request, predefined });
 
-  const bases = await resolveImages(plan, request, deps);
-  const imageIds = new Map([...bases].map(([source, { id }]) => [source, id]));
-  for (const id of imageIds.values()) await giveImage(id, deps);
+  const bases = await resolveImages(written, request, deps);
+  const given = new Map<Source, GivenImage>();
+  for (const [source, base] of bases) given.set(source, await giveImage(base, deps));
+  const ofBases = (read: (base: GivenImage) => string) =>
+    new Map([...given].map(([source, base]) => [source, read(base)]));
+  const plan = withWorkdirSteps(
+    written,
+    ofBases(({ original }) => original.config.user),
+  );
+  const imageIds = ofBases(({ id }) => id);
   const inputs = JSON.stringify([
     dockerfile,
     [...imageIds.values()],
@@ -51,15 +61,15 @@ export async function buildImage(
   const mountDigests = isAtLeast(version, mountAwareVersion)
     ? new Map<Step, string>()
     : await digestMounts(plan, context, inputs);
-  const workingDirs = new Map(
-    [...bases].map(([source, { config }]) => [source, config.workingDir]),
-  );
+  const workingDirs = ofBases(({ original }) => original.config.workingDir);
   const files = {
     Dockerfile: rewriteDockerfile(plan, { ...dockerfile, imageIds, workingDirs, mountDigests }),
     ignore: (await context.text(".dockerignore")) ?? "",
+    runtime: runtimeWrapper,
     hosts: network.hosts,
     "resolv.conf": network.resolvConf,
   };
+  await mkdir(join(runFolder, "contexts", emptyContext), { recursive: true });
   for (const [name, text] of Object.entries(files)) await writeFile(join(runFolder, name), text);
   for (const [id, bytes] of request.secrets)
     await writeFile(join(runFolder, `secret-${id}`), bytes);
@@ -70,7 +80,12 @@ export async function buildImage(
   const exitCode = await buildah.stream(args, deps, (text) => onOutput(output.translate(text)));
   if (exitCode !== 0) throw output.failure();
   const platform = resultPlatform(plan, bases, request.platform);
-  return await takeImage(output.imageId(), { tags, labels: request.labels, platform }, deps);
+  return await takeImage(
+    output.imageId(),
+    [...given.values()],
+    { tags, labels: request.labels, platform },
+    deps,
+  );
 }
 
 function checkedTag(text: string): string {

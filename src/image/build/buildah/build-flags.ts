@@ -1,4 +1,5 @@
 import type { BuildLimits, BuildRequest } from "../../../model/images/build-request.ts";
+import { emptyContext } from "../dockerfile/workdir-steps.ts";
 
 /** The network of a build's RUN instructions. */
 export interface BuildNetwork {
@@ -12,7 +13,7 @@ export interface BuildNetwork {
 
 /** Where one build runs. */
 export interface BuildEnvironment {
-  /** Contains the files `Dockerfile`, `ignore`, `hosts`, `resolv.conf` and `secret-ID`. */
+  /** Contains `Dockerfile`, `ignore`, `runtime`, `contexts`, `hosts`, `resolv.conf` and `secret-ID`. */
   readonly runFolder: string;
   readonly cgroup: string;
   readonly network: BuildNetwork;
@@ -29,6 +30,9 @@ export function buildFlags(request: BuildRequest, place: BuildEnvironment): stri
     ...["--identity-label=false", "--http-proxy=false"],
     `--file=${runFolder}/Dockerfile`,
     `--ignorefile=${runFolder}/ignore`,
+    `--build-context=${emptyContext}=${runFolder}/contexts`,
+    // The script cannot be the runtime itself, because /run is usually mounted with noexec.
+    ...["--runtime=/usr/bin/env", `--runtime-flag=split-string=sh '${runFolder}/runtime'`],
     `--runtime-flag=root=${runFolder}/runc`,
     `--cgroup-parent=${cgroup}`,
     // This is the namespace that buildah runs in, whose hostname is in /etc/hosts.

@@ -1,6 +1,7 @@
 import { ClusterError } from "../../../base/errors.ts";
 import { instructionText } from "../dockerfile/instructions.ts";
 import type { BuildPlan, Step } from "../dockerfile/plan-stages.ts";
+import { asWritten } from "../dockerfile/rewrite.ts";
 
 /** A longer line is passed on in parts. */
 const lineLengthMax = 256 * 1024;
@@ -11,6 +12,8 @@ export class BuildOutput {
   readonly #plan: BuildPlan;
   readonly #steps: readonly Step[];
   #step: Step | undefined;
+  /** Whether the current step is not in the Dockerfile. */
+  #isHidden = false;
   #partial = "";
   #lastId: string | undefined;
   #lastLine = "";
@@ -18,7 +21,7 @@ export class BuildOutput {
 
   constructor(plan: BuildPlan) {
     this.#plan = plan;
-    this.#steps = plan.stages.flatMap(({ steps }) => steps);
+    this.#steps = plan.stages.flatMap(({ steps }) => steps).filter(({ isAdded }) => !isAdded);
   }
 
   /** Takes a piece of buildah's output, and returns the lines that it completes. */
@@ -42,11 +45,14 @@ export class BuildOutput {
   failure(): ClusterError {
     const step = this.#step;
     const reason = plainReason(this.#error ?? this.#lastLine);
-    if (step === undefined) return new ClusterError("ABORTED", reason);
+    if (step === undefined)
+      return new ClusterError("ABORTED", reason, { cause: diskFullCause(reason) });
     const place = `Dockerfile line ${step.line}`;
     const exitCode = /exit status (\d+)$/.exec(reason)?.[1];
     if (step.keyword !== "RUN" || exitCode === undefined) {
-      return new ClusterError("ABORTED", `${place}: ${step.keyword} failed: ${reason}`);
+      // Buildah's message may repeat the instruction.
+      const cause = diskFullCause(step.operands) ? undefined : diskFullCause(reason);
+      return new ClusterError("ABORTED", `${place}: ${step.keyword} failed: ${reason}`, { cause });
     }
     const command = step.operands.startsWith("[") ? step.operands : `/bin/sh -c ${step.operands}`;
     const message = `${place}: The command '${command}' returned a non-zero code: ${exitCode}`;
@@ -64,7 +70,7 @@ export class BuildOutput {
     if (step !== null) return this.#begin(step);
     // Buildah 1.28 complains about the arguments that it has added itself for a platform.
     if (/^\[Warning\].*consumed: \[(TARGET\w+ ?)+\]$/.test(line)) return "";
-    if (line.startsWith("--> Using cache ")) return " ---> Using cache\n";
+    if (line.startsWith("--> Using cache ")) return this.#isHidden ? "" : " ---> Using cache\n";
     // Buildah's messages follow the output of a program directly, also when that has not ended its line.
     const [, before = "", id, error] =
       /^(.*?)(?:--> ([0-9a-f]{11,12})|Error: (?:building at STEP ".*?"|committing container for step \{.*\}): (.*))$/s.exec(
@@ -75,7 +81,7 @@ export class BuildOutput {
     if (error !== undefined) return output;
     if (id !== undefined) {
       this.#lastId = id;
-      return `${output} ---> ${id}\n`;
+      return this.#isHidden ? "" : `${output} ---> ${id}\n`;
     }
     const isFinalId = this.#lastId !== undefined && line.startsWith(this.#lastId);
     return isFinalId || /^(\[\d+\/\d+\] )?COMMIT$/.test(line) ? "" : `${line}\n`;
@@ -90,9 +96,20 @@ export class BuildOutput {
     if (step === undefined || (index === 0 && number !== "1")) {
       return `# Executing build trigger: ${text}\n`;
     }
+    this.#isHidden = step.isAdded === true;
+    if (this.#isHidden) return "";
     this.#step = step;
     return `Step ${this.#steps.indexOf(step) + 1}/${this.#steps.length} : ${instructionText(step)}\n`;
   }
+}
+
+/** A system error for a message in which buildah reports a full disk. Quoted names do not count. */
+export function diskFullCause(message: string): Error | undefined {
+  const text = /no space left on device|disk quota exceeded/.exec(
+    message.replace(/"[^"]*"/g, ""),
+  )?.[0];
+  if (text === undefined) return undefined;
+  return Object.assign(new Error(text), { code: text.includes("quota") ? "EDQUOT" : "ENOSPC" });
 }
 
 // Leaves out the paths and structures of buildah that mean nothing to the author of a Dockerfile.
@@ -102,5 +119,5 @@ function plainReason(message: string): string {
     return "cannot write the layer, probably because there is no space left on device";
   }
   const internals = /^(Error: )?(checking on sources under ".*?": (copier: )?)?/;
-  return message.replace(internals, "");
+  return asWritten(message.replace(internals, ""));
 }

@@ -1,10 +1,13 @@
 import { spawn } from "node:child_process";
+import { existsSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
+import { KeyedMutex } from "../../../base/async/keyed-mutex.ts";
 import { runCommand, tryCommand } from "../../../base/command.ts";
 import { ClusterError } from "../../../base/errors.ts";
 import type { OnBuildOutput } from "../../../model/images/build-request.ts";
 import { isAtLeast } from "../dockerfile/check-syntax.ts";
+import { diskFullCause } from "./build-output.ts";
 import { settingsEnv, writeSettings } from "./settings.ts";
 
 /** The hostname that RUN instructions see. */
@@ -30,8 +33,9 @@ export interface RunOptions {
 
 /** Runs the program buildah with a storage of its own, which is the build cache. */
 export class Buildah {
-  /** The ids of the images that this process has copied into the storage. */
-  readonly imported = new Set<string>();
+  /** The ids of the images that this process has added to the storage. */
+  readonly #imported = new Set<string>();
+  readonly #lock = new KeyedMutex();
   readonly #folder: string;
   readonly #env: NodeJS.ProcessEnv;
   #isPrepared = false;
@@ -46,9 +50,31 @@ export class Buildah {
 
   /** Creates the storage and its settings, unless they exist. */
   async prepare(): Promise<void> {
-    if (this.#isPrepared) return;
-    await writeSettings(this.#folder);
-    this.#isPrepared = true;
+    await this.#lock.run("settings", async () => {
+      if (!this.#isPrepared) await writeSettings(this.#folder);
+      this.#isPrepared = true;
+    });
+  }
+
+  /** Calls `add` unless the storage has the image. Images are added one at a time, because they may share layers. */
+  async importOnce(id: string, add: () => Promise<void>): Promise<void> {
+    await this.#lock.run("import", async () => {
+      if (!this.#imported.has(id)) await add();
+      this.#imported.add(id);
+    });
+  }
+
+  /** The folder with the files of a layer of the storage. */
+  layerFolder(id: string): string {
+    return join(this.#folder, "storage/overlay", id, "diff");
+  }
+
+  /** The disk space of the storage. */
+  async sizeBytes(): Promise<number> {
+    if (!existsSync(this.#folder)) return 0;
+    // du also prints a total when files have vanished while it ran.
+    const { stdout } = await tryCommand("du", ["-sxB1", this.#folder], { timeoutMs: 600_000 });
+    return Number.parseInt(stdout, 10) || 0;
   }
 
   /** The installed version, such as "1.28.2". Throws FAILED_PRECONDITION when there is none that is new enough. */
@@ -69,7 +95,9 @@ export class Buildah {
       output = (output + text).slice(-outputLengthMax);
     });
     if (exitCode === 0) return output;
-    throw new ClusterError("INTERNAL", `buildah ${args[0]} failed: ${output.trim().slice(-2000)}`);
+    throw new ClusterError("INTERNAL", `buildah ${args[0]} failed: ${output.trim().slice(-2000)}`, {
+      cause: diskFullCause(output),
+    });
   }
 
   /** Runs a command, passes on both of its outputs, and returns its exit code; null when it was killed. */
@@ -106,7 +134,7 @@ export class Buildah {
 
   /** Removes the whole storage. No command may be running. */
   async clear(): Promise<void> {
-    this.imported.clear();
+    this.#imported.clear();
     this.#isPrepared = false;
     await removeFolder(this.#folder);
   }

@@ -11,6 +11,8 @@ export interface Source {
 export interface Step extends Instruction {
   /** The sources that the instruction names, by the way they are written in it. */
   readonly sources: ReadonlyMap<string, Source>;
+  /** True for a step that is not in the Dockerfile. */
+  readonly isAdded?: boolean;
 }
 
 export interface Stage {

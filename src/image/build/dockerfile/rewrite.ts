@@ -3,6 +3,9 @@ import { must } from "../../../base/assert.ts";
 import { instructionText } from "./instructions.ts";
 import { type BuildPlan, type Source, type Stage, type Step, sourceFlag } from "./plan-stages.ts";
 
+/** Buildah deletes the target of a mount after the step, so it gets one below this folder. runc gets the real one. */
+export const mountPrefix = "/.skep-mount";
+
 export interface Rewriting {
   readonly escapeCharacter: string;
   /** The id of each image that the plan names. */
@@ -32,15 +35,23 @@ export function rewriteDockerfile(plan: BuildPlan, rewriting: Rewriting): string
   return `${lines.join("\n")}\n`;
 }
 
+/** Pure: removes from a text of buildah what `rewriteDockerfile` has added to mounts. */
+export function asWritten(text: string): string {
+  return text
+    .replaceAll(`${mountPrefix}/`, "")
+    .replace(/ --mount=type=secret,id=context-[0-9a-f]{64}/, "");
+}
+
 function rewriteStep(
   step: Step,
   stage: Stage,
   workingDir: string,
   { imageIds, mountDigests }: Rewriting,
 ): string {
+  if (step.isAdded) return instructionText(step);
   const resolve = (written: string): string => {
     const source = must(step.sources.get(written), "the source of a step");
-    return imageIds.get(source)?.replace("sha256:", "") ?? source.name;
+    return imageIds.get(source) ?? source.name;
   };
   if (step.keyword === "FROM") {
     const [base = ""] = step.sources.keys();
@@ -64,7 +75,10 @@ function rewriteStep(
 function withMountDefaults(flag: string, workingDir: string): string {
   if (!flag.startsWith("--mount=")) return flag;
   const options = flag
-    .replace(/(?<=[=,](?:target|dst|destination)=)[^,]+/, (path) => absolutePath(workingDir, path))
+    .replace(
+      /(?<=[=,](?:target|dst|destination)=)[^,]+/,
+      (path) => `${mountPrefix}/${absolutePath(workingDir, path)}`,
+    )
     .slice("--mount=".length)
     .split(",");
   const type = options.find((option) => option.startsWith("type=")) ?? "type=bind";

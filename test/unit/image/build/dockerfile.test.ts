@@ -39,12 +39,12 @@ describe("the Dockerfile that buildah gets", () => {
     {
       name: "tells a stage from the image of the same name",
       given: "FROM a AS a\nFROM a AS x\nRUN --mount=from=c,target=/c ls",
-      want: "FROM <a> AS a\nFROM a AS x\nRUN --mount=type=bind,from=<c>,target=/c ls",
+      want: "FROM <a> AS a\nFROM a AS x\nRUN --mount=type=bind,from=<c>,target=/.skep-mount//c ls",
     },
     {
       name: "has absolute targets of mounts",
       given: "FROM a AS w\nWORKDIR /p\nFROM w AS x\nWORKDIR q\nRUN --mount=target=. ls",
-      want: "FROM <a> AS w\nWORKDIR /p\nFROM w AS x\nWORKDIR q\nRUN --mount=type=bind,target=/p/q ls",
+      want: "FROM <a> AS w\nWORKDIR /p\nFROM w AS x\nWORKDIR q\nRUN --mount=type=bind,target=/.skep-mount//p/q ls",
     },
     {
       name: "keeps heredocs as they are",

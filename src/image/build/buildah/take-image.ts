@@ -1,0 +1,78 @@
+import { createReadStream } from "node:fs";
+import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { assert, must } from "../../../base/assert.ts";
+import type { Image } from "../../image.ts";
+import { type Descriptor, parseManifest } from "../../manifest.ts";
+import { parseImageConfig } from "../../parse-image-config.ts";
+import type { Exchange, GivenImage } from "./give-image.ts";
+import { type ResultSettings, resultConfig, withSettings } from "./image-configs.ts";
+
+/** Adds an image of buildah to the store, with these settings. Only layers that the store lacks are copied. */
+export async function takeImage(
+  id: string,
+  bases: readonly GivenImage[],
+  result: ResultSettings,
+  exchange: Exchange,
+): Promise<Image> {
+  const { images, buildah, cwd, signal } = exchange;
+  const inspected = await buildah.run(["inspect", "--type=image", id], exchange);
+  const built = (JSON.parse(inspected) as { Config: string }).Config;
+  const { diffIds } = parseImageConfig(JSON.parse(built));
+  return await images.withContent(async ({ content, layers }) => {
+    const stored = images.storedImages().flatMap((image) => image.layers);
+    const known = new Map([
+      ...stored.map((layer) => [layer.diffId, layer] as const),
+      ...bases.flatMap((base) => [...base.layers]),
+    ]);
+    const present = diffIds.filter((diffId) => known.has(diffId));
+    const exported =
+      present.length === diffIds.length ? [] : await exportLayers(id, present, exchange);
+    for (const [index, { digest, size, mediaType }] of exported.entries()) {
+      const diffId = must(diffIds[index], "the diff id of an exported layer");
+      if (known.has(diffId)) continue;
+      await content.write(chunksOf(exportedPath(cwd, digest), signal), { digest, size });
+      await rm(exportedPath(cwd, digest));
+      await layers.ensure(diffId, digest);
+      known.set(diffId, { diffId, blob: digest, size, mediaType });
+    }
+    const own = diffIds.map((diffId) => must(known.get(diffId), "a layer of the built image"));
+    const unchanged = bases.find((base) => base.id === id)?.original;
+    const configText =
+      unchanged === undefined
+        ? resultConfig(
+            built,
+            own.map(({ diffId }) => diffId),
+          )
+        : String(await content.readBytes(unchanged.id));
+    const config = await content.writeBytes(Buffer.from(withSettings(configText, result)));
+    signal.throwIfAborted();
+    return await images.add({ id: config, layers: own, tags: result.tags, digests: [] });
+  });
+}
+
+/** Writes an image to an OCI layout, without the content of the `present` layers, and lists all its layers. */
+async function exportLayers(
+  id: string,
+  present: readonly string[],
+  exchange: Exchange,
+): Promise<readonly Descriptor[]> {
+  const { buildah, cwd } = exchange;
+  await mkdir(exportedPath(cwd, ""), { recursive: true });
+  // Buildah skips a layer when the layout has a file with its name.
+  for (const diffId of present) await writeFile(exportedPath(cwd, diffId), "");
+  await buildah.run(["push", "--quiet", "--digestfile=digest", id, "oci:result"], exchange);
+  const digest = await readFile(join(cwd, "digest"), "utf8");
+  const manifest = parseManifest(await readFile(exportedPath(cwd, digest)));
+  assert(manifest.kind === "image", "buildah exports a single image");
+  return manifest.layers;
+}
+
+function exportedPath(cwd: string, digest: string): string {
+  return join(cwd, "result/blobs/sha256", digest.replace("sha256:", ""));
+}
+
+// Opens the file at the first read, so that an error of the stream always has a listener.
+async function* chunksOf(path: string, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+  yield* createReadStream(path, { highWaterMark: 1024 * 1024, signal });
+}
