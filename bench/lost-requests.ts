@@ -58,6 +58,7 @@ async function measure(of: TestCluster, seconds: number): Promise<void> {
     );
   }
   await row("daemon restart", async () => restart(await stack.follower()));
+  await row("daemon restart on the client's node", () => restart(stack.worker));
   await row("leader change", async () => restart(await of.leader()));
   await row("drain", () => stack.underLoad({ seconds }, () => stack.drain()));
   await row("scale down", () => stack.underLoad({ seconds }, () => stack.scale(1)));

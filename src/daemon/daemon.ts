@@ -129,6 +129,7 @@ export class Daemon {
     });
     const daemon = new Daemon(config, host, swarm, rest, standalone, log);
     await swarm.resume();
+    host.dns.resume();
     for (const text of config.hosts) await daemon.#listen(text);
     if (config.metricsAddress !== "") {
       daemon.#closeMetrics = await serveMetrics(config.metricsAddress, metrics);

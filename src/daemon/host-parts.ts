@@ -1,5 +1,5 @@
-import { readFileSync } from "node:fs";
 import { chmod, mkdir } from "node:fs/promises";
+import { isIPv4, isIPv6 } from "node:net";
 import { join } from "node:path";
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/log.ts";
@@ -8,8 +8,11 @@ import { DnsServer } from "../dns/server.ts";
 import { ImageStore } from "../image/image-store.ts";
 import { HostFirewall } from "../overlay/firewall/host-firewall.ts";
 import { LocalOverlay } from "../overlay/local/local-overlay.ts";
+import { readResolvConf } from "../overlay/local/resolver-files.ts";
 import { Overlay } from "../overlay/overlay.ts";
+import { copyKeptSocket } from "../runtime/container/kept-socket.ts";
 import { ContainerRuntime } from "../runtime/container-runtime.ts";
+import { readHostFile } from "../worker/executor/name-files.ts";
 import { pluginFolders } from "../worker/volumes/plugins/plugin-files.ts";
 import type { VolumeUser } from "../worker/volumes/volume-users.ts";
 import { Volumes } from "../worker/volumes/volumes.ts";
@@ -59,6 +62,7 @@ export async function openHostParts(
     execRoot: join(config.execRoot, "r"),
     cgroupParent: config.cgroupParent,
     usernsRemap: config.usernsRemap,
+    socketToKeep: (id) => dns.socketOf(id),
     logDefaults: config.logDefaults,
     clock,
     random,
@@ -97,7 +101,9 @@ export async function openHostParts(
     log: log.child({ module: "overlay" }),
   });
   await overlay.start();
-  const dns = new DnsServer({
+  const dns: DnsServer = new DnsServer({
+    keptSocket: (id) => copyKeptSocket(runtime.conmonOf(id)),
+    startsPaused: true,
     upstreams: () => (config.dns.length > 0 ? config.dns : hostNameServers()),
     clock,
     random,
@@ -173,10 +179,6 @@ function volumeUsers(runtime: ContainerRuntime): VolumeUser[] {
 }
 
 function hostNameServers(): string[] {
-  try {
-    const lines = readFileSync("/etc/resolv.conf", "utf8").split("\n");
-    return lines.flatMap((line) => /^nameserver\s+(\d+\.\d+\.\d+\.\d+)\s*$/.exec(line)?.[1] ?? []);
-  } catch {
-    return [];
-  }
+  const { servers } = readResolvConf(readHostFile("/etc/resolv.conf"));
+  return [...servers.filter(isIPv4), ...servers.filter(isIPv6)];
 }

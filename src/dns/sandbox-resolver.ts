@@ -1,10 +1,11 @@
 import { createSocket, type RemoteInfo, type Socket } from "node:dgram";
+import { closeSync } from "node:fs";
 import { createServer, type Server, type Socket as TcpSocket } from "node:net";
 import type { Clock } from "../base/clock.ts";
-import { bindInNamespace } from "../base/kernel/namespace-socket.ts";
 import type { Logger } from "../base/log.ts";
 import { type Forwarder, withLength } from "./handlers/forward.ts";
 import { resolveLocally, resolveOutside } from "./handlers/resolve.ts";
+import type { ResolverSockets } from "./sockets/resolver-sockets.ts";
 import {
   type Query,
   readQuery,
@@ -18,8 +19,6 @@ import {
 } from "./wire.ts";
 import type { Zone } from "./zone.ts";
 
-const address = "127.0.0.11";
-const port = 53;
 const connectionsMax = 64;
 const connectionIdleMs = 10_000;
 const queryBytesMax = 4_096;
@@ -34,6 +33,7 @@ const cachedQueryBytesMax = 300;
 
 /** The DNS resolver of one sandbox. */
 export class SandboxResolver {
+  readonly sockets: ResolverSockets;
   readonly #deps: {
     readonly zone: () => Zone;
     readonly forwarder: Forwarder;
@@ -52,30 +52,34 @@ export class SandboxResolver {
   #rotation = 0;
   #forwardedCount = 0;
 
-  constructor(deps: { zone: () => Zone; forwarder: Forwarder; log: Logger; clock: Clock }) {
+  /** Takes over the sockets. Queries wait in them until `listen` is called. */
+  constructor(
+    sockets: ResolverSockets,
+    deps: { zone: () => Zone; forwarder: Forwarder; log: Logger; clock: Clock },
+  ) {
+    this.sockets = sockets;
     this.#deps = deps;
   }
 
-  async listen(namespacePath: string): Promise<void> {
-    const udp = createSocket("udp4");
-    this.#udp = udp;
-    udp.on("message", (packet, peer) => this.#onDatagram(udp, packet, peer));
-    const udpFd = bindInNamespace(namespacePath, "udp", address, port);
-    await settled(udp, "listening", () => udp.bind({ fd: udpFd }));
-    udp.on("error", (err) => this.#deps.log.warn({ err }, "a sandbox's resolver failed"));
+  listen(): void {
+    const onError = (err: Error) => this.#deps.log.warn({ err }, "a sandbox's resolver failed");
+    // Node's own lookup would parse each client's address and put the answer off to the next tick.
+    const udp = createSocket({ type: "udp4", lookup: (ip, _options, done) => done(null, ip, 4) });
+    udp.on("message", (packet, peer) => this.#onDatagram(packet, peer));
+    this.#udp = udp.on("error", onError).bind({ fd: this.sockets.udp });
     const tcp = createServer((socket) => this.#onConnection(socket));
     tcp.maxConnections = connectionsMax;
-    this.#tcp = tcp;
-    const tcpFd = bindInNamespace(namespacePath, "tcp", address, port);
-    await settled(tcp, "listening", () => tcp.listen({ fd: tcpFd }));
-    tcp.on("error", (err) => this.#deps.log.warn({ err }, "a sandbox's resolver failed"));
+    this.#tcp = tcp.on("error", onError).listen({ fd: this.sockets.tcp });
   }
 
+  /** Must be called once. */
   async close(): Promise<void> {
     for (const socket of this.#connections) socket.destroy();
     const [udp, tcp] = [this.#udp, this.#tcp];
     this.#udp = undefined;
     this.#tcp = undefined;
+    if (udp === undefined) closeSync(this.sockets.udp);
+    if (tcp === undefined) closeSync(this.sockets.tcp);
     await Promise.all([
       udp === undefined ? undefined : new Promise<void>((resolve) => udp.close(() => resolve())),
       tcp?.listening === true
@@ -85,24 +89,24 @@ export class SandboxResolver {
   }
 
   // A malformed packet may leave one query unanswered, but must never stop the daemon.
-  #onDatagram(socket: Socket, packet: Buffer, peer: RemoteInfo): void {
+  #onDatagram(packet: Buffer, peer: RemoteInfo): void {
     // Only a forged packet has the source port 0, to which no answer can be sent.
     if (peer.port === 0) return;
-    const reply = (answer: Buffer) => {
-      // Errors are ignored: they mean that the client has closed its socket.
-      if (this.#udp === socket) socket.send(answer, peer.port, peer.address, () => {});
-    };
-    this.#answerDatagram(packet, reply).catch((error: unknown) => this.#onFailure(error));
-  }
-
-  async #answerDatagram(packet: Buffer, reply: (answer: Buffer) => void): Promise<void> {
     const zone = this.#zone();
     if (zone === undefined) return;
+    // Without a callback Node ignores errors, which only mean that the client has closed its socket.
+    const reply = (answer: Buffer) => this.#udp?.send(answer, peer.port, peer.address);
     const cached = this.#cachedAnswer(packet, zone);
-    if (cached !== undefined) {
-      reply(cached);
-      return;
-    }
+    if (cached !== undefined) reply(cached);
+    else
+      this.#answerDatagram(packet, zone, reply).catch((error: unknown) => this.#onFailure(error));
+  }
+
+  async #answerDatagram(
+    packet: Buffer,
+    zone: Zone,
+    reply: (answer: Buffer) => void,
+  ): Promise<void> {
     const query = readQuery(packet);
     if (query === undefined) {
       const error = writeFormatError(packet);
@@ -221,25 +225,4 @@ export class SandboxResolver {
 function truncated(query: Query, code: number): Buffer {
   // With no room for records, the answer has only the question and the truncation flag.
   return writeAnswer(query, { code, records: [], ttlSeconds: 0 }, 0);
-}
-
-interface Startable {
-  once(event: string, listener: (error: Error) => void): unknown;
-  removeListener(event: string, listener: (error: Error) => void): unknown;
-}
-
-function settled(target: Startable, event: string, start: () => unknown): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const onError = (error: Error) => {
-      target.removeListener(event, onReady);
-      reject(error);
-    };
-    const onReady = () => {
-      target.removeListener("error", onError);
-      resolve();
-    };
-    target.once("error", onError);
-    target.once(event, onReady);
-    start();
-  });
 }

@@ -29,7 +29,7 @@ import {
   removeFolders,
   resolveUser,
 } from "./container/make-container.ts";
-import { isAlive } from "./container/process-identity.ts";
+import { isAlive, type ProcessIdentity } from "./container/process-identity.ts";
 import { recordExit, unknownExit } from "./container/record-exit.ts";
 import { startContainer } from "./container/start-container.ts";
 import type { ContainerInfo, ContainerSpec, ExecSpec, ExitStatus } from "./container-spec.ts";
@@ -129,6 +129,11 @@ export class ContainerRuntime {
 
   find(id: string): ContainerInfo | undefined {
     return this.#containers.get(id)?.info;
+  }
+
+  conmonOf(id: string): ProcessIdentity | undefined {
+    const record = this.#containers.get(id)?.record;
+    return record?.exit === undefined ? record?.conmon : undefined;
   }
 
   /** Throws NOT_FOUND. */

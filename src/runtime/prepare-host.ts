@@ -7,7 +7,7 @@ import { readHostFacts } from "./host-facts.ts";
 import { mountSecrets } from "./rootfs/mount-secrets.ts";
 import { UserRemap } from "./userns/user-remap.ts";
 
-export interface RuntimeHostOptions {
+export interface RuntimeHostOptions extends Pick<MakerDeps, "socketToKeep"> {
   /** Holds specs, writable layers and logs. Must survive a restart of the host. */
   readonly dataRoot: string;
   /** Holds runtime state that may be lost when the host restarts. runc refuses a path with symbolic links. */
@@ -21,7 +21,7 @@ export interface RuntimeHostOptions {
 
 /** Finds the programs that run containers, and creates the folders, mounts and namespaces that all of them share. */
 export async function prepareHost(options: RuntimeHostOptions): Promise<MakerDeps> {
-  const { cgroupParent, usernsRemap, clock } = options;
+  const { cgroupParent, usernsRemap, clock, socketToKeep } = options;
   const layout = new FolderLayout(options.dataRoot, options.execRoot);
   const [runcPath, conmonPath, host] = await Promise.all([
     findProgram("runc"),
@@ -34,5 +34,5 @@ export async function prepareHost(options: RuntimeHostOptions): Promise<MakerDep
   }
   const remap = usernsRemap ? await UserRemap.open(usernsRemap, layout) : undefined;
   await mountSecrets(layout.secrets);
-  return { layout, host, runcPath, conmonPath, cgroupParent, clock, remap };
+  return { layout, host, runcPath, conmonPath, cgroupParent, clock, remap, socketToKeep };
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { ChildProcess } from "node:child_process";
 import { must } from "../../src/base/assert.ts";
-import { tryCommand } from "../../src/base/command.ts";
+import { runCommand, tryCommand } from "../../src/base/command.ts";
 import type { ZoneInput } from "../support/build-zone.ts";
 import { OverlayHost } from "../support/overlay-host.ts";
 import { createHosts, type TestNetwork } from "../support/test-hosts.ts";
@@ -166,6 +166,12 @@ describe("DNS in sandboxes", function () {
     for (const name of asked.split("\n")) {
       assert.ok(["", "ready", "example", "cut", "nas"].includes(name), name);
     }
+  });
+
+  it("is repaired after the container has flushed its nftables", async () => {
+    await runCommand("nsenter", [`--net=${paths.get("front")}`, "nft", "flush", "ruleset"]);
+    await overlay.call("repair");
+    assert.deepEqual(await inside("front", 'r.resolve4("web")'), ["10.5.1.2"]);
   });
 
   it("continues to work after malformed packets", async () => {

@@ -293,6 +293,10 @@ print(sender.recv(99).decode(), caller.makefile().read())`;
     const { State, NetworkSettings } = await taskOn(worker, "near");
     assert.equal(NetworkSettings.Networks["shared"]?.["IPAddress"], "10.77.0.80");
     await answers(State.Pid, "10.77.0.64/cgi-bin/peer", "[::ffff:10.77.0.80]");
+    await createService("beside", "shared");
+    const hostnames = (await runningTasks("beside", 2)).map(({ ID }) => ID);
+    const found = await Promise.any(hostnames.map((name) => lookup(State.Pid, `-type=a ${name}.`)));
+    assert.match(found, /Address: 10\.77\.0\.81/);
   });
 
   it("refuses subnets and addresses in use, and leaves nothing behind", async () => {
@@ -329,6 +333,7 @@ print(sender.recv(99).decode(), caller.makefile().read())`;
     await answers(outside, "10.77.0.64/cgi-bin/peer", `[::ffff:${outside.ip}]`);
     await assert.rejects(call(manager, "DELETE", "/networks/part"), /in use by network shared/);
     await call(manager, "DELETE", "/services/near");
+    await call(manager, "DELETE", "/services/beside");
     await until(
       "a free configuration",
       60_000,

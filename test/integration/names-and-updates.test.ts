@@ -1,10 +1,14 @@
 import assert from "node:assert/strict";
 import type { ChildProcess } from "node:child_process";
+import { createSocket } from "node:dgram";
 import { once } from "node:events";
-import { readFileSync, writeFileSync } from "node:fs";
+import { closeSync, readFileSync, writeFileSync } from "node:fs";
+import { Socket } from "node:net";
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { tryCommand } from "../../src/base/command.ts";
+import { bindInNamespace, socketInNamespace } from "../../src/base/kernel/namespace-socket.ts";
+import { withLength } from "../../src/dns/handlers/forward.ts";
 import {
   docker,
   failed,
@@ -124,6 +128,36 @@ services:
     }
   });
 
+  const namespaces = async () =>
+    [
+      await pidOf("a_db"),
+      Number(await run("inspect -f {{.State.Pid}} one")),
+      Number(await run("inspect -f {{.State.Pid}} two")),
+    ].map((pid) => `/proc/${pid}/ns/net`);
+
+  it("leaves port 53 to the container's own name server", async () => {
+    for (const path of await namespaces()) {
+      const fds = (["udp", "tcp"] as const).map((kind) =>
+        bindInNamespace(path, kind, "0.0.0.0", 53),
+      );
+      try {
+        assert.deepEqual(await askOnce(path), [true, true]);
+      } finally {
+        for (const fd of fds) closeSync(fd);
+      }
+    }
+  });
+
+  it("answers the queries that were sent while no daemon ran", async () => {
+    const paths = await namespaces();
+    for (const signal of ["SIGKILL", "SIGTERM"] as const) {
+      await cluster.first.stop(signal);
+      const [, ...answers] = await Promise.all([cluster.first.start(), ...paths.map(askOnce)]);
+      assert.deepEqual(answers.flat(), Array(6).fill(true));
+    }
+    await cluster.leader();
+  });
+
   it("forwards all other names to the service's name server, with the OPT record", async () => {
     const pid = await pidOf("a_db");
     for (const name of ["nas", "example.dev"]) await resolves(pid, name, "192.0.2.7");
@@ -208,3 +242,23 @@ services: {exporter: {image: "skep-web:1", networks: [outside], deploy: {replica
     assert.equal(await httpGet(first.host, url), "2\n");
   });
 });
+
+/** Whether "dbhost" has an address by UDP and by TCP. No query is repeated. */
+async function askOnce(namespacePath: string): Promise<boolean[]> {
+  const query = Buffer.from("000101000001000000000000066462686f73740000010001", "hex");
+  const udp = createSocket("udp4").bind({ fd: socketInNamespace(namespacePath, "udp", 4) });
+  const tcp = new Socket({ fd: socketInNamespace(namespacePath, "tcp", 4) });
+  try {
+    udp.connect(53, "127.0.0.11", () => udp.send(query));
+    tcp.connect(53, "127.0.0.11", () => tcp.write(withLength(query)));
+    const signal = AbortSignal.timeout(waitMs);
+    const [[datagram], [chunk]] = await Promise.all([
+      once(udp, "message", { signal }),
+      once(tcp, "data", { signal }),
+    ]);
+    return [datagram, chunk.subarray(2)].map((answer: Buffer) => answer.readUInt16BE(6) > 0);
+  } finally {
+    udp.close();
+    tcp.destroy();
+  }
+}

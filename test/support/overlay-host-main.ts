@@ -55,7 +55,10 @@ const calls: Calls = {
     overlay().createSandbox(id, attachments, options),
   removeSandbox: (id) => overlay().removeSandbox(id),
   sandboxes: () => overlay().sandboxes(),
-  repair: () => overlay().repair(),
+  async repair() {
+    await overlay().repair();
+    await must(running, "dns").dns.repair();
+  },
   async addNames({ id, path, zone }) {
     const built = buildZone(zone);
     await must(running, "dns").dns.addSandbox(id, path, () => built);

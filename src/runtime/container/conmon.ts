@@ -20,6 +20,8 @@ export interface ConmonOptions {
   readonly logMaxBytes: number;
   /** If set, the output also goes to the journal, under this name. */
   readonly journalTag?: string;
+  /** A socket that conmon keeps open until the container ends. The container does not get it. */
+  readonly keptSocket?: number | undefined;
 }
 
 /** The arguments of conmon for one container. */
@@ -54,7 +56,7 @@ export async function launchConmon(
     // conmon writes an "oom" file to its working directory, so each container needs its own.
     cwd: options.folders.bundle,
     detached: true,
-    stdio: ["ignore", "ignore", "pipe", "pipe"],
+    stdio: ["ignore", "ignore", "pipe", "pipe", options.keptSocket ?? "ignore"],
     env: { PATH: "/usr/sbin:/usr/bin:/sbin:/bin", _OCI_SYNCPIPE: "3" },
   });
   const stderr: Buffer[] = [];

@@ -31,6 +31,8 @@ export interface MakerDeps {
   readonly conmonPath: string;
   readonly cgroupParent: string;
   readonly clock: Clock;
+  /** The socket that the conmon of a container shall keep open for the next daemon. */
+  readonly socketToKeep?: ((containerId: string) => number | undefined) | undefined;
   /** Undefined without `--userns-remap`. */
   readonly remap?: UserRemap | undefined;
 }
@@ -94,6 +96,7 @@ async function launchProcess(
       id: spec.id,
       name: spec.name,
       folders,
+      keptSocket: deps.socketToKeep?.(spec.id),
       tty: spec.tty,
       openStdin: spec.openStdin,
       keepStdinOpen: spec.keepStdinOpen === true,

@@ -1,0 +1,98 @@
+import { close, readSync, write } from "node:fs";
+import { getSystemErrorName, promisify } from "node:util";
+import { ClusterError, errnoCode } from "../../base/errors.ts";
+import { netfilterSocketIn } from "../../base/kernel/namespace-socket.ts";
+import {
+  drop,
+  getTable,
+  headerHas,
+  metaIs,
+  type Rule,
+  replaceIngressTable,
+  setTransport,
+} from "./nftables-messages.ts";
+
+export const resolverAddress = "127.0.0.11";
+export const dnsPort = 53;
+
+const table = "skep-dns";
+const protocols = { udp: { number: 17, checksumAt: 6 }, tcp: { number: 6, checksumAt: 16 } };
+const ends = { source: { addressAt: 12, portAt: 0 }, destination: { addressAt: 16, portAt: 2 } };
+const tcpSequenceAt = 4;
+const netlinkError = 2;
+
+/** The ports on which a resolver really listens. */
+export type ResolverPorts = Readonly<Record<keyof typeof protocols, number>>;
+
+/**
+ * Makes the resolver's ports appear as port 53 in a sandbox. The rules see only loopback packets, and need no
+ * connection tracking (decision 0048).
+ */
+export async function redirectPorts(namespacePath: string, ports: ResolverPorts): Promise<void> {
+  const rules = [
+    // A closed port refuses with a reset of sequence number 0. Without it, the client tries until the daemon is back.
+    [
+      ...hasEnd("tcp", "source", ports.tcp),
+      ...headerHas("transport", tcpSequenceAt, [0, 0, 0, 0]),
+      ...drop(),
+    ],
+    ...(["udp", "tcp"] as const).flatMap((protocol) => [
+      changePort(protocol, "destination", dnsPort, ports[protocol]),
+      changePort(protocol, "source", ports[protocol], dnsPort),
+    ]),
+  ];
+  const failure = await send(namespacePath, replaceIngressTable(table, "lo", rules));
+  if (failure === undefined) return;
+  throw new ClusterError(
+    "INTERNAL",
+    `cannot create the nftables table netdev ${table}: ${failure}`,
+  );
+}
+
+export async function hasRedirect(namespacePath: string): Promise<boolean> {
+  return (await send(namespacePath, getTable(table))) === undefined;
+}
+
+function changePort(
+  protocol: keyof typeof protocols,
+  end: keyof typeof ends,
+  from: number,
+  to: number,
+): Rule {
+  return [
+    ...hasEnd(protocol, end, from),
+    ...setTransport(ends[end].portAt, portBytes(to), protocols[protocol].checksumAt),
+  ];
+}
+
+function hasEnd(protocol: keyof typeof protocols, end: keyof typeof ends, port: number): Rule {
+  return [
+    ...metaIs("protocol", [0x08, 0x00]), // IPv4
+    ...headerHas("network", ends[end].addressAt, resolverAddress.split(".").map(Number)),
+    ...metaIs("l4proto", [protocols[protocol].number]),
+    ...headerHas("transport", ends[end].portAt, portBytes(port)),
+  ];
+}
+
+function portBytes(port: number): number[] {
+  return [port >> 8, port & 0xff];
+}
+
+/** Resolves with the name of the kernel's error, if there is one. Writing and closing may block, so a thread does it. */
+async function send(namespacePath: string, messages: Buffer): Promise<string | undefined> {
+  const fd = netfilterSocketIn(namespacePath);
+  try {
+    await promisify(write)(fd, messages);
+    const reply = Buffer.alloc(20);
+    readSync(fd, reply);
+    return reply.readUInt16LE(4) === netlinkError
+      ? getSystemErrorName(reply.readInt32LE(16))
+      : undefined;
+  } catch (error) {
+    // The kernel replies during the write, and not at all to a transaction that succeeds.
+    if (errnoCode(error) === "EAGAIN") return undefined;
+    throw error;
+  } finally {
+    close(fd, () => {});
+  }
+}

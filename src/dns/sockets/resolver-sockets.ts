@@ -1,0 +1,67 @@
+import { closeSync } from "node:fs";
+import { errorMessage } from "../../base/errors.ts";
+import { bindInNamespace, boundPort } from "../../base/kernel/namespace-socket.ts";
+import { setSocketOption } from "../../base/kernel/socket-options.ts";
+import type { Logger } from "../../base/log.ts";
+import { dnsPort, type ResolverPorts, redirectPorts, resolverAddress } from "./port-redirect.ts";
+
+/** IANA assigns these ports to no service, and the kernel gives them to no client. */
+const [portMin, portMax] = [225, 241];
+/** Room for about 2,500 queries that wait for the daemon. The kernel drops further ones. */
+const queueBytes = 1 << 20;
+
+/** The file descriptors of a resolver's bound sockets. */
+export interface ResolverSockets {
+  readonly udp: number;
+  readonly tcp: number;
+  /** Absent if the sockets are bound to port 53 itself. */
+  readonly ports?: ResolverPorts;
+}
+
+/**
+ * Opens the sockets that a sandbox reaches at 127.0.0.11:53. `kept` may be the UDP socket of the previous daemon, with
+ * the queries that have arrived since. It is either used or closed.
+ */
+export async function openResolverSockets(
+  namespacePath: string,
+  kept: number | undefined,
+  log: Logger,
+): Promise<ResolverSockets> {
+  const portOf = (fd: number) => boundPort(fd, resolverAddress);
+  const isUsable = kept !== undefined && portOf(kept) !== 0;
+  if (kept !== undefined && !isUsable) closeSync(kept);
+  const udp = isUsable ? kept : bindFrom(namespacePath, "udp", portMin);
+  if (portOf(udp) === dnsPort) return withTcp(namespacePath, udp, dnsPort);
+  const { tcp } = withTcp(namespacePath, udp, portMin);
+  const ports = { udp: portOf(udp), tcp: portOf(tcp) };
+  try {
+    await redirectPorts(namespacePath, ports);
+    return { udp, tcp, ports };
+  } catch (error) {
+    log.warn(
+      { err: errorMessage(error) },
+      "a container cannot listen on 0.0.0.0:53, because its resolver needs the port",
+    );
+    for (const fd of [udp, tcp]) closeSync(fd);
+    return withTcp(namespacePath, bindFrom(namespacePath, "udp", dnsPort), dnsPort);
+  }
+}
+
+function withTcp(namespacePath: string, udp: number, port: number): ResolverSockets {
+  setSocketOption(udp, "SO_RCVBUFFORCE", queueBytes);
+  try {
+    return { udp, tcp: bindFrom(namespacePath, "tcp", port) };
+  } catch (error) {
+    closeSync(udp);
+    throw error;
+  }
+}
+
+function bindFrom(namespacePath: string, kind: "udp" | "tcp", port: number): number {
+  try {
+    return bindInNamespace(namespacePath, kind, resolverAddress, port);
+  } catch (error) {
+    if (port === dnsPort || port === portMax) throw error;
+    return bindFrom(namespacePath, kind, port + 1);
+  }
+}
