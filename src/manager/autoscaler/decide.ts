@@ -53,12 +53,11 @@ export function decideReplicas(input: ScaleInput): ScaleDecision {
   const { schedule } = policy;
   const window = schedule && openWindow(schedule.windows, schedule.localTime, nowMs);
   if (window === undefined || window.replicas < choice.replicas) return { ...choice, history };
-  const reasons = input.demands.map(({ reason }) => reason);
-  const reason = [`the window ${window.name} is open`, ...new Set(reasons)].join("; ");
-  return { replicas: window.replicas, reason, history };
+  const floor = { replicas: window.replicas, reason: `the window ${window.name} is open` };
+  return { ...floor, reason: joinReasons([floor, ...input.demands]), history };
 }
 
-// The metric that needs the most replicas decides. The reason also names other metrics that lack measurements.
+// The metric that needs the most replicas decides, and comes first in the reason.
 function recommend({ policy, replicas, demands }: ScaleInput): Choice {
   const choices = demands.map((demand) => {
     const isTolerated =
@@ -66,11 +65,13 @@ function recommend({ policy, replicas, demands }: ScaleInput): Choice {
     const needed = isTolerated ? replicas : Math.ceil(demand.replicas - epsilon);
     return { ...demand, replicas: Math.max(needed, demand.isComplete ? 0 : replicas) };
   });
-  const [highest, ...others] = choices.sort((a, b) => b.replicas - a.replicas);
+  const [highest] = choices.sort((a, b) => b.replicas - a.replicas);
   if (highest === undefined) return { replicas: policy.min, reason: "no window is open" };
-  const named = [highest, ...others.filter(({ isComplete }) => !isComplete)];
-  const reasons = new Set(named.map(({ reason }) => reason));
-  return { replicas: highest.replicas, reason: [...reasons].join("; ") };
+  return { replicas: highest.replicas, reason: joinReasons(choices) };
+}
+
+function joinReasons(choices: readonly Choice[]): string {
+  return [...new Set(choices.map(({ reason }) => reason))].join("; ");
 }
 
 function bounded(policy: AutoscalePolicy, choice: Choice): Choice {

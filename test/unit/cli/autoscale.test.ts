@@ -70,6 +70,7 @@ describe("commands for autoscaled services", () => {
 
   for (const [fields, want] of [
     ["x-autoscale: {min: 5, max: 2, cpu: 70}", /stack.yml:1:.*min=5 is greater than max=2/],
+    ["x-autoscale: {max: 2, memory: 70}", /needs memory in deploy.resources/],
     ["x-autoscale: {max: 2, cpus: 70}", /did you mean cpu\?/],
     ["x-autoscale: {max: 2, cpu: 70}, deploy: {mode: global}", /no meaning in mode global/],
   ] as const) {

@@ -1,3 +1,4 @@
+import { parsePolicy } from "../../../base/autoscale/policy.ts";
 import { child } from "../files/tree.ts";
 import type { Problems, SourceLocation } from "../problems.ts";
 import { checkDependencies } from "./dependencies.ts";
@@ -135,11 +136,21 @@ class ServiceCheck {
   autoscale(): void {
     const key = "x-autoscale";
     const { deploy = {}, [key]: outer } = this.#service.fields;
-    const { mode = "replicated", [key]: inner } = deploy;
+    const { mode = "replicated", resources, [key]: inner } = deploy;
+    const policy = inner ?? outer ?? "off";
     if (outer !== undefined && inner !== undefined) {
       this.#error([key], `${this.#path} has both ${key} and deploy.${key}; remove one`);
-    } else if (mode !== "replicated" && (outer ?? inner ?? "off") !== "off") {
+    }
+    if (policy === "off") return;
+    if (mode !== "replicated") {
       this.#error(["deploy", "mode"], `${this.#path}: ${key} has no meaning in mode ${mode}`);
+    }
+    const hasBasis = (resources?.reservations?.memory ?? resources?.limits?.memory) !== undefined;
+    if (!hasBasis && "percent" in (parsePolicy(policy).memory ?? {})) {
+      this.#error(
+        inner === undefined ? [key] : ["deploy", key],
+        `${this.#path}: a percentage of memory in ${key} needs memory in deploy.resources; set it, or give a size such as 256m`,
+      );
     }
   }
 

@@ -43,7 +43,12 @@ const rows: readonly (readonly [name: string, given: Given, replicas: number, re
     3,
     /memory is 80%/,
   ],
-  ["follows the highest metric", { policy: "cpu=70,connections=20", tasks: [1, 1] }, 5, /50\/s/],
+  [
+    "follows the highest metric",
+    { policy: "cpu=70,connections=20", tasks: [1, 1] },
+    5,
+    /50\/s.*; cpu is/,
+  ],
   ["limits a step up", { tasks: [9] }, 5, /limited to 4/],
   ["limits a step down", { tasks: [0, 0, 0, 0] }, 2, /limited to 2/],
   ["stops at max", { policy: "cpu=70,up-step=99", tasks: [90] }, 20, /maximum is 20/],
