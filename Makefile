@@ -1,6 +1,6 @@
 # Each target first installs what it needs, so root on a bare Debian 12 with Node 20 is enough. `make build` prepares a
 # host as a node: it installs only the programs that skepd needs.
-.PHONY: node demo test bench bench-startup bench-swarm bench-orchestrate bench-scheduler bench-failover bench-raft bench-large-state bench-growth bench-agents bench-builds bench-images bench-network-change bench-lost-requests bench-network compatibility deps host-deps build package
+.PHONY: node demo test bench bench-startup bench-swarm bench-orchestrate bench-scheduler bench-failover bench-raft bench-large-state bench-growth bench-agents bench-autoscale bench-builds bench-images bench-network-change bench-lost-requests bench-network compatibility deps host-deps build package
 .NOTPARALLEL:
 
 # `make demo KEEP=1` leaves the cluster up.
@@ -67,6 +67,10 @@ bench-builds: deps build
 	@node dist/bench/builds/compose-v2.js
 	@node dist/bench/builds/buildx.js
 	@node dist/bench/builds/large-context.js
+
+# Raises the load of an autoscaled service for ten minutes, and lowers it again. It takes 17 minutes.
+bench-autoscale: deps build
+	@node dist/bench/autoscale.js
 
 # Kills the leader of three managers fifty times.
 bench-failover: deps build
