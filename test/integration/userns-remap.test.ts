@@ -5,7 +5,7 @@ import { request } from "node:http";
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { ContainerClient } from "../support/container-client.ts";
-import { getJson, skep } from "../support/test-cluster.ts";
+import { getJson, httpGet, skep } from "../support/test-cluster.ts";
 import { TestDaemon } from "../support/test-daemon.ts";
 import { createHosts, type TestHost, type TestNetwork } from "../support/test-hosts.ts";
 import { buildTestImage } from "../support/test-image.ts";
@@ -125,6 +125,17 @@ describe("a daemon with --userns-remap", function () {
       await client.sh(Id, "cat /proc/1/uid_map /run/secrets/key"),
       /^0 +700000 +65536\nsesame$/,
     );
+  });
+
+  it("remaps a task on the host's network", async () => {
+    const script = "cat /proc/self/uid_map >/www/map && exec httpd -f -p 8080 -h /www";
+    const ContainerSpec = { Image: "skep-test", Args: ["sh", "-c", script] };
+    const TaskTemplate = { ContainerSpec, Networks: [{ Target: "host" }] };
+    await daemon.api("POST", "/services/create", { Name: "exporter", TaskTemplate });
+    const map = await until("the task's answer", 60_000, () =>
+      httpGet(host, "http://127.0.0.1:8080/map").catch(() => undefined),
+    );
+    assert.match(map, /0 +700000 +65536/);
   });
 
   it("does not start for a user without a range, and keeps all files when the option is dropped", async () => {

@@ -1,6 +1,6 @@
 import { ClusterError } from "../../base/errors.ts";
 import type { ContainerSpec } from "../container-spec.ts";
-import type { OciSpec } from "../oci/oci-types.ts";
+import type { OciMount, OciSpec } from "../oci/oci-types.ts";
 import { type IdMaps, idCount } from "./id-map.ts";
 
 const pingGroups = "net.ipv4.ping_group_range";
@@ -52,6 +52,17 @@ export function remapOciSpec(
       gidMappings: gids,
       sysctl,
     },
+  };
+}
+
+/** Pure: binds the host's /sys in place of a new sysfs, which only the owner of the network namespace may mount. */
+export function withHostSysfs(mount: OciMount): OciMount {
+  if (mount.type !== "sysfs") return mount;
+  return {
+    ...mount,
+    type: "bind",
+    source: "/sys",
+    options: ["rbind", "rprivate", ...mount.options],
   };
 }
 

@@ -12,7 +12,7 @@ import { mountOverlay } from "../rootfs/mount-overlay.ts";
 import { hostOwner, type IdMaps, type IdRange, idMapText, type Owner } from "./id-map.ts";
 import { removeIdmappedMounts, withIdmappedMounts } from "./idmapped-mounts.ts";
 import { withLockedFlags } from "./locked-flags.ts";
-import { checkRemappable, remapOciSpec } from "./remap-spec.ts";
+import { checkRemappable, remapOciSpec, withHostSysfs } from "./remap-spec.ts";
 import { findIdMaps } from "./subordinate-ids.ts";
 
 /** overlayfs creates its work files as the host's root, who therefore needs some id on the disk, too. */
@@ -68,7 +68,8 @@ export class UserRemap {
     config: OciSpec,
     launch: (config: OciSpec) => Promise<number>,
   ): Promise<number> {
-    checkRemappable(spec);
+    // A service has no --userns host, so its tasks may use the host's network and stay remapped.
+    checkRemappable({ ...spec, hostNetwork: false });
     await this.#chownFiles(spec, folders);
     return await withIdmappedMounts(
       join(this.#mountsFolder, spec.id),
@@ -88,7 +89,9 @@ export class UserRemap {
         for (const { source, isManaged } of spec.mounts) {
           if (isManaged) sources.set(source, await map(source));
         }
-        const mounts = await withLockedFlags(config.mounts);
+        const mounts = await withLockedFlags(
+          spec.hostNetwork ? config.mounts.map(withHostSysfs) : config.mounts,
+        );
         const pid = await launch(
           remapOciSpec({ ...config, mounts }, this.maps, this.namespacePath, sources),
         );
