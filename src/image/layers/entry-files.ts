@@ -52,17 +52,17 @@ export async function applyMetadata(target: string, header: tar.Header): Promise
   if (header.type !== "directory") await lutimes(target, timeOf(header), timeOf(header));
 }
 
-/**
- * Leaves out "trusted." attributes, which have a meaning for overlayfs, and binary values, which tar-stream damages.
- */
+/** Leaves out "trusted." attributes, which have a meaning for overlayfs, and values that tar-stream has damaged. */
 function applyXattrs(target: string, header: tar.Header): void {
   const pax = header.pax;
   if (typeof pax !== "object" || pax === null) return;
   for (const [key, value] of Object.entries(pax)) {
-    if (!key.startsWith(xattrPrefix) || typeof value !== "string") continue;
+    if (!key.startsWith(xattrPrefix)) continue;
     const name = key.slice(xattrPrefix.length);
-    if (name.startsWith("trusted.") || value.includes("\ufffd")) continue;
-    setXattr(target, name, Buffer.from(value));
+    if (name.startsWith("trusted.")) continue;
+    if (Buffer.isBuffer(value)) setXattr(target, name, value);
+    else if (typeof value === "string" && !value.includes("\ufffd"))
+      setXattr(target, name, Buffer.from(value));
   }
 }
 

@@ -12,6 +12,7 @@ import {
   writeFileEntry,
 } from "./entry-files.ts";
 import { classifyEntry, type EntryPath, parseEntryPath } from "./entry-path.ts";
+import { HeaderBytes } from "./header-bytes.ts";
 import { makeNode, opaqueXattr, setXattr } from "./linux-files.ts";
 import { feedTar } from "./tar-feed.ts";
 
@@ -37,11 +38,15 @@ export async function unpackLayer(
   limits: UnpackLimits = defaultUnpackLimits,
 ): Promise<number> {
   const extract = tar.extract();
-  const feeding = feedTar(source, extract);
+  const headers = new HeaderBytes();
+  const feeding = feedTar(headers.watch(source), extract);
   const layer = new LayerWriter(root, limits);
   try {
     for await (const entry of extract) {
-      await layer.write(withPaxFields(entry.header), entry as AsyncIterable<Uint8Array>);
+      await layer.write(
+        withPaxFields(headers.restore(entry.header)),
+        entry as AsyncIterable<Uint8Array>,
+      );
       entry.resume();
     }
     await feeding;
