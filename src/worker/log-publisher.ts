@@ -119,6 +119,7 @@ export class LogPublisher {
       for (const task of this.#deps.tasks()) {
         if (readers.has(task.id) || !isSelected(task, nodeId, subscription.selector)) continue;
         if (this.#deps.runtime.find(containerIdOf(task.id)) === undefined) continue;
+        if (this.#deps.runtime.spec(containerIdOf(task.id)).log?.driver === "none") continue;
         readers.set(task.id, this.#readTask(task, subscription, upload, signal));
       }
       if (subscription.options?.follow !== true) break;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readdirSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { must } from "../../src/base/assert.ts";
-import { docker, getJson, TestCluster } from "../support/test-cluster.ts";
+import { docker, getJson, TestCluster, tasksOf } from "../support/test-cluster.ts";
 import type { TestDaemon } from "../support/test-daemon.ts";
 import { until } from "../support/until.ts";
 
@@ -100,6 +100,20 @@ describe("log drivers", function () {
   it("attaches to a container with the driver none, but shows no log", async () => {
     assert.equal(await run("--name mute --log-driver none", "echo hi"), "hi\n");
     assert.match((await daemon.docker("logs", "mute")).stderr, /does not support reading/);
+  });
+
+  it("shows no log of a service with the driver none", async () => {
+    const ContainerSpec = { Image: image, Args: ["echo", "hi"] };
+    const TaskTemplate = {
+      ContainerSpec,
+      LogDriver: { Name: "none" },
+      RestartPolicy: { Condition: "none" },
+    };
+    await daemon.api("POST", "/services/create", { Name: "silent", TaskTemplate });
+    await until("the task's end", timeoutMs, async () =>
+      (await tasksOf(daemon, "silent")).some(({ Status }) => Status.State === "complete"),
+    );
+    assert.equal(await getJson(daemon, "/services/silent/logs?stdout=1"), "");
   });
 
   for (const kind of ["udp", "unix"]) {

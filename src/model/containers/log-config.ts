@@ -22,8 +22,11 @@ const filesMax = 1000;
 const tagLengthMax = 255;
 /** These have no effect, because output never waits for a driver. */
 const bufferOptions = ["mode", "max-buffer-size"];
-const fileOptions = [...bufferOptions, "max-size", "max-file", "compress"];
-const forwardOptions = [...bufferOptions, "cache-max-size", "cache-max-file", "tag"];
+/** These have no effect either, because lines have no attributes. Many Compose files and daemon.json files set them. */
+const attributeOptions = ["labels", "labels-regex", "env", "env-regex"];
+const commonOptions = [...bufferOptions, ...attributeOptions, "tag"];
+const fileOptions = [...commonOptions, "max-size", "max-file", "compress"];
+const forwardOptions = [...commonOptions, "cache-max-size", "cache-max-file", "cache-compress"];
 
 /** The log drivers with the names of their options. */
 export const logDrivers: ReadonlyMap<string, readonly string[]> = new Map([
@@ -62,7 +65,7 @@ export function checkLogConfig(config: LogConfig): void {
     }
   }
   if (driver === "syslog") syslogSettings(options);
-  logTag(config, { id: "", name: "", image: "" });
+  if (driver === "syslog" || driver === "journald") logTag(config, { id: "", name: "", image: "" });
 }
 
 /** Wrong values count as absent, because services may have any options. */

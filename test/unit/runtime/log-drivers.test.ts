@@ -37,6 +37,11 @@ describe("log settings", () => {
     });
   }
 
+  it("accepts the options by which Docker adds attributes to lines", () => {
+    const options = { tag: "{{.ImageFullID}}", labels: "team", env: "STAGE" };
+    assert.doesNotThrow(() => checkLogConfig({ driver: "json-file", options }));
+  });
+
   it("gives the daemon's options only to containers with its driver", () => {
     const defaults = { driver: "local", options: { a: "1", b: "1" } };
     const optionsWith = (driver: string) =>
