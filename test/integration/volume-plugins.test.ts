@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import type { VolumeJson } from "../../src/rest/wire/volume.ts";
 import { docker, failed, getJson, joinSwarm, skep, TestCluster } from "../support/test-cluster.ts";
 import type { TestDaemon } from "../support/test-daemon.ts";
+import { TestRegistry } from "../support/test-registry.ts";
 import { until } from "../support/until.ts";
 import { FolderPlugin } from "../support/volume-plugin.ts";
 
@@ -68,6 +69,37 @@ describe("volume plugins", function () {
     assert.match(await refused("mine"), /exists with the driver local/);
     const anonymous = await first.docker("create", "--volume-driver=shared", "-v", "/v", "base:1");
     assert.match(failed("the container", anonymous), /the option size is missing/);
+  });
+
+  it("reaches plugins by TCP and by mutual TLS, and refuses an unknown certificate", async () => {
+    const servers = await TestRegistry.start(first.host, "host");
+    try {
+      const { handle } = new FolderPlugin(join(first.host.stateDir, "far"));
+      const tls = await servers.certificate("IP:127.0.0.1");
+      const plain = await servers.serve(handle);
+      const secure = await servers.serve(handle, { ...tls, ca: tls.cert, requestCert: true });
+      const [CertFile, KeyFile] = ["cert.pem", "key.pem"].map((name) =>
+        join(first.host.stateDir, name),
+      );
+      const spec = (more: object) =>
+        JSON.stringify({
+          Addr: `https://${secure.address}`,
+          TLSConfig: { CertFile, KeyFile, ...more },
+        });
+      for (const [name, content, want] of [
+        ["far.spec", `tcp://${plain.address}`, /"Driver":"far"/],
+        ["far.json", spec({ CAFile: CertFile }), /"Driver":"far"/],
+        ["far.json", spec({ InsecureSkipVerify: true }), /"Driver":"far"/],
+        ["far.json", spec({}), /self-signed certificate; set TLSConfig.CAFile/],
+      ] as const) {
+        writeFileSync(pluginFile(first, name), content);
+        assert.match(JSON.stringify((await create("far", { size: "1" }, "far")).body), want);
+        await first.api("DELETE", "/volumes/far");
+        rmSync(pluginFile(first, name));
+      }
+    } finally {
+      servers.close();
+    }
   });
 
   it("ends a mount that a killed daemon has made", async () => {

@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { existsSync, mkdirSync, readdirSync, rmSync } from "node:fs";
-import { createServer, type Server } from "node:http";
+import { createServer, type RequestListener, type Server } from "node:http";
 import { dirname, join } from "node:path";
 import { json } from "node:stream/consumers";
 
@@ -17,15 +17,18 @@ export class FolderPlugin {
   readonly #folder: string;
   readonly #server: Server;
 
+  /** Answers one call. A test can serve it on a port, too. */
+  readonly handle: RequestListener = (request, response) => {
+    json(request).then(
+      (body) => response.end(JSON.stringify(this.#answer(request.url, body as PluginRequest))),
+      () => response.destroy(),
+    );
+  };
+
   constructor(folder: string) {
     this.#folder = folder;
     mkdirSync(folder, { recursive: true });
-    this.#server = createServer((request, response) => {
-      json(request).then(
-        (body) => response.end(JSON.stringify(this.#answer(request.url, body as PluginRequest))),
-        () => response.destroy(),
-      );
-    });
+    this.#server = createServer(this.handle);
   }
 
   async listen(socket: string): Promise<void> {

@@ -19,7 +19,10 @@ export async function callPlugin(
   const { status, text } = await post({ ...address, path: `/${method}`, signal }, body).catch(
     (cause: unknown) => {
       const reason = signal.aborted ? `no answer within ${timeoutMs} ms` : errorMessage(cause);
-      const message = `${method}: ${reason}; check that the plugin is running`;
+      const advice = /certificate/.test(reason)
+        ? "set TLSConfig.CAFile, CertFile and KeyFile in the plugin's JSON file as its server needs them"
+        : "check that the plugin is running";
+      const message = `${method}: ${reason}; ${advice}`;
       throw new ClusterError("UNAVAILABLE", message, { cause });
     },
   );
