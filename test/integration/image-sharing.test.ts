@@ -4,6 +4,7 @@ import { copyFileSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync }
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { runCommand } from "../../src/base/command.ts";
+import type { DistributionJson } from "../../src/rest/wire/image.ts";
 import {
   limitRate,
   loadRandomImage,
@@ -21,6 +22,7 @@ import {
   tasksOf,
 } from "../support/test-cluster.ts";
 import type { TestDaemon } from "../support/test-daemon.ts";
+import { testImageLayer } from "../support/test-image.ts";
 import { until } from "../support/until.ts";
 
 const megabyte = 1e6;
@@ -77,10 +79,10 @@ describe("images that travel between nodes", function () {
 
   it("runs an image of one worker on all nodes, pinned by the docker CLI", async () => {
     await loadRandomImage(maker, "app:1", 4 * megabyte);
-    await docker(
-      manager,
+    const { stderr } = await manager.docker(
       ..."service create -d --name app --mode global --stop-signal KILL app:1".split(" "),
     );
+    assert.match(stderr, /^image app:1 is the one that was made on worker h\d\n$/);
     const id = await idOf(maker, "app:1");
     assert.equal(await imageOf("app"), `app:1@${id}`);
     await running("app", 3);
@@ -144,6 +146,44 @@ describe("images that travel between nodes", function () {
     await skep(manager, ..."service create -d --name built --mode global".split(" "), name);
     assert.equal(await imageOf("built"), `${name}@${digest}`);
     await running("built", 3);
+  });
+
+  it("follows a later push from elsewhere, until the tag is made again", async () => {
+    const name = `${manager.host.ip}:5000/moving:1`;
+    const resolved = async () =>
+      (await getJson<DistributionJson>(manager, `/distribution/${name}/json`)).Descriptor.digest;
+    async function push(daemon: TestDaemon): Promise<string | undefined> {
+      await loadRandomImage(daemon, name, 1000);
+      return /digest: (\S+)/.exec(await docker(daemon, "push", name))?.[1];
+    }
+    const first = await push(maker);
+    const second = await push(reader);
+    await reader.api("DELETE", `/images/${name}`);
+    assert.equal(await resolved(), second);
+    await docker(maker, "tag", name, name);
+    await until("the swarm's image", timeoutMs, async () => (await resolved()) === first);
+  });
+
+  it("pins a committed and an imported image in the stacks of both CLIs", async () => {
+    const [files, stack] = [
+      join(maker.host.stateDir, "files.tar"),
+      join(maker.host.stateDir, "stack.yml"),
+    ];
+    await maker.api("POST", "/containers/create?name=source", { Image: "app:1" });
+    await maker.api("POST", "/commit?container=source&repo=committed", {});
+    writeFileSync(files, await testImageLayer());
+    await docker(maker, "import", files, "imported");
+    const deploy = { placement: { constraints: ["node.role==manager"] } };
+    for (const [image, cli] of [
+      ["committed", docker],
+      ["imported", skep],
+    ] as const) {
+      const services = { app: { image, command: "sleep 1000", deploy } };
+      writeFileSync(stack, JSON.stringify({ version: "3.8", services }));
+      await cli(manager, "stack", "deploy", "--detach", "-c", stack, image);
+      assert.equal((await imageOf(`${image}_app`))?.split("@")[1], await idOf(maker, image));
+      await running(`${image}_app`);
+    }
   });
 
   it("continues a transfer when its source is killed and comes back with its port taken", async () => {

@@ -267,6 +267,19 @@ describe("push, commit and import", function () {
     }
   });
 
+  it("keeps all platforms of a manifest list through load, save and push", async () => {
+    const archive = path("list.tar");
+    await copy(`docker://${address}/multi`, `oci-archive:${archive}:list:1`, "--all");
+    const list = await skopeo("inspect", "--raw", `oci-archive:${archive}`);
+    await docker(daemon, "load", "-i", archive);
+    await docker(daemon, "save", "-o", archive, "list:1");
+    await docker(daemon, "rmi", "--force", (await inspect("list:1")).Id);
+    await docker(daemon, "load", "-i", archive);
+    assert.equal(digestIn(await push("list:1", `${address}/list`)), sha256(Buffer.from(list)));
+    await docker(daemon, "pull", "--platform=arm64", `${address}/list`);
+    assert.equal((await inspect(`${address}/list`)).Architecture, "arm64");
+  });
+
   it("logs in to a registry with a private authority, and shares the login with docker or a helper", async () => {
     const tls = await registry.certificate(`IP:${daemon.host.ip}`);
     const { port } = await registry.serve((incoming, answer) => {
