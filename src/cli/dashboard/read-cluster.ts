@@ -67,7 +67,8 @@ function swarmProblem({ Name, Swarm }: InfoJson): ConsoleProblemJson | undefined
     return { title: `${Name} is locked`, detail: 'Run "skep swarm unlock" to unlock it.' };
   }
   if (Swarm.ControlAvailable || Swarm.LocalNodeState !== "active") return undefined;
-  const manager = Swarm.RemoteManagers?.[0]?.Addr.replace(/:\d+$/, "") ?? "MANAGER";
+  const other = Swarm.RemoteManagers?.find(({ NodeID }) => NodeID !== Swarm.NodeID);
+  const manager = other?.Addr.replace(/:\d+$/, "") ?? "MANAGER";
   return {
     title: `${Name} is a worker`,
     detail: `Only managers know the cluster. Connect to one, as in "skep -H ssh://${manager} dashboard".`,

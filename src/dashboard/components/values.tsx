@@ -1,9 +1,16 @@
+import { useEffect, useState } from "preact/hooks";
 import { formatAge } from "../../cli/output/units.ts";
 
 /** Stands for a value that is unknown or empty. */
 export const none = "–";
 
+/** How long ago `time` was. The text advances even if nothing else changes. */
 export function Age({ time }: { readonly time: string }) {
+  const [, setTicks] = useState(0);
+  useEffect(() => {
+    const timer = setInterval(() => setTicks((ticks) => ticks + 1), 5000);
+    return () => clearInterval(timer);
+  }, []);
   const date = new Date(time);
   return <time title={date.toLocaleString()}>{formatAge(Date.now() - date.getTime())}</time>;
 }

@@ -1,3 +1,4 @@
+import { errorMessage } from "../../base/errors.ts";
 import type { NodeJson, NodeSpecJson } from "../../rest/wire/node.ts";
 import { api } from "../api/client.ts";
 
@@ -5,7 +6,14 @@ import { api } from "../api/client.ts";
 export async function updateNode(
   id: string,
   change: (spec: NodeSpecJson) => Partial<NodeSpecJson>,
+  retries = 3,
 ): Promise<void> {
   const { Spec, Version } = await api.get<NodeJson>(`/nodes/${id}`);
-  await api.post(`/nodes/${id}/update`, { ...Spec, ...change(Spec) }, { version: Version.Index });
+  try {
+    await api.post(`/nodes/${id}/update`, { ...Spec, ...change(Spec) }, { version: Version.Index });
+  } catch (error) {
+    // The node's version also changes with its status.
+    if (retries === 0 || !errorMessage(error).includes("out of sequence")) throw error;
+    await updateNode(id, change, retries - 1);
+  }
 }

@@ -1,6 +1,5 @@
 import { formatMemory } from "../../cli/output/units.ts";
 import { Card } from "../components/page.tsx";
-import { Status } from "../components/status.tsx";
 import { none } from "../components/values.tsx";
 import { href } from "../shell/location.ts";
 import { type Cluster, nodeName } from "../state/cluster.ts";
@@ -78,8 +77,9 @@ export function Attention({ cluster, cells }: Props) {
     <Card title="Needs attention">
       {problems.slice(0, problemsMax).map(({ link, name, reason }) => (
         <p key={link} class="row">
+          <span class="mark bad" />
           <a href={link}>
-            <Status tone="bad" text={name} />
+            <strong>{name}</strong>
           </a>
           <span class="muted">{reason}</span>
         </p>

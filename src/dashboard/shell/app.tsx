@@ -81,7 +81,7 @@ function Content({ parts }: { readonly parts: readonly string[] }) {
   return (
     <>
       {problem && (
-        <div class="notice bad" role="alert">
+        <div class="notice bad outage" role="alert">
           <strong>{problem.title}.</strong> This is the last known state; the console keeps trying.
           <p>{problem.detail}</p>
         </div>
