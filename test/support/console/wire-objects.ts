@@ -1,0 +1,41 @@
+import type { NodeJson } from "../../../src/rest/wire/node.ts";
+import type { ServiceJson } from "../../../src/rest/wire/service.ts";
+import type { TaskJson, TaskStateJson } from "../../../src/rest/wire/task.ts";
+
+const meta = { Version: { Index: 1 }, CreatedAt: "", UpdatedAt: "" };
+
+export function wireNode(ID: string, State: "ready" | "down" = "ready"): NodeJson {
+  const Description = { Platform: {}, Resources: {}, Engine: {}, TLSInfo: {} };
+  return { ...meta, ID, Spec: { Labels: {} }, Description, Status: { State } };
+}
+
+/** The service "web", which wants one task. */
+export function wireService(RunningTasks = 0): ServiceJson {
+  const Mode = { Replicated: { Replicas: 1 } };
+  const Spec = { Name: "web", Labels: {}, TaskTemplate: { ForceUpdate: 0 }, Mode };
+  const ServiceStatus = { RunningTasks, DesiredTasks: 1, CompletedTasks: 0 };
+  return { ...meta, ID: "web", Spec, Endpoint: {}, ServiceStatus };
+}
+
+/** A task in slot 1 of "web" on the node "up". Tasks with a higher `order` are newer. */
+export function wireTask(
+  order: number,
+  State: TaskStateJson,
+  DesiredState: TaskStateJson = "running",
+  more: Partial<TaskJson> = {},
+): TaskJson {
+  return {
+    ...meta,
+    ID: `t${order}`,
+    CreatedAt: new Date(order).toISOString(),
+    Labels: {},
+    Spec: { ForceUpdate: 0 },
+    ServiceID: "web",
+    Slot: 1,
+    NodeID: "up",
+    Status: { State, PortStatus: {}, ...(State === "failed" ? { Err: "exit 3" } : {}) },
+    DesiredState,
+    Volumes: null,
+    ...more,
+  };
+}
