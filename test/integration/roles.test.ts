@@ -73,6 +73,7 @@ describe("roles with real clients", function () {
   ] as const) {
     it(`lets a deployer manage a stack with ${cli}`, async () => {
       const [deploy, web] = [`${cli} stack deploy -c c.yml ${stack}`, `${stack}_web`];
+      assert.match(await sh(login, `skep stack deploy --dry-run -c c.yml ${stack}`), /1 new task/);
       await succeeds(login, deploy, deploy);
       await until("the task's log", 90_000, async () =>
         (await sh(login, `${cli} service logs ${web}`)).includes("hunter2"),

@@ -28,6 +28,8 @@ const table: readonly (readonly [Level, ByMethod])[] = [
           "/networks/",
           "/services/{id}/logs",
           "/tasks/{id}/logs",
+          "/services/{id}/metrics",
+          "/tasks/{id}/metrics",
         ],
         ...[...stackObjects, "/tasks", "/nodes"].flatMap((list) => [list, `${list}/{id}`]),
       ],
@@ -40,12 +42,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
         ...["/events", "/plugins", "/system/df", "/volumes", "/volumes/{name}", "/containers/json"],
         ...below("/containers/{id}", "json logs top stats"),
         ...below("/images", "json search {name*}/json {name*}/history"),
-        ...[
-          "/swarm/metrics",
-          "/nodes/{id}/metrics",
-          "/services/{id}/metrics",
-          "/tasks/{id}/metrics",
-        ],
+        ...["/swarm/metrics", "/nodes/{id}/metrics"],
       ],
     },
   ],
@@ -66,7 +63,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
     {
       GET: [
         ...["/swarm", "/swarm/unlockkey", "/system/doctor", "/exec/{id}/json"],
-        ...below("/containers/{id}", "archive export changes"),
+        ...below("/containers/{id}", "archive export changes attach/ws"),
         ...below("/images", "get {name*}/get"),
       ],
       HEAD: ["/containers/{id}/archive"],

@@ -2,15 +2,9 @@ import { ClusterError } from "../../base/errors.ts";
 import {
   capabilityName,
   capabilityNames,
+  defaultCapabilities,
   isCapability,
 } from "../../model/containers/capability-names.ts";
-
-/** The capabilities of a container by default. They are the same as Docker's. */
-export const defaultCapabilities: readonly string[] =
-  `CHOWN DAC_OVERRIDE FSETID FOWNER MKNOD NET_RAW SETGID SETUID SETFCAP SETPCAP NET_BIND_SERVICE
-SYS_CHROOT KILL AUDIT_WRITE`
-    .split(/\s+/)
-    .map((name) => `CAP_${name}`);
 
 /** Decodes a capability mask of /proc/PID/status, such as "000001fffeffffff". */
 export function capabilitiesOfMask(hexMask: string): ReadonlySet<string> {

@@ -5,6 +5,7 @@ import type { NetworkAttachmentConfig } from "../../../gen/skep/NetworkAttachmen
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { UpdateServiceRequestInput } from "../../../gen/skep/UpdateServiceRequest.ts";
+import { hostNetwork } from "../../../model/networks/host-network.ts";
 import type { ClusterApi } from "../../backend/cluster-api.ts";
 import { noFilters } from "../../translate/cluster/list-filters.ts";
 import { withDefaults } from "../../translate/services/service-defaults.ts";
@@ -70,6 +71,23 @@ export async function judgeSpec(
     networks.push({ ...attachment, target: network.id });
   }
   return { ...spec, task: { ...spec.task, networks } };
+}
+
+/** Like `judgeSpec` for a dry run, which may name networks, secrets and configs that do not exist yet. */
+export async function judgePreview(
+  cluster: ClusterApi,
+  deployer: Deployer,
+  spec: ServiceSpec,
+): Promise<void> {
+  const { task } = spec;
+  if (!task?.container) return;
+  const present = (await cluster.listNetworks({ filters: noFilters })).networks;
+  const known = new Set([hostNetwork, ...present.flatMap((one) => [one.id, nameOf(one.spec)])]);
+  const networks = task.networks.filter(({ target }) => known.has(target));
+  const secrets = task.container.secrets.filter(({ secretId }) => secretId !== "");
+  const configs = task.container.configs.filter(({ configId }) => configId !== "");
+  const container = { ...task.container, secrets, configs };
+  await judgeSpec(cluster, deployer, { ...spec, task: { ...task, networks, container } });
 }
 
 /** Judges the spec that `service` would have after an update or a rollback, and returns the request to send. */

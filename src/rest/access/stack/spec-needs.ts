@@ -1,6 +1,8 @@
+import { autoscaleLabel } from "../../../base/autoscale/policy.ts";
 import type { Mount } from "../../../gen/skep/Mount.ts";
 import type { NetworkSpecInput } from "../../../gen/skep/NetworkSpec.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
+import { capabilityName, defaultCapabilities } from "../../../model/containers/capability-names.ts";
 import { defaultVxlanPort, workerImagePort } from "../../../model/defaults.ts";
 import { defaultWireguardPort } from "../../../model/networks/encrypted-network.ts";
 import { hostNetwork } from "../../../model/networks/host-network.ts";
@@ -22,7 +24,7 @@ export function* serviceNeeds(spec: ServiceSpec, names: StackNames): Iterable<Ne
   const { task } = spec;
   for (const [key, value] of Object.entries(spec.annotations?.labels ?? {})) {
     if (key.startsWith("skep.") && !harmlessSetting.test(key)) yield admin(`set the label ${key}`);
-    if (key === "skep.autoscale" && value.includes("query")) {
+    if (key === autoscaleLabel && value.includes("query")) {
       yield { right: "read", action: "autoscale by a query, which can read all of Prometheus" };
     }
   }
@@ -43,8 +45,9 @@ export function* serviceNeeds(spec: ServiceSpec, names: StackNames): Iterable<Ne
   if (!container) return;
   yield* labelNeeds("containers", container.labels);
   for (const name of container.capabilityAdd) {
-    // This default capability is commonly added again after all have been dropped.
-    if (!/^(CAP_)?NET_BIND_SERVICE$/i.test(name)) yield admin(`add the capability ${name}`);
+    // Hardened services drop all capabilities, and add some of the default ones again.
+    if (!defaultCapabilities.includes(capabilityName(name)))
+      yield admin(`add the capability ${name}`);
   }
   if (container.oomScoreAdj < 0) yield admin("lower the OOM score");
   for (const { name } of container.ulimits) {
@@ -86,6 +89,9 @@ function* mountNeeds(mount: Mount, spec: ServiceSpec, names: StackNames): Iterab
 }
 
 function* labelNeeds(objects: string, labels: Readonly<Record<string, string>>): Iterable<Need> {
+  // Nodes recognize their own objects by such labels.
+  const internal = Object.keys(labels).find((key) => key.startsWith("io.skep."));
+  if (internal !== undefined) yield admin(`set the label ${internal}`);
   const stack = labels[stackLabel];
   if (stack !== undefined)
     yield { right: `deploy=${stack}`, action: `give ${objects} the label of that stack` };

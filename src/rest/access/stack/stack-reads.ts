@@ -55,6 +55,13 @@ export function stackReads(cluster: ClusterApi, deployer: Deployer): Partial<Clu
       const answer = await cluster.listTasks(request);
       return { ...answer, tasks: answer.tasks.filter((task) => deployer.owns(serviceOf(task))) };
     },
+    async getMetricsHistory(request) {
+      const { kind, ref = "" } = request;
+      const task = kind === "task" ? (await cluster.getTask({ ref })).task : null;
+      const service = kind === "service" ? (await cluster.getService({ ref })).service : null;
+      checkVisible("metrics of the service", service?.spec ?? serviceOf(task));
+      return cluster.getMetricsHistory({ ...request, ref: (service ?? task)?.id ?? "" });
+    },
     async getConfig(request) {
       const answer = await cluster.getConfig(request);
       checkVisible("config", answer.config?.spec);

@@ -3,8 +3,8 @@ import type { ServiceSpec, ServiceSpecInput } from "../../../gen/skep/ServiceSpe
 import type { ClusterApi } from "../../backend/cluster-api.ts";
 import { noFilters } from "../../translate/cluster/list-filters.ts";
 import { type Annotated, type Deployer, nameOf } from "./deployer.ts";
-import { judgeSpec, judgeUpdate, readStackNames } from "./judge-service.ts";
-import { networkNeeds, serviceNeeds } from "./spec-needs.ts";
+import { judgePreview, judgeSpec, judgeUpdate, readStackNames } from "./judge-service.ts";
+import { networkNeeds } from "./spec-needs.ts";
 
 /** The changes that a deployer may make. Each finds its object first, judges it, and then changes it by its ID. */
 export function stackWrites(cluster: ClusterApi, deployer: Deployer): Partial<ClusterApi> {
@@ -68,7 +68,7 @@ export function stackWrites(cluster: ClusterApi, deployer: Deployer): Partial<Cl
       for (const spec of request.services ?? []) {
         deployer.requireOwn("deploy the service", spec);
         deployer.require(names.needsOfNew("service", spec));
-        deployer.require(serviceNeeds(complete(spec), names));
+        await judgePreview(cluster, deployer, complete(spec));
       }
       // The answer tells whether a secret has the given data, which would confirm a guess.
       const compared = new Set(request.secrets?.map((spec) => nameOf(spec).toLowerCase()));

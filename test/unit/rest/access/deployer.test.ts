@@ -67,6 +67,8 @@ describe("the deployer of a stack", () => {
     ["a volume that a placeholder names", volume('shop_{{"eu"}}_d'), "admin"],
     ["a shared volume as its own", volume("media", of("shop")), "admin"],
     ["a capability", container({ CapabilityAdd: ["CAP_SYS_ADMIN"] }), "admin"],
+    ["all capabilities", container({ CapabilityAdd: ["all"] }), "admin"],
+    ["a label of the daemon", container({ Labels: { "io.skep.hand-made": "" } }), "admin"],
     ["a lower OOM score", container({ OomScoreAdj: -500 }), "admin"],
     ["the host's network", task({ Networks: [{ Target: "host" }] }), "admin"],
     ["another stack's network", task({ Networks: [{ Target: "bank_x" }] }), "network=bank_x"],
@@ -89,6 +91,8 @@ describe("the deployer of a stack", () => {
       for (const line of ["POST /services/create", await update("shop_x")]) {
         assert.equal(await api.missingRight("ci", line, service(fields)), right);
       }
+      const preview = { Services: [service(fields)] };
+      assert.equal(await api.missingRight("ci", "POST /services/dry-run", preview), right);
     });
   }
 
@@ -103,6 +107,7 @@ describe("the deployer of a stack", () => {
           Ports: [25, 443, 8080].map((PublishedPort) => ({ TargetPort: 1, PublishedPort })),
         },
       },
+      container({ CapabilityDrop: ["ALL"], CapabilityAdd: ["chown", "CAP_SETUID"] }),
       labelled("skep.autoscale", "max=2,connections=10"),
     ])
       await api.allowed("ci", await update("shop_x"), service(fields));
@@ -164,7 +169,12 @@ describe("the deployer of a stack", () => {
   it("sees no specs, logs or data of other stacks", async () => {
     assert.doesNotMatch((await api.call("ci", "GET /services")).text(), /bank/);
     assert.doesNotMatch((await api.call("ci", "GET /configs")).text(), /YmFuaw/);
-    for (const path of ["/services/bank_x", "/services/bank_x/logs?stdout=1", "/configs/bank_x"]) {
+    for (const path of [
+      "/services/bank_x",
+      "/services/bank_x/logs?stdout=1",
+      "/configs/bank_x",
+      "/services/bank_x/metrics",
+    ]) {
       assert.equal(await api.missingRight("ci", `GET ${path}`), "deploy=bank");
     }
     const guess = { Secrets: [{ ...of("shop"), Name: "BANK_x", Data: "YmFuaw==" }] };
