@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { levelOf } from "../../../../src/rest/access/route-levels.ts";
+import { declaredLevel, levelOf } from "../../../../src/rest/access/route-levels.ts";
 import { empty } from "../../../../src/rest/http/reply.ts";
 import { allRoutes } from "../../../../src/rest/routes/all-routes.ts";
 import { ControlDaemon } from "../../../support/control-daemon.ts";
@@ -16,6 +16,13 @@ describe("the API with roles", () => {
     api = new GuardedApi(daemon, "bob: read\nci: deploy=shop");
   });
   after(() => daemon.stop());
+
+  it("has a level for every route in route-levels.ts", () => {
+    assert.deepEqual(
+      allRoutes.filter((route) => declaredLevel(route) === undefined),
+      [],
+    );
+  });
 
   it("keeps a route without a level for administrators", () => {
     assert.equal(
