@@ -19,7 +19,7 @@ export function addTopCommand(program: Command, open: OpenSession): void {
   program
     .command("top")
     .description("Show the resource usage of services, nodes and tasks")
-    .argument("[view]", "services, nodes or tasks", "services")
+    .argument("[services|nodes|tasks]", "what to list", "services")
     .option("--sort <column>", sortKeys.join(", "), "cpu")
     .option("-f, --filter <filter>", "service=NAME, node=NAME, or name=PART of a name", collect)
     .option("--format <format>", `print once as ${formatHelp}`)
@@ -49,7 +49,7 @@ function selectionOf(word: string, options: TopOptions): Selection {
   const view = views.find((name) => name === word || name === `${word}s`);
   if (view === undefined) {
     const wanted = "services, nodes or tasks; docker top shows the processes of a container";
-    throw invalid("[view]", word, wanted);
+    throw invalid("top", word, wanted);
   }
   const filters = { service: "", node: "", name: "" };
   for (const text of options.filter ?? []) {

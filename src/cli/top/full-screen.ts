@@ -26,7 +26,7 @@ export function takeScreen({ onKey, onRedraw, onQuit }: ScreenListener): () => v
     else if (name === "l") onRedraw();
     else if (name === "z") {
       restore();
-      process.kill(process.pid, "SIGTSTP"); // Returns when the shell continues this job.
+      process.kill(0, "SIGTSTP"); // Stops the whole job like a terminal, until the shell continues it.
       setTaken(true);
       onRedraw();
     }

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { ClusterMetricsJson } from "../../rest/wire/metrics.ts";
+import { ApiError } from "../connection/client.ts";
 import { pause } from "../pause.ts";
 import { problemText, type Session } from "../session.ts";
 import { fetchMetrics, queryOf } from "./fetch-metrics.ts";
@@ -12,6 +13,7 @@ import { rowsOf } from "./table.ts";
 const refreshMs = 2_000;
 /** Longer than a manager searches for a leader, so that its own error arrives first. */
 const timeoutMs = 8_000;
+const removedText = "The chosen service or node was removed. Press Esc to see the others.";
 
 /** Shows the metrics on the whole screen until the user quits. After an error it keeps the last values, and retries. */
 export async function showLive(
@@ -50,7 +52,8 @@ export async function showLive(
       const fetched = await fetchMetrics(session.client, state, round.signal);
       if (fetched !== undefined) content = { metrics: fetched, problem: "" };
     } catch (error) {
-      content = { ...content, problem: problemText(error) };
+      const isRemoved = error instanceof ApiError && error.status === 404;
+      content = { ...content, problem: isRemoved ? removedText : problemText(error) };
     }
     clearTimeout(timeout);
   };

@@ -94,7 +94,7 @@ function headings({ Services, Nodes }: ClusterMetricsJson, state: TopState): str
 /** One to four lines, wrapped between words where possible. */
 function noteLines({ metrics, problem }: Content, width: number): string[] {
   const omitted = metrics.OmittedTasks > 0 ? omittedNote(metrics) : "";
-  const note = problem === "" ? omitted : `Not up to date, trying again. ${problem}`;
+  const note = problem === "" ? omitted : `Not up to date. ${problem}`;
   const line = new RegExp(`\\S.{0,${width - 1}}(?= |$)|\\S{${width}}`, "g");
   return escapeControl(note.replaceAll("\n", " ")).match(line)?.slice(0, 4) ?? [""];
 }
