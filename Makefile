@@ -1,6 +1,6 @@
 # Each target first installs what it needs, so root on a bare Debian 12 with Node 20 is enough. `make build` prepares a
 # host as a node: it installs only the programs that skepd needs.
-.PHONY: node demo test bench bench-startup bench-swarm bench-orchestrate bench-scheduler bench-failover bench-raft bench-large-state bench-growth bench-agents bench-autoscale bench-builds bench-images bench-network-change bench-lost-requests bench-network compatibility deps host-deps build package
+.PHONY: node demo test bench bench-startup bench-swarm bench-orchestrate bench-scheduler bench-failover bench-raft bench-large-state bench-growth bench-agents bench-metrics bench-autoscale bench-builds bench-images bench-network-change bench-lost-requests bench-network compatibility deps host-deps build package
 .NOTPARALLEL:
 
 # `make demo KEEP=1` leaves the cluster up.
@@ -44,6 +44,10 @@ bench-growth: deps build
 # Measures one manager with 100 to 2,000 agents, which join, idle, run tasks, fail, and reconnect after its restart.
 bench-agents: deps build
 	@node dist/bench/agents.js
+
+# Measures what metrics cost: the CPU time of the leader and of an agent, and the leader's memory.
+bench-metrics: deps build
+	@node --expose-gc dist/bench/metrics/main.js
 
 # Compares overlay networks, load balancers and encryption with manually configured links, and DNS with Docker's.
 bench-network: deps build
