@@ -12,7 +12,8 @@ import { median } from "../median.ts";
 import { countFrames, type Frames, liveMemory, type PageMemory, paintMs } from "./page-probe.ts";
 
 // Measures the console's overview in Chromium, with a real manager and 1,000 tasks on 50 simulated agents. Each second,
-// all 25 tasks of one service are replaced.
+// all 25 tasks of one service are replaced. The heap grows until each task has been replaced once, so a run of less
+// than 250 seconds misses the target for memory.
 // Usage: main [--seconds 600] [--picture FILE]
 
 const { values: options } = parseArgs({
