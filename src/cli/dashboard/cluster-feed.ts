@@ -63,7 +63,10 @@ export class ClusterFeed {
       this.#publish(await readCluster(this.#client, this.#reading, this.#cancel));
       clearTimeout(late);
       const tookMs = this.#reading.problem === undefined ? performance.now() - startMs : 0;
-      const pauseMs = Math.min(pauseMaxMs, Math.max(pauseMinMs, tookMs * pauseFactor));
+      // Each refusal adds a line to the audit log.
+      const pauseMs = this.#reading.denied
+        ? pauseMaxMs
+        : Math.min(pauseMaxMs, Math.max(pauseMinMs, tookMs * pauseFactor));
       if (!this.#wake.signal.aborted) await pause(this.#wake.signal, pauseMs);
     }
     this.#reading = nothingRead;

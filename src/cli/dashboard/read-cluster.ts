@@ -1,15 +1,17 @@
-import { errorMessage } from "../../base/errors.ts";
 import type { ConsoleDaemonJson, ConsoleProblemJson } from "../../rest/wire/console.ts";
 import type { NodeJson } from "../../rest/wire/node.ts";
 import type { ServiceJson } from "../../rest/wire/service.ts";
 import type { InfoJson } from "../../rest/wire/system.ts";
 import type { TaskJson } from "../../rest/wire/task.ts";
 import { type ApiClient, ApiError } from "../connection/client.ts";
+import { failureOf } from "./route.ts";
 
 /** The cluster as it was last read. With a problem, the objects are those from before it. */
 export interface ClusterReading {
   readonly daemon?: ConsoleDaemonJson;
   readonly problem?: ConsoleProblemJson;
+  /** Whether the user lacks a right. */
+  readonly denied?: boolean;
   readonly nodes: readonly NodeJson[];
   readonly services: readonly ServiceJson[];
   readonly tasks: readonly TaskJson[];
@@ -44,7 +46,8 @@ export async function readCluster(
     if (signal.aborted) return { ...before, problem: noAnswer(client.host) };
     const title =
       error instanceof ApiError ? "The cluster cannot be read" : "The daemon cannot be reached";
-    return { ...before, problem: { title, detail: errorMessage(error) } };
+    const { status, message: detail } = failureOf(error);
+    return { ...before, problem: { title, detail }, denied: status === 403 };
   } finally {
     clearTimeout(timer);
   }

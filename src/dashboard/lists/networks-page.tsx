@@ -16,6 +16,7 @@ export function NetworksPage() {
         Subnets: ({ IPAM }) => IPAM.Config?.map(({ Subnet }) => Subnet).join(", ") || none,
         Properties: (network) => <Tags texts={propertiesOf(network)} />,
       }}
+      isEssential={({ Ingress }) => Ingress}
       isUsedBy={({ Spec, Endpoint }, id) =>
         Spec.TaskTemplate.Networks?.some(({ Target }) => Target === id) ||
         Endpoint.VirtualIPs?.some(({ NetworkID }) => NetworkID === id)

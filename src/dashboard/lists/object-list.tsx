@@ -19,6 +19,8 @@ interface Props<T> {
   readonly query?: string;
   readonly identify: (object: T) => { id: string; name: string; created: string };
   readonly columns: Columns<T>;
+  /** Whether the swarm itself needs the object, so that the page does not offer to remove it. */
+  readonly isEssential?: (object: T) => boolean;
   readonly isUsedBy: (service: ServiceJson, id: string) => boolean | undefined;
   /** The fields for a new object, besides its name. */
   readonly children: ComponentChildren;
@@ -47,16 +49,17 @@ export function ObjectList<T>(props: Props<T>) {
       />
     ),
     Created: (object) => <Age time={identify(object).created} />,
-    Actions: (object) => (
-      <ConfirmButton
-        label="Remove"
-        title={`Remove the ${kind} ${nameOf(object)}?`}
-        danger
-        action={() => api.remove(`/${kind}s/${idOf(object)}`).then(reload)}
-      >
-        <p>This cannot be undone. It is refused while a service uses the {kind}.</p>
-      </ConfirmButton>
-    ),
+    Actions: (object) =>
+      !props.isEssential?.(object) && (
+        <ConfirmButton
+          label="Remove"
+          title={`Remove the ${kind} ${nameOf(object)}?`}
+          danger
+          action={() => api.remove(`/${kind}s/${idOf(object)}`).then(reload)}
+        >
+          <p>This cannot be undone. It is refused while a service uses the {kind}.</p>
+        </ConfirmButton>
+      ),
   };
   const actions = (
     <>

@@ -1,6 +1,6 @@
 import { useEffect, useState } from "preact/hooks";
 import { errorMessage } from "../../base/errors.ts";
-import { api } from "../api/client.ts";
+import { ApiError, api } from "../api/client.ts";
 
 export interface Polled<T> {
   /** The last successful response. It stays during errors. */
@@ -23,6 +23,8 @@ export function usePolled<T>(path: string, everyMs = 3000): Polled<T> {
       } catch (cause) {
         const error = errorMessage(cause);
         if (active) setState((old) => (old.path === path ? { ...old, error } : { path, error }));
+        // Each refusal adds a line to the audit log.
+        if (cause instanceof ApiError && cause.status === 403) return;
       }
       if (active) timer = setTimeout(() => void poll(), everyMs);
     };
