@@ -5,6 +5,7 @@ import tar from "tar-stream";
 import { ClusterError, errnoCode } from "../../base/errors.ts";
 import { opaqueXattr, readXattrs } from "../layers/linux-files.ts";
 import { feedTar } from "../layers/tar-feed.ts";
+import { BinaryCapabilities } from "./binary-capabilities.ts";
 import { type EntryHeader, entryHeader } from "./entry-header.ts";
 
 /** O_PATH of open(2), which opens neither a device nor the target of a link. */
@@ -17,6 +18,7 @@ interface Entry {
 }
 
 interface Walk {
+  readonly capabilities: BinaryCapabilities;
   readonly hidden: readonly string[];
   /** The first name of each file with several hard links, by inode. */
   readonly linked: Map<number, string>;
@@ -31,13 +33,14 @@ export async function* packChanges(
   hidden: readonly string[],
 ): AsyncGenerator<Uint8Array, void, void> {
   const pack = tar.pack();
+  const capabilities = new BinaryCapabilities();
   const filling = (async () => {
-    for await (const entry of entriesBelow(upper, "", { hidden, linked: new Map() }))
+    for await (const entry of entriesBelow(upper, "", { capabilities, hidden, linked: new Map() }))
       await addEntry(pack, entry);
     pack.finalize();
   })().catch((error: Error) => pack.destroy(error));
   try {
-    yield* pack as AsyncIterable<Uint8Array>;
+    for await (const chunk of pack as AsyncIterable<Buffer>) yield capabilities.restore(chunk);
   } finally {
     await filling;
   }
@@ -94,7 +97,7 @@ async function* entriesOf(
       "overlayfs has left its content in a lower layer (redirect_dir or metacopy); use export and import",
     );
   }
-  const header = entryHeader(name, stats, xattrs);
+  const header = entryHeader(name, stats, walk.capabilities.replace(xattrs));
   const linkname = walk.linked.get(stats.ino);
   if (stats.isDirectory()) {
     yield { header };

@@ -14,6 +14,7 @@ import {
 import { classifyEntry, type EntryPath, parseEntryPath } from "./entry-path.ts";
 import { HeaderBytes } from "./header-bytes.ts";
 import { makeNode, opaqueXattr, setXattr } from "./linux-files.ts";
+import { expandSparse } from "./sparse-file.ts";
 import { feedTar } from "./tar-feed.ts";
 
 /** Limits against layers that would fill the disk. */
@@ -43,10 +44,8 @@ export async function unpackLayer(
   const layer = new LayerWriter(root, limits);
   try {
     for await (const entry of extract) {
-      await layer.write(
-        withPaxFields(headers.restore(entry.header)),
-        entry as AsyncIterable<Uint8Array>,
-      );
+      const header = withPaxFields(headers.restore(entry.header));
+      await layer.write(...expandSparse(header, entry as AsyncIterable<Uint8Array>));
       entry.resume();
     }
     await feeding;

@@ -44,6 +44,24 @@ describe("unpacking layers", () => {
   const unpack = async (entries: readonly TarEntry[], bytesMax = 1e9) =>
     unpackLayer(Readable.from([await packTar(entries)]), root, { entriesMax: 100, bytesMax });
 
+  it("fills the holes of a sparse file, and refuses a wrong map or too large a size", async function () {
+    if (!isRoot) this.skip();
+    const pax = { "GNU.sparse.major": "1", "GNU.sparse.name": "holes", "GNU.sparse.realsize": "7" };
+    const sparse = (map: string) => [
+      {
+        name: "GNUSparseFile.0/holes",
+        pax,
+        content: `${map.replaceAll(" ", "\n").padEnd(512, "\0")}abc`,
+      },
+    ];
+    await unpack(sparse("2 1 2 5 1 "));
+    assert.equal(await readFile(join(root, "holes"), "utf8"), "\0ab\0\0c\0");
+    for (const map of ["", "x ", "9 1 2 ", "1 5 3 ", "2 1 2 0 1 ", "1 0 2 ", "1 0 4 "]) {
+      await assert.rejects(unpack(sparse(map)), /wrong map/, map);
+    }
+    await assert.rejects(unpack(sparse("1 0 3 "), 6), /more than/);
+  });
+
   it("writes files, folders, links, owners, modes and times", async function () {
     if (!isRoot) this.skip();
     await unpack([
