@@ -334,8 +334,8 @@ describe(`standalone containers, by the docker CLI${title}`, function () {
     const archive = join(folder, "all.tar");
     await run("export", "-o", archive, "server");
     const exported = spawnSync("tar", ["tf", archive], { encoding: "utf8" }).stdout;
-    assert.match(exported, /^\.\/tmp\/in\.txt$/m);
-    assert.doesNotMatch(exported, /^\.\/(?:proc\/.|data\/f)/m);
+    assert.match(exported, /^tmp\/in\.txt$/m);
+    assert.doesNotMatch(exported, /^(?:proc\/.|data\/f)/m);
     await run("cp", "server:/data/f", join(folder, "out.txt"));
     assert.equal(await readFile(join(folder, "out.txt"), "utf8"), "kept\n");
     await run("rm", "-v", "server");

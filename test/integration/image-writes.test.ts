@@ -129,6 +129,28 @@ describe("push, commit and import", function () {
     );
   });
 
+  it("keeps a large owner and a binary file capability through cp and commit", async () => {
+    const standIn = "?".repeat(20);
+    const pax = { uid: "1000660000", "SCHILY.xattr.security.capability": standIn };
+    const input = await packTar([
+      { name: "grep", mode: 0o755, pax, content: readFileSync("/bin/busybox") },
+    ]);
+    // This is cap_setgid,cap_setuid=ep.
+    input.write("01000002c0".padEnd(40, "0"), input.indexOf(standIn), "hex");
+    await docker(daemon, "create", "--name=capable", "--user=5", "skep-test", "true");
+    const copyIn = `docker -H unix://${daemon.socket} cp - capable:/ <${file("capable.tar", input)}`;
+    await runCommand("sh", ["-c", copyIn]);
+    await docker(daemon, "commit", "capable", "capable");
+    assert.match(
+      await run("capable", "stat -c %u /grep; /grep CapEff /proc/self/status"),
+      /^1000660000\nCapEff:\s0+c0\n/,
+    );
+  });
+
+  it("copies the hosts file of a container that has ended", async () => {
+    assert.match(await docker(daemon, "cp", "edited:/etc/hosts", "-"), /localhost/);
+  });
+
   it("shows the proxy of daemon.json without its password", async () => {
     const { HttpsProxy } = await getJson<{ HttpsProxy: string }>(daemon, "/info");
     assert.equal(HttpsProxy, "http://xxxxx:xxxxx@127.0.0.1:9");
@@ -195,6 +217,7 @@ describe("push, commit and import", function () {
 
   it("imports exported files and URLs, and reads xz and bzip2", async () => {
     await docker(daemon, "export", "-o", path("flat.tar"), "edited");
+    await runCommand("tar", ["-tf", path("flat.tar"), "etc/passwd"]);
     await docker(daemon, "import", "-c", "ENV PATH=/bin", path("flat.tar"), "flat:1");
     assert.equal(await run("flat:1", listing), edited);
     const layer = await packTar([{ name: "BZh9", content: "text" }]);

@@ -30,10 +30,12 @@ export function readArchive(
   const from = isFolder ? fd : open(posix.dirname(path), 0);
   const base = posix.basename(path);
   const name = posix.basename(posix.resolve("/", requestedPath)) || ".";
+  // Docker exports "etc/passwd", and `tar -x etc/passwd` would not find "./etc/passwd".
+  const transform = mounts ? renaming(isFolder ? "." : base, name) : renaming("./", "");
   const args = [
     ...(mounts ? [] : ["--one-file-system"]),
     ...["--numeric-owner", "-C", "/proc/self/fd/3"],
-    ...["--transform", renaming(isFolder ? "." : base, name), "-cf", "-", "--"],
+    ...["--transform", transform, "-cf", "-", "--"],
     isFolder ? "." : base,
   ];
   // In the container's user namespace, tar sees the owners that the container sees.

@@ -9,8 +9,10 @@ import {
   applyMetadata,
   linkTarget,
   makeNodeEntry,
+  withPaxFields,
   writeFileEntry,
 } from "../../image/layers/entry-files.ts";
+import { HeaderBytes } from "../../image/layers/header-bytes.ts";
 import { feedTar } from "../../image/layers/tar-feed.ts";
 import { openInRoot, openPathOnly } from "../../runtime/rootfs/open-in-root.ts";
 import { hostOwner, type Owner } from "../../runtime/userns/id-map.ts";
@@ -37,21 +39,23 @@ export async function writeArchive(
   }
   await withFolder(root, path, async () => {});
   const extract = tar.extract();
-  const feeding = feedTar(decompress(source), extract);
+  const headers = new HeaderBytes();
+  const feeding = feedTar(headers.watch(decompress(source)), extract);
   try {
     for await (const entry of extract) {
-      const name = posix.resolve("/", entry.header.name).slice(1);
+      const header = withPaxFields(headers.restore(entry.header));
+      const name = posix.resolve("/", header.name).slice(1);
       if (name === "") {
         entry.resume();
         continue;
       }
       const parent = posix.join(path, posix.dirname(name));
       await makeFolders(root, path, posix.dirname(name), users && hostOwner(users));
-      if (users !== undefined) Object.assign(entry.header, hostOwner(users, entry.header));
+      if (users !== undefined) Object.assign(header, hostOwner(users, header));
       await withFolder(root, parent, async (folder) => {
         const target = `${folder}/${posix.basename(name)}`;
         const content = entry as AsyncIterable<Uint8Array>;
-        await writeEntry(root, path, target, entry.header, content, noOverwriteDirNonDir);
+        await writeEntry(root, path, target, header, content, noOverwriteDirNonDir);
       });
       entry.resume();
     }

@@ -1,4 +1,4 @@
-import { closeSync, constants, fstatSync, type Stats } from "node:fs";
+import { closeSync, constants, existsSync, fstatSync, type Stats } from "node:fs";
 import { readlink } from "node:fs/promises";
 import { posix } from "node:path";
 import { ClusterError } from "../../base/errors.ts";
@@ -42,7 +42,17 @@ export async function rootedPath(
     .sort((a, b) => b.target.length - a.target.length)[0];
   const isReadOnly = above?.readOnly ?? readOnly;
   const root = await runtime.reusable.rootfs(id);
-  if (runtime.info(id).state === "running" || above?.type !== "bind") {
+  const isRunning = runtime.info(id).state === "running";
+  if (!isRunning && above === undefined && posix.dirname(path) === "/etc") {
+    // The container's last run has left its hosts, hostname and resolv.conf there.
+    const etc = {
+      root: runtime.reusable.etcFolder(id),
+      path: `/${posix.basename(path)}`,
+      isReadOnly,
+    };
+    if (existsSync(etc.root + etc.path)) return etc;
+  }
+  if (isRunning || above?.type !== "bind") {
     return { root, path, isReadOnly, users: runtime.reusable.usersOf(id) };
   }
   const rest = path.slice(above.target.length) || "/";
