@@ -100,6 +100,6 @@ describe("the screen of skep top", () => {
       { ...first, sort: "sent", markedId: "29" },
       { columns: 30, rows: 10 },
     );
-    assert.match(lines.join("\n"), /no leader.*NAME +TX\/S v.*\[7ma-long\S+-29/s);
+    assert.match(lines.join("\n"), /is no.*leader.*NAME +TX\/S v.*\[7ma-long\S+-29/s);
   });
 });
