@@ -88,7 +88,7 @@ export async function openHostParts(
   });
   await firewall.start();
   const overlay = new Overlay({
-    userNamespace: runtime.userNamespace,
+    userNamespace: runtime.remap?.namespacePath,
     execRoot: config.execRoot,
     instance,
     dataPathAddress: () => swarm.dataPathAddress,
@@ -111,7 +111,7 @@ export async function openHostParts(
   });
   const networkLog = log.child({ module: "local-network" });
   local = new LocalOverlay({
-    userNamespace: runtime.userNamespace,
+    userNamespace: runtime.remap?.namespacePath,
     execRoot: config.execRoot,
     dataFolder: state.networks,
     instance,

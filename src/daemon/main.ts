@@ -3,12 +3,13 @@ import { pino } from "pino";
 import { errorMessage, isClusterError } from "../base/errors.ts";
 import { returnFreedMemory } from "../base/freed-memory.ts";
 import { limitMajorCollections, shortenMinorCollections } from "../base/heap.ts";
+import { remapStep, remapStepArgument } from "./builds/remap-step.ts";
 import { type DaemonConfig, readConfig } from "./config/config.ts";
 import { refusalOfUser } from "./config/option-checks.ts";
 import { Daemon } from "./daemon.ts";
 import { isMachineShuttingDown } from "./machine-shutdown.ts";
 
-await main();
+await (process.argv[2] === remapStepArgument ? remapStep() : main());
 
 async function main(): Promise<void> {
   shortenMinorCollections();

@@ -43,6 +43,7 @@ import { type LogOptions, readLog } from "./logs/log-reader.ts";
 import type { OciSpec } from "./oci/oci-types.ts";
 import { prepareHost, type RuntimeHostOptions } from "./prepare-host.ts";
 import { ReusableContainers } from "./reusable-containers.ts";
+import type { UserRemap } from "./userns/user-remap.ts";
 
 const killTimeoutMs = 10_000;
 const exitFileTimeoutMs = 2000;
@@ -101,9 +102,9 @@ export class ContainerRuntime {
     return this.#deps.host;
   }
 
-  /** Path of the containers' user namespace; undefined without `--userns-remap`. */
-  get userNamespace(): string | undefined {
-    return this.#deps.remap?.namespacePath;
+  /** Undefined without `--userns-remap`. */
+  get remap(): UserRemap | undefined {
+    return this.#deps.remap;
   }
 
   /** Stops watching the containers, which keep running. Without containers, removes the shared cgroup and tmpfs. */

@@ -120,7 +120,7 @@ describe("builds", function () {
         "WORKDIR /end",
       ],
     ]);
-    assert.match(output, /^bin:0 home:0 last:0 home\/Dockerfile:7$/m);
+    assert.match(output, /^bin:0 home:0 last:0 new:0 home\/Dockerfile:7$/m);
     assert.match(output, /^Step 9\/9 : WORKDIR \/end\n ---> \w+\nSuccessfully/m);
     const history = await getJson<{ CreatedBy: string }[]>(daemon, `/images/${id}/history`);
     assert.match(history[0]?.CreatedBy ?? "", /WORKDIR \/end/);
@@ -173,6 +173,15 @@ describe("builds", function () {
       }
     } finally {
       registry.close();
+    }
+  });
+
+  it("does not take a step from the cache for a base with other settings", async () => {
+    for (const version of ["1", "2"]) {
+      await built([from], { query: { t: "labelled", labels: JSON.stringify({ version }) } });
+      const { id } = await built(["FROM labelled", "USER web"]);
+      const image = await getJson<{ Config: { Labels: object } }>(daemon, `/images/${id}/json`);
+      assert.deepEqual(image.Config.Labels, { version });
     }
   });
 

@@ -4,6 +4,7 @@ import { chmodSync, mkdirSync, readFileSync, statSync, writeFileSync } from "nod
 import { request } from "node:http";
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
+import { postBuild } from "../support/build-client.ts";
 import { ContainerClient } from "../support/container-client.ts";
 import { getJson, httpGet, skep } from "../support/test-cluster.ts";
 import { TestDaemon } from "../support/test-daemon.ts";
@@ -74,6 +75,22 @@ describe("a daemon with --userns-remap", function () {
     const archive = await getJson<string>(daemon, "/containers/box/archive?path=/own");
     await putArchive(daemon, "/containers/box/archive?path=/data", archive);
     assert.equal(await client.sh("box", "stat -c %u:%g /data/own"), "5:0");
+  });
+
+  it("remaps the steps of a build with their mounts, and stores the container's owners", async () => {
+    const mounts = "--mount=from=0,source=/home,target=/s --mount=type=cache,target=/c --mount=target=/x";
+    const { id, output, error } = await postBuild(daemon, [
+      "FROM skep-test",
+      "RUN cat /proc/self/uid_map >/dev/stdout && touch /home/a && chown 7 /home/a",
+      "FROM skep-test",
+      "VOLUME /www",
+      `RUN ${mounts} touch /c/b /www/b && cp -p /s/a /c/b /x/Dockerfile /tmp && rm /bin/wget`,
+    ]);
+    assert.equal(error, "", output);
+    assert.match(output, new RegExp(`^ +0 +${remappedRoot} +65536$`, "m"));
+    await client.run("built", {}, { Image: id });
+    assert.equal(await client.sh("built", "test ! -e /bin/wget && stat -c %u /tmp/*"), "0\n7\n0");
+    await daemon.api("DELETE", "/containers/built?force=1");
   });
 
   it("needs --userns host for the host's privileges", async () => {

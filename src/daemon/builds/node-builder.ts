@@ -17,6 +17,7 @@ import type { DaemonConfig } from "../config/config.ts";
 import type { HostParts } from "../host-parts.ts";
 import { BuildCache } from "./build-cache.ts";
 import { openBuildNetwork } from "./build-network.ts";
+import { remapStepCommand } from "./remap-step.ts";
 import { swarmBases } from "./swarm-bases.ts";
 
 /** The maximum number of concurrent builds. Additional builds wait. */
@@ -102,6 +103,7 @@ export class NodeBuilder implements LocalBuilder {
         ...workspace,
         ...caller,
         network,
+        remapCommand: this.#remapCommand(request),
         findInSwarm: swarmBases(() => swarm.member(), host.images),
         hold: (imageId: string) => host.images.hold(imageId, ended.signal),
         images: host.images,
@@ -114,6 +116,25 @@ export class NodeBuilder implements LocalBuilder {
       ended.abort();
       await this.#cleanUp(() => host.localNetworks.close(id));
     }
+  }
+
+  #remapCommand({ networkMode }: BuildRequest): string[] {
+    const { host, config } = this.#deps;
+    if (host.runtime.remap === undefined) return [];
+    if (networkMode === "host") {
+      const message =
+        "cannot share the host's network namespace when user namespaces are enabled; build without --network host";
+      throw new ClusterError("INVALID_ARGUMENT", message);
+    }
+    const { maps, namespacePath, mountMapPath } = host.runtime.remap;
+    const folder = join(config.execRoot, "build-step");
+    return remapStepCommand({
+      maps,
+      namespacePath,
+      mountMapPath,
+      folder,
+      layersFolder: this.#buildah.layersFolder,
+    });
   }
 
   #workspaceOf(id: string): { cwd: string; runFolder: string; cgroup: string } {

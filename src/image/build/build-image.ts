@@ -65,7 +65,7 @@ export async function buildImage(
   const files = {
     Dockerfile: rewriteDockerfile(plan, { ...dockerfile, imageIds, workingDirs, mountDigests }),
     ignore: (await context.text(".dockerignore")) ?? "",
-    runtime: runtimeWrapper,
+    runtime: runtimeWrapper(deps.remapCommand),
     hosts: network.hosts,
     "resolv.conf": network.resolvConf,
   };

@@ -26,7 +26,7 @@ export class UserRemap {
   readonly maps: IdMaps;
   /** The user namespace of all containers. It must own their network namespaces, or they cannot mount /sys. */
   readonly namespacePath: string;
-  readonly #mountMapPath: string;
+  readonly mountMapPath: string;
   readonly #mountsFolder: string;
 
   private constructor(maps: IdMaps, folder: string) {
@@ -34,7 +34,7 @@ export class UserRemap {
     const name = createHash("sha256").update(JSON.stringify(maps)).digest("hex").slice(0, 12);
     this.maps = maps;
     this.namespacePath = join(folder, `containers-${name}`);
-    this.#mountMapPath = join(folder, `mounts-${name}`);
+    this.mountMapPath = join(folder, `mounts-${name}`);
     this.#mountsFolder = join(folder, "idmapped");
   }
 
@@ -47,7 +47,7 @@ export class UserRemap {
       await removeIdmappedMounts(join(remap.#mountsFolder, name));
     }
     await remap.#ensureNamespace(remap.namespacePath, []);
-    await remap.#ensureNamespace(remap.#mountMapPath, [hostRootOnDisk]);
+    await remap.#ensureNamespace(remap.mountMapPath, [hostRootOnDisk]);
     await remap.#checkKernelSupport(join(layout.dataRoot, "idmap-trial"));
     return remap;
   }
@@ -55,7 +55,7 @@ export class UserRemap {
   /** Releases the namespaces. Call it only when no container is left. */
   close(): void {
     unmount(this.namespacePath);
-    unmount(this.#mountMapPath);
+    unmount(this.mountMapPath);
   }
 
   /**
@@ -73,7 +73,7 @@ export class UserRemap {
     await this.#chownFiles(spec, folders);
     return await withIdmappedMounts(
       join(this.#mountsFolder, spec.id),
-      this.#mountMapPath,
+      this.mountMapPath,
       async (map) => {
         const layers: string[] = [];
         for (const path of new Set(spec.layerPaths)) layers.push(await map(path));
@@ -143,7 +143,7 @@ export class UserRemap {
     try {
       await withIdmappedMounts(
         join(this.#mountsFolder, "trial"),
-        this.#mountMapPath,
+        this.mountMapPath,
         async (map) => {
           const mapped = await map(folder);
           mountOverlay([join(mapped, "a"), join(mapped, "b")], mapped);

@@ -155,7 +155,7 @@ export class StandaloneContainers {
         throw new ClusterError("NOT_FOUND", `No such image: ${imageName(requested.image)}`);
       }
       checkConfig(requested, cpus().length);
-      if (this.#deps.runtime.userNamespace !== undefined && !requested.hostOptions?.hostUsers) {
+      if (this.#deps.runtime.remap !== undefined && !requested.hostOptions?.hostUsers) {
         checkRemappable({ ...requested, hostNetwork: requested.networkMode === "host" });
       }
       const id = newContainerId(random);

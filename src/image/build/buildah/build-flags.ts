@@ -16,6 +16,8 @@ export interface BuildEnvironment {
   /** Contains `Dockerfile`, `ignore`, `runtime`, `contexts`, `hosts`, `resolv.conf` and `secret-ID`. */
   readonly runFolder: string;
   readonly cgroup: string;
+  /** Empty without `--userns-remap`. */
+  readonly remapCommand: readonly string[];
   readonly network: BuildNetwork;
 }
 

@@ -64,9 +64,9 @@ export class Buildah {
     });
   }
 
-  /** The folder with the files of a layer of the storage. */
-  layerFolder(id: string): string {
-    return join(this.#folder, "storage/overlay", id, "diff");
+  /** Has a folder for each layer of the storage. */
+  get layersFolder(): string {
+    return join(this.#folder, "storage/overlay");
   }
 
   /** The disk space of the storage. */

@@ -113,7 +113,7 @@ async function linkLayers(placeholders: readonly Placeholder[], buildah: Buildah
   for (const { archive, folder } of placeholders) {
     // This is how containers/storage names a layer. With another rule, creating the link fails.
     id = id === "" ? sha256(archive) : sha256(`${id}+${sha256(archive)}`);
-    const path = buildah.layerFolder(id);
+    const path = join(buildah.layersFolder, id, "diff");
     const target = folder ?? `${path}-empty`;
     if ((await readlink(path).catch(() => "")) === target) continue;
     await rm(path, { recursive: true, force: true });

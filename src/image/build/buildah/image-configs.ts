@@ -1,3 +1,4 @@
+import { ClusterError } from "../../../base/errors.ts";
 import type { BuildRequest } from "../../../model/images/build-request.ts";
 import type { Platform } from "../../../model/images/image-platform.ts";
 import { type HistoryRecord, historyRecords } from "../../history-records.ts";
@@ -5,18 +6,25 @@ import type { Image } from "../../image.ts";
 import { asWritten } from "../dockerfile/rewrite.ts";
 import { workdirDestination } from "../dockerfile/workdir-steps.ts";
 
+/** All ports of TCP and UDP. An image with more is refused. */
+const portsMax = 2 * 65_536;
+const baseMarker = "skep-base ";
+
 export interface ResultSettings extends Pick<BuildRequest, "tags" | "labels"> {
   readonly platform: Platform;
 }
 
 interface ConfigDocument extends Platform {
-  readonly config?: { readonly Labels?: Readonly<Record<string, string>> | null };
+  readonly config?: {
+    readonly Labels?: Readonly<Record<string, string>> | null;
+    readonly ExposedPorts?: object | null;
+  };
   readonly history?: readonly HistoryRecord[];
 }
 
 /** Pure: the configuration of a base image for buildah, which needs exactly one dated history entry for each layer. */
 export function baseConfig(
-  image: Pick<Image, "rawConfig" | "layers" | "created">,
+  image: Pick<Image, "id" | "rawConfig" | "layers" | "created">,
   diffIds: readonly string[],
 ): string {
   const created = image.created || new Date(0).toISOString();
@@ -26,6 +34,8 @@ export function baseConfig(
     const surplus = layerCount > diffIds.length ? { empty_layer: true } : {};
     return { ...record, created: record.created ?? created, ...surplus };
   });
+  // Buildah's cache compares only layers and history, in which images with different settings can be the same.
+  history.push({ created, created_by: `${baseMarker}${image.id}`, empty_layer: true });
   const rootfs = { type: "layers", diff_ids: diffIds };
   return JSON.stringify({ ...(image.rawConfig as ConfigDocument), created, history, rootfs });
 }
@@ -35,14 +45,19 @@ export function resultConfig(configText: string, diffIds: readonly string[]): st
   const document = JSON.parse(configText) as ConfigDocument;
   const history: HistoryRecord[] = [];
   for (const { created_by: step = "", comment = "", ...rest } of document.history ?? []) {
+    if (step.startsWith(baseMarker)) continue;
     const isWorkdirLayer = step.trimEnd().endsWith(` in ${workdirDestination}`);
     const written = isWorkdirLayer ? (history.pop()?.created_by ?? "") : asWritten(step);
     const ownComment = comment.replace(/FROM \S*[0-9a-f]{12}\S*$/, "");
     history.push({ ...rest, created_by: written, ...(ownComment && { comment: ownComment }) });
   }
   const rootfs = { type: "layers", diff_ids: diffIds };
+  const ports = singlePorts(Object.keys(document.config?.ExposedPorts ?? {}));
+  const ExposedPorts =
+    ports.length === 0 ? undefined : Object.fromEntries(ports.map((port) => [port, {}]));
+  const config = { ...document.config, ExposedPorts };
   // The parent is an image that only buildah has.
-  return JSON.stringify({ ...document, parent: undefined, history, rootfs });
+  return JSON.stringify({ ...document, parent: undefined, config, history, rootfs });
 }
 
 /**
@@ -56,4 +71,23 @@ export function withSettings(configText: string, { labels, platform }: ResultSet
   if (isRight && Object.keys(labels).length === 0) return configText;
   const config = { ...document.config, Labels: { ...document.config?.Labels, ...labels } };
   return JSON.stringify({ ...document, architecture, variant, config });
+}
+
+// Buildah keeps a range such as "8000-8002/tcp" as it was written.
+function singlePorts(exposed: readonly string[]): string[] {
+  let count = 0;
+  return exposed.flatMap((text) => {
+    const [, first, last = first, protocol] =
+      /(?:^|:)(\d+)(?:-(\d+))?\/(\w+)$/.exec(text.toLowerCase()) ?? [];
+    if (first === undefined) return text;
+    const length = Number(last) - Number(first) + 1;
+    count += length;
+    if (length < 1 || Number(last) > 65_535 || count > portsMax) {
+      throw new ClusterError(
+        "INVALID_ARGUMENT",
+        `EXPOSE ${text}: invalid range of ports, or too many ports`,
+      );
+    }
+    return Array.from({ length }, (_, index) => `${Number(first) + index}/${protocol}`);
+  });
 }

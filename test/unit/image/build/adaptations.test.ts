@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { diskFullCause } from "../../../../src/image/build/buildah/build-output.ts";
-import { baseConfig } from "../../../../src/image/build/buildah/image-configs.ts";
+import { baseConfig, resultConfig } from "../../../../src/image/build/buildah/image-configs.ts";
 import { parseDockerfile } from "../../../../src/image/build/dockerfile/instructions.ts";
 import { planStages } from "../../../../src/image/build/dockerfile/plan-stages.ts";
 import { withWorkdirSteps } from "../../../../src/image/build/dockerfile/workdir-steps.ts";
@@ -9,11 +9,20 @@ import type { HistoryRecord } from "../../../../src/image/history-records.ts";
 describe("the history that buildah gets for a base image", () => {
   for (const history of [undefined, [{ empty_layer: true }, {}], [{}, {}, {}]]) {
     it(`has one dated entry for each layer, given ${JSON.stringify(history)}`, () => {
-      const image = { rawConfig: { history }, layers: ["a", "b"], created: "" };
+      const image = { id: "", rawConfig: { history }, layers: ["a", "b"], created: "" };
       const records: HistoryRecord[] = JSON.parse(baseConfig(image, ["x", "y"])).history;
       assert.equal(records.filter((one) => one.created && !one.empty_layer).length, 2);
     });
   }
+});
+
+describe("the exposed ports of a result", () => {
+  const portsOf = (text: string): string[] => {
+    const built = JSON.stringify({ config: { ExposedPorts: { [text]: {} } } });
+    return Object.keys(JSON.parse(resultConfig(built, [])).config.ExposedPorts);
+  };
+  it("are single ports", () => assert.deepEqual(portsOf("80-81/UDP"), ["80/udp", "81/udp"]));
+  it("end at 65535", () => assert.throws(() => portsOf("1-9999999999/tcp"), /invalid range/));
 });
 
 describe("the step that creates a WORKDIR", () => {
