@@ -27,12 +27,23 @@ try {
   await Promise.all([ours.start(), theirs.start()]);
   await loadBaseImages();
   let sameCount = 0;
+  let refusedCount = 0;
   for (const [name, project] of projects) {
     const problems = await compare(name, project).catch((error: unknown) => [errorMessage(error)]);
+    const refusal = /line \d+: .* needs buildah .*/.exec(problems[0] ?? "")?.[0];
+    if (refusal !== undefined && project.forDockerd !== undefined) {
+      refusedCount += 1;
+      console.log(`${name}: not compared, because it is refused at ${refusal}`);
+      continue;
+    }
     if (problems.length === 0) sameCount += 1;
     console.log(`${name}: ${problems.length === 0 ? "same" : ["", ...problems].join("\n  ")}`);
   }
-  console.log(`${sameCount} of ${projects.length} projects give the same image with every client`);
+  const count = projects.length - refusedCount;
+  console.log(
+    `${sameCount} of ${count} projects give the same image with every client; target: all`,
+  );
+  if (sameCount < count) process.exitCode = 1;
 } finally {
   await network.destroy();
 }

@@ -5,7 +5,7 @@ node-app:
     ENV NODE_ENV=production
     WORKDIR /usr/src/app
     COPY package*.json ./
-    RUN npm ci --offline --omit=dev && rm -rf /root/.npm
+    RUN npm ci --offline --omit=dev && rm -rf ~/.npm
     COPY . .
     EXPOSE 3000
     CMD ["node", "server.js"]
@@ -206,6 +206,32 @@ other-mounts:
     RUN --mount=type=bind,from=assets,source=/www,target=/assets \
         --mount=type=tmpfs,target=/scratch --mount=type=secret,id=optional \
         cp /assets/page /scratch/ && cp /scratch/page /page
+package-caches:
+  needsBuildKit: true
+  dockerfile: |
+    FROM bench-busybox
+    RUN mkdir -p /var/lib/apt/lists /var/cache && touch /var/lib/apt/lists/lock
+    WORKDIR /app
+    COPY settings .
+    COPY --chown=web:web . /opt/new/conf
+    RUN --mount=type=cache,target=/var/lib/apt --mount=type=cache,target=/var/cache/apt \
+        --mount=type=cache,target=/root/.cache/pip --mount=type=tmpfs,target=/tmp --mount=target=. \
+        touch /var/lib/apt/index /tmp/download && cp settings /installed
+  files: { settings: text }
+folders:
+  dockerfile: |
+    FROM bench-busybox
+    ARG HOME_DIR=/srv/app
+    WORKDIR $HOME_DIR
+    COPY --chown=web:web . .
+    COPY --chown=web:web conf /var/conf
+    COPY conf/ /tmp/
+    VOLUME /var/log/app
+    RUN ls > /list
+    EXPOSE 8000-8002
+    WORKDIR /data
+    CMD ["sh"]
+  files: { conf/sub/settings: text }
 heredocs:
   dockerfile: |
     # syntax=docker/dockerfile:1

@@ -199,7 +199,10 @@ describe(`standalone containers on overlay networks, by the docker CLI${title}`,
       // `make bench-builds` repeats this test with Compose 2, which then names containers like version 1.
       const composeV2 = process.env["SKEP_TEST_COMPOSE_V2"];
       if (composeV2 !== undefined) all.unshift("--compatibility");
-      const result = await tryCommand(composeV2 ?? "docker-compose", all, { timeoutMs: 50_000, env });
+      const result = await tryCommand(composeV2 ?? "docker-compose", all, {
+        timeoutMs: 50_000,
+        env,
+      });
       assert.equal(result.exitCode, 0, `docker-compose ${args.join(" ")}: ${result.stderr}`);
     };
     await compose("up", "-d");

@@ -78,7 +78,8 @@ describe("a daemon with --userns-remap", function () {
   });
 
   it("remaps the steps of a build with their mounts, and stores the container's owners", async () => {
-    const mounts = "--mount=from=0,source=/home,target=/s --mount=type=cache,target=/c --mount=target=/x";
+    const mounts =
+      "--mount=from=0,source=/home,target=/s --mount=type=cache,target=/c --mount=target=/x";
     const { id, output, error } = await postBuild(daemon, [
       "FROM skep-test",
       "RUN cat /proc/self/uid_map >/dev/stdout && touch /home/a && chown 7 /home/a",
