@@ -1,9 +1,12 @@
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { parsePolicy } from "../../../../src/base/autoscale/policy.ts";
 import { decideReplicas, type Recommendation } from "../../../../src/manager/autoscaler/decide.ts";
 import { demandsOf } from "../../../../src/manager/autoscaler/demand.ts";
 import type { TaskSample } from "../../../../src/manager/metrics/task-samples.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
+import { testdataFolder } from "../../../support/testdata.ts";
 
 interface Curve {
   readonly seconds: number;
@@ -26,6 +29,24 @@ describe("autoscaling with default settings", () => {
     assert.deepEqual(counts, [3, 2]);
     assertBetween(times[0], 60, 85);
     assertBetween(times[1], 995, 1_020);
+  });
+
+  it("follows the recorded load of real containers as the real cluster did", () => {
+    const { counts, times } = replay(recordedCurve(1));
+    assert.deepEqual(counts, [3, 2]);
+    assertBetween(times[0], 30, 55);
+    assertBetween(times[1], 930, 950);
+  });
+
+  it("turns only once with five times the recorded load and its noise", () => {
+    const { counts } = replay(recordedCurve(5));
+    const peak = counts.indexOf(Math.max(...counts));
+    const rise = counts.slice(0, peak + 1);
+    assert.deepEqual(rise, [3, 5, 8, 12, 15]);
+    assert.ok(
+      counts.length > rise.length &&
+        counts.slice(peak + 1).every((count, at) => count < (counts[peak + at] ?? 0)),
+    );
   });
 
   it("does not overshoot while tasks are saturated and start slowly", () => {
@@ -62,6 +83,16 @@ describe("autoscaling with default settings", () => {
     assertBetween(times[1], 900, 920);
   });
 });
+
+// `bench/autoscale --record` wrote the file: a line every five seconds, for tasks with a limit of 0.1 CPUs. The load
+// rises at second 30, and halves at second 630.
+function recordedCurve(factor: number): Curve {
+  const lines = readFileSync(join(testdataFolder("autoscale"), "step.csv"), "utf8")
+    .trim()
+    .split("\n");
+  const loads = lines.slice(1).map((line) => (factor * Number(line.split(",")[1])) / 0.1);
+  return { seconds: 5 * loads.length, load: (second) => loads[second / 5] ?? 0 };
+}
 
 /** Spreads the load over the running tasks, and applies each decision. Returns the changes and their seconds. */
 function replay({ seconds, load, isSilent, startS = 2 }: Curve): {
