@@ -83,15 +83,15 @@ export class SandboxNames {
   // Called for each DNS query, so the zone is built only when something has changed.
   #zoneOf(containerId: string, dnsOptions: readonly string[]): Zone {
     const { local, swarm } = this.#deps;
-    const attached = swarm.of(containerId);
-    const assigned = attached.length === 0 ? undefined : swarm.assigned();
+    const assigned = swarm.assigned();
     const cached = this.#zones.get(containerId);
     if (cached !== undefined && cached.assigned === assigned) return cached.zone;
+    const attached = swarm.of(containerId);
     if (attached.length > 0 && assigned === undefined) {
       // Without an answer the client asks again. An upstream server would answer that the name does not exist.
       throw new ClusterError("UNAVAILABLE", "the names of the swarm are not known yet");
     }
-    if (assigned !== undefined) this.#swarmNames.update(assigned);
+    if (attached.length > 0 && assigned !== undefined) this.#swarmNames.update(assigned);
     const endpoints = local.sandboxes.get(containerId)?.endpoints ?? [];
     const ofSwarm = attached.map(({ networkId, ip }) => ({ networkId, address: ip }));
     const owner = { attachments: [...endpoints, ...ofSwarm], ownNames: [], dnsOptions };
