@@ -48,7 +48,7 @@ async function measure(of: TestCluster, seconds: number): Promise<void> {
   await stack.deploy();
   await pause(1_000); // The nodes learn of the last task.
   print(
-    "| event | sent | lost | sent to a host that did not answer, for |\n| --- | --- | --- | --- |",
+    "| event | sent | lost | requests waited a second or more, for |\n| --- | --- | --- | --- |",
   );
   await row("link of a node cut for 8 s", async () => cut(await stack.follower()));
   await row("link of the leader cut for 8 s", async () => cut(await of.leader()));

@@ -69,6 +69,9 @@ describe("a stack behind the load balancers", function () {
     }, daemon);
   });
 
+  it("loses no request, and no DNS query, while the daemon of the client's node restarts", () =>
+    assertNoneLost(() => stack.restart(stack.worker), stack.worker));
+
   it("loses no request when the leader changes", async () => {
     const leader = await cluster.leader();
     await assertNoneLost(() => stack.restart(leader), leader);
@@ -88,6 +91,14 @@ describe("a stack behind the load balancers", function () {
       const note = /(?<!a program) on \S+ keeps port 7022\/tcp/;
       assert.match(await skep(cluster.first, ...`${create} ${task}`.split(" ")), note);
       assert.match(await docker(cluster.first, "service", "ps", "--no-trunc", "clash"), note);
+      // A node that answers too slowly is left out of the warning.
+      await until("a warning with --detach", waitMs, async () => {
+        await docker(cluster.first, "service", "rm", "clash");
+        const { stderr } = await cluster.first.docker(
+          ...`${create} -d --replicas 0 ${task}`.split(" "),
+        );
+        return note.test(stderr);
+      });
     } finally {
       server.close();
     }

@@ -1,7 +1,7 @@
 import { execFile } from "node:child_process";
-import { Resolver } from "node:dns";
 import { get } from "node:http";
-import type { LookupFunction, Socket } from "node:net";
+import type { Socket } from "node:net";
+import { containerLookup } from "./container-lookup.ts";
 import type { Failure } from "./request-load.ts";
 
 // A client in its own process, so that it can run in any network namespace. It requests `url` at a fixed rate, each
@@ -21,12 +21,6 @@ let worstMs = 0;
 // The timeout is long, because it must find requests that are never answered, not those that a busy machine delays.
 const answerMs = 30_000;
 const startMs = performance.now();
-
-// This process has only the container's network, and not its /etc/resolv.conf.
-const resolver = new Resolver({ timeout: 5_000 });
-resolver.setServers(["127.0.0.11"]);
-const lookup: LookupFunction = (name, _options, done) =>
-  resolver.resolve4(name, (error, addresses) => done(error, addresses?.[0] ?? "", 4));
 
 /** Adds a request that was sent at `atMs`. */
 function counted(before: Failure | undefined, atMs: number): Failure {
@@ -54,7 +48,7 @@ function send(): void {
     }
     if (stopping && pending === 0) finish();
   };
-  const options = { agent: false, timeout: answerMs, family: 4, lookup };
+  const options = { agent: false, timeout: answerMs, family: 4, lookup: containerLookup };
   const call = get(urls[sent % urls.length] ?? "", options, (answer) => {
     const chunks: Buffer[] = [];
     answer.on("data", (chunk: Buffer) => chunks.push(chunk));
