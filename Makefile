@@ -1,11 +1,15 @@
 # Each target first installs what it needs, so root on a bare Debian 12 with Node 20 is enough. `make build` prepares a
 # host as a node: it installs only the programs that skepd needs.
-.PHONY: node demo test bench bench-startup bench-swarm bench-orchestrate bench-scheduler bench-failover bench-raft bench-large-state bench-growth bench-agents bench-metrics bench-autoscale bench-builds bench-images bench-network-change bench-lost-requests bench-network compatibility deps host-deps build package
+.PHONY: node demo console-picture bench-console test bench bench-startup bench-swarm bench-orchestrate bench-scheduler bench-failover bench-raft bench-large-state bench-growth bench-agents bench-metrics bench-autoscale bench-builds bench-images bench-network-change bench-lost-requests bench-network compatibility deps host-deps build package
 .NOTPARALLEL:
 
 # `make demo KEEP=1` leaves the cluster up.
 demo: deps build
 	@node dist/demo/demo.js $(if $(KEEP),--keep)
+
+# Takes the README's picture of the console, with the demo's cluster.
+console-picture: deps build
+	@node dist/demo/demo.js --picture=docs/console.png
 
 test: deps build
 	@node scripts/run-tests.mjs
@@ -75,6 +79,10 @@ bench-builds: deps build
 # Raises the load of an autoscaled service for ten minutes, and lowers it again. It takes 17 minutes.
 bench-autoscale: deps build
 	@node dist/bench/autoscale.js
+
+# Measures first paint, frame rate and memory of the console with 1,000 tasks on 50 nodes, for ten minutes.
+bench-console: deps build
+	@node dist/bench/console/main.js
 
 # Kills the leader of three managers fifty times.
 bench-failover: deps build
