@@ -18,6 +18,11 @@ export class Crowd {
     });
   }
 
+  /** The id of the first process. */
+  get pid(): number | undefined {
+    return this.#children[0]?.pid;
+  }
+
   get size(): number {
     return this.#children.length;
   }

@@ -2,6 +2,7 @@ import { systemClock } from "../src/base/clock.ts";
 import { isClusterError } from "../src/base/errors.ts";
 import { joinCluster } from "../src/ca/node/ca-client.ts";
 import type { TlsIdentity } from "../src/rpc/credentials.ts";
+import { realCounters } from "./metrics/real-counters.ts";
 import { SimulatedAgent } from "./simulated-agent.ts";
 
 // Runs many simulated agents in one process. Usage: agents-process ADDRESS TOKEN NAME, with an IPC channel to the
@@ -12,6 +13,7 @@ export type AgentsRequest =
   | { readonly kind: "join"; readonly count: number }
   | { readonly kind: "vanish"; readonly count: number }
   | { readonly kind: "metrics"; readonly isOn: boolean }
+  | { readonly kind: "read-containers"; readonly pids: readonly number[] }
   | { readonly kind: "report" };
 
 /** The answer to each request. */
@@ -37,7 +39,9 @@ async function answer(request: AgentsRequest): Promise<void> {
   try {
     if (request.kind === "join") await join(request.count);
     else if (request.kind === "vanish") await vanish(request.count);
-    else if (request.kind === "metrics") {
+    else if (request.kind === "read-containers") {
+      for (const agent of agents) agent.makeCounters = realCounters(request.pids);
+    } else if (request.kind === "metrics") {
       for (const agent of agents) agent.sendsMetrics = request.isOn;
     }
   } catch (cause) {

@@ -32,6 +32,8 @@ const deps = { clock: systemClock, random: systemRandom, log: silentLogger };
  */
 export class SimulatedAgent {
   sendsMetrics = true;
+  /** Called once for each task that is measured. */
+  makeCounters = madeUpCounters;
   readonly #client: DispatcherClient;
   readonly #channels: ChannelPool;
   readonly #reporter = new Reporter(deps);
@@ -53,7 +55,7 @@ export class SimulatedAgent {
       describe: () => description,
       meter: new UsageMeter({
         statuses: () => (this.sendsMetrics ? this.#statuses : []),
-        readerOf: madeUpCounters,
+        readerOf: () => this.makeCounters(),
         clock: systemClock,
       }),
       listener: {

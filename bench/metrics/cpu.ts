@@ -9,7 +9,7 @@ import { until } from "../../test/support/until.ts";
 import { Crowd } from "../agents-crowd.ts";
 import { median } from "../median.ts";
 
-/** A daemon's CPU time without and with metrics, in percent of one core. */
+/** The CPU time of a process without and with metrics, in percent of one core. */
 export interface Cost {
   readonly before: number;
   readonly after: number;
@@ -22,8 +22,8 @@ const settleMs = 25_000;
 const windowSeconds = 10;
 
 /**
- * Measures the leader with 1,000 tasks on simulated agents, which first send no metrics. The cluster's one real worker
- * first has no tasks and then 20, so its difference includes everything else that idle tasks cost.
+ * Measures the leader with 1,000 tasks on simulated agents, which first send no metrics. A daemon cannot switch its
+ * metrics off, so one more of these agents runs in a process of its own, and reads 20 containers of the real worker.
  */
 export async function measureCpu(
   cluster: TestCluster,
@@ -35,9 +35,10 @@ export async function measureCpu(
   const workerId = await nodeIdOf(worker);
   const token = (await skep(leader, "swarm", "join-token", "-q", "worker")).trim();
   const crowd = new Crowd(worker.host, `${leader.host.ip}:2377`, token, agents);
+  const single = new Crowd(worker.host, `${leader.host.ip}:2377`, token, 1);
   const measure = async (measuredTasks: number): Promise<[number, number]> => {
     await pause(settleMs);
-    const percents = await Promise.all([cpuPercent(leader, seconds), cpuPercent(worker, seconds)]);
+    const percents = await Promise.all([cpuPercent(leader, seconds), cpuPercent(single, seconds)]);
     assert.equal(await count(leader, "MeasuredTasks"), measuredTasks);
     return percents;
   };
@@ -49,16 +50,25 @@ export async function measureCpu(
       1_000,
     );
   try {
+    await create(leader, "real", 20, `node.id==${workerId}`);
+    await untilRunning(20);
+    const pids = (await cluster.containersOf("real")).map(({ pid }) => pid);
+    await single.ask(() => ({ kind: "join", count: 1 }));
+    await single.ask(() => ({ kind: "metrics", isOn: false }));
+    await single.ask(() => ({ kind: "read-containers", pids }));
+    await create(leader, "single", 20, `node.id!=${workerId}`);
+    const [task] = await cluster.converged("single", 20);
+    // Its containers run on, and the leader gets no metrics at all.
+    await worker.stop();
     await crowd.ask(() => ({ kind: "join", count: agents / crowd.size }));
     await crowd.ask(() => ({ kind: "metrics", isOn: false }));
+    await skep(leader, "node", "rm", "--force", workerId);
     for (let service = 0; service < 20; service += 1) {
-      await create(leader, `simulated-${service}`, 50, `node.id!=${workerId}`);
+      await create(leader, `simulated-${service}`, 50, `node.id!=${task?.NodeID}`);
     }
-    await untilRunning(1_000);
-    const before = await measure(0);
-    await crowd.ask(() => ({ kind: "metrics", isOn: true }));
-    await create(leader, "real", 20, `node.id==${workerId}`);
     await untilRunning(1_020);
+    const before = await measure(0);
+    for (const each of [crowd, single]) await each.ask(() => ({ kind: "metrics", isOn: true }));
     const after = await measure(1_020);
     return {
       leader: { before: before[0], after: after[0] },
@@ -66,6 +76,7 @@ export async function measureCpu(
     };
   } finally {
     crowd.stop();
+    single.stop();
   }
 }
 
@@ -92,7 +103,7 @@ async function count(leader: TestDaemon, field: "RunningTasks" | "MeasuredTasks"
 }
 
 /** The median of short windows, because one full garbage collection takes longer than a minute of metrics. */
-async function cpuPercent({ pid }: TestDaemon, seconds: number): Promise<number> {
+async function cpuPercent({ pid }: TestDaemon | Crowd, seconds: number): Promise<number> {
   // The clock ticks of /proc/PID/stat would be too coarse.
   const nanos = (): number =>
     readdirSync(`/proc/${pid}/task`)
