@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import type { Page } from "playwright-core";
@@ -31,7 +31,9 @@ describe("access to the console", function () {
     host = must(network.hosts[0], "the host");
     mkdirSync(host.stateDir, { recursive: true });
     writeApiCertificates(host.stateDir, host.ip);
-    daemon = new TestDaemon(host, "skepd", tlsFlags("server"));
+    const access = join(host.stateDir, "access");
+    writeFileSync(access, "good: admin\n");
+    daemon = new TestDaemon(host, "skepd", [...tlsFlags("server"), "--access-file", access]);
     [browser] = await Promise.all([
       TestBrowser.launch(),
       daemon.start(),
@@ -115,6 +117,15 @@ describe("access to the console", function () {
       assert.equal(await remote.stop(), 0);
     });
   }
+
+  it("shows the cluster to a deployer, and names the right that a change needs", async () => {
+    writeFileSync(join(host.stateDir, "access"), "good: deploy=shop\n");
+    const far = await browser.open(await forward(await startOnHost(tlsFlags("good")).newAddress()));
+    await far.getByRole("link", { name: "h1" }).click();
+    await far.getByLabel("New label").fill("a=b");
+    await far.keyboard.press("Enter");
+    await far.getByText('good lacks the right "admin"').waitFor();
+  });
 
   function tlsFlags(name: string): string[] {
     const at = (file: string): string => join(host.stateDir, name, `${file}.pem`);

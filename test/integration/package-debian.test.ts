@@ -59,6 +59,14 @@ describe("the Debian package", function () {
     assert.match(await page("man8/skepd.8.gz"), /--metrics-addr <value>/);
   });
 
+  it("has the console's page, and the licences of its libraries", async () => {
+    await stat(join(unpacked, "usr/lib/skep/dist/skep/console/index.html"));
+    const licences = await readFile(join(unpacked, "usr/share/doc/skep/licences/console"), "utf8");
+    for (const name of ["preact", "uplot", "@xterm/xterm", "instrument-sans"]) {
+      assert.ok(licences.includes(name), name);
+    }
+  });
+
   it("has completion files where Debian's shells look for them", async () => {
     for (const [path, want] of [
       ["bash-completion/completions/skep", /complete -F \w+ skep/],

@@ -4,6 +4,7 @@ import { mkdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { runCommand } from "../../src/base/command.ts";
 import { skepVersion } from "../../src/base/version.ts";
+import { ConsoleProcess } from "../support/console/console-process.ts";
 import { binaries } from "../support/test-daemon.ts";
 import { createHosts, type TestHost, type TestNetwork } from "../support/test-hosts.ts";
 import { until } from "../support/until.ts";
@@ -68,6 +69,12 @@ describe("the npm package", function () {
       await host.exec([skep, "-H", socket, "node", "ls"]),
       new RegExp(`Leader +\\S+skep\\.${skepVersion}`),
     );
+    const dashboard = new ConsoleProcess(["-H", socket], undefined, skep);
+    try {
+      assert.match(await (await fetch(await dashboard.newAddress())).text(), /<title>Skep/);
+    } finally {
+      await dashboard.stop();
+    }
     daemon.kill("SIGTERM");
     assert.equal(await ended, 0);
   }

@@ -56,9 +56,10 @@ export async function startSshd(
     user === undefined
       ? '/bin/sh -c \\"$SSH_ORIGINAL_COMMAND\\"'
       : `skep system dial-stdio --user ${user}`;
+  const options = user === undefined ? "restrict,port-forwarding" : "restrict";
   writeFileSync(
     at("authorized_keys"),
-    `restrict,command="PATH=${at("remote")} ${command}" ${readFileSync(`${key}.pub`)}`,
+    `${options},command="PATH=${at("remote")} ${command}" ${readFileSync(`${key}.pub`)}`,
   );
   const settings = [
     `ListenAddress ${host.ip}`,

@@ -11,8 +11,8 @@ export class ConsoleProcess {
   #output = "";
 
   /** `flags` select the daemon. `start` may run the command on a test host, or with another environment. */
-  constructor(flags: readonly string[], start: Spawn = spawn) {
-    const args = ["--pdeathsig", "KILL", binaries.skep, ...flags, "dashboard", "--no-open"];
+  constructor(flags: readonly string[], start: Spawn = spawn, program = binaries.skep) {
+    const args = ["--pdeathsig", "KILL", program, ...flags, "dashboard", "--no-open"];
     this.#child = start("setpriv", args, { stdio: ["ignore", "pipe", "pipe"] });
     for (const stream of [this.#child.stdout, this.#child.stderr]) {
       stream?.on("data", (chunk: Buffer) => {
