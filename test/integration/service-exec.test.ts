@@ -29,11 +29,17 @@ describe("skep service exec, pause and resume, from a follower to a worker", fun
 
   after(() => cluster?.destroy());
 
-  async function start(...Cmd: string[]) {
+  async function start(script: string, Tty = false) {
     const client = new ApiClient(`unix://${follower.socket}`);
-    const body = { Cmd, AttachStdin: true, AttachStdout: true, AttachStderr: true };
+    const body = {
+      Cmd: ["sh", "-c", script],
+      Tty,
+      AttachStdin: true,
+      AttachStdout: true,
+      AttachStderr: true,
+    };
     const { Id } = await client.post<{ Id: string }>(`/tasks/${task.taskId}/exec`, { body });
-    return { Id, ...(await client.hijack(`/exec/${Id}/start`, {})) };
+    return { Id, ...(await client.hijack(`/exec/${Id}/start`, { Tty })) };
   }
 
   it("runs a command in a slot, with its flags, both outputs and its exit code", async () => {
@@ -54,6 +60,15 @@ describe("skep service exec, pause and resume, from a follower to a worker", fun
     assert.ok(Buffer.concat(chunks).equals(sent));
   });
 
+  it("keeps the node working while a terminal does not read its input", async () => {
+    const script = "stty -echo; echo ready; until test -e /tmp/go; do usleep 50000; done; wc -l";
+    const { input, output } = await start(script, true);
+    await once(output, "readable");
+    input.end(`${"a".repeat(99)}\n`.repeat(3456));
+    await skep(follower, "service", "exec", task.taskId, "touch", "/tmp/go");
+    assert.match(await text(output), /3456/);
+  });
+
   it("says why a command cannot run", async () => {
     const refusal = async (daemon: TestDaemon, line: string) =>
       failed(line, await daemon.skep("service", "exec", ...line.split(" ")));
@@ -65,7 +80,7 @@ describe("skep service exec, pause and resume, from a follower to a worker", fun
   });
 
   it("kills a command whose caller has left", async () => {
-    const { output } = await start("yes");
+    const { output } = await start("exec yes");
     await once(output, "data");
     output.destroy();
     await until("only the task's own process", 30_000, async () => {
@@ -103,7 +118,7 @@ describe("skep service exec, pause and resume, from a follower to a worker", fun
   });
 
   it("reports a node that dies under a command", async () => {
-    const { Id, output } = await start("sh", "-c", "echo started; cat");
+    const { Id, output } = await start("echo started; cat");
     await once(output, "readable");
     await worker.stop("SIGKILL");
     assert.match(await text(output), /The command was ended: .*connection to .*node .*was lost/);

@@ -10,7 +10,7 @@ import { signalNumber } from "../../model/containers/signal.ts";
 import { ociJson } from "../oci/limits.ts";
 import type { OciProcess } from "../oci/oci-types.ts";
 import { launchExitCode } from "./launch-exit-code.ts";
-import { openPty, resizePty } from "./pty.ts";
+import { openPty, ptyInput, resizePty } from "./pty.ts";
 
 /** A command that runs in a container. With a terminal, `stdout` carries all output. */
 export interface ExecSession {
@@ -50,7 +50,7 @@ export async function launchExec(launch: ExecLaunch): Promise<ExecSession> {
     launch.containerId,
   ];
   const streams = launch.process.terminal
-    ? spawnWithTerminal(launch.runcPath, args, launch.process.consoleSize)
+    ? spawnWithTerminal(launch.runcPath, args, launch.process.consoleSize, launch.clock)
     : spawnWithPipes(launch.runcPath, args, launch.openStdin);
   const { child } = streams;
   let exited = false;
@@ -135,6 +135,7 @@ function spawnWithTerminal(
   file: string,
   args: readonly string[],
   size: OciProcess["consoleSize"],
+  clock: Clock,
 ): ExecStreams {
   const pty = openPty();
   // runc applies the size of its own terminal to the container's.
@@ -148,16 +149,7 @@ function spawnWithTerminal(
   master.on("end", () => stdout.end());
   master.pipe(stdout, { end: false });
   const firstOutput = beginningOf(master);
-  const stdin = new Writable({
-    write(chunk: Uint8Array, _encoding, done) {
-      if (master.destroyed) done();
-      else master.write(chunk, () => done());
-    },
-    final(done) {
-      if (!master.destroyed) master.write(Buffer.of(0x04)); // ^D
-      done();
-    },
-  });
+  const stdin = ptyInput(pty.masterFd, () => master.destroyed, clock);
   return {
     child,
     stdout,

@@ -1,12 +1,16 @@
-import { closeSync, openSync } from "node:fs";
+import { closeSync, constants, openSync, writeSync } from "node:fs";
+import { Writable } from "node:stream";
 import koffi from "koffi";
-import { ClusterError } from "../../base/errors.ts";
+import type { Clock } from "../../base/clock.ts";
+import { ClusterError, errnoCode } from "../../base/errors.ts";
 
 const ioctlSetWindowSize = 0x5414;
 /** OPOST in c_oflag. */
 const processOutput = 0x1;
 const outputFlagsAt = 4;
 const openReadWriteNoTty = 0o2 | 0o400 | 0o2000000;
+/** How often a write to a full terminal is repeated. */
+const retryMs = 10;
 
 const libc = koffi.load(null);
 const posixOpenpt = libc.func("int posix_openpt(int flags)");
@@ -26,7 +30,7 @@ export interface Pty {
 
 /** Opens a pseudo terminal. Throws INTERNAL when the host has none left. */
 export function openPty(): Pty {
-  const masterFd: number = posixOpenpt(openReadWriteNoTty);
+  const masterFd: number = posixOpenpt(openReadWriteNoTty | constants.O_NONBLOCK);
   const name = Buffer.alloc(64);
   if (masterFd < 0) throw new ClusterError("INTERNAL", "cannot open a pseudo terminal");
   if (grantpt(masterFd) !== 0 || unlockpt(masterFd) !== 0 || ptsnameR(masterFd, name, 64) !== 0) {
@@ -47,6 +51,29 @@ function makeRaw(fd: number): void {
   cfmakeraw(termios);
   termios.writeUInt32LE(termios.readUInt32LE(outputFlagsAt) | processOutput, outputFlagsAt);
   tcsetattr(fd, 0, termios);
+}
+
+/**
+ * The input of a terminal, whose end is sent as ^D. Node's own streams write to a master synchronously, which would
+ * block the daemon for as long as the command does not read. Input for a closed terminal is discarded.
+ */
+export function ptyInput(masterFd: number, isClosed: () => boolean, clock: Clock): Writable {
+  const write = (bytes: Uint8Array, done: () => void): void => {
+    let rest = bytes;
+    try {
+      while (rest.length > 0 && !isClosed()) rest = rest.subarray(writeSync(masterFd, rest));
+    } catch (error) {
+      if (errnoCode(error) === "EAGAIN") {
+        clock.setTimer(retryMs, () => write(rest, done));
+        return;
+      }
+    }
+    done();
+  };
+  return new Writable({
+    write: (chunk: Uint8Array, _encoding, done) => write(chunk, done),
+    final: (done) => write(Uint8Array.of(0x04), done),
+  });
 }
 
 /** Sets the size of a terminal in characters. */
