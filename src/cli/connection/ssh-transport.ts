@@ -45,7 +45,8 @@ class SshConnection extends Duplex {
   readonly #child: ChildProcessWithoutNullStreams;
 
   constructor(args: readonly string[]) {
-    super();
+    // A half-open connection would stay in the pool after ssh has ended, and the next request would hang on it.
+    super({ allowHalfOpen: false });
     const child = spawn("ssh", args);
     this.#child = child;
     let message = "";
