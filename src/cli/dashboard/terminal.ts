@@ -2,7 +2,7 @@ import { once } from "node:events";
 import type { Readable } from "node:stream";
 import type { SocketCall } from "./route.ts";
 
-/** Output pauses while the page has this much left to draw, so that Ctrl-C works at once during endless output. */
+/** Output pauses while the page has this much left to draw, so that endless output cannot fill its memory. */
 const undrawnBytesMax = 128 * 1024;
 const bestShell = ["sh", "-c", "command -v bash >/dev/null && exec bash; exec sh"];
 

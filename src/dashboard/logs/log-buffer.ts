@@ -4,6 +4,8 @@ export const linesMax = 2000;
 const lineBytesMax = 4096;
 const headerBytes = 8;
 const colours = new RegExp(`${String.fromCharCode(27)}\\[[0-9;?]*[a-zA-Z]`, "g");
+/** Without frames, a line that was written in parts has the time and the details before each part. */
+const innerPrefix = /\d{4}-[\d:.T-]{24}Z com\.docker\.swarm\.\S+ /g;
 
 export interface LogLine {
   readonly key: number;
@@ -76,7 +78,9 @@ export class LogBuffer {
     const line = this.#decoder.decode(data.subarray(0, lineBytesMax));
     const [, time = "", taskId = "", rest = line] =
       /^(\S+) \S*task\.id=(\w+)\S* (.*)/s.exec(line) ?? [];
-    const text = rest.replace(colours, "").trimEnd() + (data.length > lineBytesMax ? "…" : "");
+    const text =
+      rest.replace(colours, "").replace(innerPrefix, "").trimEnd() +
+      (data.length > lineBytesMax ? "…" : "");
     this.#count += 1;
     this.#lines.push({ key: this.#count, time, taskId, isStderr, text });
   }

@@ -33,7 +33,7 @@ export function useLog(
       );
       clearTimeout(timer);
       if (closed.signal.aborted) return;
-      setError(`The log is interrupted; the console keeps trying.\n${why ?? ""}`);
+      setError(`The log cannot be read; the console keeps trying.\n${why ?? ""}`);
       timer = setTimeout(() => void follow(), retryMs);
     };
     const drawing = setInterval(() => {

@@ -1,6 +1,7 @@
 import "uplot/dist/uPlot.min.css";
 import "./metrics.css";
 import { useState } from "preact/hooks";
+import { formatMemory } from "../../cli/output/units.ts";
 import type { MetricsHistoryJson } from "../../rest/wire/metrics.ts";
 import { Card, Empty, Problem } from "../components/page.tsx";
 import { usePolled } from "../state/use-polled.ts";
@@ -8,8 +9,12 @@ import { Chart, type Unit } from "./chart.tsx";
 
 const powersOfTwo = Array.from({ length: 50 }, (_, exponent) => 2 ** exponent);
 const cores: Unit = { format: (value) => `${rounded(value * 100)}%`, top: 0.04 };
-const bytes: Unit = { format: bytesText, top: 2 ** 20, steps: powersOfTwo };
-const traffic: Unit = { format: (value) => `${bytesText(value)}/s`, top: 1024, steps: powersOfTwo };
+const bytes: Unit = { format: formatMemory, top: 2 ** 20, steps: powersOfTwo };
+const traffic: Unit = {
+  format: (value) => `${formatMemory(Math.round(value))}/s`,
+  top: 1024,
+  steps: powersOfTwo,
+};
 const rate: Unit = { format: (value) => `${rounded(value)}/s`, top: 1 };
 const count: Unit = { format: String, top: 2, steps: powersOfTwo };
 
@@ -76,10 +81,5 @@ export function Metrics({
 }
 
 function rounded(value: number): number {
-  return Number(value.toFixed(value < 100 ? 1 : 0));
-}
-
-function bytesText(value: number): string {
-  const power = Math.min(4, Math.floor(Math.log2(Math.max(1, value)) / 10));
-  return `${rounded(value / 1024 ** power)} ${["B", "KiB", "MiB", "GiB", "TiB"][power]}`;
+  return Number(value.toFixed(value < 10 ? 2 : 1));
 }

@@ -1,4 +1,4 @@
-import { elapsedInWords } from "../../base/elapsed.ts";
+import { formatAge } from "../../cli/output/units.ts";
 import type { ServiceJson } from "../../rest/wire/service.ts";
 import type { TaskJson } from "../../rest/wire/task.ts";
 import { type Cluster, nodeName } from "../state/cluster.ts";
@@ -43,5 +43,5 @@ export function taskRows({ ID, Spec }: ServiceJson, { tasks, nodes }: Cluster): 
 
 /** An RFC 3339 time as "3 minutes ago". */
 export function ago(time: string): string {
-  return `${elapsedInWords(Date.now() - Date.parse(time)).toLowerCase()} ago`;
+  return formatAge(Date.now() - Date.parse(time)).toLowerCase();
 }

@@ -31,6 +31,12 @@ describe("the console's log buffer", () => {
     });
   }
 
+  it("joins the parts of a raw line", () => {
+    const buffer = new LogBuffer(true);
+    buffer.push(line(1, `step 1${line(2, "0%")}`));
+    assert.equal(buffer.lines()[0]?.text, "step 10%");
+  });
+
   it("tells standard error from an error of the daemon", () => {
     const buffer = new LogBuffer(false);
     buffer.push(frame("stderr", line(1, "oops")));

@@ -75,7 +75,7 @@ function filesOf({ Secrets, Configs }: ContainerSpecJson, declare: Declare): obj
       target: unless(source, file?.Name),
       uid: unless("0", file?.UID),
       gid: unless("0", file?.GID),
-      mode: unless(0o444, file?.Mode),
+      mode: unless("0444", file && `0${file.Mode.toString(8)}`),
     });
     return options === undefined ? source : { source, ...options };
   };
