@@ -10,6 +10,13 @@ export function splitReference(text: string): [string, string] {
     : [text, "latest"];
 }
 
+/** Whether two references differ at most in naming the defaults, which are Docker Hub and the tag "latest". */
+export function isSameReference(a: string, b: string): boolean {
+  const short = (text: string) =>
+    text.replace(/^((index\.)?docker\.io\/)?(library\/)?/, "").replace(/:latest(?=@|$)/, "");
+  return short(a) === short(b);
+}
+
 /** Checks the form of `--platform`. The daemon knows which names exist. Throws INVALID_ARGUMENT. */
 export function checkPlatformFlag(platform: string | undefined): void {
   if (platform === undefined || /^[\w.-]+(\/[\w.-]+){0,2}$/.test(platform)) return;

@@ -1,5 +1,6 @@
 import type { ServiceJson, ServiceSpecJson } from "../../../rest/wire/service.ts";
 import { registryAuthHeaders } from "../../connection/registry-auth.ts";
+import { isSameReference } from "../../input/image-names.ts";
 import { pinImage } from "../../service/pin-image.ts";
 import type { Session } from "../../session.ts";
 import { imageLabel } from "../names.ts";
@@ -23,7 +24,7 @@ export async function resolveImages(
   const pinnedSpecs = new Map<string, ServiceSpecJson>();
   for (const spec of specs) {
     const current = services.find((service) => service.Spec.Name === spec.Name)?.Spec;
-    const image = spec.TaskTemplate.ContainerSpec?.Image ?? "";
+    const image = imageOf(spec);
     const isSame = current !== undefined && current.Labels[imageLabel] === image;
     if (when === "never" || (when === "changed" && isSame)) {
       resolved.push(isSame ? withImageOf(spec, current) : spec);
@@ -35,16 +36,22 @@ export async function resolveImages(
         ? await pinImage(session, spec, await registryAuthHeaders(image))
         : withImageOf(spec, earlier);
     pinnedSpecs.set(image, pinned);
-    const isUnresolved = pinned.TaskTemplate.ContainerSpec?.Image === image;
-    resolved.push(isUnresolved && isSame ? withImageOf(spec, current) : pinned);
+    // Docker spells the same image differently, and another spelling would replace all tasks.
+    const isKept =
+      isSame && (imageOf(pinned) === image || isSameReference(imageOf(pinned), imageOf(current)));
+    resolved.push(isKept ? withImageOf(spec, current) : pinned);
   }
   return resolved;
+}
+
+function imageOf({ TaskTemplate }: ServiceSpecJson): string {
+  return TaskTemplate.ContainerSpec?.Image ?? "";
 }
 
 // Pure: returns `spec` with the resolved image and its platforms of `source`.
 function withImageOf(spec: ServiceSpecJson, source: ServiceSpecJson): ServiceSpecJson {
   const { TaskTemplate } = spec;
-  const Image = source.TaskTemplate.ContainerSpec?.Image ?? "";
+  const Image = imageOf(source);
   const Platforms = source.TaskTemplate.Placement?.Platforms;
   return {
     ...spec,

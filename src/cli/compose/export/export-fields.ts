@@ -5,6 +5,7 @@ import type {
   ServiceSpecJson,
   UpdateConfigJson,
 } from "../../../rest/wire/service.ts";
+import { isSameReference } from "../../input/image-names.ts";
 import { imageLabel } from "../names.ts";
 import { compact, durationText, ownLabels, sizeText, unless } from "./export-values.ts";
 
@@ -12,7 +13,7 @@ import { compact, durationText, ownLabels, sizeText, unless } from "./export-val
 export function imageOf({ Labels, TaskTemplate }: ServiceSpecJson): string {
   const image = TaskTemplate.ContainerSpec?.Image ?? "";
   const named = Labels[imageLabel] ?? image;
-  return [named, `${named}:latest`].includes(image.replace(/@.*/, "")) ? named : image;
+  return isSameReference(named, image.replace(/@.*/, "")) ? named : image;
 }
 
 /** The compose fields for the settings of a container that refer to no other object. */
