@@ -11,7 +11,7 @@ import { serviceHealth } from "../state/health.ts";
 import { useCluster } from "../state/live.ts";
 import { TaskTerminal } from "../terminal/task-terminal.tsx";
 import { Autoscaling, ScaleButtons } from "./scaling.tsx";
-import { ago, taskRows } from "./task-rows.ts";
+import { ago, lastStarted, taskRows } from "./task-rows.ts";
 import { Tasks } from "./tasks.tsx";
 import { RollBack, UpdateProgress } from "./update.tsx";
 
@@ -66,9 +66,10 @@ function Service({ service, taskId, hasTerminal }: Props) {
     return () => clearInterval(timer);
   }, []);
   const rows = taskRows(service, useCluster());
-  const selected = rows.find(({ task }) => task.ID === taskId);
-  const path = selected ? `/tasks/${taskId}` : `/services/${ID}`;
-  const of = selected ? ` of ${selected.name} (${taskId.slice(0, 12)})` : "";
+  const named = rows.find(({ task }) => task.ID === taskId);
+  const selected = named && lastStarted(rows, named);
+  const path = selected ? `/tasks/${selected.task.ID}` : `/services/${ID}`;
+  const of = selected ? ` of ${selected.name} (${selected.task.ID.slice(0, 12)})` : "";
   const names = new Map((selected ? [selected] : rows).map(({ task, name }) => [task.ID, name]));
   const tty = (selected?.task.Spec ?? Spec.TaskTemplate).ContainerSpec?.TTY === true;
   const actions = (

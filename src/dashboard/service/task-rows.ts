@@ -36,9 +36,15 @@ export function taskRows({ ID, Spec }: ServiceJson, { tasks, nodes }: Cluster): 
     const older = rows[at + 1];
     // In a crash loop the newest task waits for its start, and only its predecessor has the reason.
     const inherited = isNewest && older?.name === row.name && older.task.Status.Err;
-    const problem = Err || (inherited ? `Previous task: ${inherited}` : "");
+    const problem = Err || (inherited ? `Previous task: ${inherited.replace(/^task: /, "")}` : "");
     return { ...row, isEarlier: !isNewest && State !== "running", problem };
   });
+}
+
+/** Pure: the task whose log tells about `row`. That is its predecessor while it waits for its start. */
+export function lastStarted(rows: readonly TaskRow[], row: TaskRow): TaskRow {
+  const older = rows[rows.indexOf(row) + 1];
+  return row.task.DesiredState === "ready" && older?.name === row.name ? older : row;
 }
 
 /** An RFC 3339 time as "3 minutes ago". */

@@ -30,7 +30,12 @@ export function nodeHealth({ Status, Spec, ManagerStatus }: NodeJson): Health {
   return { tone: "good", text };
 }
 
-export function serviceHealth({ ServiceStatus, UpdateStatus, JobStatus }: ServiceJson): Health {
+export function serviceHealth({
+  Spec,
+  ServiceStatus,
+  UpdateStatus,
+  JobStatus,
+}: ServiceJson): Health {
   const { RunningTasks = 0, DesiredTasks = 0 } = ServiceStatus ?? {};
   const update = UpdateStatus?.State;
   if (update === "paused") return { tone: "bad", text: "update paused" };
@@ -40,6 +45,8 @@ export function serviceHealth({ ServiceStatus, UpdateStatus, JobStatus }: Servic
   if (JobStatus !== undefined) {
     return RunningTasks > 0 ? { tone: "good", text: "running" } : { tone: "idle", text: "idle" };
   }
+  // The API does not count the tasks of a global service while they wait for a restart.
+  if (DesiredTasks === 0 && Spec.Mode.Global) return { tone: "busy", text: "no running tasks" };
   if (DesiredTasks === 0) return { tone: "idle", text: "stopped" };
   if (RunningTasks >= DesiredTasks) return { tone: "good", text: "running" };
   return RunningTasks === 0 ? { tone: "bad", text: "down" } : { tone: "busy", text: "degraded" };

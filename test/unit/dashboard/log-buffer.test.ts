@@ -33,7 +33,7 @@ describe("the console's log buffer", () => {
 
   it("joins the parts of a raw line", () => {
     const buffer = new LogBuffer(true);
-    buffer.push(line(1, `step 1${line(2, "0%")}`));
+    buffer.push(line(1, `step 1${line(2, "0%")}`.trimEnd()));
     assert.equal(buffer.lines()[0]?.text, "step 10%");
   });
 

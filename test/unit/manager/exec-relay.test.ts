@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { setMaxListeners } from "node:events";
 import type { ExecCommand, ExecCommandInput } from "../../../src/gen/skep/ExecCommand.ts";
 import type { ExecOutput } from "../../../src/gen/skep/ExecOutput.ts";
 import { ExecRelay } from "../../../src/manager/exec/exec-relay.ts";
@@ -17,7 +18,8 @@ function started(task = aTask({ status: { state: "RUNNING" } })) {
   const relay = new ExecRelay({ ...memory, random: seededRandom(1) }, () => {});
   const [caller, node] = [new AbortController(), new AbortController()];
   const sink = { write: async () => {} };
-  const ran = relay.run(codec.decode(codec.encode({ taskId: task.id })), sink, caller.signal);
+  const run = () => relay.run(codec.decode(codec.encode({ taskId: task.id })), sink, caller.signal);
+  const ran = run();
   const [execId = ""] = relay.offersFor("node1").execIds ?? [];
   const take = (nodeId: string) => relay.take(nodeId, execId, sink, node.signal);
   const publish = async (nodeId: string) => {
@@ -25,7 +27,7 @@ function started(task = aTask({ status: { state: "RUNNING" } })) {
     await outputs.push({ execId, pid: 1, error: "", stdout: Buffer.of(), stderr: Buffer.of() });
     await relay.output(nodeId, outputs);
   };
-  return { relay, clock: memory.clock, caller, node, ran, take, publish };
+  return { relay, clock: memory.clock, caller, node, run, ran, take, publish };
 }
 
 describe("the relay of commands in tasks", () => {
@@ -64,6 +66,13 @@ describe("the relay of commands in tasks", () => {
     const { relay, clock, ran } = started();
     await Promise.all([assert.rejects(ran, /node1 does not answer/), clock.advance(15_000)]);
     assert.deepEqual(relay.offersFor("node1"), {});
+  });
+
+  it("refuses more than 256 commands at a time", async () => {
+    const { run, caller } = started();
+    setMaxListeners(256, caller.signal);
+    for (let count = 1; count < 256; count += 1) void run();
+    await assert.rejects(run(), /256 commands/);
   });
 
   it("refuses tasks that have ended, and standalone containers", async () => {

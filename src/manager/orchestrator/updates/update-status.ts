@@ -11,7 +11,7 @@ import { specVersionOf } from "../task-facts.ts";
 //   UPDATING -> UPDATE_PAUSED | ROLLBACK_STARTED   too many tasks failed
 //   ROLLBACK_STARTED -> ROLLBACK_COMPLETED | ROLLBACK_PAUSED
 
-/** Whether the update is paused until the spec changes. */
+/** Whether the update is paused until the spec changes or a user resumes it. */
 export function isPaused(service: Service): boolean {
   const state = service.updateStatus?.state;
   return state === "UPDATE_PAUSED" || state === "ROLLBACK_PAUSED";

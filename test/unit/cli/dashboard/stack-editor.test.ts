@@ -45,6 +45,7 @@ describe("a draft of the stack editor", () => {
   });
 
   it("must be well-formed", () => {
+    assert.throws(() => read("#".repeat(2 ** 20 + 1)), /larger than 1 MiB/);
     assert.throws(() => parseDraft(null), /"name" of the request/);
     assert.throws(() => read("", { name: "my shop" }), /cannot be the name of a stack/);
   });
