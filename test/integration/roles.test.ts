@@ -1,182 +1,131 @@
 import assert from "node:assert/strict";
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
-import type { AuditEntry } from "../../src/rest/access/audit.ts";
-import { runAsClient, startSshd } from "../support/remote-access.ts";
-import { TestDaemon } from "../support/test-daemon.ts";
-import { createHosts, type TestHost, type TestNetwork } from "../support/test-hosts.ts";
-import { buildTestImage } from "../support/test-image.ts";
+import type { NodeJson } from "../../src/rest/wire/node.ts";
+import {
+  failed,
+  getJson,
+  nodeIdOf,
+  nodesOf,
+  pidsOf,
+  skep,
+  TestCluster,
+} from "../support/test-cluster.ts";
+import type { TestDaemon } from "../support/test-daemon.ts";
 import { until } from "../support/until.ts";
+import { webImage } from "../support/web-image.ts";
 
-const accessFile = "alice: admin\nbob: read\nci: deploy=shop\ndana: deploy=blog\n";
-const compose = `
-version: "3.8"
-services:
-  web:
-    image: skep-test
-    command: sh -c 'cat /run/secrets/key; exec sleep 600'
-    stop_signal: SIGKILL
-    ports: ["80"]
-    volumes: ["web_data:/data"]
-    secrets: [key]
-    configs: [page]
-volumes: { web_data: {} }
-secrets: { key: { file: key.txt } }
-configs: { page: { file: key.txt } }`;
-const tls = (user: string) =>
-  `export DOCKER_HOST=$TCP DOCKER_TLS_VERIFY=1 DOCKER_CERT_PATH=${user}`;
-/** The key's forced command names dana. */
-const ssh = "export DOCKER_HOST=$SSH";
-
-describe("roles with real clients", function () {
-  this.timeout(180_000);
-  let network: TestNetwork;
-  let laptop: TestHost;
-  let daemon: TestDaemon;
+describe("roles and availability of nodes", function () {
+  this.timeout(60_000);
+  let cluster: TestCluster;
+  let worker: TestDaemon;
+  let workerId = "";
 
   before(async () => {
-    network = await createHosts(2);
-    const server = must(network.hosts[0], "the server");
-    laptop = must(network.hosts[1], "the client");
-    mkdirSync(laptop.stateDir, { recursive: true });
-    const files = {
-      access: accessFile,
-      "c.yml": compose,
-      "key.txt": "hunter2\n",
-      "image.tar": await buildTestImage(),
-    };
-    for (const [name, content] of Object.entries(files))
-      writeFileSync(at(name), content, { mode: 0o600 });
-    daemon = new TestDaemon(server, "skepd", [
-      ...["-H", `tcp://${server.ip}:2376`, "--tlsverify", `--tlscacert=${at("tls/ca.pem")}`],
-      ...[`--tlscert=${at("tls/server.pem")}`, `--tlskey=${at("tls/server-key.pem")}`],
-      ...[`--access-file=${at("access")}`, `--audit-log=${at("audit")}`],
-    ]);
-    await succeeds(
-      `skep access server-cert --dir tls ${server.ip}`,
-      ...["alice", "bob", "ci"].map((user) => `skep access client-cert --dir tls ${user}`),
-    );
-    await Promise.all([daemon.start(), startSshd(daemon, laptop.stateDir, "dana")]);
-    await succeeds(
-      tls("alice"),
-      "skep load -i image.tar",
-      `skep swarm init --advertise-addr ${server.ip}`,
-    );
+    cluster = await TestCluster.create({ managers: 1, workers: 2, images: [webImage("1")] });
+    worker = must(cluster.workers[0], "a worker");
+    workerId = await nodeIdOf(worker);
+    const create = "service create -d --name web --replicas 6 --no-healthcheck skep-web:1";
+    await skep(cluster.first, ...create.split(" "));
+    await cluster.converged("web", 6);
   });
 
-  after(() => network?.destroy());
+  after(async function () {
+    this.timeout(30_000);
+    await cluster?.destroy();
+  });
 
-  for (const [cli, login, stack] of [
-    ["docker", tls("ci"), "shop"],
-    ["skep", ssh, "blog"],
-  ] as const) {
-    it(`lets a deployer manage a stack with ${cli}`, async () => {
-      const [deploy, web] = [`${cli} stack deploy -c c.yml ${stack}`, `${stack}_web`];
-      assert.match(await sh(login, `skep stack deploy --dry-run -c c.yml ${stack}`), /1 new task/);
-      await succeeds(login, deploy, deploy);
-      await until("the task's log", 90_000, async () =>
-        (await sh(login, `${cli} service logs ${web}`)).includes("hunter2"),
-      );
-      await succeeds(
-        login,
-        `${cli} stack ps ${stack}`,
-        `${cli} service scale -d ${web}=0`,
-        `${cli} service update -d --env-add PASSWORD=hunter2 ${web}`,
-        `${cli} service rollback -d ${web}`,
-      );
-      assert.match(
-        await sh(login, `${cli} service update -d --mount-add type=bind,src=$HOME,dst=/h ${web}`),
-        /lacks the right "admin", which is needed to use a bind mount/,
-      );
+  async function node(id: string, by = cluster.first): Promise<NodeJson | undefined> {
+    return (await nodesOf(by)).find(({ ID }) => ID === id);
+  }
+
+  it("promotes a worker to a working manager", async () => {
+    const before = pidsOf(await cluster.containersOf("web"));
+    await skep(cluster.first, "node", "promote", workerId);
+    await until("a second reachable manager", 15_000, async () => {
+      return (await node(workerId))?.ManagerStatus?.Reachability === "reachable";
     });
-  }
-
-  it("keeps deployers apart", async () => {
-    assert.match(await sh(ssh, "docker stack rm shop"), /dana lacks the right "deploy=shop"/);
-    assert.match(
-      await sh(tls("ci"), "docker service update -d --secret-add blog_key shop_web"),
-      /ci lacks the right "secret=blog_key"/,
-    );
-    assert.doesNotMatch(await succeeds(tls("ci"), "docker node ps"), /blog/);
+    await until("it answers as a manager", 10_000, async () => {
+      const answer = await worker.api("GET", "/nodes").catch(() => undefined);
+      return answer?.status === 200 && (answer.body as NodeJson[]).length === 3;
+    });
+    assert.equal((await skep(worker, "service", "scale", "-d", "web=6")).includes("web"), true);
+    assert.deepEqual(pidsOf(await cluster.containersOf("web")), before, "its tasks ran on");
   });
 
-  it("lets a reader look, but not change or join", async () => {
-    const seen = await succeeds(
-      tls("bob"),
-      "skep access whoami",
-      "docker stack ls",
-      "docker info -f '{{json .}}'",
-    );
-    assert.match(seen, /bob \(tls\): read.*blog.*shop/s);
-    assert.doesNotMatch(seen, /SWMTKN/);
-    for (const command of ["swarm join-token manager", "service scale -d shop_web=3"]) {
-      assert.match(await sh(tls("bob"), `docker ${command}`), /bob lacks the right/);
-    }
+  it("transfers the leadership when the leader is demoted, and can promote it again", async () => {
+    const firstId = await nodeIdOf(cluster.first);
+    await skep(worker, "node", "promote", await nodeIdOf(must(cluster.workers[1], "a worker")));
+    await until("three reachable managers", 15_000, async () => {
+      const nodes = await nodesOf(worker);
+      return nodes.filter((n) => n.ManagerStatus?.Reachability === "reachable").length === 3;
+    });
+    assert.equal((await node(firstId))?.ManagerStatus?.Leader, true);
+    await skep(worker, "node", "demote", firstId);
+    await until("another leader", 15_000, async () => {
+      const nodes = await nodesOf(worker).catch(() => []);
+      const old = nodes.find(({ ID }) => ID === firstId);
+      const leads = nodes.some(({ ManagerStatus }) => ManagerStatus?.Leader === true);
+      return leads && old?.Spec.Role === "worker" && old.ManagerStatus === undefined;
+    });
+    await until("the old leader is a worker", 15_000, async () => {
+      return (await cluster.first.api("GET", "/nodes")).status === 503;
+    });
+    await skep(worker, "node", "promote", firstId);
+    await until("it is a manager again", 20_000, async () => {
+      return (await node(firstId, worker))?.ManagerStatus?.Reachability === "reachable";
+    });
+    await until("it answers", 10_000, async () => {
+      return (await cluster.first.api("GET", "/nodes").catch(() => undefined))?.status === 200;
+    });
   });
 
-  it("gives a connection no second user", async () => {
-    for (const login of [ssh, tls("bob")]) {
-      assert.match(
-        await sh(login, "skep system dial-stdio --user alice"),
-        /does not accept --user/,
-      );
-    }
-  });
-
-  it("lets deployers remove their stacks", async () => {
+  it("demotes a manager, which continues as a worker", async () => {
+    await skep(cluster.first, "node", "demote", workerId);
+    await until("a worker again", 15_000, async () => {
+      const found = await node(workerId).catch(() => undefined);
+      return found?.Spec.Role === "worker" && found.ManagerStatus === undefined;
+    });
+    await until("it answers as a worker", 15_000, async () => {
+      return (await worker.api("GET", "/nodes")).status === 503;
+    });
     await until(
-      "the end of the tasks",
-      90_000,
-      async () => JSON.stringify((await daemon.api("GET", "/containers/json")).body) === "[]",
+      "it is ready",
+      10_000,
+      async () => (await node(workerId))?.Status.State === "ready",
     );
-    await succeeds(tls("ci"), "docker stack rm shop");
-    await succeeds(ssh, "skep stack rm blog");
-    assert.deepEqual((await daemon.api("GET", "/secrets")).body, []);
+    await cluster.converged("web", 6);
   });
 
-  it("takes access away without a restart, also from an open stream", async () => {
-    writeFileSync(at("events"), "");
-    const following = sh(tls("bob"), "docker events --since 1h >events");
-    await until("the first events", 60_000, async () => readFileSync(at("events")).length > 0);
-    writeFileSync(at("access"), "alice: admin");
-    await following;
-    assert.match(await sh(tls("bob"), "docker ps"), /does not list this name/);
-    writeFileSync(at("access"), "alice admin");
-    assert.match(await sh(tls("alice"), "skep ps"), /access:1: write a name, a colon/);
-    assert.equal((await daemon.api("GET", "/swarm")).status, 200);
+  it("drains a node, and uses it again when it is active", async () => {
+    await skep(cluster.first, "node", "update", "--availability", "drain", workerId);
+    await until("no container on the drained node", 30_000, async () => {
+      return (await cluster.containersOf("web", [worker])).length === 0;
+    });
+    await cluster.converged("web", 6);
+    await skep(cluster.first, "node", "update", "--availability", "active", workerId);
+    await skep(cluster.first, "service", "scale", "-d", "web=9");
+    const tasks = await cluster.converged("web", 9);
+    assert.equal(tasks.filter(({ NodeID }) => NodeID === workerId).length, 3);
   });
 
-  it("has recorded who did what from where, and no secrets", () => {
-    const text = readFileSync(at("audit"), "utf8");
-    assert.doesNotMatch(text, /hunter2|aHVudGVy|SWMTKN/);
-    const lines = text
-      .trim()
-      .split("\n")
-      .map((line) => {
-        const { user, via, from, action, name = "-", outcome }: AuditEntry = JSON.parse(line);
-        return [user, via, from, action.replace(/\w{25}/, "ID"), name, outcome].join(" ");
-      });
-    for (const want of [
-      `ci tls ${laptop.ip} POST /services/create shop_web done`,
-      `dana ssh ${laptop.ip} DELETE /secrets/ID blog_key done`,
-      `bob tls ${laptop.ip} POST /services/ID/update shop_web refused`,
-      "uid=0 socket local GET /swarm - done",
-    ])
-      assert.ok(lines.includes(want), `${want} is not in:\n${lines.join("\n")}`);
+  it("removes a node that has left, and accepts it again as a new node", async () => {
+    const refused = failed("node rm", await cluster.first.skep("node", "rm", workerId));
+    assert.match(refused, /is not down and can't be removed/);
+    await skep(worker, "swarm", "leave");
+    const info = await getJson<{ Swarm: { LocalNodeState: string } }>(worker, "/info");
+    assert.equal(info.Swarm.LocalNodeState, "inactive");
+    await until(
+      "the node is down",
+      20_000,
+      async () => (await node(workerId))?.Status.State === "down",
+    );
+    await cluster.converged("web", 9);
+    await skep(cluster.first, "node", "rm", workerId);
+    assert.equal(await node(workerId), undefined);
+    const token = (await skep(cluster.first, "swarm", "join-token", "-q", "worker")).trim();
+    await skep(worker, "swarm", "join", "--token", token, `${cluster.first.host.ip}:2377`);
+    const id = await nodeIdOf(worker);
+    assert.notEqual(id, workerId);
+    await until("it is ready", 10_000, async () => (await node(id))?.Status.State === "ready");
   });
-
-  function at(name: string): string {
-    return join(laptop.stateDir, name);
-  }
-
-  function sh(...commands: string[]): Promise<string> {
-    return runAsClient(laptop, daemon, commands.join(" && "));
-  }
-
-  async function succeeds(...commands: string[]): Promise<string> {
-    const output = await sh(...commands);
-    assert.match(output, /exit 0$/);
-    return output;
-  }
 });
