@@ -104,8 +104,13 @@ export class RestServer {
 
   async #onRequest(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const disconnected = new AbortController();
-    response.on("close", () => disconnected.abort(clientDisconnected()));
-    response.on("error", () => disconnected.abort(clientDisconnected()));
+    const onEnd = (): void => disconnected.abort(clientDisconnected());
+    response.on("close", onEnd).on("error", onEnd);
+    // A pipelined response has no socket until its turn, and Node does not close it if the client leaves before.
+    if (response.socket === null) {
+      const socket = request.socket.setMaxListeners(0).once("close", onEnd);
+      response.once("close", () => socket.off("close", onEnd));
+    }
     const signal = anySignal(disconnected.signal, this.#stopping.signal);
     try {
       const reply =

@@ -63,6 +63,20 @@ describe("limits of the API", () => {
     await closed;
   });
 
+  it("ends pipelined requests when their client leaves", async () => {
+    const signals: AbortSignal[] = [];
+    const handle = bench.app.handle.bind(bench.app);
+    bench.app.handle = (request) => {
+      signals.push(request.signal);
+      return handle(request);
+    };
+    client.write("GET /events HTTP/1.1\r\nHost: x\r\n\r\n".repeat(3));
+    await until("all requests have arrived", 10_000, () => signals.length === 3);
+    assert.ok(signals.every(({ aborted }) => !aborted));
+    client.destroy();
+    await until("all requests have ended", 10_000, () => signals.every(({ aborted }) => aborted));
+  });
+
   it("accepts a long URL, and explains the error for one that is too long", async () => {
     const filters = (count: number): string =>
       encodeURIComponent(
