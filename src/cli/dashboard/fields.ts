@@ -1,9 +1,5 @@
+import { field } from "../../base/json-field.ts";
 import { ApiError } from "../connection/client.ts";
-
-/** A field of a parsed request; undefined if the request is no object. */
-export function field(body: unknown, name: string): unknown {
-  return typeof body === "object" && body !== null ? Reflect.get(body, name) : undefined;
-}
 
 /** Throws an ApiError unless the field is a string. */
 export function textField(body: unknown, name: string): string {

@@ -1,6 +1,6 @@
 import { isIP } from "node:net";
 import { ClusterError } from "../../base/errors.ts";
-import { parseSize } from "../../model/containers/log-config.ts";
+import { readPositiveBytes } from "../../base/size.ts";
 
 /** The INVALID_ARGUMENT error that names the option and what its value must be. */
 export function badOption(name: string, text: string, wanted: string): ClusterError {
@@ -9,7 +9,7 @@ export function badOption(name: string, text: string, wanted: string): ClusterEr
 
 /** The bytes of an option that is a size. Throws INVALID_ARGUMENT. */
 export function checkedSize(name: string, text: string): number {
-  const bytes = parseSize(text);
+  const bytes = readPositiveBytes(text);
   if (bytes === undefined) throw badOption(name, text, "a positive size such as 500MB or 20GB");
   return bytes;
 }

@@ -1,5 +1,6 @@
 import { get as httpGet, type IncomingMessage } from "node:http";
 import { get as httpsGet } from "node:https";
+import { field } from "../../base/json-field.ts";
 
 /** Enough for one series with many labels. A longer response fails the query. */
 const responseBytesMax = 64 * 1024;
@@ -59,10 +60,6 @@ function sampleValue(sample: unknown): number {
     typeof text === "string" ? Number.parseFloat(text.replace("Inf", "Infinity")) : Number.NaN;
   if (Number.isFinite(value) && value >= 0) return value;
   throw new Error(`it returns ${value} instead of a finite number of at least 0`);
-}
-
-function field(value: unknown, name: string): unknown {
-  return typeof value === "object" && value !== null ? Reflect.get(value, name) : undefined;
 }
 
 function parseJson(text: string): unknown {

@@ -1,4 +1,5 @@
 import { ClusterError } from "../../base/errors.ts";
+import { readPositiveBytes } from "../../base/size.ts";
 import { Template } from "../../base/template/template.ts";
 import { syslogOptionNames, syslogSettings } from "./syslog-settings.ts";
 
@@ -57,7 +58,7 @@ export function checkLogConfig(config: LogConfig): void {
   for (const [name, value] of Object.entries(options)) {
     if (!known.includes(name)) throw invalid(`unknown log opt '${name}' for ${driver} log driver`);
     // Docker's manual gives -1 as the default of max-size.
-    if (name.endsWith("-size") && value !== "-1" && parseSize(value) === undefined) {
+    if (name.endsWith("-size") && value !== "-1" && readPositiveBytes(value) === undefined) {
       throw invalid(`log opt ${name}: "${value}" is not a size such as 20k or 10m`);
     }
     if (name.endsWith("max-file") && parseCount(value) === undefined) {
@@ -70,7 +71,7 @@ export function checkLogConfig(config: LogConfig): void {
 
 /** Wrong values count as absent, because services may have any options. */
 export function logLimits({ driver, options }: LogConfig): LogLimits {
-  const size = parseSize(options["max-size"] ?? options["cache-max-size"] ?? "");
+  const size = readPositiveBytes(options["max-size"] ?? options["cache-max-size"] ?? "");
   const count = parseCount(options["max-file"] ?? options["cache-max-file"] ?? "");
   const isSingle = driver === "none" || (driver === "json-file" && size !== undefined);
   return { fileBytes: size ?? defaultFileBytes, files: count ?? (isSingle ? 1 : 5) };
@@ -90,14 +91,6 @@ export function logTag(
   };
   const tag = new Template(options["tag"] || "{{.ID}}").render(fields);
   return tag.slice(0, tagLengthMax).replace(/\p{Cc}/gu, " ");
-}
-
-/** The bytes of a positive size such as "20k" or "1.5GB"; undefined for any other text. */
-export function parseSize(text: string): number | undefined {
-  const [, digits, unit = " "] =
-    /^(\d{1,15}(?:\.\d+)?) ?(?:([kmgt])i?)?b?$/.exec(text.toLowerCase()) ?? [];
-  const bytes = Math.floor(Number(digits) * 1024 ** " kmgt".indexOf(unit));
-  return bytes > 0 && Number.isSafeInteger(bytes) ? bytes : undefined;
 }
 
 function parseCount(text: string): number | undefined {

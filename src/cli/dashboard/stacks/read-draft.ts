@@ -1,6 +1,7 @@
 import { basename, relative } from "node:path";
 import { decodeText } from "../../../base/decode-text.ts";
 import { ClusterError } from "../../../base/errors.ts";
+import { field } from "../../../base/json-field.ts";
 import type {
   StackDraftJson,
   StackPreviewJson,
@@ -11,7 +12,7 @@ import { type Problem, problemLine } from "../../compose/problems.ts";
 import { readStack, type StackFiles } from "../../compose/read-stack.ts";
 import type { StackModel } from "../../compose/stack-model.ts";
 import { checkFileSize } from "../../input/flag-file.ts";
-import { field, textField } from "../fields.ts";
+import { textField } from "../fields.ts";
 
 const root = "/<editor>";
 /** The imaginary folder of the editor's text. It is deep, so that paths with ".." stay recognizable as relative. */

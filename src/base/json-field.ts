@@ -1,0 +1,4 @@
+/** A field of parsed JSON whose shape is not known; undefined if `value` is not an object. */
+export function field(value: unknown, name: string): unknown {
+  return typeof value === "object" && value !== null ? Reflect.get(value, name) : undefined;
+}
