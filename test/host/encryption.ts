@@ -34,6 +34,7 @@ export function checkEncryption(hosts: () => Hosts): void {
       ${join}
       ${askSecond}`);
     assert.match(device, /^ +tun /m);
+    assert.doesNotMatch(await debian12.run("journalctl -u skepd -o cat"), /cannot tune/);
     await Promise.all([
       debian12.run(`set -e
         ${leave}

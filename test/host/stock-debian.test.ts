@@ -10,6 +10,7 @@ import { checkIpv6 } from "./ipv6.ts";
 import { checkRemoval, checkUnpacking, checkUpgrade } from "./package.ts";
 import { checkReboot } from "./reboot.ts";
 import { checkRouting } from "./routing.ts";
+import { checkSteering } from "./steering.ts";
 
 // Starting the machines and a cluster takes a minute, so each part uses the state that the previous part left.
 describe("Skep as it is installed on stock Debian 12 and 13", function () {
@@ -43,6 +44,7 @@ describe("Skep as it is installed on stock Debian 12 and 13", function () {
 
   describe("in a new cluster", () => {
     checkFiveMinutes(theHosts);
+    checkSteering(theHosts);
     checkRouting(theHosts);
     checkEncryption(theHosts);
     checkFirewalls(theHosts);
