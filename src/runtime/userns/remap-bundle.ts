@@ -107,10 +107,17 @@ async function remappedOverlay(
         option.startsWith(`${name}=`) ? option.slice(name.length + 1).split(":") : [],
       )
       .map((path) => resolve(remap.layersFolder, path));
-  const layers: string[] = [];
-  for (const path of pathsOf("lowerdir")) layers.push(await remapped(path, map, remap));
-  const target = await mkdtemp(join(remap.folder, "overlay"));
   const [upper] = pathsOf("upperdir");
+  // With many layers, containers/storage mounts file descriptors. It lists the paths beside the upper folder.
+  const lowers =
+    upper !== undefined && options.some((option) => /^lowerdir=\d+:/.test(option))
+      ? (await readFile(join(dirname(upper), "lower"), "utf8"))
+          .split(":")
+          .map((path) => join(remap.layersFolder, path))
+      : pathsOf("lowerdir");
+  const layers: string[] = [];
+  for (const path of lowers) layers.push(await remapped(path, map, remap));
+  const target = await mkdtemp(join(remap.folder, "overlay"));
   if (upper === undefined) mountOverlay(layers, target);
   else {
     const work = await mkdtemp(join(dirname(upper), "work"));

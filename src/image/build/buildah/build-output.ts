@@ -70,6 +70,10 @@ export class BuildOutput {
     if (step !== null) return this.#begin(step);
     // Buildah 1.28 complains about the arguments that it has added itself for a platform.
     if (/^\[Warning\].*consumed: \[(TARGET\w+ ?)+\]$/.test(line)) return "";
+    const refusal = /^error running container: from \S+ creating container for \[.*\]: (.*)/.exec(
+      line,
+    );
+    if (refusal !== null) return `${refusal[1]}\n`;
     if (line.startsWith("--> Using cache ")) return this.#isHidden ? "" : " ---> Using cache\n";
     // Buildah's messages follow the output of a program directly, also when that has not ended its line.
     const [, before = "", id, error] =
