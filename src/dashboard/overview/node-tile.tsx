@@ -1,4 +1,4 @@
-import { useMemo } from "preact/hooks";
+import { useMemo, useRef } from "preact/hooks";
 import type { UsageJson } from "../../rest/wire/metrics.ts";
 import type { NodeJson } from "../../rest/wire/node.ts";
 import { Status } from "../components/status.tsx";
@@ -11,6 +11,8 @@ import { type Cell, groupBy } from "./placement.ts";
 
 /** Further tasks of a node are only counted. Those that do not run are drawn first. */
 const cellsMax = 250;
+/** A dense tile keeps room for this many tasks that have left, so that the grid does not jump during updates. */
+const sparesMax = 4;
 
 interface Props {
   /** Undefined for the tile of the tasks that wait for a node. */
@@ -46,6 +48,9 @@ function Tasks({ cells, dense }: Pick<Props, "cells" | "dense">) {
     cells.length > cellsMax
       ? cells.toSorted((a, b) => rank(a) - rank(b)).slice(0, cellsMax)
       : cells;
+  const room = useRef(0);
+  room.current = Math.min(Math.max(room.current, shown.length), shown.length + sparesMax);
+  const spares = Array.from({ length: dense ? room.current - shown.length : 0 }, (_, at) => at);
   const groups = groupBy(shown, ({ service }) => (dense ? "" : service.Spec.Name));
   return (
     <div class="tile-tasks muted">
@@ -63,6 +68,9 @@ function Tasks({ cells, dense }: Pick<Props, "cells" | "dense">) {
             >
               <span class="mark" data-slot={cell.task.Slot} />
             </a>
+          ))}
+          {spares.map((at) => (
+            <div key={at} class="spare" />
           ))}
         </div>
       ))}
