@@ -1,9 +1,10 @@
+import { plainText } from "./plain-text.ts";
+
 /** Older lines are dropped. */
 export const linesMax = 2000;
 /** Longer lines are cut. */
 const lineBytesMax = 4096;
 const headerBytes = 8;
-const colours = new RegExp(`${String.fromCharCode(27)}\\[[0-9;?]*[a-zA-Z]`, "g");
 /** Without frames, a line that was written in parts has the time and the details before each part. */
 const innerPrefix = /\d{4}-[\d:.T-]{24}Z com\.docker\.swarm\.\S+ /g;
 
@@ -22,6 +23,8 @@ export class LogBuffer {
   error: string | undefined;
   readonly #isFramed: boolean;
   readonly #decoder = new TextDecoder();
+  /** The lines whose end has not arrived, by task and stream. */
+  readonly #unfinished = new Map<string, { readonly line: LogLine; readonly raw: string }>();
   #lines: LogLine[] = [];
   #rest: Uint8Array = new Uint8Array();
   #count = 0;
@@ -49,6 +52,9 @@ export class LogBuffer {
     this.#lines = this.#lines
       .sort((a, b) => (a.time < b.time ? -1 : Number(a.time > b.time)))
       .slice(-linesMax);
+    for (const [source, { line }] of this.#unfinished) {
+      if (!this.#lines.includes(line)) this.#unfinished.delete(source);
+    }
   }
 
   #takeFrames(bytes: Uint8Array): Uint8Array {
@@ -75,13 +81,27 @@ export class LogBuffer {
   }
 
   #add(data: Uint8Array, isStderr: boolean): void {
-    const line = this.#decoder.decode(data.subarray(0, lineBytesMax));
-    const [, time = "", taskId = "", rest = line] =
-      /^(\S+) \S*task\.id=(\w+)\S* (.*)/s.exec(line) ?? [];
-    const text =
-      rest.replace(colours, "").replace(innerPrefix, "").trimEnd() +
-      (data.length > lineBytesMax ? "…" : "");
+    const part = this.#decoder.decode(data.subarray(0, lineBytesMax));
+    const [, time = "", taskId = "", rest = part] =
+      /^(\S+) \S*task\.id=(\w+)\S* (.*)/s.exec(part) ?? [];
+    const source = `${taskId} ${isStderr}`;
+    const start = this.#unfinished.get(source);
+    const raw = joined(start?.raw ?? "", rest.replace(innerPrefix, ""), data.length > lineBytesMax);
     this.#count += 1;
-    this.#lines.push({ key: this.#count, time, taskId, isStderr, text });
+    const line = { key: this.#count, time, taskId, isStderr, text: plainText(raw) };
+    if (start !== undefined) this.#lines.splice(this.#lines.lastIndexOf(start.line), 1);
+    this.#lines.push(line);
+    if (this.#isFramed && data.at(-1) !== 10) this.#unfinished.set(source, { line, raw });
+    else this.#unfinished.delete(source);
   }
+}
+
+// The null character, which is not shown, tells this mark from an ellipsis that the program wrote.
+const cutMark = "…\0";
+
+function joined(start: string, part: string, isPartCut: boolean): string {
+  if (start.endsWith(cutMark) && !/\r./.test(part)) return start;
+  // A progress bar would reach the limit unless its overwritten states were dropped.
+  const text = (start + part).split("\r").slice(-3).join("\r");
+  return isPartCut || text.length > lineBytesMax ? text.slice(0, lineBytesMax) + cutMark : text;
 }

@@ -31,6 +31,29 @@ describe("the console's log buffer", () => {
     });
   }
 
+  const bar = Array.from({ length: 101 }, (_, percent) => `\r${"#".repeat(60)} ${percent}%`);
+  for (const { name, given, want } of [
+    { name: "drops the reset of tput", given: ["\x1b[38:5:1ma\x1b(B\x1b[m\tb"], want: /^a\tb$/ },
+    {
+      name: "drops titles and the targets of links",
+      given: ["\x1b]0;title\x07see \x1b]8;;file:///a\x1b\\this\x1b]8;;\x1b\\"],
+      want: /^see this$/,
+    },
+    { name: "joins the frames of a line", given: ["Starting… ", "done"], want: /^Starting… done$/ },
+    { name: "shows the last state of a progress bar", given: bar, want: /^#{60} 100%$/ },
+    { name: "cuts a line of several frames once", given: ["x".repeat(8192), "y"], want: /^x+…$/ },
+  ]) {
+    it(name, () => {
+      const buffer = new LogBuffer(false);
+      for (const part of given) buffer.push(frame("stdout", line(1, part).subarray(0, -2)));
+      buffer.push(frame("stderr", line(2, "other")));
+      for (const text of ["", "next"]) buffer.push(frame("stdout", line(3, text)));
+      const [other, text = "", ...rest] = buffer.lines().map((each) => each.text);
+      assert.match(text, want);
+      assert.deepEqual([other, ...rest], ["other", "next"]);
+    });
+  }
+
   it("joins the parts of a raw line", () => {
     const buffer = new LogBuffer(true);
     buffer.push(line(1, `step 1${line(2, "0%")}`.trimEnd()));

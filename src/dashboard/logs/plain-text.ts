@@ -1,0 +1,10 @@
+const esc = "\x1b";
+const bell = "\x07";
+/** The sequences of ECMA-48: CSI for colours and the cursor, OSC for titles and links, and the short ones. */
+const sequences = new RegExp(`${esc}(\\[[0-?]*[ -/]*[@-~]|\\][^${bell}${esc}]*|[ -/]*[0-~])`, "g");
+
+/** Pure: a line without escape sequences and control characters. Of a progress bar, the last state remains. */
+export function plainText(line: string): string {
+  const text = line.replace(sequences, "").trimEnd();
+  return text.slice(text.lastIndexOf("\r") + 1).replace(/[^\P{Cc}\t\n]/gu, "");
+}
