@@ -1,6 +1,7 @@
 import type { Argument, Command, Option } from "commander";
 import { contextsPath, defaultContext, readContexts } from "../connection/contexts.ts";
 import type { Session } from "../session.ts";
+import { sortKeys } from "../top/selection.ts";
 
 /** A possible completion of the word at the cursor. */
 export interface Candidate {
@@ -72,6 +73,7 @@ const flagValues: Readonly<Record<string, string | readonly string[]>> = {
   "--schedule-overlap": ["skip", "queue", "replace"],
   "--log-driver": ["json-file", "local", "journald", "syslog", "none"],
   "--template-driver": ["golang"],
+  "--sort": sortKeys,
   "--format": ["table", "json"],
 };
 

@@ -237,6 +237,7 @@ describe("the commands of skep", () => {
     { words: "stack rm ", want: "shop" },
     { words: "stack services s", want: "shop" },
     { words: "rmi bus", want: "busybox:latest" },
+    { words: "top --sort c", want: "cpu connections" },
     { words: "completion z", want: "zsh" },
     { words: "service create --name ", want: "" },
     { words: "service create --mode=glo", want: "--mode=global --mode=global-job" },
