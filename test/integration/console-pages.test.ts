@@ -186,6 +186,10 @@ describe("the console's service page, terminal and stack editor", function () {
     await page.getByRole("row", { name: /1 → 2.*00:00/ }).waitFor();
     assert.equal(await button("Scale").count(), 0);
     await assertAccessible(page, "service-autoscaled");
+    await button("Set autoscaling").click();
+    await page.getByLabel("Policy").fill("off");
+    await submit();
+    await button("Scale").waitFor();
   });
 
   it("opens a file from Windows, and leads to the lines of its errors", async () => {

@@ -80,6 +80,10 @@ export class ControlDaemon {
     rmSync(this.#folder, { recursive: true, force: true });
   }
 
+  get address(): string {
+    return `unix://${join(this.#folder, "s")}`;
+  }
+
   /** Runs skep in this process. */
   async skep(...argv: readonly string[]): Promise<CommandOutcome> {
     const printed: string[] = [];
@@ -98,7 +102,7 @@ export class ControlDaemon {
 
   #session(print: (text: string) => void, writes: string[]): Session {
     return {
-      client: new ListeningClient(`unix://${join(this.#folder, "s")}`, writes),
+      client: new ListeningClient(this.address, writes),
       print,
       warn: (text) => print(`WARNING: ${text}`),
       terminal: false,

@@ -1,15 +1,20 @@
 import type { NetworkJson } from "../../rest/wire/network.ts";
 import type { ServiceJson } from "../../rest/wire/service.ts";
 import { compareSpecs } from "../compose/deploy/compare-specs.ts";
+import { withCurrentReplicas } from "../compose/deploy/plan-stack.ts";
 import { changeLine } from "../compose/deploy/print-diff.ts";
 import { textField } from "./fields.ts";
 import type { JsonCall } from "./route.ts";
 
 /** The fields that a rollback of the service `id` would change, as `stack diff` prints them. */
-export async function rollbackDiff({ client, body }: JsonCall): Promise<string> {
+export async function rollbackDiff({
+  client,
+  body,
+}: Pick<JsonCall, "client" | "body">): Promise<string> {
   const path = `/services/${encodeURIComponent(textField(body, "id"))}`;
-  const { Spec, PreviousSpec = Spec } = await client.get<ServiceJson>(path);
+  const service = await client.get<ServiceJson>(path);
+  const restored = withCurrentReplicas(service.PreviousSpec ?? service.Spec, service);
   const networks = await client.get<NetworkJson[]>("/networks");
   const nameOf = (id: string) => networks.find(({ Id }) => Id === id)?.Name;
-  return compareSpecs(Spec, PreviousSpec, nameOf).map(changeLine).join("\n");
+  return compareSpecs(service.Spec, restored, nameOf).map(changeLine).join("\n");
 }

@@ -24,7 +24,8 @@ export function ScaleButtons({
     changeService(ID, (spec) => {
       const { [policyLabel]: _, ...others } = spec.Labels;
       const text = String(fields.get("policy")).trim();
-      return { ...spec, Labels: text === "" ? others : { ...others, [policyLabel]: text } };
+      const isOff = text === "" || text === "off";
+      return { ...spec, Labels: isOff ? others : { ...others, [policyLabel]: text } };
     });
   const warning = UpdateStatus?.State?.endsWith("paused") && (
     <p class="notice busy">

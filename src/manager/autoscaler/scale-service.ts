@@ -65,7 +65,7 @@ function obstacleOf(view: StoreView, service: Service, live: readonly Task[]): s
   const what = isRollback(service) ? "a rollback" : "an update";
   // New tasks would get the spec that has just failed, and working tasks might be removed.
   if (isPaused(service))
-    return `${what} is paused; update the service or roll it back to resume scaling`;
+    return `${what} is paused; scaling waits until you resume it, update the service or roll it back`;
   // Outdated tasks reveal an update whose status is not written yet.
   const isUpdating =
     isRollback(service) ||

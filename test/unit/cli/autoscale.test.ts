@@ -3,6 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
+import { ApiClient } from "../../../src/cli/connection/client.ts";
+import { rollbackDiff } from "../../../src/cli/dashboard/rollback-diff.ts";
 import type { Service } from "../../../src/gen/skep/Service.ts";
 import { scaled } from "../../../src/manager/autoscaler/scale-service.ts";
 import { applyAction } from "../../../src/manager/orchestrator/apply-action.ts";
@@ -41,6 +43,11 @@ describe("commands for autoscaled services", () => {
     await skep("service create -d --name b --autoscale max=20,cpu=70 busybox");
     await skep("service update -d --env-add A=1 b");
     await autoscale("b", 7);
+    const preview = await rollbackDiff({
+      client: new ApiClient(daemon.address),
+      body: { id: "b" },
+    });
+    assert.equal(preview.trim(), '- TaskTemplate.ContainerSpec.Env[A]: "1"');
     await skep("service rollback -d b");
     assert.deepEqual([env(), replicas("b")], [[], 7]);
     await autoscale("b", 9);

@@ -131,8 +131,8 @@ export function hasChanges(plan: StackPlan, prune: boolean): boolean {
   );
 }
 
-// For an autoscaled service, `deploy.replicas` is only the number to start with.
-function withCurrentReplicas(
+/** Pure: the spec as the daemon would store it. An autoscaled service keeps its replicas, within the new bounds. */
+export function withCurrentReplicas(
   spec: ServiceSpecJson,
   existing: ServiceJson | undefined,
 ): ServiceSpecJson {
