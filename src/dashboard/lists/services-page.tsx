@@ -13,11 +13,12 @@ import { sortedByName } from "../state/sort.ts";
 import { type UsageById, useUsage } from "../state/use-usage.ts";
 
 export function ServicesPage() {
-  const all = [...useCluster().services.values()];
+  const cluster = useCluster();
+  const all = [...cluster.services.values()];
   const usage = useUsage();
   const { field, matches } = useFilter("Filter services");
   const services = all.filter((each) =>
-    matches(each.Spec.Name, imageOf(each), serviceHealth(each).text),
+    matches(each.Spec.Name, imageOf(each), serviceHealth(each, cluster.tasks).text),
   );
   return (
     <Page title="Services" actions={field}>
@@ -47,6 +48,7 @@ interface TableProps {
 }
 
 export function ServiceTable({ services, usage }: TableProps) {
+  const { tasks } = useCluster();
   const measured = (format: (used: UsageJson) => string) => (service: ServiceJson) => {
     const used = usage.get(service.ID);
     return used ? format(used) : none;
@@ -58,7 +60,7 @@ export function ServiceTable({ services, usage }: TableProps) {
       keyOf={({ ID }) => ID}
       columns={{
         Name: ({ ID, Spec }) => <a href={href("services", ID)}>{Spec.Name}</a>,
-        State: (service) => <Status {...serviceHealth(service)} />,
+        State: (service) => <Status {...serviceHealth(service, tasks)} />,
         Tasks: tasksText,
         Image: (service) => <code>{imageOf(service)}</code>,
         Ports: ({ Endpoint }) => <Tags texts={Endpoint.Ports?.map(portText) ?? []} />,

@@ -18,7 +18,7 @@ interface Props {
 /** The totals of the cluster. */
 export function Totals({ cluster, cells, usage }: Props & { readonly usage: UsageById }) {
   const ready = [...cluster.nodes.values()].filter(({ Status }) => Status.State === "ready");
-  const services = [...cluster.services.values()].map(serviceHealth);
+  const services = [...cluster.services.values()].map((each) => serviceHealth(each, cluster.tasks));
   const measured = ready.flatMap(({ ID }) => usage.get(ID) ?? []);
   const capacity = ready.map(({ Description }) => Description.Resources);
   const totals = {

@@ -97,17 +97,20 @@ function Summary({ service }: Pick<Props, "service">) {
   const { Spec, ServiceStatus, Endpoint, UpdateStatus, JobStatus } = service;
   const { RunningTasks = 0, DesiredTasks = 0, CompletedTasks = 0 } = ServiceStatus ?? {};
   const image = Spec.TaskTemplate.ContainerSpec?.Image;
+  const { tasks } = useCluster();
+  const schedule = Spec.Labels["skep.schedule"];
   const stack = stackOf(service);
   const ports = Endpoint.Ports?.map(
     (port) => `${port.PublishedPort ?? "*"} → ${port.TargetPort}/${port.Protocol}`,
   );
   return (
     <>
-      <Status {...serviceHealth(service)} />
+      <Status {...serviceHealth(service, tasks)} />
       <span>
         {JobStatus ? `${CompletedTasks} completed` : `${RunningTasks} of ${DesiredTasks} tasks`}
       </span>
-      {Spec.Mode.Global && <span class="tag">global</span>}
+      {(Spec.Mode.Global ?? Spec.Mode.GlobalJob) && <span class="tag">global</span>}
+      {schedule && <code class="tag">schedule {schedule}</code>}
       <code class="tag" title={image}>
         {image?.replace(/@.*/, "")}
       </code>

@@ -10,6 +10,8 @@ export interface TaskRow {
   readonly node: string;
   /** A newer task has taken its slot, and it no longer runs. */
   readonly isEarlier: boolean;
+  /** Its node is down or removed, so its state is outdated. */
+  readonly isLost: boolean;
   /** Why it failed or waits, or else why its predecessor failed; "" if all is well. */
   readonly problem: string;
 }
@@ -24,7 +26,8 @@ export function taskRows({ ID, Spec }: ServiceJson, { tasks, nodes }: Cluster): 
       const { NodeID = "", Slot = 0 } = task;
       const found = nodes.get(NodeID);
       const node = found ? nodeName(found) : NodeID;
-      return { task, node, name: `${Spec.Name}.${isGlobal ? node : Slot}` };
+      const isLost = task.Status.State === "running" && (found?.Status.State ?? "down") === "down";
+      return { task, node, isLost, name: `${Spec.Name}.${isGlobal ? node : Slot}` };
     })
     .sort(
       (a, b) =>
@@ -37,7 +40,7 @@ export function taskRows({ ID, Spec }: ServiceJson, { tasks, nodes }: Cluster): 
     // In a crash loop the newest task waits for its start, and only its predecessor has the reason.
     const inherited = isNewest && older?.name === row.name && older.task.Status.Err;
     const problem = Err || (inherited ? `Previous task: ${inherited.replace(/^task: /, "")}` : "");
-    return { ...row, isEarlier: !isNewest && State !== "running", problem };
+    return { ...row, isEarlier: !isNewest && (State !== "running" || row.isLost), problem };
   });
 }
 

@@ -19,9 +19,9 @@ const columns: Columns<TaskRow> = {
       {name}
     </a>
   ),
-  State: ({ task, problem }) => (
+  State: ({ task, problem, isLost }) => (
     <>
-      <Status {...taskHealth(task)} />
+      {isLost ? <Status tone="bad" text="node down" /> : <Status {...taskHealth(task)} />}
       {problem && (
         <p class={taskHealth(task).tone === "good" ? "muted" : "task-problem"}>{problem}</p>
       )}
@@ -30,7 +30,8 @@ const columns: Columns<TaskRow> = {
   Changed: ({ task }) => ago(task.Status.Timestamp ?? task.CreatedAt),
   Node: ({ task, node }) => task.NodeID && <a href={href("nodes", task.NodeID)}>{node}</a>,
   Image: ({ task }) => task.Spec.ContainerSpec?.Image?.replace(/@.*/, ""),
-  Shell: ({ task, name }) =>
+  Shell: ({ task, name, isLost }) =>
+    !isLost &&
     ["running", "starting"].includes(task.Status.State ?? "") && (
       <a
         aria-label={`Terminal in ${name}`}

@@ -56,12 +56,13 @@ export function StackList() {
 
 /** Links to the services of a stack, with their health. */
 export function StackServices({ name }: { readonly name: string }) {
+  const { tasks } = useCluster();
   return (
     <div class="row">
       {useStackServices(name).map((service) => (
         <span key={service.ID} class="tag row">
           <a href={href("services", service.ID)}>{service.Spec.Name}</a>
-          <Status {...serviceHealth(service)} />
+          <Status {...serviceHealth(service, tasks)} />
         </span>
       ))}
     </div>

@@ -1,6 +1,7 @@
 import type { NodeJson } from "../../rest/wire/node.ts";
 import type { ServiceJson } from "../../rest/wire/service.ts";
 import type { TaskJson } from "../../rest/wire/task.ts";
+import type { Cluster } from "./cluster.ts";
 
 /** Each tone has its own colour and shape. */
 export type Tone = "good" | "busy" | "bad" | "idle";
@@ -30,12 +31,8 @@ export function nodeHealth({ Status, Spec, ManagerStatus }: NodeJson): Health {
   return { tone: "good", text };
 }
 
-export function serviceHealth({
-  Spec,
-  ServiceStatus,
-  UpdateStatus,
-  JobStatus,
-}: ServiceJson): Health {
+export function serviceHealth(service: ServiceJson, tasks: Cluster["tasks"]): Health {
+  const { Spec, ServiceStatus, UpdateStatus, JobStatus } = service;
   const { RunningTasks = 0, DesiredTasks = 0 } = ServiceStatus ?? {};
   const update = UpdateStatus?.State;
   if (update === "paused") return { tone: "bad", text: "update paused" };
@@ -43,11 +40,24 @@ export function serviceHealth({
   if (update === "updating") return { tone: "busy", text: "updating" };
   if (update === "rollback_started") return { tone: "busy", text: "rolling back" };
   if (JobStatus !== undefined) {
-    return RunningTasks > 0 ? { tone: "good", text: "running" } : { tone: "idle", text: "idle" };
+    return RunningTasks > 0 ? { tone: "good", text: "running" } : lastRunHealth(service, tasks);
   }
   // The API does not count the tasks of a global service while they wait for a restart.
   if (DesiredTasks === 0 && Spec.Mode.Global) return { tone: "busy", text: "no running tasks" };
   if (DesiredTasks === 0) return { tone: "idle", text: "stopped" };
   if (RunningTasks >= DesiredTasks) return { tone: "good", text: "running" };
   return RunningTasks === 0 ? { tone: "bad", text: "down" } : { tone: "busy", text: "degraded" };
+}
+
+// The counts of a job do not tell a run that has failed from one that has not begun.
+function lastRunHealth({ ID, Spec, JobStatus }: ServiceJson, tasks: Cluster["tasks"]): Health {
+  const run = [...tasks.values()]
+    .filter(
+      (task) => task.ServiceID === ID && task.JobIteration?.Index === JobStatus?.JobIteration.Index,
+    )
+    .sort((a, b) => Date.parse(a.CreatedAt) - Date.parse(b.CreatedAt));
+  const newest = new Map(run.map((task) => [Spec.Mode.GlobalJob ? task.NodeID : task.Slot, task]));
+  const states = [...newest.values()].map(taskHealth);
+  if (states.some(({ tone }) => tone === "busy")) return { tone: "busy", text: "starting" };
+  return states.find(({ tone }) => tone === "bad") ?? { tone: "idle", text: "idle" };
 }
