@@ -55,7 +55,11 @@ export function resultConfig(configText: string, diffIds: readonly string[]): st
   const ports = singlePorts(Object.keys(document.config?.ExposedPorts ?? {}));
   const ExposedPorts =
     ports.length === 0 ? undefined : Object.fromEntries(ports.map((port) => [port, {}]));
-  const config = { ...document.config, ExposedPorts };
+  // Buildah 1.39 gives an image from scratch the working directory "/".
+  const mayHaveWorkdir = document.history?.some(
+    ({ created_by: step = "" }) => step.startsWith(baseMarker) || /WORKDIR/i.test(step),
+  );
+  const config = { ...document.config, ExposedPorts, ...(!mayHaveWorkdir && { WorkingDir: "" }) };
   // The parent is an image that only buildah has.
   return JSON.stringify({ ...document, parent: undefined, config, history, rootfs });
 }
