@@ -6,12 +6,19 @@ import { seededRandom } from "../support/seeded-random.ts";
 describe("wrong inputs end no parser", function () {
   this.timeout(60_000);
 
+  // Mocha records whole stack traces, which makes a deeply nested YAML file with many errors take seconds.
+  const { stackTraceLimit } = Error;
+  before(() => {
+    Error.stackTraceLimit = 10;
+  });
+  after(() => {
+    Error.stackTraceLimit = stackTraceLimit;
+  });
+
   it("of those that people and clients reach", async () => {
-    const random = seededRandom(1);
     for (const target of await fuzzTargets()) {
-      const end = performance.now() + 100;
-      do await fuzzOnce(target, random);
-      while (performance.now() < end);
+      const random = seededRandom(1);
+      for (let count = 0; count < 150; count += 1) await fuzzOnce(target, random);
     }
   });
 });
