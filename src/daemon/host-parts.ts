@@ -94,6 +94,7 @@ export async function openHostParts(
     dataPathAddress: () => swarm.dataPathAddress,
     bridgeSubnet: config.bridgeSubnet,
     userlandProxy: config.userlandProxy,
+    fastPath: config.fastPath,
     forwardIpv6: () => firewall.check(),
     bridgeSubnetFile: join(state.networks, "egress-subnet"),
     isPortHeld: (protocol, port) => local?.sandboxes.hasPort(protocol, port) ?? false,

@@ -1,7 +1,8 @@
+import type { FastPathOptions } from "./fast-path/loaded-programs.ts";
 import type { Ipv6Options } from "./ipv6/ipv6-options.ts";
 import type { PortProtocol } from "./network-state.ts";
 
-export interface OverlayOptions extends Ipv6Options {
+export interface OverlayOptions extends Ipv6Options, FastPathOptions {
   /** Folder for state that is lost at a reboot: namespaces and the records of sandboxes. */
   readonly execRoot: string;
   /** Unique per daemon on this machine; its first six letters and digits are part of the names of links. */

@@ -76,7 +76,12 @@ export class Overlay {
     const isPublished = (port: number) =>
       this.isPublished("udp", port) || options.isPortHeld?.("udp", port) === true;
     this.tunnel = new Tunnel({ ...options, namespace, link: names.tunnel, isPublished });
-    const networks = new NetworkSet({ tunnel: this.tunnel, folder: this.folder, records, log });
+    const networks = new NetworkSet({
+      ...options,
+      tunnel: this.tunnel,
+      folder: this.folder,
+      records,
+    });
     this.#networks = networks;
     this.#host = new HostNetwork({ ...options, names, bridge: this.#bridge, networks, records });
     this.#sandboxes = new SandboxSet({

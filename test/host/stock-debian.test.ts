@@ -3,6 +3,7 @@ import { createInstalledMachines } from "../support/installed-machines.ts";
 import type { MachineNetwork } from "../support/machines.ts";
 import { checkEncryption } from "./encryption.ts";
 import { checkEngine, checkUserRemap } from "./engine.ts";
+import { checkFastPath } from "./fast-path.ts";
 import { checkFirewalls } from "./firewalls.ts";
 import { checkFiveMinutes } from "./five-minutes.ts";
 import type { Hosts } from "./hosts.ts";
@@ -45,6 +46,7 @@ describe("Skep as it is installed on stock Debian 12 and 13", function () {
   describe("in a new cluster", () => {
     checkFiveMinutes(theHosts);
     checkSteering(theHosts);
+    checkFastPath(theHosts);
     checkRouting(theHosts);
     checkEncryption(theHosts);
     checkFirewalls(theHosts);

@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
-import { type AddressInfo, createServer, Socket } from "node:net";
+import { type AddressInfo, createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import { bindInNamespace } from "../../src/base/kernel/namespace-socket.ts";
 import { runIn } from "../../src/overlay/kernel/commands.ts";
 import type { ServicePort } from "../../src/overlay/network-state.ts";
+import { connectFrom } from "../support/connect-from.ts";
 import { OverlayHost } from "../support/overlay-host.ts";
 import { createHosts, type TestNetwork } from "../support/test-hosts.ts";
 import { until } from "../support/until.ts";
@@ -188,12 +189,9 @@ describe("connections and UDP flows through load balancers", function () {
   }
 
   function open(path: string, ip: string, port: number): Socket {
-    const fd = bindInNamespace(path, "tcp", "0.0.0.0", 0);
-    // Without `manualStart`, which Node's types lack, it would read from the socket before that is connected.
-    const options = { fd, manualStart: true };
-    const socket = new Socket(options);
+    const socket = connectFrom(path, ip, port);
     closers.push(() => socket.destroy());
-    return socket.connect(port, ip);
+    return socket;
   }
 
   /** Sends datagrams from one source port until the test ends. */

@@ -26,7 +26,7 @@ let running: { firewall: HostFirewall; overlay: Overlay; dns: DnsServer } | unde
 const overlay = () => must(running, "overlay").overlay;
 
 const calls: Calls = {
-  async start({ execRoot, dataPathAddress, upstreams }) {
+  async start({ execRoot, dataPathAddress, upstreams, fastPath = true }) {
     const firewall = new HostFirewall({
       ...{ instance: "t", bridges: () => [], clock: systemClock, log },
       clusterTraffic: () => ({ address: "", managerPort: 0, vxlanPort: 0 }),
@@ -35,6 +35,7 @@ const calls: Calls = {
     await firewall.start();
     const made = new Overlay({
       execRoot,
+      fastPath,
       instance: "t",
       bridgeSubnet: "172.18.0.0/16",
       dataPathAddress: () => dataPathAddress,

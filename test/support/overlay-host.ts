@@ -7,7 +7,12 @@ import type { TestHost } from "./test-hosts.ts";
 
 /** The calls of the program `overlay-host-main.ts`. */
 export interface OverlayHostCalls {
-  start(options: { execRoot: string; dataPathAddress: string; upstreams: string[] }): void;
+  start(options: {
+    execRoot: string;
+    dataPathAddress: string;
+    upstreams: string[];
+    fastPath?: boolean;
+  }): void;
   apply(state: NetworkState): void;
   createSandbox(request: { id: string; attachments: Attachment[]; options: SandboxOptions }): {
     namespacePath: string;

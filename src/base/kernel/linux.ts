@@ -114,7 +114,8 @@ function check(result: number, operation: string): void {
   if (result !== 0) throw systemError(operation, koffi.errno());
 }
 
-function systemError(operation: string, errno: number): ClusterError {
+/** An INTERNAL error that names the operation and the errno. */
+export function systemError(operation: string, errno: number): ClusterError {
   const name =
     Object.entries(koffi.os.errno).find(([, value]) => value === errno)?.[0] ?? `errno ${errno}`;
   return new ClusterError("INTERNAL", `cannot ${operation}: ${name}`, { details: { errno: name } });

@@ -60,6 +60,8 @@ export interface DaemonConfig {
   readonly bridgeSubnet: string;
   /** Whether the daemon relays IPv6 clients of published ports to IPv4. */
   readonly userlandProxy: boolean;
+  /** Whether eBPF programs forward packets of overlay networks, where the kernel supports it. */
+  readonly fastPath: boolean;
   /** The pools from which networks of this node get their subnets. */
   readonly addressPools: readonly AddressPool[];
   /** The UDP port on which this node receives the traffic of encrypted networks. */
@@ -261,6 +263,7 @@ function checkedConfig(
     dns: listOf(values, "dns"),
     bridgeSubnet,
     userlandProxy: !values.has("userland-proxy") || isEnabled(values, "userland-proxy"),
+    fastPath: !values.has("fast-path") || isEnabled(values, "fast-path"),
     addressPools: addressPoolsOf(values),
     wireguardPort: checkedPort(
       "wireguard-port",

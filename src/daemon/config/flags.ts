@@ -114,6 +114,7 @@ export const flags: readonly Flag[] = [
     kind: "bool",
     help: "relay IPv6 clients of published ports to IPv4 (default true)",
   },
+  { name: "fast-path", kind: "bool", help: "speed up overlay networks with eBPF (default true)" },
   { name: "metrics-addr", kind: "string", help: "host:port for Prometheus metrics" },
   { name: "group", short: "G", kind: "string", help: "group that owns the unix socket" },
   { name: "validate", kind: "bool", help: "check the configuration and exit" },

@@ -1,4 +1,5 @@
 import { parseSubnet, subnetsOverlap } from "../../base/ip.ts";
+import type { FastPathOptions } from "../fast-path/loaded-programs.ts";
 import { PortFlows } from "../flows/port-flows.ts";
 import { HostIpv6, type HostIpv6Options } from "../ipv6/host-ipv6.ts";
 import { listJson, nftTable, tryIn } from "../kernel/commands.ts";
@@ -14,7 +15,7 @@ import { type PublishedPort, planHostRules } from "./host-rules.ts";
 import { IngressGateway } from "./ingress-gateway.ts";
 import type { IngressLink } from "./plan-ingress-link.ts";
 
-export interface HostNetworkOptions extends HostIpv6Options {
+export interface HostNetworkOptions extends HostIpv6Options, FastPathOptions {
   readonly bridge: EgressBridge;
 }
 
@@ -34,7 +35,7 @@ export class HostNetwork {
     this.#options = options;
     this.ipv6 = new HostIpv6(options);
     this.#held = new HeldPorts(options.log);
-    this.#gateway = new IngressGateway(options.names);
+    this.#gateway = new IngressGateway(options.names, options);
     this.#rules = new RuleTable(undefined, options.names.table);
   }
 

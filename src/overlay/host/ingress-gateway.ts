@@ -1,4 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
+import type { FastPathOptions } from "../fast-path/loaded-programs.ts";
+import { MeshForwarding } from "../fast-path/mesh-forwarding.ts";
 import { bridgeBatch, ipBatch, listJson, setSysctls, tryIn } from "../kernel/commands.ts";
 import type { AddressedLink } from "../kernel/link-info.ts";
 import { RuleTable } from "../kernel/rule-table.ts";
@@ -10,12 +12,14 @@ import { type IngressLink, planIngressLink } from "./plan-ingress-link.ts";
 /** The load balancer of published ports, in the ingress network's namespace. Calls must not overlap. */
 export class IngressGateway {
   readonly #names: HostNames;
+  readonly #fastPath: MeshForwarding;
   /** The current link; undefined if unknown. */
   #link: IngressLink | "none" | undefined;
   #table: { readonly path: string; readonly rules: RuleTable } | undefined;
 
-  constructor(names: HostNames) {
+  constructor(names: HostNames, options: FastPathOptions) {
     this.#names = names;
+    this.#fastPath = new MeshForwarding(options);
   }
 
   /** Sets up the link and the rules. The network's namespace must have its bridge. */
@@ -32,12 +36,14 @@ export class IngressGateway {
     }
     if (verify) await this.#table.rules.check();
     await this.#table.rules.show(planIngressRules(link.nodeAddress, ports, offset));
+    this.#fastPath.update(link);
   }
 
   /** Removes the link, for a node that is not on the ingress network. */
   async remove(): Promise<void> {
     if (this.#link === "none") return;
     await tryIn(undefined, "ip", ["link", "del", this.#names.ingress]);
+    this.#fastPath.unload();
     this.#link = "none";
     this.#table = undefined;
   }
@@ -49,6 +55,7 @@ export class IngressGateway {
     const plan = planIngressLink(this.#names, link, links);
     // There may be a link to a former ingress network, or one with another address.
     if (plan.isNew) await tryIn(undefined, "ip", ["link", "del", this.#names.ingress]);
+    if (plan.isNew) this.#fastPath.unload();
     await ipBatch(undefined, plan.hostLines);
     // Needed for connections from the node itself to 127.0.0.1.
     setSysctls(undefined, { [`ipv4/conf/${this.#names.ingress}/route_localnet`]: "1" });

@@ -1,4 +1,5 @@
 import { addressOf } from "../../base/ip.ts";
+import { admissionRules } from "../fast-path/bypassed-flows.ts";
 import { type Chain, roundRobin } from "../kernel/plan-table.ts";
 import { ingressUplink, networkBridge } from "../names.ts";
 import { rotate } from "../sandboxes/balancer-rules.ts";
@@ -36,7 +37,12 @@ export function planIngressRules(
     {
       name: "wall",
       hook: "type filter hook forward priority 0",
-      rules: ["ct state established,related accept", "ct status dnat accept", "drop"],
+      rules: [
+        ...admissionRules,
+        "ct state established,related accept",
+        "ct status dnat accept",
+        "drop",
+      ],
     },
   ];
 }

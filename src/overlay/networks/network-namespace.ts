@@ -1,6 +1,7 @@
 import { CoalescedRun } from "../../base/async/coalesced-run.ts";
 import { ClusterError } from "../../base/errors.ts";
-import type { Logger } from "../../base/log.ts";
+import { BridgeBypass } from "../fast-path/bridge-bypass.ts";
+import type { FastPathOptions } from "../fast-path/loaded-programs.ts";
 import { allowIpv6Neighbours, canCarryIpv6 } from "../ipv6/link-settings.ts";
 import {
   bridgeBatch,
@@ -26,19 +27,19 @@ import {
 /** How many unreachable addresses a log message lists. */
 const listedMax = 10;
 
-export interface NetworkNamespaceOptions {
+export interface NetworkNamespaceOptions extends FastPathOptions {
   readonly networkId: string;
   readonly path: string;
   /** The wanted content of the namespace; read at each sync. */
   readonly wanted: () => WantedNetwork;
   /** The namespace in which the network's VXLAN packets are sent and received. */
   readonly carrier: () => Namespace;
-  readonly log: Logger;
 }
 
 /** An overlay network on this node: a namespace with a bridge, a VXLAN device and one bridge port per sandbox. */
 export class NetworkNamespace {
   readonly #options: NetworkNamespaceOptions;
+  readonly #bypass: BridgeBypass;
   readonly #run = new CoalescedRun(() => this.#sync());
   /** Ports added or removed since the last sync. */
   readonly #changedPorts = new Map<string, "added" | "removed">();
@@ -49,6 +50,7 @@ export class NetworkNamespace {
 
   constructor(options: NetworkNamespaceOptions) {
     this.#options = options;
+    this.#bypass = new BridgeBypass(options.path, options);
   }
 
   get path(): string {
@@ -75,15 +77,18 @@ export class NetworkNamespace {
   /** Notes that a link's end named `port` was added to the namespace. */
   portAdded(port: string): void {
     this.#changedPorts.set(port, "added");
+    this.#bypass.forget(port);
   }
 
   /** Notes that the link's end was removed. */
   portRemoved(port: string): void {
     this.#changedPorts.set(port, "removed");
+    this.#bypass.forget(port);
   }
 
   async remove(): Promise<void> {
     await this.#run.idle();
+    this.#bypass.unload();
     if (!namespaceExists(this.path)) {
       removeNamespaceFile(this.path);
       return;
@@ -116,6 +121,7 @@ export class NetworkNamespace {
     );
     const changes = applied ? withChangedRemotes(wanted, applied) : wanted;
     const plan = planNetwork(this.path, changes, observed);
+    if (plan.hostIpLines.length > 0) this.#bypass.unload();
     try {
       const removal = plan.ipLines.filter((line) => line.startsWith("link del"));
       await ipBatch(this.path, removal);
@@ -132,6 +138,7 @@ export class NetworkNamespace {
       });
     }
     if (plan.hostIpLines.length > 0) await this.#tuneNewDevice();
+    this.#bypass.update(wanted, applied === undefined);
     for (const port of plan.lostPorts) {
       const { networkId, log } = this.#options;
       log.error({ networkId, port }, "a sandbox has lost its link to a network");

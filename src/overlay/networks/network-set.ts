@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { ClusterError } from "../../base/errors.ts";
-import type { Logger } from "../../base/log.ts";
+import type { FastPathOptions } from "../fast-path/loaded-programs.ts";
 import {
   emptyNetworkState,
   type NetworkState,
@@ -15,13 +15,12 @@ import type { Underlay } from "./underlay.ts";
 
 const filePrefix = "net-";
 
-export interface NetworkSetOptions {
+export interface NetworkSetOptions extends FastPathOptions {
   /** The folder where namespaces are mounted. */
   readonly folder: string;
   /** Sandboxes that have their links. */
   readonly records: () => readonly SandboxRecord[];
   readonly tunnel: Tunnel;
-  readonly log: Logger;
 }
 
 /** The wanted overlay networks of this node and their namespaces. */
@@ -87,7 +86,7 @@ export class NetworkSet {
   namespace(networkId: string): NetworkNamespace {
     const existing = this.#namespaces.get(networkId);
     if (existing !== undefined) return existing;
-    const { folder, records, tunnel, log } = this.#options;
+    const { folder, records, tunnel, ...shared } = this.#options;
     const namespace = new NetworkNamespace({
       networkId,
       path: join(folder, `${filePrefix}${networkId}`),
@@ -97,7 +96,7 @@ export class NetworkSet {
         return wantedNetwork(network, state, records(), underlayOf(network, this.underlay));
       },
       carrier: () => (this.wanted(networkId).encrypted ? tunnel.ensure() : undefined),
-      log,
+      ...shared,
     });
     this.#namespaces.set(networkId, namespace);
     return namespace;

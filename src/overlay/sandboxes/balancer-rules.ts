@@ -122,6 +122,14 @@ export function planBalancer(
   const empty = [...seen.values()]
     .filter(({ backends }) => backends.length === 0)
     .map(({ address }) => address);
+  const refuse = {
+    name: "refuse",
+    hook: "type filter hook output priority 0",
+    rules: [
+      `meta l4proto tcp ${header} daddr { ${empty.join(", ")} } reject with tcp reset`,
+      `${header} daddr { ${empty.join(", ")} } reject with ${unreachable}`,
+    ],
+  };
   return [
     ...ready.map((virtualIp) => virtualIp.chain(offset)),
     {
@@ -129,17 +137,8 @@ export function planBalancer(
       hook: "type nat hook output priority -100",
       rules: ready.map(({ entryRule }) => entryRule),
     },
-    {
-      name: "refuse",
-      hook: "type filter hook output priority 0",
-      rules:
-        empty.length === 0
-          ? []
-          : [
-              `meta l4proto tcp ${header} daddr { ${empty.join(", ")} } reject with tcp reset`,
-              `${header} daddr { ${empty.join(", ")} } reject with ${unreachable}`,
-            ],
-    },
+    // Every packet would have to pass this chain even if it had no rules.
+    ...(empty.length === 0 ? [] : [refuse]),
     // The kernel translates a namespace's connections only while some rule needs conntrack. Without this one, open
     // connections would break when the last backend leaves the rules. No packet has to pass it.
     { name: "tracking", rules: ["ct state new return"] },

@@ -68,6 +68,8 @@ describe("the daemon's configuration", () => {
     { argv: ["--debug=false"], key: "logLevel", want: "info" },
     { argv: ["--label", "a=b=c", "--label", "d="], key: "labels", want: { a: "b=c", d: "" } },
     { argv: ["--dns", "9.9.9.9"], key: "dns", want: ["9.9.9.9"] },
+    { argv: [], key: "fastPath", want: true },
+    { argv: ["--fast-path=false"], key: "fastPath", want: false },
     { argv: ["--userland-proxy=false"], key: "userlandProxy", want: false },
     { argv: ["--wireguard-port", "51999"], key: "wireguardPort", want: 51_999 },
     { argv: ["--bip", "10.9.0.0/16"], key: "bridgeSubnet", want: "10.9.0.0/16" },

@@ -76,7 +76,6 @@ describe("planBalancer", () => {
       [
         ["vip_10_0_0_5", ""],
         ["balance", "type nat hook output priority -100"],
-        ["refuse", "type filter hook output priority 0"],
         ["tracking", ""],
       ],
     );
@@ -85,7 +84,6 @@ describe("planBalancer", () => {
       "numgen inc mod 2 0 dnat to 10.0.0.12",
       "dnat to 10.0.0.10",
     ]);
-    assert.deepEqual(rulesOf(chains, "refuse"), []);
   });
 
   it("refuses a virtual IP without backends", () => {

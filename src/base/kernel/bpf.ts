@@ -1,0 +1,98 @@
+import koffi from "koffi";
+import { ClusterError } from "../errors.ts";
+import { systemError } from "./linux.ts";
+
+// The commands of bpf(2) that put a program on a network link. Maps, programs and attachments are file descriptors, and
+// end with the process. Links are those of the calling thread's network namespace.
+
+const libc = koffi.load(null);
+const sysIfNameToIndex = libc.func("unsigned int if_nametoindex(const char *name)");
+const bpfNumber = process.arch === "arm64" ? 280 : 321;
+const classifierType = 3;
+const verifierLogBytes = 65_536;
+
+/** `recent` drops its least recently used entry when it is full. `links` drops the entries of deleted links. */
+const mapTypes = { recent: 9, links: 25 } as const;
+/** The hooks of traffic control (tcx), which Linux has since 6.6. */
+const hooks = { ingress: 46, egress: 47 } as const;
+
+export type Hook = keyof typeof hooks;
+
+export interface MapShape {
+  readonly type: keyof typeof mapTypes;
+  readonly keyBytes: number;
+  readonly valueBytes: number;
+  readonly entriesMax: number;
+}
+
+const [u32, pointer] = ["uint32_t", "void *"];
+const mapCreate = command(0, "create an eBPF map", {
+  type: u32,
+  keyBytes: u32,
+  valueBytes: u32,
+  entriesMax: u32,
+});
+const mapUpdate = command(2, "change an eBPF map", { map: u32, key: pointer, value: pointer });
+const mapDelete = command(3, "change an eBPF map", { map: u32, key: pointer });
+const programLoad = command(5, "load an eBPF program", {
+  type: u32,
+  count: u32,
+  code: pointer,
+  licence: "const char *",
+  logLevel: u32,
+  logBytes: u32,
+  log: pointer,
+});
+const linkCreate = command(28, "attach an eBPF program", { program: u32, link: u32, hook: u32 });
+
+/** Returns the new map's file descriptor. */
+export function createMap(shape: MapShape): number {
+  return mapCreate({ ...shape, type: mapTypes[shape.type] });
+}
+
+/** Adds or replaces an entry. */
+export function setMapEntry(map: number, key: ArrayBufferView, value: ArrayBufferView): void {
+  mapUpdate({ map, key, value });
+}
+
+/** Throws if there is no such entry. */
+export function deleteMapEntry(map: number, key: ArrayBufferView): void {
+  mapDelete({ map, key });
+}
+
+/** Returns the program's file descriptor. If the kernel's verifier refuses it, the error has the reason. */
+export function loadProgram(code: Buffer): number {
+  const log = Buffer.alloc(verifierLogBytes);
+  const program = { type: classifierType, count: code.length / 8, code, licence: "Apache-2.0" };
+  try {
+    return programLoad({ ...program, logLevel: 1, logBytes: log.length, log });
+  } catch (cause) {
+    if (log[0] === 0) throw cause;
+    const reason = log.toString("utf8", 0, log.indexOf(0)).trim().split("\n").slice(-3).join("; ");
+    throw new ClusterError("INTERNAL", `the kernel refuses an eBPF program: ${reason}`, { cause });
+  }
+}
+
+/** Runs the program after those that the hook already has, until the returned file descriptor is closed. */
+export function attachProgram(program: number, link: number, hook: Hook): number {
+  return linkCreate({ program, link, hook: hooks[hook] });
+}
+
+/** The index of a link; 0 if there is none of that name. */
+export function linkIndex(name: string): number {
+  return sysIfNameToIndex(name);
+}
+
+function command<Field extends string>(
+  number: number,
+  operation: string,
+  fields: Record<Field, string>,
+): (attributes: Record<Field, number | string | ArrayBufferView>) => number {
+  const layout = koffi.struct(fields);
+  const call = libc.func("syscall", "long", ["long", "long", koffi.pointer(layout), "long"]);
+  return (attributes) => {
+    const result: number = call(bpfNumber, number, attributes, koffi.sizeof(layout));
+    if (result < 0) throw systemError(operation, koffi.errno());
+    return result;
+  };
+}

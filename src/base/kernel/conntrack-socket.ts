@@ -1,0 +1,114 @@
+import { closeSync, readSync, writeSync } from "node:fs";
+import { constants } from "node:os";
+import koffi from "koffi";
+import { ipToNumber } from "../ip.ts";
+import { systemError } from "./linux.ts";
+
+const sysSocket = koffi.load(null).func("int socket(int domain, int type, int protocol)");
+const [netlinkFamily, netfilterProtocol, ipv4Family, tcpProtocol] = [16, 12, 2, 6];
+/** SOCK_RAW, SOCK_NONBLOCK and SOCK_CLOEXEC. The kernel has answered by the time that a write returns. */
+const socketType = 3 | 0o4000 | 0o2000000;
+const headerBytes = 20;
+const messages = { acknowledgement: 2, update: 0x100, get: 0x101 } as const;
+const [isRequest, wantsAcknowledgement, isNested] = [1, 4, 0x8000];
+/** The numbers of attributes, from linux/netfilter/nfnetlink_conntrack.h. */
+const entryFields = { tuple: 1, protocolInfo: 4, timeout: 7 } as const;
+const tupleFields = { addresses: 1, protocol: 2 } as const;
+const addressFields = { source: 1, destination: 2 } as const;
+const protocolFields = { number: 1, sourcePort: 2, destinationPort: 3 } as const;
+const [tcpInfo, tcpState] = [1, 1];
+
+/** One end of a TCP connection over IPv4. */
+export interface TcpEnd {
+  readonly ip: string;
+  readonly port: number;
+}
+
+export interface TrackedConnection {
+  /** A value of the kernel's `enum tcp_conntrack`. */
+  readonly state: number;
+  readonly timeoutSeconds: number;
+}
+
+/**
+ * Reads and changes single conntrack entries of the namespace in which it was created. conntrack(8) would walk the whole
+ * table for each change. An entry is named by the packets of either direction, as they arrive in the namespace.
+ */
+export class ConntrackSocket {
+  readonly #fd: number = sysSocket(netlinkFamily, socketType, netfilterProtocol);
+
+  constructor() {
+    if (this.#fd < 0) throw systemError("open a socket to conntrack", koffi.errno());
+  }
+
+  find(from: TcpEnd, to: TcpEnd): TrackedConnection | undefined {
+    const entry = this.#ask(messages.get, isRequest, [tuple(from, to)]);
+    if (entry === undefined) return undefined;
+    return {
+      state: [entryFields.protocolInfo, tcpInfo, tcpState].reduce(contentOf, entry).readUInt8(),
+      timeoutSeconds: contentOf(entry, entryFields.timeout).readUInt32BE(),
+    };
+  }
+
+  /** Does nothing if there is no such entry. */
+  expireIn(from: TcpEnd, to: TcpEnd, seconds: number): void {
+    const attributes = [tuple(from, to), integer(entryFields.timeout, 4, seconds)];
+    this.#ask(messages.update, isRequest | wantsAcknowledgement, attributes);
+  }
+
+  close(): void {
+    closeSync(this.#fd);
+  }
+
+  #ask(type: number, flags: number, attributes: readonly Buffer[]): Buffer | undefined {
+    const request = Buffer.concat([Buffer.alloc(headerBytes), ...attributes]);
+    request.writeUInt32LE(request.length, 0);
+    request.writeUInt16LE(type, 4);
+    request.writeUInt16LE(flags, 6);
+    request.writeUInt8(ipv4Family, 16);
+    writeSync(this.#fd, request);
+    const answer = Buffer.allocUnsafe(2048);
+    const length = readSync(this.#fd, answer);
+    if (answer.readUInt16LE(4) !== messages.acknowledgement)
+      return answer.subarray(headerBytes, length);
+    const errno = -answer.readInt32LE(16);
+    if (errno === 0 || errno === constants.errno.ENOENT) return undefined;
+    throw systemError("access a conntrack entry", errno);
+  }
+}
+
+function tuple(from: TcpEnd, to: TcpEnd): Buffer {
+  return nested(entryFields.tuple, [
+    nested(tupleFields.addresses, [
+      integer(addressFields.source, 4, ipToNumber(from.ip)),
+      integer(addressFields.destination, 4, ipToNumber(to.ip)),
+    ]),
+    nested(tupleFields.protocol, [
+      integer(protocolFields.number, 1, tcpProtocol),
+      integer(protocolFields.sourcePort, 2, from.port),
+      integer(protocolFields.destinationPort, 2, to.port),
+    ]),
+  ]);
+}
+
+function integer(type: number, bytes: 1 | 2 | 4, value: number): Buffer {
+  const attribute = Buffer.alloc(8);
+  attribute.writeUInt16LE(4 + bytes, 0);
+  attribute.writeUInt16LE(type, 2);
+  attribute.writeUIntBE(value, 4, bytes);
+  return attribute;
+}
+
+function nested(type: number, parts: readonly Buffer[]): Buffer {
+  const attribute = Buffer.concat([Buffer.alloc(4), ...parts]);
+  attribute.writeUInt16LE(attribute.length, 0);
+  attribute.writeUInt16LE(type | isNested, 2);
+  return attribute;
+}
+
+/** Throws a RangeError if there is no attribute of this type. */
+function contentOf(attributes: Buffer, type: number): Buffer {
+  const length = attributes.readUInt16LE(0);
+  if ((attributes.readUInt16LE(2) & ~isNested) === type) return attributes.subarray(4, length);
+  return contentOf(attributes.subarray(Math.ceil(length / 4) * 4), type);
+}

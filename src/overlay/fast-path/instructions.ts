@@ -1,0 +1,128 @@
+import { must } from "../../base/assert.ts";
+
+// The eBPF instructions that the fast path needs (RFC 9669), for little-endian machines. A call takes its arguments in
+// r1 to r5, overwrites them, and returns its result in r0. It keeps r6 to r9. r10 points to the end of the stack.
+
+export type Register = `r${0 | 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9 | 10}`;
+/** A place in memory: a register that holds a pointer, and an offset. */
+export type Place = readonly [Register, number];
+/** Instructions, and the labels between them. */
+export type Code = Instruction | string | readonly Code[];
+
+type Operand = Register | number;
+type Argument = Operand | Place | { readonly map: number };
+
+interface Instruction {
+  readonly opcode: number;
+  readonly target: Register;
+  readonly source: Register;
+  /** A jump has a label here. */
+  readonly offset: number | string;
+  readonly constant: number;
+}
+
+const sizes = { 1: 0x10, 2: 0x08, 4: 0x00, 8: 0x18 } as const;
+const operations = { "+=": 0x00, "&=": 0x50, ">>=": 0x70, "^=": 0xa0, "=": 0xb0 } as const;
+const comparisons = { "==": 0x10, ">": 0x20, "&": 0x40, "!=": 0x50, "<": 0xa0 } as const;
+const argumentRegisters = ["r1", "r2", "r3", "r4", "r5"] as const;
+/** The kernel's functions, by their names in bpf-helpers(7). */
+const helpers = {
+  map_lookup_elem: 1,
+  map_update_elem: 2,
+  map_delete_elem: 3,
+  skb_store_bytes: 9,
+  l4_csum_replace: 11,
+  redirect: 23,
+  skb_change_type: 32,
+  redirect_peer: 155,
+  ktime_get_coarse_ns: 160,
+} as const;
+
+type Bytes = keyof typeof sizes;
+
+/** Ends the program with the result in r0. */
+export const exit: Code = instruction(0x95, "r0", 0);
+
+/** Computes with 64 bits. A constant has 32 bits and a sign. */
+export function set(target: Register, operation: keyof typeof operations, operand: Operand): Code {
+  return instruction(0x07 | operations[operation] | operandBit(operand), target, operand);
+}
+
+/** Reads an unsigned number. */
+export function load(bytes: Bytes, target: Register, [base, offset]: Place): Code {
+  return instruction(0x61 | sizes[bytes], target, base, offset);
+}
+
+/** Writes the lowest bytes of the value. */
+export function store(bytes: Bytes, [base, offset]: Place, value: Operand): Code {
+  return instruction((typeof value === "number" ? 0x62 : 0x63) | sizes[bytes], base, value, offset);
+}
+
+/** Copies by way of r1. */
+export function copy(bytes: Bytes, to: Place, from: Place): Code {
+  return [load(bytes, "r1", from), store(bytes, to, "r1")];
+}
+
+/** Compares without a sign. A constant of 2³¹ or more is compared with the register's lower half. */
+export function jumpIf(
+  left: Register,
+  comparison: keyof typeof comparisons,
+  right: Operand,
+  label: string,
+): Code {
+  const width = typeof right === "number" && right >= 2 ** 31 ? 0x06 : 0x05;
+  return instruction(width | comparisons[comparison] | operandBit(right), left, right, label);
+}
+
+/** A place is passed as a pointer. Arguments are set in order, so none may use the register of an earlier one. */
+export function call(helper: keyof typeof helpers, ...values: readonly Argument[]): Code {
+  return [
+    values.map((value, index) => pass(must(argumentRegisters[index], "a register"), value)),
+    instruction(0x85, "r0", helpers[helper]),
+  ];
+}
+
+/** Pure: the bytes that the kernel loads. */
+export function assemble(code: Code): Buffer {
+  const instructions: Instruction[] = [];
+  const labels = new Map<string, number>();
+  const collect = (part: Code): void => {
+    if (typeof part === "string") labels.set(part, instructions.length);
+    else if ("opcode" in part) instructions.push(part);
+    else part.forEach(collect);
+  };
+  collect(code);
+  return Buffer.concat(
+    instructions.map(({ opcode, target, source, offset, constant }, index) => {
+      const bytes = Buffer.alloc(8);
+      const distance = (label: string) => must(labels.get(label), `label ${label}`) - index - 1;
+      bytes.writeUInt8(opcode, 0);
+      bytes.writeUInt8(Number(target.slice(1)) | (Number(source.slice(1)) << 4), 1);
+      bytes.writeInt16LE(typeof offset === "number" ? offset : distance(offset), 2);
+      bytes.writeInt32LE(constant | 0, 4);
+      return bytes;
+    }),
+  );
+}
+
+function pass(target: Register, value: Argument): Code {
+  if (typeof value !== "object") return set(target, "=", value);
+  if ("length" in value) return [set(target, "=", value[0]), set(target, "+=", value[1])];
+  // This instruction has twice the usual length. Its source field says that the constant is a file descriptor.
+  return [{ ...instruction(0x18, target, value.map), source: "r1" }, instruction(0, "r0", 0)];
+}
+
+function operandBit(operand: Operand): number {
+  return typeof operand === "number" ? 0 : 0x08;
+}
+
+function instruction(
+  opcode: number,
+  target: Register,
+  operand: Operand,
+  offset: number | string = 0,
+): Instruction {
+  return typeof operand === "number"
+    ? { opcode, target, source: "r0", offset, constant: operand }
+    : { opcode, target, source: operand, offset, constant: 0 };
+}

@@ -1,0 +1,80 @@
+import { close, closeSync } from "node:fs";
+import { release } from "node:os";
+import {
+  attachProgram,
+  createMap,
+  type Hook,
+  loadProgram,
+  type MapShape,
+} from "../../base/kernel/bpf.ts";
+import { inNetworkNamespace } from "../../base/kernel/linux.ts";
+import type { Logger } from "../../base/log.ts";
+import { assemble, type Code } from "./instructions.ts";
+
+export interface FastPathOptions {
+  /** False leaves all packets to bridges and nftables. */
+  readonly fastPath?: boolean;
+  readonly log: Logger;
+}
+
+/** Pure: whether a kernel of this release can run the fast path. */
+export function supportsFastPath(kernelRelease: string): boolean {
+  const [major = 0, minor = 0] = kernelRelease.split(/\D/, 2).map(Number);
+  return major > 6 || (major === 6 && minor >= 6);
+}
+
+/** Owns eBPF programs and their maps. Networks work without them, so a failure is only logged, and removes them all. */
+export class LoadedPrograms {
+  readonly #log: Logger;
+  readonly #closers = new Set<() => void>();
+  #isEnabled: boolean;
+
+  constructor({ fastPath = true, log }: FastPathOptions) {
+    this.#log = log;
+    this.#isEnabled = fastPath && supportsFastPath(release());
+  }
+
+  /** Runs `work` in the network namespace, unless the fast path is off or has failed. */
+  change(namespace: string, work: () => void): void {
+    if (!this.#isEnabled) return;
+    try {
+      inNetworkNamespace(namespace, work);
+    } catch (err) {
+      this.#isEnabled = false;
+      this.unload();
+      this.#log.warn(
+        { err, namespace },
+        "cannot set up a network's fast path, so it works without: allow skepd to use eBPF, or set --fast-path=false",
+      );
+    }
+  }
+
+  createMap(shape: MapShape): number {
+    const map = createMap(shape);
+    this.#own(map);
+    return map;
+  }
+
+  /** Returns the function that detaches the program. */
+  attach(link: number, hook: Hook, code: Code): () => void {
+    const program = loadProgram(assemble(code));
+    try {
+      return this.#own(attachProgram(program, link, hook));
+    } finally {
+      closeSync(program);
+    }
+  }
+
+  unload(): void {
+    for (const closer of this.#closers) closer();
+  }
+
+  #own(descriptor: number): () => void {
+    const closer = (): void => {
+      // Detaching waits for the packets under way, which must not hold up the main thread.
+      if (this.#closers.delete(closer)) close(descriptor);
+    };
+    this.#closers.add(closer);
+    return closer;
+  }
+}

@@ -1,0 +1,78 @@
+import { release } from "node:os";
+import { isDeepStrictEqual } from "node:util";
+import { CoalescedRun } from "../../base/async/coalesced-run.ts";
+import { addressOf } from "../../base/ip.ts";
+import { linkIndex } from "../../base/kernel/bpf.ts";
+import type { Logger } from "../../base/log.ts";
+import type { IngressLink } from "../host/plan-ingress-link.ts";
+import { setSysctls } from "../kernel/commands.ts";
+import { ingressUplink, networkVxlan } from "../names.ts";
+import { copyHostTimeouts } from "./bypassed-flows.ts";
+import { type FastPathOptions, LoadedPrograms, supportsFastPath } from "./loaded-programs.ts";
+import { flowMap, learningProgram, replyProgram, requestProgram } from "./mesh-programs.ts";
+
+/** Forwards large TCP connections between the host and tasks on other nodes, past the ingress network's rules. */
+export class MeshForwarding {
+  readonly #programs: LoadedPrograms;
+  readonly #log: Logger;
+  readonly #review = new CoalescedRun(() => this.#reviewFlows());
+  #path: string | undefined;
+  /** The addresses and link indexes that are part of the loaded programs. */
+  #loaded: (IngressLink & { readonly uplink: number; readonly vxlan: number }) | undefined;
+
+  constructor(options: FastPathOptions) {
+    this.#programs = new LoadedPrograms(options);
+    this.#log = options.log;
+  }
+
+  /** Call this after the link and the rules are in place, at each change of the tasks and at each repair. */
+  update(link: IngressLink): void {
+    this.#load(link);
+    this.#path = link.namespacePath;
+    // Even if the fast path is off, connections may have taken it under an earlier daemon.
+    if (supportsFastPath(release())) void this.#review.request();
+  }
+
+  unload(): void {
+    this.#path = undefined;
+    this.#loaded = undefined;
+    this.#programs.unload();
+  }
+
+  #load(link: IngressLink): void {
+    const programs = this.#programs;
+    programs.change(link.namespacePath, () => {
+      const [uplink, vxlan] = [linkIndex(ingressUplink), linkIndex(networkVxlan)];
+      const wanted = { ...link, uplink, vxlan };
+      if (isDeepStrictEqual(wanted, this.#loaded)) return;
+      this.unload();
+      if (uplink === 0 || vxlan === 0) return;
+      setSysctls(link.namespacePath, {
+        // The priority carries a reply's ports from one program to the next.
+        "ipv4/ip_forward_update_priority": "0",
+        // Conntrack cannot know the sequence numbers here. That of the host checks them.
+        "netfilter/nf_conntrack_tcp_be_liberal": "1",
+        "netfilter/nf_conntrack_tcp_ignore_invalid_rst": "1",
+      });
+      const clients = { link: uplink, address: link.entry, map: programs.createMap(flowMap) };
+      const tasks = {
+        link: vxlan,
+        address: addressOf(link.nodeAddress),
+        map: programs.createMap(flowMap),
+      };
+      programs.attach(uplink, "ingress", requestProgram(clients, tasks));
+      programs.attach(uplink, "egress", learningProgram(clients, tasks));
+      programs.attach(vxlan, "ingress", replyProgram(clients, tasks, link.gateway));
+      this.#loaded = wanted;
+    });
+  }
+
+  async #reviewFlows(): Promise<void> {
+    const path = this.#path;
+    if (path === undefined) return;
+    await copyHostTimeouts(path).catch((err: unknown) => {
+      if (path === this.#path)
+        this.#log.warn({ err }, "cannot review the connections on the fast path");
+    });
+  }
+}

@@ -1,0 +1,140 @@
+import type { MapShape } from "../../base/kernel/bpf.ts";
+import {
+  type Code,
+  call,
+  copy,
+  exit,
+  jumpIf,
+  load,
+  type Place,
+  set,
+  store,
+} from "./instructions.ts";
+import {
+  addressValue,
+  at,
+  deliverBehind,
+  expect,
+  frame,
+  mark,
+  priority,
+  program,
+  slowPath,
+} from "./packet.ts";
+import { rewriteHeaders, swapPorts } from "./rewrite-headers.ts";
+
+// These programs decide nothing. They watch how nftables translates a task's reply, and for a second translate that
+// connection's packets in the same way.
+
+/** A side of the routing mesh's load balancer: that of the clients, or that of the tasks on other nodes. */
+export interface Side {
+  /** The index of the link. */
+  readonly link: number;
+  /** The load balancer's own address there. */
+  readonly address: string;
+  /** The file descriptor of the side's `flowMap`. */
+  readonly map: number;
+}
+
+/**
+ * A key is the source address and both ports of the packets that arrive on one side. Its value is the connection's key
+ * on the other side, and the time at which the entry expires.
+ */
+export const flowMap: MapShape = { type: "recent", keyBytes: 8, valueBytes: 16, entriesMax: 4096 };
+
+const lifetimeNanoseconds = 1e9;
+const finSynOrReset = 0x07;
+/** Points to the value that was found for the packet. */
+const flow = "r8";
+const expiryOffset = 8;
+const stack = (offset: number): Place => ["r10", offset];
+
+/** Pure: for packets that arrive from the host. */
+export function requestProgram(clients: Side, tasks: Side): Code {
+  return program(at.tcpOptions, [
+    findFlow(clients, tasks, slowPath),
+    rewriteHeaders(flow, tasks.address, undefined),
+    call("redirect", tasks.link, 0),
+    exit,
+  ]);
+}
+
+/** Pure: for packets that arrive from other nodes. `gateway` is the host's address on the clients' side. */
+export function replyProgram(clients: Side, tasks: Side, gateway: string): Code {
+  return program(at.tcpOptions, [
+    findFlow(tasks, clients, "unknown"),
+    rewriteHeaders(flow, clients.address, gateway),
+    deliverBehind(clients.link),
+
+    // The packet carries its key through the slow path, in two fields that nothing else uses in this namespace.
+    "unknown",
+    copy(4, mark, [frame, at.source]),
+    copy(4, priority, [frame, at.ports]),
+  ]);
+}
+
+/** Pure: for replies that nftables has accepted and translated, as they leave for the host. */
+export function learningProgram(clients: Side, tasks: Side): Code {
+  // Each key is followed by the expiry, so that it also serves as the other side's value.
+  const [client, task] = [-16, -32];
+  return program(at.tcpOptions, [
+    copy(4, stack(task), mark),
+    copy(4, stack(task + 4), priority),
+    set("r2", "=", 0),
+    store(4, priority, "r2"),
+    load(4, "r1", mark),
+    store(4, mark, "r2"),
+    jumpIf("r1", "==", 0, slowPath),
+    expectTcp(),
+    load(1, "r1", [frame, at.tcpFlags]),
+    jumpIf("r1", "&", finSynOrReset, slowPath),
+
+    copy(4, stack(client), [frame, at.destination]),
+    swapPorts(stack(client + 4), [frame, at.ports]),
+    call("ktime_get_coarse_ns"),
+    set("r0", "+=", lifetimeNanoseconds),
+    store(8, stack(client + expiryOffset), "r0"),
+    store(8, stack(task + expiryOffset), "r0"),
+    call("map_update_elem", clients, stack(client), stack(task), 0),
+    call("map_update_elem", tasks, stack(task), stack(client), 0),
+  ]);
+}
+
+/** Sets `flow`, or jumps to the label `unknown` if the connection has no valid entry. */
+function findFlow(side: Side, other: Side, unknown: string): Code {
+  const key = -8;
+  return [
+    expect(4, at.destination, addressValue(side.address)),
+    expectTcp(),
+    load(1, "r1", [frame, at.timeToLive]),
+    jumpIf("r1", "<", 2, slowPath),
+    copy(4, stack(key), [frame, at.source]),
+    copy(4, stack(key + 4), [frame, at.ports]),
+    call("map_lookup_elem", side, stack(key)),
+    jumpIf("r0", "==", 0, unknown),
+    set(flow, "=", "r0"),
+
+    // Conntrack must see a connection open and close, and the acknowledgements of that, so both entries expire now.
+    load(1, "r1", [frame, at.tcpFlags]),
+    set("r1", "&=", finSynOrReset),
+    jumpIf("r1", "==", 0, "check the time"),
+    call("map_delete_elem", other, flow),
+    store(8, [flow, expiryOffset], 0),
+
+    "check the time",
+    call("ktime_get_coarse_ns"),
+    load(8, "r1", [flow, expiryOffset]),
+    jumpIf("r0", ">", "r1", unknown),
+  ];
+}
+
+function expectTcp(): Code {
+  const [ipv4, withoutOptions, tcp, isFragment] = [0x0008, 0x45, 6, 0xff3f];
+  return [
+    expect(2, at.etherType, ipv4),
+    expect(1, at.ipHeader, withoutOptions),
+    expect(1, at.protocol, tcp),
+    load(2, "r1", [frame, at.fragment]),
+    jumpIf("r1", "&", isFragment, slowPath),
+  ];
+}

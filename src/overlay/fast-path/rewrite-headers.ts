@@ -1,0 +1,93 @@
+import {
+  type Code,
+  call,
+  copy,
+  jumpIf,
+  load,
+  type Place,
+  type Register,
+  set,
+  store,
+} from "./instructions.ts";
+import { addressValue, at, context, frame, macPrefix, slowPath } from "./packet.ts";
+
+/** The new headers are drafted on the stack, with the IP header aligned to four bytes. */
+const draft = (offset: number): Place => ["r10", offset - 50];
+const oldPorts: Place = ["r10", -12];
+const addressChange = "r9";
+const inPseudoHeader = 0x10;
+
+/**
+ * Pure: changes the packet as a router with address translation does. `key` points to the source address and the ports
+ * that an answer to the changed packet will have. Without a `gateway`, the frame goes straight to that address.
+ */
+export function rewriteHeaders(key: Register, source: string, gateway: string | undefined): Code {
+  return [
+    copy(2, draft(at.etherType), [frame, at.etherType]),
+    [0, 4, 8].map((word) => copy(4, draft(at.ipHeader + word), [frame, at.ipHeader + word])),
+    load(1, "r1", [frame, at.timeToLive]),
+    set("r1", "+=", -1),
+    store(1, draft(at.timeToLive), "r1"),
+    store(4, draft(at.source), addressValue(source)),
+    copy(4, draft(at.destination), [key, 0]),
+    swapPorts(draft(at.ports), [key, 4]),
+    set("r1", "=", addressValue(source)),
+    storeMac(at.sourceMac),
+    gateway === undefined ? load(4, "r1", [key, 0]) : set("r1", "=", addressValue(gateway)),
+    storeMac(at.destinationMac),
+
+    // Checksums are adjusted rather than computed anew, so a damaged packet stays recognisable (RFC 1624).
+    set(addressChange, "=", 0),
+    [0, 2, 4, 6].map((half) => addChange(addressChange, at.source + half)),
+    load(2, "r2", [frame, at.ipChecksum]),
+    set("r2", "^=", 0xffff),
+    set("r2", "+=", addressChange),
+    addChange("r2", at.timeToLive),
+    foldCarry("r2"),
+    foldCarry("r2"),
+    set("r2", "^=", 0xffff),
+    store(2, draft(at.ipChecksum), "r2"),
+    copy(4, oldPorts, [frame, at.ports]),
+
+    call("skb_store_bytes", context, 0, draft(0), at.sequence, 0),
+    jumpIf("r0", "!=", 0, slowPath),
+    // Only the kernel knows whether the TCP checksum is complete or is left to the network card.
+    call("l4_csum_replace", context, at.tcpChecksum, 0, addressChange, inPseudoHeader),
+    load(4, "r3", oldPorts),
+    load(4, "r4", draft(at.ports)),
+    call("l4_csum_replace", context, at.tcpChecksum, "r3", "r4", 4),
+  ];
+}
+
+/** Pure: copies a source and a destination port, and exchanges them. */
+export function swapPorts([to, toOffset]: Place, [from, fromOffset]: Place): Code {
+  return [
+    copy(2, [to, toOffset], [from, fromOffset + 2]),
+    copy(2, [to, toOffset + 2], [from, fromOffset]),
+  ];
+}
+
+/** Drafts the MAC address that belongs to the IP address in r1. */
+function storeMac(offset: number): Code {
+  return [
+    store(2, draft(offset), macPrefix),
+    store(2, draft(offset + 2), "r1"),
+    set("r1", ">>=", 16),
+    store(2, draft(offset + 4), "r1"),
+  ];
+}
+
+/** Adds two bytes of the draft to `sum` and subtracts those of the frame, in ones' complement. */
+function addChange(sum: Register, offset: number): Code {
+  return [
+    load(2, "r1", draft(offset)),
+    set(sum, "+=", "r1"),
+    load(2, "r1", [frame, offset]),
+    set("r1", "^=", 0xffff),
+    set(sum, "+=", "r1"),
+  ];
+}
+
+function foldCarry(sum: Register): Code {
+  return [set("r1", "=", sum), set("r1", ">>=", 16), set(sum, "&=", 0xffff), set(sum, "+=", "r1")];
+}
