@@ -3,6 +3,7 @@ import { parseArgs } from "node:util";
 import { must } from "../../src/base/assert.ts";
 import { runCommand } from "../../src/base/command.ts";
 import { formatTable } from "../../src/cli/output/table.ts";
+import { rotate } from "../../src/overlay/sandboxes/balancer-rules.ts";
 import { TestCluster } from "../../test/support/test-cluster.ts";
 import { createHosts, type TestNetwork } from "../../test/support/test-hosts.ts";
 import { installPeer, installProgram } from "../install-peer.ts";
@@ -20,6 +21,9 @@ interface Contender {
   readonly ratioMin?: number;
   readonly figureMin?: number;
 }
+
+/** These targets leave a few percent, and a virtual machine's speed changes by more from one second to the next. */
+const shortRoundsPerRound = 20;
 
 const { values } = parseArgs({
   options: { seconds: { type: "string", default: "1" }, rounds: { type: "string", default: "15" } },
@@ -58,27 +62,31 @@ async function compareTraffic({
   const [vxlan, wireguard] = [await vxlanByHand(hosts), await wireguardByHand(hosts)];
   await Promise.all([server, `/run/netns/${hosts[1].name}`].map(startServers));
   await giveEachACore(hosts);
-  const stream = (from: string, ip: string, port?: number) => () =>
-    gigabits(from, ip, seconds, port);
+  const stream = (from: string, ip: string, port?: number) => () => gigabits(from, ip, 256, port);
+  const slowStream = (from: string, ip: string) => () => gigabits(from, ip, 32);
   return [
+    ...(await compare(
+      "Gbit/s",
+      [
+        { name: "VXLAN by hand", measure: stream(host, vxlan) },
+        { name: "overlay", measure: stream(client, plain), ratioMin: 0.95 },
+        { name: "virtual IP", measure: stream(client, vip), ratioMin: 0.95 },
+        {
+          name: "mesh, the task's node",
+          measure: stream(host, hosts[1].ip, publishedPort),
+          ratioMin: 0.9,
+        },
+        {
+          name: "mesh, another node",
+          measure: stream(host, hosts[0].ip, publishedPort),
+          ratioMin: 0.9,
+        },
+      ],
+      rounds * shortRoundsPerRound,
+    )),
     ...(await compare("Gbit/s", [
-      { name: "VXLAN by hand", measure: stream(host, vxlan) },
-      { name: "overlay", measure: stream(client, plain), ratioMin: 0.95 },
-      { name: "virtual IP", measure: stream(client, vip), ratioMin: 0.95 },
-      {
-        name: "mesh, the task's node",
-        measure: stream(host, hosts[1].ip, publishedPort),
-        ratioMin: 0.9,
-      },
-      {
-        name: "mesh, another node",
-        measure: stream(host, hosts[0].ip, publishedPort),
-        ratioMin: 0.9,
-      },
-    ])),
-    ...(await compare("Gbit/s", [
-      { name: "WireGuard by hand", measure: stream(host, wireguard) },
-      { name: "encrypted overlay", measure: stream(client, encrypted), ratioMin: 0.9 },
+      { name: "WireGuard by hand", measure: slowStream(host, wireguard) },
+      { name: "encrypted overlay", measure: slowStream(client, encrypted), ratioMin: 0.9 },
     ])),
     ...(await compare("connections/s", [
       { name: "task's address", measure: () => connections(client, plain, seconds) },
@@ -110,11 +118,15 @@ async function compareNames({ client }: Services): Promise<string[][]> {
 }
 
 /** The contenders take turns. The ratio is the median of the rounds' ratios, so that other load affects it little. */
-async function compare(unit: string, contenders: readonly Contender[]): Promise<string[][]> {
+async function compare(
+  unit: string,
+  contenders: readonly Contender[],
+  count = rounds,
+): Promise<string[][]> {
   const runs = contenders.map((contender) => ({ ...contender, figures: [] as number[] }));
-  for (let round = 0; round < rounds; round += 1) {
-    for (const { measure, figures } of round % 2 === 0 ? runs : runs.toReversed())
-      figures.push(await measure());
+  for (let round = 0; round < count; round += 1) {
+    const order = rotate(round % 2 === 0 ? runs : runs.toReversed(), Math.floor(round / 2));
+    for (const { measure, figures } of order) figures.push(await measure());
   }
   const text = (figure: number): string => figure.toFixed(figure < 100 ? 2 : 0);
   return runs.map(({ name, figures, ratioMin = 0, figureMin = 0 }, index) => {
@@ -127,7 +139,7 @@ async function compare(unit: string, contenders: readonly Contender[]): Promise<
       name,
       `${text(median(figures))} ${unit}`,
       `${text(Math.min(...figures))} to ${text(Math.max(...figures))}`,
-      index === 0 ? "" : `${ratio.toFixed(2)} x`,
+      index === 0 ? "" : `${ratio.toFixed(3)} x`,
       ...(target === 0 ? [] : [`>= ${target}`, isMet ? "yes" : "NO"]),
     ];
   });

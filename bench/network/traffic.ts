@@ -43,14 +43,14 @@ export async function giveEachACore(hosts: readonly TestHost[]): Promise<void> {
 export async function gigabits(
   namespace: string,
   ip: string,
-  seconds: number,
+  megabytes: number,
   port = streamPort,
 ): Promise<number> {
   // The server refuses a client while it winds up the one before.
   const output = await until(`a stream to ${ip}`, 10_000, () =>
     run(
       namespace,
-      `iperf3 -c ${ip} -p ${port} -t ${seconds} -A 0,1 -f m --connect-timeout 3000`,
+      `iperf3 -c ${ip} -p ${port} -n ${megabytes}M -A 0,1 -f m --connect-timeout 3000`,
     ).catch(() => undefined),
   );
   return figure(output, /([\d.]+) Mbits\/sec +receiver/) / 1000;
