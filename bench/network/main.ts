@@ -12,7 +12,8 @@ import { removeWireguard, vxlanByHand, wireguardByHand } from "./by-hand.ts";
 import { image, publishedPort, type Services, startDocker, startServices } from "./setup.ts";
 import { connections, gigabits, giveEachACore, queries, startServers } from "./traffic.ts";
 
-// Compares Skep's networks with links made by hand, and its DNS with Docker's. Usage: main [--seconds 1] [--rounds 15]
+// Compares Skep's networks with links made by hand, and its DNS with Docker's.
+// Usage: main [--seconds 1] [--rounds 15] [--fast-path false]
 
 interface Contender {
   readonly name: string;
@@ -26,7 +27,11 @@ interface Contender {
 const shortRoundsPerRound = 20;
 
 const { values } = parseArgs({
-  options: { seconds: { type: "string", default: "1" }, rounds: { type: "string", default: "15" } },
+  options: {
+    seconds: { type: "string", default: "1" },
+    rounds: { type: "string", default: "15" },
+    "fast-path": { type: "string", default: "true" },
+  },
 });
 const [seconds, rounds] = [Number(values.seconds), Number(values.rounds)];
 if (![seconds, rounds].every((count) => Number.isInteger(count) && count >= 1 && count <= 60)) {
@@ -37,7 +42,12 @@ for (const program of ["iperf3", "wrk", "dnsperf"]) {
   if (missing !== undefined) throw new Error(missing);
 }
 console.log(`${cpus().length} cores, Linux ${release()}, load average ${loadavg()[0]?.toFixed(1)}`);
-const cluster = await TestCluster.create({ managers: 1, workers: 1, images: [image] });
+const cluster = await TestCluster.create({
+  managers: 1,
+  workers: 1,
+  images: [image],
+  daemonArgs: [`--fast-path=${values["fast-path"]}`],
+});
 let dockerHosts: TestNetwork | undefined;
 for (const signal of ["SIGINT", "SIGTERM"] as const) {
   process.once(signal, () => void cleanUp().finally(() => process.exit(130)));
