@@ -27,6 +27,7 @@ import type { ControlMethods } from "./control/methods.ts";
 import { currentUnlockKey } from "./control/unlock-key.ts";
 import type { Dispatcher } from "./dispatcher/dispatcher.ts";
 import { dispatcherHandlers, dispatcherRoles } from "./dispatcher/dispatcher-server.ts";
+import { LeaderNews } from "./dispatcher/leader-news.ts";
 import { EventHistory } from "./events/event-history.ts";
 import { execInTask, type RemoteProcess, type TaskCommand } from "./exec/exec-client.ts";
 import { taskExecHandlers, taskExecRoles } from "./exec/exec-server.ts";
@@ -109,6 +110,7 @@ export interface ManagerDeps {
  * control loops.
  */
 export class Manager {
+  readonly news = new LeaderNews();
   readonly store: Store;
   /** The control API. It forwards requests to the leader. */
   readonly control: ControlApi;
@@ -246,6 +248,7 @@ export class Manager {
   /** Transfers the leadership if possible, and stops. The daemon's server continues without the manager's services. */
   async stop(): Promise<void> {
     this.#stopping.abort();
+    this.news.stop();
     this.#unmeter();
     this.#history.stop();
     if (this.isLeader() && this.peers().length > 1) {
@@ -322,7 +325,7 @@ export class Manager {
     const { channels, clock, random, server } = this.#deps;
     const leaderAddress = (): string | undefined => this.leaderAddress();
     const isLeader = (): boolean => this.isLeader();
-    const { store } = this;
+    const { store, news } = this;
     const logs = { active: () => this.#logBroker(), leaderAddress };
     const add: RpcServer["add"] = (service, handlers, roles) => {
       server.add(service, handlers, roles);
@@ -332,7 +335,7 @@ export class Manager {
     const local = (): ControlMethods | undefined => this.#localWhenLeading();
     add("Control", controlHandlers({ local, leaderAddress, store, clock }), controlRoles);
     const active = (): Dispatcher | undefined => this.#leadership?.dispatcher;
-    add("Dispatcher", dispatcherHandlers({ active, leaderAddress }), dispatcherRoles);
+    add("Dispatcher", dispatcherHandlers({ active, leaderAddress }, news), dispatcherRoles);
     add("TaskExec", taskExecHandlers({ active, leaderAddress }), taskExecRoles);
     const readBarrier = (): Promise<void> => this.#readBarrier();
     const state = caStateOver({ store, isLeader, leaderAddress, readBarrier });

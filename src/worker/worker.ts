@@ -28,6 +28,7 @@ import { describeHeldPorts } from "./agent/held-ports.ts";
 import { Prober } from "./agent/prober.ts";
 import { Reporter } from "./agent/reporter.ts";
 import { UsageMeter } from "./agent/usage-meter.ts";
+import { watchLeader } from "./agent/watch-leader.ts";
 import {
   AttachmentTasks,
   type RequestAttachment,
@@ -89,6 +90,7 @@ export class Worker implements SessionListener {
   readonly #prober: Prober;
   readonly #client: DispatcherClient;
   readonly #logs: LogPublisher;
+  #leaderWatch: AbortController | undefined;
   #hasSession = false;
   #isShuttingDown = false;
   #set: AssignmentSet = emptyAssignmentSet;
@@ -181,7 +183,7 @@ export class Worker implements SessionListener {
     return worker;
   }
 
-  /** Moves the session to the leader that this node's manager has learnt of. */
+  /** Moves the session to the leader that a manager has learnt of. */
   followLeader(address: string): void {
     this.#client.followLeader(address);
   }
@@ -258,6 +260,9 @@ export class Worker implements SessionListener {
     this.#logs.connected(address);
     this.#execs.connected(address);
     this.#prober.connected(address);
+    this.#leaderWatch = new AbortController();
+    const follow = (next: string) => this.followLeader(next);
+    void watchLeader(address, follow, this.#leaderWatch.signal, this.#deps);
   }
 
   disconnected(): void {
@@ -266,6 +271,7 @@ export class Worker implements SessionListener {
     this.attachments.connected(undefined);
     this.#reporter.disconnected();
     this.#logs.disconnected();
+    this.#leaderWatch?.abort();
   }
 
   refused(reason: string): void {

@@ -123,7 +123,9 @@ export class ManagerHost {
             raft = await startRaft(parts, options, { ...deps, server, closing });
             raft.onLeadership(() => {
               const address = manager?.leaderAddress();
-              if (address !== undefined) deps.onLeader(address);
+              if (address === undefined) return;
+              deps.onLeader(address);
+              manager?.news.announce(address);
             });
             return raft;
           },

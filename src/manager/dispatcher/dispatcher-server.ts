@@ -9,6 +9,7 @@ import { notLeader } from "../control/control-server.ts";
 import { checkDescription } from "./check-description.ts";
 import type { Dispatcher } from "./dispatcher.ts";
 import { fitsPeriod } from "./heartbeats.ts";
+import type { LeaderNews } from "./leader-news.ts";
 
 export interface DispatcherServerDeps {
   /** Returns the dispatcher that runs in this process; undefined unless this manager is the leader. */
@@ -27,11 +28,13 @@ export const dispatcherRoles = {
   AckAssignments: "worker",
   AttachNetwork: "worker",
   ReportProbes: "worker",
+  WatchLeader: "worker",
 } as const satisfies Readonly<Record<string, RoleRule>>;
 
 /** Handles the Dispatcher service. A manager that is not the leader responds with the leader's address. */
 export function dispatcherHandlers(
   deps: DispatcherServerDeps,
+  news: LeaderNews,
 ): ServiceHandlers<DispatcherHandlers> {
   // Returns the running dispatcher, or throws NOT_LEADER.
   const active = (): Dispatcher => {
@@ -79,6 +82,10 @@ export function dispatcherHandlers(
     async ackAssignments({ sessionId, resultsIn }, context) {
       active().acknowledge(nodeIdOf(context), sessionId, resultsIn);
       return {};
+    },
+    async watchLeader(_request, context, stream) {
+      const tell = (address: string) => void stream.write({ address }).catch(() => {});
+      await news.watch(nodeIdOf(context), tell, context.signal);
     },
     async reportProbes(request, context) {
       active().probeOrders.report(nodeIdOf(context), request);

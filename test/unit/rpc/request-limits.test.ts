@@ -54,6 +54,7 @@ describe("the size of requests", function () {
       assignments: async () => {},
       ackAssignments: async () => ({}),
       attachNetwork: async () => ({}),
+      watchLeader: async () => {},
       reportProbes: async () => ({}),
     };
     const membership: ServiceHandlers<RaftMembershipHandlers> = {

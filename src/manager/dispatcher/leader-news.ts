@@ -1,0 +1,29 @@
+/** Tells watching nodes of each new leader. Every manager does so, since a leader whose host has died cannot. */
+export class LeaderNews {
+  readonly #watchers = new Map<string, { tell(address: string): void; end(): void }>();
+  #isStopped = false;
+
+  /** Resolves when the signal aborts, when the same node watches again, or when this manager stops. */
+  watch(nodeId: string, tell: (address: string) => void, signal: AbortSignal): Promise<void> {
+    if (this.#isStopped || signal.aborted) return Promise.resolve();
+    this.#watchers.get(nodeId)?.end();
+    return new Promise((resolve) => {
+      const end = (): void => {
+        signal.removeEventListener("abort", end);
+        this.#watchers.delete(nodeId);
+        resolve();
+      };
+      signal.addEventListener("abort", end);
+      this.#watchers.set(nodeId, { tell, end });
+    });
+  }
+
+  announce(address: string): void {
+    for (const { tell } of this.#watchers.values()) tell(address);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    for (const { end } of this.#watchers.values()) end();
+  }
+}
