@@ -2,6 +2,7 @@ import type { Cluster } from "../gen/skep/Cluster.ts";
 import type { Node } from "../gen/skep/Node.ts";
 import type { Service } from "../gen/skep/Service.ts";
 import type { Task } from "../gen/skep/Task.ts";
+import type { Volume } from "../gen/skep/Volume.ts";
 import type { ObjectOf, TableName } from "./objects.ts";
 import type { NamedTable, StoreView } from "./store-view.ts";
 import { type Tables, tableOf } from "./tables/tables.ts";
@@ -67,6 +68,10 @@ export class LiveView implements StoreView {
 
   servicesUsingConfig(configId: string): readonly Service[] {
     return [...this.#tables.service.byConfig.get(configId)];
+  }
+
+  volumesNamed(name: string): readonly Volume[] {
+    return [...this.#tables.volume.named.get(name)];
   }
 }
 

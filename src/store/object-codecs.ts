@@ -10,6 +10,7 @@ export const objectCodecs: { readonly [T in TableName]: MessageCodec<InputOf[T],
   network: messageCodec("Network"),
   secret: messageCodec("Secret"),
   config: messageCodec("Config"),
+  volume: messageCodec("Volume"),
 };
 
 /**
@@ -23,6 +24,7 @@ export const objectField: Readonly<Record<TableName, number>> = {
   network: 7,
   secret: 8,
   config: 9,
+  volume: 10,
 };
 
 /** The table of each field of `objectField`. */

@@ -5,6 +5,7 @@ import type { Node, NodeInput } from "../gen/skep/Node.ts";
 import type { Secret, SecretInput } from "../gen/skep/Secret.ts";
 import type { Service, ServiceInput } from "../gen/skep/Service.ts";
 import type { Task, TaskInput } from "../gen/skep/Task.ts";
+import type { Volume, VolumeInput } from "../gen/skep/Volume.ts";
 
 /** The stored objects of each table: decoded, with every field present, and frozen. */
 export interface ObjectOf {
@@ -15,6 +16,7 @@ export interface ObjectOf {
   network: Network;
   secret: Secret;
   config: Config;
+  volume: Volume;
 }
 
 /** New objects, as callers may pass them. Missing fields get their defaults. */
@@ -26,6 +28,7 @@ export interface InputOf {
   network: NetworkInput;
   secret: SecretInput;
   config: ConfigInput;
+  volume: VolumeInput;
 }
 
 /** One of the store's tables. */
@@ -40,6 +43,7 @@ export const tableNames = [
   "config",
   "service",
   "task",
+  "volume",
 ] as const satisfies readonly TableName[];
 
 /** A committed change. `previous` is the object before an update or removal. */

@@ -38,6 +38,7 @@ export class SharingCodec {
     network: objectCodecs.network.encode,
     secret: objectCodecs.secret.encode,
     config: objectCodecs.config.encode,
+    volume: objectCodecs.volume.encode,
     service: objectCodecs.service.encode,
     task: (task) => this.#encodeTask(task),
   };
@@ -47,6 +48,7 @@ export class SharingCodec {
     network: objectCodecs.network.decode,
     secret: objectCodecs.secret.decode,
     config: objectCodecs.config.decode,
+    volume: objectCodecs.volume.decode,
     service: objectCodecs.service.decode,
     task: (bytes) => this.#decodeTask(bytes),
   };

@@ -2,6 +2,7 @@ import type { Cluster } from "../gen/skep/Cluster.ts";
 import type { Node } from "../gen/skep/Node.ts";
 import type { Service } from "../gen/skep/Service.ts";
 import type { Task } from "../gen/skep/Task.ts";
+import type { Volume } from "../gen/skep/Volume.ts";
 import type { InputOf, ObjectOf, TableName } from "./objects.ts";
 
 /** Tables whose names are unique, ignoring case. */
@@ -29,6 +30,8 @@ export interface StoreView {
   servicesUsingNetwork(networkId: string): readonly Service[];
   servicesUsingSecret(secretId: string): readonly Service[];
   servicesUsingConfig(configId: string): readonly Service[];
+  /** Several volumes have one name if their services run on different nodes. */
+  volumesNamed(name: string): readonly Volume[];
 }
 
 /** A view that includes its own changes. They become visible to others when the transaction is committed. */

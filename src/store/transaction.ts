@@ -3,6 +3,7 @@ import type { Cluster } from "../gen/skep/Cluster.ts";
 import type { Node } from "../gen/skep/Node.ts";
 import type { Service } from "../gen/skep/Service.ts";
 import type { Task } from "../gen/skep/Task.ts";
+import type { Volume } from "../gen/skep/Volume.ts";
 import { sizeOf } from "../model/size-of.ts";
 import { deepFreeze } from "./deep-freeze.ts";
 import { withIdPrefix } from "./live-view.ts";
@@ -146,6 +147,10 @@ export class OverlayTransaction implements Transaction {
     return this.#merged("service", (tables) => tables.service.byConfig.get(configId));
   }
 
+  volumesNamed(name: string): readonly Volume[] {
+    return this.#merged("volume", (tables) => tables.volume.named.get(name));
+  }
+
   #write<T extends TableName>(
     table: T,
     object: ObjectOf[T],
@@ -206,6 +211,7 @@ function noChanges(): Record<TableName, Map<string, StoreChange | null>> {
     network: new Map(),
     secret: new Map(),
     config: new Map(),
+    volume: new Map(),
   };
 }
 

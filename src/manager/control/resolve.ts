@@ -4,7 +4,7 @@ import { type ObjectOf, versionOf } from "../../store/objects.ts";
 import type { StoreView } from "../../store/store-view.ts";
 
 /** Tables whose objects can be named in commands. */
-export type ReferableTable = Exclude<keyof ObjectOf, "cluster">;
+export type ReferableTable = Exclude<keyof ObjectOf, "cluster" | "volume">;
 
 /**
  * Finds an object by its id, its name (for nodes: the host name) or a unique prefix of its id. Objects that are being

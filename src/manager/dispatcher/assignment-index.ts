@@ -7,6 +7,7 @@ import type { Task } from "../../gen/skep/Task.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { rekeyedNetworks, TunnelAssignments } from "../encryption/tunnel-assignments.ts";
+import { reorderedVolumes } from "../volumes/orders.ts";
 import {
   endpointsOfNode,
   endpointsOfTask,
@@ -109,8 +110,11 @@ export class AssignmentIndex {
         dirty.push({ scope: "all", key: `${event.table}/${event.object.id}` });
         break;
       case "cluster":
+      case "volume":
         break;
     }
+    for (const id of reorderedVolumes(event, view))
+      dirty.push({ scope: "all", key: `volume/${id}` });
     for (const id of rekeyedNetworks(event, view)) {
       const scope = `network/${id}` as const;
       for (const key of [scope, ...this.keysOf(scope)]) dirty.push({ scope, key });

@@ -23,7 +23,7 @@ import { stackLabel } from "../../model/validate/annotations.ts";
 
 /** The key of an assignment within a node's set: "task/ID", "endpoint/NETWORK/TASK" and so on. */
 export type ItemKey = `${ItemKind}/${string}`;
-export type ItemKind = "network" | "secret" | "config" | "service" | "endpoint" | "task";
+export type ItemKind = "network" | "secret" | "config" | "service" | "endpoint" | "volume" | "task";
 
 /** The order of kinds in a message: items come after those that they refer to. */
 export const itemKinds: readonly ItemKind[] = [
@@ -32,6 +32,7 @@ export const itemKinds: readonly ItemKind[] = [
   "config",
   "service",
   "endpoint",
+  "volume",
   "task",
 ];
 

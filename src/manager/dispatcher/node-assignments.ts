@@ -1,6 +1,7 @@
 import type { Assignment } from "../../gen/skep/Assignment.ts";
 import type { AssignmentChange } from "../../gen/skep/AssignmentChange.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { orderFor } from "../volumes/orders.ts";
 import type { AssignmentIndex, Scope } from "./assignment-index.ts";
 import {
   type ItemKey,
@@ -85,6 +86,7 @@ export class NodeAssignments {
     if (this.#interestsDirty) this.#updateInterests(source);
     if (!this.#isComplete) {
       for (const key of source.index.keysOf("all")) this.#dirty.add(key);
+      for (const { id } of source.view.all("volume")) this.#dirty.add(`volume/${id}`);
     }
     const changes: AssignmentChange[] = [];
     for (const key of this.#dirty) {
@@ -136,6 +138,10 @@ export class NodeAssignments {
       case "config": {
         const config = this.#interests.configs.has(id) ? view.get("config", id) : undefined;
         return config === undefined ? undefined : { config, item: "config" };
+      }
+      case "volume": {
+        const volume = orderFor(view, id, this.nodeId);
+        return volume && { volume, item: "volume" };
       }
       case "network":
         return this.#networkItem(id, view, index);

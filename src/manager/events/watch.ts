@@ -84,7 +84,7 @@ function* describeEvents(events: Iterable<StoreEvent>, nowMs: number): Generator
 
 /** Converts a change to an event of `docker events`; undefined for changes that it does not show. */
 export function describeEvent(event: StoreEvent, nowMs: number): WatchMessage | undefined {
-  if (event.table === "task" || event.table === "cluster") return undefined;
+  if (!isShown(event)) return undefined;
   const before = event.previous;
   const wasPendingDelete = before !== undefined && isPendingDelete(before);
   if (wasPendingDelete) return undefined; // There was an event when the removal was requested.
@@ -98,17 +98,22 @@ export function describeEvent(event: StoreEvent, nowMs: number): WatchMessage | 
   };
 }
 
+type ShownEvent = Exclude<StoreEvent, { table: "task" | "cluster" | "volume" }>;
+
+function isShown(event: StoreEvent): event is ShownEvent {
+  return event.table !== "task" && event.table !== "cluster" && event.table !== "volume";
+}
+
 // All managers use the time of the write, even if they apply it later. A removed object has no such time.
 function timeOf(event: StoreEvent): number {
   return event.kind === "remove" ? 0 : timestampMs(event.object.meta?.updatedAt);
 }
 
-function attributesOf(event: StoreEvent, isRemoval: boolean): Record<string, string> {
+function attributesOf(event: ShownEvent, isRemoval: boolean): Record<string, string> {
   if (event.table === "node") {
     const name = event.object.description?.hostname ?? "";
     return { name, ...changesOf(event.previous, event.object, event.kind, nodeFacts) };
   }
-  if (event.table === "task" || event.table === "cluster") return {};
   // The name of an object that is being removed was freed already.
   const named = isRemoval && event.previous !== undefined ? event.previous : event.object;
   const attributes = { name: named.spec?.annotations?.name ?? "" };

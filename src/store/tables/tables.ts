@@ -8,6 +8,7 @@ import { NodeTable } from "./node-table.ts";
 import { ServiceTable } from "./service-table.ts";
 import { Table } from "./table.ts";
 import { TaskTable } from "./task-table.ts";
+import { VolumeTable } from "./volume-table.ts";
 
 /** All objects in memory. */
 export interface Tables {
@@ -18,6 +19,7 @@ export interface Tables {
   readonly network: Table<Network>;
   readonly secret: Table<Secret>;
   readonly config: Table<Config>;
+  readonly volume: VolumeTable;
 }
 
 export function createTables(): Tables {
@@ -29,6 +31,7 @@ export function createTables(): Tables {
     network: new Table<Network>({ nameOf: specName }),
     secret: new Table<Secret>({ nameOf: specName }),
     config: new Table<Config>({ nameOf: specName }),
+    volume: new VolumeTable(),
   };
 }
 

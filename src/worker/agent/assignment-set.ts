@@ -7,6 +7,7 @@ import type { NetworkAssignment } from "../../gen/skep/NetworkAssignment.ts";
 import type { Secret } from "../../gen/skep/Secret.ts";
 import type { ServiceAssignment } from "../../gen/skep/ServiceAssignment.ts";
 import type { Task } from "../../gen/skep/Task.ts";
+import type { VolumeOrder } from "../../gen/skep/VolumeOrder.ts";
 
 /** The kinds of objects that the leader assigns to a node. The names are the fields of `Assignment.item`. */
 export interface AssignmentItems {
@@ -16,6 +17,7 @@ export interface AssignmentItems {
   network: NetworkAssignment;
   endpoint: EndpointAssignment;
   service: ServiceAssignment;
+  volume: VolumeOrder;
 }
 
 export type AssignmentKind = keyof AssignmentItems;
@@ -27,6 +29,7 @@ export const assignmentKinds: readonly AssignmentKind[] = [
   "network",
   "endpoint",
   "service",
+  "volume",
 ];
 
 /** All objects that are assigned to this node, by kind and id. */
@@ -34,8 +37,8 @@ export type AssignmentSet = {
   readonly [K in AssignmentKind]: ReadonlyMap<string, AssignmentItems[K]>;
 } & {
   /**
-   * Whether the leader has sent the complete set since the daemon started. Before, secrets and configs are missing:
-   * they are not on disk.
+   * Whether the leader has sent the complete set since the daemon started. Before, secrets, configs and the orders
+   * for volumes are missing: they are not on disk.
    */
   readonly isComplete: boolean;
 };
@@ -47,6 +50,7 @@ export const emptyAssignmentSet: AssignmentSet = {
   network: new Map(),
   endpoint: new Map(),
   service: new Map(),
+  volume: new Map(),
   isComplete: false,
 };
 
@@ -74,6 +78,7 @@ export function applyAssignments(
     network: new Map(from.network),
     endpoint: new Map(from.endpoint),
     service: new Map(from.service),
+    volume: new Map(from.volume),
     isComplete: complete || before.isComplete,
   };
   const deltas: AssignmentDelta[] = [];

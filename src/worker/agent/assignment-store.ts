@@ -22,6 +22,7 @@ import { type AssignmentDelta, type AssignmentSet, emptyAssignmentSet } from "./
 type Operation = { type: "put"; key: string; value: Buffer } | { type: "del"; key: string };
 
 // Keys are "<kind>/<id>", values are encoded messages. Secrets, configs and tunnel keys are never written to disk.
+// Nor are the orders for volumes, which only a leader can confirm.
 const taskCodec = messageCodec<TaskInput, Task>("Task");
 const networkCodec = messageCodec<NetworkAssignmentInput, NetworkAssignment>("NetworkAssignment");
 const endpointCodec = messageCodec<EndpointAssignmentInput, EndpointAssignment>(
@@ -92,7 +93,7 @@ export class AssignmentStore {
    */
   save(deltas: readonly AssignmentDelta[], set: AssignmentSet): Promise<void> {
     const operations = deltas.flatMap(({ kind, id, item }): Operation[] => {
-      if (kind === "secret" || kind === "config") return [];
+      if (kind === "secret" || kind === "config" || kind === "volume") return [];
       const key = `${kind}/${id}`;
       if (item === undefined) return [{ type: "del", key }];
       return [{ type: "put", key, value: encodeItem(kind, id, set) }];

@@ -1,0 +1,81 @@
+import type { Node } from "../../gen/skep/Node.ts";
+import type { ReceiveOrder } from "../../gen/skep/ReceiveOrder.ts";
+import type { SendOrder } from "../../gen/skep/SendOrder.ts";
+import type { Volume } from "../../gen/skep/Volume.ts";
+import type { VolumeOrder } from "../../gen/skep/VolumeOrder.ts";
+import { copiesOn, inventoryOf } from "../../model/volumes/copies.ts";
+import type { StoreEvent } from "../../store/objects.ts";
+import type { StoreView } from "../../store/store-view.ts";
+
+/** Pure: what a node shall do about a volume; undefined if nothing, or if its version takes no orders. */
+export function orderFor(
+  view: StoreView,
+  volumeId: string,
+  nodeId: string,
+): VolumeOrder | undefined {
+  const volume = view.get("volume", volumeId);
+  const node = view.get("node", nodeId);
+  if (volume === undefined || inventoryOf(node) === undefined) return undefined;
+  const { id, name, home } = volume;
+  const held = new Set(copiesOn(node, name).map((copy) => copy.id));
+  const isHome = home?.nodeId === nodeId;
+  const order: VolumeOrder = {
+    id,
+    name,
+    home: isHome ? { copyId: home.copyId, activate: home.isNew, neededBy: usersOf(volume) } : null,
+    receive: volume.transfer?.toNodeId === nodeId ? receiveOrder(view, volume) : null,
+    send: isHome ? sendOrder(volume) : null,
+    setAsideCopyIds: volume.replaced.map(({ copyId }) => copyId).filter((one) => held.has(one)),
+    discardCopyIds: volume.discardedCopyIds.filter((one) => held.has(one)),
+    backup: null,
+  };
+  const concerned = order.setAsideCopyIds.length + order.discardCopyIds.length > 0;
+  return isHome || order.receive !== null || concerned ? order : undefined;
+}
+
+/** The ids of the volumes whose orders an event may have changed. */
+export function reorderedVolumes(event: StoreEvent, view: StoreView): string[] {
+  if (event.table === "volume") return [event.object.id];
+  const isRelevant =
+    event.table === "node" && summaryOf(event.previous) !== summaryOf(event.object);
+  if (!isRelevant && event.table !== "service") return [];
+  const volumes = [...view.all("volume")];
+  return volumes.filter(({ transfer }) => isRelevant || transfer !== null).map(({ id }) => id);
+}
+
+// Everything of a node that orders depend on.
+function summaryOf(node: Node | undefined): string {
+  const inventory = inventoryOf(node);
+  return inventory ? [inventory.address, ...inventory.copies.map(({ id }) => id)].join() : "none";
+}
+
+function usersOf({ users }: Volume): string[] {
+  return users.filter(({ isCurrent }) => isCurrent).map(({ service }) => service);
+}
+
+function receiveOrder(view: StoreView, volume: Volume): ReceiveOrder | null {
+  const { transfer, home, labels } = volume;
+  if (transfer === null || transfer.kind === "TRANSFER_USE") return null;
+  const fromNodeId = transfer.kind === "TRANSFER_MOVE" ? (home?.nodeId ?? "") : "";
+  // Only a move has a running task to lose, so other transfers do not wait for images.
+  const containers = (fromNodeId === "" ? [] : usersOf(volume)).flatMap(
+    (name) => view.byName("service", name)?.spec?.task?.container ?? [],
+  );
+  return {
+    transferId: transfer.id,
+    kind: transfer.kind,
+    stage: transfer.stage,
+    copyId: transfer.copyId,
+    labels,
+    fromNodeId,
+    fromAddress: inventoryOf(view.get("node", fromNodeId))?.address ?? "",
+    snapshotId: transfer.snapshotId,
+    images: containers.map(({ image, registryAuth }) => ({ reference: image, registryAuth })),
+  };
+}
+
+function sendOrder({ transfer, home }: Volume): SendOrder | null {
+  if (transfer?.kind !== "TRANSFER_MOVE" || home === null) return null;
+  const { id, stage, toNodeId } = transfer;
+  return { transferId: id, stage, copyId: home.copyId, toNodeId };
+}

@@ -1,0 +1,63 @@
+import type { Node } from "../../gen/skep/Node.ts";
+import type { VolumeCopy } from "../../gen/skep/VolumeCopy.ts";
+import type { VolumeInventory } from "../../gen/skep/VolumeInventory.ts";
+
+/** A copy of a volume, with the node that has reported it. */
+export interface HeldCopy {
+  readonly node: Node;
+  readonly copy: VolumeCopy;
+}
+
+const indexes = new WeakMap<VolumeInventory, ReadonlyMap<string, readonly VolumeCopy[]>>();
+
+/** What the node has last reported of its volumes; undefined for versions that report nothing. */
+export function inventoryOf(node: Node | undefined): VolumeInventory | undefined {
+  return node?.description?.volumes ?? undefined;
+}
+
+/** The node's copies of the volumes with this name. */
+export function copiesOn(node: Node | undefined, name: string): readonly VolumeCopy[] {
+  const inventory = inventoryOf(node);
+  if (inventory === undefined) return [];
+  const index = indexes.get(inventory) ?? byName(inventory.copies);
+  indexes.set(inventory, index);
+  return index.get(name) ?? [];
+}
+
+/** The copy that a container on the node gets if it names the volume. */
+export function activeCopyOn(node: Node | undefined, name: string): VolumeCopy | undefined {
+  return copiesOn(node, name).find(({ state }) => state === "COPY_ACTIVE");
+}
+
+/**
+ * All copies of the volumes with this name, by node id. A host that has joined again reports its copies under two node
+ * ids, of which the one that is not down counts.
+ */
+export function copiesOf(nodes: Iterable<Node>, name: string): HeldCopy[] {
+  const found = new Map<string, HeldCopy>();
+  for (const node of nodes) {
+    for (const copy of copiesOn(node, name)) {
+      const other = found.get(copy.id);
+      if (other === undefined || isDown(other.node)) found.set(copy.id, { node, copy });
+    }
+  }
+  return [...found.values()].sort((a, b) =>
+    a.node.id + a.copy.id < b.node.id + b.copy.id ? -1 : 1,
+  );
+}
+
+/** Whether the node is down or was removed. */
+export function isDown(node: Node | undefined): boolean {
+  return node === undefined || node.status?.state === "DOWN";
+}
+
+/** How messages name a node. */
+export function hostnameOf(node: Node): string {
+  return node.description?.hostname || node.id;
+}
+
+function byName(copies: readonly VolumeCopy[]): Map<string, VolumeCopy[]> {
+  const index = new Map<string, VolumeCopy[]>();
+  for (const copy of copies) index.set(copy.name, [...(index.get(copy.name) ?? []), copy]);
+  return index;
+}

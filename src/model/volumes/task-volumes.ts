@@ -1,0 +1,90 @@
+import type { Mount } from "../../gen/skep/Mount.ts";
+import type { Service } from "../../gen/skep/Service.ts";
+import type { Task } from "../../gen/skep/Task.ts";
+import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
+import { fillPlaceholders, type PlaceholderContext } from "../placeholder.ts";
+
+/** A named volume of the local driver without a device, whose name is the same for each task of a slot. */
+export interface NamedVolume {
+  readonly name: string;
+  /** The labels of the mount. */
+  readonly labels: Readonly<Record<string, string>>;
+  /** Whether each slot has another name, as with `data-{{.Task.Slot}}`. */
+  readonly isPerSlot: boolean;
+  readonly isWritable: boolean;
+}
+
+/** What determines the names of a task's volumes. */
+export type VolumeOwner = Pick<Task, "spec" | "serviceId" | "serviceAnnotations" | "slot">;
+
+const none: readonly never[] = [];
+const known = new WeakMap<VolumeOwner, readonly NamedVolume[]>();
+
+/** Whether the spec may have a `NamedVolume`. This is cheap enough for every task. */
+export function hasNamedVolumes(spec: TaskSpec | null | undefined): boolean {
+  return spec?.container?.mounts.some(isNamedAndLocal) ?? false;
+}
+
+/** The named volumes of a task. Names that depend on the node or on the task's id are left out. */
+export function namedVolumesOf(task: VolumeOwner): readonly NamedVolume[] {
+  if (!hasNamedVolumes(task.spec)) return none;
+  const volumes = known.get(task) ?? findVolumes(task);
+  known.set(task, volumes);
+  return volumes;
+}
+
+/** Stands for the task that the service would create in a slot. */
+export function ownerOfSlot(service: Pick<Service, "id" | "spec">, slot: number): VolumeOwner {
+  return {
+    spec: service.spec?.task ?? null,
+    serviceId: service.id,
+    serviceAnnotations: service.spec?.annotations ?? null,
+    slot,
+  };
+}
+
+function isNamedAndLocal({ type, source, volume }: Mount): boolean {
+  const driver = volume?.driver ?? "";
+  return (
+    type === "VOLUME" &&
+    source !== "" &&
+    (driver === "" || driver === "local") &&
+    volume?.driverOptions["device"] === undefined
+  );
+}
+
+function findVolumes(task: VolumeOwner): NamedVolume[] {
+  const volumes = new Map<string, NamedVolume>();
+  for (const mount of (task.spec?.container?.mounts ?? []).filter(isNamedAndLocal)) {
+    const name = fill(mount.source, task, "a");
+    if (name === "" || name !== fill(mount.source, task, "b")) continue;
+    const labels = Object.entries(mount.volume?.labels ?? {}).map(
+      ([key, value]) => [key, fill(value, task, "")] as const,
+    );
+    const before = volumes.get(name);
+    volumes.set(name, {
+      name,
+      labels: { ...before?.labels, ...Object.fromEntries(labels) },
+      isPerSlot:
+        task.slot > 0 && name !== fill(mount.source, { ...task, slot: task.slot + 1 }, "a"),
+      isWritable: before?.isWritable === true || !mount.readOnly,
+    });
+  }
+  return [...volumes.values()];
+}
+
+// `varying` stands for everything that differs between the tasks of a slot.
+function fill(text: string, task: VolumeOwner, varying: string): string {
+  if (!text.includes("{{")) return text;
+  const { name = "", labels = {} } = task.serviceAnnotations ?? {};
+  const context: PlaceholderContext = {
+    Service: { ID: task.serviceId, Name: name, Labels: labels },
+    Node: { ID: varying, Hostname: varying, Platform: { Architecture: varying, OS: varying } },
+    Task: { ID: varying, Name: varying, Slot: task.slot > 0 ? String(task.slot) : varying },
+  };
+  try {
+    return fillPlaceholders(text, context);
+  } catch {
+    return ""; // The task's node rejects it with the reason.
+  }
+}

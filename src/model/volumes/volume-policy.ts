@@ -1,0 +1,28 @@
+import { ClusterError } from "../../base/errors.ts";
+
+/** The label of a volume or mount that chooses its policy. */
+export const policyLabel = "skep.volume";
+
+const policies = ["follow", "stay", "cache"] as const;
+
+/**
+ * - `follow`: the task runs where the volume is, and the volume moves when the task must.
+ * - `stay`: the same, but the volume is never moved.
+ * - `cache`: the cluster does not track the volume, so each node has its own.
+ */
+export type VolumePolicy = (typeof policies)[number];
+
+/** The policy that labels choose. A value that was stored before it was checked counts as the default. */
+export function policyOf(labels: Readonly<Record<string, string>>): VolumePolicy {
+  return policies.find((policy) => policy === labels[policyLabel]) ?? "follow";
+}
+
+/** Throws INVALID_ARGUMENT for an unknown policy. */
+export function checkPolicy(volume: string, labels: Readonly<Record<string, string>>): void {
+  const value = labels[policyLabel];
+  if (value === undefined || policies.some((policy) => policy === value)) return;
+  throw new ClusterError(
+    "INVALID_ARGUMENT",
+    `volume ${volume}: the label ${policyLabel} is ${JSON.stringify(value.slice(0, 40))}, but must be follow, stay or cache`,
+  );
+}

@@ -1,0 +1,14 @@
+import type { Volume } from "../../gen/skep/Volume.ts";
+import { SecondaryIndex } from "./secondary-index.ts";
+import { Table } from "./table.ts";
+
+/** All volumes that the cluster keeps with their tasks. Several may have the same name. */
+export class VolumeTable extends Table<Volume> {
+  readonly named: SecondaryIndex<Volume>;
+
+  constructor() {
+    const named = new SecondaryIndex<Volume>((volume) => [volume.name]);
+    super({ indexes: [named] });
+    this.named = named;
+  }
+}
