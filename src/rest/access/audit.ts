@@ -49,7 +49,7 @@ export async function audited(
     audit({ user, via, from, action: actionOf(request), ...subject, name, ...result });
   };
   const onJson = (body: unknown): void => {
-    if (!request.query.get("rollback")) subject = subjectOf(body); // A rollback ignores its body.
+    if (request.query.get("rollback") !== "previous") subject = subjectOf(body); // A rollback ignores its body.
   };
   try {
     const reply = await serve({ ...request, onJson });

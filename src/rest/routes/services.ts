@@ -83,9 +83,9 @@ async function remove(request: RestRequest, { backend }: RestContext): Promise<R
 async function update(request: RestRequest, context: RestContext): Promise<Reply> {
   const { query } = request;
   const version = { index: queryVersion(query) };
-  const rollback = query.get("rollback") ?? "";
-  if (rollback !== "" && rollback !== "previous") {
-    throw badRequest(`invalid rollback "${rollback}": use "previous"`);
+  const rollback = query.get("rollback") || "none";
+  if (rollback !== "none" && rollback !== "previous") {
+    throw badRequest(`invalid rollback "${rollback}": use "previous" or "none"`);
   }
   const registryAuthFrom = query.get("registryAuthFrom") ?? "";
   if (!["", "spec", "previous-spec"].includes(registryAuthFrom)) {

@@ -62,6 +62,16 @@ describe("rest cluster routes", () => {
     );
   });
 
+  for (const value of ["none", ""]) {
+    it(`updates a service with rollback=${value}`, async () => {
+      const { request, id, get } = await withService();
+      const changed = { ...webSpec, Mode: { Replicated: { Replicas: 5 } } };
+      const path = `/services/${id}/update?version=${(await get()).Version.Index}&rollback=${value}`;
+      assert.equal((await request("POST", path, changed)).status, 200);
+      assert.deepEqual((await get()).Spec.Mode, changed.Mode);
+    });
+  }
+
   it("answers 409 for a name that is in use", async () => {
     const { request } = await withService();
     const again = await request("POST", "/services/create", webSpec);
