@@ -3,6 +3,7 @@ import { engineVersion } from "../base/version.ts";
 import type { GenericResource } from "../gen/skep/GenericResource.ts";
 import type { NodeDescription } from "../gen/skep/NodeDescription.ts";
 import { logDrivers } from "../model/containers/log-config.ts";
+import { featureNames } from "../model/features/features.ts";
 import { defaultWireguardPort } from "../model/networks/encrypted-network.ts";
 
 export interface NodeDescriptionOptions {
@@ -51,6 +52,7 @@ export function describeNode(options: NodeDescriptionOptions): NodeDescription {
     },
     dataPathAddress: options.dataPathAddress,
     wireguardPort: options.wireguardPort ?? defaultWireguardPort,
+    features: [...featureNames],
     heldPorts: [], // The worker adds them.
     shuttingDown: options.isShuttingDown === true,
   };
