@@ -1,0 +1,61 @@
+import { StringDecoder } from "node:string_decoder";
+
+/** A snapshot in the repository. */
+export interface Snapshot {
+  readonly id: string;
+  readonly timeMs: number;
+  readonly host: string;
+  readonly tags: readonly string[];
+  readonly paths: readonly string[];
+}
+
+/** A line of `restic backup --json` or `restic restore --json`. */
+export interface Message {
+  readonly message_type?: string;
+  readonly bytes_done?: number;
+  readonly bytes_restored?: number;
+  readonly total_bytes?: number;
+  readonly snapshot_id?: string;
+  readonly total_bytes_processed?: number;
+  readonly data_added?: number;
+}
+
+interface ListedSnapshot {
+  readonly id: string;
+  readonly time: string;
+  readonly hostname?: string;
+  readonly tags?: readonly string[];
+  readonly paths?: readonly string[];
+}
+
+/** The start of a longer line is dropped. */
+const lineLengthMax = 1024 * 1024;
+
+/** Pure: parses the output of `restic snapshots --json`, oldest first. */
+export function parseSnapshots(json: string): Snapshot[] {
+  const listed = (JSON.parse(json) ?? []) as ListedSnapshot[];
+  return listed
+    .map(({ id, time, hostname = "", tags = [], paths = [] }) => {
+      return { id, timeMs: Date.parse(time), host: hostname, tags, paths };
+    })
+    .sort((a, b) => a.timeMs - b.timeMs || a.id.localeCompare(b.id));
+}
+
+/** Returns a receiver of output that calls `onMessage` for each line with a JSON object. */
+export function messageReader(onMessage: (message: Message) => void): (chunk: Buffer) => void {
+  const decoder = new StringDecoder();
+  let rest = "";
+  return (chunk) => {
+    const lines = (rest + decoder.write(chunk)).split("\n");
+    rest = (lines.pop() ?? "").slice(-lineLengthMax);
+    for (const message of lines.map(parseMessage)) if (message !== undefined) onMessage(message);
+  };
+}
+
+function parseMessage(line: string): Message | undefined {
+  try {
+    return line.includes("{") ? (JSON.parse(line.slice(line.indexOf("{"))) as Message) : undefined;
+  } catch {
+    return undefined; // Older versions print some plain text between the messages.
+  }
+}

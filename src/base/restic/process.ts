@@ -1,0 +1,172 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { join } from "node:path";
+import { Writable } from "node:stream";
+import { pipeline } from "node:stream/promises";
+import { type Clock, sleep } from "../clock.ts";
+import { keyText, parseLocation, type ResticAccess } from "./access.ts";
+
+/** One command of restic. */
+export interface Command {
+  readonly args: readonly string[];
+  readonly cwd?: string | undefined;
+  readonly input?: (() => AsyncIterable<Uint8Array>) | undefined;
+  /** Receives the standard output. If it throws, restic is ended. */
+  readonly onOutput?: ((chunk: Buffer) => void) | undefined;
+}
+
+/** Where and how a command runs. */
+export interface Surroundings {
+  /** Holds restic's cache and temporary files, which are encrypted. */
+  readonly folder: string;
+  readonly program: string;
+  /** The hostname that restic writes into its locks. */
+  readonly lockName: string;
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+}
+
+/** How restic has ended. */
+export interface Exit {
+  /** Null if it was killed. */
+  readonly code: number | null;
+  /** The start and the end of its standard error. */
+  readonly errors: string;
+}
+
+/** Half of this is kept from the start of the standard error, and half from its end. */
+const errorsLengthMax = 16 * 1024;
+/** How long restic may take to remove its lock after SIGINT, and to end after SIGKILL. */
+const stopMs = 3_000;
+const inherited = /^(PATH|SSL_CERT_(FILE|DIR)|(https?|no)_proxy)$/i;
+
+// Secrets arrive through pipes. They lie in a tmpfs that only this restic sees, and that vanishes with it.
+const privateFiles = ["password", "key", "known_hosts", "ca"] as const;
+const script = [
+  "set -e; umask 077",
+  'echo "$0" > /proc/sys/kernel/hostname',
+  "mount -n -t tmpfs -o mode=700 tmpfs /dev/shm",
+  ...privateFiles.map((name, at) => `cat <&${at + 3} > /dev/shm/${name}; exec ${at + 3}<&-`),
+  'exec "$@"',
+].join("\n");
+
+/**
+ * Runs restic, which the kernel kills if this process ends. An aborted signal ends it too, and the result tells how.
+ * Throws what `input` and `onOutput` throw.
+ */
+export async function runRestic(
+  access: ResticAccess,
+  command: Command,
+  { folder, program, lockName, clock, signal }: Surroundings,
+): Promise<Exit> {
+  signal.throwIfAborted();
+  const files = filesOf(access);
+  // `restic unlock` sends SIGHUP to the process id in a lock, and removes the lock if there is no such process.
+  // In a PID namespace it finds none, and cannot hit another program that has got the id meanwhile.
+  const pids = command.args[0] === "unlock" ? ["--pid", "--kill-child"] : [];
+  const child = spawn(
+    "setpriv",
+    [
+      ...["--pdeathsig", "KILL", "unshare", ...pids, "--uts", "--mount", "--propagation", "slave"],
+      ...["sh", "-c", script, lockName, program, ...optionsOf(access), ...command.args],
+    ],
+    {
+      cwd: command.cwd ?? "/",
+      env: environmentOf(access, folder),
+      stdio: ["pipe", "pipe", "pipe", ...privateFiles.map(() => "pipe" as const)],
+      // Without a terminal, ssh can ask no questions.
+      detached: true,
+    },
+  );
+  await once(child, "spawn");
+  for (const [at, name] of privateFiles.entries()) {
+    const pipe = child.stdio[at + 3];
+    if (pipe instanceof Writable) pipe.on("error", ignore).end(files[name]);
+  }
+  let errors = "";
+  child.stderr.setEncoding("utf8").on("data", (text: string) => {
+    errors += text;
+    if (errors.length <= errorsLengthMax) return;
+    errors = `${errors.slice(0, errorsLengthMax / 2)}${errors.slice(-errorsLengthMax / 2)}`;
+  });
+  let failure: { readonly error: unknown } | undefined;
+  const ended = new AbortController();
+  const code = await new Promise<number | null>((resolve) => {
+    const stop = async (): Promise<void> => {
+      for (const name of ["SIGINT", "SIGKILL"] as const) {
+        child.kill(name);
+        await sleep(clock, stopMs, ended.signal);
+      }
+      resolve(null); // It hangs in the kernel, as on a dead network file system.
+    };
+    const fail = (error: unknown): void => {
+      failure ??= { error };
+      stop().catch(ignore);
+    };
+    const onAbort = (): void => void stop().catch(ignore);
+    if (signal.aborted) onAbort();
+    signal.addEventListener("abort", onAbort, { signal: ended.signal });
+    child.on("close", resolve).on("error", fail);
+    child.stdout.on("data", (chunk: Buffer) => {
+      try {
+        if (failure === undefined) command.onOutput?.(chunk);
+      } catch (error) {
+        fail(error);
+      }
+    });
+    // If the input fails, the pipe stays open: at its end restic would save what it has got as a snapshot.
+    async function* input(): AsyncGenerator<Uint8Array> {
+      try {
+        yield* command.input?.() ?? [];
+      } catch (error) {
+        if (child.stdin.destroyed) return; // restic has ended, and says why
+        fail(error);
+        if (!ended.signal.aborted) await once(ended.signal, "abort");
+      }
+    }
+    pipeline(input, child.stdin).catch(ignore);
+  });
+  ended.abort();
+  if (failure !== undefined) throw failure.error;
+  return { code, errors };
+}
+
+function filesOf(access: ResticAccess): Record<(typeof privateFiles)[number], Uint8Array | string> {
+  return {
+    // restic reads the password itself, so it is the one that plain restic finds in the same file.
+    password: access.password,
+    key: `${keyText(access.sftpKey, "the SFTP key")}\n`,
+    known_hosts: access.sftpHostKeys.map((key) => `repository ${key}\n`).join(""),
+    ca: keyText(access.s3Ca, "the root certificate"),
+  };
+}
+
+function optionsOf(access: ResticAccess): string[] {
+  const location = parseLocation(access.location);
+  if (location.kind !== "sftp") return access.s3Ca.length > 0 ? ["--cacert=/dev/shm/ca"] : [];
+  const settings = [
+    ...["BatchMode=yes", "IdentitiesOnly=yes", "IdentityFile=/dev/shm/key", "LogLevel=ERROR"],
+    ...["StrictHostKeyChecking=yes", "HostKeyAlias=repository", "CheckHostIP=no"],
+    ...["UserKnownHostsFile=/dev/shm/known_hosts", "GlobalKnownHostsFile=/dev/null"],
+    ...["ConnectTimeout=15", "ServerAliveInterval=15", "ServerAliveCountMax=4"],
+    ...[`Port=${location.port}`, `User=${location.user}`],
+  ].map((setting) => `-o${setting}`);
+  return [`--option=sftp.command=ssh -F /dev/null ${settings.join(" ")} ${location.host} -s sftp`];
+}
+
+function environmentOf(access: ResticAccess, folder: string): NodeJS.ProcessEnv {
+  return {
+    ...Object.fromEntries(Object.entries(process.env).filter(([name]) => inherited.test(name))),
+    RESTIC_REPOSITORY: access.location,
+    RESTIC_PASSWORD_FILE: "/dev/shm/password",
+    RESTIC_CACHE_DIR: join(folder, "cache"),
+    RESTIC_PROGRESS_FPS: "1",
+    TMPDIR: join(folder, "tmp"),
+    TZ: "UTC",
+    AWS_ACCESS_KEY_ID: keyText(access.s3AccessKey, "the S3 access key"),
+    AWS_SECRET_ACCESS_KEY: keyText(access.s3SecretKey, "the S3 secret key"),
+    AWS_DEFAULT_REGION: access.s3Region,
+  };
+}
+
+function ignore(): void {}

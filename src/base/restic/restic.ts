@@ -1,0 +1,218 @@
+import type { Clock } from "../clock.ts";
+import { ClusterError } from "../errors.ts";
+import type { Random } from "../random.ts";
+import type { ResticAccess } from "./access.ts";
+import { failedFor, resticError } from "./failure.ts";
+import { type Message, messageReader, parseSnapshots, type Snapshot } from "./output.ts";
+import type { Command } from "./process.ts";
+import { type CallOptions, type ResticOptions, Runner } from "./runner.ts";
+
+export type OnProgress = (doneBytes: number, totalBytes: number) => void;
+
+export interface BackupRequest {
+  /** Entries of a folder, which are "/ENTRY" in the snapshot; or one file, whose content may be requested again. */
+  readonly source:
+    | { readonly folder: string; readonly entries: readonly string[] }
+    | { readonly file: string; readonly content: () => AsyncIterable<Uint8Array> };
+  /** They must not contain commas. */
+  readonly tags: readonly string[];
+  /** The time that the snapshot gets, in whole seconds. */
+  readonly timeMs?: number;
+  /** Reads every file, also if its size and times are those in the last snapshot. */
+  readonly rereadsAll?: boolean;
+  readonly onProgress?: OnProgress;
+}
+
+export interface BackupResult {
+  /** Older versions give only the first 8 digits. */
+  readonly snapshotId: string;
+  readonly totalBytes: number;
+  readonly addedBytes: number;
+}
+
+export interface RestoreRequest {
+  readonly snapshotId: string;
+  /** The folder that gets the snapshot's entries. */
+  readonly target: string;
+  /** restic reports the progress of a restore from 0.16 on. */
+  readonly onProgress?: OnProgress;
+}
+
+/** A longer list of snapshots or a larger dumped file is refused. */
+const outputBytesMax = 1024 * 1024 * 1024;
+const forgottenAtOnceMax = 1000;
+
+/**
+ * Runs restic 0.14 or later. Each method first checks that the repository answers and is the expected one, and throws
+ * the errors of `failure.ts`. Only `open` creates a repository.
+ */
+export class Restic {
+  readonly #runner: Runner;
+
+  constructor(options: ResticOptions, deps: { readonly clock: Clock; readonly random: Random }) {
+    this.#runner = new Runner(options, deps);
+  }
+
+  /** Returns the repository's id. */
+  identify(access: ResticAccess, { signal }: CallOptions): Promise<string> {
+    return this.#runner.identify(access, signal);
+  }
+
+  /** Like `identify`, but creates the repository if there is none. */
+  async open(access: ResticAccess, call: CallOptions): Promise<{ id: string; isNew: boolean }> {
+    try {
+      return { id: await this.identify(access, call), isNew: false };
+    } catch (error) {
+      if (!failedFor(error, "missing")) throw error;
+    }
+    await this.#runner.briefly(access, ["init"], call.signal);
+    return { id: await this.identify(access, call), isNew: true };
+  }
+
+  /**
+   * Makes a snapshot with the host of `access`. If restic cannot read some files, it makes one nevertheless. That one
+   * is removed again and the call fails; if it cannot be removed, the error's `details.snapshotId` names it.
+   */
+  async backup(
+    access: ResticAccess,
+    request: BackupRequest,
+    call: CallOptions,
+  ): Promise<BackupResult> {
+    await this.identify(access, call);
+    let summary: Message = {};
+    const onOutput = messageReader((message) => {
+      if (message.message_type === "summary") summary = message;
+      else if (message.message_type === "status") {
+        request.onProgress?.(message.bytes_done ?? 0, message.total_bytes ?? 0);
+      }
+    });
+    const command = { ...backupCommand(access, request), onOutput };
+    const { code, errors } = await this.#runner.locking(access, command, call);
+    const { snapshot_id: snapshotId, total_bytes_processed = 0, data_added = 0 } = summary;
+    if (snapshotId === undefined)
+      throw resticError("unknown", access.location, "it made no snapshot");
+    if (code === 0)
+      return { snapshotId, totalBytes: total_bytes_processed, addedBytes: data_added };
+    const error = resticError("incomplete", access.location, errors.split("\n")[0]);
+    await this.forget(access, [snapshotId], { ...call, lockWaitMs: 60_000 }).catch((cause) => {
+      const details = { ...error.details, snapshotId };
+      throw new ClusterError(error.code, error.message, { details, cause });
+    });
+    throw error;
+  }
+
+  /** The snapshots of all hosts that have all of these tags, oldest first. */
+  async snapshots(
+    access: ResticAccess,
+    tags: readonly string[],
+    call: CallOptions,
+  ): Promise<Snapshot[]> {
+    const filter = tags.length > 0 ? [`--tag=${tags.join()}`] : [];
+    const chunks = await this.#output(access, ["snapshots", "--json", ...filter], call);
+    return parseSnapshots(Buffer.concat(chunks).toString());
+  }
+
+  /** Returns one file of a snapshot. */
+  dump(
+    access: ResticAccess,
+    snapshotId: string,
+    file: string,
+    call: CallOptions,
+  ): Promise<Buffer[]> {
+    return this.#output(access, ["dump", "--", snapshotId, `/${file}`], call);
+  }
+
+  /** Restores and verifies a snapshot, with its holes from restic 0.15 on. It does not sync the files. */
+  async restore(access: ResticAccess, request: RestoreRequest, call: CallOptions): Promise<void> {
+    const version = await this.#runner.briefly(access, ["version"], call.signal);
+    const sparse = /^restic 0\.14\./.test(version) ? [] : ["--sparse"];
+    const onOutput = messageReader(({ bytes_restored = 0, total_bytes }) => {
+      if (total_bytes !== undefined) request.onProgress?.(bytes_restored, total_bytes);
+    });
+    const args = [
+      "restore",
+      "--json",
+      "--verify",
+      ...sparse,
+      `--target=${request.target}`,
+      "--",
+      request.snapshotId,
+    ];
+    await this.#read(access, () => ({ args, onOutput }), call);
+  }
+
+  /** Removes snapshots. It needs the repository for itself, so it waits for all running backups. */
+  async forget(
+    access: ResticAccess,
+    snapshotIds: readonly string[],
+    call: CallOptions,
+  ): Promise<void> {
+    for (let at = 0; at < snapshotIds.length; at += forgottenAtOnceMax) {
+      await this.identify(access, call);
+      const args = ["forget", "--", ...snapshotIds.slice(at, at + forgottenAtOnceMax)];
+      await this.#runner.locking(access, { args }, call);
+    }
+  }
+
+  /** Deletes the data that no snapshot of any host needs. It needs the repository for itself, too. */
+  async prune(access: ResticAccess, call: CallOptions): Promise<void> {
+    await this.identify(access, call);
+    await this.#runner.locking(access, { args: ["prune", "--cleanup-cache"] }, call);
+  }
+
+  /** Removes the locks of this folder's killed commands. The methods that lock do so by themselves. */
+  removeOwnLocks(access: ResticAccess, { signal }: CallOptions): Promise<void> {
+    return this.#runner.removeOwnLocks(access, signal);
+  }
+
+  async #output(
+    access: ResticAccess,
+    args: readonly string[],
+    call: CallOptions,
+  ): Promise<Buffer[]> {
+    let chunks: Buffer[] = [];
+    const command = (): Command => {
+      let bytes = 0;
+      chunks = [];
+      const onOutput = (chunk: Buffer): void => {
+        bytes += chunk.length;
+        if (bytes > outputBytesMax)
+          throw resticError("unknown", access.location, "its output exceeds 1 GiB");
+        chunks.push(chunk);
+      };
+      return { args, onOutput };
+    };
+    await this.#read(access, command, call);
+    return chunks;
+  }
+
+  // Reading takes no lock, so a dead host's lock cannot delay a restore. But a prune may then move the data that is
+  // being read, so damage only counts when it is also found under a lock.
+  async #read(access: ResticAccess, newCommand: () => Command, call: CallOptions): Promise<void> {
+    await this.identify(access, call);
+    const command = newCommand();
+    try {
+      await this.#runner.watched(
+        access,
+        { ...command, args: ["--no-lock", ...command.args] },
+        call.signal,
+      );
+    } catch (error) {
+      if (!failedFor(error, "damaged")) throw error;
+      await this.#runner.locking(access, newCommand(), call);
+    }
+  }
+}
+
+function backupCommand({ host }: ResticAccess, request: BackupRequest): Command {
+  const { source, tags, timeMs, rereadsAll } = request;
+  const time = timeMs === undefined ? "" : new Date(timeMs).toISOString();
+  const args = [
+    ...["backup", "--json", `--host=${host}`, ...tags.map((tag) => `--tag=${tag}`)],
+    ...(time === "" ? [] : [`--time=${time.slice(0, 10)} ${time.slice(11, 19)}`]),
+    ...(rereadsAll ? ["--force"] : []),
+  ];
+  return "folder" in source
+    ? { args: [...args, "--", ...source.entries], cwd: source.folder }
+    : { args: [...args, "--stdin", `--stdin-filename=${source.file}`], input: source.content };
+}

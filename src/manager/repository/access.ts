@@ -1,0 +1,43 @@
+import type { Cluster } from "../../gen/skep/Cluster.ts";
+import type { RepositoryAccess } from "../../gen/skep/RepositoryAccess.ts";
+import type { RepositorySpec } from "../../gen/skep/RepositorySpec.ts";
+import type { StoreView } from "../../store/store-view.ts";
+
+/** Pure: the access to the cluster's repository; undefined if none is set. Only a change of the cluster changes it. */
+export function repositoryAccess(view: StoreView): RepositoryAccess | undefined {
+  const repository = view.cluster()?.repository;
+  return repository?.spec ? accessFor(view, repository.spec, repository.id) : undefined;
+}
+
+/** Pure: the access that a spec describes. */
+export function accessFor(
+  view: StoreView,
+  spec: RepositorySpec,
+  repositoryId: string,
+): RepositoryAccess {
+  const dataOf = (name: string): Buffer =>
+    (name === "" ? undefined : view.byName("secret", name)?.spec?.data) ?? Buffer.alloc(0);
+  const [host = "", ...earlierHosts] = backupHosts(view.cluster());
+  return {
+    location: spec.location,
+    repositoryId,
+    password: dataOf(spec.passwordSecret),
+    s3AccessKey: dataOf(spec.s3AccessKeySecret),
+    s3SecretKey: dataOf(spec.s3SecretKeySecret),
+    s3Region: spec.s3Region,
+    s3Ca: dataOf(spec.s3CaSecret),
+    sftpKey: dataOf(spec.sftpKeySecret),
+    sftpHostKeys: spec.sftpHostKeys,
+    host,
+    earlierHosts,
+  };
+}
+
+/**
+ * Pure: restic's "host" of this cluster's snapshots, then those of the clusters from which it was restored. A restored
+ * cluster keeps its id, and the original may still be running, so each restore begins a new host.
+ */
+function backupHosts(cluster: Cluster | undefined): string[] {
+  const ids = [...(cluster?.restoreIds ?? []), cluster?.id ?? ""];
+  return ids.map((id) => `skep-${id}`);
+}
