@@ -53,7 +53,7 @@ const groups: readonly Group[] = [
     load: async () => (await import("./commands/secrets-and-configs.ts")).addConfigCommands,
   },
   {
-    words: { volume: "Manage the volumes of this node" },
+    words: { volume: "Manage the volumes of this node and of the cluster" },
     load: async () => (await import("./commands/volume.ts")).addVolumeCommands,
   },
   {

@@ -1,17 +1,26 @@
 import type { Command } from "commander";
+import type { ClusterVolumeJson } from "../../rest/wire/cluster-volume.ts";
 import type { NodeJson } from "../../rest/wire/node.ts";
 import type { TaskJson } from "../../rest/wire/task.ts";
 import { parseDuration } from "../input/values.ts";
+import { escapeControl } from "../output/escape-control.ts";
+import { Progress } from "../output/progress.ts";
 import { objectNames, taskLabel } from "../output/tasks.ts";
+import { patiently } from "../patiently.ts";
 import { pause } from "../pause.ts";
 import { filterQuery, type OpenSession, type Session } from "../session.ts";
+import { readLeavingVolumes } from "../volumes/leaving-volumes.ts";
+import { progressLine } from "../volumes/wait-for-transfer.ts";
 
 interface DrainOptions {
   wait?: boolean;
-  timeout: string;
+  timeout?: string;
 }
 
 const pollMs = 250;
+const defaultTimeoutMs = 600_000;
+/** How long the leader may take to begin a move. An obstacle that lasts as long is not a passing one. */
+const decisionMs = 3_000;
 const ended = ["complete", "shutdown", "failed", "rejected", "remove", "orphaned"];
 
 /** Adds `skep node drain`, which docker does not have. It sets the availability and can wait for the tasks to move. */
@@ -22,47 +31,109 @@ export function addNodeDrain(
 ): void {
   node
     .command("drain")
-    .description("Move all tasks away from a node")
+    .description("Move all tasks, with their volumes, away from a node")
     .argument("<node>")
-    .option("-w, --wait", "wait until no task runs on the node")
-    .option("--timeout <duration>", "maximum time to wait", "10m")
-    .action(async (name: string, options: DrainOptions) => {
-      const timeoutMs = parseDuration("--timeout", options.timeout) / 1e6;
+    .option(
+      "-w, --wait",
+      "wait until no task runs on the node, and the services' volumes have left",
+    )
+    .option(
+      "--timeout <duration>",
+      "maximum time to wait (default: 10m, plus the time for moving volumes)",
+    )
+    .action(async (name: string, { wait, timeout }: DrainOptions) => {
+      const timeoutMs =
+        timeout === undefined ? undefined : parseDuration("--timeout", timeout) / 1e6;
       const session = open();
       const { ID, Spec, Version } = await getNode(session, name);
       const body = { ...Spec, Availability: "drain" };
       await session.client.post(`/nodes/${ID}/update`, { query: { version: Version.Index }, body });
-      if (options.wait === true) await waitUntilEmpty(session, ID, name, timeoutMs);
+      if (wait === true) await waitUntilEmpty(session, ID, name, timeoutMs);
+      else await reportVolumes(session, ID, name);
       session.print(name);
     });
+}
+
+/** Tells what happens to the volumes of a node that was just drained, without waiting for their moves. */
+export async function reportVolumes(session: Session, nodeId: string, name: string): Promise<void> {
+  const read = () => patiently(session, () => readLeavingVolumes(session, nodeId));
+  let volumes = await read();
+  for (let waitedMs = 0; waitedMs < decisionMs; waitedMs += pollMs) {
+    if (volumes.moving.every(({ Transfer }) => Transfer !== undefined)) break;
+    if (!(await pause(session.interrupted, pollMs))) return;
+    volumes = await read();
+  }
+  for (const volume of volumes.moving) session.print(escapeControl(progressLine(volume)));
+  if (volumes.moving.length > 0) {
+    session.print(
+      `Keep ${name} running until its volumes have left: \`skep node drain --wait ${name}\` waits for that.`,
+    );
+  }
+  for (const { Note } of volumes.stuck) session.warn(Note);
+  warnOfIdle(session, name, volumes.idle);
 }
 
 async function waitUntilEmpty(
   session: Session,
   nodeId: string,
   name: string,
-  timeoutMs: number,
+  timeoutMs: number | undefined,
 ): Promise<void> {
-  const untilMs = session.now() + timeoutMs;
-  let before = -1;
-  const services = new Set<string>();
+  const progress = new Progress(session);
+  const [services, seen] = [new Set<string>(), new Set<string>()];
+  let startMs = session.now();
+  let unstuckMs = startMs;
   for (;;) {
-    const filters = filterQuery([], { node: [nodeId] });
-    const tasks = await session.client.get<TaskJson[]>("/tasks", { filters });
-    const running = tasks.filter(({ Status }) => !ended.includes(Status.State ?? "new"));
+    const { running, moving, stuck, idle, gone } = await patiently(session, () =>
+      observe(session, nodeId),
+    );
     for (const { ServiceID } of running) services.add(ServiceID ?? "");
-    if (running.length !== before) session.print(`${running.length} tasks on ${name}`);
-    before = running.length;
-    if (running.length === 0) break;
-    if (session.now() > untilMs) {
-      throw new Error(`${running.length} tasks still run on ${name}; look at skep node ps ${name}`);
+    for (const { ID } of moving) seen.add(ID);
+    const arrived = gone.filter(({ ID }) => seen.has(ID));
+    progress.show([
+      `${running.length} tasks on ${name}`,
+      ...[...arrived, ...moving].map(progressLine),
+    ]);
+    const isSwitching = arrived.some(({ State }) => State === "switching");
+    if (running.length + moving.length + stuck.length === 0 && !isSwitching) {
+      warnOfIdle(session, name, idle);
+      return await warnOfUnplaced(session, services);
+    }
+    if (stuck.length === 0) unstuckMs = session.now();
+    if (session.now() - unstuckMs > decisionMs) {
+      throw new Error([`${name} cannot be emptied:`, ...stuck.map(({ Note }) => Note)].join("\n"));
+    }
+    if (timeoutMs === undefined && moving.some(({ Transfer }) => Transfer)) startMs = session.now();
+    if (session.now() - startMs > (timeoutMs ?? defaultTimeoutMs)) {
+      throw new Error(
+        moving.length > 0
+          ? `${name} still has ${namesOf(moving)}; the drain continues, look at skep volume ls --cluster`
+          : `${running.length} tasks still run on ${name}; look at skep node ps ${name}`,
+      );
     }
     if (!(await pause(session.interrupted, pollMs))) {
       session.print("Operation continuing in background.");
       return;
     }
   }
-  await warnOfUnplaced(session, services);
+}
+
+async function observe(session: Session, nodeId: string) {
+  const filters = filterQuery([], { node: [nodeId] });
+  const tasks = await session.client.get<TaskJson[]>("/tasks", { filters });
+  const running = tasks.filter(({ Status }) => !ended.includes(Status.State ?? "new"));
+  return { running, ...(await readLeavingVolumes(session, nodeId)) };
+}
+
+function warnOfIdle(session: Session, name: string, idle: readonly ClusterVolumeJson[]): void {
+  if (idle.length === 0) return;
+  session.warn(
+    `${name} keeps ${namesOf(idle)}, which no service names; \`skep volume move VOLUME NODE\` moves a volume`,
+  );
+}
+
+function namesOf(volumes: readonly ClusterVolumeJson[]): string {
+  return `the volume${volumes.length > 1 ? "s" : ""} ${volumes.map(({ ID }) => ID).join(", ")}`;
 }
 
 // Warns of tasks that had to leave the node and do not fit on any other.

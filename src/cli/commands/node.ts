@@ -3,6 +3,7 @@ import { defined } from "../../base/defined.ts";
 import type { NodeJson } from "../../rest/wire/node.ts";
 import type { InfoJson } from "../../rest/wire/system.ts";
 import type { TaskJson } from "../../rest/wire/task.ts";
+import { nodeRefOf } from "../input/node-ref.ts";
 import { invalid, parseChoice, parseLabels } from "../input/values.ts";
 import { addInspect } from "../output/inspect.ts";
 import { formatHelp } from "../output/list.ts";
@@ -16,7 +17,7 @@ import {
   printList,
   type Session,
 } from "../session.ts";
-import { addNodeDrain } from "./node-drain.ts";
+import { addNodeDrain, reportVolumes } from "./node-drain.ts";
 
 interface UpdateOptions {
   availability?: string;
@@ -88,7 +89,8 @@ export function addNodeCommands(program: Command, open: OpenSession): void {
     .option("--label-rm <key>", "remove the label with this key", collect)
     .action(async (name: string, options: UpdateOptions) => {
       const session = open();
-      await update(session, name, options);
+      const id = await update(session, name, options);
+      if (options.availability === "drain") await reportVolumes(session, id, name);
       session.print(name);
     });
   addNodeDrain(node, open, getNode);
@@ -115,11 +117,14 @@ export function addNodeCommands(program: Command, open: OpenSession): void {
     .alias("remove")
     .description("Remove nodes from the swarm")
     .argument("<node...>")
-    .option("-f, --force", "remove nodes even if they are up")
+    .option(
+      "-f, --force",
+      "remove nodes even if they are up, or have the only copy of a service's volume",
+    )
     .action(async (names: string[], options: { force?: boolean }) => {
       const session = open();
       await forEachName(session, names, async (name) => {
-        const path = `/nodes/${encodeURIComponent(await refOf(session, name))}`;
+        const path = `/nodes/${encodeURIComponent(await nodeRefOf(session, name))}`;
         await session.client.delete(path, { force: options.force ? 1 : 0 });
         return name;
       });
@@ -157,17 +162,12 @@ async function list(session: Session, options: ListOptions): Promise<void> {
 }
 
 async function getNode(session: Session, name: string): Promise<NodeJson> {
-  const ref = await refOf(session, name);
+  const ref = await nodeRefOf(session, name);
   return await session.client.get<NodeJson>(`/nodes/${encodeURIComponent(ref)}`);
 }
 
-// Replaces "self" by the ID of this node, because dockerd does not accept "self" in all requests.
-async function refOf(session: Session, name: string): Promise<string> {
-  if (name !== "self") return name;
-  return (await session.client.get<InfoJson>("/info")).Swarm.NodeID || name;
-}
-
-async function update(session: Session, name: string, options: UpdateOptions): Promise<void> {
+// Resolves with the node's ID.
+async function update(session: Session, name: string, options: UpdateOptions): Promise<string> {
   checkUpdate(options);
   const { ID, Spec, Version } = await getNode(session, name);
   const labels = { ...Spec.Labels, ...parseLabels("--label-add", options.labelAdd ?? []) };
@@ -183,6 +183,7 @@ async function update(session: Session, name: string, options: UpdateOptions): P
     ...defined({ Role: options.role, Availability: options.availability }),
   };
   await session.client.post(`/nodes/${ID}/update`, { query: { version: Version.Index }, body });
+  return ID;
 }
 
 // Reports invalid flags before the first request.

@@ -1,8 +1,8 @@
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import { ClusterError } from "../../base/errors.ts";
 import type { VolumeJson } from "../../rest/wire/volume.ts";
 import { ApiError } from "../connection/client.ts";
-import { parseLabels } from "../input/values.ts";
+import { invalid, parseLabels } from "../input/values.ts";
 import { addInspect } from "../output/inspect.ts";
 import { formatHelp } from "../output/list.ts";
 import { formatBytes } from "../output/units.ts";
@@ -13,7 +13,16 @@ import {
   labelsText,
   type OpenSession,
   printList,
+  type Session,
 } from "../session.ts";
+import { type ListOptions, listClusterVolumes } from "../volumes/list-volumes.ts";
+import {
+  elsewhereText,
+  pruneClusterVolumes,
+  removeClusterVolumes,
+} from "../volumes/remove-volumes.ts";
+import { addTransferCommands } from "../volumes/transfer-commands.ts";
+import { getVolumes } from "../volumes/volume-calls.ts";
 
 interface CreateOptions {
   driver: string;
@@ -21,14 +30,15 @@ interface CreateOptions {
   opt?: string[];
 }
 
-interface ListOptions {
-  filter?: string[];
-  quiet?: boolean;
-  format?: string;
+interface RemoveOptions {
+  force?: boolean;
+  cluster?: boolean;
+  copy?: string;
 }
 
 interface PruneOptions {
   all?: boolean;
+  cluster?: boolean;
   filter?: string[];
   force?: boolean;
 }
@@ -42,9 +52,11 @@ const columns = [
   ["LABELS", "Labels", "hidden"],
 ] as const;
 
-/** Adds `skep volume …`, for the volumes of this node. */
+/** Adds `skep volume …` */
 export function addVolumeCommands(program: Command, open: OpenSession): void {
-  const volume = program.command("volume").description("Manage the volumes of this node");
+  const volume = program
+    .command("volume")
+    .description("Manage the volumes of this node and of the cluster");
   volume
     .command("create")
     .description("Create a volume on this node")
@@ -65,16 +77,21 @@ export function addVolumeCommands(program: Command, open: OpenSession): void {
   volume
     .command("ls")
     .alias("list")
-    .description("List volumes")
+    .description("List the volumes of this node or of the cluster")
+    .option(
+      "--cluster",
+      "list those of all nodes, with size, users, state, last backup and stale copies",
+    )
     .option(
       "-f, --filter <filter>",
-      "filter by name, driver, label or dangling, as key=value",
+      "filter by name, label, dangling or driver; with --cluster by node, service, state or policy instead of driver; as key=value",
       collect,
     )
     .option("--format <format>", formatHelp)
     .option("-q, --quiet", "print only names")
-    .action(async (options: ListOptions) => {
+    .action(async (options: ListOptions & { cluster?: boolean }) => {
       const session = open();
+      if (options.cluster === true) return await listClusterVolumes(session, options);
       const filters = filterQuery(options.filter);
       const { Volumes } = await session.client.get<{ Volumes: VolumeJson[] | null }>("/volumes", {
         filters,
@@ -90,12 +107,42 @@ export function addVolumeCommands(program: Command, open: OpenSession): void {
         ]);
       printList(session, columns, rows, options);
     });
-  addInspect(volume, open, {
+  addInspect<object>(volume, open, {
     description: "Show details of volumes",
     argument: "<volume...>",
-    get: (session, name) => session.client.get(`/volumes/${encodeURIComponent(name)}`),
-  });
+    get: (session, name, { cluster }) =>
+      cluster ? getVolumes(session, name) : getLocal(session, name),
+  }).option("--cluster", "show what the cluster knows of the volumes, on whichever node they are");
   addRemovals(volume, open);
+  addTransferCommands(volume, open);
+}
+
+async function getLocal(session: Session, name: string): Promise<VolumeJson> {
+  try {
+    return await session.client.get(`/volumes/${encodeURIComponent(name)}`);
+  } catch (error) {
+    const text = isMissing(error) ? await elsewhereText(session, name, "inspect") : undefined;
+    throw text === undefined ? error : new Error(text);
+  }
+}
+
+async function removeLocal(session: Session, name: string, force: boolean): Promise<string> {
+  try {
+    await session.client.delete(`/volumes/${encodeURIComponent(name)}`, { force: Number(force) });
+  } catch (error) {
+    if (!isMissing(error)) throw error;
+    if (!force) {
+      const text = await elsewhereText(session, name, "rm");
+      throw text === undefined ? error : new Error(text);
+    }
+  }
+  const remaining = force ? await elsewhereText(session, name, "rm") : undefined;
+  if (remaining !== undefined) session.warn(remaining);
+  return name;
+}
+
+function isMissing(error: unknown): boolean {
+  return error instanceof ApiError && error.status === 404;
 }
 
 function addRemovals(volume: Command, open: OpenSession): void {
@@ -105,26 +152,31 @@ function addRemovals(volume: Command, open: OpenSession): void {
     .description("Remove volumes and their data")
     .argument("<volume...>")
     .option("-f, --force", "do not fail when a volume does not exist")
-    .action(async (names: string[], options: { force?: boolean }) => {
+    .option("--cluster", "remove them from all nodes, unless a service names them")
+    .option("--copy <id>", "with --cluster: remove only this stale copy")
+    .action(async (names: string[], options: RemoveOptions) => {
       const session = open();
-      await forEachName(session, names, async (name) => {
-        try {
-          const path = `/volumes/${encodeURIComponent(name)}`;
-          await session.client.delete(path, { force: options.force ? 1 : 0 });
-        } catch (error) {
-          const isMissing = error instanceof ApiError && error.status === 404;
-          if (!isMissing || options.force !== true) throw error;
-        }
-        return name;
-      });
+      const { cluster, copy, force = false } = options;
+      if (cluster === true) return await removeClusterVolumes(session, names, options);
+      if (copy !== undefined) throw invalid("--copy", copy, "given together with --cluster");
+      await forEachName(session, names, (name) => removeLocal(session, name, force));
     });
   volume
     .command("prune")
-    .description("Remove unused anonymous volumes")
+    .description(
+      "Remove unused anonymous volumes, or with --cluster the copies that were set aside",
+    )
     .option("-a, --all", "remove unused named volumes too")
+    .addOption(
+      new Option(
+        "--cluster",
+        "prune on all nodes; without --force, only list what would go",
+      ).conflicts("filter"),
+    )
     .option("--filter <filter>", "filter by label or label!, as key=value", collect)
     .option("-f, --force", "confirm that the data of these volumes is lost")
-    .action(async ({ all = false, filter, force }: PruneOptions) => {
+    .action(async ({ all = false, cluster, filter, force }: PruneOptions) => {
+      if (cluster === true) return await pruneClusterVolumes(open(), all, force === true);
       const filters = filterQuery(filter, all ? { all: ["true"] } : { all: ["false"] });
       if (force !== true) {
         throw new ClusterError(

@@ -35,7 +35,12 @@ const sources: Readonly<Record<string, NameSource>> = {
   },
   volume: async (session) => {
     const { Volumes } = await session.client.get<{ Volumes: Named[] | null }>("/volumes");
-    return (Volumes ?? []).flatMap(({ Name }) => Name ?? []);
+    // Only managers know the volumes of other nodes.
+    const ofCluster = await session.client
+      .get<{ ID: string }[]>("/swarm/volumes", {}, { signal: AbortSignal.timeout(1_000) })
+      .catch(() => []);
+    const local = (Volumes ?? []).flatMap(({ Name }) => Name ?? []);
+    return [...new Set([...local, ...ofCluster.map(({ ID }) => ID)])];
   },
   image: async (session) => {
     const images = await session.client.get<{ RepoTags: string[] }[]>("/images/json");

@@ -8,7 +8,8 @@ export interface InspectedKind<T> {
   readonly description: string;
   /** Commander's notation of the arguments, such as "<node...>". */
   readonly argument: string;
-  readonly get: (session: Session, name: string, options: InspectOptions) => Promise<T>;
+  /** Resolves with a list if a name can mean several objects. */
+  readonly get: (session: Session, name: string, options: InspectOptions) => Promise<T | T[]>;
   /** The readable summary for `--pretty`. */
   readonly pretty?: (object: T) => string;
 }
@@ -17,6 +18,7 @@ export interface InspectOptions {
   readonly format?: string;
   readonly pretty?: boolean;
   readonly verbose?: boolean;
+  readonly cluster?: boolean;
 }
 
 /**
@@ -46,7 +48,8 @@ async function show<T>(
   const problems: string[] = [];
   for (const name of names) {
     try {
-      found.push(await kind.get(session, name, options));
+      const result = await kind.get(session, name, options);
+      found.push(...(Array.isArray(result) ? result : [result]));
     } catch (error) {
       problems.push(problemText(error));
     }

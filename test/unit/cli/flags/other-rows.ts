@@ -294,6 +294,24 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
   },
   "volume ls": { rest: [], rows: list },
   "volume inspect": { rest: ["v1"], rows: inspect },
+  "volume rm": {
+    rest: ["v1"],
+    rows: {
+      "--copy": [
+        bad("--copy", "abc", "together with --cluster"),
+        { args: ["--cluster", "--copy="], want: /--copy: it must be the ID of a copy/ },
+      ],
+    },
+  },
+  "volume use": {
+    rest: ["v1", "self"],
+    rows: {
+      "--copy": [
+        bad("--copy", "a/b", "the ID of a copy"),
+        { args: ["--copy=abc", "--empty"], want: /'--empty' cannot be used with option '--copy/ },
+      ],
+    },
+  },
   "volume prune": {
     rest: [],
     rows: { "--filter": [bad("--filter", "web", "key=value")] },

@@ -1,0 +1,8 @@
+import type { InfoJson } from "../../rest/wire/system.ts";
+import type { Session } from "../session.ts";
+
+/** Replaces "self" by the ID of this node, because not all requests accept "self". */
+export async function nodeRefOf(session: Session, name: string): Promise<string> {
+  if (name !== "self") return name;
+  return (await session.client.get<InfoJson>("/info")).Swarm.NodeID || name;
+}

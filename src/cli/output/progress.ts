@@ -1,0 +1,33 @@
+import type { Session } from "../session.ts";
+import { escapeControl } from "./escape-control.ts";
+
+/** Shows the state of an operation. On a terminal it overwrites the previous state; elsewhere it prints new lines. */
+export class Progress {
+  readonly #session: Session;
+  #shown: readonly string[] = [];
+
+  constructor(session: Session) {
+    this.#session = session;
+  }
+
+  show(texts: readonly string[]): void {
+    const session = this.#session;
+    const before = this.#shown;
+    const lines = texts.map(escapeControl);
+    if (!session.terminal) {
+      for (const line of lines) if (!before.includes(line)) session.print(line);
+      this.#shown = lines;
+      return;
+    }
+    // The terminal must not wrap lines itself, because then the cursor would not return to the first one.
+    this.#shown = lines.flatMap((line) => wrapped(line, session.columns));
+    const up = before.length > 0 ? `\u001b[${before.length}A\u001b[J` : "";
+    if (this.#shown.length > 0) session.print(`${up}${this.#shown.join("\n")}`);
+    else this.#shown = before;
+  }
+}
+
+function wrapped(line: string, columns: number): string[] {
+  const rows = line.match(new RegExp(`.{1,${columns}}(?= |$)|.{1,${columns}}`, "gu")) ?? [""];
+  return rows.map((row, index) => (index === 0 ? row : row.trimStart()));
+}

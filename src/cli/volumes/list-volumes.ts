@@ -1,0 +1,65 @@
+import type { ClusterVolumeJson } from "../../rest/wire/cluster-volume.ts";
+import { escapeControl } from "../output/escape-control.ts";
+import { checkFormat } from "../output/list.ts";
+import { formatBytes } from "../output/units.ts";
+import { filterQuery, labelsText, printList, type Session } from "../session.ts";
+import { knowingVolumes } from "./volume-calls.ts";
+import { backupText, staleCopyText, volumeNotes } from "./volume-texts.ts";
+
+export interface ListOptions {
+  readonly filter?: string[];
+  readonly quiet?: boolean;
+  readonly format?: string;
+}
+
+const columns = [
+  ["VOLUME NAME", "Name"],
+  ["NODE", "Node"],
+  ["SIZE", "Size"],
+  ["USED BY", "Users"],
+  ["POLICY", "Policy"],
+  ["STATE", "State"],
+  ["LAST BACKUP", "LastBackup"],
+  ["STALE COPIES", "StaleCopies"],
+  ["NOTE", "Note", "hidden"],
+  ["LABELS", "Labels", "hidden"],
+] as const;
+
+/** Runs `volume ls --cluster`. */
+export async function listClusterVolumes(session: Session, options: ListOptions): Promise<void> {
+  checkFormat(options.format);
+  const filters = filterQuery(options.filter);
+  const volumes = await knowingVolumes(
+    session.client.get<ClusterVolumeJson[]>("/swarm/volumes", { filters }),
+  );
+  const key = ({ ID, Hostname }: ClusterVolumeJson): string => `${ID} ${Hostname}`;
+  volumes.sort((a, b) => key(a).localeCompare(key(b), "en", { numeric: true }));
+  const nowMs = session.now();
+  const rows = options.quiet
+    ? [...new Set(volumes.map(({ ID }) => ID))].map((id) => [id])
+    : volumes.map((volume) => rowOf(volume, nowMs));
+  printList(session, columns, rows, options);
+  if (options.quiet || (options.format ?? "table") !== "table") return;
+  const notes = volumes.flatMap((volume) => [
+    ...volumeNotes(volume, nowMs),
+    ...volume.StaleCopies.map(
+      (copy) => `volume ${volume.ID} has the copy ${staleCopyText(copy, nowMs)}`,
+    ),
+  ]);
+  if (notes.length > 0) session.print(`\n${[...new Set(notes)].map(escapeControl).join("\n")}`);
+}
+
+function rowOf(volume: ClusterVolumeJson, nowMs: number): string[] {
+  return [
+    volume.ID,
+    volume.Hostname,
+    volume.NodeID === "" || volume.Policy === "external" ? "" : formatBytes(volume.Size),
+    volume.Users.join(","),
+    volume.Policy,
+    volume.State,
+    backupText(volume, nowMs),
+    volume.StaleCopies.map(({ Hostname }) => Hostname).join(","),
+    volumeNotes(volume, nowMs).join("; "),
+    labelsText(volume.Labels),
+  ];
+}

@@ -1,0 +1,86 @@
+import { ClusterError } from "../../base/errors.ts";
+import type { ClusterVolumeJson, RemovedCopiesJson } from "../../rest/wire/cluster-volume.ts";
+import { ApiError } from "../connection/client.ts";
+import { nodeRefOf } from "../input/node-ref.ts";
+import { invalid } from "../input/values.ts";
+import { escapeControl } from "../output/escape-control.ts";
+import { formatBytes, shortId } from "../output/units.ts";
+import { forEachName, type Session } from "../session.ts";
+import { knowingVolumes, volumePath } from "./volume-calls.ts";
+
+/** A command about this node's volumes does not wait longer for the leader. */
+const lookupMsMax = 3_000;
+
+/** Runs `volume rm --cluster`. */
+export async function removeClusterVolumes(
+  session: Session,
+  names: readonly string[],
+  options: { readonly force?: boolean; readonly copy?: string },
+): Promise<void> {
+  const copy = parseCopy(options.copy);
+  await forEachName(session, names, async (name) => {
+    try {
+      const { Copies } = await knowingVolumes(
+        session.client.delete<RemovedCopiesJson>(volumePath(name), { copy }),
+      );
+      return copy === undefined ? name : Copies.map(copyLine).join("\n");
+    } catch (error) {
+      if (options.force === true && error instanceof ApiError && error.status === 404) return name;
+      throw error;
+    }
+  });
+}
+
+/** Runs `volume prune --cluster`. Without `force` it only lists what it would remove. */
+export async function pruneClusterVolumes(
+  session: Session,
+  all: boolean,
+  force: boolean,
+): Promise<void> {
+  const query = { all, dryRun: !force };
+  const { Copies } = await knowingVolumes(
+    session.client.post<RemovedCopiesJson>("/swarm/volumes/prune", { query }),
+  );
+  for (const copy of Copies) session.print(copyLine(copy));
+  const total = formatBytes(Copies.reduce((sum, { Size }) => sum + Size, 0));
+  if (!force && Copies.length > 0) {
+    throw new ClusterError(
+      "FAILED_PRECONDITION",
+      `this removes the copies above and their data (${total}); confirm it with --force`,
+    );
+  }
+  session.print(`Total reclaimed space: ${total}`);
+}
+
+/** Checks the value of `--copy`. Throws INVALID_ARGUMENT. */
+export function parseCopy(text: string | undefined): string | undefined {
+  if (text === undefined || /^\w{1,64}$/.test(text)) return text;
+  throw invalid("--copy", text, "the ID of a copy, as `skep volume ls --cluster` shows it");
+}
+
+/** Says which other nodes have a volume of this name. Undefined if none has, or if this node cannot tell. */
+export async function elsewhereText(
+  session: Session,
+  name: string,
+  verb: string,
+): Promise<string | undefined> {
+  try {
+    const signal = AbortSignal.timeout(lookupMsMax);
+    const volumes = await session.client.get<ClusterVolumeJson[]>(volumePath(name), {}, { signal });
+    const self = await nodeRefOf(session, "self");
+    const hosts = volumes
+      .flatMap<{ NodeID: string; Hostname: string }>((volume) =>
+        volume.NodeID === "" ? volume.StaleCopies : [volume],
+      )
+      .filter(({ NodeID }) => NodeID !== self)
+      .map(({ Hostname }) => Hostname);
+    if (hosts.length === 0) return undefined;
+    return `volume ${name} is not on this node, but on ${hosts.join(", ")}; use "skep volume ${verb} --cluster ${name}"`;
+  } catch {
+    return undefined;
+  }
+}
+
+function copyLine({ Volume, ID, Hostname, Size }: RemovedCopiesJson["Copies"][number]): string {
+  return escapeControl(`${Volume}: copy ${shortId(ID)} on ${Hostname}, ${formatBytes(Size)}`);
+}

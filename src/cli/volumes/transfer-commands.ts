@@ -1,0 +1,54 @@
+import { type Command, Option } from "commander";
+import type { TransferStartedJson } from "../../rest/wire/cluster-volume.ts";
+import { nodeRefOf } from "../input/node-ref.ts";
+import { escapeControl } from "../output/escape-control.ts";
+import type { OpenSession, Session } from "../session.ts";
+import { parseCopy } from "./remove-volumes.ts";
+import { getVolumes, knowingVolumes, volumePath } from "./volume-calls.ts";
+import { progressLine, waitForTransfer } from "./wait-for-transfer.ts";
+
+interface TransferOptions {
+  readonly detach?: boolean;
+  readonly quiet?: boolean;
+  readonly copy?: string;
+  readonly empty?: boolean;
+}
+
+/** Adds `skep volume move` and `skep volume use`, which docker does not have. */
+export function addTransferCommands(volume: Command, open: OpenSession): void {
+  const add = (verb: "move" | "use", description: string): Command =>
+    volume
+      .command(verb)
+      .description(description)
+      .argument("<volume>")
+      .argument("<node>")
+      .option("-d, --detach", "do not wait for the result")
+      .option("-q, --quiet", "do not show progress")
+      .action((name: string, node: string, options: TransferOptions) =>
+        transfer(open(), verb, name, node, options),
+      );
+  add("move", "Move a service's volume and its tasks to another node; its own node cancels a move");
+  add("use", "Choose which copy of a service's volume is the valid one; the present one is kept")
+    .option("--copy <id>", "the copy, if the node has several")
+    .addOption(new Option("--empty", "start again with a new, empty copy").conflicts("copy"));
+}
+
+async function transfer(
+  session: Session,
+  verb: string,
+  name: string,
+  node: string,
+  options: TransferOptions,
+): Promise<void> {
+  const copy = parseCopy(options.copy);
+  const query = { node: await nodeRefOf(session, node), copy, empty: options.empty };
+  const started = await knowingVolumes(
+    session.client.post<TransferStartedJson>(`${volumePath(name)}/${verb}`, { query }),
+  );
+  if (started.TransferID === "") {
+    if (options.quiet === true) return;
+    for (const volume of await getVolumes(session, name))
+      session.print(escapeControl(progressLine(volume)));
+  } else if (options.detach === true) session.print(started.Volumes.join("\n"));
+  else await waitForTransfer(session, started, options);
+}

@@ -1,0 +1,40 @@
+import type { ClusterVolumeJson } from "../../rest/wire/cluster-volume.ts";
+import { ApiError } from "../connection/client.ts";
+import { filterQuery, type Session } from "../session.ts";
+
+type FilterValues = Readonly<Record<string, readonly string[]>>;
+
+/** The path of a volume among those of the cluster. */
+export function volumePath(name: string): string {
+  return `/swarm/volumes/${encodeURIComponent(name)}`;
+}
+
+/** The volume with this name. There are several if nodes have their own. */
+export function getVolumes(session: Session, name: string): Promise<ClusterVolumeJson[]> {
+  return knowingVolumes(session.client.get(volumePath(name)));
+}
+
+/** For commands that also work without: no volumes if the daemon or the leader is too old to know them. */
+export async function volumesIfKnown(
+  session: Session,
+  filters: FilterValues,
+): Promise<ClusterVolumeJson[]> {
+  try {
+    return await session.client.get("/swarm/volumes", { filters: filterQuery([], filters) });
+  } catch (error) {
+    if (error instanceof ApiError && [404, 501].includes(error.status)) return [];
+    throw error;
+  }
+}
+
+/** Awaits a call below /swarm/volumes, and explains the answer of a daemon that lacks the route. */
+export async function knowingVolumes<T>(call: Promise<T>): Promise<T> {
+  try {
+    return await call;
+  } catch (error) {
+    if (!(error instanceof ApiError) || error.message !== "page not found") throw error;
+    throw new Error(
+      "this daemon does not know the volumes of the cluster; that needs Skep 0.3.0 or later on the managers",
+    );
+  }
+}

@@ -1,0 +1,62 @@
+import { elapsedInWords } from "../../base/elapsed.ts";
+import type {
+  ClusterVolumeJson,
+  StaleCopyJson,
+  TransferJson,
+} from "../../rest/wire/cluster-volume.ts";
+import { formatAge, formatBytes, parseTime, shortId } from "../output/units.ts";
+
+// The console shows these texts too, so this file must not import modules of Node.
+
+/** Pure: what a transfer is doing, such as "copying to node3: 40% of 1.2GB". */
+export function transferText({
+  Kind,
+  Stage,
+  Hostname,
+  CopiedBytes,
+  TotalBytes,
+}: TransferJson): string {
+  if (Stage === "final") {
+    return Kind === "move"
+      ? `stopping its tasks and copying the rest to ${Hostname}`
+      : `stopping its tasks and switching to the copy on ${Hostname}`;
+  }
+  if (Kind === "use" || Kind === "empty") return `preparing ${Hostname}`;
+  const verb = Kind === "move" ? "copying to" : "restoring on";
+  if (TotalBytes === 0) return `${verb} ${Hostname}`;
+  const percent = Math.min(100, Math.floor((100 * CopiedBytes) / TotalBytes));
+  return `${verb} ${Hostname}: ${percent}% of ${formatBytes(TotalBytes)}`;
+}
+
+/** Pure: the age of the last backup, and whether a later one has failed; "" without either. */
+export function backupText({ LastBackup, BackupError }: ClusterVolumeJson, nowMs: number): string {
+  const age = LastBackup && formatAge(nowMs - parseTime(LastBackup));
+  if (BackupError === undefined) return age ?? "";
+  return age ? `failed (last good: ${age.toLowerCase()})` : "failed";
+}
+
+/** Pure: such as "3fa9c2d41b07 on node2, 1.2GB, set aside 2 days ago, deleted in 5 days". */
+export function staleCopyText(copy: StaleCopyJson, nowMs: number): string {
+  const { ID, Hostname, Size, Aside, Since, ExpiresAt } = copy;
+  const words = (ms: number): string => elapsedInWords(Math.max(0, ms)).toLowerCase();
+  const sinceMs = parseTime(Since);
+  return [
+    `${shortId(ID)} on ${Hostname}`,
+    formatBytes(Size),
+    ...(sinceMs === 0 ? [] : [`${Aside ? "set aside" : "created"} ${words(nowMs - sinceMs)} ago`]),
+    ...(ExpiresAt === undefined ? [] : [`deleted in ${words(parseTime(ExpiresAt) - nowMs)}`]),
+  ].join(", ");
+}
+
+/** Pure: the sentences about a volume's state and failures. */
+export function volumeNotes(volume: ClusterVolumeJson, nowMs: number): string[] {
+  const { ID, Note, Failure, Transfer, BackupError } = volume;
+  const notes = Note === "" ? [] : [Note];
+  if (Failure !== undefined && Transfer === undefined && !Note.includes(Failure.Reason)) {
+    const age = formatAge(nowMs - parseTime(Failure.At)).toLowerCase();
+    notes.push(`a transfer of volume ${ID} was undone ${age}: ${Failure.Reason}`);
+  }
+  if (BackupError !== undefined)
+    notes.push(`the last backup of volume ${ID} failed: ${BackupError}`);
+  return notes;
+}

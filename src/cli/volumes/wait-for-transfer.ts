@@ -1,0 +1,67 @@
+import type { ClusterVolumeJson, TransferStartedJson } from "../../rest/wire/cluster-volume.ts";
+import { Progress } from "../output/progress.ts";
+import { patiently } from "../patiently.ts";
+import { pause } from "../pause.ts";
+import type { Session } from "../session.ts";
+import { getVolumes } from "./volume-calls.ts";
+import { transferText } from "./volume-texts.ts";
+
+const pollMs = 300;
+
+/** `failed` is the reason why a transfer has ended without its result. */
+export type TransferOutcome = "waiting" | "done" | { readonly failed: string };
+
+/**
+ * Waits until the target has the volumes under their names, and shows the progress. Rejects with the reason if the
+ * transfer was undone. Ctrl-C ends only the waiting.
+ */
+export async function waitForTransfer(
+  session: Session,
+  { TransferID, Volumes }: TransferStartedJson,
+  options: { readonly quiet?: boolean } = {},
+): Promise<void> {
+  const progress = new Progress(session);
+  const read = async () => (await Promise.all(Volumes.map((id) => getVolumes(session, id)))).flat();
+  let target: string | undefined;
+  for (;;) {
+    const volumes = (await patiently(session, read)).filter(({ ID }) => Volumes.includes(ID));
+    target ??= volumes.find(({ Transfer }) => Transfer?.ID === TransferID)?.Transfer?.Hostname;
+    const outcome = transferOutcome(TransferID, target, volumes);
+    if (typeof outcome !== "string") throw new Error(outcome.failed);
+    if (options.quiet !== true) progress.show(volumes.map(progressLine));
+    if (outcome === "done") return;
+    if (!(await pause(session.interrupted, pollMs))) {
+      session.print(
+        "\nOperation continuing in background.\nUse `skep volume ls --cluster` to check progress.",
+      );
+      return;
+    }
+  }
+}
+
+/** Pure: how far a transfer is. `target` is its node, if the transfer was seen while it lasted. */
+export function transferOutcome(
+  transferId: string,
+  target: string | undefined,
+  volumes: readonly ClusterVolumeJson[],
+): TransferOutcome {
+  if (volumes.some(({ Transfer }) => Transfer?.ID === transferId)) return "waiting";
+  for (const { ID, Hostname, Failure, State, Note } of volumes) {
+    const unchanged = `volume ${ID} ${Hostname === "" ? "is unchanged" : `stays on ${Hostname}`}`;
+    if (Failure?.TransferID === transferId) return { failed: `${unchanged}: ${Failure.Reason}` };
+    if (target !== undefined && Hostname !== target) {
+      return { failed: `${unchanged}: the transfer to ${target} was cancelled` };
+    }
+    if (State === "unreachable" || State === "lost") return { failed: Note };
+  }
+  const isActivating = volumes.some(({ State, Transfer }) => State === "switching" && !Transfer);
+  return isActivating ? "waiting" : "done";
+}
+
+/** Pure: a line about a volume that is moving, or has arrived. */
+export function progressLine({ ID, Hostname, Transfer, State }: ClusterVolumeJson): string {
+  if (Transfer !== undefined) return `volume ${ID}: ${transferText(Transfer)}`;
+  return State === "switching"
+    ? `volume ${ID}: switching to ${Hostname}`
+    : `volume ${ID} is on ${Hostname}`;
+}

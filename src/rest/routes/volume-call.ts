@@ -1,0 +1,16 @@
+import { isClusterError } from "../../base/errors.ts";
+import { fromCluster, fromLocal, HttpError } from "../http/http-error.ts";
+
+/** Awaits a call about the cluster's volumes. Docker has no such calls, so their errors do without gRPC's prefix. */
+export async function volumeCall<T>(call: Promise<T>): Promise<T> {
+  try {
+    return await call;
+  } catch (error) {
+    if (isClusterError(error, "UNIMPLEMENTED")) {
+      const text =
+        "the leader runs a version of Skep that lacks this request; upgrade the managers";
+      throw new HttpError(501, text);
+    }
+    throw isClusterError(error, "NOT_LEADER") ? fromCluster(error) : fromLocal(error);
+  }
+}

@@ -1,0 +1,84 @@
+import { defined } from "../../../base/defined.ts";
+import type { OtherCopy } from "../../../gen/skep/OtherCopy.ts";
+import type { RemovedCopiesResponse } from "../../../gen/skep/RemovedCopiesResponse.ts";
+import type { TransferInfo } from "../../../gen/skep/TransferInfo.ts";
+import type { TransferResponse } from "../../../gen/skep/TransferResponse.ts";
+import type { VolumeInfo } from "../../../gen/skep/VolumeInfo.ts";
+import type {
+  ClusterVolumeJson,
+  RemovedCopiesJson,
+  StaleCopyJson,
+  TransferJson,
+  TransferStartedJson,
+} from "../../wire/cluster-volume.ts";
+import { timestampJson } from "../fields/time.ts";
+
+const kinds = {
+  TRANSFER_MOVE: "move",
+  TRANSFER_RESTORE: "restore",
+  TRANSFER_USE: "use",
+  TRANSFER_EMPTY: "empty",
+} as const;
+
+export function clusterVolumeJson(volume: VolumeInfo): ClusterVolumeJson {
+  const { transfer, failure, backups } = volume;
+  return {
+    ID: volume.id,
+    Name: volume.name,
+    Policy: volume.policy,
+    Labels: volume.labels,
+    NodeID: volume.nodeId,
+    Hostname: volume.hostname,
+    Size: volume.sizeBytes,
+    Users: volume.users,
+    State: volume.state,
+    Note: volume.note,
+    StaleCopies: volume.otherCopies.map(staleCopyJson),
+    ...defined({
+      Transfer: transfer ? transferJson(transfer) : undefined,
+      Failure: failure
+        ? { TransferID: failure.transferId, Reason: failure.reason, At: timestampJson(failure.at) }
+        : undefined,
+      LastBackup: backups?.lastAt ? timestampJson(backups.lastAt) : undefined,
+      BackupError: backups?.error || undefined,
+    }),
+  };
+}
+
+export function transferStartedJson(response: TransferResponse): TransferStartedJson {
+  return { TransferID: response.transferId, Volumes: response.volumeIds };
+}
+
+export function removedCopiesJson({ copies }: RemovedCopiesResponse): RemovedCopiesJson {
+  return {
+    Copies: copies.map(({ volume, copyId, hostname, sizeBytes }) => ({
+      Volume: volume,
+      ID: copyId,
+      Hostname: hostname,
+      Size: sizeBytes,
+    })),
+  };
+}
+
+function transferJson(transfer: TransferInfo): TransferJson {
+  return {
+    ID: transfer.id,
+    Kind: kinds[transfer.kind],
+    Stage: transfer.stage === "STAGE_FINAL" ? "final" : "copying",
+    Hostname: transfer.toHostname,
+    CopiedBytes: transfer.copiedBytes,
+    TotalBytes: transfer.totalBytes,
+  };
+}
+
+function staleCopyJson(copy: OtherCopy): StaleCopyJson {
+  return {
+    ID: copy.id,
+    NodeID: copy.nodeId,
+    Hostname: copy.hostname,
+    Size: copy.sizeBytes,
+    Aside: copy.isAside,
+    Since: timestampJson(copy.since),
+    ...(copy.expiresAt ? { ExpiresAt: timestampJson(copy.expiresAt) } : {}),
+  };
+}
