@@ -52,11 +52,9 @@ export async function openHostParts(
   { clock, random, log }: { clock: Clock; random: Random; log: Logger },
 ): Promise<HostParts> {
   await mkdir(config.execRoot, { recursive: true, mode: 0o700 });
+  await mkdir(state.volumes, { recursive: true });
   // A remapped root can store setuid programs of the real root in a volume. No user of the host may reach them.
-  if (config.usernsRemap !== "") {
-    await mkdir(state.volumes, { recursive: true });
-    await chmod(state.volumes, 0o700);
-  }
+  if (config.usernsRemap !== "") await chmod(state.volumes, 0o700);
   const runtime = await ContainerRuntime.open({
     dataRoot: state.containers,
     execRoot: join(config.execRoot, "r"),
@@ -172,10 +170,12 @@ export async function openHostParts(
 }
 
 function volumeUsers(runtime: ContainerRuntime): VolumeUser[] {
-  return runtime.list().map(({ id, state }) => ({
+  return runtime.list().map(({ id, name, labels, state }) => ({
     containerId: id,
     volumes: runtime.spec(id).mounts.flatMap(({ volume }) => volume ?? []),
     isActive: state !== "exited",
+    isRunning: state === "running",
+    standaloneName: labels["com.docker.swarm.task.id"] === undefined ? name : undefined,
   }));
 }
 

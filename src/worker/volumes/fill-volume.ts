@@ -1,23 +1,12 @@
 import { closeSync, fstatSync, readlinkSync } from "node:fs";
-import {
-  chmod,
-  chown,
-  mkdir,
-  open,
-  readdir,
-  rename,
-  rm,
-  rmdir,
-  stat,
-  utimes,
-} from "node:fs/promises";
+import { chmod, chown, mkdir, readdir, rename, rm, rmdir, stat, utimes } from "node:fs/promises";
 import { join } from "node:path";
 import { syncFolder } from "../../base/atomic-file.ts";
 import { runCommand } from "../../base/command.ts";
 import { unmount } from "../../base/kernel/linux.ts";
-import { syncFileSystem } from "../../image/layers/linux-files.ts";
 import { mountOverlay } from "../../runtime/rootfs/mount-overlay.ts";
 import { openInRoot, openPathOnly } from "../../runtime/rootfs/open-in-root.ts";
+import { syncFileSystemOf } from "./copies/files.ts";
 
 const copyTimeoutMs = 600_000;
 
@@ -74,15 +63,6 @@ async function copyOver(source: string, { folder, staging, onBegin }: FillVolume
     await syncFolder(folder);
   } finally {
     await rm(staging, { recursive: true, force: true });
-  }
-}
-
-async function syncFileSystemOf(path: string): Promise<void> {
-  const folder = await open(path, "r");
-  try {
-    await syncFileSystem(folder.fd);
-  } finally {
-    await folder.close();
   }
 }
 

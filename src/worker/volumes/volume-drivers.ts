@@ -1,10 +1,18 @@
-import { randomUUID } from "node:crypto";
+import { randomBytes, randomUUID } from "node:crypto";
 import type { Clock } from "../../base/clock.ts";
 import { defined } from "../../base/defined.ts";
 import { ClusterError, isClusterError } from "../../base/errors.ts";
+import { bytesToBase36 } from "../../base/ids.ts";
 import { isMountPoint, mountVolume, unmountAll } from "./driver-mount.ts";
 import type { RemoteVolume, VolumePlugins } from "./plugins/volume-plugins.ts";
-import { checkVolumeOptions, driverOf, isVolumeName, needsMount, type Volume } from "./volume.ts";
+import {
+  checkVolumeOptions,
+  driverOf,
+  isAnonymous,
+  isVolumeName,
+  needsMount,
+  type Volume,
+} from "./volume.ts";
 import type { VolumeRecords } from "./volume-records.ts";
 
 export interface NewVolume {
@@ -14,6 +22,7 @@ export interface NewVolume {
   readonly options?: Readonly<Record<string, string>>;
   /** For an anonymous volume: the container that it is created for. */
   readonly madeFor?: string;
+  readonly notFor?: readonly string[] | undefined;
 }
 
 /**
@@ -49,20 +58,21 @@ export class VolumeDrivers {
 
   /** Creates a volume that has no record yet. */
   async create(name: string, request: NewVolume): Promise<Volume> {
-    const { driver = "", labels = {}, options = {}, madeFor } = request;
+    const { driver = "", labels = {}, options = {}, madeFor, notFor } = request;
     let plugin: Volume["plugin"];
     if (isPlugin(driver)) plugin = await this.#plugins.ensure(pluginName(driver), name, options);
     else if (driver === "" && madeFor === undefined) plugin = await this.#plugins.owner(name);
     if (plugin === undefined) checkVolumeOptions(name, options);
+    const copyId = isAnonymous({ labels }) ? undefined : bytesToBase36(randomBytes(16));
     const volume: Volume = {
       name,
       mountpoint: this.#records.mountpoint(name),
       labels,
       options,
       createdAtMs: this.#clock.now(),
-      ...defined({ madeFor, plugin }),
+      ...defined({ copyId, notFor, madeFor, plugin }),
     };
-    await this.#records.write(volume);
+    await this.#records.create(volume);
     return volume;
   }
 
@@ -121,7 +131,7 @@ export class VolumeDrivers {
         if (!force) throw error;
       });
     }
-    await this.#records.remove(name);
+    await this.#records.remove(volume);
   }
 
   #unrecorded(remote: RemoteVolume): Volume {

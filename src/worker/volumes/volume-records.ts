@@ -1,15 +1,22 @@
-import { mkdir, readdir, readFile, rm } from "node:fs/promises";
+import { mkdir, readdir, readFile, readlink, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { writeFileAtomic } from "../../base/atomic-file.ts";
-import { errnoCode } from "../../base/errors.ts";
-import { isVolumeName, type Volume } from "./volume.ts";
+import { syncFolder, writeFileAtomic } from "../../base/atomic-file.ts";
+import { ClusterError } from "../../base/errors.ts";
+import { ifPresent } from "./copies/files.ts";
+import type { Trash } from "./copies/trash.ts";
+import { isVolumeName, needsMount, type Volume } from "./volume.ts";
+
+/** How many records are read at once, so that thousands of volumes do not need as many file descriptors. */
+const readsMax = 64;
 
 /** Stores volumes on disk: `<root>/<name>/{_data,volume.json}`, and `fill` while the image's content is copied. */
 export class VolumeRecords {
   readonly #root: string;
+  readonly #trash: Trash;
 
-  constructor(root: string) {
+  constructor(root: string, trash: Trash) {
     this.#root = root;
+    this.#trash = trash;
   }
 
   /** The folder with the volume's content. */
@@ -22,33 +29,65 @@ export class VolumeRecords {
     return join(this.#root, name, "fill");
   }
 
+  /** A local volume whose data was deleted by hand does not exist. */
   async find(name: string): Promise<Volume | undefined> {
     if (!isVolumeName(name)) return undefined;
-    try {
-      const text = await readFile(join(this.#root, name, "volume.json"), "utf8");
-      // The stored mountpoint is out of date if the data root has moved.
-      return { ...(JSON.parse(text) as Volume), mountpoint: this.mountpoint(name) };
-    } catch (error) {
-      if (errnoCode(error) === "ENOENT") return undefined;
-      throw error;
-    }
+    const record = await readRecord(join(this.#root, name));
+    if (record === undefined) return undefined;
+    const exists = needsMount(record) || (await ifPresent(stat(record.mountpoint))) !== undefined;
+    return exists ? { ...record, name } : undefined;
   }
 
   /** All volumes, sorted by name. */
   async list(): Promise<Volume[]> {
-    const names = await readdir(this.#root).catch(() => []);
-    const found = await Promise.all(names.sort().map((name) => this.find(name)));
+    const names = (await readdir(this.#root).catch(() => [])).sort();
+    const found: (Volume | undefined)[] = [];
+    while (names.length > 0) {
+      found.push(...(await Promise.all(names.splice(0, readsMax).map((name) => this.find(name)))));
+    }
     return found.filter((volume) => volume !== undefined);
   }
 
-  /** Stores the volume's record, and creates its folder. */
-  async write(volume: Volume): Promise<void> {
-    await mkdir(volume.mountpoint, { recursive: true, mode: 0o755 });
-    await writeFileAtomic(join(this.#root, volume.name, "volume.json"), JSON.stringify(volume));
+  /** Creates the folder and the record of a volume that `find` does not find. */
+  async create(volume: Volume): Promise<void> {
+    const { name, mountpoint } = volume;
+    const folder = join(this.#root, name);
+    const link = await readlink(mountpoint).catch(() => undefined);
+    if (link !== undefined && (await ifPresent(stat(mountpoint))) === undefined) {
+      const message = `volume ${name}: ${mountpoint} is a link to ${link}, which does not exist; mount its disk, or remove the link`;
+      throw new ClusterError("FAILED_PRECONDITION", message);
+    }
+    // With the record of deleted data, a crash would leave an empty folder under the old copy's id.
+    if ((await ifPresent(stat(folder))) !== undefined) {
+      for (const file of ["volume.json", "sealed"]) await rm(join(folder, file), { force: true });
+      await syncFolder(folder);
+    }
+    await mkdir(mountpoint, { recursive: true, mode: 0o755 });
+    await writeRecord(folder, volume);
+    await syncFolder(this.#root);
   }
 
-  /** Deletes the volume with its content. Nothing may be mounted there. */
-  async remove(name: string): Promise<void> {
-    await rm(join(this.#root, name), { recursive: true, force: true });
+  /** Replaces the record of a volume. */
+  async write(volume: Volume): Promise<void> {
+    if (needsMount(volume)) await mkdir(volume.mountpoint, { recursive: true, mode: 0o755 });
+    await writeRecord(join(this.#root, volume.name), volume);
   }
+
+  /** Takes the volume away, and deletes its content in the background. Nothing may be mounted there. */
+  async remove({ name, copyId }: Volume): Promise<void> {
+    await ifPresent(this.#trash.put(join(this.#root, name), copyId));
+  }
+}
+
+/** The record in a volume's folder. */
+export async function readRecord(folder: string): Promise<Volume | undefined> {
+  const text = await ifPresent(readFile(join(folder, "volume.json"), "utf8"));
+  if (text === undefined) return undefined;
+  // The stored mountpoint is out of date if the folder or the data root has moved.
+  return { ...(JSON.parse(text) as Volume), mountpoint: join(folder, "_data") };
+}
+
+/** Durably replaces the record in a volume's folder. */
+export async function writeRecord(folder: string, volume: Volume): Promise<void> {
+  await writeFileAtomic(join(folder, "volume.json"), JSON.stringify(volume));
 }

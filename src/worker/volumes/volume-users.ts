@@ -5,6 +5,10 @@ export interface VolumeUser {
   readonly volumes: readonly string[];
   /** Whether its program may be running, so that its volumes must stay mounted. */
   readonly isActive: boolean;
+  /** Whether its program has been started and has not exited. */
+  readonly isRunning?: boolean;
+  /** Its name, unless it belongs to a task. */
+  readonly standaloneName?: string | undefined;
 }
 
 /**
@@ -15,6 +19,8 @@ export class VolumeUsers {
   readonly #sources: (() => Iterable<VolumeUser>)[] = [];
   /** The volumes that are reserved for each container while it is being created or runs. */
   readonly #held = new Map<string, Set<string>>();
+  /** The containers among those whose program may have been started. */
+  readonly #started = new Set<string>();
 
   add(source: () => Iterable<VolumeUser>): void {
     this.#sources.push(source);
@@ -26,10 +32,16 @@ export class VolumeUsers {
     this.#held.set(containerId, volumes.add(volume));
   }
 
+  /** Counts the container as running with its reserved volumes until `drop`. */
+  markStarted(containerId: string): void {
+    if (this.#held.has(containerId)) this.#started.add(containerId);
+  }
+
   /** Ends the reservations of a container, and returns their volumes. */
   drop(containerId: string): string[] {
     const volumes = this.#held.get(containerId);
     this.#held.delete(containerId);
+    this.#started.delete(containerId);
     return [...(volumes ?? [])];
   }
 
@@ -38,6 +50,7 @@ export class VolumeUsers {
       containerId,
       volumes: [...names],
       isActive: true,
+      isRunning: this.#started.has(containerId),
     }));
     return [...holders, ...this.#sources.flatMap((source) => [...source()])];
   }
@@ -45,6 +58,12 @@ export class VolumeUsers {
   /** The containers that use a volume. */
   of(volume: string): VolumeUser[] {
     return this.all().filter(({ volumes }) => volumes.includes(volume));
+  }
+
+  /** The ids of the containers whose programs run with a volume, or are being started. */
+  runningWith(volume: string): string[] {
+    const running = this.of(volume).filter(({ isRunning }) => isRunning);
+    return [...new Set(running.map(({ containerId }) => containerId))];
   }
 
   /** The volumes of a container. */

@@ -11,6 +11,10 @@ export interface Volume {
    */
   readonly options: Readonly<Record<string, string>>;
   readonly createdAtMs: number;
+  /** Tells this folder from other copies of a named volume. It is absent in the records of older versions. */
+  readonly copyId?: string;
+  /** Stopped containers that had an earlier volume of this name, and must not take this one for it. */
+  readonly notFor?: readonly string[];
   /** The container that an anonymous volume was created for. */
   readonly madeFor?: string;
   /** Set when that container is removed. The volume is then deleted as soon as no other container uses it. */
@@ -39,6 +43,11 @@ export interface Filling {
 
 /** Docker's label for anonymous volumes. */
 export const anonymousLabel = "com.docker.volume.anonymous";
+
+/** Whether the daemon chose the volume's name. */
+export function isAnonymous({ labels }: Pick<Volume, "labels">): boolean {
+  return Object.hasOwn(labels, anonymousLabel);
+}
 
 const namePattern = /^[a-zA-Z0-9][a-zA-Z0-9_.-]+$/;
 const nameLengthMax = 255; // of a file name

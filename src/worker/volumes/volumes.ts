@@ -1,6 +1,5 @@
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
-import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
 import type { Clock } from "../../base/clock.ts";
 import { defined } from "../../base/defined.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
@@ -8,8 +7,11 @@ import type { Logger } from "../../base/log.ts";
 import type { Mount } from "../../gen/skep/Mount.ts";
 import type { MountSpec } from "../../runtime/container-spec.ts";
 import { checkBindSource } from "./bind-source.ts";
+import { Copies } from "./copies/copies.ts";
+import { Trash } from "./copies/trash.ts";
 import { type FillVolume, fillVolume } from "./fill-volume.ts";
 import { folderSize } from "./folder-size.ts";
+import { KnownHomes } from "./orders/known-homes.ts";
 import { type PlannedMount, type PlannedVolume, planMounts } from "./plan-mounts.ts";
 import { VolumePlugins } from "./plugins/volume-plugins.ts";
 import { bindSubpath, openSubpath, unbindSubpaths } from "./subpath.ts";
@@ -56,25 +58,30 @@ export interface VolumesDeps {
 
 /** Manages the volumes of this node, and prepares the mounts of its containers. */
 export class Volumes {
+  readonly copies: Copies;
+  readonly homes: KnownHomes;
+  readonly users = new VolumeUsers();
+  readonly #trash: Trash;
   readonly #records: VolumeRecords;
   readonly #drivers: VolumeDrivers;
   readonly #execRoot: string;
   readonly #deps: VolumesDeps;
-  readonly #users = new VolumeUsers();
-  readonly #mutex = new KeyedMutex();
 
   constructor(options: VolumesOptions, deps: VolumesDeps) {
-    this.#records = new VolumeRecords(options.root);
+    this.#trash = new Trash(options.root, deps.log);
+    this.#records = new VolumeRecords(options.root, this.#trash);
+    this.copies = new Copies(options.root, { ...deps, trash: this.#trash, users: this.users });
+    this.homes = new KnownHomes(options.root, deps.log);
     const plugins = new VolumePlugins(options.pluginFolders ?? [], deps);
     this.#drivers = new VolumeDrivers(this.#records, plugins, deps.clock);
     this.#execRoot = options.execRoot;
     this.#deps = deps;
-    this.#users.add(deps.users);
+    this.users.add(deps.users);
   }
 
   /** Adds containers that the runtime does not know. */
   addUsers(users: () => Iterable<VolumeUser>): void {
-    this.#users.add(users);
+    this.users.add(users);
   }
 
   /**
@@ -82,15 +89,19 @@ export class Volumes {
    * over.
    */
   async sweep(): Promise<void> {
-    const active = this.#users.all().filter(({ isActive }) => isActive);
+    await this.homes.open();
+    await this.copies.open();
+    const active = this.users.all().filter(({ isActive }) => isActive);
     for (const { containerId, volumes } of active) {
-      for (const name of volumes) this.#users.hold(containerId, name);
+      for (const name of volumes) this.users.hold(containerId, name);
     }
     const containerIds = new Set(active.map(({ containerId }) => containerId));
     for (const containerId of await readdir(this.#execRoot).catch(() => [])) {
       if (!containerIds.has(containerId)) await unbindSubpaths(join(this.#execRoot, containerId));
     }
-    for (const { name, plugin } of await this.#records.list()) {
+    for (const volume of await this.#records.list()) {
+      const { name, plugin } = volume;
+      if (!needsMount(volume) && volume.isAbandoned !== true) continue;
       const cleaned = this.#cleanUp(name);
       // A plugin that hangs must not delay the start of the daemon.
       if (plugin === undefined) await cleaned;
@@ -103,7 +114,7 @@ export class Volumes {
    */
   async ensure(name: string, request: NewVolume = {}): Promise<Volume> {
     checkVolumeName(name);
-    return await this.#mutex.run(name, () => this.#ensure(name, request));
+    return await this.copies.change(name, () => this.#ensure(name, request));
   }
 
   async find(name: string): Promise<Volume | undefined> {
@@ -122,12 +133,12 @@ export class Volumes {
 
   /** The ids of the containers that use the volume, whether they run or not. */
   usersOf(name: string): string[] {
-    return [...new Set(this.#users.of(name).map(({ containerId }) => containerId))];
+    return [...new Set(this.users.of(name).map(({ containerId }) => containerId))];
   }
 
   /** Removes a volume. Throws NOT_FOUND; FAILED_PRECONDITION while a container uses it. */
   async remove(name: string, force = false): Promise<void> {
-    await this.#mutex.run(name, async () => {
+    await this.copies.change(name, async () => {
       const volume = await this.#drivers.find(name);
       if (volume === undefined) {
         throw new ClusterError("NOT_FOUND", `get ${name}: no such volume`);
@@ -141,6 +152,7 @@ export class Volumes {
       }
       await this.#remove(volume, force);
     });
+    await this.#trash.emptied();
   }
 
   /**
@@ -174,7 +186,7 @@ export class Volumes {
    * starts again.
    */
   async abandon(containerId: string): Promise<void> {
-    for (const name of this.#users.volumesOf(containerId)) await this.#abandon(containerId, name);
+    for (const name of this.users.volumesOf(containerId)) await this.#abandon(containerId, name);
   }
 
   /**
@@ -183,11 +195,12 @@ export class Volumes {
    */
   async release(containerId: string): Promise<void> {
     await unbindSubpaths(join(this.#execRoot, containerId));
-    for (const name of this.#users.drop(containerId)) {
+    for (const name of this.users.drop(containerId)) {
       const driver = driverOf(await this.#records.find(name));
       this.#deps.onVolume("unmount", name, { container: containerId, driver });
       await this.#cleanUp(name);
     }
+    this.copies.notify();
   }
 
   async #prepareOne(
@@ -217,9 +230,9 @@ export class Volumes {
   ): Promise<Pick<MountSpec, "source" | "isManaged" | "volumeDriver">> {
     const { name, target } = mount;
     checkVolumeName(name);
-    this.#users.hold(containerId, name);
+    this.users.hold(containerId, name);
     const bindTarget = join(this.#execRoot, containerId, String(index));
-    return await this.#mutex.run(name, async () => {
+    return await this.copies.change(name, async () => {
       const ensured = await this.#ensure(name, {
         driver: mount.driver,
         labels: mount.labels,
@@ -303,10 +316,10 @@ export class Volumes {
   }
 
   async #abandon(containerId: string, name: string): Promise<void> {
-    await this.#mutex.run(name, async () => {
+    await this.copies.change(name, async () => {
       const volume = await this.#records.find(name);
       if (volume?.madeFor !== containerId) return;
-      this.#users.hold(containerId, name);
+      this.users.hold(containerId, name);
       await this.#records.write({ ...volume, isAbandoned: true });
     });
   }
@@ -314,11 +327,11 @@ export class Volumes {
   // Unmounts a volume when no running container uses it. Removes it when it is marked for removal and no container has
   // it.
   async #cleanUp(name: string): Promise<void> {
-    await this.#mutex.run(name, async () => {
+    await this.copies.change(name, async () => {
       try {
         const volume = await this.#records.find(name);
         if (volume === undefined) return;
-        const users = this.#users.of(name);
+        const users = this.users.of(name);
         if (volume.isAbandoned === true && users.length === 0) await this.#remove(volume);
         else if (needsMount(volume) && !users.some(({ isActive }) => isActive)) {
           await this.#drivers.unmount(volume);
@@ -338,6 +351,6 @@ export class Volumes {
   }
 
   #isUsedByOthers(name: string, containerId: string): boolean {
-    return this.#users.of(name).some((user) => user.isActive && user.containerId !== containerId);
+    return this.users.of(name).some((user) => user.isActive && user.containerId !== containerId);
   }
 }

@@ -1,0 +1,30 @@
+import type { CopyState } from "../../../gen/skep/CopyState.ts";
+
+/** A folder on this node with the data of a named volume, as it was at the last look. */
+export interface Copy {
+  readonly id: string;
+  /** The name of the volume. */
+  readonly name: string;
+  readonly state: CopyState;
+  /** The folder with the data. It changes when the copy is activated or set aside. */
+  readonly dataPath: string;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly isEmpty: boolean;
+  /** Whether containers are forbidden to start with the copy. */
+  readonly isSealed: boolean;
+  /** When it was created, or set aside. */
+  readonly sinceMs: number;
+}
+
+/** A copy that a transfer is about to fill. */
+export type NewCopy = Pick<Copy, "id" | "name" | "labels">;
+
+/** Whether the text can be the id of a copy, and so the name of a folder. */
+export function isCopyId(text: string): boolean {
+  return /^[a-zA-Z0-9][a-zA-Z0-9_-]{0,63}$/.test(text);
+}
+
+/** Whether containers that name the volume get this copy. */
+export function isUnderName({ state }: Pick<Copy, "state">): boolean {
+  return state === "COPY_ACTIVE" || state === "COPY_EXTERNAL";
+}
