@@ -25,7 +25,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   worker: ["base", "model", "gen", "rpc", "image", "runtime", "overlay", "dns"],
   rest: ["base", "model", "gen"],
   cli: ["base", "rest/wire"],
-  dashboard: ["base", "rest/wire", "cli/output/units.ts"],
+  dashboard: ["base", "rest/wire", "cli/output/units.ts", "cli/volumes/volume-texts.ts"],
   daemon: [
     ...["base", "model", "gen", "rpc", "ca", "raft", "store", "scheduler", "manager"],
     ...["image", "runtime", "overlay", "dns", "worker", "rest"],

@@ -23,7 +23,8 @@ const changes: readonly Change[] = [
   {
     label: "Drain",
     spec: { Availability: "drain" },
-    effect: "The node's tasks stop, and replicated services start them on other nodes.",
+    effect:
+      "The node's tasks stop, and replicated services start them on other nodes. A task with a volume runs on until its data has been copied.",
     danger: true,
   },
   {

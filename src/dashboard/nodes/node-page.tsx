@@ -9,6 +9,7 @@ import { href } from "../shell/location.ts";
 import { nodeName, nodeRole } from "../state/cluster.ts";
 import { nodeHealth } from "../state/health.ts";
 import { useCluster } from "../state/live.ts";
+import { VolumesCard } from "../volumes/volumes-page.tsx";
 import { NodeActions } from "./node-actions.tsx";
 import { NodeLabels } from "./node-labels.tsx";
 
@@ -69,6 +70,7 @@ export function NodePage({ id }: { readonly id: string }) {
           <Table label="Tasks" rows={cells} keyOf={({ task }) => task.ID} columns={taskColumns} />
         )}
       </Card>
+      <VolumesCard of="node" name={node.ID} />
     </Page>
   );
 }

@@ -10,6 +10,7 @@ import { stackOf } from "../stacks/stack-list.tsx";
 import { serviceHealth } from "../state/health.ts";
 import { useCluster } from "../state/live.ts";
 import { TaskTerminal } from "../terminal/task-terminal.tsx";
+import { VolumesCard } from "../volumes/volumes-page.tsx";
 import { Autoscaling, ScaleButtons } from "./scaling.tsx";
 import { ago, lastStarted, taskRows } from "./task-rows.ts";
 import { Tasks } from "./tasks.tsx";
@@ -87,6 +88,7 @@ function Service({ service, taskId, hasTerminal }: Props) {
       {UpdateStatus?.State?.endsWith("completed") === false && <UpdateProgress service={service} />}
       {service.Autoscale && <Autoscaling {...service.Autoscale} />}
       <Tasks rows={rows} selected={selected} />
+      {Spec.TaskTemplate.ContainerSpec?.Mounts && <VolumesCard of="service" name={Spec.Name} />}
       <Metrics title={`Metrics${of}`} path={path} />
       <Logs key={path} title={`Logs${of}`} path={path} tty={tty} names={names} />
     </Page>

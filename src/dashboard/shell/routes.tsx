@@ -8,6 +8,7 @@ import { OverviewPage } from "../overview/overview-page.tsx";
 import { ServicePage } from "../service/service-page.tsx";
 import { StackList } from "../stacks/stack-list.tsx";
 import { StackPage } from "../stacks/stack-page.tsx";
+import { VolumesPage } from "../volumes/volumes-page.tsx";
 import { href } from "./location.ts";
 
 /** The page for the parts of an address. */
@@ -18,6 +19,7 @@ export function Route({ path }: { readonly path: readonly string[] }) {
   if (section === "services") return <ServicePage path={path.slice(1)} />;
   if (section === "stacks") return id === undefined ? <StackList /> : <StackPage name={id} />;
   if (section === "nodes") return id === undefined ? <NodesPage /> : <NodePage id={id} />;
+  if (section === "volumes") return <VolumesPage />;
   if (section === "networks") return <NetworksPage />;
   if (section === "secrets") return <SecretsPage />;
   if (section === "configs") return <ConfigsPage />;

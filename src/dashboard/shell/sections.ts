@@ -4,6 +4,7 @@ export const sections = [
   { path: "services", title: "Services", key: "s" },
   { path: "stacks", title: "Stacks", key: "t" },
   { path: "nodes", title: "Nodes", key: "n" },
+  { path: "volumes", title: "Volumes", key: "v" },
   { path: "networks", title: "Networks", key: "w" },
   { path: "secrets", title: "Secrets", key: "e" },
   { path: "configs", title: "Configs", key: "c" },

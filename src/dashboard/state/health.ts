@@ -1,3 +1,4 @@
+import type { ClusterVolumeJson } from "../../rest/wire/cluster-volume.ts";
 import type { NodeJson } from "../../rest/wire/node.ts";
 import type { ServiceJson } from "../../rest/wire/service.ts";
 import type { TaskJson } from "../../rest/wire/task.ts";
@@ -29,6 +30,12 @@ export function nodeHealth({ Status, Spec, ManagerStatus }: NodeJson): Health {
   if (Spec.Availability === "drain") return { tone: "idle", text: "drained" };
   if (Spec.Availability === "pause") return { tone: "idle", text: "paused" };
   return { tone: "good", text };
+}
+
+export function volumeHealth({ State: text }: ClusterVolumeJson): Health {
+  if (["unreachable", "lost", "undecided", "blocked"].includes(text)) return { tone: "bad", text };
+  if (["new", "removing"].includes(text)) return { tone: "idle", text };
+  return { tone: text === "ready" ? "good" : "busy", text };
 }
 
 export function serviceHealth(service: ServiceJson, tasks: Cluster["tasks"]): Health {

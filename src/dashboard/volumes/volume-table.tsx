@@ -1,0 +1,96 @@
+import "./volumes.css";
+import { formatBytes } from "../../cli/output/units.ts";
+import {
+  backupText,
+  staleCopyText,
+  transferText,
+  volumeNotes,
+} from "../../cli/volumes/volume-texts.ts";
+import type { ClusterVolumeJson } from "../../rest/wire/cluster-volume.ts";
+import { Status } from "../components/status.tsx";
+import { type Columns, Table } from "../components/table.tsx";
+import { none } from "../components/values.tsx";
+import { href } from "../shell/location.ts";
+import { volumeHealth } from "../state/health.ts";
+import { useCluster } from "../state/live.ts";
+import { sortedByName } from "../state/sort.ts";
+import { MoveVolume } from "./move-volume.tsx";
+
+interface Props {
+  readonly volumes: readonly ClusterVolumeJson[];
+  readonly onChange: () => void;
+}
+
+/** All that `skep volume ls --cluster` shows. */
+export function VolumeTable({ volumes, onChange }: Props) {
+  const { services } = useCluster();
+  const serviceNames = new Set([...services.values()].map(({ Spec }) => Spec.Name));
+  const nowMs = Date.now();
+  const columns: Columns<ClusterVolumeJson> = {
+    Name: ({ ID }) => ID,
+    Node: ({ NodeID, Hostname }) =>
+      NodeID ? <a href={href("nodes", NodeID)}>{Hostname}</a> : none,
+    Size: ({ NodeID, Policy, Size }) =>
+      NodeID && Policy !== "external" ? formatBytes(Size) : none,
+    "Used by": ({ Users }) =>
+      Users.length === 0 ? (
+        none
+      ) : (
+        <span class="row">
+          {Users.map((user) =>
+            serviceNames.has(user) ? (
+              <a key={user} href={href("services", user)}>
+                {user}
+              </a>
+            ) : (
+              <span key={user}>{user}</span>
+            ),
+          )}
+        </span>
+      ),
+    Policy: ({ Policy }) => Policy,
+    State: (volume) => <VolumeState volume={volume} />,
+    "Last backup": (volume) => backupText(volume, nowMs) || none,
+    "Stale copies": ({ StaleCopies }) =>
+      StaleCopies.length === 0
+        ? none
+        : StaleCopies.map((copy) => (
+            <p key={copy.ID} class="volume-note">
+              {staleCopyText(copy, nowMs)}
+            </p>
+          )),
+    Actions: (volume) => <MoveVolume volume={volume} onChange={onChange} />,
+  };
+  // A volume keeps its row, and so an open dialog, when it changes its node.
+  const keyOf = ({ ID, NodeID, Policy }: ClusterVolumeJson) =>
+    Policy === "follow" ? ID : `${ID} ${NodeID}`;
+  return (
+    <Table label="Volumes" rows={sortedByName(volumes, keyOf)} keyOf={keyOf} columns={columns} />
+  );
+}
+
+function VolumeState({ volume }: { readonly volume: ClusterVolumeJson }) {
+  const { ID, Transfer } = volume;
+  // The note of a transfer says the same as its progress.
+  const notes = volumeNotes(Transfer ? { ...volume, Note: "" } : volume, Date.now());
+  const isMeasured = Transfer?.Stage === "copying" && Transfer.TotalBytes > 0;
+  return (
+    <>
+      <Status {...volumeHealth(volume)} />
+      {Transfer && (
+        <div class="volume-note">
+          <progress
+            aria-label={`Transfer of ${ID}`}
+            {...(isMeasured && { value: Transfer.CopiedBytes, max: Transfer.TotalBytes })}
+          />
+          <p>{transferText(Transfer)}</p>
+        </div>
+      )}
+      {notes.map((note) => (
+        <p key={note} class="volume-note">
+          {note}
+        </p>
+      ))}
+    </>
+  );
+}

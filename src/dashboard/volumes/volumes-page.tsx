@@ -1,0 +1,58 @@
+import type { ClusterVolumeJson } from "../../rest/wire/cluster-volume.ts";
+import { withQuery } from "../api/client.ts";
+import { useFilter } from "../components/filter.tsx";
+import { Card, Empty, Page, Problem } from "../components/page.tsx";
+import { useCluster } from "../state/live.ts";
+import { usePolled } from "../state/use-polled.ts";
+import { VolumeTable } from "./volume-table.tsx";
+
+/** Nodes report the progress of a move this often. */
+const everyMs = 2000;
+
+export function VolumesPage() {
+  const { problem } = useCluster();
+  const { value, error, reload } = usePolled<ClusterVolumeJson[]>("/swarm/volumes", everyMs);
+  const filter = useFilter("Filter volumes");
+  const volumes = (value ?? []).filter(({ ID, Hostname, State, Users }) =>
+    filter.matches(ID, Hostname, State, ...Users),
+  );
+  return (
+    <Page
+      title="Volumes"
+      subtitle="A task runs where its volume is, and the volume follows when the task must move."
+      actions={filter.field}
+    >
+      {problem === undefined && <Problem error={error} />}
+      {volumes.length > 0 && (
+        <div class="card">
+          <VolumeTable volumes={volumes} onChange={reload} />
+        </div>
+      )}
+      {value && volumes.length === 0 && (
+        <Empty>
+          {filter.active
+            ? "No volume matches the filter."
+            : "There are no named volumes yet. A service gets one by mounting it."}
+        </Empty>
+      )}
+    </Page>
+  );
+}
+
+/** The volumes of a service, by its name, or of a node. It shows nothing if there are none. */
+export function VolumesCard({
+  of,
+  name,
+}: {
+  readonly of: "service" | "node";
+  readonly name: string;
+}) {
+  const path = withQuery("/swarm/volumes", { filters: JSON.stringify({ [of]: [name] }) });
+  const { value = [], reload } = usePolled<ClusterVolumeJson[]>(path, everyMs);
+  if (value.length === 0) return null;
+  return (
+    <Card title="Volumes">
+      <VolumeTable volumes={value} onChange={reload} />
+    </Card>
+  );
+}
