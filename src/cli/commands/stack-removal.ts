@@ -4,8 +4,10 @@ import type { TaskJson } from "../../rest/wire/task.ts";
 import { servicesOf } from "../compose/deploy/stack-state.ts";
 import { checkStackName, stackLabel } from "../compose/names.ts";
 import { ApiError } from "../connection/client.ts";
+import { escapeControl } from "../output/escape-control.ts";
 import { pause } from "../pause.ts";
 import { filterQuery, type OpenSession, problemText, type Session } from "../session.ts";
+import { volumesIfKnown } from "../volumes/volume-calls.ts";
 
 const pollMs = 300;
 const networkGoneMs = 30_000;
@@ -16,7 +18,9 @@ export function addStackRemoval(stack: Command, open: OpenSession): void {
     .command("rm")
     .alias("remove")
     .alias("down")
-    .description("Remove stacks with their services, secrets, configs and networks")
+    .description(
+      "Remove stacks with their services, secrets, configs and networks; volumes are kept",
+    )
     .argument("<stack...>")
     .option("-d, --detach", "do not wait until the tasks have ended", true)
     .option("--no-detach", "wait for the result; the same as --detach=false")
@@ -46,6 +50,8 @@ export async function removeStack(
     session.print(`Nothing found in stack: ${name}`);
     return [];
   }
+  const users = services.map(({ Spec }) => Spec.Name);
+  const volumes = users.length === 0 ? [] : await volumesIfKnown(session, { service: users });
   const problems: string[] = [];
   const remove = async (noun: string, path: string, objectName: string): Promise<void> => {
     session.print(`Removing ${noun} ${objectName}`);
@@ -59,6 +65,12 @@ export async function removeStack(
   for (const { ID, Spec } of secrets) await remove("secret", `/secrets/${ID}`, Spec.Name);
   for (const { ID, Spec } of configs) await remove("config", `/configs/${ID}`, Spec.Name);
   for (const { Id, Name } of networks) await remove("network", `/networks/${Id}`, Name);
+  const kept = new Set(volumes.map(({ ID }) => ID));
+  for (const id of kept) session.print(escapeControl(`Keeping volume ${id}`));
+  if (kept.size > 0)
+    session.print(
+      "The next deploy finds the data again; `skep volume rm --cluster VOLUME` deletes it.",
+    );
   if (!detach) await waitForEnd(session, name);
   return problems;
 }

@@ -5,6 +5,7 @@ import type { TaskJson } from "../../rest/wire/task.ts";
 import { formatPort } from "../input/ports.ts";
 import { hasSlots } from "../service/convergence.ts";
 import { printList, type Session } from "../session.ts";
+import { escapeControl } from "./escape-control.ts";
 import { parseTime, shortId } from "./units.ts";
 
 export interface TaskListOptions {
@@ -34,6 +35,23 @@ export async function printTasks(
 ): Promise<void> {
   const names = options.resolve === false ? noNames : await objectNames(session);
   printList(session, columns, taskRows(tasks, names, session.now(), options), options);
+  const isTable = options.quiet !== true && (options.format ?? "table") === "table";
+  const notes = isTable && options.trunc ? taskNotes(tasks, names.services) : [];
+  if (notes.length > 0) session.print(`\n${notes.map(escapeControl).join("\n")}`);
+}
+
+/** Pure: what current tasks say about their volumes. It names the ways out, and is too long for a column. */
+export function taskNotes(tasks: readonly TaskJson[], services: ObjectNames["services"]): string[] {
+  const current = tasks.filter(
+    ({ DesiredState }) => DesiredState === "running" || DesiredState === "ready",
+  );
+  return sortTasks(current.filter(hasVolumeNote), services).map(
+    (task) => `${taskLabel(task, services)}: ${task.Status.Err}`,
+  );
+}
+
+function hasVolumeNote({ Status }: TaskJson): boolean {
+  return /\bvolumes? \S/.test(Status.Err ?? "");
 }
 
 /** The names of services and nodes by ID. */
@@ -78,7 +96,7 @@ export function taskRows(
     const name = taskLabel(task, names.services);
     const history = name === previous && (options.format ?? "table") === "table";
     previous = name;
-    return taskRow(task, history ? ` \\_ ${name}` : name, names.nodes, nowMs, options.trunc);
+    return taskRow(task, history ? ` \\_ ${name}` : name, names.nodes, nowMs, options);
   });
 }
 
@@ -107,13 +125,15 @@ function taskRow(
   name: string,
   nodeNames: ReadonlyMap<string, string>,
   nowMs: number,
-  trunc: boolean,
+  { trunc, format = "table" }: TaskListOptions,
 ): string[] {
   const image = task.Spec.ContainerSpec?.Image ?? "";
   const state = task.Status.State ?? "new";
   const error = task.Status.Err ?? "";
   const elapsed = elapsedInWords(nowMs - parseTime(task.Status.Timestamp)).toLowerCase();
-  const shortError = error.length > 30 ? `${error.slice(0, 29)}…` : error;
+  // Only the default table has the notes below it.
+  const isCut = error.length > 30 && (format === "table" || !hasVolumeNote(task));
+  const shortError = isCut ? `${error.slice(0, 29)}…` : error;
   return [
     trunc ? shortId(task.ID) : task.ID,
     name,

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { stringify } from "yaml";
 import type {
   ContainerSpecJson,
@@ -6,7 +7,7 @@ import type {
   ServiceSpecJson,
 } from "../../../rest/wire/service.ts";
 import type { StackState } from "../deploy/stack-state.ts";
-import { scopedName } from "../names.ts";
+import { scopedName, stackLabel } from "../names.ts";
 import { containerFields, deployFields, imageOf, portsOf } from "./export-fields.ts";
 import { compact, ownLabels, unless } from "./export-values.ts";
 
@@ -28,8 +29,10 @@ export function exportStack(
   const declare: Declare = (section, name, definition = { external: true }) => {
     const objects = sections[section] ?? {};
     let key = shortName(name).replaceAll(/[^\w.-]/g, "");
-    while (key in objects && objects[key]?.name !== name) key += "_";
-    sections[section] = { ...objects, [key]: { name, ...definition } };
+    const object = { name, ...definition };
+    // Two mounts of one volume may have different labels, so they need separate entries.
+    while (key in objects && !isDeepStrictEqual(objects[key], object)) key += "_";
+    sections[section] = { ...objects, [key]: object };
     return key;
   };
   const networkNames = new Map(state.networks.map(({ Id, Name }) => [Id, Name]));
@@ -104,7 +107,9 @@ function volumeOf(mount: MountJson, declare: Declare): object | undefined {
     driver_opts: DriverConfig?.Options,
   });
   // Only volumes that the stack defines have its label.
-  const definition = own ?? (Labels && {});
+  const isExternal =
+    Labels?.[stackLabel] === undefined && Object.keys(DriverConfig ?? {}).length === 0;
+  const definition = isExternal ? undefined : (own ?? {});
   return compact({
     type: Type,
     source: Type === "volume" && Source ? declare("volumes", Source, definition) : Source,
@@ -114,7 +119,7 @@ function volumeOf(mount: MountJson, declare: Declare): object | undefined {
       propagation: BindOptions.Propagation,
       create_host_path: BindOptions.CreateMountpoint,
     }),
-    volume: compact({ nocopy: NoCopy, subpath: Subpath }),
+    volume: compact({ nocopy: NoCopy, subpath: Subpath, labels: isExternal ? Labels : undefined }),
     tmpfs: compact({ size: TmpfsOptions.SizeBytes, mode: TmpfsOptions.Mode }),
   });
 }

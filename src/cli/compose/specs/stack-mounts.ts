@@ -50,7 +50,7 @@ function setVolumeSource(
           Options: definition.driver_opts,
         });
       }
-    }
+    } else if (volume?.labels !== undefined) options.Labels = { ...volume.labels };
   }
   if (Object.keys(options).length > 0) mount.VolumeOptions = options;
 }

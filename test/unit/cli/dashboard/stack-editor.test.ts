@@ -88,6 +88,28 @@ describe("the compose file of a running stack", () => {
     });
   }
 
+  it("keeps the labels of volumes and mounts, external volumes, and names for each slot", () => {
+    const mount = (source: string, policy: string) =>
+      `{ type: volume, source: ${source}, target: /${source}-${policy}, volume: { labels: { skep.volume: ${policy} } } }`;
+    const { model } =
+      read(`${web(`volumes: [slot:/slot, ${mount("slot", "cache")}, ${mount("old", "stay")}]`)}
+volumes:
+  slot: { name: "data-{{.Task.Slot}}", labels: [skep.volume=stay] }
+  old: { external: true }
+`);
+    const mounts = specsOf(model)[0]?.TaskTemplate.ContainerSpec?.Mounts ?? [];
+    const inStack = { "com.docker.stack.namespace": "shop" };
+    assert.deepEqual(
+      mounts.map(({ Source, VolumeOptions }) => [Source, VolumeOptions?.Labels]),
+      [
+        ["data-{{.Task.Slot}}", { "skep.volume": "stay", ...inStack }],
+        ["data-{{.Task.Slot}}", { "skep.volume": "cache", ...inStack }],
+        ["old", { "skep.volume": "stay" }],
+      ],
+    );
+    assertRoundTrip(model);
+  });
+
   it("keeps values that YAML or variables could change", () => {
     assertRoundTrip(
       read(web('environment: [A=$$HOME, B=, C, D=010, E=no, "F=a=\\nb", G=null]')).model,
