@@ -1,6 +1,6 @@
 // Runs the test suites in separate processes. At the end it prints the failed and flaky tests and the number of all
 // tests.
-// Usage: run-tests.mjs [unit|contract|simulation|mutation|integration|host …]
+// Usage: run-tests.mjs [unit|contract|simulation|mutation|integration|app|host …]
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, readdirSync, statSync } from "node:fs";
@@ -9,8 +9,8 @@ import { stripVTControlCharacters } from "node:util";
 import { concludeRuns, dealOut, hasFailed } from "../dist/test/support/test-runs.js";
 
 // Suites by their folder in dist/test. The files are distributed to `processes`, of which `lanes` run at the same time.
-// Integration tests mostly wait for real daemons, so each file has its own process. They and the host suite depend on
-// how busy the machine is, so a failed file is `repeated` once at the end, without other tests.
+// Integration tests mostly wait for real daemons, so each file has its own process. They and the suites after them depend
+// on how busy the machine is, so a failed file is `repeated` once at the end, without other tests.
 // The simulation uses no real time, so it runs in the `background`, on the processor time that the others leave.
 const eachFile = Number.POSITIVE_INFINITY;
 const suites = [
@@ -19,6 +19,7 @@ const suites = [
   { name: "simulation", processes: 1, lanes: 1, background: true },
   { name: "mutation", processes: 1, lanes: 1 },
   { name: "integration", processes: eachFile, lanes: 3, repeated: true },
+  { name: "app", processes: eachFile, lanes: 2, repeated: true },
   { name: "host", processes: eachFile, lanes: 1, repeated: true },
 ];
 // Linux shares processor time between sessions first, so the session needs a low priority as well (sched(7)).

@@ -7,10 +7,12 @@ import {
   rmdirSync,
   rmSync,
   statSync,
+  writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
 import { runCommand, tryCommand } from "../../src/base/command.ts";
 import { unmount } from "../../src/base/kernel/linux.ts";
+import { until } from "./until.ts";
 
 // A test host is a network namespace with a link to a switch (a bridge in its own namespace), a state folder and a
 // cgroup. All names contain the process id of the test run, so that the next run can remove what a killed one has left.
@@ -44,11 +46,18 @@ export interface TestHost {
    * Disconnects the host and kills all its processes, like a power failure. Its kernel objects stay until `destroy`.
    */
   die(): Promise<void>;
+  /**
+   * Kills what still runs, and connects the host again as after a boot: it has a new network namespace, and no cgroups,
+   * mounts or exec root. Disks on loop devices stay mounted, and writes that were not synced are kept.
+   */
+  boot(): Promise<void>;
 }
 
 /** Test hosts and the switch between them. */
 export interface TestNetwork {
   readonly hosts: readonly TestHost[];
+  /** Connects one more host. */
+  addHost(): Promise<TestHost>;
   /** Ends all processes of the hosts and removes everything, even if a step fails. */
   destroy(): Promise<void>;
 }
@@ -70,13 +79,18 @@ export async function createHosts(
   const suffix = nextSuffix(base);
   const switchName = `${base}${suffix}-sw`;
   const hosts: TestHost[] = [];
-  const network: TestNetwork = { hosts, destroy: () => destroyAll(`${base}${suffix}-`) };
+  let number = 0;
+  const addHost = async (): Promise<TestHost> => {
+    number += 1;
+    const name = `${base}${suffix}-h${number}`;
+    const host = await makeHost(name, switchName, number, ipv6 ? `${ipv6Subnet}:${number}` : "");
+    hosts.push(host);
+    return host;
+  };
+  const network: TestNetwork = { hosts, addHost, destroy: () => destroyAll(`${base}${suffix}-`) };
   try {
     await makeSwitch(switchName);
-    for (let number = 1; number <= count; number += 1) {
-      const name = `${base}${suffix}-h${number}`;
-      hosts.push(await makeHost(name, switchName, number, ipv6 ? `${ipv6Subnet}:${number}` : ""));
-    }
+    while (hosts.length < count) await addHost();
   } catch (error) {
     await network.destroy();
     throw error;
@@ -125,25 +139,37 @@ async function makeHost(
   ipv6: string,
 ): Promise<TestHost> {
   const ip = `${subnet}.${number}`;
-  await runCommand("ip", ["netns", "add", name]);
-  await runCommand(
-    "ip",
-    `link add p${number} netns ${switchName} type veth peer name eth0 netns ${name}`.split(" "),
-  );
-  await runCommand("ip", ["-n", switchName, "link", "set", `p${number}`, "master", "br0", "up"]);
-  await runCommand("ip", ["-n", name, "addr", "add", `${ip}/24`, "dev", "eth0"]);
-  if (ipv6 !== "") {
-    const address = `${ipv6}/64 dev eth0 nodad`;
-    await runCommand("ip", ["-n", name, "addr", "add", ...address.split(" ")]);
-  }
-  await runCommand("ip", ["-n", name, "link", "set", "eth0", "up"]);
-  await runCommand("ip", ["-n", name, "link", "set", "lo", "up"]);
+  const port = `p${number}`;
+  const connect = async (mac: readonly string[] = []): Promise<void> => {
+    await runCommand("ip", ["netns", "add", name]);
+    const link = `link add ${port} netns ${switchName} type veth peer name eth0 netns ${name}`;
+    await runCommand("ip", [...link.split(" "), ...mac]);
+    await runCommand("ip", ["-n", switchName, "link", "set", port, "master", "br0", "up"]);
+    await runCommand("ip", ["-n", name, "addr", "add", `${ip}/24`, "dev", "eth0"]);
+    if (ipv6 !== "") {
+      const address = `${ipv6}/64 dev eth0 nodad`;
+      await runCommand("ip", ["-n", name, "addr", "add", ...address.split(" ")]);
+    }
+    await runCommand("ip", ["-n", name, "link", "set", "eth0", "up"]);
+    await runCommand("ip", ["-n", name, "link", "set", "lo", "up"]);
+  };
+  const renewNamespace = async (): Promise<void> => {
+    const { stdout } = await runCommand("ip", ["-n", name, "-j", "link", "show", "eth0"]);
+    const [{ address }] = JSON.parse(stdout) as [{ address: string }];
+    await runCommand("ip", ["-n", switchName, "link", "del", port]);
+    await runCommand("ip", ["netns", "del", name]);
+    await connect(["address", address]);
+  };
+  await connect();
   const stateDir = join(stateRoot, name);
   mkdirSync(stateDir, { recursive: true });
-  return testHost(name, ip, ipv6, stateDir);
+  return testHost({ name, ip, ipv6, stateDir }, renewNamespace);
 }
 
-function testHost(name: string, ip: string, ipv6: string, stateDir: string): TestHost {
+function testHost(
+  { name, ip, ipv6, stateDir }: Pick<TestHost, "name" | "ip" | "ipv6" | "stateDir">,
+  renewNamespace: () => Promise<void>,
+): TestHost {
   const enter = `--net=/run/netns/${name}`;
   const exec = async (args: readonly string[], input?: string): Promise<string> => {
     const options = input === undefined ? {} : { input };
@@ -180,6 +206,16 @@ function testHost(name: string, ip: string, ipv6: string, stateDir: string): Tes
         if ((await killNamespace(name)) + killCgroup(name) === 0) break;
         await new Promise((resolve) => setTimeout(resolve, 50));
       }
+    },
+    async boot() {
+      await this.partition();
+      const isOff = async () => (await killNamespace(name)) + killCgroup(name) === 0;
+      await until(`the end of all processes of ${name}`, 30_000, isOff);
+      releaseFolder(stateDir, (source) => source.startsWith("/dev/loop"));
+      rmSync(join(stateDir, "x"), { recursive: true, force: true });
+      for (const file of ["pid", "s.sock"]) rmSync(join(stateDir, file), { force: true });
+      removeCgroup(name);
+      await renewNamespace();
     },
   };
 }
@@ -244,6 +280,9 @@ function killCgroup(name: string): number {
   let killed = 0;
   for (const folder of cgroupFolders(name)) {
     killed += killAll(readText(join(folder, "cgroup.procs")).split("\n"));
+    // With cgroup v1, a frozen process does not die until it is thawed.
+    const freezer = join(folder, "freezer.state");
+    if (readText(freezer).startsWith("F")) writeFileSync(freezer, "THAWED");
   }
   return killed;
 }
@@ -259,17 +298,23 @@ function removeCgroup(name: string): void {
 }
 
 function removeFolder(folder: string): void {
+  releaseFolder(folder, () => false);
+  rmSync(folder, { recursive: true, force: true });
+}
+
+/** Removes what a host's killed programs have left outside of its folder, and the mounts in it. */
+function releaseFolder(folder: string, staysMounted: (source: string) => boolean): void {
   // A wireguard-go that was killed has left its control socket.
   const instance = readText(join(folder, "x/instance")).trim();
   if (instance !== "") rmSync(`/var/run/wireguard/sk${instance}wg.sock`, { force: true });
   const mounts = readText("/proc/self/mountinfo")
     .split("\n")
+    .filter((line) => !staysMounted(line.split(" - ")[1]?.split(" ")[1] ?? ""))
     .map((line) => line.split(" ")[4] ?? "")
     .filter((path) => path.startsWith(`${folder}/`))
     .sort()
     .reverse();
   for (const path of mounts) unmount(path);
-  rmSync(folder, { recursive: true, force: true });
 }
 
 function inodeOf(path: string): number | undefined {

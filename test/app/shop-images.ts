@@ -1,0 +1,62 @@
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { runCommand } from "../../src/base/command.ts";
+import { cachedFolder, idOfCached } from "../support/cache-folder.ts";
+import { TestCluster } from "../support/test-cluster.ts";
+import { binaries, type TestDaemon } from "../support/test-daemon.ts";
+import { baseTag, debianBase, shopFolder, shopParts } from "./debian-base.ts";
+
+const timeoutMs = 600_000;
+
+/** The images as the example's README builds them, and a second version of the web application. */
+const builds = [
+  ...shopParts.map((part) => ({ tag: `shop-${part}:1`, part, flags: [] })),
+  { tag: "shop-web:2", part: "web", flags: ["--build-arg", "VERSION=2"] },
+];
+
+/** Gives a daemon the stand-in for Debian's image. */
+export async function importBase(daemon: TestDaemon): Promise<void> {
+  const path = "ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+  await slowly(daemon, "import", "--change", path, join(await debianBase(), "root.tar"), baseTag);
+}
+
+/** Gives each daemon shop-db:1, shop-redis:1, shop-web:1 and shop-web:2, which are built once and cached. */
+export async function loadShopImages(daemons: readonly TestDaemon[]): Promise<void> {
+  const archive = await shopArchive();
+  await Promise.all(daemons.map((daemon) => slowly(daemon, "load", "-i", archive)));
+}
+
+async function shopArchive(): Promise<string> {
+  const inputs = [idOfCached(await debianBase()), JSON.stringify(builds), ...sources()];
+  const folder = await cachedFolder("shop-images", inputs, async (draft) => {
+    const builder = await TestCluster.create({ managers: 0, spares: 1 });
+    try {
+      for (const daemon of builder.spares) {
+        await importBase(daemon);
+        for (const { tag, part, flags } of builds) {
+          await slowly(daemon, "build", "-t", tag, ...flags, join(shopFolder, part));
+        }
+        const tags = builds.map(({ tag }) => tag);
+        await slowly(daemon, "save", "-o", join(draft, "images.tar"), ...tags);
+      }
+    } finally {
+      await builder.destroy();
+    }
+  });
+  return join(folder, "images.tar");
+}
+
+function sources(): string[] {
+  return shopParts
+    .flatMap((part) =>
+      readdirSync(join(shopFolder, part), { recursive: true, withFileTypes: true }),
+    )
+    .filter((entry) => entry.isFile())
+    .map((entry) => `${entry.name}\n${readFileSync(join(entry.parentPath, entry.name), "utf8")}`)
+    .sort();
+}
+
+/** Runs a command of skep that may take minutes on a busy machine. */
+async function slowly(daemon: TestDaemon, ...args: string[]): Promise<void> {
+  await runCommand(binaries.skep, ["-H", `unix://${daemon.socket}`, ...args], { timeoutMs });
+}
