@@ -45,6 +45,25 @@ describe("the Debian package", function () {
     for (const name of ["runc", "conmon", "nftables", "iproute2", "util-linux", "conntrack"]) {
       assert.match(stdout, new RegExp(`^Depends:.*\\b${name}\\b`, "m"));
     }
+    assert.match(stdout, /^Recommends:.*\brestic\b.*\brsync\b/m);
+  });
+
+  it("can be installed beside Docker's containerd.io, which conflicts with runc", async () => {
+    const depends = (await runCommand("dpkg-deb", ["-f", file, "Depends"])).stdout.split(",");
+    const installed = (name: string, more = "") =>
+      `Package: ${name}\nStatus: install ok installed\nVersion: 99\nArchitecture: all\n${more}\n`;
+    const others = depends
+      .flatMap((text) => /[\w+.-]+/.exec(text) ?? [])
+      .filter((name) => name !== "runc");
+    const status = join(host.stateDir, "status");
+    const containerd = installed("containerd.io", "Provides: runc\nConflicts: runc\n");
+    await writeFile(status, containerd + others.map((name) => installed(name)).join(""));
+    const options = [`State::status=${status}`, "Etc::sourcelist=", "Etc::sourceparts=", "Cache="];
+    const simulate = ["-s", ...options.flatMap((option) => ["-o", `Dir::${option}`])];
+    const { stdout } = await runCommand("apt-get", [...simulate, "install", file], {
+      timeoutMs: 60_000,
+    });
+    assert.deepEqual(stdout.match(/^(Inst|Remv) \S+/gm), ["Inst skep"]);
   });
 
   it("has manual pages with every command and flag", async () => {

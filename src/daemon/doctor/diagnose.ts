@@ -84,6 +84,12 @@ export const neededPrograms: readonly {
       "Clients of a stopped container wait for a timeout instead of connecting to another one.",
   },
   { name: "ps", package: "procps", effect: "Processes of containers cannot be listed." },
+  {
+    name: "rsync",
+    package: "rsync",
+    effect: "Volumes cannot be moved to or from this node, or backed up.",
+  },
+  { name: "restic", package: "restic", effect: "This node cannot make or restore backups." },
 ];
 
 const controllersNeeded: Readonly<Record<string, string>> = {

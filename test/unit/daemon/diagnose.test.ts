@@ -35,6 +35,12 @@ describe("diagnose", () => {
       problem: /^programs: the program conntrack is not installed$/,
       remedy: /^apt-get install conntrack$/,
     },
+    ...["rsync", "restic"].map((name) => ({
+      name: `a missing ${name}`,
+      given: { programs: [{ name, version: undefined }] },
+      problem: new RegExp(`^programs: the program ${name} is not installed$`),
+      remedy: new RegExp(`^apt-get install ${name}$`),
+    })),
     {
       name: "a program that is too old",
       given: { programs: [{ name: "conmon", version: "2.0.25" }] },
