@@ -20,6 +20,8 @@ export interface TestClusterOptions {
   readonly images?: readonly TestImageOptions[];
   /** Additional arguments for every daemon. */
   readonly daemonArgs?: readonly string[];
+  /** The build that all daemons begin with, if not today's. */
+  readonly build?: string;
 }
 
 /** The container of a task, with its daemon and its first process. */
@@ -41,6 +43,7 @@ export class TestCluster {
     const daemons = network.hosts.map(
       (host) => new TestDaemon(host, "skepd", options.daemonArgs ?? []),
     );
+    for (const daemon of daemons) daemon.build = options.build ?? daemon.build;
     const workersEnd = options.managers + (options.workers ?? 0);
     this.network = network;
     this.managers = daemons.slice(0, options.managers);

@@ -27,6 +27,8 @@ export const binaries = {
 export class TestDaemon {
   readonly host: TestHost;
   readonly kind: DaemonKind;
+  /** The folder with the build of Skep that `start` and `skep` use. */
+  build = projectRoot;
   readonly #extraArgs: readonly string[];
   #process: ChildProcess | undefined;
 
@@ -82,6 +84,13 @@ export class TestDaemon {
     await ended;
   }
 
+  /** Replaces the daemon by that of another build, as the package does. */
+  async restartAs(build: string): Promise<void> {
+    await this.stop();
+    this.build = build;
+    await this.start();
+  }
+
   /** Sends a signal, such as SIGSTOP, without waiting for an effect. */
   signal(signal: NodeJS.Signals): void {
     this.#process?.kill(signal);
@@ -116,7 +125,7 @@ export class TestDaemon {
 
   /** Runs the skep CLI with this daemon. */
   skep(...args: string[]): Promise<CommandResult> {
-    return tryCommand(binaries.skep, ["-H", `unix://${this.socket}`, ...args], {
+    return tryCommand(join(this.build, "bin/skep"), ["-H", `unix://${this.socket}`, ...args], {
       timeoutMs: 120_000,
     });
   }
@@ -141,7 +150,7 @@ export class TestDaemon {
         'hostname "$0"; exec "$@"',
         name.replace(/^.*-/, ""),
         process.execPath,
-        binaries.skepd,
+        join(this.build, "bin/skepd"),
         "-H",
         `unix://${this.socket}`,
         ...["--data-root", join(stateDir, "d"), "--exec-root", join(stateDir, "x")],

@@ -1,0 +1,37 @@
+import { existsSync, rmSync, symlinkSync } from "node:fs";
+import { join } from "node:path";
+import { runCommand, tryCommand } from "../../src/base/command.ts";
+import { cachedFolder } from "./cache-folder.ts";
+import { projectRoot } from "./test-daemon.ts";
+
+/** The commits of released versions. */
+export const releases = { "0.1.0": "5997d44", "0.2.0": "9787e61" } as const;
+
+/**
+ * The folder with a build of a released version, for `TestDaemon.build`. It is made from this repository's history,
+ * with today's npm packages, and kept in the cache of the tests.
+ */
+export async function releasedBuild(version: keyof typeof releases): Promise<string> {
+  const commit = releases[version];
+  const built = await cachedFolder("release", [commit, process.arch], async (folder) => {
+    const archive = join(folder, "sources.tar");
+    const found = await tryCommand("git", ["-C", projectRoot, "archive", "-o", archive, commit]);
+    if (found.exitCode !== 0) {
+      throw new Error(`commit ${commit} is missing; run "git fetch --unshallow": ${found.stderr}`);
+    }
+    await runCommand("tar", ["-C", folder, "-xf", archive]);
+    rmSync(archive);
+    linkPackages(folder);
+    await runCommand("npm", ["--prefix", folder, "run", "build"], { timeoutMs: 600_000 });
+  });
+  linkPackages(built);
+  return built;
+}
+
+// The source tree that made the build may be gone.
+function linkPackages(folder: string): void {
+  const link = join(folder, "node_modules");
+  if (existsSync(link)) return;
+  rmSync(link, { force: true });
+  symlinkSync(join(projectRoot, "node_modules"), link);
+}
