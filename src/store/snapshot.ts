@@ -4,16 +4,21 @@ import type {
   StoreSnapshotChunk,
   StoreSnapshotChunkInput,
 } from "../gen/skep/StoreSnapshotChunk.ts";
+import {
+  barrierForOldest,
+  formatFor,
+  refusalOfFeatures,
+} from "../model/features/stored-features.ts";
 import { messageCodec } from "../rpc/load-proto.ts";
 import { objectField, tableOfField } from "./object-codecs.ts";
 import type { ObjectOf, TableName } from "./objects.ts";
 import type { SharingCodec } from "./sharing-codec.ts";
-import { FieldReader, FieldWriter } from "./wire.ts";
+import { bytesField, FieldReader, FieldWriter } from "./wire.ts";
 
-// Format: a sequence of frames, each a 4-byte length and a StoreSnapshotChunk. The first frame contains version and
-// index, and an empty frame is the end. Frames may cross the borders of the chunks that transport them.
+// Format: a sequence of frames, each a 4-byte length and a StoreSnapshotChunk. The first frame contains version,
+// index and the features in use, and an empty frame is the end. Frames may cross the borders of the chunks that transport them.
 
-const formatVersion = 1;
+const formatVersionMax = 2;
 const headBytes = 4;
 const frameBytes = 32 * 1024;
 /**
@@ -31,9 +36,10 @@ export async function* writeSnapshot(
   index: number,
   content: readonly { readonly table: TableName; readonly objects: readonly object[] }[],
   codec: SharingCodec,
+  features: readonly string[] = [],
 ): AsyncGenerator<Uint8Array, void, void> {
   const writer = new FieldWriter();
-  yield frame(header.encode({ formatVersion, appliedIndex: index }));
+  yield frame(headerOf(index, features));
   let encodedObjects = 0;
   for (const { table, objects } of content) {
     for (const object of objects) {
@@ -124,11 +130,25 @@ export class SnapshotReader {
   }
 }
 
+function headerOf(appliedIndex: number, features: readonly string[]): Uint8Array {
+  const formatVersion = formatFor(features);
+  const fields = header.encode({ formatVersion, appliedIndex, features: [...features] });
+  if (features.length === 0 || formatVersion > 1) return fields;
+  // Readers decode objects in the header, but do not use them. Field 11 is `Cluster.tunnel_keys`.
+  return Buffer.concat([fields, ...bytesField(objectField.cluster, barrierForOldest(11))]);
+}
+
 function indexOf(body: Uint8Array): number {
   try {
-    const { formatVersion: found, appliedIndex } = header.decode(body);
-    if (found === formatVersion) return appliedIndex;
-    throw damaged(`it has format ${found}, but this version of skep needs format ${formatVersion}`);
+    const { formatVersion: found, appliedIndex, features } = header.decode(body);
+    if (found < 1 || found > formatVersionMax) {
+      throw damaged(
+        `it has format ${found}, but this version of skep needs format 1 or ${formatVersionMax}`,
+      );
+    }
+    const refusal = refusalOfFeatures(features);
+    if (refusal !== undefined) throw damaged(`it ${refusal}`);
+    return appliedIndex;
   } catch (error) {
     throw error instanceof ClusterError ? error : unreadable(error);
   }

@@ -81,7 +81,7 @@ export class StoreStateMachine {
       table,
       objects: tableOf(this.#tables, table).toArray(),
     }));
-    return writeSnapshot(this.#index, objects, this.codec);
+    return writeSnapshot(this.#index, objects, this.codec, this.view().cluster()?.features);
   }
 
   /**

@@ -60,6 +60,8 @@ export interface WorkerDeps extends Pick<ImageSharingDeps, "identity" | "address
   readonly describe: () => NodeDescription;
   /** Called with the node object, managers and root certificates that the leader sends. */
   readonly onSession: (message: SessionMessage) => void;
+  /** Called when `assigned` has changed. */
+  readonly onAssignments: () => void;
   /** Called when a manager refuses this node, for example because it was removed from the cluster. */
   readonly onRefused: (reason: string) => void;
   readonly images: ImageStore;
@@ -243,6 +245,11 @@ export class Worker implements SessionListener {
     return this.#set;
   }
 
+  /** See `AssignmentStore.setBarrier`. */
+  setBarrier(isSet: boolean): Promise<void> {
+    return this.#store.setBarrier(isSet);
+  }
+
   /** Whether the node is connected to a leader. */
   get hasSession(): boolean {
     return this.#hasSession;
@@ -288,6 +295,7 @@ export class Worker implements SessionListener {
   async assignments(message: AssignmentsMessage): Promise<void> {
     const { set, deltas } = applyAssignments(this.#set, message);
     this.#set = set;
+    this.#deps.onAssignments();
     const holders = this.#deps.overlay.portHolders();
     // Networks come first, because a task that starts waits for the networks of the same message.
     const applied = this.#networking.apply(set);

@@ -11,6 +11,7 @@ import type { NodeCertificateInput } from "../../gen/skep/NodeCertificate.ts";
 import type { NodeRole } from "../../gen/skep/NodeRole.ts";
 import type { RootCa } from "../../gen/skep/RootCa.ts";
 import { clusterSettingsOf, defaultVxlanPort } from "../../model/defaults.ts";
+import { describeFeatures, versionHas } from "../../model/features/features.ts";
 import type { ServiceHandlers } from "../../rpc/api.ts";
 import type { CallContext } from "../../rpc/call.ts";
 import type { NodeRoleName, PeerIdentity, RoleRule } from "../../rpc/roles.ts";
@@ -83,9 +84,7 @@ async function join(
       "A valid join token is necessary to join this cluster",
     );
   }
-  if (role === "MANAGER" && request.managerObstacle !== "") {
-    throw new ClusterError("FAILED_PRECONDITION", request.managerObstacle);
-  }
+  if (role === "MANAGER") checkNewManager(deps.state.cluster(), request);
   const nodeId = newId(deps.random);
   const { response, certificate } = await issue(deps, request.csr, nodeId, role);
   await deps.state.addNode({
@@ -97,6 +96,22 @@ async function join(
     certificate,
   });
   return response;
+}
+
+// A node that sends no features has at most those of 0.2.0. If it has fewer, its first session shows that.
+function checkNewManager(
+  cluster: Cluster | undefined,
+  { managerObstacle, features }: IssueNodeCertificateRequest,
+): void {
+  if (managerObstacle !== "") throw new ClusterError("FAILED_PRECONDITION", managerObstacle);
+  const missing = (cluster?.features ?? []).filter(
+    (name) => !features?.names.includes(name) && !versionHas("0.2.0", name),
+  );
+  if (missing.length === 0) return;
+  throw new ClusterError(
+    "FAILED_PRECONDITION",
+    `this node cannot be a manager: the swarm uses ${describeFeatures(missing)}, which the node's version of Skep lacks; upgrade it, or join as a worker`,
+  );
 }
 
 async function renew(

@@ -5,6 +5,7 @@ import type { GetRootCaCertificateResponse } from "../../gen/skep/GetRootCaCerti
 import type { IssueNodeCertificateRequestInput } from "../../gen/skep/IssueNodeCertificateRequest.ts";
 import type { IssueNodeCertificateResponse } from "../../gen/skep/IssueNodeCertificateResponse.ts";
 import type { NodeAvailability } from "../../gen/skep/NodeAvailability.ts";
+import { featureNames } from "../../model/features/features.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import type { TlsIdentity } from "../../rpc/credentials.ts";
 import { parsePeerSubject } from "../../rpc/roles.ts";
@@ -75,6 +76,7 @@ export async function joinCluster(
     token: request.token.trim(),
     availability: request.availability,
     managerObstacle: request.managerObstacle ?? "",
+    features: { names: [...featureNames] },
   };
   const response = await atLeader([request.address], (address) =>
     callNodeCa<IssueNodeCertificateRequestInput, IssueNodeCertificateResponse>(

@@ -1,6 +1,7 @@
 import { crc32 } from "node:zlib";
 import { ClusterError } from "../../base/errors.ts";
 import { replaceNode } from "../../ca/node/replace-node.ts";
+import { formatFor, refusalOfFeatures } from "../../model/features/stored-features.ts";
 
 /**
  * Why this manager goes on as the only one of its cluster: an operator forced a new cluster, or restored a
@@ -10,6 +11,7 @@ export type TakingOver = "force-new-cluster" | "restore";
 
 /** What a node must remember of its swarm to start there again after a restart; stored in `swarm/member.json`. */
 export interface MemberState {
+  /** The file has 2 instead if versions before 0.3.0 must refuse it because of its `features`. */
   readonly formatVersion: 1;
   readonly nodeId: string;
   readonly clusterId: string;
@@ -33,14 +35,17 @@ export interface MemberState {
    * continues with that.
    */
   readonly takingOver?: TakingOver | undefined;
+  /** The features that a version must have to start this node. */
+  readonly features?: readonly string[];
 }
 
-const formatVersion = 1;
+const formatVersionMax = 2;
 const rejoin = `put back a good copy, or ${replaceNode}`;
 
 /** The text of member.json. */
 export function encodeMember(state: MemberState): string {
-  const body = JSON.parse(JSON.stringify(state)) as object;
+  const formatVersion = formatFor(state.features ?? []);
+  const body = JSON.parse(JSON.stringify({ ...state, formatVersion })) as object;
   return `${JSON.stringify({ ...body, checksum: checksumOf(body) }, null, 2)}\n`;
 }
 
@@ -51,7 +56,7 @@ export function encodeMember(state: MemberState): string {
 export function decodeMember(text: string, path: string): MemberState {
   const { checksum, ...body } = parseObject(text, path);
   const version = body["formatVersion"];
-  if (typeof version === "number" && version > formatVersion) {
+  if (typeof version === "number" && version > formatVersionMax) {
     throw new ClusterError(
       "FAILED_PRECONDITION",
       `${path} has format ${version}, which a newer version of this program wrote; start that version, or a later one`,
@@ -59,8 +64,14 @@ export function decodeMember(text: string, path: string): MemberState {
   }
   // The first versions wrote no checksum.
   const isWhole = checksum === undefined || checksum === checksumOf(body);
-  if (!isWhole || !isMemberState(body)) throw damagedMember(path);
-  return body;
+  const state = version === formatVersionMax ? { ...body, formatVersion: 1 } : body;
+  if (!isWhole || !isMemberState(state)) throw damagedMember(path);
+  const refusal = refusalOfFeatures(state.features ?? []);
+  if (refusal === undefined) return state;
+  throw new ClusterError(
+    "FAILED_PRECONDITION",
+    `${path} says that this node ${refusal}; start that version, or a later one`,
+  );
 }
 
 /** The DATA_LOSS error for a missing member file while the node's keys exist. */
@@ -96,7 +107,8 @@ function isMemberState(body: object): body is MemberState {
     state.dataPathAddress,
   ];
   return (
-    state.formatVersion === formatVersion &&
+    state.formatVersion === 1 &&
+    Array.isArray(state.features ?? []) &&
     texts.every((text) => typeof text === "string" && text !== "") &&
     Number.isSafeInteger(state.raftId) &&
     Array.isArray(state.managers) &&

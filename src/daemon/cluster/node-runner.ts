@@ -15,6 +15,7 @@ import { IdentityUpdater } from "../keys/identity-updater.ts";
 import { describeThisNode } from "./describe-this-node.ts";
 import { ManagerHost } from "./manager-host.ts";
 import type { MemberState } from "./member-file.ts";
+import { MemberRecord } from "./member-record.ts";
 import type { NodeRunnerDeps } from "./node-runner-deps.ts";
 import { hasOtherRole, isRenewalDue, mustRejoinRaft } from "./wanted-role.ts";
 
@@ -25,7 +26,7 @@ export class NodeRunner {
   readonly #channels: ChannelPool;
   readonly #identityUpdater: IdentityUpdater;
   readonly #renewer: CertificateRenewer;
-  #state: MemberState;
+  readonly #record: MemberRecord;
   #managerHost: ManagerHost | undefined;
   #worker: Worker | undefined;
   #session: SessionMessage | undefined;
@@ -38,7 +39,7 @@ export class NodeRunner {
   private constructor(state: MemberState, identity: TlsIdentity, deps: NodeRunnerDeps) {
     const { clock, random, log } = deps;
     this.#deps = deps;
-    this.#state = state;
+    this.#record = new MemberRecord(state, deps);
     this.#identity = new CurrentIdentity(identity);
     this.#channels = new ChannelPool({
       identity: this.#identity,
@@ -46,9 +47,7 @@ export class NodeRunner {
       clock,
       // Behind NAT, this host may not reach itself at its advertised address.
       route: (address) =>
-        address === this.#state.advertiseAddress
-          ? localAddress(this.#state.listenAddress)
-          : address,
+        address === this.state.advertiseAddress ? localAddress(this.state.listenAddress) : address,
     });
     this.#identityUpdater = new IdentityUpdater({
       identity: this.#identity,
@@ -98,7 +97,7 @@ export class NodeRunner {
   }
 
   get state(): MemberState {
-    return this.#state;
+    return this.#record.state;
   }
 
   /**
@@ -156,7 +155,7 @@ export class NodeRunner {
 
   /** Looks for the leader at these host:port addresses from now on. Tasks keep running. */
   async useManagers(managers: readonly string[]): Promise<void> {
-    await this.#remember({ managers });
+    await this.#record.change({ managers });
   }
 
   /** The certificate and key that are in use. */
@@ -168,14 +167,14 @@ export class NodeRunner {
   managers(): readonly string[] {
     if (this.isLocked) return [];
     const leader = this.manager()?.leaderAddress();
-    const managers = this.#state.managers;
+    const managers = this.state.managers;
     return leader === undefined ? managers : [leader, ...managers.filter((one) => one !== leader)];
   }
 
   /** The managers of the cluster; without node ids until the leader has sent them. */
   peers(): readonly { nodeId: string; address: string }[] {
     const sent = this.#session?.managers.flatMap(({ peer }) => (peer === null ? [] : [peer]));
-    return sent ?? this.#state.managers.map((address) => ({ nodeId: "", address }));
+    return sent ?? this.state.managers.map((address) => ({ nodeId: "", address }));
   }
 
   /** For a machine that shuts down: removes the node's tasks from all load balancers, then stops them. */
@@ -225,7 +224,7 @@ export class NodeRunner {
   }
 
   get #isNewManager(): boolean {
-    return this.#identity.current().role === "manager" && this.#state.raftId === 0;
+    return this.#identity.current().role === "manager" && this.state.raftId === 0;
   }
 
   /**
@@ -239,7 +238,7 @@ export class NodeRunner {
         await this.#forgetRaft();
         return;
       }
-      const { raftId } = this.#state;
+      const { raftId } = this.state;
       const isRemoved = mustRejoinRaft(this.#session, raftId);
       if (isRemoved) {
         this.#deps.log.info(
@@ -256,9 +255,9 @@ export class NodeRunner {
 
   async #startManager(bootstrap: NewCluster | undefined): Promise<void> {
     const { stateDir, vault, clock, random, log, meter } = this.#deps;
-    const { isBeginning, takingOver } = this.#state;
+    const { isBeginning, takingOver } = this.state;
     this.#managerHost = await ManagerHost.start(
-      { state: this.#state, folder: stateDir.raft, bootstrap },
+      { state: this.state, folder: stateDir.raft, bootstrap },
       {
         identity: this.#identity,
         channels: this.#channels,
@@ -270,22 +269,26 @@ export class NodeRunner {
         random,
         log,
         meter,
-        onRaftId: (raftId) => this.#remember({ raftId }),
+        onRaftId: (raftId) => this.#record.change({ raftId }),
         onLeader: (address) => this.#worker?.followLeader(address),
         onRaftFailed: this.#deps.onRaftFailed,
         onRefused: (reason) => this.#onRefused(reason),
       },
     );
+    this.#managerHost.manager.store.subscribe((events) => {
+      if (events.some(({ table }) => table === "cluster")) this.#followFeatures();
+    });
+    this.#followFeatures();
     if (this.#refusal !== "") await this.#stopManager();
     if (isBeginning || takingOver !== undefined) {
-      await this.#remember({ isBeginning: undefined, takingOver: undefined });
+      await this.#record.change({ isBeginning: undefined, takingOver: undefined });
     }
   }
 
   async #startWorker(): Promise<void> {
     const { host, events, stateDir, clock, random, log } = this.#deps;
     this.#worker = await Worker.start(
-      { nodeId: this.#state.nodeId, stateDir: stateDir.worker },
+      { nodeId: this.state.nodeId, stateDir: stateDir.worker },
       {
         channels: this.#channels,
         managers: () => this.managers(),
@@ -293,13 +296,14 @@ export class NodeRunner {
           describeThisNode({
             config: this.#deps.config,
             identity: this.#identity.current(),
-            dataPathAddress: this.#state.dataPathAddress,
+            dataPathAddress: this.state.dataPathAddress,
             isShuttingDown: this.#isShuttingDown,
           }),
         onSession: (message) => this.#onSession(message),
+        onAssignments: () => this.#followFeatures(),
         onRefused: (reason) => this.#onRefused(reason),
         identity: this.#identity,
-        addresses: this.#state,
+        addresses: this.state,
         images: host.images,
         runtime: host.runtime,
         overlay: host.overlay,
@@ -320,16 +324,8 @@ export class NodeRunner {
     this.#session = message;
     // A cluster that was restored from a backup may accept this node again.
     if (this.#identity.current().role === "worker") this.#refusal = "";
-    const managers = message.managers.flatMap(({ peer }) => (peer === null ? [] : [peer.address]));
-    if (managers.length > 0 && String(managers) !== String(this.#state.managers)) {
-      this.#remember({ managers }).catch((error: unknown) => {
-        this.#deps.log.warn(
-          { err: errorMessage(error) },
-          "could not store the addresses of the managers",
-        );
-      });
-    }
-    const current = { role: this.#identity.current().role, raftId: this.#state.raftId };
+    this.#record.followManagers(message);
+    const current = { role: this.#identity.current().role, raftId: this.state.raftId };
     // A locked node has no key to request a certificate with.
     if (!this.isLocked && isRenewalDue(before, message, current)) this.#renewer.renewNow();
     if (!this.isLocked) {
@@ -380,14 +376,14 @@ export class NodeRunner {
   // Clears the id first, because a manager with an id cannot start without its log. If the daemon ends in between,
   // the next call deletes the rest.
   async #forgetRaft(): Promise<void> {
-    await this.#remember({ raftId: 0 });
+    await this.#record.change({ raftId: 0 });
     await this.#deps.stateDir.clearRaft();
     await this.#deps.vault.becomeWorker();
+    this.#followFeatures();
   }
 
-  /** Changes the member file. */
-  async #remember(change: Partial<MemberState>): Promise<void> {
-    this.#state = { ...this.#state, ...change };
-    await this.#deps.stateDir.writeMember(this.#state);
+  #followFeatures(): void {
+    if (this.#worker === undefined || this.#stopping.signal.aborted) return;
+    this.#record.followFeatures(this.manager()?.store.view().cluster(), this.#worker);
   }
 }

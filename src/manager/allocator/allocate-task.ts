@@ -3,6 +3,7 @@ import type { Network } from "../../gen/skep/Network.ts";
 import type { NetworkAttachment } from "../../gen/skep/NetworkAttachment.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
+import { needsOfNetwork } from "../../model/features/uses.ts";
 import { hostNetwork } from "../../model/networks/host-network.ts";
 import { atLeast } from "../../model/task-state.ts";
 import type { Outcome } from "./allocate-network.ts";
@@ -46,7 +47,12 @@ export function allocateAttachments(
       if (address === undefined) return missingAddressReason(network, ledger, family, requested);
       addresses.push(address);
     }
-    attachments.push({ networkId: network.id, addresses, aliases: [...aliases] });
+    attachments.push({
+      networkId: network.id,
+      addresses,
+      aliases: [...aliases],
+      ...needsOfNetwork(network.spec),
+    });
     return undefined;
   };
   for (const { target, aliases, addresses } of task.spec?.networks ?? []) {

@@ -9,6 +9,7 @@ import type { NodeTlsInfo } from "../../gen/skep/NodeTlsInfo.ts";
 import type { UpdateClusterRequest } from "../../gen/skep/UpdateClusterRequest.ts";
 import { validateClusterSpec } from "../../model/validate/cluster.ts";
 import { updateRoot } from "../ca/ca-update.ts";
+import { admitCluster } from "../features/admit.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 import { checkVersion, required } from "./resolve.ts";
 
@@ -41,6 +42,7 @@ export function clusterMethods({
           throw new ClusterError("NOT_FOUND", `cluster ${request.clusterId} not found`);
         }
         checkVersion(cluster, request.version);
+        admitCluster(tx, { ...cluster, spec }, cluster);
         const root = updateRoot(cluster, spec, clock.now());
         tx.update("cluster", {
           ...cluster,

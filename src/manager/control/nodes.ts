@@ -6,6 +6,7 @@ import { timestampMs, toTimestamp } from "../../model/time.ts";
 import { validateNodeSpec } from "../../model/validate/node.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { allEndedMs } from "../ca/ca-state.ts";
+import { checkPromotion } from "../features/manager-role.ts";
 import { matchesNode } from "./filters.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 import { checkVersion, required, resolve } from "./resolve.ts";
@@ -31,6 +32,9 @@ export function nodeMethods({ store, readBarrier, clock }: ControlDeps): NodeMet
         checkVersion(node, request.version);
         if (node.spec?.desiredRole === "MANAGER" && spec.desiredRole === "WORKER") {
           checkDemotion(tx, node);
+        }
+        if (node.spec?.desiredRole !== "MANAGER" && spec.desiredRole === "MANAGER") {
+          checkPromotion(tx.cluster(), node);
         }
         tx.update("node", { ...node, spec, specVersion: null });
         return node.id;

@@ -11,6 +11,7 @@ import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceAssignment } from "../../gen/skep/ServiceAssignment.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { defaultVxlanPort } from "../../model/defaults.ts";
+import { needsOfNetwork } from "../../model/features/uses.ts";
 import { mayStillRun } from "../../model/may-still-run.ts";
 import { drainPeriodMs, keepSourcePorts } from "../../model/networks/balancer-labels.ts";
 import { isServing } from "../../model/networks/endpoint-assignments.ts";
@@ -82,6 +83,7 @@ export function networkItem(
     createdAt: network.meta?.createdAt ?? null,
     ...((network.ipam?.configs.length ?? 0) > 1 && { ipam: network.ipam }),
     ...(!isOverlay(network) && { localSpec: network.spec }),
+    ...needsOfNetwork(network.spec),
   };
 }
 

@@ -17,6 +17,7 @@ import type { HostWatches } from "../../rpc/host-watch.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
 import { ExecRelay } from "../exec/exec-relay.ts";
+import { demotedIfTooOld } from "../features/manager-role.ts";
 import { formerRaftIds } from "../membership/removed-members.ts";
 import { ClusterMetrics } from "../metrics/cluster-metrics.ts";
 import { ProbeOrders } from "../network-check/probe-orders.ts";
@@ -264,8 +265,9 @@ export class Dispatcher {
     // so the node does not get outdated tasks. It also conflicts with a concurrent write that marks the node as down.
     const isKnown = await store.update((tx) => {
       const node = tx.get("node", nodeId);
-      if (node !== undefined) tx.update("node", registered(node, description, address));
-      return node !== undefined;
+      if (node === undefined) return false;
+      tx.update("node", demotedIfTooOld(tx.cluster(), registered(node, description, address)));
+      return true;
     });
     if (!isKnown) {
       this.#end(nodeId, removed(nodeId));

@@ -2,6 +2,8 @@ import { cidrContains, familyOf, type IpFamily, isAddress, parseCidr } from "../
 import { ClusterError } from "../../base/errors.ts";
 import type { Network } from "../../gen/skep/Network.ts";
 import type { TaskInput } from "../../gen/skep/Task.ts";
+import { requireOfNodes } from "../../model/features/availability.ts";
+import { featuresOfNetwork } from "../../model/features/uses.ts";
 import { isAttachment } from "../../model/networks/attachment.ts";
 import { isOverlay } from "../../model/networks/network-drivers.ts";
 import { isTerminal } from "../../model/task-state.ts";
@@ -54,6 +56,10 @@ export function planAttachment(
       "INVALID_ARGUMENT",
       `network ${request.network} is for services only: give standalone containers a ${network.spec.driver?.name} network without --scope swarm`,
     );
+  }
+  const node = view.get("node", nodeId);
+  for (const feature of featuresOfNetwork(network.spec)) {
+    requireOfNodes(node ? [node] : [], feature, `network ${request.network}`);
   }
   const { containerId, containerName, aliases, address, address6 = "" } = request;
   checkNames(request);

@@ -21,10 +21,7 @@ export class TunnelAssignments {
   /** Public keys by private key. */
   readonly #publicKeys = new Map<string, string>();
 
-  /**
-   * The network as this node gets it. An encrypted one is withheld until the node has keys. A node with an earlier
-   * version never has any, because it would ignore them and send in the clear.
-   */
+  /** The network as this node gets it. An encrypted one is withheld until the node has keys. */
   network(item: NetworkAssignment, nodeId: string, view: StoreView): NetworkAssignment | undefined {
     if (!asksForEncryption(item.driverOptions)) return item;
     const member = memberOf(nodeId, view);

@@ -10,8 +10,8 @@ export interface FeatureView {
 }
 
 /**
- * Whether all managers have the feature. For a feature in use this needs no look at the nodes, because no node becomes
- * a manager without it.
+ * Whether all managers have the feature. For a feature in use this needs no look at the nodes, because no node is a
+ * manager without it. A manager that is still joining has no description, and does not count.
  */
 export function isFeatureAvailable(view: FeatureView, feature: Feature): boolean {
   return view.cluster()?.features.includes(feature) || managersWithout(view, feature).length === 0;
@@ -23,30 +23,38 @@ export function isFeatureAvailable(view: FeatureView, feature: Feature): boolean
  */
 export function requireFeature(view: FeatureView, feature: Feature, subject: string): void {
   if (isFeatureAvailable(view, feature)) return;
-  const names = managersWithout(view, feature)
-    .map(nameOf)
-    .sort((a, b) => a.localeCompare(b));
-  const { title, since } = features[feature];
+  requireOfNodes(managersWithout(view, feature), feature, subject);
+}
+
+/** Like `requireFeature`, for the given nodes of any role. */
+export function requireOfNodes(nodes: Iterable<Node>, feature: Feature, subject: string): void {
+  const old = [...nodes].filter((node) => lacks(node, feature));
+  if (old.length === 0) return;
+  const names = old.map((node) => node.description?.hostname || node.id);
+  const listed = names.sort((a, b) => a.localeCompare(b)).join(", ");
+  const role = old.every(isManager) ? "manager" : "node";
   const [who, them] =
-    names.length === 1
-      ? [`manager ${names[0]} runs`, "it"]
-      : [`managers ${names.join(", ")} run`, "them"];
+    old.length === 1 ? [`${role} ${listed} runs`, "it"] : [`${role}s ${listed} run`, "them"];
+  const { title, since } = features[feature];
   throw new ClusterError(
     "FAILED_PRECONDITION",
     `${subject}: ${who} a version of Skep without ${title}: upgrade ${them} to ${since} or later first`,
   );
 }
 
-/** A manager that is still joining has no description, and does not count. */
+/** Whether the node is a manager or is becoming one. */
+export function isManager(node: Node): boolean {
+  return node.role === "MANAGER" || node.spec?.desiredRole === "MANAGER";
+}
+
 function managersWithout(view: FeatureView, feature: Feature): Node[] {
   const found: Node[] = [];
   for (const node of view.all("node")) {
-    const isManager = node.role === "MANAGER" || node.spec?.desiredRole === "MANAGER";
-    if (isManager && node.description && !hasFeature(node.description, feature)) found.push(node);
+    if (isManager(node) && lacks(node, feature)) found.push(node);
   }
   return found;
 }
 
-function nameOf(node: Node): string {
-  return node.description?.hostname || node.id;
+function lacks({ description }: Node, feature: Feature): boolean {
+  return description !== null && !hasFeature(description, feature);
 }

@@ -1,33 +1,122 @@
+import { familyOf } from "../../base/cidr.ts";
+import type { Cluster } from "../../gen/skep/Cluster.ts";
+import type { NetworkSpec } from "../../gen/skep/NetworkSpec.ts";
 import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
+import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
+import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
+import { policyTextOf, prometheusUrlOf } from "../autoscale.ts";
+import { hasBalancerLabels } from "../networks/balancer-labels.ts";
+import { isEncrypted } from "../networks/encrypted-network.ts";
+import { usesHostNetwork } from "../networks/host-network.ts";
+import { isOverlay } from "../networks/network-drivers.ts";
+import { policyLabel } from "../volumes/volume-policy.ts";
 
-interface FeatureRow {
+type Labels = Readonly<Record<string, string>>;
+
+/** A feature, and how to tell that something uses it. Managers need every feature that is in use. */
+export interface FeatureRow {
   /** What messages call the feature. */
   readonly title: string;
   /** The first version that has it. */
   readonly since: string;
+  /** The nodes of such a network's tasks need the feature too. */
+  readonly network?: (spec: NetworkSpec) => boolean;
+  /** The node of such a task needs the feature too. */
+  readonly task?: (spec: TaskSpec | null, serviceLabels: Labels) => boolean;
+  readonly service?: (spec: ServiceSpec) => boolean;
+  readonly cluster?: (cluster: Cluster) => boolean;
+  /** Each object in this table of the store uses the feature. */
+  readonly table?: string;
 }
+
+const rows = {
+  encryption: {
+    title: "encrypted networks",
+    since: "0.2.0",
+    network: (spec) => isEncrypted({ spec }),
+  },
+  ipv6: { title: "IPv6 networks", since: "0.2.0", network: (spec) => spec.ipv6Enabled },
+  subnets: {
+    title: "networks with several IPv4 subnets",
+    since: "0.2.0",
+    network: ({ ipam }) =>
+      (ipam?.configs ?? []).filter(({ subnet }) => familyOf(subnet) === 4).length > 1,
+  },
+  "network-drivers": {
+    title: "services on host, bridge, macvlan and ipvlan networks",
+    since: "0.2.0",
+    network: (spec) => !isOverlay({ spec }),
+    task: usesHostNetwork,
+  },
+  "balancer-settings": {
+    title: "source=keep and --stop-drain-period",
+    since: "0.2.0",
+    task: (_, labels) => hasBalancerLabels(labels),
+  },
+  autoscaling: {
+    title: "autoscaling",
+    since: "0.2.0",
+    service: (spec) => policyTextOf(spec) !== undefined,
+    cluster: ({ spec }) => prometheusUrlOf(spec) !== undefined,
+  },
+  volumes: {
+    title: "volumes that stay with their tasks",
+    since: "0.3.0",
+    service: (spec) =>
+      volumeLabelsOf(spec).some((labels) => (labels[policyLabel] ?? "cache") !== "cache"),
+    table: "volume",
+  },
+  backups: {
+    title: "backups to a repository",
+    since: "0.3.0",
+    service: (spec) =>
+      volumeLabelsOf(spec)
+        .flatMap((labels) => Object.keys(labels))
+        .some((key) => key.startsWith("skep.backup")),
+  },
+} satisfies Record<string, FeatureRow>;
+
+export type Feature = keyof typeof rows;
 
 /** Everything that some released version lacks. Nodes report the keys and files contain them, so they never change. */
-export const features = {
-  encryption: { title: "encrypted networks", since: "0.2.0" },
-  ipv6: { title: "IPv6 networks", since: "0.2.0" },
-  autoscaling: { title: "autoscaling", since: "0.2.0" },
-  volumes: { title: "volumes that stay with their tasks", since: "0.3.0" },
-  backups: { title: "backups to a repository", since: "0.3.0" },
-} as const satisfies Record<string, FeatureRow>;
-
-export type Feature = keyof typeof features;
+export const features: Readonly<Record<Feature, FeatureRow>> = rows;
 
 /** The features of this version. */
-export const featureNames: readonly Feature[] = Object.keys(features).filter(isFeature);
+export const featureNames: readonly Feature[] = Object.keys(rows).filter(isFeature);
 
 export function isFeature(name: string): name is Feature {
-  return Object.hasOwn(features, name);
+  return Object.hasOwn(rows, name);
 }
 
-/** Whether the node's version has the feature. Version 0.2.0 reports no features, but unlike 0.1.0 a WireGuard port. */
-export function hasFeature(description: NodeDescription | null, feature: Feature): boolean {
+/** Whether the node's version has the feature. A name that this version does not know counts only if it is reported. */
+export function hasFeature(description: NodeDescription | null, name: string): boolean {
   if (description === null) return false;
-  if (description.features.length > 0) return description.features.includes(feature);
-  return features[feature].since === "0.2.0" && Boolean(description.wireguardPort);
+  if (description.features.length > 0) return description.features.includes(name);
+  return versionHas(versionOf(description), name);
+}
+
+/** Whether a released version, such as "0.2.0", has the feature. */
+export function versionHas(version: string, name: string): boolean {
+  return (
+    isFeature(name) && version.localeCompare(features[name].since, "en", { numeric: true }) >= 0
+  );
+}
+
+/** For messages: "encrypted networks (since 0.2.0)". */
+export function describeFeatures(names: readonly string[]): string {
+  const describe = (name: string) =>
+    isFeature(name) ? `${features[name].title} (since ${features[name].since})` : `"${name}"`;
+  return names.map(describe).join(", ");
+}
+
+// Version 0.1.0 reports neither its version nor a WireGuard port.
+function versionOf({ engine, wireguardPort }: NodeDescription): string {
+  const reported = /\+skep\.([\d.]+)/.exec(engine?.engineVersion ?? "")?.[1];
+  return reported ?? (wireguardPort ? "0.2.0" : "0.1.0");
+}
+
+function volumeLabelsOf(spec: ServiceSpec): Labels[] {
+  return (spec.task?.container?.mounts ?? []).flatMap(({ volume }) =>
+    volume ? [volume.labels] : [],
+  );
 }

@@ -10,6 +10,10 @@ const drainMaxMs = 3_600_000;
 
 type Labels = Readonly<Record<string, string>>;
 
+export function hasBalancerLabels(labels: Labels): boolean {
+  return labels[drainLabel] !== undefined || labels[keepSourceLabel] !== undefined;
+}
+
 /** How long a task's busy connections may delay its stop signal. */
 export function drainPeriodMs(labels: Labels = {}): number {
   return readDrainMs(labels[drainLabel] ?? "") ?? defaultDrainMs;

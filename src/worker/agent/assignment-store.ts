@@ -16,6 +16,7 @@ import type {
 } from "../../gen/skep/ServiceAssignment.ts";
 import type { Task, TaskInput } from "../../gen/skep/Task.ts";
 import type { TaskStatus, TaskStatusInput } from "../../gen/skep/TaskStatus.ts";
+import { barrierForOldest } from "../../model/features/stored-features.ts";
 import { type MessageCodec, messageCodec } from "../../rpc/load-proto.ts";
 import { type AssignmentDelta, type AssignmentSet, emptyAssignmentSet } from "./assignment-set.ts";
 
@@ -30,6 +31,9 @@ const endpointCodec = messageCodec<EndpointAssignmentInput, EndpointAssignment>(
 );
 const serviceCodec = messageCodec<ServiceAssignmentInput, ServiceAssignment>("ServiceAssignment");
 const statusCodec = messageCodec<TaskStatusInput, TaskStatus>("TaskStatus");
+
+/** Version 0.2.0 reads this record as a service without a name or addresses. Field 7 is `ServiceAssignment.stack`. */
+const barrier = { key: "service/barrier", value: barrierForOldest(7) };
 
 /**
  * Stores the node's assignments and the states of its tasks, so that a restarted daemon can continue without a manager.
@@ -111,6 +115,11 @@ export class AssignmentStore {
     return this.#write([{ type: "del", key: `status/${taskId}` }]);
   }
 
+  /** While the barrier is set, version 0.1.0 cannot read the store, and so does not start the node. */
+  setBarrier(isSet: boolean): Promise<void> {
+    return this.#write([isSet ? { type: "put", ...barrier } : { type: "del", key: barrier.key }]);
+  }
+
   async close(): Promise<void> {
     await this.#tail.catch(() => {});
     await this.#db.close();
@@ -127,7 +136,7 @@ export class AssignmentStore {
   async #read<T>(prefix: string, codec: MessageCodec<never, T>): Promise<Map<string, T>> {
     const found = new Map<string, T>();
     for await (const [key, value] of this.#db.iterator({ gte: `${prefix}/`, lt: `${prefix}0` })) {
-      found.set(key.slice(prefix.length + 1), codec.decode(value));
+      if (key !== barrier.key) found.set(key.slice(prefix.length + 1), codec.decode(value));
     }
     return found;
   }

@@ -1,0 +1,58 @@
+import { errorMessage } from "../../base/errors.ts";
+import type { Logger } from "../../base/log.ts";
+import type { Cluster } from "../../gen/skep/Cluster.ts";
+import type { SessionMessage } from "../../gen/skep/SessionMessage.ts";
+import type { Worker } from "../../worker/worker.ts";
+import type { StateDir } from "../config/state-dir.ts";
+import type { MemberState } from "./member-file.ts";
+import { neededFeatures } from "./needed-features.ts";
+
+interface MemberRecordDeps {
+  readonly stateDir: Pick<StateDir, "writeMember">;
+  readonly log: Logger;
+}
+
+/** The member file of a running node, which follows what the node learns. */
+export class MemberRecord {
+  readonly #deps: MemberRecordDeps;
+  #state: MemberState;
+  /** The features that were last written, joined by commas; undefined if the next ones must be written in any case. */
+  #written: string | undefined;
+
+  constructor(state: MemberState, deps: MemberRecordDeps) {
+    this.#state = state;
+    this.#deps = deps;
+  }
+
+  get state(): MemberState {
+    return this.#state;
+  }
+
+  async change(change: Partial<MemberState>): Promise<void> {
+    this.#state = { ...this.#state, ...change };
+    await this.#deps.stateDir.writeMember(this.#state);
+  }
+
+  /** Stores the addresses of the managers that the leader has named. */
+  followManagers(message: SessionMessage): void {
+    const managers = message.managers.flatMap(({ peer }) => (peer === null ? [] : [peer.address]));
+    if (managers.length === 0 || String(managers) === String(this.#state.managers)) return;
+    this.change({ managers }).catch((error: unknown) => {
+      const err = errorMessage(error);
+      this.#deps.log.warn({ err }, "could not store the addresses of the managers");
+    });
+  }
+
+  /** Stores the features that the node depends on now, so that a version without them refuses to start it. */
+  followFeatures(cluster: Cluster | undefined, worker: Worker): void {
+    const features = neededFeatures(this.#state, cluster, worker.assigned());
+    if (String(features) === this.#written) return;
+    this.#written = String(features);
+    const saved = [this.change({ features }), worker.setBarrier(features.length > 0)];
+    Promise.all(saved).catch((error: unknown) => {
+      this.#written = undefined;
+      const err = errorMessage(error);
+      this.#deps.log.warn({ err }, "could not store the features that this node depends on");
+    });
+  }
+}

@@ -1,0 +1,63 @@
+import { isFeatureAvailable, isManager } from "../../model/features/availability.ts";
+import { type Feature, featureNames, hasFeature } from "../../model/features/features.ts";
+import {
+  featuresOfCluster,
+  featuresOfNetwork,
+  featuresOfService,
+  featuresOfTable,
+} from "../../model/features/uses.ts";
+import { type StoreEvent, tableNames } from "../../store/objects.ts";
+import type { Reconciler } from "../../store/reconcile-loop.ts";
+import type { StoreView } from "../../store/store-view.ts";
+
+const key = "features";
+
+/**
+ * Adds each feature to `Cluster.features` once it is used and all managers have it. None is ever removed, because Raft
+ * logs still contain the feature's entries when its last object is gone.
+ */
+export const featureRecorder: Reconciler = {
+  name: "features",
+  keysOf(event, view) {
+    if (event.table === "task") return [];
+    const recorded = view.cluster()?.features ?? [];
+    return mayConcern(event).some((feature) => !recorded.includes(feature)) ? [key] : [];
+  },
+  allKeys: () => [key],
+  reconcile(view) {
+    const cluster = view.cluster();
+    if (cluster === undefined) return { changes: [] };
+    const added = [...new Set(usedIn(view))].filter(
+      (feature) => !cluster.features.includes(feature) && isFeatureAvailable(view, feature),
+    );
+    if (added.length === 0) return { changes: [] };
+    const features = [...cluster.features, ...added];
+    return { changes: [(tx) => tx.update("cluster", { ...cluster, features })] };
+  },
+};
+
+/** The features that the event may bring into use or make available. */
+function mayConcern(event: StoreEvent): readonly Feature[] {
+  switch (event.table) {
+    case "node": {
+      const { previous } = event;
+      if (previous === undefined || !isManager(previous)) return [];
+      return featureNames.filter((feature) => !hasFeature(previous.description, feature));
+    }
+    case "cluster":
+      return featuresOfCluster(event.object);
+    case "network":
+      return featuresOfNetwork(event.object.spec);
+    case "service":
+      return featuresOfService(event.object.spec);
+    default:
+      return featuresOfTable(event.table);
+  }
+}
+
+function* usedIn(view: StoreView): Generator<Feature> {
+  for (const cluster of view.all("cluster")) yield* featuresOfCluster(cluster);
+  for (const { spec } of view.all("network")) yield* featuresOfNetwork(spec);
+  for (const { spec } of view.all("service")) yield* featuresOfService(spec);
+  for (const table of tableNames) if (view.count(table) > 0) yield* featuresOfTable(table);
+}

@@ -1,0 +1,25 @@
+import { describeFeatures, isFeature, versionHas } from "./features.ts";
+
+// Stored data names the features that it depends on, and a version refuses names that it does not know. Versions
+// before 0.3.0 do not read these names, and must be stopped by other means (decision 0051).
+
+/** Why this version must not use data with these features; undefined if it may. */
+export function refusalOfFeatures(names: readonly string[]): string | undefined {
+  const unknown = names.filter((name) => !isFeature(name));
+  if (unknown.length === 0) return undefined;
+  return `depends on ${describeFeatures(unknown)}, which only a newer version of Skep has`;
+}
+
+/** The format number of data with these features. Versions before 0.3.0 refuse any other than 1. */
+export function formatFor(names: readonly string[]): 1 | 2 {
+  return names.every((name) => versionHas("0.2.0", name)) ? 1 : 2;
+}
+
+/**
+ * Bytes of a Protobuf message that only version 0.1.0 refuses, which has the same format numbers as 0.2.0. `field` is a
+ * number below 16 of a string or message that 0.2.0 added. Its tag has the invalid wire type 7: a decoder that knows
+ * the field reads an empty value, and any other fails because it cannot skip it.
+ */
+export function barrierForOldest(field: number): Buffer {
+  return Buffer.from([(field << 3) | 7, 0]);
+}

@@ -1,0 +1,41 @@
+import type { Cluster } from "../../gen/skep/Cluster.ts";
+import type { FeatureList } from "../../gen/skep/FeatureList.ts";
+import type { NetworkSpec } from "../../gen/skep/NetworkSpec.ts";
+import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
+import type { Task } from "../../gen/skep/Task.ts";
+import { type Feature, type FeatureRow, featureNames, features } from "./features.ts";
+
+export function featuresOfNetwork(spec: NetworkSpec | null): Feature[] {
+  return spec === null ? [] : where((row) => row.network?.(spec));
+}
+
+/** Does not include the features of the service's networks. */
+export function featuresOfService(spec: ServiceSpec | null | undefined): Feature[] {
+  if (!spec) return [];
+  const labels = spec.annotations?.labels ?? {};
+  return where((row) => row.service?.(spec) || row.task?.(spec.task, labels));
+}
+
+export function featuresOfCluster(cluster: Cluster): Feature[] {
+  return where((row) => row.cluster?.(cluster));
+}
+
+export function featuresOfTable(table: string): Feature[] {
+  return where((row) => row.table === table);
+}
+
+/** The field `needs` of a network's attachments and assignments. It is absent if the network needs no feature. */
+export function needsOfNetwork(spec: NetworkSpec | null): { needs?: FeatureList } {
+  const names = featuresOfNetwork(spec);
+  return names.length === 0 ? {} : { needs: { names } };
+}
+
+/** The features that a node must have to run the task, including those of the networks that it was allocated on. */
+export function needsOfTask({ spec, serviceAnnotations }: Task): string[] {
+  const own = where((row) => row.task?.(spec, serviceAnnotations?.labels ?? {}));
+  return own;
+}
+
+function where(isUsed: (row: FeatureRow) => boolean | undefined): Feature[] {
+  return featureNames.filter((name) => isUsed(features[name]));
+}
