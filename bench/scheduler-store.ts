@@ -35,6 +35,19 @@ export class PlainStore implements PlacementStore {
     return this.#table(table).values();
   }
 
+  // The benchmark's tasks have no volumes, so the scheduler never calls these three methods.
+  cluster(): undefined {
+    return undefined;
+  }
+
+  tasksOfSlot(): readonly Task[] {
+    return [];
+  }
+
+  volumesNamed(): readonly never[] {
+    return [];
+  }
+
   tasksOfNode(nodeId: string): readonly Task[] {
     return this.#tasksOfNode.get(nodeId) ?? [];
   }
@@ -55,6 +68,11 @@ export class PlainStore implements PlacementStore {
     const events: StoreEvent[] = [];
     const tx = {
       get: this.get.bind(this),
+      all: this.all.bind(this),
+      cluster: this.cluster,
+      tasksOfNode: this.tasksOfNode.bind(this),
+      tasksOfSlot: this.tasksOfSlot,
+      volumesNamed: this.volumesNamed,
       update: <T extends TableName>(table: T, object: ObjectOf[T]) => {
         const previous = this.#table(table).get(object.id);
         this.#table(table).set(object.id, object);

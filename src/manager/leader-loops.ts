@@ -11,6 +11,7 @@ import { tunnelKeysReconciler } from "./encryption/tunnel-keys.ts";
 import type { RaftControl } from "./membership/raft-control.ts";
 import { RoleManager } from "./membership/role-manager.ts";
 import { startOrchestration } from "./orchestrator/orchestration.ts";
+import { volumeReconciler } from "./volumes/volume-reconciler.ts";
 
 export interface LeaderLoopDeps {
   readonly store: Store;
@@ -29,6 +30,8 @@ export function startLeaderLoops(deps: LeaderLoopDeps): { stop(): Promise<void> 
   const orchestration = startOrchestration(deps);
   const rotation = new ReconcileLoop(rotationReconciler(deps.random), { ...deps, debounceMs: 100 });
   const tunnelKeys = new ReconcileLoop(tunnelKeysReconciler(deps.random), deps);
+  const volumes = new ReconcileLoop(volumeReconciler, deps);
+  volumes.start();
   scheduler.start();
   reaper.start();
   rotation.start();
@@ -42,6 +45,7 @@ export function startLeaderLoops(deps: LeaderLoopDeps): { stop(): Promise<void> 
         reaper.stop(),
         rotation.stop(),
         tunnelKeys.stop(),
+        volumes.stop(),
         scheduler.stop(),
         allocator.stop(),
       ]);

@@ -3,6 +3,7 @@ import { constraintsFilter } from "./filters/constraints.ts";
 import type { Filter } from "./filters/filter.ts";
 import { hostPortsFilter } from "./filters/host-ports.ts";
 import { maxReplicasFilter } from "./filters/max-replicas.ts";
+import { pinFilter } from "./filters/pin.ts";
 import { platformFilter } from "./filters/platform.ts";
 import { pluginsFilter } from "./filters/plugins.ts";
 import { readyFilter } from "./filters/ready.ts";
@@ -10,6 +11,7 @@ import { cpusFilter, genericFilter, memoryFilter } from "./filters/resources.ts"
 import type { NodeInfo } from "./node-info.ts";
 
 const filters: readonly Filter[] = [
+  pinFilter,
   readyFilter,
   cpusFilter,
   memoryFilter,

@@ -1,12 +1,13 @@
+import type { VolumeView } from "../model/volumes/volume-view.ts";
 import type { StoreListener } from "../store/store.ts";
 import type { StoreView, Transaction } from "../store/store-view.ts";
 
 /** The part of a transaction that the scheduler uses. */
-export type PlacementTransaction = Pick<Transaction, "get" | "update">;
+export type PlacementTransaction = Pick<Transaction, "get" | "update"> & VolumeView;
 
 /** The part of the store that the scheduler uses. */
 export interface PlacementStore {
-  view(): Pick<StoreView, "get" | "all" | "tasksOfNode">;
+  view(): Pick<StoreView, "get" | "all" | "tasksOfNode"> & VolumeView;
   subscribe(listener: StoreListener): () => void;
   onReset(listener: () => void): () => void;
   catchUp(): Promise<void>;

@@ -1,5 +1,6 @@
 import type { Task } from "../gen/skep/Task.ts";
 import { atLeast } from "../model/task-state.ts";
+import { hasNode } from "./filters/pin.ts";
 import { groupKeyOf, type NodeInfo } from "./node-info.ts";
 import {
   type Assignment,
@@ -40,7 +41,7 @@ function batchesOf(tasks: Iterable<Task>): Task[][] {
   const preassigned: Task[] = [];
   const groups = new Map<string, Task[]>();
   for (const task of tasks) {
-    if (task.nodeId !== "") {
+    if (hasNode(task)) {
       preassigned.push(task);
       continue;
     }
@@ -52,10 +53,10 @@ function batchesOf(tasks: Iterable<Task>): Task[][] {
   return [preassigned, ...groups.values()];
 }
 
-/** Places tasks of one group, or preassigned tasks. */
+/** Places tasks of one group, or tasks that are preassigned or pinned. */
 export function placeBatch(pass: SchedulingPass, batch: readonly Task[]): Placements {
   const first = batch[0];
-  if (first === undefined || first.nodeId === "") return pass.place(batch);
+  if (first === undefined || !hasNode(first)) return pass.place(batch);
   const placed = batch.map((task) => pass.placePreassigned(task));
   return {
     assignments: placed.flatMap(({ assignments }) => assignments),

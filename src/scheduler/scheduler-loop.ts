@@ -8,6 +8,7 @@ import type { Timestamp } from "../gen/skep/Timestamp.ts";
 import { hasClaim } from "../model/claim.ts";
 import { isTerminal } from "../model/task-state.ts";
 import { toTimestamp } from "../model/time.ts";
+import { hasNamedVolumes } from "../model/volumes/task-volumes.ts";
 import type { StoreEvent } from "../store/objects.ts";
 import { IdSet } from "./id-set.ts";
 import { NodeCache } from "./node-cache.ts";
@@ -17,6 +18,7 @@ import { type Assignment, type Placements, SchedulingPass } from "./scheduling-p
 import { Slice } from "./slice.ts";
 import { Successors } from "./successors.ts";
 import { TaskQueue } from "./task-queue.ts";
+import { type PlaceSteps, placeWithVolumes } from "./volumes/place-with-volumes.ts";
 import { writeAssignment, writeClaim, writeExplanation } from "./write-placement.ts";
 
 /** A pass starts this long after the last change, but at most `debounceMaxMs` after the first one. */
@@ -210,9 +212,12 @@ export class SchedulerLoop {
       const ids = this.#queue.take(batchTasks);
       if (ids.length === 0) break;
       const batch = this.#beginPlacing(ids);
-      const steps = this.#mayHavePredecessors(batch)
-        ? successors.place(batch)
-        : placeSteps(pass, batch);
+      const place: PlaceSteps = this.#mayHavePredecessors(batch)
+        ? (tasks) => successors.place(tasks)
+        : (tasks) => placeSteps(pass, tasks);
+      const steps = batch.some(({ spec }) => hasNamedVolumes(spec))
+        ? placeWithVolumes(() => store.view(), pass, batch, place)
+        : place(batch);
       for (const placed of steps) {
         if (placed !== undefined) placements.push(placed);
         else if (slice.isTimeUp()) await slice.pause();
@@ -345,6 +350,8 @@ function partsOf<T>(all: readonly T[]): (readonly T[])[] {
 /** Whether a task that did not fit before may fit after this event. */
 function makesRoom(event: StoreEvent): boolean {
   if (event.table === "node") return event.kind !== "remove";
+  if (event.table === "volume") return true;
+  if (event.table === "service") return hasNamedVolumes(event.previous?.spec?.task);
   if (event.table !== "task") return false;
   if (event.previous !== undefined && hasClaim(event.previous) && !hasClaim(event.object)) {
     return true;

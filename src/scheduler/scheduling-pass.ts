@@ -2,6 +2,7 @@ import type { GenericResource } from "../gen/skep/GenericResource.ts";
 import type { Task } from "../gen/skep/Task.ts";
 import { isAttachment } from "../model/networks/attachment.ts";
 import { claimReserved } from "../model/resources.ts";
+import { hasNode, pinOf } from "./filters/pin.ts";
 import {
   groupKeyOf,
   hostPortsOf,
@@ -79,7 +80,7 @@ export class SchedulingPass {
   readonly #loads: NodeLoad[] = [];
   readonly #tallies = new ServiceTallies();
   #loadsById: ReadonlyMap<string, NodeLoad> | undefined;
-  readonly #nowMs: number;
+  readonly nowMs: number;
   readonly #candidateSets = new Map<string, CandidateSet>();
   /**
    * Explanations for tasks that do not fit, by their requirements. They remain valid, because a pass only fills nodes.
@@ -90,7 +91,7 @@ export class SchedulingPass {
   #lastRequirements: Requirements | undefined;
 
   constructor(nowMs: number) {
-    this.#nowMs = nowMs;
+    this.nowMs = nowMs;
   }
 
   /** Adds all nodes, by ascending id. Must be called first. Yields after each 1,000 nodes. */
@@ -107,7 +108,7 @@ export class SchedulingPass {
    */
   *prepare(group: readonly Task[]): Generator<void> {
     const first = group[0];
-    if (first === undefined || first.nodeId !== "") return;
+    if (first === undefined || hasNode(first)) return;
     yield;
     const requirements = this.#requirementsOf(first);
     if (requirements.key !== undefined && this.#explanations.has(requirements.key)) return;
@@ -141,9 +142,12 @@ export class SchedulingPass {
     return { assignments, unplaced: leaveUnplaced(group.slice(assignments.length), explanation) };
   }
 
-  /** Checks a preassigned task: one of a global service, or an attachment whose container already runs on its node. */
+  /**
+   * Checks a task on its one node: a task of a global service, one that is pinned to its volume, or an attachment whose
+   * container already runs.
+   */
   placePreassigned(task: Task): Placements {
-    const load = this.loadOf(task.nodeId);
+    const load = this.loadOf(pinOf(task)?.nodeId ?? task.nodeId);
     const pipeline = new Pipeline(task);
     if (load !== undefined && (isAttachment(task) || pipeline.fits(load))) {
       return { assignments: [assign(task, load, usageOf(task))], unplaced: [] };
@@ -179,7 +183,7 @@ export class SchedulingPass {
     const suits = (load: NodeLoad) =>
       load.countOf(first.serviceId) === 0 &&
       hasRoom(load) &&
-      !keepsFailing(load, groupKey, this.#nowMs);
+      !keepsFailing(load, groupKey, this.nowMs);
     let shared = this.#sharesOrder(group, first, set) ? set.order() : undefined;
     let spread: Spread | undefined;
     return () => {
@@ -203,7 +207,7 @@ export class SchedulingPass {
   *#spreadSteps(first: Task, set: CandidateSet): Generator<void, Spread> {
     const groupKey = groupKeyOf(first);
     if (this.#spread?.groupKey === groupKey) return this.#spread.spread;
-    const spread = yield* spreadOver(yield* set.partition(first), first, this.#nowMs);
+    const spread = yield* spreadOver(yield* set.partition(first), first, this.nowMs);
     this.#spread = { groupKey, spread };
     return spread;
   }

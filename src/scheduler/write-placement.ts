@@ -1,16 +1,20 @@
 import type { Task } from "../gen/skep/Task.ts";
 import type { Timestamp } from "../gen/skep/Timestamp.ts";
 import { claimMessage, hasClaim } from "../model/claim.ts";
-import { takesTasks } from "./filters/ready.ts";
+import { hasNamedVolumes } from "../model/volumes/task-volumes.ts";
+import { isWithItsVolume } from "../model/volumes/tracking.ts";
+import { isUp, takesTasks } from "./filters/ready.ts";
 import type { PlacementTransaction } from "./placement-store.ts";
 import { needsScheduling } from "./schedule.ts";
 import type { Assignment } from "./scheduling-pass.ts";
+import { writeHomes } from "./volumes/write-homes.ts";
 
 const pendingMessage = "pending task scheduling";
 
 /**
- * Assigns a task to its node. Returns the task if its node no longer accepts tasks, so that it must be placed again.
- * That is checked only if `nodesChanged`: nodes have changed since the placement was decided.
+ * Assigns a task to its node. Returns the task if it must be placed again, because its volumes have changed or its node
+ * no longer accepts tasks. The latter is checked only if `nodesChanged`: nodes have changed since the placement was
+ * decided.
  */
 export function writeAssignment(
   tx: PlacementTransaction,
@@ -23,8 +27,10 @@ export function writeAssignment(
   const { nodeId, generic } = assignment;
   if (nodesChanged) {
     const node = tx.get("node", nodeId);
-    if (node === undefined || !takesTasks(node)) return task;
+    const accepts = isWithItsVolume(tx, { ...task, nodeId }) ? isUp : takesTasks;
+    if (node === undefined || !accepts(node)) return task;
   }
+  if (hasNamedVolumes(task.spec) && !writeHomes(tx, task, nodeId)) return task;
   tx.update("task", assigned(task, nodeId, generic, now));
   return undefined;
 }

@@ -175,6 +175,8 @@ export class FakeCluster implements ClusterApi {
       name: annotations?.name ?? "",
       tasks: [{ slot: 1, nodeId: "nodeabcdefghijklmnopqrstu", hostname: "host1", kept: false }],
       unplaced: [],
+      warnings: [],
+      volumeNotes: [],
       refusal: this.refusals.get(annotations?.name ?? "") ?? "",
     })),
     changedSecrets: [],

@@ -5,25 +5,8 @@ export function formatAge(ms: number): string {
   return `${elapsedInWords(ms)} ago`;
 }
 
-/** Formats 1_500_000 as "1.5MB", with powers of 1000 and three digits. */
-export function formatBytes(bytes: number): string {
-  return scaled(bytes, 1000, ["B", "kB", "MB", "GB", "TB"], 3);
-}
-
-/** Formats 1_572_864 as "1.5MiB", with powers of 1024 and four digits, like docker's memory sizes. */
-export function formatMemory(bytes: number): string {
-  return scaled(bytes, 1024, ["B", "KiB", "MiB", "GiB", "TiB"], 4);
-}
-
-function scaled(bytes: number, step: number, units: readonly string[], figures: number): string {
-  let value = bytes;
-  let unit = 0;
-  while (value >= step && unit < units.length - 1) {
-    value /= step;
-    unit += 1;
-  }
-  return `${Number(value.toPrecision(figures))}${units[unit]}`;
-}
+// biome-ignore lint/performance/noBarrelFile: commands take all their formats from this file.
+export { formatBytes, formatMemory } from "../../base/size.ts";
 
 /** Parses an RFC 3339 time as milliseconds since 1970; 0 when it is absent or Go's zero time. */
 export function parseTime(text: string | undefined): number {

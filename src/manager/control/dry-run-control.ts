@@ -12,7 +12,7 @@ export function dryRunMethods({
   return {
     async dryRun(input) {
       await readBarrier();
-      return dryRun(store.view(), input, { nowMs: clock.now(), newId: () => newId(random) });
+      return dryRun(store.begin(), input, { nowMs: clock.now(), newId: () => newId(random) });
     },
   };
 }

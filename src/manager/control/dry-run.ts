@@ -12,11 +12,15 @@ import { validateServiceSpec } from "../../model/validate/service.ts";
 import { messageCodec } from "../../rpc/load-proto.ts";
 import { nodeInfoOf } from "../../scheduler/node-info.ts";
 import { needsScheduling, schedule } from "../../scheduler/schedule.ts";
-import type { StoreView } from "../../store/store-view.ts";
+import type { StoreView, Transaction } from "../../store/store-view.ts";
 import type { DecisionContext } from "../orchestrator/new-task.ts";
 import { reconcileService } from "../orchestrator/reconcile-service.ts";
+import { nodesOf } from "../orchestrator/service-reconciler.ts";
 import { dirtyTest } from "../orchestrator/updates/dirty.ts";
+import { pinForPreview, previewNotes, previewService } from "../volumes/preview.ts";
+import { volumeWarnings } from "../volumes/spec-warnings.ts";
 import { checkPublishedPorts } from "./published-ports.ts";
+import { withFreedName } from "./removed-name.ts";
 import { tryResolve } from "./resolve.ts";
 
 const codec = messageCodec<ServiceInput, Service>("Service");
@@ -32,6 +36,9 @@ export interface DryRunInput {
 interface Preview {
   readonly name: string;
   readonly refusal: string;
+  /** The service as it would be; undefined if it would be refused. */
+  readonly service?: Service;
+  readonly warnings: readonly string[];
   readonly kept: readonly Task[];
   readonly waiting: readonly Task[];
   /** Ids of tasks whose resources become free. */
@@ -40,15 +47,23 @@ interface Preview {
 
 /**
  * Predicts where the tasks of these services would run, with the same orchestrator and scheduler as the leader.
- * Replaced tasks free their resources. This is a pure function.
+ * Replaced tasks free their resources. `view` is a transaction in which the volumes are tried out, and which must not be
+ * committed.
  */
 export function dryRun(
-  view: StoreView,
+  view: Transaction,
   input: DryRunInput,
   context: DecisionContext,
 ): DryRunResponse {
   const removed = new Set(input.removedServiceIds);
-  const previews = input.services.map((spec) => previewOf(view, spec, context));
+  for (const service of [...removed].flatMap((id) => view.get("service", id) ?? [])) {
+    view.update("service", { ...service, pendingDelete: true, spec: withFreedName(service) });
+  }
+  const previews = input.services.map((spec) => {
+    const preview = previewOf(view, spec, context);
+    if (preview.service) previewService(view, preview.service, preview.waiting, context);
+    return preview;
+  });
   const stopping = new Set(previews.flatMap((preview) => preview.stopping));
   const nodes = [...view.all("node")];
   const infos = nodes.map((node) =>
@@ -59,15 +74,19 @@ export function dryRun(
         .filter(({ id, serviceId }) => !stopping.has(id) && !removed.has(serviceId)),
     ),
   );
-  const tasks = previews.flatMap(({ waiting }) => waiting);
+  const waiting = previews.flatMap((preview) => preview.waiting);
+  const { tasks, unplaced } = pinForPreview(view, waiting, infos, context.nowMs);
   const placements = schedule({ tasks, nodes: infos, nowMs: context.nowMs });
   const nodeOf = new Map(placements.assignments.map(({ taskId, nodeId }) => [taskId, nodeId]));
   const reasonOf = new Map(
-    placements.unplaced.map(({ taskId, explanation }) => [taskId, explanation]),
+    [...unplaced, ...placements.unplaced].map(({ taskId, explanation }) => [taskId, explanation]),
   );
   const hostnames = new Map(nodes.map((node) => [node.id, hostnameOf(node)]));
   return {
-    services: previews.map((preview) => resultOf(preview, nodeOf, reasonOf, hostnames)),
+    services: previews.map((preview) => ({
+      ...resultOf(preview, nodeOf, reasonOf, hostnames),
+      volumeNotes: preview.service ? previewNotes(view, preview.service) : [],
+    })),
     changedSecrets: changedSecrets(view, input.secrets),
   };
 }
@@ -75,22 +94,24 @@ export function dryRun(
 function previewOf(view: StoreView, requested: ServiceSpec, context: DecisionContext): Preview {
   const name = requested.annotations?.name ?? "";
   const existing = view.byName("service", name);
-  const nothing = { name, kept: [], waiting: [], stopping: [] };
+  const nothing = { name, warnings: [], kept: [], waiting: [], stopping: [] };
   const refusal = refusalOf(view, requested, existing?.id ?? "");
   if (refusal !== "") return { ...nothing, refusal };
   const spec = withNetworkIds(view, requested);
-  const nodes = { get: (id: string) => view.get("node", id), all: () => view.all("node") };
+  const nodes = nodesOf(view);
   const tasks = existing === undefined ? [] : view.tasksOfService(existing.id);
   const live = tasks.filter(({ desiredState }) => !atLeast(desiredState, "SHUTDOWN"));
   const changed = serviceOf(spec, existing, context);
+  const warnings = volumeWarnings(view, changed, existing?.spec ?? null);
+  const facts = { name, refusal, service: changed, warnings };
   const isDirty = dirtyTest(changed, nodes);
   if (existing !== undefined && !live.some(isDirty)) {
     const unchanged = { ...changed, specVersion: existing.specVersion };
-    return { name, refusal, ...steps(unchanged, tasks, nodes, context) };
+    return { ...facts, ...steps(unchanged, tasks, nodes, context) };
   }
   const replacement = steps(changed, [], nodes, context);
   const replaced = live.map(({ id }) => id);
-  return { name, refusal, ...replacement, stopping: replaced };
+  return { ...facts, ...replacement, stopping: replaced };
 }
 
 function steps(
@@ -185,11 +206,11 @@ function withNetworkIds(view: StoreView, spec: ServiceSpec): ServiceSpec {
 }
 
 function resultOf(
-  { name, refusal, kept, waiting }: Preview,
+  { name, refusal, warnings, kept, waiting }: Preview,
   nodeOf: ReadonlyMap<string, string>,
   reasonOf: ReadonlyMap<string, string>,
   hostnames: ReadonlyMap<string, string>,
-): DryRunService {
+): Omit<DryRunService, "volumeNotes"> {
   const placed = (task: Task, nodeId: string, isKept: boolean): DryRunTask => ({
     slot: task.slot,
     nodeId,
@@ -209,7 +230,7 @@ function resultOf(
     if (reason !== undefined) counts.set(reason, (counts.get(reason) ?? 0) + 1);
   }
   const unplaced = [...counts].map(([explanation, count]) => ({ count, explanation }));
-  return { name, tasks, unplaced, refusal };
+  return { name, tasks, unplaced, refusal, warnings: [...warnings] };
 }
 
 function changedSecrets(view: StoreView, secrets: readonly SecretSpec[]): string[] {

@@ -11,6 +11,7 @@ import { pauseUpdateMethods } from "./pause-update.ts";
 import { configMethods, secretMethods } from "./secrets-and-configs.ts";
 import { serviceMethods } from "./services.ts";
 import { taskMethods } from "./tasks.ts";
+import { volumeMethods } from "./volumes.ts";
 
 /** Creates the control methods on this manager's store. Only the leader's results are current. */
 export function createControl(deps: ControlDeps): ControlMethods {
@@ -24,6 +25,7 @@ export function createControl(deps: ControlDeps): ControlMethods {
     ...secretMethods(deps),
     ...configMethods(deps),
     ...clusterMethods(deps),
+    ...volumeMethods(deps),
     ...dryRunMethods(deps),
     ...metricsMethods(deps),
   };

@@ -13,6 +13,7 @@ import type { Transaction } from "../../store/store-view.ts";
 import { admitSpec } from "../autoscaler/admit-spec.ts";
 import { Holdings } from "../images/holdings.ts";
 import { tagWarnings } from "../images/tag-warnings.ts";
+import { volumeWarnings } from "../volumes/spec-warnings.ts";
 import { matchesService } from "./filters.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 import { checkPublishedPorts } from "./published-ports.ts";
@@ -66,8 +67,9 @@ export function serviceMethods(deps: ControlDeps): ServiceMethods {
         checkName(tx, resolved);
         checkPublishedPorts(tx, resolved, id);
         const jobStatus = jobStatusOf(resolved, undefined, clock.now());
+        const ofVolumes = volumeWarnings(tx, { id, spec: resolved }, null);
         tx.create("service", { id, spec: resolved, specVersion: null, jobStatus });
-        return warnings;
+        return [...warnings, ...ofVolumes];
       });
       return written(id, warnings);
     },
@@ -81,8 +83,9 @@ export function serviceMethods(deps: ControlDeps): ServiceMethods {
           wanted === null
             ? { updated: rolledBack(tx, service, clock.now()), warnings: [] }
             : changed(tx, service, wanted, request, clock.now());
+        const ofVolumes = volumeWarnings(tx, updated, service.spec);
         tx.update("service", updated);
-        return { id: service.id, warnings };
+        return { id: service.id, warnings: [...warnings, ...ofVolumes] };
       });
       return written(id, warnings);
     },

@@ -1,4 +1,5 @@
 import { isAttachment } from "../../model/networks/attachment.ts";
+import { withVolumeNote } from "../volumes/task-notes.ts";
 import { matchesTask } from "./filters.ts";
 import { withHeldPortNotes } from "./held-port-notes.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
@@ -13,7 +14,10 @@ export function taskMethods({
     async getTask({ ref }) {
       await readBarrier();
       const view = store.view();
-      const [task = null] = withHeldPortNotes([resolve(view, "task", ref)], view.all("node"));
+      const [task = null] = withHeldPortNotes(
+        [withVolumeNote(view, resolve(view, "task", ref))],
+        view.all("node"),
+      );
       return { task };
     },
     async listTasks({ filters }) {
@@ -25,7 +29,9 @@ export function taskMethods({
           : [...view.all("task")];
       // Attachments are created internally, so they are not listed. They can still be found by id.
       const tasks = candidates.filter((task) => !isAttachment(task));
-      const matching = tasks.filter((task) => matchesTask(filters, task, view));
+      const matching = tasks
+        .filter((task) => matchesTask(filters, task, view))
+        .map((task) => withVolumeNote(view, task));
       return { tasks: withHeldPortNotes(matching, view.all("node")) };
     },
   };

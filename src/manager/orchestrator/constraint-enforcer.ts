@@ -8,9 +8,13 @@ import { byAge, hasEnded, isUnassigned, keepsTasks, shouldRun } from "./task-fac
 
 /**
  * Rejects tasks that may no longer run on a node, because it violates their constraints or has fewer resources than
- * they reserve.
+ * they reserve. A task that `hasVolume` there stays despite its constraints, until the volume moves.
  */
-export function enforceConstraints(node: Node, tasks: Iterable<Task>): Action[] {
+export function enforceConstraints(
+  node: Node,
+  tasks: Iterable<Task>,
+  hasVolume: (task: Task) => boolean = () => false,
+): Action[] {
   if (!keepsTasks(node)) return [];
   const running = [...tasks].filter(
     (task) => shouldRun(task) && !hasEnded(task) && !isUnassigned(task),
@@ -20,7 +24,7 @@ export function enforceConstraints(node: Node, tasks: Iterable<Task>): Action[] 
   // The oldest tasks keep their resources.
   for (const task of running.sort(byAge)) {
     const constraints = (task.spec?.placement?.constraints ?? []).map(parseConstraint);
-    if (matchesConstraints(constraints, node) && take(free, task)) {
+    if ((matchesConstraints(constraints, node) || hasVolume(task)) && take(free, task)) {
       continue;
     }
     actions.push({

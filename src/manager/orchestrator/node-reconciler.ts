@@ -1,3 +1,4 @@
+import { isWithItsVolume } from "../../model/volumes/tracking.ts";
 import type { Reconciler } from "../../store/reconcile-loop.ts";
 import { type Action, earliestWake } from "./actions.ts";
 import { changesOf } from "./apply-action.ts";
@@ -9,6 +10,7 @@ export const nodeReconciler: Reconciler = {
   name: "nodes",
   *keysOf(event, view) {
     if (event.table === "node") yield event.object.id;
+    if (event.table === "volume" && event.previous?.home) yield event.previous.home.nodeId;
     // The node may have been removed or changed at the same time as it got the task.
     if (event.table === "task" && event.object.nodeId !== "") {
       const isNew = event.kind === "create" || event.previous?.nodeId !== event.object.nodeId;
@@ -23,7 +25,8 @@ export const nodeReconciler: Reconciler = {
     const node = view.get("node", key);
     const tasks = [...view.tasksOfNode(key)];
     const actions: Action[] = planOrphans(node, tasks, nowMs);
-    if (node !== undefined) actions.push(...enforceConstraints(node, tasks));
+    if (node !== undefined)
+      actions.push(...enforceConstraints(node, tasks, (task) => isWithItsVolume(view, task)));
     const wakeAtMs = earliestWake(actions);
     return {
       changes: changesOf(actions, nowMs),

@@ -1,3 +1,4 @@
+import { isWithItsVolume } from "../../model/volumes/tracking.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { Reconciler } from "../../store/reconcile-loop.ts";
 import type { StoreView } from "../../store/store-view.ts";
@@ -16,7 +17,9 @@ export const rebalanceReconciler: Reconciler = {
     if (service === undefined || !wantsRebalancing(service)) return { changes: [] };
     const nodes = () =>
       [...view.all("node")].map((node) => ({ node, tasks: [...view.tasksOfNode(node.id)] }));
-    const step = nextRebalanceStep(service, view.tasksOfService(key), nodes, nowMs);
+    const step = nextRebalanceStep(service, view.tasksOfService(key), nodes, nowMs, (task) =>
+      isWithItsVolume(view, task),
+    );
     if (step.kind === "move") {
       const task = view.get("task", step.taskId);
       if (task === undefined) return { changes: [] };

@@ -35,13 +35,14 @@ export function wantsRebalancing(service: Service): boolean {
 /**
  * Decides which task to move next. Only one task moves at a time, while all others run. It moves if the scheduler would
  * now place it on a node with at least two fewer tasks of the service. So each move makes the distribution more even,
- * and the process ends.
+ * and the process ends. A task that `hasVolume` on its node stays there.
  */
 export function nextRebalanceStep(
   service: Service,
   tasks: Iterable<Task>,
   nodes: () => readonly LoadedNode[],
   nowMs: number,
+  hasVolume: (task: Task) => boolean = () => false,
 ): RebalanceStep {
   const wanted = [...tasks].filter((task) => shouldRun(task) && !hasEnded(task));
   const state = service.updateStatus?.state;
@@ -55,8 +56,9 @@ export function nextRebalanceStep(
   const loaded = nodes();
   const infos = loaded.map(({ node, tasks: nodeTasks }) => nodeInfoOf(node, nodeTasks));
   for (const group of groupsByNode(wanted).slice(0, nodesMax)) {
-    const task = group.at(-1);
-    if (task === undefined || group.length < 2) break;
+    if (group.length < 2) break;
+    const task = group.findLast((one) => !hasVolume(one));
+    if (task === undefined) continue;
     const target = betterNode(task, loaded, infos, nowMs);
     const there = wanted.filter(({ nodeId }) => nodeId === target).length;
     if (target !== undefined && there < group.length - 1) return { kind: "move", taskId: task.id };

@@ -27,6 +27,8 @@ export function mayRestart(ended: Task, tasksOfSlot: readonly Task[]): boolean {
   const policy = restartPolicyOf(ended.spec);
   const isJob = ended.desiredState === "COMPLETE" || ended.jobIteration !== null;
   const succeeded = observedState(ended) === "COMPLETE";
+  // A task that was stopped to go to another node has not failed, so the policy does not apply.
+  if (ended.moving && !endedByItself(ended) && !shouldRun(ended)) return true;
   if (policy.condition === "RESTART_NONE") return false;
   if (succeeded && (isJob || policy.condition === "RESTART_ON_FAILURE")) return false;
   if (policy.maxAttempts === 0) return true;

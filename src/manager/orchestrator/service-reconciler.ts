@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { isReplicated, isReplicatedJob } from "../../model/service-mode.ts";
+import { isWithItsVolume } from "../../model/volumes/tracking.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { Reconciler } from "../../store/reconcile-loop.ts";
 import type { StoreView } from "../../store/store-view.ts";
@@ -46,7 +47,11 @@ export const serviceReconciler: Reconciler = {
 
 /** The nodes of a view. */
 export function nodesOf(view: StoreView): NodeList {
-  return { get: (nodeId) => view.get("node", nodeId), all: () => view.all("node") };
+  return {
+    get: (nodeId) => view.get("node", nodeId),
+    all: () => view.all("node"),
+    hasVolumeOf: (task) => isWithItsVolume(view, task),
+  };
 }
 
 function* serviceKeysOf(event: StoreEvent, view: StoreView): Iterable<string> {
@@ -64,6 +69,12 @@ function* serviceKeysOf(event: StoreEvent, view: StoreView): Iterable<string> {
       }
       for (const service of view.all("service")) {
         if (!isReplicated(service) && !isReplicatedJob(service)) yield service.id;
+      }
+      return;
+    case "volume":
+      for (const { service } of event.previous?.users ?? []) {
+        const user = view.byName("service", service);
+        if (user !== undefined) yield user.id;
       }
       return;
     default:

@@ -7,6 +7,8 @@ import type { Action } from "./actions.ts";
 /** Access to nodes by id. */
 export interface NodeLookup {
   get(nodeId: string): Node | undefined;
+  /** Whether the task is on the node that has its volume. Without this method, no task is. */
+  hasVolumeOf?(task: Task): boolean;
 }
 
 /** Whether the task has ended and will never run again. */
@@ -48,14 +50,20 @@ export function keepsTasks(node: Node | undefined): node is Node {
   return (
     node !== undefined &&
     node.status?.state !== "DOWN" &&
-    node.description?.shuttingDown !== true &&
+    !isShuttingDown(node) &&
     node.spec?.availability !== "DRAIN"
   );
 }
 
-/** Whether the task's node no longer keeps tasks. */
+/** Whether the task's node no longer keeps it. A drained node keeps a task until its volume moves. */
 export function isOnLostNode(task: Task, nodes: NodeLookup): boolean {
-  return task.nodeId !== "" && !keepsTasks(nodes.get(task.nodeId));
+  if (task.nodeId === "" || keepsTasks(nodes.get(task.nodeId))) return false;
+  const isGone = isOnDownNode(task, nodes) || isShuttingDown(nodes.get(task.nodeId));
+  return isGone || nodes.hasVolumeOf?.(task) !== true;
+}
+
+function isShuttingDown(node: Node | undefined): boolean {
+  return node?.description?.shuttingDown === true;
 }
 
 /** Whether the task's node is down or was removed, so that it cannot report that the task has stopped. */

@@ -4,6 +4,7 @@ import type { SendOrder } from "../../gen/skep/SendOrder.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import type { VolumeOrder } from "../../gen/skep/VolumeOrder.ts";
 import { copiesOn, inventoryOf } from "../../model/volumes/copies.ts";
+import { currentUsersOf } from "../../model/volumes/tracking.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { StoreView } from "../../store/store-view.ts";
 
@@ -22,7 +23,9 @@ export function orderFor(
   const order: VolumeOrder = {
     id,
     name,
-    home: isHome ? { copyId: home.copyId, activate: home.isNew, neededBy: usersOf(volume) } : null,
+    home: isHome
+      ? { copyId: home.copyId, activate: home.isNew, neededBy: currentUsersOf(volume) }
+      : null,
     receive: volume.transfer?.toNodeId === nodeId ? receiveOrder(view, volume) : null,
     send: isHome ? sendOrder(volume) : null,
     setAsideCopyIds: volume.replaced.map(({ copyId }) => copyId).filter((one) => held.has(one)),
@@ -49,16 +52,12 @@ function summaryOf(node: Node | undefined): string {
   return inventory ? [inventory.address, ...inventory.copies.map(({ id }) => id)].join() : "none";
 }
 
-function usersOf({ users }: Volume): string[] {
-  return users.filter(({ isCurrent }) => isCurrent).map(({ service }) => service);
-}
-
 function receiveOrder(view: StoreView, volume: Volume): ReceiveOrder | null {
   const { transfer, home, labels } = volume;
   if (transfer === null || transfer.kind === "TRANSFER_USE") return null;
   const fromNodeId = transfer.kind === "TRANSFER_MOVE" ? (home?.nodeId ?? "") : "";
   // Only a move has a running task to lose, so other transfers do not wait for images.
-  const containers = (fromNodeId === "" ? [] : usersOf(volume)).flatMap(
+  const containers = (fromNodeId === "" ? [] : currentUsersOf(volume)).flatMap(
     (name) => view.byName("service", name)?.spec?.task?.container ?? [],
   );
   return {

@@ -1,5 +1,6 @@
 import { posix } from "node:path";
 import type { Mount } from "../../gen/skep/Mount.ts";
+import { checkPolicy } from "../volumes/volume-policy.ts";
 import { checkInteger, firstDuplicate, invalid, unimplemented } from "./common-checks.ts";
 
 const propagations = ["", "rprivate", "private", "rshared", "shared", "rslave", "slave"];
@@ -58,6 +59,7 @@ function checkVolume(field: string, mount: Mount): void {
   if (name !== "" && !/^[a-zA-Z0-9][a-zA-Z0-9_.-]*$/.test(name)) {
     throw invalid(`${field} source`, "use letters, digits, '_', '.' and '-'");
   }
+  checkPolicy(mount.source || mount.target, mount.volume?.labels ?? {});
   const subpath = mount.volume?.subpath ?? "";
   if (subpath === "") return;
   if (name === "") throw invalid(`${field} volume-subpath`, "name the volume that it is in");

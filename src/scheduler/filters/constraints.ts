@@ -2,11 +2,13 @@ import { isClusterError } from "../../base/errors.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { type Constraint, matchesConstraints, parseConstraint } from "../../model/constraint.ts";
 import { type Filter, nodes } from "./filter.ts";
+import { pinOf } from "./pin.ts";
 
 /** Checks the placement constraints. */
 export const constraintsFilter: Filter = {
   isFixed: true,
-  appliesTo: (task) => (task.spec?.placement?.constraints.length ?? 0) > 0,
+  appliesTo: (task) =>
+    (task.spec?.placement?.constraints.length ?? 0) > 0 && !pinOf(task)?.waivesConstraints,
   check(task) {
     const constraints = read(task);
     if (constraints === undefined) return () => false;

@@ -1,22 +1,28 @@
 import type { Node } from "../../gen/skep/Node.ts";
 import { type Filter, nodes } from "./filter.ts";
+import { pinOf } from "./pin.ts";
 
 /** Checks that the node is up and accepts new tasks. */
 export const readyFilter: Filter = {
   isFixed: true,
   appliesTo: () => true,
-  check: () => (info) => takesTasks(info.node),
+  check: (task) =>
+    pinOf(task)?.waivesAvailability ? (info) => isUp(info.node) : (info) => takesTasks(info.node),
   explain: (count) => `${nodes(count)} not available for new tasks`,
 };
 
-/** Whether the node is up, is not shutting down, is a member, and is neither paused nor drained. */
-export function takesTasks(
-  node: Pick<Node, "status" | "description" | "spec" | "membership">,
-): boolean {
+type NodeFacts = Pick<Node, "status" | "description" | "spec" | "membership">;
+
+/** Whether the node is up, and is neither paused nor drained. */
+export function takesTasks(node: NodeFacts): boolean {
+  return isUp(node) && (node.spec?.availability ?? "ACTIVE") === "ACTIVE";
+}
+
+/** Whether the node is connected, is not shutting down, and is a member. */
+export function isUp(node: NodeFacts): boolean {
   return (
     node.status?.state === "READY_NODE" &&
     node.description?.shuttingDown !== true &&
-    (node.spec?.availability ?? "ACTIVE") === "ACTIVE" &&
     node.membership === "MEMBERSHIP_ACCEPTED"
   );
 }

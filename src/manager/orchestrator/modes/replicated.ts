@@ -21,7 +21,7 @@ export function reconcileReplicated(
 ): Action[] {
   const slots = slotsOf(service, tasks, nodes, numberedSlot);
   const replicas = desiredReplicas(service) ?? 0;
-  const victims = new Set(scaleDownVictims(slots, slots.length - replicas));
+  const victims = new Set(scaleDownVictims(slots, slots.length - replicas, nodes));
   const actions: Action[] = [...victims].flatMap(removeSlot);
 
   const kept = slots.filter((slot) => !victims.has(slot)).sort((a, b) => a.key.slot - b.key.slot);

@@ -1,4 +1,6 @@
+import { namedVolumesOf } from "../../../model/volumes/task-volumes.ts";
 import { isRunning, type Slot } from "../slots.ts";
+import type { NodeLookup } from "../task-facts.ts";
 
 /** The `count` lowest numbers from `first` that are not in `taken`. */
 export function lowestFree(taken: ReadonlySet<number>, count: number, first: number): number[] {
@@ -12,16 +14,37 @@ export function lowestFree(taken: ReadonlySet<number>, count: number, first: num
 /**
  * Chooses the `count` slots to remove when a service is scaled down. Empty slots come first, then those without a node,
  * then those on the nodes with the most tasks of the service. Among those, slots that are not running come first.
+ * Volumes change this: a task that is on the node of the service's volume goes last, and slots that have volumes of
+ * their own go from the highest down, so that each number of replicas always means the same volumes.
  */
-export function scaleDownVictims(slots: readonly Slot[], count: number): Slot[] {
+export function scaleDownVictims(
+  slots: readonly Slot[],
+  count: number,
+  nodes?: NodeLookup,
+): Slot[] {
   if (count <= 0) return [];
+  if (slots.some(hasOwnVolume))
+    return slots.toSorted((a, b) => b.key.slot - a.key.slot).slice(0, count);
+  const isAtHome = (slot: Slot): boolean =>
+    [...slot.clean, ...slot.dirty].some((task) => nodes?.hasVolumeOf?.(task) === true);
   const ordered = [...slots].sort(
     (a, b) => Number(isRunning(b)) - Number(isRunning(a)) || a.key.slot - b.key.slot,
   );
   const copies = new Map<string, number>();
-  const ranked = ordered.map((slot, order) => ({ slot, order, rank: rankOf(slot, copies) }));
+  const ranked = ordered.map((slot, order) => ({
+    slot,
+    order,
+    rank: isAtHome(slot) ? -1 : rankOf(slot, copies),
+  }));
   ranked.sort((a, b) => b.rank - a.rank || b.order - a.order);
   return ranked.slice(0, count).map(({ slot }) => slot);
+}
+
+function hasOwnVolume({ tasks }: Slot): boolean {
+  return tasks
+    .slice(-1)
+    .flatMap(namedVolumesOf)
+    .some(({ isPerSlot }) => isPerSlot);
 }
 
 /** The number of preferred slots on the same node. Slots without a task or node rank highest. */

@@ -27,7 +27,7 @@ describe("a dry run of services", () => {
       more: { removed?: string[]; secrets?: { name: string; data: string }[] } = {},
     ) =>
       dryRun(
-        memory.store.view(),
+        memory.store.begin(),
         {
           services: services.map((spec) => aServiceSpec(spec)),
           removedServiceIds: more.removed ?? [],

@@ -1,0 +1,53 @@
+import { newId } from "../../base/ids.ts";
+import { requireFeature } from "../../model/features/availability.ts";
+import type { Transaction } from "../../store/store-view.ts";
+import { listVolumes } from "../volumes/list-volumes.ts";
+import { noSuchVolume, planPrune, planRemoval } from "../volumes/remove-volumes.ts";
+import { requestMove, requestUse } from "../volumes/requests.ts";
+import { putVolume } from "../volumes/volume-reconciler.ts";
+import type { ControlDeps, ControlMethods } from "./methods.ts";
+import { resolve } from "./resolve.ts";
+
+type VolumeMethods = Pick<
+  ControlMethods,
+  "listVolumes" | "moveVolume" | "useVolume" | "removeVolume" | "pruneVolumes"
+>;
+
+/** Control methods for the volumes of the whole cluster. */
+export function volumeMethods({ store, readBarrier, clock, random }: ControlDeps): VolumeMethods {
+  const context = () => ({ nowMs: clock.now(), newId: () => newId(random) });
+  // A request that turns out to change nothing must have seen the newest state too.
+  async function change<T>(subject: string, make: (tx: Transaction) => T): Promise<T> {
+    await readBarrier();
+    return await store.update((tx) => {
+      requireFeature(tx, "volumes", subject);
+      return make(tx);
+    });
+  }
+  return {
+    async listVolumes({ ref }) {
+      await readBarrier();
+      const volumes = listVolumes(store.view(), ref);
+      if (ref !== "" && volumes.length === 0) throw noSuchVolume(ref);
+      return { volumes };
+    },
+    moveVolume: ({ ref, node }) =>
+      change(`volume ${ref}`, (tx) => requestMove(tx, ref, resolve(tx, "node", node), context())),
+    useVolume: (request) =>
+      change(`volume ${request.ref}`, (tx) =>
+        requestUse(tx, request, resolve(tx, "node", request.node), context()),
+      ),
+    removeVolume: ({ ref, copy }) =>
+      change(`volume ${ref}`, (tx) => {
+        const { volume, copies } = planRemoval(tx, ref, copy);
+        putVolume(tx, volume);
+        return { copies: [...copies] };
+      }),
+    pruneVolumes: ({ all, dryRun }) =>
+      change("volume prune", (tx) => {
+        const removals = planPrune(tx, all);
+        if (!dryRun) for (const { volume } of removals) putVolume(tx, volume);
+        return { copies: removals.flatMap(({ copies }) => copies) };
+      }),
+  };
+}

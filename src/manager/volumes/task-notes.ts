@@ -1,0 +1,23 @@
+import type { Task } from "../../gen/skep/Task.ts";
+import { hasNamedVolumes } from "../../model/volumes/task-volumes.ts";
+import { volumesOfTask } from "../../model/volumes/tracking.ts";
+import type { StoreView } from "../../store/store-view.ts";
+import { isUnassigned } from "../orchestrator/task-facts.ts";
+import { conditionOf } from "./describe-volume.ts";
+import { isLive } from "./users.ts";
+
+/**
+ * Pure: the task as users see it. While its volume moves or cannot, that is its error text, which Docker's clients show
+ * in `service ps` and while they wait for a service. It is not stored, because it changes with the progress.
+ */
+export function withVolumeNote(view: StoreView, task: Task): Task {
+  if (!hasNamedVolumes(task.spec) || task.status === null || !isLive(task)) return task;
+  const volumes = volumesOfTask(view, task);
+  // The scheduler's explanation says more than a note, unless the volume is on its way.
+  const hasReason = isUnassigned(task) && task.status.err !== "";
+  const note = volumes
+    .filter(({ transfer }) => transfer !== null || !hasReason)
+    .map((volume) => conditionOf(view, volume))
+    .find(({ state, note }) => state !== "new" && note !== "")?.note;
+  return note === undefined ? task : { ...task, status: { ...task.status, err: note } };
+}

@@ -1,0 +1,192 @@
+import { isDeepStrictEqual } from "node:util";
+import type { Service } from "../../gen/skep/Service.ts";
+import type { Task } from "../../gen/skep/Task.ts";
+import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
+import type { Volume } from "../../gen/skep/Volume.ts";
+import { desiredReplicas } from "../../model/service-mode.ts";
+import { allows } from "../../model/volumes/allowed-nodes.ts";
+import { hostnameOf } from "../../model/volumes/copies.ts";
+import { namedVolumesOf, ownerOfSlot, type VolumeOwner } from "../../model/volumes/task-volumes.ts";
+import { ownLabelsOf, trackedVolumesOf, volumeOfUser } from "../../model/volumes/tracking.ts";
+import { completeObject } from "../../store/object-codecs.ts";
+import type { StoreView } from "../../store/store-view.ts";
+import { hasEnded, isUnassigned, shouldRun } from "../orchestrator/task-facts.ts";
+
+/** A volume remembers so many services that no longer name it. The oldest is forgotten first. */
+const formerUsersMax = 16;
+
+/** A volume that a service needs. */
+interface Need {
+  /** 0 unless each slot has its own volume. */
+  readonly slot: number;
+  /** The nodes of the live tasks that have it. */
+  readonly nodeIds: Set<string>;
+}
+
+/** Pure: the volumes that change so that they list a service as it is now, and those that it needs and that are new. */
+export function planUsers(view: StoreView, serviceName: string): Volume[] {
+  const found = view.byName("service", serviceName);
+  const service = found?.pendingDelete ? undefined : found;
+  const needs = service === undefined ? new Map<string, Need>() : needsOf(view, service);
+  const changed = new Map<string, Volume>();
+  for (const volume of view.all("volume")) {
+    if (needs.has(volume.name) || !volume.users.some((one) => one.service === serviceName))
+      continue;
+    changed.set(volume.id, released(view, volume, serviceName, service));
+  }
+  for (const [name, need] of needs) {
+    if (service === undefined) break;
+    const before = volumeOfUser(view, serviceName, name);
+    const [runningOn = ""] = need.nodeIds.size === 1 ? need.nodeIds : [];
+    const volume = volumeFor(view, service, name, runningOn);
+    if (before !== undefined && before.id !== volume.id) {
+      changed.set(before.id, without(before, serviceName));
+    }
+    changed.set(volume.id, joined(view, volume, serviceName, need.slot, runningOn));
+  }
+  return [...changed.values()].filter((one) => !isDeepStrictEqual(one, view.get("volume", one.id)));
+}
+
+/**
+ * Pure: the volume that a service gets for a name, which may not be stored yet. A service stays with the one that it has
+ * used. Otherwise it shares an existing one, unless it runs elsewhere or its constraints keep it from the other users.
+ */
+export function volumeFor(
+  view: StoreView,
+  service: Pick<Service, "spec">,
+  name: string,
+  runningOn = "",
+): Volume {
+  const serviceName = service.spec?.annotations?.name ?? "";
+  const own = volumeOfUser(view, serviceName, name);
+  if (own?.users.some((user) => user.service === serviceName && user.hasUsed)) return own;
+  const spec = service.spec?.task ?? null;
+  const volumes = view.volumesNamed(name).toSorted((a, b) => (a.id < b.id ? -1 : 1));
+  const shared =
+    runningOn === ""
+      ? (volumes.find(({ home }) => home !== null && allows(spec, view.get("node", home.nodeId))) ??
+        volumes.find((volume) => mayShare(view, volume, serviceName, spec)))
+      : (volumes.find(({ home }) => home?.nodeId === runningOn) ??
+        volumes.find(({ home, transfer }) => home === null && transfer === null));
+  if (shared !== undefined) return shared;
+  const id = volumes.some((volume) => volume.id === name) ? `${name}@${serviceName}` : name;
+  const ownLabels = ownLabelsOf(view, name);
+  return (
+    view.get("volume", id) ?? completeObject("volume", { id, name, ownLabels, labels: ownLabels })
+  );
+}
+
+// Whether the volume can come to a node that the service is allowed on, without being taken from another service.
+function mayShare(view: StoreView, volume: Volume, name: string, spec: TaskSpec | null): boolean {
+  const others = volume.users.filter(({ service, isCurrent }) => isCurrent && service !== name);
+  const specOf = (service: string) => view.byName("service", service)?.spec?.task;
+  if (volume.home !== null) {
+    const node = view.get("node", volume.home.nodeId);
+    // Nobody knows whether the constraints allow a node that was removed, and the data may come back.
+    if (node === undefined) return true;
+    return !others.some(({ service, hasUsed }) => hasUsed || allows(specOf(service), node));
+  }
+  const nodesOf = (one: TaskSpec | null | undefined) =>
+    [...view.all("node")].filter((node) => allows(one, node));
+  const mine = nodesOf(spec);
+  return others.every(({ service }) => {
+    const theirs = nodesOf(specOf(service));
+    return mine.length === 0 || theirs.length === 0 || theirs.some((node) => mine.includes(node));
+  });
+}
+
+// The volumes of the live tasks, and of the slots that the service has or would get when it is scaled up from 0.
+function needsOf(view: StoreView, service: Service): Map<string, Need> {
+  const name = service.spec?.annotations?.name ?? "";
+  const replicas = desiredReplicas(service);
+  const knownSlots = [...view.all("volume")]
+    .flatMap(({ users }) => users.filter((user) => user.service === name))
+    .map(({ slot }) => slot)
+    .filter((slot) => slot > 0 && (replicas === 0 || slot <= replicas));
+  const planned = [...new Set([1, ...knownSlots])].map((slot) => ownerOfSlot(service, slot));
+  const tasks = view.tasksOfService(service.id).filter(isLive);
+  const nodeIds = new Map<VolumeOwner, string>(
+    tasks.filter((task) => !isUnassigned(task)).map((task) => [task, task.nodeId]),
+  );
+  const needs = new Map<string, Need>();
+  for (const owner of [...tasks, ...planned]) {
+    for (const volume of trackedVolumesOf(view, service, owner)) {
+      const slot = volume.isPerSlot ? owner.slot : 0;
+      const need = needs.get(volume.name) ?? { slot, nodeIds: new Set() };
+      const nodeId = nodeIds.get(owner);
+      if (nodeId !== undefined) need.nodeIds.add(nodeId);
+      needs.set(volume.name, need);
+    }
+  }
+  return needs;
+}
+
+/** Whether the task should run and has not ended. */
+export function isLive(task: Task): boolean {
+  return shouldRun(task) && !hasEnded(task);
+}
+
+// A running task makes its node the home of a volume that has none. That is how an upgrade finds the homes.
+function joined(
+  view: StoreView,
+  volume: Volume,
+  service: string,
+  slot: number,
+  runningOn: string,
+): Volume {
+  const node = volume.transfer === null ? view.get("node", runningOn) : undefined;
+  const home =
+    volume.home ??
+    (node ? { nodeId: node.id, copyId: "", hostname: hostnameOf(node), isNew: false } : null);
+  const before = volume.users.find((user) => user.service === service);
+  const hasUsed = before?.hasUsed === true || home?.nodeId === runningOn;
+  const user = { service, slot, isCurrent: true, hasUsed };
+  if (before !== undefined) {
+    return { ...volume, home, users: volume.users.map((one) => (one === before ? user : one)) };
+  }
+  const forgotten = volume.users.filter(({ isCurrent }) => !isCurrent).slice(0, -formerUsersMax);
+  const users = [...volume.users.filter((one) => !forgotten.includes(one)), user];
+  return { ...volume, home, users };
+}
+
+// A service that now has several replicas, or uses the volume as a cache, writes to other copies too. The home counts as
+// its data only while one of its slots stays there.
+function released(
+  view: StoreView,
+  volume: Volume,
+  name: string,
+  service: Service | undefined,
+): Volume {
+  const names = (task: VolumeOwner): boolean =>
+    namedVolumesOf(task).some((one) => one.name === volume.name);
+  const slot = volume.users.find((user) => user.service === name)?.slot || 1;
+  const owner = service && ownerOfSlot(service, slot);
+  const isUntracked =
+    service !== undefined &&
+    owner !== undefined &&
+    names(owner) &&
+    !trackedVolumesOf(view, service, owner).some((one) => one.name === volume.name);
+  if (isUntracked && !staysOn(view.tasksOfService(service.id), volume.home?.nodeId)) {
+    const rest = without(volume, name);
+    const isForgotten = rest.users.length === 0 && rest.transfer === null;
+    return isForgotten ? { ...rest, home: null, hadHome: false } : rest;
+  }
+  const users = volume.users.map((one) =>
+    one.service === name ? { ...one, isCurrent: false } : one,
+  );
+  return { ...volume, users };
+}
+
+// Whether a slot has had a task on the node, and has no live one elsewhere.
+function staysOn(tasks: readonly Task[], nodeId: string | undefined): boolean {
+  const elsewhere = new Set(
+    tasks
+      .filter((task) => isLive(task) && !isUnassigned(task) && task.nodeId !== nodeId)
+      .map(({ slot }) => slot),
+  );
+  return tasks.some((task) => task.nodeId === nodeId && !elsewhere.has(task.slot));
+}
+
+function without(volume: Volume, service: string): Volume {
+  return { ...volume, users: volume.users.filter((user) => user.service !== service) };
+}

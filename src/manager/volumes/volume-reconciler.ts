@@ -1,0 +1,121 @@
+import { isDeepStrictEqual } from "node:util";
+import type { Service } from "../../gen/skep/Service.ts";
+import type { Volume } from "../../gen/skep/Volume.ts";
+import { isFeatureAvailable } from "../../model/features/availability.ts";
+import { hasNamedVolumes, namedVolumesOf } from "../../model/volumes/task-volumes.ts";
+import type { StoreEvent } from "../../store/objects.ts";
+import type { Decision, Reconciler } from "../../store/reconcile-loop.ts";
+import type { StoreView, Transaction } from "../../store/store-view.ts";
+import { advanceTransfer } from "./advance-transfer.ts";
+import { type GroupPlan, planMove } from "./plan-move.ts";
+import { expiryMsOf, settleVolume } from "./settle-volume.ts";
+import type { TransferContext } from "./start-transfer.ts";
+import { planUsers } from "./users.ts";
+import { groupOf } from "./volume-tasks.ts";
+
+const everything = "all/";
+
+/**
+ * Records which services use which volumes and where those are, and moves them. Keys are "service/NAME", "volume/ID",
+ * and "all/" after a change of a node.
+ */
+export const volumeReconciler: Reconciler = {
+  name: "volumes",
+  keysOf,
+  allKeys: () => [everything],
+  reconcile(view, key, context) {
+    if (key === everything) return { changes: [], alsoDecide: [...keysOfAll(view)] };
+    if (!isFeatureAvailable(view, "volumes")) return { changes: [] };
+    const id = key.slice(key.indexOf("/") + 1);
+    if (key.startsWith("volume/")) return reconcileVolume(view, id, context);
+    return { changes: planUsers(view, id).map((volume) => (tx) => putVolume(tx, volume)) };
+  },
+};
+
+/** Writes a volume, which may be new. */
+export function putVolume(tx: Transaction, volume: Volume): void {
+  if (tx.get("volume", volume.id) === undefined) tx.create("volume", volume);
+  else tx.update("volume", volume);
+}
+
+function reconcileVolume(view: StoreView, id: string, context: TransferContext): Decision {
+  const stored = view.get("volume", id);
+  if (stored === undefined) return { changes: [] };
+  const volume = settleVolume(view, stored, context.nowMs);
+  if (volume === undefined) return { changes: [(tx) => tx.remove("volume", id)] };
+  // The write causes an event, after which the next step is planned.
+  if (!isDeepStrictEqual(volume, stored)) return { changes: [(tx) => tx.update("volume", volume)] };
+  const plan = planGroup(view, stored, context);
+  const changed = plan.volumes.filter((one) => !isDeepStrictEqual(one, view.get("volume", one.id)));
+  const times = [plan.wakeAtMs, ...stored.replaced.map(expiryMsOf)];
+  const wakeAtMs = Math.min(...times.map((ms) => (ms && ms > context.nowMs ? ms : Infinity)));
+  return {
+    changes: changed.length === 0 ? [] : [(tx) => write(tx, changed, plan.stopTaskIds ?? [])],
+    ...(wakeAtMs === Infinity ? {} : { wakeAtMs }),
+  };
+}
+
+function planGroup(view: StoreView, volume: Volume, context: TransferContext): GroupPlan {
+  const { transfer } = volume;
+  if (transfer !== null) {
+    const others = [...view.all("volume")].filter(
+      (one) => one.transfer?.id === transfer.id && one.id !== volume.id,
+    );
+    return advanceTransfer(view, [volume, ...others], transfer, context.nowMs);
+  }
+  if (volume.home === null) return { volumes: [{ ...volume, obstacle: "" }] };
+  const group = groupOf(view, volume);
+  return group.some((one) => one.transfer !== null)
+    ? { volumes: [] }
+    : planMove(view, group, context);
+}
+
+function write(tx: Transaction, volumes: readonly Volume[], stopTaskIds: readonly string[]): void {
+  for (const volume of volumes) tx.update("volume", volume);
+  for (const task of stopTaskIds.flatMap((id) => tx.get("task", id) ?? [])) {
+    tx.update("task", { ...task, desiredState: "SHUTDOWN", moving: true });
+  }
+}
+
+function* keysOf(event: StoreEvent, view: StoreView): Iterable<string> {
+  switch (event.table) {
+    case "node":
+      yield everything;
+      return;
+    case "service": {
+      const specs = [event.object.spec, event.previous?.spec];
+      if (!specs.some((spec) => hasNamedVolumes(spec?.task))) return;
+      // A service that is being removed has another name.
+      const names = specs.flatMap((spec) => spec?.annotations?.name ?? []);
+      for (const name of names) yield `service/${name}`;
+      for (const { id, users } of view.all("volume")) {
+        if (users.some(({ service }) => names.includes(service))) yield `volume/${id}`;
+      }
+      return;
+    }
+    case "task":
+      for (const { name } of namedVolumesOf(event.object)) {
+        yield `service/${event.object.serviceAnnotations?.name ?? ""}`;
+        for (const { id } of view.volumesNamed(name)) yield `volume/${id}`;
+      }
+      return;
+    case "volume":
+      for (const { service } of event.object.users) yield `service/${service}`;
+      for (const { id } of view.volumesNamed(event.object.name)) yield `volume/${id}`;
+      return;
+    default:
+      return;
+  }
+}
+
+function* keysOfAll(view: StoreView): Iterable<string> {
+  const mayUse = ({ spec, previousSpec }: Service): boolean =>
+    hasNamedVolumes(spec?.task) || hasNamedVolumes(previousSpec?.task);
+  for (const service of view.all("service")) {
+    if (mayUse(service)) yield `service/${service.spec?.annotations?.name ?? ""}`;
+  }
+  for (const { id, users } of view.all("volume")) {
+    for (const { service, isCurrent } of users) if (isCurrent) yield `service/${service}`;
+    yield `volume/${id}`;
+  }
+}

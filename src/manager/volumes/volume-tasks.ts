@@ -1,0 +1,71 @@
+import type { Service } from "../../gen/skep/Service.ts";
+import type { Task } from "../../gen/skep/Task.ts";
+import type { Volume } from "../../gen/skep/Volume.ts";
+import type { VolumeUser } from "../../gen/skep/VolumeUser.ts";
+import { mayStillRun } from "../../model/may-still-run.ts";
+import { namedVolumesOf, ownerOfSlot, type VolumeOwner } from "../../model/volumes/task-volumes.ts";
+import { volumesOfTask } from "../../model/volumes/tracking.ts";
+import type { StoreView } from "../../store/store-view.ts";
+import { isUnassigned } from "../orchestrator/task-facts.ts";
+import { isLive } from "./users.ts";
+
+/** A service, or one slot of it, that needs a volume now. */
+export interface Consumer {
+  readonly service: Service;
+  readonly user: VolumeUser;
+  /** Stands for the task that the service would create now. */
+  readonly next: VolumeOwner;
+}
+
+export function consumersOf(view: StoreView, volume: Volume): Consumer[] {
+  return volume.users.flatMap((user) => {
+    const service = user.isCurrent ? view.byName("service", user.service) : undefined;
+    return service ? { service, user, next: ownerOfSlot(service, user.slot || 1) } : [];
+  });
+}
+
+/** The tasks of a consumer, including its history. */
+export function tasksOf(view: StoreView, { service, user }: Consumer): readonly Task[] {
+  return user.slot > 0 ? view.tasksOfSlot(service.id, user.slot) : view.tasksOfService(service.id);
+}
+
+/** The tasks of any service whose containers may be running with the volume's home. */
+export function tasksAtHome(view: StoreView, volume: Volume): Task[] {
+  if (volume.home === null) return [];
+  return tasksNaming(view, volume.home.nodeId, volume.name);
+}
+
+/** The tasks whose containers may be running on a node with its volume of this name. */
+export function tasksNaming(view: StoreView, nodeId: string, name: string): Task[] {
+  return view
+    .tasksOfNode(nodeId)
+    .filter((task) => !isUnassigned(task) && mayStillRun(task) && names(task, name));
+}
+
+export function names(task: VolumeOwner, name: string): boolean {
+  return namedVolumesOf(task).some((one) => one.name === name);
+}
+
+/** The volumes with a home that must be on one node with this one, because tasks mount them together. By id. */
+export function groupOf(view: StoreView, first: Volume): Volume[] {
+  const group = new Map([[first.id, first]]);
+  for (const volume of group.values()) {
+    for (const consumer of consumersOf(view, volume)) {
+      const owners = [consumer.next, ...tasksOf(view, consumer).filter(isLive)];
+      for (const other of owners.flatMap((owner) => volumesOfTask(view, owner))) {
+        if (other.home !== null && !group.has(other.id)) group.set(other.id, other);
+      }
+    }
+  }
+  return [...group.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
+}
+
+/** The consumers of all these volumes, each once. */
+export function consumersOfAll(view: StoreView, volumes: readonly Volume[]): Consumer[] {
+  const found = new Map<string, Consumer>();
+  for (const consumer of volumes.flatMap((volume) => consumersOf(view, volume))) {
+    const key = `${consumer.service.id}/${consumer.next.slot}`;
+    if (found.get(key)?.user.hasUsed !== true) found.set(key, consumer);
+  }
+  return [...found.values()];
+}

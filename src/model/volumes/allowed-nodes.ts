@@ -1,0 +1,9 @@
+import type { Node } from "../../gen/skep/Node.ts";
+import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
+import { matchesConstraints, parseConstraint } from "../constraint.ts";
+
+/** Whether the constraints of a spec allow the node. They allow none that was removed. */
+export function allows(spec: TaskSpec | null | undefined, node: Node | undefined): boolean {
+  const constraints = (spec?.placement?.constraints ?? []).map(parseConstraint);
+  return node !== undefined && matchesConstraints(constraints, node);
+}

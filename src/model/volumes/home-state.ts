@@ -1,0 +1,70 @@
+import type { Node } from "../../gen/skep/Node.ts";
+import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
+import type { Volume } from "../../gen/skep/Volume.ts";
+import type { VolumeCopy } from "../../gen/skep/VolumeCopy.ts";
+import type { VolumeHome } from "../../gen/skep/VolumeHome.ts";
+import { allows } from "./allowed-nodes.ts";
+import { activeCopyOn, copiesOf, type HeldCopy, inventoryOf, isDown } from "./copies.ts";
+import type { VolumeView } from "./volume-view.ts";
+
+/** Whether tasks can use a volume that has a home. */
+export type HomeState =
+  /** `copy` is undefined until the first task has created it, and on a node whose version reports no volumes. */
+  | { readonly kind: "ready"; readonly node: Node; readonly copy: VolumeCopy | undefined }
+  /** The node is down or was removed. */
+  | { readonly kind: "unreachable" }
+  /** The node has yet to put the copy under the volume's name. */
+  | { readonly kind: "activating" }
+  /** The node is up, and does not have the copy. */
+  | { readonly kind: "lost" };
+
+/** What becomes of a volume that has no home. */
+export type Choice =
+  /** There is no data, so the first task may run anywhere. */
+  | { readonly kind: "free"; readonly empty: readonly HeldCopy[] }
+  /** A node has yet to get rid of a copy. */
+  | { readonly kind: "clearing" }
+  | { readonly kind: "only"; readonly held: HeldCopy }
+  /** Only the user can know which copy is the right one. */
+  | { readonly kind: "undecided"; readonly copies: readonly HeldCopy[] };
+
+/** Pure: the state of a volume's home. */
+export function homeStateOf(view: VolumeView, name: string, home: VolumeHome): HomeState {
+  const node = view.get("node", home.nodeId);
+  if (node === undefined || isDown(node) || node.description?.shuttingDown === true) {
+    return { kind: "unreachable" };
+  }
+  const copy = activeCopyOn(node, name);
+  if (home.copyId === "" || copy?.id === home.copyId) return { kind: "ready", node, copy };
+  if (inventoryOf(node) === undefined) {
+    return home.isNew ? { kind: "activating" } : { kind: "ready", node, copy };
+  }
+  const isThere = copiesOf([node], name).some((held) => held.copy.id === home.copyId);
+  return { kind: home.isNew && isThere ? "activating" : "lost" };
+}
+
+/** Pure: which of the existing copies becomes the home. `spec` is that of a task that needs the volume. */
+export function choiceOf(view: VolumeView, volume: Volume, spec: TaskSpec | null): Choice {
+  const nodes = [...view.all("node")];
+  const taken = new Set(view.volumesNamed(volume.name).map(({ home }) => home?.nodeId));
+  const leaving = new Set([...volume.discardedCopyIds, ...volume.replaced.map((r) => r.copyId)]);
+  const active = copiesOf(nodes, volume.name).filter(
+    ({ node, copy }) => copy.state === "COPY_ACTIVE" && !taken.has(node.id),
+  );
+  if (active.some(({ node, copy }) => leaving.has(copy.id) && !isDown(node))) {
+    return { kind: "clearing" };
+  }
+  // A service that may run on one node only has always had that node's copy. A second volume of a name exists because
+  // of constraints, so it never takes a copy from beyond them.
+  const allowed = nodes.filter((node) => allows(spec, node));
+  const isAllowed = ({ node }: HeldCopy): boolean => allowed.includes(node);
+  const staying = active.filter(({ copy }) => !leaving.has(copy.id));
+  const filled = staying.filter(({ copy }) => !copy.isEmpty);
+  const isPinned = allowed.length === 1 && filled.some(isAllowed);
+  const copies = isPinned || volume.id !== volume.name ? filled.filter(isAllowed) : filled;
+  const [held] = copies;
+  if (held === undefined) return { kind: "free", empty: staying.filter(isAllowed) };
+  return copies.length === 1 && !volume.hadHome
+    ? { kind: "only", held }
+    : { kind: "undecided", copies };
+}

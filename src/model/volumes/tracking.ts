@@ -1,0 +1,81 @@
+import type { Service } from "../../gen/skep/Service.ts";
+import type { Task } from "../../gen/skep/Task.ts";
+import type { Volume } from "../../gen/skep/Volume.ts";
+import { policyOf as autoscalingOf } from "../autoscale.ts";
+import { desiredReplicas, isGlobal, isGlobalJob } from "../service-mode.ts";
+import { copiesOf } from "./copies.ts";
+import { type NamedVolume, namedVolumesOf, type VolumeOwner } from "./task-volumes.ts";
+import { policyLabel, policyOf } from "./volume-policy.ts";
+import type { VolumeView } from "./volume-view.ts";
+
+/** Whether the service has at most one task at a time, also under load. */
+export function isSingle(service: Pick<Service, "spec">): boolean {
+  return (autoscalingOf(service.spec)?.max ?? desiredReplicas(service)) <= 1;
+}
+
+/** The volumes of a task whose data matters: those that are neither caches nor kept outside the node. */
+export function dataVolumesOf(
+  view: VolumeView,
+  service: Pick<Service, "spec">,
+  task: VolumeOwner,
+): NamedVolume[] {
+  if (isGlobal(service) || isGlobalJob(service)) return [];
+  return namedVolumesOf(task).filter(({ name, labels }) => {
+    const volume = volumeOfUser(view, service.spec?.annotations?.name ?? "", name);
+    if (volume?.home?.copyId) return policyOf({ ...volume.ownLabels, ...labels }) !== "cache";
+    const copies = copiesOf(view.all("node"), name);
+    if (copies.some(({ copy }) => copy.state === "COPY_EXTERNAL")) return false;
+    return policyOf({ ...ownLabelsOf(view, name), ...labels }) !== "cache";
+  });
+}
+
+/** The volumes of a task that the cluster keeps with it: those that no other task of its service has. */
+export function trackedVolumesOf(
+  view: VolumeView,
+  service: Pick<Service, "spec">,
+  task: VolumeOwner,
+): NamedVolume[] {
+  return dataVolumesOf(view, service, task).filter((one) => one.isPerSlot || isSingle(service));
+}
+
+/** The volume of this name that a service uses or has used. */
+export function volumeOfUser(
+  view: Pick<VolumeView, "volumesNamed">,
+  serviceName: string,
+  name: string,
+): Volume | undefined {
+  return view
+    .volumesNamed(name)
+    .find(({ users }) => users.some(({ service }) => service === serviceName));
+}
+
+/** The records of the volumes that the cluster keeps with a task. */
+export function volumesOfTask(view: VolumeView, task: VolumeOwner): Volume[] {
+  if (namedVolumesOf(task).length === 0) return [];
+  const service = view.get("service", task.serviceId);
+  if (service === undefined || service.pendingDelete) return [];
+  return trackedVolumesOf(view, service, task).flatMap(
+    ({ name }) => volumeOfUser(view, service.spec?.annotations?.name ?? "", name) ?? [],
+  );
+}
+
+/** Whether the task is on the home of a volume that is kept with it. It leaves that node only with the volume. */
+export function isWithItsVolume(view: VolumeView, task: Task): boolean {
+  return volumesOfTask(view, task).some(({ home }) => home?.nodeId === task.nodeId);
+}
+
+/** The labels that the volume was created with on its nodes. A copy that chooses a policy counts first. */
+export function ownLabelsOf(
+  view: Pick<VolumeView, "all">,
+  name: string,
+): Readonly<Record<string, string>> {
+  const labels = copiesOf(view.all("node"), name)
+    .filter(({ copy }) => copy.state === "COPY_ACTIVE")
+    .map(({ copy }) => copy.labels);
+  return labels.find((one) => policyLabel in one) ?? labels[0] ?? {};
+}
+
+/** The names of the services that name the volume now. */
+export function currentUsersOf({ users }: Volume): string[] {
+  return users.filter(({ isCurrent }) => isCurrent).map(({ service }) => service);
+}

@@ -1,0 +1,37 @@
+import type { Volume } from "../../gen/skep/Volume.ts";
+import { type HeldCopy, hostnameOf } from "./copies.ts";
+import type { VolumeView } from "./volume-view.ts";
+
+// The sentences that tell users why a task waits for its volume, and what they can do.
+
+/** For a home that is down or was removed. */
+export function unreachableNote(view: VolumeView, volume: Volume): string {
+  const isRemoved = view.get("node", volume.home?.nodeId ?? "") === undefined;
+  const [state, remedy] = isRemoved
+    ? ["was removed", "let that host join again"]
+    : ["is down", "bring the node back"];
+  return `${whereIs(volume)}, which ${state}: ${remedy}, ${otherCopyWays(volume)}`;
+}
+
+/** For a home whose node no longer has the copy. */
+export function lostNote(volume: Volume): string {
+  const start = `volume ${volume.id} is missing on node ${volume.home?.hostname}`;
+  return `${start}: check the node's disk, ${otherCopyWays(volume)}`;
+}
+
+/** For a volume without a home whose copies may differ. */
+export function undecidedNote({ id }: Volume, copies: readonly HeldCopy[]): string {
+  const names = copies.slice(0, 5).map(({ node }) => hostnameOf(node));
+  const where = `${names.join(", ")}${copies.length > names.length ? " and others" : ""}`;
+  const what = copies.length === 1 ? "was removed, but an older copy is" : "has different copies";
+  return `volume ${id} ${what} on ${where}: choose with "skep volume use ${id} NODE", or add --empty for a new one`;
+}
+
+/** The start of a sentence about a volume with a home. */
+export function whereIs({ id, home }: Volume): string {
+  return `volume ${id} is on node ${home?.hostname}`;
+}
+
+function otherCopyWays({ id }: Volume): string {
+  return `restore a backup with "skep volume restore ${id}", or take an older or empty copy with "skep volume use ${id} NODE [--empty]"`;
+}

@@ -1,0 +1,14 @@
+import type { Node } from "../../gen/skep/Node.ts";
+import type { Service } from "../../gen/skep/Service.ts";
+import type { Task } from "../../gen/skep/Task.ts";
+import type { Volume } from "../../gen/skep/Volume.ts";
+import type { FeatureView } from "../features/availability.ts";
+
+/** The part of the store that decides where volumes are. */
+export interface VolumeView extends FeatureView {
+  get(table: "node", id: string): Node | undefined;
+  get(table: "service", id: string): Service | undefined;
+  tasksOfNode(nodeId: string): readonly Task[];
+  tasksOfSlot(serviceId: string, slot: number): readonly Task[];
+  volumesNamed(name: string): readonly Volume[];
+}

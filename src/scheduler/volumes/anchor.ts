@@ -1,0 +1,121 @@
+import { isDeepStrictEqual } from "node:util";
+import type { Task } from "../../gen/skep/Task.ts";
+import type { Volume } from "../../gen/skep/Volume.ts";
+import { isFeatureAvailable } from "../../model/features/availability.ts";
+import { mayStillRun } from "../../model/may-still-run.ts";
+import { atLeast } from "../../model/task-state.ts";
+import { timestampMs } from "../../model/time.ts";
+import { choiceOf, homeStateOf } from "../../model/volumes/home-state.ts";
+import { namedVolumesOf } from "../../model/volumes/task-volumes.ts";
+import { dataVolumesOf, trackedVolumesOf, volumesOfTask } from "../../model/volumes/tracking.ts";
+import {
+  lostNote,
+  undecidedNote,
+  unreachableNote,
+  whereIs,
+} from "../../model/volumes/volume-notes.ts";
+import type { VolumeView } from "../../model/volumes/volume-view.ts";
+import type { Pin } from "../filters/pin.ts";
+
+/** What a task's volumes say about its node. */
+export type Anchor =
+  /** Any node will do, but `preferred` is tried first unless it is "". */
+  | { readonly kind: "free"; readonly preferred: string }
+  | { readonly kind: "home"; readonly pin: Pin; readonly volume: Volume }
+  /** The explanation is "" for a wait that soon ends by itself. */
+  | { readonly kind: "wait"; readonly explanation: string };
+
+const briefWait: Anchor = { kind: "wait", explanation: "" };
+
+/** Pure: where the volumes of a task let it run now. */
+export function anchorOf(view: VolumeView, task: Task): Anchor {
+  const service = view.get("service", task.serviceId);
+  if (service === undefined || dataVolumesOf(view, service, task).length === 0) {
+    return { kind: "free", preferred: "" };
+  }
+  const last = lastPlaced(view, task);
+  const preferred = last === undefined || last.moving ? "" : last.nodeId;
+  const tracked = trackedVolumesOf(view, service, task);
+  if (tracked.length === 0 || !isFeatureAvailable(view, "volumes")) {
+    return { kind: "free", preferred };
+  }
+  const volumes = volumesOfTask(view, task);
+  if (volumes.length < tracked.length) return briefWait; // The volume loop has yet to record one.
+  const anchors = volumes.map((volume) => anchorAt(view, volume, task, last));
+  const waits = anchors.filter((anchor) => anchor.kind === "wait");
+  const wait = waits.find(({ explanation }) => explanation !== "") ?? waits[0];
+  if (wait !== undefined) return wait;
+  const [home, ...others] = anchors.filter((anchor) => anchor.kind === "home");
+  if (home === undefined) {
+    const withCopy = anchors.find((anchor) => anchor.kind === "free" && anchor.preferred !== "");
+    return withCopy ?? { kind: "free", preferred };
+  }
+  const apart = others.find(({ pin }) => pin.nodeId !== home.pin.nodeId);
+  if (apart !== undefined) {
+    const both = `${whereIs(home.volume)}, and ${whereIs(apart.volume)}`;
+    const obstacle = home.volume.obstacle || apart.volume.obstacle;
+    return {
+      kind: "wait",
+      explanation: `${both}: ${obstacle || "they are being brought together"}`,
+    };
+  }
+  // A task with desired state READY waits for its slot's old task anyway, and can be prepared meanwhile.
+  const isEarly = task.desiredState !== "READY" && hasStoppingWriter(view, home.pin.nodeId, task);
+  return isEarly ? briefWait : home;
+}
+
+function anchorAt(view: VolumeView, volume: Volume, task: Task, last: Task | undefined): Anchor {
+  const { home, transfer } = volume;
+  if (transfer?.stage === "STAGE_FINAL") return briefWait;
+  if (home === null) {
+    if (transfer !== null) return briefWait;
+    const choice = choiceOf(view, volume, task.spec);
+    if (choice.kind === "undecided") {
+      return { kind: "wait", explanation: undecidedNote(volume, choice.copies) };
+    }
+    if (choice.kind !== "free") return briefWait;
+    return {
+      kind: "free",
+      preferred: choice.empty.length === 1 ? (choice.empty[0]?.node.id ?? "") : "",
+    };
+  }
+  switch (homeStateOf(view, volume.name, home).kind) {
+    case "unreachable":
+      return { kind: "wait", explanation: unreachableNote(view, volume) };
+    case "lost":
+      return { kind: "wait", explanation: lostNote(volume) };
+    case "activating":
+      return briefWait;
+    case "ready": {
+      const isReplacement = last?.nodeId === home.nodeId;
+      const constraints = [last, task].map((one) => one?.spec?.placement?.constraints ?? []);
+      const pin = {
+        nodeId: home.nodeId,
+        waivesAvailability: isReplacement,
+        waivesConstraints: isReplacement && isDeepStrictEqual(constraints[0], constraints[1]),
+      };
+      return { kind: "home", pin, volume };
+    }
+  }
+}
+
+/** The newest other task of the slot that got a node. */
+function lastPlaced(view: VolumeView, task: Task): Task | undefined {
+  const createdMs = (one: Task): number => timestampMs(one.meta?.createdAt);
+  return view
+    .tasksOfSlot(task.serviceId, task.slot)
+    .filter((one) => one.id !== task.id && atLeast(one.status?.state ?? "NEW", "ASSIGNED"))
+    .sort((a, b) => createdMs(a) - createdMs(b) || (a.id < b.id ? -1 : 1))
+    .at(-1);
+}
+
+function hasStoppingWriter(view: VolumeView, nodeId: string, task: Task): boolean {
+  const written = (one: Task): string[] =>
+    namedVolumesOf(one).flatMap(({ name, isWritable }) => (isWritable ? name : []));
+  const names = written(task);
+  return view
+    .tasksOfNode(nodeId)
+    .filter((one) => atLeast(one.desiredState, "SHUTDOWN") && mayStillRun(one))
+    .filter((one) => atLeast(one.status?.state ?? "NEW", "ASSIGNED"))
+    .some((one) => written(one).some((name) => names.includes(name)));
+}

@@ -1,0 +1,84 @@
+import type { Task } from "../../gen/skep/Task.ts";
+import type { Volume } from "../../gen/skep/Volume.ts";
+import { hasClaim } from "../../model/claim.ts";
+import { whereIs } from "../../model/volumes/volume-notes.ts";
+import type { VolumeView } from "../../model/volumes/volume-view.ts";
+import type { Pin, PinnedTask } from "../filters/pin.ts";
+import { groupKeyOf } from "../node-info.ts";
+import type { Placements, SchedulingPass } from "../scheduling-pass.ts";
+import { keepsFailing } from "../spread.ts";
+import { anchorOf } from "./anchor.ts";
+
+/** Places tasks. It yields results, and undefined where it may be paused. */
+export type PlaceSteps = (batch: readonly Task[]) => Generator<Placements | undefined>;
+
+/** Places tasks that may have named volumes, one by one. `place` is what places all other tasks. */
+export function* placeWithVolumes(
+  view: () => VolumeView,
+  pass: SchedulingPass,
+  batch: readonly Task[],
+  place: PlaceSteps,
+): Generator<Placements | undefined> {
+  const free: Task[] = [];
+  for (const task of batch) {
+    const anchor = anchorOf(view(), task);
+    if (anchor.kind === "wait") {
+      const { explanation } = anchor;
+      // A claim outlasts a brief wait.
+      const kept = { taskId: task.id, nodeId: task.nodeId, generic: task.assignedGenericResources };
+      const claim = explanation === "" && hasClaim(task) ? { claim: kept } : {};
+      yield { assignments: [], unplaced: [{ taskId: task.id, explanation, ...claim }] };
+    } else if (anchor.kind === "home") {
+      yield explained(yield* placeAt(task, anchor.pin, place), anchor.volume);
+    } else {
+      const placed = yield* placeAtPreferred(pass, task, anchor.preferred, place);
+      if (placed === undefined) free.push(task);
+      yield placed;
+    }
+  }
+  if (free.length > 0) yield* place(free);
+}
+
+function* placeAtPreferred(
+  pass: SchedulingPass,
+  task: Task,
+  nodeId: string,
+  place: PlaceSteps,
+): Generator<undefined, Placements | undefined> {
+  const load = task.nodeId === "" ? pass.loadOf(nodeId) : undefined;
+  if (load === undefined || keepsFailing(load, groupKeyOf(task), pass.nowMs)) return undefined;
+  const direct = pass.placePreassigned({ ...task, nodeId });
+  if (direct.assignments.length > 0) return direct;
+  // Only a task whose predecessor stops first anyway may wait for that one's place.
+  if (task.desiredState !== "READY") return undefined;
+  const pin = { nodeId, waivesAvailability: false, waivesConstraints: false };
+  const placed = yield* placeAt(task, pin, place);
+  return placed.unplaced.every(({ claim }) => claim !== undefined) ? placed : undefined;
+}
+
+function* placeAt(task: Task, pin: Pin, place: PlaceSteps): Generator<undefined, Placements> {
+  const pinned: PinnedTask = { ...task, pin };
+  const results: Placements[] = [];
+  for (const placed of place([pinned])) {
+    if (placed === undefined) yield;
+    else results.push(placed);
+  }
+  return {
+    assignments: results.flatMap(({ assignments }) => assignments),
+    unplaced: results.flatMap(({ unplaced }) => unplaced),
+  };
+}
+
+function explained({ assignments, unplaced }: Placements, volume: Volume): Placements {
+  const remedy =
+    volume.obstacle ||
+    `change that node or the service, or use "skep volume move ${volume.id} NODE"`;
+  return {
+    assignments,
+    unplaced: unplaced.map((one) =>
+      one.claim === undefined
+        ? { ...one, explanation: `${whereIs(volume)}: ${one.explanation}; ${remedy}` }
+        : one,
+    ),
+  };
+}
