@@ -96,6 +96,28 @@ describe("builds", function () {
     assert.notEqual(again.id, first.id);
   });
 
+  it("takes no setting from its cache when a build argument or its default has changed", async () => {
+    const settings = ['ENV A="$V"', "LABEL a=$V", 'VOLUME ["/$V"]', "EXPOSE $V", "USER $V"];
+    const format =
+      "{{with .Config}}{{.Env}} {{.Labels}} {{.Volumes}} {{.ExposedPorts}} {{.User}}{{end}}";
+    const ids: string[] = [];
+    for (const [declared, given, value] of [
+      ["ARG V=1", {}, 1],
+      ["ARG V=1", { V: "2" }, 2],
+      ["ARG V=3", {}, 3],
+      ["ARG V=1", {}, 1],
+    ] as const) {
+      const query = { buildargs: JSON.stringify(given) };
+      const { id } = await built([from, declared, ...settings], { query });
+      const want = `A=${value}] map[a:${value}] map[/${value}:{}] map[${value}/tcp:{}] ${value}\n`;
+      const shown = await docker(daemon, "inspect", "-f", format, id);
+      assert.equal(shown.slice(-want.length), want);
+      assert.match(await docker(daemon, "history", "--no-trunc", id), /ENV A="\$V" /);
+      ids.push(id);
+    }
+    assert.equal(ids[3], ids[0]);
+  });
+
   it("repeats a step when a stage that it mounts changes", async () => {
     for (const word of ["one", "two"]) {
       const lines = [from, `RUN echo ${word} > /x`, from, "RUN --mount=from=0,target=/s cat /s/x"];

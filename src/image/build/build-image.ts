@@ -12,6 +12,7 @@ import { BuildOutput } from "./buildah/build-output.ts";
 import { type Exchange, type GivenImage, giveImage } from "./buildah/give-image.ts";
 import { runtimeWrapper } from "./buildah/runtime-wrapper.ts";
 import { takeImage } from "./buildah/take-image.ts";
+import { argumentKeys } from "./dockerfile/argument-keys.ts";
 import { checkSyntax, isAtLeast } from "./dockerfile/check-syntax.ts";
 import { parseDockerfile } from "./dockerfile/instructions.ts";
 import { planStages, type Source, type Step } from "./dockerfile/plan-stages.ts";
@@ -63,7 +64,13 @@ export async function buildImage(
     : await digestMounts(plan, context, inputs);
   const workingDirs = ofBases(({ original }) => original.config.workingDir);
   const files = {
-    Dockerfile: rewriteDockerfile(plan, { ...dockerfile, imageIds, workingDirs, mountDigests }),
+    Dockerfile: rewriteDockerfile(plan, {
+      ...dockerfile,
+      imageIds,
+      workingDirs,
+      mountDigests,
+      argumentKeys: argumentKeys(plan, { ...predefined, ...request.buildArgs }),
+    }),
     ignore: (await context.text(".dockerignore")) ?? "",
     runtime: runtimeWrapper(deps.remapCommand),
     hosts: network.hosts,

@@ -1,5 +1,6 @@
 import { posix } from "node:path";
 import { must } from "../../../base/assert.ts";
+import { argumentKeyPattern, withArgumentKey } from "./argument-keys.ts";
 import { instructionText } from "./instructions.ts";
 import { type BuildPlan, type Source, type Stage, type Step, sourceFlag } from "./plan-stages.ts";
 
@@ -14,6 +15,8 @@ export interface Rewriting {
   readonly workingDirs: ReadonlyMap<Source, string>;
   /** For steps that mount files: a digest that changes with these files. */
   readonly mountDigests: ReadonlyMap<Step, string>;
+  /** For steps that may use build arguments: a key that changes with them. */
+  readonly argumentKeys: ReadonlyMap<Step, string>;
 }
 
 /**
@@ -35,18 +38,19 @@ export function rewriteDockerfile(plan: BuildPlan, rewriting: Rewriting): string
   return `${lines.join("\n")}\n`;
 }
 
-/** Pure: removes from a text of buildah what `rewriteDockerfile` has added to mounts. */
+/** Pure: removes from a text of buildah what `rewriteDockerfile` has added to mounts and operands. */
 export function asWritten(text: string): string {
   return text
     .replaceAll(`${mountPrefix}/`, "")
-    .replace(/ --mount=type=secret,id=context-[0-9a-f]{64}/, "");
+    .replace(/ --mount=type=secret,id=context-[0-9a-f]{64}/, "")
+    .replace(argumentKeyPattern, "");
 }
 
 function rewriteStep(
   step: Step,
   stage: Stage,
   workingDir: string,
-  { imageIds, mountDigests }: Rewriting,
+  { imageIds, mountDigests, argumentKeys }: Rewriting,
 ): string {
   if (step.isAdded) return instructionText(step);
   const resolve = (written: string): string => {
@@ -68,7 +72,10 @@ function rewriteStep(
   // nothing, but its id is a part of the cache key.
   const digest = mountDigests.get(step);
   if (digest !== undefined) flags.push(`--mount=type=secret,id=context-${digest}`);
-  return instructionText({ ...step, flags });
+  // Buildah 1.28 takes `ENV A=$B` from its cache although the argument B has changed.
+  const key = argumentKeys.get(step);
+  const operands = key === undefined ? step.operands : withArgumentKey(step.operands, key);
+  return instructionText({ ...step, flags, operands });
 }
 
 // Buildah 1.28 needs the type as the first option, and an absolute target.

@@ -63,6 +63,7 @@ describe("the Dockerfile that buildah gets", () => {
         imageIds,
         workingDirs: new Map(),
         mountDigests: new Map(),
+        argumentKeys: new Map(),
       };
       assert.equal(rewriteDockerfile(planned, rewriting), `# escape=\\\n${want}\n`);
     });
