@@ -4,6 +4,8 @@ import type { Node } from "../../gen/skep/Node.ts";
 import { clusterSettingsOf } from "../../model/defaults.ts";
 import { timestampMs, toTimestamp } from "../../model/time.ts";
 import { validateNodeSpec } from "../../model/validate/node.ts";
+import { copiesOf, hostnameOf } from "../../model/volumes/copies.ts";
+import { currentUsersOf } from "../../model/volumes/tracking.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { allEndedMs } from "../ca/ca-state.ts";
 import { checkPromotion } from "../features/manager-role.ts";
@@ -45,6 +47,7 @@ export function nodeMethods({ store, readBarrier, clock }: ControlDeps): NodeMet
       await store.update((tx) => {
         const node = resolve(tx, "node", ref);
         checkRemoval(node, force);
+        if (!force) checkVolumes(tx, node);
         const cluster = tx.cluster();
         if (cluster !== undefined) tx.update("cluster", blacklist(cluster, node, clock.now()));
         tx.remove("node", node.id);
@@ -93,6 +96,25 @@ function checkRemoval(node: Node, force: boolean): void {
       `node ${node.id} is not down and can't be removed`,
     );
   }
+}
+
+/** Throws FAILED_PRECONDITION if the node has the only valid copy of a volume that a service names. */
+function checkVolumes(view: StoreView, node: Node): void {
+  // A host that has joined again reports the same copies under its new node id.
+  const others = [...view.all("node")].filter(({ id }) => id !== node.id);
+  const needed = [...view.all("volume")].filter(
+    (volume) =>
+      volume.home?.nodeId === node.id &&
+      currentUsersOf(volume).length > 0 &&
+      !copiesOf(others, volume.name).some(({ copy }) => copy.id === volume.home?.copyId),
+  );
+  const [first] = needed;
+  if (first === undefined) return;
+  const more = needed.length > 1 ? `, and of ${needed.length - 1} more` : "";
+  throw new ClusterError(
+    "FAILED_PRECONDITION",
+    `node ${hostnameOf(node)} has the only valid copy of volume ${first.id}, which service ${currentUsersOf(first)[0]} names${more}: bring the node back or let its host join again, and drain it; or restore a backup with "skep volume restore ${first.id}"; with --force the node is removed, and the service waits for its data`,
+  );
 }
 
 /** Blocks the node's certificates, and deletes entries for certificates that have expired. */
