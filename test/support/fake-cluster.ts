@@ -170,6 +170,13 @@ export class FakeCluster implements ClusterApi {
     warnings: [],
   });
 
+  readonly listVolumes: ClusterApi["listVolumes"] = async ({ ref }) =>
+    ref ? noVolume({ ref }) : { volumes: [] };
+  readonly moveVolume: ClusterApi["moveVolume"] = noVolume;
+  readonly useVolume: ClusterApi["useVolume"] = noVolume;
+  readonly removeVolume: ClusterApi["removeVolume"] = noVolume;
+  readonly pruneVolumes: ClusterApi["pruneVolumes"] = async () => ({ copies: [] });
+
   readonly dryRun: ClusterApi["dryRun"] = async ({ services }) => ({
     services: (services ?? []).map(({ annotations }) => ({
       name: annotations?.name ?? "",
@@ -372,6 +379,10 @@ export class FakeCluster implements ClusterApi {
       queue.push({ action, object, id, attributes: { name }, time });
     }
   }
+}
+
+async function noVolume({ ref }: { readonly ref?: string }): Promise<never> {
+  throw new ClusterError("NOT_FOUND", `no node has a volume ${ref}`);
 }
 
 function nameOf(object: Stored): string {

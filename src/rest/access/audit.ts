@@ -28,7 +28,7 @@ type Subject = Pick<AuditEntry, "name" | "image" | "replicas">;
 
 /** Other parameters, such as the arguments of a build, may hold secrets. */
 const shownParameter =
-  /^(name|fromImage|repo|tag|t|container|path|signal|force|rollback|rotate\w+)$/;
+  /^(name|fromImage|repo|tag|t|container|path|signal|force|rollback|node|copy|empty|all|dryRun|rotate\w+)$/;
 const changesNothing = /\/(resize|wait|dry-run|json)$/;
 const lookupMaxMs = 1000;
 

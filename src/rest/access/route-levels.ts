@@ -30,6 +30,8 @@ const table: readonly (readonly [Level, ByMethod])[] = [
           "/tasks/{id}/logs",
           "/services/{id}/metrics",
           "/tasks/{id}/metrics",
+          "/swarm/volumes",
+          "/swarm/volumes/{name}",
         ],
         ...[...stackObjects, "/tasks", "/nodes"].flatMap((list) => [list, `${list}/{id}`]),
       ],
@@ -54,8 +56,9 @@ const table: readonly (readonly [Level, ByMethod])[] = [
         ...["/auth", "/secrets/{id}/update", "/configs/{id}/update"],
         ...stackObjects.map((list) => `${list}/create`),
         ...below("/services", "dry-run {id}/update {id}/rebalance {id}/pause {id}/resume"),
+        ...below("/swarm/volumes/{name}", "move use"),
       ],
-      DELETE: stackObjects.map((list) => `${list}/{id}`),
+      DELETE: [...stackObjects.map((list) => `${list}/{id}`), "/swarm/volumes/{name}"],
     },
   ],
   [
@@ -78,6 +81,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
         ...below("/exec/{id}", "start resize"),
         ...below("/images", "create load prune {name*}/tag {name*}/push"),
         ...below("/volumes", "create prune"),
+        "/swarm/volumes/prune",
       ],
       DELETE: [
         "/nodes/{id}",

@@ -36,6 +36,11 @@ type ControlMethod =
   | "GetMetrics"
   | "GetMetricsHistory"
   | "DryRun"
+  | "ListVolumes"
+  | "MoveVolume"
+  | "UseVolume"
+  | "RemoveVolume"
+  | "PruneVolumes"
   | "RebalanceService";
 
 type UnaryCalls = {

@@ -1,5 +1,6 @@
 import type { Route } from "../http/request.ts";
 import { accessRoutes } from "./access.ts";
+import { clusterVolumeRoutes } from "./cluster-volumes.ts";
 import { containerArchiveRoutes } from "./containers/container-archive.ts";
 import { containerRoutes } from "./containers/containers.ts";
 import { execRoutes } from "./containers/exec.ts";
@@ -42,4 +43,5 @@ export const allRoutes: readonly Route[] = [
   ...containerArchiveRoutes,
   ...execRoutes,
   ...volumeRoutes,
+  ...clusterVolumeRoutes,
 ];

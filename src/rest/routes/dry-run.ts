@@ -26,7 +26,8 @@ async function dryRun(request: RestRequest, { backend }: RestContext): Promise<R
   return ok(answer);
 }
 
-function serviceJson({ name, tasks, unplaced, refusal }: DryRunService): DryRunServiceJson {
+function serviceJson(service: DryRunService): DryRunServiceJson {
+  const { name, tasks, unplaced, refusal, warnings, volumeNotes } = service;
   return {
     Name: name,
     Tasks: tasks.map(({ slot, nodeId, hostname, kept }) => ({
@@ -40,5 +41,7 @@ function serviceJson({ name, tasks, unplaced, refusal }: DryRunService): DryRunS
       Explanation: explanation,
     })),
     Refusal: refusal,
+    Warnings: warnings,
+    VolumeNotes: volumeNotes,
   };
 }

@@ -31,6 +31,10 @@ export class Deployer {
     return this.deploys(stackOf(spec));
   }
 
+  has(needs: readonly Need[]): boolean {
+    return needs.every(({ right }) => this.#rights.has(right));
+  }
+
   /** Throws a Refusal for the first right that the user lacks. */
   require(needs: Iterable<Need>): void {
     for (const need of needs) if (!this.#rights.has(need.right)) throw lacks(this.user, need);

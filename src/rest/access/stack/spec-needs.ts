@@ -86,6 +86,10 @@ function* mountNeeds(mount: Mount, spec: ServiceSpec, names: StackNames): Iterab
   if (volume?.labels[stackLabel] !== undefined) {
     yield admin(`define the volume ${source} in the stack ${stack}; declare it as external`);
   }
+  // The labels of any mount decide how the cluster keeps the volume, also for its owner.
+  for (const key of Object.keys(volume?.labels ?? {})) {
+    if (key.startsWith("skep.")) yield admin(`set the label ${key} of the volume ${source}`);
+  }
 }
 
 function* labelNeeds(objects: string, labels: Readonly<Record<string, string>>): Iterable<Need> {

@@ -2,6 +2,7 @@ import type { Backend } from "../../backend.ts";
 import { lacks } from "../refusal.ts";
 import type { Deployer } from "./deployer.ts";
 import { stackReads } from "./stack-reads.ts";
+import { stackVolumes } from "./stack-volumes.ts";
 import { stackWrites } from "./stack-writes.ts";
 
 /**
@@ -47,7 +48,11 @@ export function stackBackend({ cluster, node }: Backend, deployer: Deployer): Ba
       manageNode,
     ),
   };
-  const calls = { ...stackReads(cluster, deployer), ...stackWrites(cluster, deployer) };
+  const calls = {
+    ...stackReads(cluster, deployer),
+    ...stackWrites(cluster, deployer),
+    ...stackVolumes(cluster, deployer),
+  };
   return {
     cluster: only(cluster, calls, "manage the cluster"),
     node: only(node, local, manageNode),

@@ -24,7 +24,7 @@ export class StackNames {
     if (!name.startsWith(`${stack}_`)) {
       yield { right: "admin", action: `${action}; begin the name with ${stack}_` };
     }
-    for (const owner of this.#owners(name)) yield { right: `deploy=${owner}`, action };
+    for (const owner of this.owners(name)) yield { right: `deploy=${owner}`, action };
   }
 
   /** Whether an alias would answer for the name of somebody else's service. */
@@ -36,10 +36,10 @@ export class StackNames {
     return this.#foreignServices.some((spec) => nameOf(spec).toLowerCase() === name);
   }
 
-  /** Volumes exist only on nodes, so the name decides, and the mounts of other stacks. */
+  /** A volume may not exist yet, so the name decides, and the mounts of other stacks. */
   ownsVolume(mount: Mount, service: ServiceSpec): boolean {
     const wanted = volumeNames(mount, service);
-    const owners = this.#owners(wanted.start);
+    const owners = this.owners(wanted.start);
     // The cluster ignores the case of names, but the nodes' volumes do not.
     if (!owners.some((stack) => wanted.start.startsWith(`${stack}_`))) return false;
     const reached = this.#stacks.filter(
@@ -56,8 +56,8 @@ export class StackNames {
     );
   }
 
-  // The longest stack with which the name begins. There are several if they differ only in case.
-  #owners(name: string): string[] {
+  /** The longest stack with which the name begins. There are several if they differ only in case. */
+  owners(name: string): string[] {
     const fitting = this.#stacks.filter((stack) =>
       name.toLowerCase().startsWith(`${stack.toLowerCase()}_`),
     );

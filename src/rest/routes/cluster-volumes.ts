@@ -1,0 +1,106 @@
+import {
+  type Filters,
+  filterFlag,
+  filterList,
+  matchesLabels,
+  parseFilters,
+} from "../http/filters.ts";
+import { badRequest } from "../http/http-error.ts";
+import { filterByPatterns, matchesPattern } from "../http/patterns.ts";
+import { queryFlag } from "../http/query.ts";
+import { ok, type Reply } from "../http/reply.ts";
+import { param, type RestContext, type RestRequest, type Route } from "../http/request.ts";
+import {
+  clusterVolumeJson,
+  removedCopiesJson,
+  transferStartedJson,
+} from "../translate/cluster/volume.ts";
+import { type ClusterVolumeJson, volumePolicies, volumeStates } from "../wire/cluster-volume.ts";
+import { volumeCall } from "./volume-call.ts";
+
+/** The volumes of all nodes, which are not part of Docker's API. */
+export const clusterVolumeRoutes: readonly Route[] = [
+  { method: "GET", pattern: "/swarm/volumes", handler: list, cluster: true },
+  { method: "POST", pattern: "/swarm/volumes/prune", handler: prune, cluster: true },
+  { method: "GET", pattern: "/swarm/volumes/{name}", handler: inspect, cluster: true },
+  { method: "DELETE", pattern: "/swarm/volumes/{name}", handler: remove, cluster: true },
+  { method: "POST", pattern: "/swarm/volumes/{name}/move", handler: move, cluster: true },
+  { method: "POST", pattern: "/swarm/volumes/{name}/use", handler: use, cluster: true },
+];
+
+const filterNames = ["name", "label", "node", "service", "state", "policy", "dangling"];
+
+async function list({ query }: RestRequest, { backend }: RestContext): Promise<Reply> {
+  const filters = parseFilters(query, filterNames);
+  const matches = matcherOf(filters);
+  const { volumes } = await volumeCall(backend.cluster.listVolumes({ ref: "" }));
+  return ok(filterByPatterns(volumes.map(clusterVolumeJson), filterList(filters, "name"), matches));
+}
+
+// The answer is a list, because several nodes may each have their own volume of this name.
+async function inspect(request: RestRequest, { backend }: RestContext): Promise<Reply> {
+  const call = backend.cluster.listVolumes({ ref: param(request, "name") });
+  return ok((await volumeCall(call)).volumes.map(clusterVolumeJson));
+}
+
+async function move(request: RestRequest, { backend }: RestContext): Promise<Reply> {
+  const call = backend.cluster.moveVolume({ ref: param(request, "name"), node: nodeOf(request) });
+  return ok(transferStartedJson(await volumeCall(call)));
+}
+
+async function use(request: RestRequest, { backend }: RestContext): Promise<Reply> {
+  const call = backend.cluster.useVolume({
+    ref: param(request, "name"),
+    node: nodeOf(request),
+    copy: copyOf(request),
+    empty: queryFlag(request.query, "empty"),
+  });
+  return ok(transferStartedJson(await volumeCall(call)));
+}
+
+async function remove(request: RestRequest, { backend }: RestContext): Promise<Reply> {
+  const call = backend.cluster.removeVolume({ ref: param(request, "name"), copy: copyOf(request) });
+  return ok(removedCopiesJson(await volumeCall(call)));
+}
+
+async function prune({ query }: RestRequest, { backend }: RestContext): Promise<Reply> {
+  const call = backend.cluster.pruneVolumes({
+    all: queryFlag(query, "all"),
+    dryRun: queryFlag(query, "dryRun"),
+  });
+  return ok(removedCopiesJson(await volumeCall(call)));
+}
+
+function nodeOf({ query }: RestRequest): string {
+  const node = query.get("node") ?? "";
+  if (node === "") throw badRequest("the parameter node is missing: give a node's hostname or ID");
+  return node;
+}
+
+// An empty value, as from an unset variable of a script, must not turn the removal of a copy into that of the volume.
+function copyOf({ query }: RestRequest): string {
+  if (query.get("copy") === "") throw badRequest("the parameter copy is empty: give a copy's ID");
+  return query.get("copy") ?? "";
+}
+
+function matcherOf(filters: Filters): (volume: ClusterVolumeJson) => boolean {
+  const dangling = filterFlag(filters, "dangling");
+  for (const [name, choices] of Object.entries({ state: volumeStates, policy: volumePolicies })) {
+    const wrong = filterList(filters, name).find((value) => !choices.includes(value));
+    if (wrong !== undefined) {
+      throw badRequest(`invalid filter '${name}=${wrong}': use ${choices.join(", ")}`);
+    }
+  }
+  const any = (name: string, fits: (value: string) => boolean): boolean =>
+    filters.get(name)?.some(fits) ?? true;
+  return (volume) =>
+    any("name", (pattern) => matchesPattern(volume.ID, pattern)) &&
+    any("node", (node) =>
+      [volume, ...volume.StaleCopies].some((copy) => [copy.NodeID, copy.Hostname].includes(node)),
+    ) &&
+    any("service", (service) => volume.Users.includes(service)) &&
+    any("state", (state) => volume.State === state) &&
+    any("policy", (policy) => volume.Policy === policy) &&
+    matchesLabels(volume.Labels, filterList(filters, "label")) &&
+    (dangling === undefined || dangling === (volume.Users.length === 0));
+}
