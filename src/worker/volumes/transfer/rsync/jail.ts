@@ -1,0 +1,99 @@
+import { spawn } from "node:child_process";
+import { readdir, readFile } from "node:fs/promises";
+import type { Readable, Writable } from "node:stream";
+
+/** The rest of a longer line of messages is dropped. */
+const lineLengthMax = 2_000;
+
+// The script is the first process of its own PID namespace, and is killed with the daemon. The kernel then ends all
+// that it has started.
+const namespaces = [
+  ...["--pdeathsig", "KILL", "unshare", "--pid", "--kill-child", "--mount-proc"],
+  ...["--propagation", "slave", "--net", "sh", "-ec"],
+];
+
+// The new root is built over /sys, which exists everywhere. `nodev` keeps a device file in the volume from opening a
+// disk of the host. The C library needs /proc/self to change modes without following links.
+const enterJail = `
+rsync=$(command -v rsync) || { echo 'rsync is not installed; run "apt install rsync"' >&2; exit 127; }
+mount -n -t tmpfs -o size=64k,mode=700 jail /sys
+cd /sys
+mkdir data work dev proc usr
+for path in bin lib lib64 usr/bin usr/lib usr/lib64; do
+  if [ -L "/$path" ]; then cp -P "/$path" "$path"
+  elif [ -d "/$path" ]; then mount -n -o bind,ro,X-mount.mkdir "/$path" "$path"
+  fi
+done
+: > rsync
+mknod dev/null c 1 3
+mount -n -o bind,ro "$rsync" rsync
+mount -n -t proc -o subset=pid proc proc
+mount -n -o "bind,nodev,nosuid,noexec,$2" "$1" data
+[ -z "$3" ] || mount -n -o bind,nodev,nosuid,noexec "$3" work
+script=$4
+shift 4
+exec unshare --root=. --wd=/data env -i PATH=/usr/bin:/bin LC_ALL=C TMPDIR=/work sh -ec "$script" sh "$@"
+`;
+
+export interface JailOptions {
+  /** The script sees it as /data, which is its working folder. */
+  readonly folder: string;
+  readonly access: "ro" | "rw";
+  /** The script sees it as /work. */
+  readonly workFolder?: string;
+  readonly script: string;
+  readonly args: readonly string[];
+  /** Called with each line of the script's stderr. */
+  readonly onMessage: (line: string) => void;
+}
+
+/**
+ * A shell script that runs as root and sees only its folders and the system's programs, with rsync as /rsync. It has no
+ * network. Wherever a symbolic link in the folder points, it leads to nothing else of the host.
+ */
+export class Jail {
+  readonly input: Writable;
+  readonly output: Readable;
+  /** Resolves with the exit code when all processes have ended and `output` was read; -1 after a signal. */
+  readonly ended: Promise<number>;
+  readonly #child;
+  #counters = "";
+
+  constructor({ folder, access, workFolder = "", script, args, onMessage }: JailOptions) {
+    const words = [...namespaces, enterJail, "sh", folder, access, workFolder, script, ...args];
+    const child = spawn("setpriv", words, { stdio: "pipe" });
+    this.#child = child;
+    this.ended = new Promise((resolve) => child.once("close", (code) => resolve(code ?? -1)));
+    child.on("error", (error) => onMessage(error.message));
+    this.input = child.stdin.on("error", () => {}); // the exit code tells why it reads no more
+    this.output = child.stdout;
+    let rest = "";
+    child.stderr.setEncoding("utf8").on("data", (text: string) => {
+      const lines = (rest + text).split(/[\r\n]/).map((line) => line.slice(0, lineLengthMax));
+      rest = lines.pop() ?? "";
+      for (const line of lines) if (line !== "") onMessage(line);
+    });
+  }
+
+  kill(): void {
+    this.#child.kill("SIGKILL");
+    this.input.destroy();
+    this.output.destroy();
+  }
+
+  /** Whether any process has run since the last call. rsync can be silent for minutes while it compares a file. */
+  async hasWorked(): Promise<boolean> {
+    const proc = `/proc/${this.#child.pid}/root/sys/proc`;
+    const pids = (await readdir(proc).catch(() => [])).filter((name) => /^\d+$/.test(name));
+    const counters = await Promise.all(pids.map((pid) => countersOf(`${proc}/${pid}`)));
+    const before = this.#counters;
+    this.#counters = counters.join();
+    return this.#counters !== before;
+  }
+}
+
+// `stat` has the time on the processor, and `status` counts the waits for the disk.
+async function countersOf(folder: string): Promise<string> {
+  const read = (name: string) => readFile(`${folder}/${name}`, "latin1").catch(() => "");
+  return `${await read("stat")} ${/^voluntary_ctxt_switches.*/m.exec(await read("status"))}`;
+}

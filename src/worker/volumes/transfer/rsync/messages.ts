@@ -1,0 +1,37 @@
+/** The errors that come from a file which was removed, replaced or shortened while rsync read it. */
+const raceErrnos = new Set([2, 6, 20, 21, 22, 40, 61, 116]);
+const exitPartial = 23;
+const exitVanished = 24;
+
+/** Reads the messages of one script, and decides what its exit code means. */
+export class Messages {
+  #first = "";
+  /** The first error that another pass would meet again. */
+  #lasting = "";
+
+  add(line: string): void {
+    if (/^(file|directory) has vanished|^rsync warning/.test(line)) return;
+    this.#first ||= line;
+    const errno = /^rsync: .* \((\d+)\)$/.exec(line)?.[1];
+    const isLasting =
+      errno === undefined
+        ? /overflows max-path|overly long name/.test(line)
+        : !raceErrnos.has(Number(errno));
+    if (isLasting) this.#lasting ||= line;
+  }
+
+  /** Why the script has failed; undefined if it has not. `isLive` says that programs were writing to the source. */
+  failure(exitCode: number, isLive: boolean): string | undefined {
+    const isRace = exitCode === exitVanished || exitCode === exitPartial;
+    if (exitCode === 0 || (isLive && isRace && this.#lasting === "")) return undefined;
+    if (exitCode === exitVanished && this.#first === "") return "files vanished in the last pass";
+    const ending = exitCode < 0 ? "rsync was killed" : `rsync ended with exit code ${exitCode}`;
+    return (this.#lasting || this.#first || ending).replaceAll('"/data/', '"');
+  }
+}
+
+/** The bytes that a line of `--info=progress2` reports; undefined for other lines. */
+export function progressOf(line: string): number | undefined {
+  const bytes = /^\s*(\d+)\s+\d+%\s/.exec(line)?.[1];
+  return bytes === undefined ? undefined : Number(bytes);
+}

@@ -1,0 +1,132 @@
+import { mkdir, readFile } from "node:fs/promises";
+import { PassThrough, type Writable } from "node:stream";
+import { anySignal } from "../../../../base/async/any-signal.ts";
+import { type Clock, sleep } from "../../../../base/clock.ts";
+import { ClusterError } from "../../../../base/errors.ts";
+import { Jail } from "./jail.ts";
+import { markScript } from "./listing.ts";
+import { Messages, progressOf } from "./messages.ts";
+import { receiverArguments } from "./options.ts";
+import { checkRoom } from "./room.ts";
+import type { Sender, SendRequest } from "./sender.ts";
+
+const roomCheckMs = 100;
+const workCheckMs = 1_000;
+/** A pass fails when neither side does anything for this long. During the last one, a service waits. */
+const stallMs = { live: 120_000, last: 15_000 };
+
+export interface PassOptions {
+  readonly from: Sender;
+  /** The folder that becomes the copy. */
+  readonly to: string;
+  /** A folder outside `to`, for what passes know of each other. Without its content, a pass compares all files. */
+  readonly workFolder: string;
+  /** Whether programs may write to the source. Only a pass without them makes an exact copy. */
+  readonly isLive: boolean;
+  /** Both numbers count the files that this pass copies or compares. */
+  readonly onProgress?: (doneBytes: number, totalBytes: number) => void;
+  readonly signal: AbortSignal;
+  readonly clock: Clock;
+}
+
+/**
+ * Makes `to` equal to the source, and does not sync it. Throws the signal's reason, or a ClusterError in plain words;
+ * RESOURCE_EXHAUSTED means that the disk is nearly full. No process is left when it ends.
+ */
+export async function runPass(options: PassOptions): Promise<void> {
+  const { from, to, workFolder, isLive, onProgress } = options;
+  for (const folder of [to, workFolder]) await mkdir(folder, { recursive: true, mode: 0o700 });
+  const bootId = (await readFile("/proc/sys/kernel/random/boot_id", "utf8")).trim();
+  let totalBytes = 0;
+  await runStep(options, {
+    step: "list",
+    script: markScript,
+    args: [isLive ? "live" : "last", bootId],
+    onNumber: (bytes) => {
+      totalBytes += bytes;
+    },
+  });
+  onProgress?.(0, totalBytes);
+  await runStep(options, {
+    step: "rsync",
+    script: '/rsync "$@" 3<&0 4>&1 >&2',
+    args: receiverArguments(from.isRemote),
+    onNumber: (bytes) => onProgress?.(Math.min(bytes, totalBytes), totalBytes),
+  });
+  onProgress?.(totalBytes, totalBytes);
+}
+
+/** The receiver's part of a step. */
+interface Step extends Pick<SendRequest, "step"> {
+  readonly script: string;
+  readonly args: readonly string[];
+  /** Called with each count of bytes that the script prints. */
+  readonly onNumber: (bytes: number) => void;
+}
+
+async function runStep(options: PassOptions, { step, onNumber, ...script }: Step): Promise<void> {
+  const { from, to, workFolder, isLive, clock } = options;
+  options.signal.throwIfAborted();
+  await checkRoom(to);
+  const stop = new AbortController();
+  const signal = anySignal(options.signal, stop.signal);
+  const messages = new Messages();
+  const onMessage = (line: string) => {
+    const bytes = /^\d+$/.test(line) ? Number(line) : progressOf(line);
+    if (bytes === undefined) messages.add(line);
+    else onNumber(bytes);
+  };
+  const jail = new Jail({ folder: to, access: "rw", workFolder, ...script, onMessage });
+  if (signal.aborted) jail.kill();
+  signal.addEventListener("abort", () => jail.kill());
+  const life = { atMs: clock.monotonic() };
+  watch(options, jail, life, signal).catch((error: unknown) => stop.abort(error));
+  const write = (data: Buffer) => {
+    life.atMs = clock.monotonic();
+    return writeTo(jail.input, data);
+  };
+  const answers = jail.output.pipe(new PassThrough());
+  const sent = from.send({ step, isLive, input: answers, write, signal }).then(
+    () => void jail.input.end(),
+    // A listing that was cut off must not pass for a whole one, so the input stays open.
+    (error: unknown) => stop.abort(error),
+  );
+  answers.once("close", () => jail.output.resume());
+  try {
+    const failure = messages.failure(await jail.ended, isLive && step === "rsync");
+    signal.throwIfAborted();
+    if (failure === undefined) return;
+    await checkRoom(to);
+    throw new ClusterError("FAILED_PRECONDITION", failure);
+  } finally {
+    stop.abort();
+    answers.destroy();
+    await sent;
+  }
+}
+
+async function watch(
+  { to, isLive, clock }: PassOptions,
+  jail: Jail,
+  life: { atMs: number },
+  signal: AbortSignal,
+): Promise<never> {
+  const limitMs = isLive ? stallMs.live : stallMs.last;
+  for (let waitedMs = 0; ; waitedMs += roomCheckMs) {
+    await sleep(clock, roomCheckMs, signal);
+    await checkRoom(to);
+    if (waitedMs % workCheckMs !== 0) continue;
+    if (await jail.hasWorked()) life.atMs = clock.monotonic();
+    if (clock.monotonic() - life.atMs > limitMs) {
+      throw new ClusterError("DEADLINE_EXCEEDED", `the copy stood still for ${limitMs / 1000} s`);
+    }
+  }
+}
+
+// Errors are left to the exit code.
+function writeTo(stream: Writable, data: Buffer): Promise<void> {
+  return new Promise((resolve) => {
+    if (data.length === 0) resolve();
+    else stream.write(data, () => resolve());
+  });
+}

@@ -1,0 +1,19 @@
+import { statfs } from "node:fs/promises";
+import { ClusterError } from "../../../../base/errors.ts";
+
+// A copy leaves this much to the node's other data, or a twentieth of a small disk.
+const reserveBytes = 256 * 1024 * 1024;
+const reserveInodes = 10_000;
+
+/** Throws RESOURCE_EXHAUSTED when the file system of a folder is nearly full. */
+export async function checkRoom(folder: string): Promise<void> {
+  const { bavail, blocks, bsize, ffree, files } = await statfs(folder);
+  if (bavail < Math.min(reserveBytes / bsize, blocks / 20)) {
+    const left = `${Math.floor((bavail * bsize) / 1e6)} MB are left`;
+    throw new ClusterError("RESOURCE_EXHAUSTED", `the disk is nearly full (${left})`);
+  }
+  if (ffree < Math.min(reserveInodes, files / 20)) {
+    const left = `${ffree} inodes are left`;
+    throw new ClusterError("RESOURCE_EXHAUSTED", `the disk is nearly full (${left})`);
+  }
+}

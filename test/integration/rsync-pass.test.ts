@@ -1,0 +1,114 @@
+import assert from "node:assert/strict";
+import { execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { sleep, systemClock } from "../../src/base/clock.ts";
+import { Jail } from "../../src/worker/volumes/transfer/rsync/jail.ts";
+import { type PassOptions, runPass } from "../../src/worker/volumes/transfer/rsync/pass.ts";
+import { folderSender } from "../../src/worker/volumes/transfer/rsync/sender.ts";
+import { describeFiles, makeAwkwardFiles } from "../support/awkward-files.ts";
+
+describe("passes of rsync", function () {
+  this.timeout(120_000);
+  let root = "";
+  let source = "";
+  let copy = "";
+  const sh = (script: string) => execFileSync("sh", ["-ec", script], { cwd: source });
+  const assertEqualTrees = () => assert.deepEqual(describeFiles(copy), describeFiles(source));
+  // A listing trusts no file that was changed in the last seconds.
+  const letFilesAge = () => sleep(systemClock, 3_100);
+  const pass = (isLive: boolean, options: Partial<PassOptions> = {}) =>
+    runPass({
+      from: folderSender(source, systemClock),
+      to: copy,
+      workFolder: join(root, "work"),
+      isLive,
+      signal: new AbortController().signal,
+      clock: systemClock,
+      ...options,
+    });
+
+  beforeEach(() => {
+    root = mkdtempSync(join(tmpdir(), "skep-rsync-"));
+    source = join(root, "the source");
+    copy = join(root, "copy");
+    mkdirSync(source);
+  });
+
+  afterEach(() => rmSync(root, { recursive: true }));
+
+  for (const isRemote of [false, true]) {
+    it(`copies all kinds of files and metadata, ${isRemote ? "with" : "without"} compression`, async () => {
+      makeAwkwardFiles(source);
+      const from = folderSender(source, systemClock, isRemote);
+      await pass(true, { from });
+      assertEqualTrees();
+      await pass(false, { from });
+      assertEqualTrees();
+    });
+  }
+
+  it("finds changes that keep size and time, and reads no other files", async () => {
+    sh(`mkdir a b; echo 1 > a/f; echo 2 > b/f; echo 3 > same; echo 4 > one; ln one two; echo 5 > mapped
+      head -c 1000000 /dev/urandom > untouched; touch -d @1000 a/f b/f same one`);
+    const script = `import mmap, os
+memory = mmap.mmap(os.open("mapped", os.O_RDWR), 0); memory[0] = 54; print(flush=True); input(); memory[0] = 55`;
+    const mapper = spawn("python3", ["-c", script], { cwd: source });
+    await once(mapper.stdout, "data");
+    await letFilesAge();
+    await pass(true);
+    mapper.stdin.end("\n");
+    await once(mapper, "exit");
+    sh("mv a c; mv b a; mv c b; echo 8 > same; rm two; echo 9 > two; touch -d @1000 same two");
+    let comparedBytes = 0;
+    await pass(false, { onProgress: (_, total) => (comparedBytes = total) });
+    assertEqualTrees();
+    assert.equal(readFileSync(join(copy, "mapped"), "utf8"), "7\n");
+    assert.equal(comparedBytes, 12);
+  });
+
+  it("follows files that become folders or links, and the reverse", async () => {
+    sh("mkdir -p folder/full gone; touch file folder/full/f gone/f; ln -s /usr/bin link");
+    await pass(true);
+    sh("rm -r folder file gone link; mkdir file link; touch folder file/f link/sh");
+    await pass(false);
+    assertEqualTrees();
+  });
+
+  it("bears files that come and go during a live pass", async () => {
+    const script =
+      "while [ ! -e ../end ]; do mkdir d; (cd d; seq 300 | xargs touch); rm -r d; done";
+    const churn = spawn("timeout", ["100", "sh", "-c", script], { cwd: source });
+    try {
+      for (let round = 0; round < 5; round++) await pass(true);
+    } finally {
+      writeFileSync(join(root, "end"), "");
+      await once(churn, "exit");
+    }
+    await pass(false);
+    assertEqualTrees();
+  });
+
+  it("shows a script nothing of the host through links or devices", async () => {
+    writeFileSync(join(root, "secret"), "secret");
+    sh(
+      `ln -s '${root}/secret' absolute; ln -s ../secret relative; mknod zero c 1 5; echo own > own`,
+    );
+    const script = `for name in absolute relative zero /proc/1/root${root}/secret own; do head -c 6 $name || :; done
+      touch written || :`;
+    const jail = new Jail({ folder: source, access: "ro", script, args: [], onMessage: () => {} });
+    assert.equal((await jail.output.toArray()).join(""), "own\n");
+    assert.equal(await jail.ended, 0);
+    sh("test ! -e written");
+  });
+
+  it("names a source that is missing, and leaves the copy alone", async () => {
+    sh("echo 1 > kept");
+    await pass(true);
+    const from = folderSender(join(root, "nothing"), systemClock);
+    await assert.rejects(pass(false, { from }), /nothing does not exist/);
+    assertEqualTrees();
+  });
+});
