@@ -151,6 +151,8 @@ export async function openHostParts(
     },
   );
   await volumes.sweep();
+  // A node that cannot read its membership may still be a member.
+  if ((await state.readMember().catch(() => null)) === undefined) await volumes.forgetOrders();
   return {
     images,
     runtime,
@@ -170,13 +172,16 @@ export async function openHostParts(
 }
 
 function volumeUsers(runtime: ContainerRuntime): VolumeUser[] {
-  return runtime.list().map(({ id, name, labels, state }) => ({
-    containerId: id,
-    volumes: runtime.spec(id).mounts.flatMap(({ volume }) => volume ?? []),
-    isActive: state !== "exited",
-    isRunning: state === "running",
-    standaloneName: labels["com.docker.swarm.task.id"] === undefined ? name : undefined,
-  }));
+  return runtime.list().map(({ id, state }) => {
+    const { mounts } = runtime.spec(id);
+    return {
+      containerId: id,
+      volumes: mounts.flatMap(({ volume }) => volume ?? []),
+      writable: mounts.flatMap(({ volume, readOnly }) => (readOnly ? [] : (volume ?? []))),
+      isActive: state !== "exited",
+      isRunning: state === "running",
+    };
+  });
 }
 
 function hostNameServers(): string[] {

@@ -42,6 +42,8 @@ import { shutDownTasks } from "./executor/shut-down-tasks.ts";
 import { TaskNetworking } from "./executor/task-networking.ts";
 import { ImageSharing, type ImageSharingDeps } from "./images/image-sharing.ts";
 import { LogPublisher } from "./log-publisher.ts";
+import { createVolumeParts } from "./volume-parts.ts";
+import { VolumeAgent } from "./volumes/orders/volume-agent.ts";
 import type { Volumes } from "./volumes/volumes.ts";
 
 /** How long a shutdown waits for the leader to receive the final states of the tasks. */
@@ -83,6 +85,7 @@ export class Worker implements SessionListener {
   readonly attachments: AttachmentTasks;
   readonly sharing: ImageSharing;
   readonly #deps: WorkerDeps;
+  readonly #volumes: VolumeAgent;
   readonly #store: AssignmentStore;
   readonly #networking: TaskNetworking;
   readonly #controller: ContainerTasks;
@@ -102,6 +105,12 @@ export class Worker implements SessionListener {
     this.#deps = deps;
     this.#store = store;
     this.sharing = new ImageSharing(deps);
+    this.#volumes = new VolumeAgent({
+      volumes: deps.volumes,
+      describeAgain: () => this.describeAgain(),
+      clock,
+      log: deps.log.child({ module: "volumes" }),
+    });
     this.#networking = new TaskNetworking({
       nodeId: options.nodeId,
       overlay: deps.overlay,
@@ -143,6 +152,7 @@ export class Worker implements SessionListener {
       describe: () => ({
         ...deps.describe(),
         images: this.sharing.inventory(),
+        volumes: this.#volumes.inventory(),
         heldPorts: describeHeldPorts(deps.overlay.portHolders()),
       }),
       listener: this,
@@ -174,9 +184,12 @@ export class Worker implements SessionListener {
     const worker = new Worker(options, deps, store);
     try {
       await worker.#adopt();
+      const [agent, images] = [worker.#volumes, worker.sharing.tasks];
+      await agent.start(createVolumeParts({ ...options, ...deps, agent, taskImages: images }));
     } catch (error) {
       // A new worker could not open the store otherwise, and two workers could drive the same tasks.
       await worker.#executor.stop();
+      await worker.#volumes.stop();
       await store.close();
       throw error;
     }
@@ -217,6 +230,7 @@ export class Worker implements SessionListener {
   /** Stops the worker. Its containers keep running. */
   async stop(): Promise<void> {
     this.#execs.stop();
+    await this.#volumes.stop();
     await this.sharing.stop();
     await this.#logs.stop();
     await this.#client.stop();
@@ -228,6 +242,7 @@ export class Worker implements SessionListener {
 
   /** Stops and removes all tasks because the node leaves the cluster. */
   async leave(): Promise<void> {
+    await this.#volumes.stop();
     await this.sharing.stop();
     await this.#logs.stop();
     await this.#client.stop();
@@ -293,9 +308,13 @@ export class Worker implements SessionListener {
   }
 
   async assignments(message: AssignmentsMessage): Promise<void> {
+    const wasComplete = this.#set.isComplete;
     const { set, deltas } = applyAssignments(this.#set, message);
     this.#set = set;
     this.#deps.onAssignments();
+    if (set.isComplete && (!wasComplete || deltas.some(({ kind }) => kind === "volume"))) {
+      this.#volumes.follow([...set.volume.values()]);
+    }
     const holders = this.#deps.overlay.portHolders();
     // Networks come first, because a task that starts waits for the networks of the same message.
     const applied = this.#networking.apply(set);

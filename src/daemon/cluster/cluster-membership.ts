@@ -286,6 +286,7 @@ export class ClusterMembership {
       this.#starting.cancel();
       this.#left();
       await this.#deps.stateDir.clearMember();
+      await this.#deps.host.volumes.forgetOrders();
       this.#deps.vault.close();
     });
   }

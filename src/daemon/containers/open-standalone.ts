@@ -42,6 +42,13 @@ export async function openStandalone(deps: StandalonePartsDeps): Promise<Standal
       log: deps.log.child({ module: "containers" }),
     },
   );
+  host.volumes.addUsers(() =>
+    standalone.list().flatMap(({ record: { id, name } }) => {
+      if (host.runtime.find(id) === undefined) return [];
+      const volumes = host.runtime.spec(id).mounts.flatMap(({ volume }) => volume ?? []);
+      return { containerId: id, volumes, isActive: false, standaloneName: name };
+    }),
+  );
   // A container that exited while no daemon was running may be restarting already.
   const running = standalone
     .list()

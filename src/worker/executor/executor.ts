@@ -51,7 +51,7 @@ export class Executor {
   }
 
   /** All tasks with their current status. */
-  states(): readonly Pick<TaskRunner, "task" | "status">[] {
+  states(): readonly Pick<TaskRunner, "task" | "status" | "isStopping">[] {
     return [...this.#runners.values()];
   }
 

@@ -71,6 +71,11 @@ export class TaskRunner {
     return this.#status;
   }
 
+  /** Whether the task has not ended yet, and must. */
+  get isStopping(): boolean {
+    return this.#nextStep().kind === "shutdown";
+  }
+
   start(): void {
     this.#done = this.#run();
   }

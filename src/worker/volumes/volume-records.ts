@@ -1,7 +1,7 @@
 import { mkdir, readdir, readFile, readlink, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { syncFolder, writeFileAtomic } from "../../base/atomic-file.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, isClusterError } from "../../base/errors.ts";
 import { ifPresent } from "./copies/files.ts";
 import type { Trash } from "./copies/trash.ts";
 import { isVolumeName, needsMount, type Volume } from "./volume.ts";
@@ -38,12 +38,17 @@ export class VolumeRecords {
     return exists ? { ...record, name } : undefined;
   }
 
-  /** All volumes, sorted by name. */
+  /** All volumes, sorted by name, except those whose record is damaged. */
   async list(): Promise<Volume[]> {
     const names = (await readdir(this.#root).catch(() => [])).sort();
     const found: (Volume | undefined)[] = [];
+    const find = (name: string) =>
+      this.find(name).catch((error: unknown) => {
+        if (isClusterError(error, "DATA_LOSS")) return undefined;
+        throw error;
+      });
     while (names.length > 0) {
-      found.push(...(await Promise.all(names.splice(0, readsMax).map((name) => this.find(name)))));
+      found.push(...(await Promise.all(names.splice(0, readsMax).map(find))));
     }
     return found.filter((volume) => volume !== undefined);
   }
@@ -79,12 +84,23 @@ export class VolumeRecords {
   }
 }
 
-/** The record in a volume's folder. */
+/** The record in a volume's folder. Throws DATA_LOSS if it is damaged. */
 export async function readRecord(folder: string): Promise<Volume | undefined> {
-  const text = await ifPresent(readFile(join(folder, "volume.json"), "utf8"));
+  const path = join(folder, "volume.json");
+  const text = await ifPresent(readFile(path, "utf8"));
   if (text === undefined) return undefined;
+  let record: Volume | null = null;
+  try {
+    record = JSON.parse(text) as Volume | null;
+  } catch {
+    // It is reported below.
+  }
+  if (!record?.labels || !record.options) {
+    const message = `${path} is damaged; delete it and create the volume again, which keeps its data`;
+    throw new ClusterError("DATA_LOSS", message);
+  }
   // The stored mountpoint is out of date if the folder or the data root has moved.
-  return { ...(JSON.parse(text) as Volume), mountpoint: join(folder, "_data") };
+  return { ...record, mountpoint: join(folder, "_data") };
 }
 
 /** Durably replaces the record in a volume's folder. */

@@ -3,6 +3,8 @@ export interface VolumeUser {
   readonly containerId: string;
   /** The names of its volumes. */
   readonly volumes: readonly string[];
+  /** Those of them that it may write to. */
+  readonly writable?: readonly string[];
   /** Whether its program may be running, so that its volumes must stay mounted. */
   readonly isActive: boolean;
   /** Whether its program has been started and has not exited. */

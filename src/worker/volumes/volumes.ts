@@ -4,40 +4,21 @@ import type { Clock } from "../../base/clock.ts";
 import { defined } from "../../base/defined.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
-import type { Mount } from "../../gen/skep/Mount.ts";
 import type { MountSpec } from "../../runtime/container-spec.ts";
-import { checkBindSource } from "./bind-source.ts";
 import { Copies } from "./copies/copies.ts";
 import { Trash } from "./copies/trash.ts";
-import { type FillVolume, fillVolume } from "./fill-volume.ts";
 import { folderSize } from "./folder-size.ts";
+import { checkNewPolicy, checkRemoval } from "./guards.ts";
+import { MountPreparer, type OnVolume, type PrepareMounts } from "./mount-preparer.ts";
 import { KnownHomes } from "./orders/known-homes.ts";
-import { type PlannedMount, type PlannedVolume, planMounts } from "./plan-mounts.ts";
+import { OrderFollower } from "./orders/order-follower.ts";
+import { type PlannedVolume, planMounts } from "./plan-mounts.ts";
 import { VolumePlugins } from "./plugins/volume-plugins.ts";
-import { bindSubpath, openSubpath, unbindSubpaths } from "./subpath.ts";
-import { checkVolumeName, driverOf, type Filling, needsMount, type Volume } from "./volume.ts";
+import { unbindSubpaths } from "./subpath.ts";
+import { checkVolumeName, driverOf, needsMount, type Volume } from "./volume.ts";
 import { type NewVolume, VolumeDrivers } from "./volume-drivers.ts";
 import { VolumeRecords } from "./volume-records.ts";
 import { type VolumeUser, VolumeUsers } from "./volume-users.ts";
-
-/** Receives the volume events of the Docker API. */
-export type OnVolume = (
-  action: "create" | "mount" | "unmount" | "destroy",
-  name: string,
-  attributes: Readonly<Record<string, string>>,
-) => void;
-
-export interface PrepareMounts {
-  readonly containerId: string;
-  /** The unpacked layers of its image, topmost first. */
-  readonly layerPaths: readonly string[];
-  /** The requested mounts with placeholders filled in. */
-  readonly mounts: readonly Mount[];
-  /** The paths of the image's VOLUME instructions. */
-  readonly imageVolumes: readonly string[];
-  /** The driver of volumes whose mount names none. */
-  readonly volumeDriver?: string | undefined;
-}
 
 export interface VolumesOptions {
   /** The folder in which the volumes are stored. */
@@ -64,6 +45,7 @@ export class Volumes {
   readonly #trash: Trash;
   readonly #records: VolumeRecords;
   readonly #drivers: VolumeDrivers;
+  readonly #mounts: MountPreparer;
   readonly #execRoot: string;
   readonly #deps: VolumesDeps;
 
@@ -74,6 +56,15 @@ export class Volumes {
     this.homes = new KnownHomes(options.root, deps.log);
     const plugins = new VolumePlugins(options.pluginFolders ?? [], deps);
     this.#drivers = new VolumeDrivers(this.#records, plugins, deps.clock);
+    this.#mounts = new MountPreparer({
+      copies: this.copies,
+      users: this.users,
+      records: this.#records,
+      drivers: this.#drivers,
+      ensure: (name, request) => this.#ensure(name, request),
+      execRoot: options.execRoot,
+      onVolume: deps.onVolume,
+    });
     this.#execRoot = options.execRoot;
     this.#deps = deps;
     this.users.add(deps.users);
@@ -108,13 +99,24 @@ export class Volumes {
     }
   }
 
+  /** For a node that is in no swarm: lifts the seals, deletes incoming copies, and forgets what services need. */
+  async forgetOrders(): Promise<void> {
+    const follower = new OrderFollower({ ...this.#deps, copies: this.copies, ordersOf: () => [] });
+    follower.check();
+    await follower.idle();
+    await this.homes.follow([]);
+  }
+
   /**
    * Returns a volume, and creates it if it does not exist. Throws INVALID_ARGUMENT for a wrong name or option,
    * NOT_FOUND for an unknown driver, ALREADY_EXISTS when the volume has another one.
    */
   async ensure(name: string, request: NewVolume = {}): Promise<Volume> {
     checkVolumeName(name);
-    return await this.copies.change(name, () => this.#ensure(name, request));
+    return await this.copies.change(name, async () => {
+      checkNewPolicy(name, request.labels ?? {}, await this.#records.find(name));
+      return await this.#ensure(name, request);
+    });
   }
 
   async find(name: string): Promise<Volume | undefined> {
@@ -136,21 +138,20 @@ export class Volumes {
     return [...new Set(this.users.of(name).map(({ containerId }) => containerId))];
   }
 
-  /** Removes a volume. Throws NOT_FOUND; FAILED_PRECONDITION while a container uses it. */
+  /** Removes a volume. Throws NOT_FOUND; FAILED_PRECONDITION while a container or a service needs it. */
   async remove(name: string, force = false): Promise<void> {
     await this.copies.change(name, async () => {
       const volume = await this.#drivers.find(name);
       if (volume === undefined) {
         throw new ClusterError("NOT_FOUND", `get ${name}: no such volume`);
       }
-      const users = this.usersOf(name);
-      if (users.length > 0) {
-        throw new ClusterError(
-          "FAILED_PRECONDITION",
-          `remove ${name}: volume is in use - [${users.join(", ")}]`,
-        );
-      }
-      await this.#remove(volume, force);
+      const copyId = this.copies.underName(name)?.id;
+      checkRemoval(name, {
+        containerIds: this.usersOf(name),
+        services: needsMount(volume) ? [] : this.homes.neededBy(name, copyId),
+        isHeld: copyId !== undefined && this.copies.isHeld(copyId),
+      });
+      await this.#remove({ ...volume, ...defined({ copyId }) }, force);
     });
     await this.#trash.emptied();
   }
@@ -171,7 +172,7 @@ export class Volumes {
         if (mount.kind === "volume" && mount.isAnonymous) {
           if ((await this.#records.find(mount.name)) === undefined) created.push(mount.name);
         }
-        specs.push(await this.#prepareOne(request, mount, index));
+        specs.push(await this.#mounts.prepare(request, mount, index));
       }
       return specs;
     } catch (error) {
@@ -179,6 +180,11 @@ export class Volumes {
       await this.release(containerId);
       throw error;
     }
+  }
+
+  /** See `MountPreparer.fill`. */
+  async fill(request: PrepareMounts, mounts: readonly PlannedVolume[]): Promise<void> {
+    await this.#mounts.fill(request, mounts);
   }
 
   /**
@@ -201,107 +207,6 @@ export class Volumes {
       await this.#cleanUp(name);
     }
     this.copies.notify();
-  }
-
-  async #prepareOne(
-    request: PrepareMounts,
-    mount: PlannedMount,
-    index: number,
-  ): Promise<MountSpec> {
-    const { target, readOnly } = mount;
-    switch (mount.kind) {
-      case "bind":
-        await checkBindSource(mount);
-        return { type: "bind", source: mount.source, target, readOnly, options: mount.options };
-      case "tmpfs":
-        return { type: "tmpfs", source: "", target, readOnly, options: mount.options };
-      case "volume": {
-        const driver = mount.driver || (request.volumeDriver ?? "");
-        const prepared = await this.#prepareVolume(request, { ...mount, driver }, index);
-        return { type: "bind", ...prepared, target, readOnly, options: [], volume: mount.name };
-      }
-    }
-  }
-
-  async #prepareVolume(
-    { containerId, layerPaths }: PrepareMounts,
-    mount: PlannedVolume,
-    index: number,
-  ): Promise<Pick<MountSpec, "source" | "isManaged" | "volumeDriver">> {
-    const { name, target } = mount;
-    checkVolumeName(name);
-    this.users.hold(containerId, name);
-    const bindTarget = join(this.#execRoot, containerId, String(index));
-    return await this.copies.change(name, async () => {
-      const ensured = await this.#ensure(name, {
-        driver: mount.driver,
-        labels: mount.labels,
-        options: mount.driverOptions,
-        ...(mount.isAnonymous ? { madeFor: containerId } : {}),
-      });
-      const volume = await this.#drivers.mount(ensured);
-      const { mountpoint } = volume;
-      const isMount = needsMount(volume);
-      const part = mount.subpath === "" ? undefined : openSubpath(volume, mount.subpath);
-      try {
-        const isAlone = !this.#isUsedByOthers(name, containerId);
-        // A mounted file system needs its staging folder inside, where a running program could interfere.
-        if (mount.copyData && part?.isFolder !== false && (!isMount || isAlone)) {
-          await this.#fill(
-            volume,
-            { containerId, subpath: mount.subpath },
-            {
-              layerPaths,
-              target,
-              folder: part?.path ?? mountpoint,
-              viewFolder: `${bindTarget}-image`,
-            },
-          );
-        }
-        if (part !== undefined) await bindSubpath(part, bindTarget);
-      } finally {
-        part?.close();
-      }
-      this.#deps.onVolume("mount", name, {
-        container: containerId,
-        destination: target,
-        driver: driverOf(volume),
-        propagation: "",
-        "read/write": String(!mount.readOnly),
-      });
-      return {
-        source: part === undefined ? mountpoint : bindTarget,
-        isManaged: !isMount,
-        ...defined({ volumeDriver: volume.plugin?.name }),
-      };
-    });
-  }
-
-  // The copy is recorded in the volume while it runs, so that the next container completes an interrupted one.
-  async #fill(
-    volume: Volume,
-    wanted: Filling,
-    paths: Pick<FillVolume, "layerPaths" | "target" | "folder" | "viewFolder">,
-  ): Promise<void> {
-    const { fillings = [] } = volume;
-    const begun = fillings.find(({ subpath }) => subpath === wanted.subpath);
-    const others = fillings.filter((filling) => filling !== begun);
-    const filling = begun ?? wanted;
-    let isRecorded = begun !== undefined;
-    await fillVolume({
-      ...paths,
-      // The staging folder must be on the same file system. Other nodes may fill the same network file system, so its
-      // name has the container's id.
-      staging: needsMount(volume)
-        ? join(paths.folder, `.skep-fill-${filling.containerId}`)
-        : this.#records.staging(volume.name),
-      isBegun: isRecorded,
-      onBegin: async () => {
-        await this.#records.write({ ...volume, fillings: [...others, filling] });
-        isRecorded = true;
-      },
-    });
-    if (isRecorded) await this.#records.write({ ...volume, fillings: others });
   }
 
   async #ensure(name: string, request: NewVolume): Promise<Volume> {
@@ -348,9 +253,5 @@ export class Volumes {
   async #remove(volume: Volume, force = false): Promise<void> {
     await this.#drivers.remove(volume, force);
     this.#deps.onVolume("destroy", volume.name, { driver: driverOf(volume) });
-  }
-
-  #isUsedByOthers(name: string, containerId: string): boolean {
-    return this.users.of(name).some((user) => user.isActive && user.containerId !== containerId);
   }
 }

@@ -79,8 +79,12 @@ export class Copies {
 
   /** Whether the copy is held, or mounted in a container that runs or is prepared to. */
   isBusy(copy: Copy): boolean {
-    if ([...this.#holds].some(({ id }) => id === copy.id)) return true;
+    if (this.isHeld(copy.id)) return true;
     return isUnderName(copy) && this.#deps.users.of(copy.name).some(({ isActive }) => isActive);
+  }
+
+  isHeld(id: string): boolean {
+    return [...this.#holds].some((hold) => hold.id === id);
   }
 
   /** Keeps orders from moving or deleting a copy, until the returned function is called. */

@@ -1,0 +1,65 @@
+import { ClusterError } from "../../base/errors.ts";
+import { checkPolicy, policyLabel, policyOf } from "../../model/volumes/volume-policy.ts";
+import type { Volume } from "./volume.ts";
+
+/** What keeps a volume from being removed. */
+export interface RemovalFacts {
+  readonly containerIds: readonly string[];
+  /** The services for which this is the valid copy. */
+  readonly services: readonly string[];
+  /** Whether a transfer or a backup is reading it. */
+  readonly isHeld: boolean;
+}
+
+/** Throws FAILED_PRECONDITION unless the volume may be removed. */
+export function checkRemoval(name: string, { containerIds, services, isHeld }: RemovalFacts): void {
+  if (containerIds.length === 0 && services.length === 0 && !isHeld) return;
+  let message = `remove ${name}: volume is in use`;
+  if (containerIds.length > 0) message += ` - [${containerIds.join(", ")}]`;
+  if (services.length > 0) {
+    const whose = `${services.length === 1 ? "service" : "services"} ${services.join(", ")}`;
+    message += `; it has the data of ${whose}: remove the service or its mount first`;
+  } else if (isHeld) message += "; it is being moved or backed up: try again later";
+  throw new ClusterError("FAILED_PRECONDITION", message);
+}
+
+/** A standalone container that is about to be created or started with a named volume. */
+export interface StandaloneUse {
+  readonly containerId: string;
+  readonly volume: Volume | undefined;
+  readonly isSealed: boolean;
+  /** Whether the container has had a volume of this name before. */
+  readonly isReturning: boolean;
+}
+
+/** Throws FAILED_PRECONDITION if the container would write to a copy that is leaving, or find its data replaced. */
+export function checkStandaloneUse(name: string, use: StandaloneUse): void {
+  const { containerId, volume } = use;
+  const refuse = (why: string) => new ClusterError("FAILED_PRECONDITION", `volume ${name}: ${why}`);
+  if (use.isSealed) {
+    throw refuse(
+      "no container may start with it, because it is being moved or replaced; see `skep volume ls --cluster`",
+    );
+  }
+  if (use.isReturning && (volume === undefined || volume.notFor?.includes(containerId) === true)) {
+    const empty = volume === undefined ? `run \`skep volume create ${name}\`` : "create it again";
+    throw refuse(
+      `the data that this container had was moved away or deleted; move it back to this node, or to start the container without it, ${empty}`,
+    );
+  }
+}
+
+/** Validates the policy of `volume create`. Throws INVALID_ARGUMENT; ALREADY_EXISTS if the volume has another one. */
+export function checkNewPolicy(
+  name: string,
+  labels: Volume["labels"],
+  existing: Volume | undefined,
+): void {
+  checkPolicy(name, labels);
+  if (existing === undefined || labels[policyLabel] === undefined) return;
+  if (policyOf(existing.labels) === policyOf(labels)) return;
+  throw new ClusterError(
+    "ALREADY_EXISTS",
+    `create ${name}: the volume exists with ${policyLabel}=${policyOf(existing.labels)}, and its labels cannot change; set the label on the service's mount instead`,
+  );
+}

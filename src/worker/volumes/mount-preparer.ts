@@ -1,0 +1,166 @@
+import { join } from "node:path";
+import { defined } from "../../base/defined.ts";
+import type { Mount } from "../../gen/skep/Mount.ts";
+import { checkPolicy } from "../../model/volumes/volume-policy.ts";
+import type { MountSpec } from "../../runtime/container-spec.ts";
+import { checkBindSource } from "./bind-source.ts";
+import type { Copies } from "./copies/copies.ts";
+import { checkStandaloneUse } from "./guards.ts";
+import type { PlannedMount, PlannedVolume } from "./plan-mounts.ts";
+import { fillAndRecord } from "./recorded-fill.ts";
+import { bindSubpath, type OpenSubpath, openSubpath } from "./subpath.ts";
+import { checkVolumeName, driverOf, needsMount, type Volume } from "./volume.ts";
+import type { NewVolume, VolumeDrivers } from "./volume-drivers.ts";
+import type { VolumeRecords } from "./volume-records.ts";
+import type { VolumeUser, VolumeUsers } from "./volume-users.ts";
+
+/** Receives the volume events of the Docker API. */
+export type OnVolume = (
+  action: "create" | "mount" | "unmount" | "destroy",
+  name: string,
+  attributes: Readonly<Record<string, string>>,
+) => void;
+
+export interface PrepareMounts {
+  readonly containerId: string;
+  /** The unpacked layers of its image, topmost first. */
+  readonly layerPaths: readonly string[];
+  /** The requested mounts with placeholders filled in. */
+  readonly mounts: readonly Mount[];
+  /** The paths of the image's VOLUME instructions. */
+  readonly imageVolumes: readonly string[];
+  /** The driver of volumes whose mount names none. */
+  readonly volumeDriver?: string | undefined;
+  /** Set for tasks. Called for each volume while nothing else can change it, and throws if the task must not have it. */
+  readonly admit?: (name: string) => { readonly mayFill: boolean };
+}
+
+export interface MountPreparerDeps {
+  readonly copies: Copies;
+  readonly users: VolumeUsers;
+  readonly records: VolumeRecords;
+  readonly drivers: VolumeDrivers;
+  /** Returns a volume, and creates it if it does not exist. */
+  readonly ensure: (name: string, request: NewVolume) => Promise<Volume>;
+  readonly execRoot: string;
+  readonly onVolume: OnVolume;
+}
+
+/** Prepares single mounts of containers: creates, mounts and fills their volumes. */
+export class MountPreparer {
+  readonly #deps: MountPreparerDeps;
+
+  constructor(deps: MountPreparerDeps) {
+    this.#deps = deps;
+  }
+
+  /** `index` is the mount's position among those of the container. */
+  async prepare(request: PrepareMounts, mount: PlannedMount, index: number): Promise<MountSpec> {
+    const { target, readOnly } = mount;
+    switch (mount.kind) {
+      case "bind":
+        await checkBindSource(mount);
+        return { type: "bind", source: mount.source, target, readOnly, options: mount.options };
+      case "tmpfs":
+        return { type: "tmpfs", source: "", target, readOnly, options: mount.options };
+      case "volume": {
+        const driver = mount.driver || (request.volumeDriver ?? "");
+        const prepared = await this.#prepareVolume(request, { ...mount, driver }, index);
+        return { type: "bind", ...prepared, target, readOnly, options: [], volume: mount.name };
+      }
+    }
+  }
+
+  /** Fills the empty ones of these prepared volumes from the image, if `admit` has put that off. */
+  async fill(request: PrepareMounts, mounts: readonly PlannedVolume[]): Promise<void> {
+    for (const mount of mounts) {
+      await this.#deps.copies.change(mount.name, async () => {
+        const volume = await this.#deps.records.find(mount.name);
+        if (volume === undefined) return;
+        const part = mount.subpath === "" ? undefined : openSubpath(volume, mount.subpath);
+        await this.#fill(request, mount, volume, part).finally(() => part?.close());
+      });
+    }
+  }
+
+  async #prepareVolume(
+    request: PrepareMounts,
+    mount: PlannedVolume,
+    index: number,
+  ): Promise<Pick<MountSpec, "source" | "isManaged" | "volumeDriver">> {
+    const { containerId } = request;
+    const { name, target } = mount;
+    checkVolumeName(name);
+    this.#deps.users.hold(containerId, name);
+    const bindTarget = join(this.#deps.execRoot, containerId, String(index));
+    return await this.#deps.copies.change(name, async () => {
+      const { mayFill } =
+        request.admit?.(name) ?? (await this.#admitStandalone(containerId, mount));
+      const stopped = this.#deps.users.of(name).filter(({ standaloneName }) => standaloneName);
+      const ensured = await this.#deps.ensure(name, {
+        driver: mount.driver,
+        labels: mount.labels,
+        options: mount.driverOptions,
+        notFor: stopped.length === 0 ? undefined : stopped.map((user) => user.containerId),
+        ...(mount.isAnonymous ? { madeFor: containerId } : {}),
+      });
+      const volume = await this.#deps.drivers.mount(ensured);
+      const part = mount.subpath === "" ? undefined : openSubpath(volume, mount.subpath);
+      try {
+        if (mayFill) await this.#fill(request, mount, volume, part);
+        if (part !== undefined) await bindSubpath(part, bindTarget);
+      } finally {
+        part?.close();
+      }
+      this.#deps.onVolume("mount", name, {
+        container: containerId,
+        destination: target,
+        driver: driverOf(volume),
+        propagation: "",
+        "read/write": String(!mount.readOnly),
+      });
+      return {
+        source: part === undefined ? volume.mountpoint : bindTarget,
+        isManaged: !needsMount(volume),
+        ...defined({ volumeDriver: volume.plugin?.name }),
+      };
+    });
+  }
+
+  async #admitStandalone(containerId: string, mount: PlannedVolume): Promise<{ mayFill: true }> {
+    const { name, isAnonymous, labels } = mount;
+    const volume = await this.#deps.records.find(name);
+    if (volume === undefined) checkPolicy(name, labels);
+    const isKnown = (user: VolumeUser) => user.containerId === containerId && user.standaloneName;
+    checkStandaloneUse(name, {
+      containerId,
+      volume,
+      isSealed: this.#deps.copies.underName(name)?.isSealed === true,
+      isReturning: !isAnonymous && this.#deps.users.of(name).some(isKnown),
+    });
+    // A standalone container is prepared just before it starts.
+    this.#deps.users.markStarted(containerId);
+    return { mayFill: true };
+  }
+
+  async #fill(
+    { containerId, layerPaths }: PrepareMounts,
+    { name, target, subpath, copyData }: PlannedVolume,
+    volume: Volume,
+    part: OpenSubpath | undefined,
+  ): Promise<void> {
+    if (!copyData || part?.isFolder === false) return;
+    // A mounted file system needs its staging folder inside, where a running program could interfere.
+    if (needsMount(volume) && this.#isUsedByOthers(name, containerId)) return;
+    const folder = part?.path ?? volume.mountpoint;
+    const viewFolder = join(this.#deps.execRoot, containerId, "image");
+    const paths = { layerPaths, target, folder, viewFolder };
+    await fillAndRecord(this.#deps.records, volume, { containerId, subpath }, paths);
+  }
+
+  #isUsedByOthers(name: string, containerId: string): boolean {
+    return this.#deps.users
+      .of(name)
+      .some((user) => user.isActive && user.containerId !== containerId);
+  }
+}
