@@ -5,7 +5,6 @@ import type { Writable } from "node:stream";
 import { untilAborted, withDeadline } from "../base/async/deadline.ts";
 import { KeyedMutex } from "../base/async/keyed-mutex.ts";
 import { sleep } from "../base/clock.ts";
-import { tryCommand } from "../base/command.ts";
 import { ClusterError, errorMessage } from "../base/errors.ts";
 import { newId } from "../base/ids.ts";
 import { unmount } from "../base/kernel/linux.ts";
@@ -17,24 +16,22 @@ import { cgroupFolders, removeCgroups } from "./cgroups/cgroup-paths.ts";
 import { type CounterReader, counterReader } from "./cgroups/counters.ts";
 import { type ContainerStats, cgroupReader, readStats } from "./cgroups/stats.ts";
 import { listProcesses, type ProcessRow } from "./cgroups/top.ts";
-import { exists, readContainers } from "./container/adopt-containers.ts";
+import { readContainers } from "./container/adopt-containers.ts";
 import { openAttachInput } from "./container/attach-input.ts";
 import { Container } from "./container/container.ts";
 import { validateContainerId } from "./container/container-paths.ts";
 import type { StoredSpec } from "./container/container-record.ts";
+import { destroyContainer } from "./container/destroy-container.ts";
 import { ExitWatcher } from "./container/exit-watcher.ts";
-import {
-  type MakerDeps,
-  makeContainer,
-  removeFolders,
-  resolveUser,
-} from "./container/make-container.ts";
+import { type MakerDeps, makeContainer, resolveUser } from "./container/make-container.ts";
 import { isAlive, type ProcessIdentity } from "./container/process-identity.ts";
 import { recordExit, unknownExit } from "./container/record-exit.ts";
 import { startContainer } from "./container/start-container.ts";
 import type { ContainerInfo, ContainerSpec, ExecSpec, ExitStatus } from "./container-spec.ts";
 import { type ExecSession, launchExec } from "./exec/exec.ts";
 import { buildExecProcess } from "./exec/exec-process.ts";
+import { openFreezer } from "./freezer/open-freezer.ts";
+import type { VolumeFreezer } from "./freezer/volume-freezer.ts";
 import type { HostFacts } from "./host-facts.ts";
 import { Limiter } from "./limiter.ts";
 import { ContainerLogs } from "./logs/container-logs.ts";
@@ -71,14 +68,17 @@ export class ContainerRuntime {
   /** Containers that can be started again and keep their writable layer. */
   readonly reusable: ReusableContainers;
   readonly containerLogs: ContainerLogs;
+  readonly freezer: VolumeFreezer;
 
   private constructor(deps: MakerDeps, { log, random, logDefaults }: ContainerRuntimeOptions) {
     this.#deps = deps;
     this.#log = log;
     this.#random = random;
     this.containerLogs = new ContainerLogs(deps.clock, log, logDefaults);
+    this.freezer = openFreezer(this.#containers, deps);
     this.reusable = new ReusableContainers({
       ...deps,
+      freezer: this.freezer,
       containers: this.#containers,
       mutex: this.#mutex,
       logs: this.containerLogs,
@@ -92,6 +92,7 @@ export class ContainerRuntime {
   /** Checks the host, takes over the containers of the previous daemon process, and removes incomplete ones. */
   static async open(options: ContainerRuntimeOptions): Promise<ContainerRuntime> {
     const runtime = new ContainerRuntime(await prepareHost(options), options);
+    await runtime.freezer.thawLeftovers();
     await runtime.#adopt();
     runtime.#watcher.start();
     await runtime.#recordExits();
@@ -174,7 +175,8 @@ export class ContainerRuntime {
         throw new ClusterError("FAILED_PRECONDITION", `container ${id} is ${state} already`);
       }
       const { runcPath, layout, clock } = this.#deps;
-      return await startContainer(container, { runcPath, runcRoot: layout.runcRoot, clock });
+      const start = () => startContainer(container, { runcPath, runcRoot: layout.runcRoot, clock });
+      return await this.freezer.betweenPauses(container.spec, start);
     });
   }
 
@@ -188,6 +190,7 @@ export class ContainerRuntime {
   async kill(id: string, signal: string): Promise<void> {
     const container = this.#get(id);
     const number = signalNumber(signal);
+    await this.freezer.thawed(container.spec); // A grace period must not begin in a pause.
     if (container.record.exit !== undefined || !(await isAlive(container.record.process))) {
       throw new ClusterError("FAILED_PRECONDITION", `container ${id} is not running`);
     }
@@ -247,8 +250,8 @@ export class ContainerRuntime {
 
   /** Runs another command in a running container. */
   async exec(id: string, exec: ExecSpec): Promise<ExecSession> {
-    const container = this.#running(id);
-    const { folders } = container;
+    const { folders, spec } = this.#running(id);
+    await this.freezer.thawed(spec);
     const config = JSON.parse(await readFile(folders.config, "utf8")) as OciSpec;
     const user = exec.user === "" ? undefined : resolveUser(folders.rootfs, exec.user, []);
     return await launchExec({
@@ -370,17 +373,8 @@ export class ContainerRuntime {
   /** Removes a container in any state, including an incomplete one. */
   async #destroy(id: string): Promise<void> {
     await this.containerLogs.forget(id);
-    const folders = this.#deps.layout.container(id);
-    const cgroups = cgroupFolders(this.#deps.host.cgroupVersion, this.#cgroupOf(id));
-    // After an exit only empty cgroups and files remain, so that `runc delete` is not needed.
     const hasExited = this.#containers.get(id)?.record.exit !== undefined;
-    const isClean = hasExited && (await removeCgroups(cgroups));
-    if (!isClean && (await exists(folders.runcState))) {
-      const args = ["--root", this.#deps.layout.runcRoot, "delete", "--force", id];
-      await this.#limiter.run(() => tryCommand(this.#deps.runcPath, args));
-      await removeCgroups(cgroups);
-    }
-    await removeFolders(folders);
+    await destroyContainer(id, hasExited, { ...this.#deps, limiter: this.#limiter });
   }
 
   async #adopt(): Promise<void> {

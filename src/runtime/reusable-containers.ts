@@ -12,6 +12,7 @@ import { type ContainerRecord, writeRecord, writeSpec } from "./container/contai
 import { type MakerDeps, makeContainer, removeRunFolders } from "./container/make-container.ts";
 import { startContainer } from "./container/start-container.ts";
 import type { ContainerResources, ContainerSpec, EtcFiles } from "./container-spec.ts";
+import type { VolumeFreezer } from "./freezer/volume-freezer.ts";
 import type { Limiter } from "./limiter.ts";
 import type { ContainerLogs } from "./logs/container-logs.ts";
 import { buildLimitsUpdate } from "./oci/limits.ts";
@@ -24,6 +25,7 @@ export interface ReusableContainersParts extends MakerDeps {
   readonly containers: Map<string, Container>;
   readonly mutex: KeyedMutex;
   readonly limiter: Limiter;
+  readonly freezer: VolumeFreezer;
   readonly logs: ContainerLogs;
   readonly cgroupOf: (id: string) => string;
 }
@@ -77,7 +79,9 @@ export class ReusableContainers {
         // Registered before the start, because the program may exit immediately.
         containers.set(spec.id, container);
         await this.#parts.logs.watch(container);
-        return await startContainer(container, { runcPath, runcRoot: layout.runcRoot, clock });
+        return await this.#parts.freezer.betweenPauses(spec, () =>
+          startContainer(container, { runcPath, runcRoot: layout.runcRoot, clock }),
+        );
       } catch (error) {
         containers.set(spec.id, before);
         await this.#reset(before);
@@ -95,11 +99,11 @@ export class ReusableContainers {
 
   /** Freezes all processes of a running container. */
   async pause(id: string): Promise<void> {
-    await this.#runc("pause", this.#running(id).spec.id);
+    await this.#parts.freezer.betweenPauses(this.#running(id).spec, () => this.#runc("pause", id));
   }
 
   async unpause(id: string): Promise<void> {
-    await this.#runc("resume", this.#running(id).spec.id);
+    await this.#parts.freezer.betweenPauses(this.#running(id).spec, () => this.#runc("resume", id));
   }
 
   /** Reads the state from the kernel, so that it is right after a restart of the daemon, too. */

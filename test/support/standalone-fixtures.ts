@@ -118,6 +118,8 @@ export class FakeStandaloneRuntime implements StandaloneRuntime {
     this.#info = this.#describe("exited", { exitCode: 0, oomKilled: false, finishedAtMs: 0 });
   }
 
+  readonly freezer = { pausedMs: (): number => 0 };
+
   readonly reusable = {
     launch: async (): Promise<{ pid: number; startedAtMs: number }> => {
       this.calls.push("launch");

@@ -27,6 +27,10 @@ export class FolderLayout {
   get runcRoot(): string {
     return join(this.execRoot, "runc");
   }
+  /** Names the cgroups that are frozen for a backup, while there are any. */
+  get frozen(): string {
+    return join(this.execRoot, "frozen");
+  }
   /** A tmpfs, so that secrets are never written to a disk. */
   get secrets(): string {
     return join(this.execRoot, "secrets");

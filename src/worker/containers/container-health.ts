@@ -1,7 +1,6 @@
 import type { Clock } from "../../base/clock.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { HealthcheckConfig } from "../../model/images/image-config.ts";
-import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import {
   type HealthCheck,
   type HealthStatus,
@@ -9,6 +8,7 @@ import {
   planHealthCheck,
 } from "../executor/health-check.ts";
 import { probeExitCode } from "../executor/probe-exit.ts";
+import type { StandaloneRuntime } from "./prepare-run.ts";
 
 /** How many results `docker inspect` shows, as in Docker. */
 const resultsMax = 5;
@@ -33,7 +33,7 @@ export interface HealthView {
 }
 
 export interface ContainerHealthDeps {
-  readonly runtime: Pick<ContainerRuntime, "exec">;
+  readonly runtime: Pick<StandaloneRuntime, "exec" | "freezer">;
   readonly clock: Clock;
   readonly onChange: (status: HealthStatus) => void;
 }
@@ -77,6 +77,7 @@ export class ContainerHealth {
       firstProbeMs,
       clock: this.#deps.clock,
       signal: this.#stop.signal,
+      pausedMs: () => this.#deps.runtime.freezer.pausedMs(id),
       probe: (args, timeoutMs) => this.#probe(id, args, timeoutMs),
       onChange: ({ status, failingStreak }) => {
         this.#streak = failingStreak;

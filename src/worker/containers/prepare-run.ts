@@ -14,6 +14,7 @@ export type StandaloneRuntime = Pick<
   ContainerRuntime,
   "find" | "info" | "spec" | "wait" | "stop" | "kill" | "remove" | "exec"
 > & {
+  readonly freezer: Pick<ContainerRuntime["freezer"], "pausedMs">;
   readonly reusable: Pick<
     ReusableContainers,
     "launch" | "reset" | "pause" | "unpause" | "isPaused"

@@ -237,6 +237,7 @@ export class ContainerTasks implements TaskController {
       check,
       firstProbeMs,
       clock: this.#deps.clock,
+      pausedMs: () => this.#deps.runtime.freezer.pausedMs(id),
       probe: (args, timeoutMs) => this.#probe(id, args, timeoutMs),
     });
     this.#health.set(id, watch);

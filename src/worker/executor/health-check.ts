@@ -84,6 +84,8 @@ export interface HealthMonitorOptions {
   readonly signal: AbortSignal;
   /** When the first extra probe runs, unless a regular one comes before. */
   readonly firstProbeMs: number;
+  /** How long backups have frozen the container so far. That time does not count, nor does a probe that fails in it. */
+  readonly pausedMs?: () => number;
 }
 
 /**
@@ -91,9 +93,9 @@ export interface HealthMonitorOptions {
  * container that is starting gets extra ones at the start interval, whose failures do not count.
  */
 export async function monitorHealth(options: HealthMonitorOptions): Promise<void> {
-  const { check, clock, signal } = options;
-  const startedAt = clock.monotonic();
-  const elapsedMs = () => clock.monotonic() - startedAt;
+  const { check, clock, signal, pausedMs = () => 0 } = options;
+  const startedAt = clock.monotonic() - pausedMs();
+  const elapsedMs = () => clock.monotonic() - pausedMs() - startedAt;
   let state = initialHealth;
   let regularMs = nextProbeDelayMs(state, 0, check);
   let extraMs = options.firstProbeMs;
@@ -105,8 +107,10 @@ export async function monitorHealth(options: HealthMonitorOptions): Promise<void
       return;
     }
     const sinceStartMs = elapsedMs();
+    const pausedBeforeMs = pausedMs();
     const ok = await probeOnce(options);
     if (signal.aborted) return;
+    if (!ok && pausedMs() !== pausedBeforeMs) continue;
     const endMs = elapsedMs();
     extraMs = endMs + check.startIntervalMs;
     if (isExtra && !ok) continue;

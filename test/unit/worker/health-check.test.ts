@@ -138,6 +138,23 @@ describe("the times of health checks", () => {
     });
   }
 
+  it("counts neither the time of a backup's pause nor a probe that fails in it", async () => {
+    const [clock, stop] = [new FakeClock(), new AbortController()];
+    const startMs = clock.monotonic();
+    const atMs = () => clock.monotonic() - startMs;
+    const check = { ...usual, retries: 1, startPeriodMs: 0, intervalMs: 1000 };
+    const seen: string[] = [];
+    void monitorHealth({
+      ...{ check, clock, firstProbeMs: 1000, signal: stop.signal },
+      pausedMs: () => Math.min(Math.max(atMs() - 2500, 0), 5000),
+      probe: () => sleep(clock, 100).then(() => Number(atMs() > 2500 && atMs() < 7500)),
+      onChange: ({ status }) => seen.push(status),
+    });
+    await clock.run(12_000);
+    stop.abort();
+    assert.deepEqual(seen, ["healthy"]);
+  });
+
   it("a probe's timeout begins when its command runs", async () => {
     const clock = new FakeClock();
     const results = [1900, 2100].map((endMs) => {

@@ -1,0 +1,66 @@
+import { readdir, readFile, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { type Clock, sleep } from "../../base/clock.ts";
+import { errnoCode } from "../../base/errors.ts";
+import { isFrozenText } from "../cgroups/cgroup-paths.ts";
+
+// Each `file` is the `freezerFile` of a cgroup, of v1 or v2. A cgroup that is gone has no process that could run.
+
+const pollMs = 2;
+
+/** Resolves when no process of the cgroup runs any more. Rejects with the signal's reason. */
+export async function freezeCgroup(file: string, clock: Clock, signal: AbortSignal): Promise<void> {
+  for (;;) {
+    signal.throwIfAborted();
+    // v1 can miss a process that forks just then, until it is asked again.
+    await write(file, isV2(file) ? "1" : "FROZEN");
+    if (await hasStopped(file)) return;
+    await sleep(clock, pollMs, signal);
+  }
+}
+
+export async function thawCgroup(file: string): Promise<void> {
+  await write(file, thawWord(file));
+}
+
+/** What must be written to the file to let the processes run. */
+export function thawWord(file: string): string {
+  return isV2(file) ? "0" : "THAWED";
+}
+
+/** Whether somebody has asked the kernel to freeze the cgroup. */
+export async function isFreezing(file: string): Promise<boolean> {
+  return isFrozenText((await read(file)) ?? "");
+}
+
+/** Whether the kernel has stopped all processes of the cgroup. */
+export async function hasStopped(file: string): Promise<boolean> {
+  const text = await read(isV2(file) ? join(dirname(file), "cgroup.events") : file);
+  return text === undefined || /^(FROZEN|frozen 1)$/m.test(text);
+}
+
+/** The processes of the cgroup and of those below it. */
+export async function processesOf(file: string): Promise<number[]> {
+  const folder = dirname(file);
+  const names = await readdir(folder, { recursive: true }).catch(() => ["cgroup.procs"]);
+  const lists = names.filter((name) => name.endsWith("cgroup.procs"));
+  const texts = await Promise.all(lists.map((name) => read(join(folder, name))));
+  return texts.flatMap((text) => text?.match(/\d+/g) ?? []).map(Number);
+}
+
+function isV2(file: string): boolean {
+  return file.endsWith("cgroup.freeze");
+}
+
+async function read(file: string): Promise<string | undefined> {
+  return await readFile(file, "utf8").catch(unlessGone);
+}
+
+async function write(file: string, word: string): Promise<void> {
+  await writeFile(file, word, { flag: "r+" }).catch(unlessGone);
+}
+
+function unlessGone(error: unknown): undefined {
+  if (errnoCode(error) === "ENOENT" || errnoCode(error) === "ENODEV") return undefined;
+  throw error;
+}
