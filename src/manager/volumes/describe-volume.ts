@@ -29,9 +29,8 @@ export function conditionOf(view: StoreView, volume: Volume): Condition {
   if (home === null) {
     const [consumer] = consumersOf(view, volume);
     const choice = choiceOf(view, volume, consumer?.next.spec ?? null);
-    if (choice.kind === "undecided") {
-      return { state: "undecided", note: undecidedNote(volume, choice.copies) };
-    }
+    const note = undecidedNote(volume, choice);
+    if (note !== undefined) return { state: "undecided", note };
     if (consumer !== undefined) return { state: "new", note: `volume ${id} has no data yet` };
     return volume.discardedCopyIds.length > 0
       ? { state: "removing", note: `volume ${id} is removed as soon as its nodes are reached` }

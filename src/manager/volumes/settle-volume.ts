@@ -9,7 +9,7 @@ import {
   inventoryOf,
   isDown,
 } from "../../model/volumes/copies.ts";
-import { choiceOf, homeStateOf } from "../../model/volumes/home-state.ts";
+import { choiceOf, homeStateOf, nodesWithoutInventory } from "../../model/volumes/home-state.ts";
 import { namedVolumesOf } from "../../model/volumes/task-volumes.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { isUnassigned } from "../orchestrator/task-facts.ts";
@@ -69,11 +69,13 @@ function withHome(view: StoreView, volume: Volume): Volume {
 
 function adoptedHome(view: StoreView, volume: Volume): VolumeHome | null {
   const consumers = consumersOf(view, volume);
-  const tasks = consumers
+  const live = consumers
     .flatMap((consumer) => tasksOf(view, consumer))
-    .filter((task) => !isUnassigned(task) && names(task, volume.name));
+    .filter((task) => isLive(task) && names(task, volume.name));
   // The node of a live task becomes the home when the volume's users are planned.
-  if (consumers.length === 0 || volume.transfer !== null || tasks.some(isLive)) return null;
+  if (consumers.length === 0 || volume.transfer !== null || !live.every(isUnassigned)) return null;
+  // During an upgrade more copies may turn up, so the choice is put off until a task needs it.
+  if (live.length === 0 && nodesWithoutInventory(view.all("node")).length > 0) return null;
   const choice = choiceOf(view, volume, consumers[0]?.next.spec ?? null);
   if (choice.kind !== "only") return null;
   const { node, copy } = choice.held;

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
+import { nodesWithoutInventory } from "../../model/volumes/home-state.ts";
 import { ownerOfSlot } from "../../model/volumes/task-volumes.ts";
 import {
   dataVolumesOf,
@@ -8,6 +9,7 @@ import {
   trackedVolumesOf,
   volumeOfUser,
 } from "../../model/volumes/tracking.ts";
+import { listOf } from "../../model/volumes/volume-notes.ts";
 import { policyLabel } from "../../model/volumes/volume-policy.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { volumeFor } from "./users.ts";
@@ -31,6 +33,7 @@ export function volumeWarnings(
     ),
     ...(isSame ? [] : twoWriters(view, service)),
     ...separateVolumes(view, service),
+    ...unseenCopies(view, service),
   ];
 }
 
@@ -58,5 +61,16 @@ function separateVolumes(view: StoreView, service: Pick<Service, "id" | "spec">)
     const host = view.get("volume", name)?.home?.hostname;
     const where = host === undefined ? "with another service" : `on node ${host}`;
     return `volume ${name} is ${where}, where the constraints of service ${serviceName} do not allow it to run: the service gets its node's own volume with other data, which is listed as ${id}`;
+  });
+}
+
+function unseenCopies(view: StoreView, service: Pick<Service, "id" | "spec">): string[] {
+  const unknown = trackedVolumesOf(view, service, ownerOfSlot(service, 1)).filter(
+    ({ name }) => view.volumesNamed(name).length === 0,
+  );
+  return unknown.flatMap(({ name }) => {
+    const nodes = nodesWithoutInventory(view.all("node"));
+    if (nodes.length === 0) return [];
+    return `Skep on ${listOf(nodes)} is too old to report its volumes: if volume ${name} has data there, the task may start without it`;
   });
 }

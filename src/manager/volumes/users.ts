@@ -71,8 +71,10 @@ export function volumeFor(
   if (shared !== undefined) return shared;
   const id = volumes.some((volume) => volume.id === name) ? `${name}@${serviceName}` : name;
   const ownLabels = ownLabelsOf(view, name);
+  const wasDormant = desiredReplicas(service) === 0;
   return (
-    view.get("volume", id) ?? completeObject("volume", { id, name, ownLabels, labels: ownLabels })
+    view.get("volume", id) ??
+    completeObject("volume", { id, name, ownLabels, labels: ownLabels, wasDormant })
   );
 }
 

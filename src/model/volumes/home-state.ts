@@ -26,7 +26,9 @@ export type Choice =
   | { readonly kind: "clearing" }
   | { readonly kind: "only"; readonly held: HeldCopy }
   /** Only the user can know which copy is the right one. */
-  | { readonly kind: "undecided"; readonly copies: readonly HeldCopy[] };
+  | { readonly kind: "undecided"; readonly copies: readonly HeldCopy[] }
+  /** The data may be on one of these nodes, whose version reports no volumes. */
+  | { readonly kind: "unknown"; readonly nodes: readonly Node[] };
 
 /** Pure: the state of a volume's home. */
 export function homeStateOf(view: VolumeView, name: string, home: VolumeHome): HomeState {
@@ -57,6 +59,8 @@ export function choiceOf(view: VolumeView, volume: Volume, spec: TaskSpec | null
   // A service that may run on one node only has always had that node's copy. A second volume of a name exists because
   // of constraints, so it never takes a copy from beyond them.
   const allowed = nodes.filter((node) => allows(spec, node));
+  const silent = nodesWithoutInventory(allowed);
+  if (volume.wasDormant && silent.length > 0) return { kind: "unknown", nodes: silent };
   const isAllowed = ({ node }: HeldCopy): boolean => allowed.includes(node);
   const staying = active.filter(({ copy }) => !leaving.has(copy.id));
   const filled = staying.filter(({ copy }) => !copy.isEmpty);
@@ -67,4 +71,9 @@ export function choiceOf(view: VolumeView, volume: Volume, spec: TaskSpec | null
   return copies.length === 1 && !volume.hadHome
     ? { kind: "only", held }
     : { kind: "undecided", copies };
+}
+
+/** The nodes whose version reports no volumes. One that is just joining has no description at all. */
+export function nodesWithoutInventory(nodes: Iterable<Node>): Node[] {
+  return [...nodes].filter((node) => node.description && inventoryOf(node) === undefined);
 }

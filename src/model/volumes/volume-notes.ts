@@ -1,5 +1,7 @@
+import type { Node } from "../../gen/skep/Node.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
-import { type HeldCopy, hostnameOf } from "./copies.ts";
+import { hostnameOf } from "./copies.ts";
+import type { Choice } from "./home-state.ts";
 import type { VolumeView } from "./volume-view.ts";
 
 // The sentences that tell users why a task waits for its volume, and what they can do.
@@ -19,12 +21,22 @@ export function lostNote(volume: Volume): string {
   return `${start}: check the node's disk, ${otherCopyWays(volume)}`;
 }
 
-/** For a volume without a home whose copies may differ. */
-export function undecidedNote({ id }: Volume, copies: readonly HeldCopy[]): string {
-  const names = copies.slice(0, 5).map(({ node }) => hostnameOf(node));
-  const where = `${names.join(", ")}${copies.length > names.length ? " and others" : ""}`;
+/** For a volume without a home; undefined unless the user must choose one. */
+export function undecidedNote({ id }: Volume, choice: Choice): string | undefined {
+  const ways = `choose with "skep volume use ${id} NODE", or add --empty for a new one`;
+  if (choice.kind === "unknown") {
+    return `volume ${id} may be on ${listOf(choice.nodes)}, where Skep is too old to tell: upgrade it there, ${ways}`;
+  }
+  if (choice.kind !== "undecided") return undefined;
+  const { copies } = choice;
   const what = copies.length === 1 ? "was removed, but an older copy is" : "has different copies";
-  return `volume ${id} ${what} on ${where}: choose with "skep volume use ${id} NODE", or add --empty for a new one`;
+  return `volume ${id} ${what} on ${listOf(copies.map(({ node }) => node))}: ${ways}`;
+}
+
+/** The names of some of the nodes. */
+export function listOf(nodes: readonly Node[]): string {
+  const names = nodes.slice(0, 5).map(hostnameOf);
+  return `${names.join(", ")}${nodes.length > names.length ? " and others" : ""}`;
 }
 
 /** The start of a sentence about a volume with a home. */

@@ -70,10 +70,9 @@ function anchorAt(view: VolumeView, volume: Volume, task: Task, last: Task | und
   if (home === null) {
     if (transfer !== null) return briefWait;
     const choice = choiceOf(view, volume, task.spec);
-    if (choice.kind === "undecided") {
-      return { kind: "wait", explanation: undecidedNote(volume, choice.copies) };
+    if (choice.kind !== "free") {
+      return { kind: "wait", explanation: undecidedNote(volume, choice) ?? "" };
     }
-    if (choice.kind !== "free") return briefWait;
     return {
       kind: "free",
       preferred: choice.empty.length === 1 ? (choice.empty[0]?.node.id ?? "") : "",

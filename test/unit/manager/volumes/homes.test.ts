@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { must } from "../../../../src/base/assert.ts";
 import { inventoryOf } from "../../../../src/model/volumes/copies.ts";
-import { aService, aServiceSpec, aTask } from "../../../support/builders.ts";
+import { aNode, aService, aServiceSpec, aTask } from "../../../support/builders.ts";
 import {
   VolumeCluster,
   withSpec,
@@ -222,6 +222,23 @@ describe("a volume stays with its task", () => {
       await cluster.addCopy("n3", "data");
       await deployDb();
       assert.deepEqual(cluster.running("db"), ["n3:2"]);
+    });
+
+    it("waits for the upgrade of a node that may have a copy", async () => {
+      await cluster.addCopy("n1", "data");
+      cluster.memory.seed("node", aNode({ id: "old", status: { state: "DOWN" } }));
+      assert.match(
+        (await cluster.start().deploy("db", withVolumes({ replicas: 0 }))).join(),
+        /host1 is too old/,
+      );
+      await cluster.deploy("db", withVolumes());
+      assert.match(
+        await cluster.errors("db"),
+        /volume data may be on host1, where Skep is too old/,
+      );
+      await cluster.memory.store.update((tx) => tx.remove("node", "old"));
+      await cluster.settle();
+      assert.deepEqual(cluster.running("db"), ["n1:1"]);
     });
 
     it("lets the user choose between several copies", async () => {
