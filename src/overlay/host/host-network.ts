@@ -10,6 +10,7 @@ import { RuleTable } from "../kernel/rule-table.ts";
 import { bridgeGateway } from "./bridge-addresses.ts";
 import type { EgressBridge } from "./egress-bridge.ts";
 import { subnetOf } from "./egress-subnet.ts";
+import { moveFormerFlows } from "./former-flows.ts";
 import { HeldPorts } from "./held-ports.ts";
 import { type PublishedPort, planHostRules } from "./host-rules.ts";
 import { IngressGateway } from "./ingress-gateway.ts";
@@ -28,7 +29,7 @@ export class HostNetwork {
   readonly #held: HeldPorts;
   readonly #flows = new PortFlows();
   #adopted = false;
-  /** Whether an earlier version's link into the ingress network may still be there. */
+  /** Whether the daemon started with the link of version 0.1.0 into the ingress network, and has not replaced it yet. */
   #hasFormerLink = false;
 
   constructor(options: HostNetworkOptions) {
@@ -74,6 +75,18 @@ export class HostNetwork {
     if (verify && (await this.#rules.check())) {
       log.warn({ table: names.table }, "another program changed the host's rules: repairing them");
     }
+    const showRules = async (): Promise<void> => {
+      await this.#held.review(ports, verify);
+      const way = ingress && { entry: ingress.entry, subnet: subnetOf(ingress.nodeAddress) };
+      const { holders } = this.#held;
+      await this.#rules.show(
+        planHostRules({ names, bridgeSubnet: subnet, ingress: way, ports, holders }),
+      );
+    };
+    if (this.#hasFormerLink) {
+      await showRules();
+      await this.#replaceFormerLink(ingress && { ...ingress, gateway });
+    }
     // The load balancer comes before the ports that lead to it. Host-mode ports work without it, so its failure is
     // thrown at the end.
     const failure =
@@ -82,20 +95,10 @@ export class HostNetwork {
         () => undefined,
         (error: unknown) => ({ error }),
       ));
-    await this.#held.review(ports, verify);
+    await showRules();
     const { holders } = this.#held;
-    await this.#rules.show(
-      planHostRules({
-        names,
-        bridgeSubnet: subnet,
-        ingress: ingress && { entry: ingress.entry, subnet: subnetOf(ingress.nodeAddress) },
-        ports,
-        holders,
-      }),
-    );
     this.#adopted = false;
     if (ingress === undefined) await this.#gateway.remove();
-    if (this.#hasFormerLink) await this.#removeFormerLink();
     await this.#flows.follow(ports, holders, ingress).catch((err: unknown) => {
       log.warn({ err }, "cannot redirect the UDP senders of a published port");
     });
@@ -136,7 +139,15 @@ export class HostNetwork {
 
   async #removeFormerLink(): Promise<void> {
     await tryIn(undefined, "ip", ["link", "del", this.#options.names.formerIngress]);
+  }
+
+  async #replaceFormerLink(link: IngressLink | undefined): Promise<void> {
     this.#hasFormerLink = false;
+    await this.#removeFormerLink();
+    if (link === undefined) return;
+    await moveFormerFlows(link).catch((err: unknown) => {
+      this.#options.log.warn({ err }, "cannot keep the open connections of published ports");
+    });
   }
 
   #links(): Promise<readonly AddressedLink[]> {

@@ -29,13 +29,16 @@ export class IngressGateway {
     offset: number,
     verify: boolean,
   ): Promise<void> {
-    if (verify || !isDeepStrictEqual(link, this.#link)) await this.#connect(link);
     if (this.#table?.path !== link.namespacePath) {
+      // Traffic between tasks on the bridge must not pass these rules.
+      setSysctls(link.namespacePath, { "bridge/bridge-nf-call-iptables": "0" });
       const rules = new RuleTable(link.namespacePath, sandboxTable);
       this.#table = { path: link.namespacePath, rules };
     }
     if (verify) await this.#table.rules.check();
     await this.#table.rules.show(planIngressRules(link.nodeAddress, ports, offset));
+    // The link comes last. Without the rules, the namespace would reset the connections that arrive by it.
+    if (verify || !isDeepStrictEqual(link, this.#link)) await this.#connect(link);
     this.#fastPath.update(link);
   }
 
@@ -65,8 +68,6 @@ export class IngressGateway {
       "ipv4/conf/all/rp_filter": "0",
       [`ipv4/conf/${ingressUplink}/rp_filter`]: "0",
       [`ipv4/conf/${networkBridge}/rp_filter`]: "0",
-      // Traffic between tasks on the bridge must not pass these rules.
-      "bridge/bridge-nf-call-iptables": "0",
     });
     await ipBatch(path, plan.lines);
     await bridgeBatch(path, plan.bridgeLines);

@@ -1,0 +1,53 @@
+import { addressOf, parseSubnet, subnetContains } from "../../base/ip.ts";
+import { type Namespace, runIn } from "../kernel/commands.ts";
+import { subnetOf } from "./egress-subnet.ts";
+import type { IngressLink } from "./plan-ingress-link.ts";
+
+// Version 0.1.0 translated a connection to a published port once, on the host. Now the host and the ingress network's
+// namespace each do a part (decision 0029). Open connections survive an upgrade only if their conntrack entries are
+// split in the same way.
+
+type Link = Pick<IngressLink, "nodeAddress" | "entry" | "gateway">;
+
+const entryPattern =
+  /^tcp +6 (\d+) (ESTABLISHED|FIN_WAIT|CLOSE_WAIT) src=(\S+) dst=(\S+) sport=(\d+) dport=(\d+) .*src=(\S+) dst=(\S+) sport=(\d+) dport=(\d+)/gm;
+
+/**
+ * Moves the connections of version 0.1.0 to today's link. No packet may pass meanwhile, because a namespace without an
+ * entry for it would answer with a reset: call this after the former link is removed and before the new one is up.
+ */
+export async function moveFormerFlows(link: IngressLink): Promise<void> {
+  const filter = ["--dst-nat", "--reply-dst", addressOf(link.nodeAddress)];
+  const { stdout } = await runIn(undefined, "conntrack", ["-L", ...filter]);
+  const plan = planFormerFlows(stdout, link);
+  if (plan.inMesh.length === 0) return;
+  await load(link.namespacePath, plan.inMesh);
+  await load(undefined, [`-D ${filter.join(" ")}`, ...plan.onHost]);
+}
+
+/** Pure: the commands of conntrack(8) that create the two new entries for each TCP connection in `listing`. */
+export function planFormerFlows(
+  listing: string,
+  { nodeAddress, entry, gateway }: Link,
+): { readonly onHost: readonly string[]; readonly inMesh: readonly string[] } {
+  const onHost: string[] = [];
+  const inMesh: string[] = [];
+  const masqueraded = ["127.0.0.0/8", subnetOf(nodeAddress)].map(parseSubnet);
+  for (const match of listing.matchAll(entryPattern)) {
+    const [, seconds, state, client = "", host, clientPort, published] = match;
+    const [task, node, target, nodePort] = match.slice(7);
+    const add = `-A -p tcp -t ${seconds} --state ${state} -u SEEN_REPLY,ASSURED --sport ${clientPort} --dport ${published}`;
+    const isMasqueraded = masqueraded.some((subnet) => subnetContains(subnet, client));
+    const source = isMasqueraded ? gateway : client;
+    const masquerade = isMasqueraded ? ` --src-nat ${gateway}` : "";
+    onHost.push(`${add} -s ${client} -d ${host} --dst-nat ${entry}${masquerade}`);
+    inMesh.push(
+      `${add} -s ${source} -d ${entry} --dst-nat ${task}:${target} --src-nat ${node}:${nodePort}`,
+    );
+  }
+  return { onHost, inMesh };
+}
+
+async function load(namespace: Namespace, lines: readonly string[]): Promise<void> {
+  await runIn(namespace, "conntrack", ["--load-file", "-"], `${lines.join("\n")}\n`);
+}
