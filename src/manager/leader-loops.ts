@@ -8,6 +8,7 @@ import { startAllocator } from "./allocator/allocator-loop.ts";
 import { rotationReconciler } from "./ca/ca-rotation.ts";
 import { networkReaper } from "./control/network-reaper.ts";
 import { tunnelKeysReconciler } from "./encryption/tunnel-keys.ts";
+import { featureRecorder } from "./features/record-features.ts";
 import type { RaftControl } from "./membership/raft-control.ts";
 import { RoleManager } from "./membership/role-manager.ts";
 import { startOrchestration } from "./orchestrator/orchestration.ts";
@@ -31,6 +32,8 @@ export function startLeaderLoops(deps: LeaderLoopDeps): { stop(): Promise<void> 
   const rotation = new ReconcileLoop(rotationReconciler(deps.random), { ...deps, debounceMs: 100 });
   const tunnelKeys = new ReconcileLoop(tunnelKeysReconciler(deps.random), deps);
   const volumes = new ReconcileLoop(volumeReconciler, deps);
+  const features = new ReconcileLoop(featureRecorder, deps);
+  features.start();
   volumes.start();
   scheduler.start();
   reaper.start();
@@ -45,6 +48,7 @@ export function startLeaderLoops(deps: LeaderLoopDeps): { stop(): Promise<void> 
         reaper.stop(),
         rotation.stop(),
         tunnelKeys.stop(),
+        features.stop(),
         volumes.stop(),
         scheduler.stop(),
         allocator.stop(),

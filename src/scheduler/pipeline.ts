@@ -1,5 +1,6 @@
 import type { Task } from "../gen/skep/Task.ts";
 import { constraintsFilter } from "./filters/constraints.ts";
+import { featuresFilter } from "./filters/features.ts";
 import type { Filter } from "./filters/filter.ts";
 import { hostPortsFilter } from "./filters/host-ports.ts";
 import { maxReplicasFilter } from "./filters/max-replicas.ts";
@@ -17,6 +18,7 @@ const filters: readonly Filter[] = [
   memoryFilter,
   genericFilter,
   pluginsFilter,
+  featuresFilter,
   constraintsFilter,
   platformFilter,
   hostPortsFilter,

@@ -1,5 +1,6 @@
 import type { GenericResource } from "../gen/skep/GenericResource.ts";
 import type { Task } from "../gen/skep/Task.ts";
+import { needsOfTask } from "../model/features/uses.ts";
 import { isAttachment } from "../model/networks/attachment.ts";
 import { claimReserved } from "../model/resources.ts";
 import { hasNode, pinOf } from "./filters/pin.ts";
@@ -301,6 +302,7 @@ function candidatesKeyOf(task: Task): string {
     placement?.platforms,
     drivers,
     task.spec?.logDriver?.name,
+    needsOfTask(task),
   ]);
 }
 

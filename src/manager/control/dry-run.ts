@@ -13,6 +13,7 @@ import { messageCodec } from "../../rpc/load-proto.ts";
 import { nodeInfoOf } from "../../scheduler/node-info.ts";
 import { needsScheduling, schedule } from "../../scheduler/schedule.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
+import { admitService } from "../features/admit.ts";
 import type { DecisionContext } from "../orchestrator/new-task.ts";
 import { reconcileService } from "../orchestrator/reconcile-service.ts";
 import { nodesOf } from "../orchestrator/service-reconciler.ts";
@@ -173,6 +174,7 @@ function serviceOf(
 function refusalOf(view: StoreView, spec: ServiceSpec, ownId: string): string {
   try {
     validateServiceSpec(withFileIds(spec));
+    admitService(view, spec, view.get("service", ownId)?.spec);
     checkPublishedPorts(view, spec, ownId);
     return "";
   } catch (error) {

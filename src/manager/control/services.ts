@@ -11,6 +11,7 @@ import { toTimestamp } from "../../model/time.ts";
 import { validateServiceSpec } from "../../model/validate/service.ts";
 import type { Transaction } from "../../store/store-view.ts";
 import { admitSpec } from "../autoscaler/admit-spec.ts";
+import { admitService } from "../features/admit.ts";
 import { Holdings } from "../images/holdings.ts";
 import { tagWarnings } from "../images/tag-warnings.ts";
 import { volumeWarnings } from "../volumes/spec-warnings.ts";
@@ -65,6 +66,7 @@ export function serviceMethods(deps: ControlDeps): ServiceMethods {
       const warnings = await store.update((tx) => {
         const { spec: resolved, warnings } = admitSpec(tx, resolveReferences(tx, wanted));
         checkName(tx, resolved);
+        admitService(tx, resolved);
         checkPublishedPorts(tx, resolved, id);
         const jobStatus = jobStatusOf(resolved, undefined, clock.now());
         const ofVolumes = volumeWarnings(tx, { id, spec: resolved }, null);
@@ -137,6 +139,7 @@ function changed(
     throw new ClusterError("UNIMPLEMENTED", "service mode change is not allowed");
   }
   const resolved = resolveReferences(tx, wanted);
+  admitService(tx, resolved, service.spec);
   checkPublishedPorts(tx, resolved, service.id);
   const complete = withRegistryAuth(service, resolved, request.registryAuthFrom);
   const { spec, warnings } = admitSpec(tx, complete, service);

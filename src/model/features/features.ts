@@ -73,6 +73,7 @@ const rows = {
       volumeLabelsOf(spec)
         .flatMap((labels) => Object.keys(labels))
         .some((key) => key.startsWith("skep.backup")),
+    cluster: ({ repository }) => Boolean(repository),
   },
 } satisfies Record<string, FeatureRow>;
 
