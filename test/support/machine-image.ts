@@ -15,11 +15,11 @@ const bootTimeoutMs = 600_000;
 const packages =
   `systemd systemd-sysv dbus udev kmod procps iproute2 iputils-ping curl nftables iptables
 apparmor runc conmon conntrack tini ca-certificates bash-completion qemu-guest-agent linux-image-cloud-amd64
-buildah wireguard-tools wireguard-go`.split(/\s+/);
+buildah wireguard-tools wireguard-go rsync restic openssh-client`.split(/\s+/);
 
 /** The programs that tests run alongside Skep. Debian 13 has a separate package for the docker CLI. */
 const furtherPackages = {
-  bookworm: ["docker.io", "ufw"],
+  bookworm: ["docker.io", "ufw", "openssh-server"],
   trixie: ["docker-cli", "firewalld"],
 } as const;
 
@@ -27,14 +27,14 @@ const furtherPackages = {
 export const loginUnit = "serial-getty@ttyS0.service";
 
 /**
- * This script runs once in the new root folder. It disables firewalls and Docker, which tests start on demand. To save
+ * This script runs once in the new root folder. It disables firewalls, Docker and sshd, which tests start on demand. To save
  * processor time, it also disables timers, the login prompt and the logging of each command. A console that is opened
  * later logs in as root.
  */
 const configure = `set -e
 echo localhost >/etc/hostname
 echo 'nameserver 127.0.0.1' >/etc/resolv.conf
-for unit in docker.service docker.socket containerd.service firewalld.service; do
+for unit in docker.service docker.socket containerd.service firewalld.service ssh.service; do
   systemctl disable $unit || true # each machine has some of them
 done
 systemctl enable systemd-networkd.service
