@@ -44,6 +44,7 @@ import { ImageSharing, type ImageSharingDeps } from "./images/image-sharing.ts";
 import { LogPublisher } from "./log-publisher.ts";
 import { createVolumeParts } from "./volume-parts.ts";
 import { VolumeAgent } from "./volumes/orders/volume-agent.ts";
+import { TaskVolumes } from "./volumes/task-volumes.ts";
 import type { Volumes } from "./volumes/volumes.ts";
 
 /** How long a shutdown waits for the leader to receive the final states of the tasks. */
@@ -125,7 +126,11 @@ export class Worker implements SessionListener {
       taskImages: this.sharing.tasks,
       runtime: deps.runtime,
       networking: this.#networking,
-      volumes: deps.volumes,
+      volumes: new TaskVolumes({
+        ...deps,
+        agent: this.#volumes,
+        tasks: () => this.#executor.states(),
+      }),
       onContainer: deps.onContainer,
       assignments: () => this.#set,
       clock,

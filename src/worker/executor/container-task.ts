@@ -13,7 +13,7 @@ import { durationMs } from "../../model/time.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import type { AssignmentSet } from "../agent/assignment-set.ts";
 import type { TaskImages } from "../images/task-images.ts";
-import type { Volumes } from "../volumes/volumes.ts";
+import type { TaskVolumes } from "../volumes/task-volumes.ts";
 import { type HealthCheck, type HealthState, planHealthCheck } from "./health-check.ts";
 import { HealthWatch } from "./health-watch.ts";
 import { readHostNames } from "./name-files.ts";
@@ -41,7 +41,7 @@ export interface ContainerTaskDeps {
   readonly taskImages: Pick<TaskImages, "obtain">;
   readonly runtime: ContainerRuntime;
   readonly networking: TaskNetworking;
-  readonly volumes: Volumes;
+  readonly volumes: TaskVolumes;
   readonly assignments: () => AssignmentSet;
   readonly onContainer: OnContainer;
   readonly clock: Clock;
@@ -72,6 +72,7 @@ export class ContainerTasks implements TaskController {
     if (info === undefined)
       throw new ClusterError("NOT_FOUND", `the container of task ${task.id} no longer exists`);
     if (info.state === "created") {
+      await this.#untilVolumesAreFree(id, task, signal);
       await runtime.start(id);
       this.#emit("start", id);
     }
@@ -174,12 +175,13 @@ export class ContainerTasks implements TaskController {
       : await networking.attach(task, id, hostname, signal);
     const assignments = this.#deps.assignments();
     const layerPaths = images.layerPaths(image);
-    const mounts = await volumes.prepare({
+    const request = {
       containerId: id,
       layerPaths,
       mounts: taskMounts(task, this.#deps.nodeId, node),
       imageVolumes: image.config.volumes,
-    });
+    };
+    const mounts = await volumes.prepare(request, task, signal);
     try {
       const spec = planContainer({
         task,
@@ -200,6 +202,16 @@ export class ContainerTasks implements TaskController {
       await this.#clear(id);
       throw error;
     }
+  }
+
+  async #untilVolumesAreFree(id: string, task: Task, signal: AbortSignal): Promise<void> {
+    const { runtime, volumes, nodeId, describe } = this.#deps;
+    if (!task.spec?.container?.mounts.some(({ type }) => type === "VOLUME")) return;
+    const mounts = taskMounts(task, nodeId, describe());
+    const { layerPaths } = runtime.spec(id);
+    const request = { containerId: id, layerPaths, mounts, imageVolumes: [] };
+    await volumes.beforeStart(request, task, signal);
+    signal.throwIfAborted();
   }
 
   // Removes the container, its network and its volumes, as far as they exist.
