@@ -12,6 +12,7 @@ import type { NetworkBackend } from "./backend/networks.ts";
 import type { NodeInfoData, SwarmStateData, VersionData } from "./backend/node-info.ts";
 import type { RestoredSwarm, RestoreSwarmOptions, SwarmBackup } from "./backend/swarm-backup.ts";
 import type { SwarmImages } from "./backend/swarm-images.ts";
+import type { SwarmRepository } from "./backend/swarm-repository.ts";
 import type { LocalVolumes } from "./backend/volumes.ts";
 
 /** Everything that the API needs from the daemon. `daemon/api` implements it, and tests have a fake. */
@@ -111,6 +112,7 @@ export interface LocalNode {
     options: RestoreSwarmOptions,
     file: AsyncIterable<Uint8Array>,
   ): Promise<RestoredSwarm>;
+  readonly repository: SwarmRepository;
   readonly images: LocalImages;
   readonly swarmImages: SwarmImages;
   readonly builder: LocalBuilder;

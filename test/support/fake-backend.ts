@@ -11,6 +11,7 @@ import type { Backend, LocalEvent, LocalNode } from "../../src/rest/backend.ts";
 import { FakeCluster } from "./fake-cluster.ts";
 import { aContainer, fakeContainers } from "./fake-containers.ts";
 import { FakeNetworkBackend } from "./fake-network-backend.ts";
+import { withoutRepository } from "./fake-repository.ts";
 import { FakeVolumes } from "./fake-volumes.ts";
 
 /** A daemon in memory for tests of the REST server: a manager with one image and one running container. */
@@ -89,6 +90,7 @@ export class FakeBackend implements Backend {
         if (key !== "SWMKEY-1-right") throw new ClusterError("INVALID_ARGUMENT", "invalid key");
         this.swarm = { ...this.swarm, state: "active", manager: true };
       },
+      repository: withoutRepository,
       unlockKey: async () => "SWMKEY-1-right",
       images: this.#makeImages(),
       swarmImages: { resolve: async () => undefined, release: async () => ({ kind: "free" }) },

@@ -6,6 +6,7 @@ export interface ResticAccess {
   readonly location: string;
   readonly repositoryId: string;
   readonly password: Uint8Array;
+  readonly keyId: string;
   readonly s3AccessKey: Uint8Array;
   readonly s3SecretKey: Uint8Array;
   readonly s3Region: string;

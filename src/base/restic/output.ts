@@ -41,6 +41,12 @@ export function parseSnapshots(json: string): Snapshot[] {
     .sort((a, b) => a.timeMs - b.timeMs || a.id.localeCompare(b.id));
 }
 
+/** Pure: the key in use, from the output of `restic key list --json`. */
+export function currentKeyId(json: string): string {
+  const keys = JSON.parse(json) as { readonly id: string; readonly current: boolean }[];
+  return keys.find(({ current }) => current)?.id ?? "";
+}
+
 /** Returns a receiver of output that calls `onMessage` for each line with a JSON object. */
 export function messageReader(onMessage: (message: Message) => void): (chunk: Buffer) => void {
   const decoder = new StringDecoder();

@@ -11,6 +11,8 @@ export interface Command {
   readonly args: readonly string[];
   readonly cwd?: string | undefined;
   readonly input?: (() => AsyncIterable<Uint8Array>) | undefined;
+  /** restic finds it in `newPasswordFile`. */
+  readonly newPassword?: string;
   /** Receives the standard output. If it throws, restic is ended. */
   readonly onOutput?: ((chunk: Buffer) => void) | undefined;
 }
@@ -34,6 +36,8 @@ export interface Exit {
   readonly errors: string;
 }
 
+export const newPasswordFile = "/dev/shm/new_password";
+
 /** Half of this is kept from the start of the standard error, and half from its end. */
 const errorsLengthMax = 16 * 1024;
 /** How long restic may take to remove its lock after SIGINT, and to end after SIGKILL. */
@@ -41,7 +45,7 @@ const stopMs = 3_000;
 const inherited = /^(PATH|SSL_CERT_(FILE|DIR)|(https?|no)_proxy)$/i;
 
 // Secrets arrive through pipes. They lie in a tmpfs that only this restic sees, and that vanishes with it.
-const privateFiles = ["password", "key", "known_hosts", "ca"] as const;
+const privateFiles = ["password", "new_password", "key", "known_hosts", "ca"] as const;
 const script = [
   "set -e; umask 077",
   'echo "$0" > /proc/sys/kernel/hostname',
@@ -60,7 +64,7 @@ export async function runRestic(
   { folder, program, lockName, clock, signal }: Surroundings,
 ): Promise<Exit> {
   signal.throwIfAborted();
-  const files = filesOf(access);
+  const files = filesOf(access, command);
   // `restic unlock` sends SIGHUP to the process id in a lock, and removes the lock if there is no such process.
   // In a PID namespace it finds none, and cannot hit another program that has got the id meanwhile.
   const pids = command.args[0] === "unlock" ? ["--pid", "--kill-child"] : [];
@@ -131,10 +135,14 @@ export async function runRestic(
   return { code, errors };
 }
 
-function filesOf(access: ResticAccess): Record<(typeof privateFiles)[number], Uint8Array | string> {
+function filesOf(
+  access: ResticAccess,
+  command: Command,
+): Record<(typeof privateFiles)[number], Uint8Array | string> {
   return {
     // restic reads the password itself, so it is the one that plain restic finds in the same file.
     password: access.password,
+    new_password: command.newPassword ?? "",
     key: `${keyText(access.sftpKey, "the SFTP key")}\n`,
     known_hosts: access.sftpHostKeys.map((key) => `repository ${key}\n`).join(""),
     ca: keyText(access.s3Ca, "the root certificate"),
@@ -159,6 +167,7 @@ function environmentOf(access: ResticAccess, folder: string): NodeJS.ProcessEnv 
     ...Object.fromEntries(Object.entries(process.env).filter(([name]) => inherited.test(name))),
     RESTIC_REPOSITORY: access.location,
     RESTIC_PASSWORD_FILE: "/dev/shm/password",
+    RESTIC_KEY_HINT: access.keyId,
     RESTIC_CACHE_DIR: join(folder, "cache"),
     RESTIC_PROGRESS_FPS: "1",
     TMPDIR: join(folder, "tmp"),

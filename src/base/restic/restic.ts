@@ -3,8 +3,14 @@ import { ClusterError } from "../errors.ts";
 import type { Random } from "../random.ts";
 import type { ResticAccess } from "./access.ts";
 import { failedFor, resticError } from "./failure.ts";
-import { type Message, messageReader, parseSnapshots, type Snapshot } from "./output.ts";
-import type { Command } from "./process.ts";
+import {
+  currentKeyId,
+  type Message,
+  messageReader,
+  parseSnapshots,
+  type Snapshot,
+} from "./output.ts";
+import { type Command, newPasswordFile } from "./process.ts";
 import { type CallOptions, type ResticOptions, Runner } from "./runner.ts";
 
 export type OnProgress = (doneBytes: number, totalBytes: number) => void;
@@ -67,6 +73,29 @@ export class Restic {
     }
     await this.#runner.briefly(access, ["init"], call.signal);
     return { id: await this.identify(access, call), isNew: true };
+  }
+
+  /** Adds a key with this password unless there is one, and returns its id. It fails if the repository is read-only. */
+  async ensureKey(access: ResticAccess, password: string, call: CallOptions): Promise<string> {
+    const currentKey = async (): Promise<string> => {
+      let json = "";
+      const onOutput = (chunk: Buffer): void => {
+        json += chunk;
+      };
+      const own = { ...access, password: Buffer.from(password), keyId: "" };
+      await this.#runner.locking(own, { args: ["key", "list", "--json"], onOutput }, call);
+      return currentKeyId(json);
+    };
+    // Afterwards no lock is left that `currentKey` would have to remove with a password that may not exist.
+    await this.removeOwnLocks(access, call);
+    try {
+      return await currentKey();
+    } catch (error) {
+      if (!failedFor(error, "password")) throw error;
+    }
+    const args = ["key", "add", "--user=skep-nodes", `--new-password-file=${newPasswordFile}`];
+    await this.#runner.locking(access, { args, newPassword: password }, call);
+    return await currentKey();
   }
 
   /**

@@ -149,7 +149,7 @@ export class Runner {
       await rm(file, { force: true });
       return exit;
     } catch (error) {
-      if (failedFor(error, "locked")) await rm(file, { force: true });
+      if (failedFor(error, "locked", "password")) await rm(file, { force: true });
       throw error;
     } finally {
       this.#running.delete(name);

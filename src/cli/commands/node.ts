@@ -132,9 +132,11 @@ export function addNodeCommands(program: Command, open: OpenSession): void {
 }
 
 async function list(session: Session, options: ListOptions): Promise<void> {
-  const nodes = await session.client.get<NodeJson[]>("/nodes", {
-    filters: filterQuery(options.filter),
-  });
+  const nodes = await session.client.get<NodeJson[]>(
+    "/nodes",
+    { filters: filterQuery(options.filter) },
+    { onWarning: (text) => session.warn(`WARNING: ${text}`) },
+  );
   const hostname = ({ Description }: NodeJson): string => Description.Hostname ?? "";
   nodes.sort((a, b) => hostname(a).localeCompare(hostname(b), "en", { numeric: true }));
   const { NodeID: self, Cluster: cluster } = (await session.client.get<InfoJson>("/info")).Swarm;

@@ -154,10 +154,11 @@ function addQueries(service: Command, open: OpenSession): void {
 }
 
 async function list(session: Session, options: ServiceListOptions): Promise<void> {
-  const services = await session.client.get<ServiceJson[]>("/services", {
-    status: true,
-    filters: filterQuery(options.filter),
-  });
+  const services = await session.client.get<ServiceJson[]>(
+    "/services",
+    { status: true, filters: filterQuery(options.filter) },
+    { onWarning: (text) => session.warn(`WARNING: ${text}`) },
+  );
   printServices(session, services, options);
 }
 

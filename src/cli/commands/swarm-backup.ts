@@ -1,13 +1,10 @@
-import { createReadStream } from "node:fs";
 import { access, chmod, open as openFile, rename, unlink } from "node:fs/promises";
 import { Writable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import type { Command } from "commander";
 import { ClusterError, errnoCode } from "../../base/errors.ts";
-import { backupKeyHeader, type RestoredSwarmJson } from "../../rest/wire/swarm-backup.ts";
-import { checkFlagFile, readFlagBytes } from "../input/flag-file.ts";
-import { readSecret } from "../input/read-secret.ts";
-import { invalid } from "../input/values.ts";
+import { backupKeyHeader } from "../../rest/wire/swarm-backup.ts";
+import { checkFlagFile } from "../input/flag-file.ts";
 import type { OpenSession, Session } from "../session.ts";
 
 interface BackupOptions {
@@ -15,15 +12,8 @@ interface BackupOptions {
   stale?: boolean;
 }
 
-interface RestoreOptions {
-  keyFile?: string;
-  advertiseAddr?: string;
-  listenAddr: string;
-  dataPathAddr?: string;
-}
-
-/** Adds `skep swarm backup` and `skep swarm restore` */
-export function addBackupCommands(swarm: Command, open: OpenSession): void {
+/** Adds `skep swarm backup`. */
+export function addBackupCommand(swarm: Command, open: OpenSession): void {
   swarm
     .command("backup")
     .description("Write the state of the swarm to an encrypted file")
@@ -31,21 +21,6 @@ export function addBackupCommands(swarm: Command, open: OpenSession): void {
     .option("--key-file <file>", "write the key of the backup to this file instead of printing it")
     .option("--stale", "back up what this manager knows, when the swarm has no leader")
     .action(async (file: string, options: BackupOptions) => backup(open(), file, options));
-  swarm
-    .command("restore")
-    .description("Restore a swarm from a backup, with this node as its only manager")
-    .argument("<file>")
-    .option("--key-file <file>", "file with the key of the backup (default: ask for the key)")
-    .option(
-      "--advertise-addr <address>",
-      "address at which other nodes reach this one: ip|interface[:port]",
-    )
-    .option("--listen-addr <address>", "address to listen on: ip|interface[:port]", "0.0.0.0:2377")
-    .option(
-      "--data-path-addr <address>",
-      "address for the traffic between containers: ip|interface",
-    )
-    .action(async (file: string, options: RestoreOptions) => restore(open(), file, options));
 }
 
 async function backup(session: Session, file: string, options: BackupOptions): Promise<void> {
@@ -86,37 +61,6 @@ async function backup(session: Session, file: string, options: BackupOptions): P
     "\nRestoring the backup requires this key, which is stored nowhere else. Keep it apart from",
   );
   session.print(`the backup file:\n\n    ${key}\n`);
-}
-
-async function restore(session: Session, file: string, options: RestoreOptions): Promise<void> {
-  await checkFlagFile("<file>", file, "read");
-  const key =
-    options.keyFile === undefined
-      ? await readSecret("Please enter the backup's key: ")
-      : (await readFlagBytes("--key-file", options.keyFile)).toString();
-  // The key is sent as a header, which must be printable ASCII. The daemon checks the key itself.
-  if (!/^[ -~]+$/.test(key.trim())) {
-    throw invalid("--key-file", options.keyFile ?? "", "a file with the key of the backup");
-  }
-  const restored = await session.client.post<RestoredSwarmJson>("/swarm/restore", {
-    query: {
-      advertiseAddr: options.advertiseAddr ?? "",
-      listenAddr: options.listenAddr,
-      dataPathAddr: options.dataPathAddr ?? "",
-    },
-    headers: { [backupKeyHeader]: key.trim(), "Content-Type": "application/octet-stream" },
-    upload: createReadStream(file),
-  });
-  session.print(`Cluster ${restored.ClusterID} is restored as of ${restored.BackupCreatedAt}.`);
-  session.print(`This node (${restored.NodeID}) is its one manager now.\n`);
-  session.print(
-    [
-      "Workers that know this address reconnect automatically. On each of the others, run the",
-      'command that "skep swarm join-token worker" prints; their containers keep running.',
-      'On each former manager, run "skep swarm leave --force" and join the swarm again. Then',
-      'remove its old entry with "skep node rm".',
-    ].join("\n"),
-  );
 }
 
 async function writePrivate(path: string, text: string): Promise<void> {

@@ -6,8 +6,10 @@ import type { InfoJson } from "../../rest/wire/system.ts";
 import { ApiError } from "../connection/client.ts";
 import { invalid, parseChoice, parseCount, parseDuration } from "../input/values.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
-import { addBackupCommands } from "./swarm-backup.ts";
+import { addBackupCommand } from "./swarm-backup.ts";
 import { addCaCommand, type CaFlags, readCaFlags } from "./swarm-ca.ts";
+import { addRepositoryCommands } from "./swarm-repository.ts";
+import { addRestoreCommand } from "./swarm-restore.ts";
 import { updateSwarm } from "./swarm-settings.ts";
 import { addUnlockCommands, parseAutolock, printUnlockKey } from "./swarm-unlock.ts";
 
@@ -139,7 +141,9 @@ export function addSwarmCommands(program: Command, open: OpenSession): void {
     });
   addCaCommand(swarm, open);
   addUnlockCommands(swarm, open);
-  addBackupCommands(swarm, open);
+  addBackupCommand(swarm, open);
+  addRestoreCommand(swarm, open);
+  addRepositoryCommands(swarm, open);
   swarm
     .command("leave")
     .description("Leave the swarm")

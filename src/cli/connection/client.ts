@@ -54,7 +54,7 @@ export class ApiClient {
   async get<T>(
     path: string,
     query: CallOptions["query"] = {},
-    options: Pick<CallOptions, "headers"> & { readonly signal?: AbortSignal } = {},
+    options: Pick<CallOptions, "headers" | "onWarning"> & { readonly signal?: AbortSignal } = {},
   ): Promise<T> {
     const { signal, ...rest } = options;
     return (await this.#json("GET", path, { ...rest, query }, signal)) as T;

@@ -24,7 +24,16 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   "swarm backup": ["skep swarm backup --key-file swarm.key swarm.backup"],
   "swarm restore": [
     "skep swarm restore --key-file swarm.key --advertise-addr 10.0.0.1 swarm.backup",
+    "skep swarm restore --repository /mnt/backups --password-file password.txt --remove-old-nodes",
   ],
+  "swarm repository set": [
+    "skep swarm repository set /mnt/backups --password-secret restic",
+    "skep swarm repository set sftp:me@nas:skep --password-secret restic --sftp-key-secret nas --sftp-host-key nas.pub",
+    "skep swarm repository set --swarm-interval 6h --swarm-keep-days 90",
+  ],
+  "swarm repository show": ["skep swarm repository show"],
+  "swarm repository backup": ["skep swarm repository backup"],
+  "swarm repository unset": ["skep swarm repository unset"],
   "swarm leave": ["skep swarm leave", "skep swarm leave --force"],
   top: [
     "skep top",

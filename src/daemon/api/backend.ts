@@ -3,6 +3,7 @@ import type { Clock } from "../../base/clock.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Random } from "../../base/random.ts";
+import { Restic } from "../../base/restic/restic.ts";
 import type { LogMessage } from "../../gen/skep/LogMessage.ts";
 import { toTimestamp } from "../../model/time.ts";
 import { subnetsOf } from "../../overlay/local/local-network.ts";
@@ -22,6 +23,7 @@ import { examineHost } from "../doctor/examine-host.ts";
 import type { HostParts } from "../host-parts.ts";
 import { assignedNetwork } from "../networks/assigned-networks.ts";
 import { nodeInfo, versionData } from "../node-info.ts";
+import { NodeRepository } from "../repository/node-repository.ts";
 import { NodeImageWriter } from "./image-writer.ts";
 import type { LocalEvents } from "./local-events.ts";
 import { NodeImages } from "./local-images.ts";
@@ -79,11 +81,19 @@ function makeLocalNode(deps: BackendDeps): LocalNode {
     clock,
     log,
   });
+  const repository = new NodeRepository({
+    ...{ swarm, clock, manager: () => managerOf(swarm) },
+    restic: new Restic({ folder: join(config.dataRoot, "restic", "requests") }, deps),
+  });
   return {
     info: async () =>
       nodeInfo({
         ...{ engineId, hostname, config, host: host.runtime.host },
-        warnings: [...host.firewall.problems().map(warningText), ...host.overlay.warnings()],
+        warnings: [
+          ...host.firewall.problems().map(warningText),
+          ...host.overlay.warnings(),
+          ...repository.warnings().map((text) => `WARNING: ${text}`),
+        ],
       }),
     examineHost: () =>
       examineHost({
@@ -105,6 +115,7 @@ function makeLocalNode(deps: BackendDeps): LocalNode {
     backupSwarm: ({ stale }) =>
       makeBackup(managerOf(swarm), { nodeId: swarm.state().nodeId, stale }, { clock, random }),
     restoreSwarm: (options, file) => swarm.restore(options, file),
+    repository,
     unlockSwarm: (key) => swarm.unlock(key),
     unlockKey: () => managerOf(swarm).unlockKey(),
     images: new NodeImages({

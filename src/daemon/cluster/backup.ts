@@ -20,20 +20,8 @@ export async function makeBackup(
   options: { readonly nodeId: string; readonly stale: boolean },
   { clock, random }: { readonly clock: Clock; readonly random: Random },
 ): Promise<SwarmBackup> {
-  const { store, control } = manager;
-  if (!options.stale) {
-    const { appliedIndex } = await control.getCluster({});
-    const untilMs = clock.monotonic() + catchUpMs;
-    while (store.view().index < appliedIndex) {
-      if (clock.monotonic() > untilMs) {
-        throw new ClusterError(
-          "UNAVAILABLE",
-          "this manager has not caught up with the leader: make the backup on another manager, or try again",
-        );
-      }
-      await sleep(clock, pollMs);
-    }
-  }
+  const { store } = manager;
+  if (!options.stale) await catchUp(manager, clock);
   const view = store.view();
   const cluster = view.cluster();
   if (cluster === undefined) {
@@ -49,4 +37,22 @@ export async function makeBackup(
   } as const;
   const key = newBackupKey(random);
   return { key, chunks: writeBackup(store.stateMachine, metadata, key, random) };
+}
+
+/** Waits until this manager has all that was committed before the call. Throws UNAVAILABLE after 5 s. */
+export async function catchUp(
+  { control, store }: Pick<Manager, "control" | "store">,
+  clock: Clock,
+): Promise<void> {
+  const { appliedIndex } = await control.getCluster({});
+  const untilMs = clock.monotonic() + catchUpMs;
+  while (store.view().index < appliedIndex) {
+    if (clock.monotonic() > untilMs) {
+      throw new ClusterError(
+        "UNAVAILABLE",
+        "this manager has not caught up with the leader: use another manager, or try again",
+      );
+    }
+    await sleep(clock, pollMs);
+  }
 }

@@ -4,10 +4,12 @@ import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts
 import type { Logger } from "../../base/log.ts";
 import type { Meter } from "../../base/meter.ts";
 import type { Random } from "../../base/random.ts";
+import { Restic } from "../../base/restic/restic.ts";
 import type { NewCluster } from "../../manager/cluster-init.ts";
 import { catalogHandlers, catalogRoles } from "../../manager/images/catalog-server.ts";
 import { Manager, type RaftParts } from "../../manager/manager.ts";
 import { nodesThatLostPermissions } from "../../manager/membership/lost-permissions.ts";
+import { RepositoryLoop } from "../../manager/repository/repository-loop.ts";
 import { replaceManager } from "../../raft/core/replace-manager.ts";
 import { RaftNode } from "../../raft/node/raft-node.ts";
 import { defaultRaftNodeOptions, type RaftNodeStatus } from "../../raft/node/raft-node-options.ts";
@@ -33,6 +35,8 @@ export interface ManagerHostOptions {
   readonly state: MemberState;
   /** Holds the Raft log and the snapshots. */
   readonly folder: string;
+  /** For the restic that saves the cluster. */
+  readonly resticFolder: string;
   /** Set on the first manager of a new cluster, at its first start. */
   readonly bootstrap: NewCluster | undefined;
 }
@@ -136,6 +140,7 @@ export class ManagerHost {
       const follower = new UnlockKeyFollower({ ...deps, store: manager.store });
       follower.start();
       closing.push(() => follower.stop());
+      closing.push(startRepositoryLoop(manager, options, deps));
       return new ManagerHost(manager, server, closing, () => raft);
     } catch (error) {
       const steps = [() => manager?.stop(), () => server.stop(0), ...closing.reverse()];
@@ -209,6 +214,19 @@ async function startRaft(
       log.error({ err: errorMessage(error) }, "waiting for a failure of raft failed"),
   );
   return node;
+}
+
+function startRepositoryLoop(
+  manager: Manager,
+  { state, resticFolder }: ManagerHostOptions,
+  deps: ManagerHostDeps,
+): () => Promise<void> {
+  const loop = new RepositoryLoop({
+    ...deps,
+    ...{ nodeId: state.nodeId, store: manager.store, isLeader: () => manager.isLeader() },
+    restic: new Restic({ folder: resticFolder }, deps),
+  });
+  return () => loop.stop();
 }
 
 // Runs on every manager, since nodes keep streams to followers too.

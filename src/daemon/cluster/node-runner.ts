@@ -1,3 +1,4 @@
+import { join } from "node:path";
 import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
 import { runAll } from "../../base/async/run-all.ts";
 import { errorMessage, isClusterError } from "../../base/errors.ts";
@@ -257,7 +258,12 @@ export class NodeRunner {
     const { stateDir, vault, clock, random, log, meter } = this.#deps;
     const { isBeginning, takingOver } = this.state;
     this.#managerHost = await ManagerHost.start(
-      { state: this.state, folder: stateDir.raft, bootstrap },
+      {
+        state: this.state,
+        folder: stateDir.raft,
+        resticFolder: join(stateDir.root, "restic", "cluster"),
+        bootstrap,
+      },
       {
         identity: this.#identity,
         channels: this.#channels,

@@ -64,6 +64,7 @@ export function withoutKeys(cluster: Cluster): Cluster {
     ...cluster,
     unlockKey: "",
     ...(cluster.tunnelKeys ? { tunnelKeys: null } : {}),
+    ...(cluster.repository ? { repository: { ...cluster.repository, nodePassword: "" } } : {}),
     spec: spec?.ca ? { ...spec, ca: { ...spec.ca, signingCaKey: noBytes } } : spec,
     rootCa: rootCa && {
       ...rootCa,

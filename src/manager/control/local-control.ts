@@ -2,6 +2,7 @@ import { must } from "../../base/assert.ts";
 import { serviceDefinition } from "../../rpc/load-proto.ts";
 import { metricsMethods } from "../metrics/metrics-methods.ts";
 import { networkCheckMethods } from "../network-check/check-network.ts";
+import { repositoryMethods } from "../repository/repository-methods.ts";
 import { clusterMethods } from "./clusters.ts";
 import { dryRunMethods } from "./dry-run-control.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
@@ -25,6 +26,7 @@ export function createControl(deps: ControlDeps): ControlMethods {
     ...secretMethods(deps),
     ...configMethods(deps),
     ...clusterMethods(deps),
+    ...repositoryMethods(deps),
     ...volumeMethods(deps),
     ...dryRunMethods(deps),
     ...metricsMethods(deps),

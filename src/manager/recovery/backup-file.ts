@@ -4,8 +4,8 @@ import type { Random } from "../../base/random.ts";
 import { deriveFileKey, parseBackupKey } from "./backup-key.ts";
 
 // Format: magic, version u16, salt, key check; then frames of length u32, AES-256-GCM ciphertext and tag. The highest
-// bit of the length marks the last frame. The nonce is the frame's number, so each key may seal only one file. Header,
-// number and mark are authenticated with each frame, so that frames cannot be removed, moved or added.
+// bit of the length marks the last frame. The nonce is the frame's number, and the salt gives each file its own cipher
+// key. Header, number and mark are authenticated with each frame, so that none can be removed, moved or added.
 const magic = Buffer.from("SKEPBKUP");
 const formatVersion = 1;
 const saltBytes = 16;
@@ -16,7 +16,7 @@ const lastMark = 0x8000_0000;
 const tagBytes = 16;
 const cipherName = "aes-256-gcm";
 
-/** Encrypts `chunks` one by one. The key must not be used for any other file. */
+/** Encrypts `chunks` one by one. */
 export async function* sealBackup(
   chunks: AsyncIterable<Uint8Array>,
   keyText: string,

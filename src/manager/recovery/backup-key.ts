@@ -8,7 +8,12 @@ const checkBytes = 16;
 
 /** Creates a key for one backup: "SKBAK-1-" and 32 random bytes in base64url. */
 export function newBackupKey(random: Random): string {
-  return prefix + Buffer.from(random.bytes(keyBytes)).toString("base64url");
+  return backupKeyText(random.bytes(keyBytes));
+}
+
+/** Encodes 32 bytes as a key. */
+export function backupKeyText(bytes: Uint8Array): string {
+  return prefix + Buffer.from(bytes).toString("base64url");
 }
 
 /** Decodes a key; surrounding whitespace is ignored. Throws INVALID_ARGUMENT. */

@@ -13,6 +13,9 @@ export interface Survivor {
   readonly certificatePem: string;
 }
 
+/** After more restores, the cluster no longer lists the snapshots of the oldest ones. */
+const restoresMax = 100;
+
 const leftBehind =
   "left behind when a new cluster was forced, or restored from a backup, on another manager";
 
@@ -48,8 +51,23 @@ export function takeOver(tx: Transaction, survivor: Survivor): void {
     leader: true,
     reachability: "REACHABLE",
   };
-  if (survivingNode === undefined) createNode(tx, survivor, managerStatus);
-  else tx.update("node", { ...asManager(survivingNode), managerStatus });
+  if (survivingNode === undefined) {
+    createNode(tx, survivor, managerStatus);
+    recordRestore(tx, survivor.nodeId);
+  } else tx.update("node", { ...asManager(survivingNode), managerStatus });
+}
+
+// The restored cluster has no backup under its new id yet, so it shall make one at once.
+function recordRestore(tx: Transaction, id: string): void {
+  const cluster = tx.cluster();
+  if (cluster === undefined) return;
+  const { repository } = cluster;
+  const status = repository?.status && { ...repository.status, backupAt: null };
+  tx.update("cluster", {
+    ...cluster,
+    restoreIds: [id, ...cluster.restoreIds].slice(0, restoresMax),
+    ...(repository && status ? { repository: { ...repository, status } } : {}),
+  });
 }
 
 function asManager(node: Node): Node {

@@ -3,25 +3,31 @@ import type { RepositoryAccess } from "../../gen/skep/RepositoryAccess.ts";
 import type { RepositorySpec } from "../../gen/skep/RepositorySpec.ts";
 import type { StoreView } from "../../store/store-view.ts";
 
-/** Pure: the access to the cluster's repository; undefined if none is set. Only a change of the cluster changes it. */
+/**
+ * Pure: the access that nodes get to the cluster's repository; undefined if none is set. It changes only with the
+ * cluster object.
+ */
 export function repositoryAccess(view: StoreView): RepositoryAccess | undefined {
   const repository = view.cluster()?.repository;
-  return repository?.spec ? accessFor(view, repository.spec, repository.id) : undefined;
+  if (!repository?.spec) return undefined;
+  return {
+    ...ownerAccess(view, repository.spec),
+    repositoryId: repository.id,
+    password: Buffer.from(repository.nodePassword),
+    keyId: repository.nodeKeyId,
+  };
 }
 
-/** Pure: the access that a spec describes. */
-export function accessFor(
-  view: StoreView,
-  spec: RepositorySpec,
-  repositoryId: string,
-): RepositoryAccess {
+/** Pure: the access with the user's own password, which stays on managers. */
+export function ownerAccess(view: StoreView, spec: RepositorySpec): RepositoryAccess {
   const dataOf = (name: string): Buffer =>
     (name === "" ? undefined : view.byName("secret", name)?.spec?.data) ?? Buffer.alloc(0);
   const [host = "", ...earlierHosts] = backupHosts(view.cluster());
   return {
     location: spec.location,
-    repositoryId,
+    repositoryId: "",
     password: dataOf(spec.passwordSecret),
+    keyId: "",
     s3AccessKey: dataOf(spec.s3AccessKeySecret),
     s3SecretKey: dataOf(spec.s3SecretKeySecret),
     s3Region: spec.s3Region,
@@ -34,10 +40,9 @@ export function accessFor(
 }
 
 /**
- * Pure: restic's "host" of this cluster's snapshots, then those of the clusters from which it was restored. A restored
+ * restic's "host" of this cluster's snapshots, then those of the clusters from which it was restored. A restored
  * cluster keeps its id, and the original may still be running, so each restore begins a new host.
  */
 function backupHosts(cluster: Cluster | undefined): string[] {
-  const ids = [...(cluster?.restoreIds ?? []), cluster?.id ?? ""];
-  return ids.map((id) => `skep-${id}`);
+  return [...(cluster?.restoreIds ?? []), cluster?.id ?? ""].map((id) => `skep-${id}`);
 }

@@ -68,12 +68,14 @@ const table: readonly (readonly [Level, ByMethod])[] = [
         ...["/swarm", "/swarm/unlockkey", "/system/doctor", "/exec/{id}/json"],
         ...below("/containers/{id}", "archive export changes attach/ws"),
         ...below("/images", "get {name*}/get"),
+        "/swarm/repository",
       ],
       HEAD: ["/containers/{id}/archive"],
       PUT: ["/containers/{id}/archive"],
       POST: [
         ...["/nodes/{id}/update", "/tasks/{id}/exec", "/build", "/build/prune", "/commit"],
-        ...below("/swarm", "init join leave update unlock backup restore"),
+        ...below("/swarm", "init join leave update unlock backup restore repository"),
+        ...below("/swarm/repository", "backup list restore"),
         ...below("/networks", "prune check {id}/connect {id}/disconnect"),
         ...below("/containers", "create prune"),
         ...below("/containers/{id}", "start stop restart kill pause unpause update rename"),
@@ -84,6 +86,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
         "/swarm/volumes/prune",
       ],
       DELETE: [
+        "/swarm/repository",
         "/nodes/{id}",
         "/containers/{id}",
         "/containers/{id*}",

@@ -1,4 +1,5 @@
 import type { Duplex } from "node:stream";
+import { encodeWarnings, warningHeader } from "../wire/warning-header.ts";
 
 /** The reply of a route. */
 export type Reply =
@@ -43,6 +44,17 @@ export interface UpgradeReply {
 /** 200 with a JSON body. */
 export function ok(body: unknown): Reply {
   return { kind: "json", status: 200, body };
+}
+
+/** Like `ok`. Docker's clients expect the usual body, so warnings are sent in a header. */
+export function okWithWarnings(body: unknown, warnings: readonly string[]): Reply {
+  if (warnings.length === 0) return ok(body);
+  return {
+    kind: "json",
+    status: 200,
+    body,
+    headers: { [warningHeader]: encodeWarnings(warnings) },
+  };
 }
 
 /** 201 with a JSON body. */

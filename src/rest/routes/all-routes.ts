@@ -17,6 +17,7 @@ import { secretAndConfigRoutes } from "./secrets-and-configs.ts";
 import { serviceRoutes } from "./services.ts";
 import { swarmRoutes } from "./swarm.ts";
 import { swarmBackupRoutes } from "./swarm-backup.ts";
+import { swarmRepositoryRoutes } from "./swarm-repository.ts";
 import { systemRoutes } from "./system.ts";
 import { taskRoutes } from "./tasks.ts";
 import { volumeRoutes } from "./volumes.ts";
@@ -29,6 +30,7 @@ export const allRoutes: readonly Route[] = [
   ...eventRoutes,
   ...swarmRoutes,
   ...swarmBackupRoutes,
+  ...swarmRepositoryRoutes,
   ...nodeRoutes,
   ...serviceRoutes,
   ...dryRunRoutes,

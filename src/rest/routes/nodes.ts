@@ -3,7 +3,7 @@ import { readJson } from "../http/body.ts";
 import { parseFilters } from "../http/filters.ts";
 import { clusterGet } from "../http/http-error.ts";
 import { queryFlag, queryVersion } from "../http/query.ts";
-import { empty, ok, type Reply } from "../http/reply.ts";
+import { empty, ok, okWithWarnings, type Reply } from "../http/reply.ts";
 import { param, type RestContext, type RestRequest, type Route } from "../http/request.ts";
 import { acceptedFilters, nodeFilters } from "../translate/cluster/list-filters.ts";
 import { nodeJson, readNodeSpec } from "../translate/cluster/node.ts";
@@ -19,7 +19,7 @@ export const nodeRoutes: readonly Route[] = [
 async function list(request: RestRequest, { backend }: RestContext): Promise<Reply> {
   const filters = nodeFilters(parseFilters(request.query, acceptedFilters.node));
   const { nodes } = await backend.cluster.listNodes({ filters });
-  return ok(nodes.map(nodeJson));
+  return okWithWarnings(nodes.map(nodeJson), backend.node.repository.warnings());
 }
 
 async function inspect(request: RestRequest, context: RestContext): Promise<Reply> {

@@ -7,7 +7,7 @@ import { readJson } from "../http/body.ts";
 import { parseFilters } from "../http/filters.ts";
 import { badRequest, clusterGet } from "../http/http-error.ts";
 import { queryFlag, queryVersion } from "../http/query.ts";
-import { created, empty, ok, type Reply } from "../http/reply.ts";
+import { created, empty, ok, okWithWarnings, type Reply } from "../http/reply.ts";
 import { param, type RestContext, type RestRequest, type Route } from "../http/request.ts";
 import { randomName } from "../random-name.ts";
 import {
@@ -37,16 +37,21 @@ async function list(request: RestRequest, { backend }: RestContext): Promise<Rep
   const filters = parseFilters(request.query, acceptedFilters.service);
   if (excludesContainers(filters)) return ok([]);
   const { services } = await backend.cluster.listServices({ filters: serviceFilters(filters) });
+  const warnings = backend.node.repository.warnings();
   if (!queryFlag(request.query, "status") || services.length === 0) {
-    return ok(services.map((service) => serviceJson(service)));
+    return okWithWarnings(
+      services.map((service) => serviceJson(service)),
+      warnings,
+    );
   }
   const serviceIds = services.map(({ id }) => id);
   const { counts } = await backend.cluster.listServiceCounts({ serviceIds });
   const byId = new Map(counts.map((count) => [count.serviceId, count]));
-  return ok(
+  return okWithWarnings(
     services.map((service) =>
       serviceJson(service, { counts: byId.get(service.id) ?? noCounts(service.id) }),
     ),
+    warnings,
   );
 }
 

@@ -25,6 +25,7 @@ export function stackBackend({ cluster, node }: Backend, deployer: Deployer): Ba
     info: () => node.info(),
     version: () => node.version(),
     swarmState: () => node.swarmState(),
+    repository: only(node.repository, { warnings: () => node.repository.warnings() }, manageNode),
     portWarnings: async (ports) => (await node.portWarnings?.(ports)) ?? [],
     serviceLogs: (...args) => node.serviceLogs(...args), // The routes read the service or task first.
     networks: only(

@@ -1,0 +1,33 @@
+import { isDeepStrictEqual } from "node:util";
+import type { RepositoryAccess } from "../../gen/skep/RepositoryAccess.ts";
+import { ownerAccess } from "../../manager/repository/access.ts";
+import { passwordOf } from "../../manager/repository/passwords.ts";
+import { secretFields, secretKinds } from "../../manager/repository/spec.ts";
+import { type SetDeps, setRepository } from "./set-repository.ts";
+
+/**
+ * Makes a restored swarm use its repository in the way that the restore did, since the old location or keys may be gone
+ * with the old hosts. Each key that differs becomes a new secret.
+ */
+export async function adoptAccess(
+  access: RepositoryAccess,
+  nodeId: string,
+  signal: AbortSignal,
+  deps: SetDeps,
+): Promise<void> {
+  const { store, control } = deps.manager;
+  const stored = store.view().cluster()?.repository;
+  if (!stored?.spec) return;
+  const old = ownerAccess(store.view(), stored.spec);
+  const { location, s3Region, sftpHostKeys } = access;
+  const spec = { ...stored.spec, location, s3Region, sftpHostKeys };
+  for (const kind of secretKinds) {
+    const data = access[kind];
+    if (passwordOf(data).equals(passwordOf(old[kind]))) continue;
+    const name = data.length === 0 ? "" : `repository-${kind.toLowerCase()}-${nodeId.slice(0, 8)}`;
+    if (name !== "") await control.createSecret({ spec: { annotations: { name }, data } });
+    spec[secretFields[kind]] = name;
+  }
+  if (isDeepStrictEqual(spec, { ...stored.spec }) && access.repositoryId === stored.id) return;
+  await setRepository(spec, signal, deps);
+}

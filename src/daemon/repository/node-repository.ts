@@ -1,0 +1,148 @@
+import { Readable } from "node:stream";
+import { type Clock, sleep } from "../../base/clock.ts";
+import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts";
+import { parseHostKeys } from "../../base/restic/access.ts";
+import type { Restic } from "../../base/restic/restic.ts";
+import type { RepositoryAccess } from "../../gen/skep/RepositoryAccess.ts";
+import type { RepositorySpec } from "../../gen/skep/RepositorySpec.ts";
+import type { Manager } from "../../manager/manager.ts";
+import { repositoryAccess } from "../../manager/repository/access.ts";
+import {
+  type ClusterSnapshot,
+  chooseSnapshot,
+  clusterFile,
+  clusterSnapshots,
+  clusterTag,
+} from "../../manager/repository/cluster-snapshots.ts";
+import { clusterBackupKey } from "../../manager/repository/passwords.ts";
+import { noRepository } from "../../manager/repository/repository-methods.ts";
+import { repositoryWarnings } from "../../manager/repository/schedule.ts";
+import { checkAccess } from "../../manager/repository/spec.ts";
+import type {
+  RepositoryData,
+  RestoreFromRepository,
+  SwarmRepository,
+} from "../../rest/backend/swarm-repository.ts";
+import { catchUp } from "../cluster/backup.ts";
+import type { ClusterMembership } from "../cluster/cluster-membership.ts";
+import { alreadyMemberError } from "../cluster/membership-errors.ts";
+import { adoptAccess } from "./adopt-access.ts";
+import { type SetDeps, setRepository } from "./set-repository.ts";
+
+export interface NodeRepositoryDeps {
+  readonly swarm: Pick<ClusterMembership, "member" | "restore" | "state">;
+  /** Throws on other nodes. */
+  readonly manager: () => Pick<Manager, "control" | "store">;
+  readonly restic: Restic;
+  readonly clock: Clock;
+}
+
+const pollMs = 100;
+/** A request that waits longer fails, and the leader makes the backup nevertheless. */
+const backupWaitMs = 15 * 60_000;
+
+/** Serves the requests about the repository with this node's restic and its manager. */
+export class NodeRepository implements SwarmRepository {
+  readonly #deps: NodeRepositoryDeps;
+
+  constructor(deps: NodeRepositoryDeps) {
+    this.#deps = deps;
+  }
+
+  async get(): Promise<RepositoryData> {
+    await catchUp(this.#deps.manager(), this.#deps.clock);
+    return this.#known();
+  }
+
+  set(spec: RepositorySpec, signal: AbortSignal): ReturnType<SwarmRepository["set"]> {
+    return setRepository(spec, signal, this.#setDeps());
+  }
+
+  async unset(): Promise<void> {
+    await this.#deps.manager().control.setRepository({});
+  }
+
+  async backUp(signal: AbortSignal): Promise<RepositoryData> {
+    const { manager, clock } = this.#deps;
+    await this.get();
+    await manager().control.requestClusterBackup({});
+    await catchUp(manager(), clock);
+    const request = manager().store.view().cluster()?.repository?.requests ?? 0;
+    const untilMs = clock.monotonic() + backupWaitMs;
+    while ((this.#known().status?.answeredRequests ?? 0) < request) {
+      if (clock.monotonic() > untilMs) {
+        throw new ClusterError(
+          "DEADLINE_EXCEEDED",
+          'the leader has not made the backup yet: "skep swarm repository show" tells when it has',
+        );
+      }
+      await sleep(clock, pollMs, signal);
+    }
+    const data = this.#known();
+    if (!data.status?.backupError) return data;
+    throw new ClusterError(
+      "UNAVAILABLE",
+      `the backup of the swarm has failed on ${data.status.backupError}`,
+    );
+  }
+
+  async savedSwarms(given: RepositoryAccess, signal: AbortSignal): Promise<ClusterSnapshot[]> {
+    return clusterSnapshots(
+      await this.#deps.restic.snapshots(checked(given), [clusterTag], { signal }),
+    );
+  }
+
+  async restore(
+    request: RestoreFromRepository,
+    signal: AbortSignal,
+  ): ReturnType<SwarmRepository["restore"]> {
+    const { swarm, restic } = this.#deps;
+    if (swarm.state().state !== "inactive") throw alreadyMemberError();
+    const given = checked(request.access);
+    const access = { ...given, repositoryId: await restic.identify(given, { signal }) };
+    const { id, clusterId } = chooseSnapshot(
+      await this.savedSwarms(access, signal),
+      request.snapshot,
+    );
+    const file = await restic.dump(access, id, clusterFile, { signal });
+    const key = await clusterBackupKey(access.password, clusterId);
+    const restored = await swarm
+      .restore({ ...request, key }, Readable.from(file))
+      .catch((cause: unknown) => {
+        if (!isClusterError(cause) || !cause.message.startsWith("the key does not belong"))
+          throw cause;
+        const text = `the password opens the repository, but not backup ${id.slice(0, 8)}: give the password that the swarm had at that time`;
+        throw new ClusterError("INVALID_ARGUMENT", text, { cause });
+      });
+    const warnings = await adoptAccess(access, restored.nodeId, signal, this.#setDeps()).then(
+      () => [],
+      (error: unknown) => [
+        `the swarm has its old setting of the repository, because the given one has failed: ${errorMessage(error)}`,
+      ],
+    );
+    return { ...restored, warnings };
+  }
+
+  warnings(): readonly string[] {
+    const manager = this.#deps.swarm.member()?.manager();
+    return manager === undefined ? [] : repositoryWarnings(manager.store.view());
+  }
+
+  #known(): RepositoryData {
+    const view = this.#deps.manager().store.view();
+    const repository = view.cluster()?.repository;
+    if (!repository) throw noRepository();
+    const { id, spec, status } = repository;
+    return { id, spec, status, host: repositoryAccess(view)?.host ?? "" };
+  }
+
+  #setDeps(): SetDeps {
+    return { ...this.#deps, manager: this.#deps.manager() };
+  }
+}
+
+function checked(given: RepositoryAccess): RepositoryAccess {
+  const access = { ...given, sftpHostKeys: parseHostKeys(given.sftpHostKeys.join("\n")) };
+  checkAccess(access, "file");
+  return access;
+}

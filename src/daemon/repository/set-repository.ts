@@ -1,0 +1,87 @@
+import { readdir } from "node:fs/promises";
+import { dirname } from "node:path";
+import { withDeadline } from "../../base/async/deadline.ts";
+import type { Clock } from "../../base/clock.ts";
+import { ClusterError, errnoCode } from "../../base/errors.ts";
+import { parseLocation } from "../../base/restic/access.ts";
+import type { Restic } from "../../base/restic/restic.ts";
+import type { RepositorySpec } from "../../gen/skep/RepositorySpec.ts";
+import type { Manager } from "../../manager/manager.ts";
+import { ownerAccess } from "../../manager/repository/access.ts";
+import { nodePassword } from "../../manager/repository/passwords.ts";
+import { checkAccess, completeSpec } from "../../manager/repository/spec.ts";
+import { requireFeature } from "../../model/features/availability.ts";
+import { catchUp } from "../cluster/backup.ts";
+
+export interface SetDeps {
+  readonly manager: Pick<Manager, "control" | "store">;
+  readonly restic: Restic;
+  readonly clock: Clock;
+}
+
+const lockWaitMs = 30_000;
+/** A dead network file system never answers. */
+const folderMs = 30_000;
+const repositoryEntries = ["config", "data", "index", "keys", "locks", "snapshots"];
+
+/**
+ * Opens or creates the repository from this manager, and then lets the leader store it. Throws the errors of
+ * `completeSpec`, `checkAccess` and restic; the setting is then unchanged.
+ */
+export async function setRepository(
+  given: RepositorySpec,
+  signal: AbortSignal,
+  { manager, restic, clock }: SetDeps,
+): Promise<{ isNew: boolean; warnings: string[] }> {
+  await catchUp(manager, clock);
+  const view = manager.store.view();
+  requireFeature(view, "backups", "the repository");
+  const { spec, secretIds } = completeSpec(view, given);
+  const access = ownerAccess(view, spec);
+  checkAccess(access, "secret");
+  const { location } = spec;
+  const isFolder = parseLocation(location).kind === "folder";
+  const warnings =
+    isFolder && view.count("node") > 1
+      ? [
+          `${location} must be the same shared folder on every node, or backups fail on those that do not have it`,
+        ]
+      : [];
+  if (isFolder) await withDeadline(clock, folderMs, `reading ${location}`, checkFolder(location));
+  const call = { signal, lockWaitMs };
+  const { id, isNew } = await restic.open(access, call);
+  const password = await nodePassword(access.password, id);
+  const nodeKeyId = await restic.ensureKey(access, password, call);
+  await manager.control.setRepository({
+    repository: { spec, id, nodePassword: password, nodeKeyId },
+    secretIds,
+  });
+  return { isNew, warnings };
+}
+
+// restic would create any missing path, and would put its files among others.
+async function checkFolder(folder: string): Promise<void> {
+  const refusal = (text: string): ClusterError => new ClusterError("INVALID_ARGUMENT", text);
+  const entriesOf = (path: string): Promise<string[] | undefined> =>
+    readdir(path).catch((error: unknown) => {
+      if (errnoCode(error) === "ENOENT") return undefined;
+      throw refusal(
+        `${path} is not a folder that can be read (${errnoCode(error)}): choose another location`,
+      );
+    });
+  const entries = await entriesOf(folder);
+  if (entries === undefined && (await entriesOf(dirname(folder))) === undefined) {
+    throw refusal(
+      `the folder ${dirname(folder)} does not exist on this manager: mount or create it first`,
+    );
+  }
+  if (entries === undefined || entries.includes("keys")) return;
+  const other = entries.find(
+    (name) => !/^[.#@]|^lost\+found$/.test(name) && !repositoryEntries.includes(name),
+  );
+  if (other !== undefined) {
+    throw refusal(
+      `${folder} is no repository and has other files, such as ${other}: choose an empty folder`,
+    );
+  }
+}

@@ -1,0 +1,43 @@
+import type { Repository } from "../../gen/skep/Repository.ts";
+import type { RepositoryAccess } from "../../gen/skep/RepositoryAccess.ts";
+import type { RepositorySpec } from "../../gen/skep/RepositorySpec.ts";
+import type { RestoredSwarm, RestoreSwarmOptions } from "./swarm-backup.ts";
+
+/** The repository that is set, and the name under which this swarm's snapshots lie there. */
+export interface RepositoryData extends Pick<Repository, "id" | "spec" | "status"> {
+  readonly host: string;
+}
+
+/** A backup of a swarm in a repository. */
+export interface SavedSwarm {
+  readonly id: string;
+  readonly timeMs: number;
+  readonly host: string;
+  readonly manager: string;
+}
+
+export interface RestoreFromRepository extends Omit<RestoreSwarmOptions, "key"> {
+  readonly access: RepositoryAccess;
+  /** The id of a backup, or its beginning; "" for the latest. */
+  readonly snapshot: string;
+}
+
+/** The restic repository of the swarm. Calls that run restic may take long, and end when `signal` is aborted. */
+export interface SwarmRepository {
+  /** Managers only. Throws FAILED_PRECONDITION if none is set. */
+  get(): Promise<RepositoryData>;
+  /** Managers only. Opens or creates the repository first, and changes nothing if that fails. */
+  set(spec: RepositorySpec, signal: AbortSignal): Promise<{ isNew: boolean; warnings: string[] }>;
+  unset(): Promise<void>;
+  /** Managers only. Lets the leader save the swarm, and throws if that fails. */
+  backUp(signal: AbortSignal): Promise<RepositoryData>;
+  /** Works without a swarm. */
+  savedSwarms(access: RepositoryAccess, signal: AbortSignal): Promise<readonly SavedSwarm[]>;
+  /** Like `restoreSwarm`. The swarm then uses the repository through the given access. */
+  restore(
+    request: RestoreFromRepository,
+    signal: AbortSignal,
+  ): Promise<RestoredSwarm & { warnings: string[] }>;
+  /** Backups that fail; none on other nodes than managers. */
+  warnings(): readonly string[];
+}

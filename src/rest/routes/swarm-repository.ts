@@ -1,0 +1,86 @@
+import { isClusterError } from "../../base/errors.ts";
+import { readJson } from "../http/body.ts";
+import { badRequest, fromLocal } from "../http/http-error.ts";
+import { empty, ok, okWithWarnings, type Reply } from "../http/reply.ts";
+import type { Handler, RestContext, RestRequest, Route } from "../http/request.ts";
+import {
+  readRepositoryAccess,
+  readRepositorySpec,
+  repositoryJson,
+} from "../translate/cluster/repository.ts";
+import { JsonObject } from "../translate/fields/json-object.ts";
+import { millisJson } from "../translate/fields/time.ts";
+import type { RestoredSwarmJson } from "../wire/swarm-backup.ts";
+import type { RepositorySetJson, SavedSwarmJson } from "../wire/swarm-repository.ts";
+
+const path = "/swarm/repository";
+
+/** /swarm/repository and the paths below it, which are not part of Docker's API. */
+export const swarmRepositoryRoutes: readonly Route[] = [
+  { method: "GET", pattern: path, handler: plainly(show), cluster: true },
+  { method: "POST", pattern: path, handler: plainly(set), cluster: true },
+  { method: "DELETE", pattern: path, handler: plainly(unset), cluster: true },
+  { method: "POST", pattern: `${path}/backup`, handler: plainly(backUp), cluster: true },
+  { method: "POST", pattern: `${path}/list`, handler: plainly(list) },
+  { method: "POST", pattern: `${path}/restore`, handler: plainly(restore) },
+];
+
+async function show(_: RestRequest, { backend }: RestContext): Promise<Reply> {
+  return ok(repositoryJson(await backend.node.repository.get()));
+}
+
+async function set(request: RestRequest, { backend }: RestContext): Promise<Reply> {
+  const spec = readRepositorySpec(new JsonObject(await readJson(request)));
+  const { isNew, warnings } = await backend.node.repository.set(spec, request.signal);
+  return okWithWarnings({ Created: isNew } satisfies RepositorySetJson, warnings);
+}
+
+async function unset(_: RestRequest, { backend }: RestContext): Promise<Reply> {
+  await backend.node.repository.unset();
+  return empty(204);
+}
+
+async function backUp({ signal }: RestRequest, { backend }: RestContext): Promise<Reply> {
+  return ok(repositoryJson(await backend.node.repository.backUp(signal)));
+}
+
+async function list(request: RestRequest, { backend }: RestContext): Promise<Reply> {
+  const access = readRepositoryAccess(new JsonObject(await readJson(request)));
+  const saved = await backend.node.repository.savedSwarms(access, request.signal);
+  return ok(
+    saved.map(({ id, timeMs, host, manager }): SavedSwarmJson => {
+      return { Snapshot: id, Time: millisJson(timeMs), Host: host, Manager: manager };
+    }),
+  );
+}
+
+async function restore(request: RestRequest, { backend }: RestContext): Promise<Reply> {
+  const object = new JsonObject(await readJson(request));
+  const options = {
+    access: readRepositoryAccess(object),
+    snapshot: object.text("Snapshot"),
+    advertiseAddress: object.text("AdvertiseAddr"),
+    listenAddress: object.text("ListenAddr"),
+    dataPathAddress: object.text("DataPathAddr"),
+  };
+  const { nodeId, clusterId, backupCreatedAt, warnings } = await backend.node.repository.restore(
+    options,
+    request.signal,
+  );
+  const body: RestoredSwarmJson = {
+    NodeID: nodeId,
+    ClusterID: clusterId,
+    BackupCreatedAt: backupCreatedAt,
+  };
+  return okWithWarnings(body, warnings);
+}
+
+/** Leaves out gRPC's prefix, which only Docker's own routes need in their errors. */
+function plainly(handler: Handler): Handler {
+  return (request, context) =>
+    handler(request, context).catch((error: unknown) => {
+      throw isClusterError(error, "FAILED_PRECONDITION")
+        ? badRequest(error.message)
+        : fromLocal(error);
+    });
+}

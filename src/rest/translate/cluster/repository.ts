@@ -1,0 +1,64 @@
+import type { RepositoryAccess } from "../../../gen/skep/RepositoryAccess.ts";
+import type { RepositorySpec } from "../../../gen/skep/RepositorySpec.ts";
+import type { RepositoryData } from "../../backend/swarm-repository.ts";
+import type { RepositoryJson } from "../../wire/swarm-repository.ts";
+import { readBase64 } from "../fields/base64.ts";
+import type { JsonObject } from "../fields/json-object.ts";
+import { durationJson, readDuration, timestampJson } from "../fields/time.ts";
+
+/** Reads a RepositorySpecJson. */
+export function readRepositorySpec(object: JsonObject): RepositorySpec {
+  return {
+    location: object.text("Location"),
+    passwordSecret: object.text("PasswordSecret"),
+    s3AccessKeySecret: object.text("S3AccessKeySecret"),
+    s3SecretKeySecret: object.text("S3SecretKeySecret"),
+    s3Region: object.text("S3Region"),
+    s3CaSecret: object.text("S3CASecret"),
+    sftpKeySecret: object.text("SFTPKeySecret"),
+    sftpHostKeys: object.texts("SFTPHostKeys"),
+    clusterInterval: readDuration(object, "SwarmInterval"),
+    clusterKeepDays: object.integer("SwarmKeepDays", { min: 1, max: 3650 }),
+  };
+}
+
+/** Reads a RepositoryAccessJson. */
+export function readRepositoryAccess(object: JsonObject): RepositoryAccess {
+  return {
+    location: object.text("Location"),
+    password: readBase64(object, "Password"),
+    s3AccessKey: readBase64(object, "S3AccessKey"),
+    s3SecretKey: readBase64(object, "S3SecretKey"),
+    s3Region: object.text("S3Region"),
+    s3Ca: readBase64(object, "S3CA"),
+    sftpKey: readBase64(object, "SFTPKey"),
+    sftpHostKeys: object.texts("SFTPHostKeys"),
+    ...{ repositoryId: "", keyId: "", host: "", earlierHosts: [] },
+  };
+}
+
+export function repositoryJson({ id, spec, status, host }: RepositoryData): RepositoryJson {
+  const lastBackup = status?.backupAt && {
+    Snapshot: status.snapshotId,
+    Time: timestampJson(status.backupAt),
+  };
+  return {
+    ID: id,
+    Spec: {
+      Location: spec?.location ?? "",
+      PasswordSecret: spec?.passwordSecret ?? "",
+      S3AccessKeySecret: spec?.s3AccessKeySecret ?? "",
+      S3SecretKeySecret: spec?.s3SecretKeySecret ?? "",
+      S3Region: spec?.s3Region ?? "",
+      S3CASecret: spec?.s3CaSecret ?? "",
+      SFTPKeySecret: spec?.sftpKeySecret ?? "",
+      SFTPHostKeys: spec?.sftpHostKeys ?? [],
+      SwarmInterval: durationJson(spec?.clusterInterval ?? null) ?? 0,
+      SwarmKeepDays: spec?.clusterKeepDays ?? 0,
+    },
+    Host: host,
+    ...(lastBackup ? { LastBackup: lastBackup } : {}),
+    BackupError: status?.backupError ?? "",
+    PruneError: status?.pruneError ?? "",
+  };
+}

@@ -1,0 +1,62 @@
+/** The body of POST /swarm/repository. Fields that end in "Secret" name a secret. */
+export interface RepositorySpecJson {
+  Location: string;
+  PasswordSecret: string;
+  S3AccessKeySecret?: string;
+  S3SecretKeySecret?: string;
+  S3Region?: string;
+  S3CASecret?: string;
+  SFTPKeySecret?: string;
+  /** Lines of ssh-keyscan, of known_hosts or of a .pub file. */
+  SFTPHostKeys?: string[];
+  /** The longest time between two backups of the swarm, in nanoseconds. */
+  SwarmInterval?: number;
+  SwarmKeepDays?: number;
+}
+
+/** The response of POST /swarm/repository. */
+export interface RepositorySetJson {
+  /** Whether the repository was created. */
+  Created: boolean;
+}
+
+/** The response of GET /swarm/repository and of POST /swarm/repository/backup. */
+export interface RepositoryJson {
+  ID: string;
+  Spec: RepositorySpecJson;
+  /** restic's "host" of the snapshots that this swarm makes. */
+  Host: string;
+  /** The last successful backup of the swarm. Times are RFC 3339. */
+  LastBackup?: { Snapshot: string; Time: string };
+  /** Why the last backup of the swarm failed; "" if it succeeded. */
+  BackupError: string;
+  PruneError: string;
+}
+
+/** The body of POST /swarm/repository/list, and a part of that of /swarm/repository/restore. Keys are base64. */
+export interface RepositoryAccessJson
+  extends Pick<RepositorySpecJson, "Location" | "S3Region" | "SFTPHostKeys"> {
+  Password: string;
+  S3AccessKey?: string;
+  S3SecretKey?: string;
+  S3CA?: string;
+  SFTPKey?: string;
+}
+
+/** The body of POST /swarm/repository/restore, whose response is that of POST /swarm/restore. */
+export interface RepositoryRestoreJson extends RepositoryAccessJson {
+  /** The latest when absent. */
+  Snapshot?: string;
+  AdvertiseAddr?: string;
+  ListenAddr?: string;
+  DataPathAddr?: string;
+}
+
+/** An item in the response of POST /swarm/repository/list. */
+export interface SavedSwarmJson {
+  Snapshot: string;
+  Time: string;
+  Host: string;
+  /** The hostname of the manager that made the backup. */
+  Manager: string;
+}

@@ -1,0 +1,11 @@
+import { noRepository } from "../../src/manager/repository/repository-methods.ts";
+import type { SwarmRepository } from "../../src/rest/backend/swarm-repository.ts";
+
+const refuse = (): Promise<never> => Promise.reject(noRepository());
+
+/** A swarm that has no repository, and finds none. */
+export const withoutRepository: SwarmRepository = {
+  ...{ get: refuse, set: refuse, backUp: refuse, savedSwarms: refuse, restore: refuse },
+  unset: async () => {},
+  warnings: () => [],
+};
