@@ -70,11 +70,6 @@ export function updateConfigOf(service: HasServiceSpec): UpdateConfigValues {
   return updateValues(service.spec?.update);
 }
 
-/** The rollback configuration of a service. */
-export function rollbackConfigOf(service: HasServiceSpec): UpdateConfigValues {
-  return updateValues(service.spec?.rollback);
-}
-
 /** The time between the stop signal and SIGKILL, in milliseconds. */
 export function stopGracePeriodMs(
   container: Pick<ContainerSpec, "stopGracePeriod"> | null,
@@ -120,7 +115,8 @@ export function clusterSettingsOf(cluster: Pick<Cluster, "spec"> | undefined): C
   };
 }
 
-function updateValues(config: UpdateConfig | null | undefined): UpdateConfigValues {
+/** The settings of an update or rollback, with the defaults filled in. */
+export function updateValues(config: UpdateConfig | null | undefined): UpdateConfigValues {
   return {
     parallelism: config?.parallelism ?? 1,
     delayMs: durationMs(config?.delay, 0),

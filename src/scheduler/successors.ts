@@ -58,10 +58,11 @@ export class Successors {
     const old = task.desiredState === "READY" ? this.#predecessorOf(task) : undefined;
     if (old === undefined) return undefined;
     this.#pass.recount(old.nodeId, old.serviceId, -1);
-    if (!task.spec?.placement?.maxReplicasPerNode) return undefined;
+    const hasLimit = Boolean(task.spec?.placement?.maxReplicasPerNode);
+    if (!hasLimit && !mayAttachOnce(old)) return undefined;
     const placed = this.#pass.placePreassigned({ ...task, nodeId: old.nodeId });
     if (placed.assignments.length > 0) return placed;
-    this.#pass.recount(old.nodeId, old.serviceId, 1);
+    if (hasLimit) this.#pass.recount(old.nodeId, old.serviceId, 1);
     return undefined;
   }
 
@@ -161,6 +162,15 @@ export class Successors {
     this.#services.set(serviceId, slots);
     return slots;
   }
+}
+
+// A disk may be attached to one node only, so that no other could prepare the successor while the task runs.
+function mayAttachOnce({ spec }: Task): boolean {
+  return (spec?.container?.mounts ?? []).some(
+    ({ volume }) =>
+      !["", "local"].includes(volume?.driver ?? "") ||
+      volume?.driverOptions["device"]?.startsWith("/dev/"),
+  );
 }
 
 function assignmentOn(info: NodeInfo, task: Task): Assignment {

@@ -11,6 +11,7 @@ import type { TaskSpec } from "../gen/skep/TaskSpec.ts";
 import type { TaskState } from "../gen/skep/TaskState.ts";
 import type { TaskStatus } from "../gen/skep/TaskStatus.ts";
 import type { Timestamp } from "../gen/skep/Timestamp.ts";
+import type { Trial, TrialInput } from "../gen/skep/Trial.ts";
 import type { Version } from "../gen/skep/Version.ts";
 import { taskStateOrder, taskStates } from "../model/task-state.ts";
 import { messageCodec } from "../rpc/load-proto.ts";
@@ -24,6 +25,7 @@ const networkCodec = messageCodec<NetworkAttachmentInput, NetworkAttachment>("Ne
 const endpointCodec = messageCodec<EndpointInput, Endpoint>("Endpoint");
 const driverCodec = messageCodec<DriverInput, Driver>("Driver");
 const genericCodec = messageCodec<GenericResourceInput, GenericResource>("GenericResource");
+const trialCodec = messageCodec<TrialInput, Trial>("Trial");
 const portsCodec = messageCodec<PortStatusInput, PortStatus>("PortStatus");
 
 const stateOf: ReadonlyMap<number, TaskState> = new Map(
@@ -49,6 +51,7 @@ export function writeTask(writer: FieldWriter, task: Task, spec: Uint8Array | un
   for (const each of task.assignedGenericResources) writer.bytes(15, genericCodec.encode(each));
   writeVersion(writer, 16, task.jobIteration);
   writer.number(17, task.moving ? 1 : 0);
+  if (task.trial) writer.bytes(30, trialCodec.encode(task.trial));
 }
 
 function writeMeta(writer: FieldWriter, field: number, meta: Meta): void {
@@ -117,6 +120,7 @@ export function readTask(
   let status: TaskStatus | null = null;
   let endpoint: Endpoint | null = null;
   let logDriver: Driver | null = null;
+  let trial: Trial | undefined;
   const networks: NetworkAttachment[] = [];
   const assignedGenericResources: GenericResource[] = [];
   while (reader.next()) {
@@ -138,10 +142,11 @@ export function readTask(
     else if (field === 15) assignedGenericResources.push(genericCodec.decode(reader.content()));
     else if (field === 16) jobIteration = readVersion(reader.inner());
     else if (field === 17) moving = reader.value !== 0;
+    else if (field === 30) trial = trialCodec.decode(reader.content());
   }
   // This must be one object literal. An object that grows field by field takes twice the memory, and four times when it
   // is frozen.
-  return {
+  const task: Task = {
     id,
     meta,
     spec,
@@ -160,6 +165,7 @@ export function readTask(
     jobIteration,
     moving,
   };
+  return trial === undefined ? task : { ...task, trial, _trial: "trial" };
 }
 
 function readMeta(reader: FieldReader): Meta {

@@ -4,6 +4,8 @@ import type { ServiceSpecInput } from "../../src/gen/skep/ServiceSpec.ts";
 import type { Task } from "../../src/gen/skep/Task.ts";
 import type { TaskState } from "../../src/gen/skep/TaskState.ts";
 import { startAllocator } from "../../src/manager/allocator/allocator-loop.ts";
+import { nextStatus } from "../../src/manager/dispatcher/status-intake.ts";
+import { afterTrial } from "../../src/manager/dispatcher/trials.ts";
 import { startOrchestration } from "../../src/manager/orchestrator/orchestration.ts";
 import {
   hasEnded,
@@ -20,6 +22,8 @@ import { seededRandom } from "./seeded-random.ts";
 /** The real orchestrator, allocator and scheduler on a store in memory. Each node has 4 CPUs and two named GPUs. */
 export class LeaderLoops {
   readonly memory = createMemoryStore();
+  /** What the tasks of an image do instead of running. One that hangs is never prepared. */
+  readonly behaviours = new Map<string, "fails" | "is-refused" | "hangs">();
   #loops: { stop(): Promise<void> }[] = [];
 
   constructor(nodeCount: number) {
@@ -63,6 +67,7 @@ export class LeaderLoops {
           spec,
           specVersion: null,
           previousSpec: old.spec,
+          previousSpecVersion: old.specVersion,
           updateStatus: null,
         });
       }
@@ -76,20 +81,36 @@ export class LeaderLoops {
     for (let step = 0; step < 200; step += 1) {
       await clock.run(200);
       beforeStep();
-      const task = this.tasks.findLast((each) => nextState(each) !== observedState(each));
-      if (task === undefined) return;
-      const status = {
-        ...must(task.status, "the status"),
-        state: nextState(task),
-        timestamp: toTimestamp(clock.now()),
-      };
-      await store.update((tx) => tx.update("task", { ...task, status }));
+      const changed = this.tasks.flatMap((task) => this.#step(task) ?? []).at(-1);
+      if (changed === undefined) return;
+      await store.update((tx) => tx.update("task", changed));
     }
     throw new Error("the tasks do not come to rest");
   }
-}
 
-function nextState(task: Task): TaskState {
-  if (isUnassigned(task) || task.desiredState === "READY") return observedState(task);
-  return shouldRun(task) ? "RUNNING" : "SHUTDOWN";
+  /** The task after the next report of a node. */
+  #step(task: Task): Task | undefined {
+    const nowMs = this.memory.clock.now();
+    const behaviour = this.behaviours.get(task.spec?.container?.image ?? "");
+    const prepared = behaviour === "is-refused" ? "REJECTED" : "READY";
+    const report = (state: TaskState) => ({
+      ...must(task.status, "the status"),
+      state,
+      timestamp: toTimestamp(nowMs),
+    });
+    const writer = { managerId: "", nowMs };
+    if (behaviour === "hangs" && shouldRun(task)) return undefined;
+    if (isUnassigned(task)) {
+      const { id: trialId = "", nodeId = "" } = task.trial ?? {};
+      return afterTrial(task, { trialId, nodeId, status: report(prepared) }, writer);
+    }
+    let state: TaskState = "SHUTDOWN";
+    if (shouldRun(task)) {
+      if (observedState(task) === "ASSIGNED") state = prepared;
+      else if (task.desiredState === "READY") state = "READY";
+      else state = behaviour === "fails" ? "FAILED" : "RUNNING";
+    }
+    if (state === observedState(task)) return undefined;
+    return { ...task, status: nextStatus(task, task.nodeId, report(state), writer) ?? null };
+  }
 }

@@ -34,7 +34,7 @@ interface DiffOptions extends FileOptions {
 
 interface DeployFlags extends DiffOptions {
   readonly withRegistryAuth?: boolean;
-  readonly detach: boolean;
+  readonly detach?: boolean;
   readonly quiet?: boolean;
   readonly dryRun?: boolean;
   readonly waitTimeout: string;
@@ -55,7 +55,7 @@ export function addStackCommands(program: Command, open: OpenSession): void {
       .description("Create a stack, or update it to match its compose files")
       .argument("<stack>"),
   )
-    .option("-d, --detach", "do not wait until the services have converged", true)
+    .option("-d, --detach", "do not wait for anything but dependencies (default: wait for jobs)")
     .option("--no-detach", "wait for the result; the same as --detach=false")
     .option("-q, --quiet", "do not show progress")
     .option("--with-registry-auth", "send the registry credentials to the nodes")
@@ -65,7 +65,7 @@ export function addStackCommands(program: Command, open: OpenSession): void {
     )
     .option(
       "--wait-timeout <duration>",
-      "maximum time that a service waits for its dependencies",
+      "maximum time to wait for each dependency, and for jobs",
       "10m",
     )
     .action(async (name: string, flags: DeployFlags) => deploy(open(), name, flags));
@@ -119,7 +119,8 @@ async function deploy(session: Session, name: string, flags: DeployFlags): Promi
   await deployStack(session, plan, {
     prune: flags.prune ?? false,
     withRegistryAuth: flags.withRegistryAuth ?? false,
-    detach: flags.detach,
+    detach: flags.detach ?? true,
+    awaitsJobs: flags.detach === undefined,
     quiet: flags.quiet ?? false,
     waitTimeoutMs,
   });

@@ -32,7 +32,7 @@ export interface Convergence {
   readonly settled: boolean;
   /** An update or rollback has ended, including its monitor time. */
   readonly updateEnded: boolean;
-  /** Set when the update or rollback was paused. */
+  /** Set when the update or rollback was paused, which for a job means that it has failed for good. */
   readonly failure?: string;
   /** The service is being rolled back, or has been. */
   readonly rollback: boolean;
@@ -45,11 +45,7 @@ export function convergenceOf(
   nodes: readonly NodeJson[],
 ): Convergence {
   const job = service.Spec.Mode.ReplicatedJob ?? service.Spec.Mode.GlobalJob;
-  const iteration = service.JobStatus?.JobIteration.Index ?? 0;
-  const tasksOfRun =
-    job === undefined
-      ? tasks
-      : tasks.filter((task) => (task.JobIteration?.Index ?? 0) === iteration);
+  const tasksOfRun = ofCurrentRun(service, tasks);
   const current = tasksOfRun.filter(
     ({ DesiredState }) =>
       job !== undefined || DesiredState === "running" || DesiredState === "ready",
@@ -90,8 +86,14 @@ export function convergenceOf(
     settled: State === undefined || updateEnded,
     updateEnded,
     rollback: State?.startsWith("rollback") ?? false,
-    ...(paused === "" ? {} : { failure: `service ${paused} paused: ${Message}` }),
+    ...(paused === "" ? {} : { failure: job ? Message : `service ${paused} paused: ${Message}` }),
   };
+}
+
+/** The tasks without those of a job's earlier runs. */
+export function ofCurrentRun(service: ServiceJson, tasks: readonly TaskJson[]): TaskJson[] {
+  const iteration = service.JobStatus?.JobIteration.Index ?? 0;
+  return tasks.filter((task) => (task.JobIteration?.Index ?? 0) === iteration);
 }
 
 // Constraints and paused nodes decide where a global service runs, so the existing tasks tell how many are wanted.

@@ -90,7 +90,7 @@ export function updateConfigOf(
     FailureAction: "pause",
     Monitor: 5e9,
     MaxFailureRatio: 0,
-    Order: "stop-first",
+    ...(kind === "update" && { Order: "stop-first" }),
     ...before,
   };
   if (texts.parallelism !== undefined) {

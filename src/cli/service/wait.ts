@@ -7,6 +7,7 @@ import { pause } from "../pause.ts";
 import { filterQuery, type Session } from "../session.ts";
 import { type Convergence, convergenceOf } from "./convergence.ts";
 import { isScheduled } from "./skep-labels.ts";
+import { taskFailure } from "./task-failure.ts";
 
 const pollMs = 200;
 const pollMsMax = 2_000;
@@ -20,12 +21,14 @@ export interface WaitOptions {
   readonly rollback?: boolean;
   /** The command forces new tasks, so a scheduled job runs immediately. */
   readonly force?: boolean;
+  /** The time at which the waiting ends as with Ctrl-C. */
+  readonly untilMs?: number;
 }
 
 /**
  * Waits until the service has converged and is stable, and shows the progress. Ctrl-C ends only the waiting.
  * It does not wait for a job that runs on a schedule.
- * Rejects when the update was paused, or rolled back without `options.rollback`.
+ * Rejects when a job has failed for good, and when the update was paused, or rolled back without `options.rollback`.
  */
 export async function waitForService(
   session: Session,
@@ -42,7 +45,7 @@ export async function waitForService(
     const pauseMs = Math.min(pollMsMax, Math.max(pollMs, 4 * (performance.now() - startMs)));
     if (isScheduled(service.Spec.Labels ?? {}) && options.force !== true) return;
     if (!options.quiet) drawn = draw(session, state, drawn);
-    if (state.failure !== undefined) throw new Error(state.failure);
+    if (state.failure !== undefined) throw await taskFailure(session, state.failure);
     stableSince = state.converged ? (stableSince ?? session.now()) : undefined;
     const { Spec, UpdateStatus } = service;
     // The message has the reason only while the rollback runs.
@@ -57,7 +60,8 @@ export async function waitForService(
       if (!options.quiet) session.print(isJob ? "job complete" : `Service ${serviceId} converged`);
       return;
     }
-    if (!(await pause(session.interrupted, pauseMs))) {
+    const isLate = session.now() > (options.untilMs ?? Number.POSITIVE_INFINITY);
+    if (isLate || !(await pause(session.interrupted, pauseMs))) {
       session.print(
         `\nOperation continuing in background.\nUse \`skep service ps ${serviceId}\` to check progress.`,
       );

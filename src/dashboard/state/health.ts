@@ -41,7 +41,8 @@ export function volumeHealth({ State: text }: ClusterVolumeJson): Health {
 export function serviceHealth(service: ServiceJson, tasks: Cluster["tasks"]): Health {
   const { Spec, ServiceStatus, UpdateStatus, JobStatus } = service;
   const { RunningTasks = 0, DesiredTasks = 0 } = ServiceStatus ?? {};
-  const update = UpdateStatus?.State;
+  // A job that has failed for good counts as a paused update in the API.
+  const update = JobStatus === undefined ? UpdateStatus?.State : undefined;
   if (update === "paused") return { tone: "bad", text: "update paused" };
   if (update === "rollback_paused") return { tone: "bad", text: "rollback paused" };
   if (update === "updating") return { tone: "busy", text: "updating" };

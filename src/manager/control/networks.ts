@@ -10,6 +10,7 @@ import { checkManagersEncrypt } from "../encryption/check-managers.ts";
 import { checkSubnetsFree } from "./check-subnets.ts";
 import { matchesAnnotated } from "./filters.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
+import { servicesThatNeed, specToReturnTo } from "./needed-objects.ts";
 import { withFreedName } from "./removed-name.ts";
 import { isPendingDelete, nameConflict, required, resolve } from "./resolve.ts";
 
@@ -83,11 +84,13 @@ function checkNoIngress(view: StoreView): void {
 }
 
 function checkUnused(view: StoreView, network: Network): void {
-  const user = view.servicesUsingNetwork(network.id).find((service) => !isPendingDelete(service));
+  const [user] = servicesThatNeed(view, view.servicesUsingNetwork(network.id), ({ networks }) =>
+    networks.some(({ target }) => target === network.id),
+  );
   if (user !== undefined) {
     throw new ClusterError(
       "FAILED_PRECONDITION",
-      `network ${network.id} is in use by service ${user.id}`,
+      `network ${network.id} is in use by service ${user.service.id}${user.note}`,
     );
   }
   for (const task of view.tasksOfService("")) {
@@ -101,7 +104,8 @@ function checkUnused(view: StoreView, network: Network): void {
   }
   if (network.spec?.ingress !== true) return;
   for (const service of view.all("service")) {
-    const ports = service.spec?.endpoint?.ports ?? [];
+    const specs = [service.spec, specToReturnTo(service)];
+    const ports = specs.flatMap((spec) => spec?.endpoint?.ports ?? []);
     if (!isPendingDelete(service) && ports.some((port) => port.publishMode === "INGRESS")) {
       throw new ClusterError(
         "FAILED_PRECONDITION",

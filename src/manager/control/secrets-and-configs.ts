@@ -2,15 +2,16 @@ import { ClusterError } from "../../base/errors.ts";
 import { newId } from "../../base/ids.ts";
 import type { ListFilters } from "../../gen/skep/ListFilters.ts";
 import type { Secret } from "../../gen/skep/Secret.ts";
-import type { Service } from "../../gen/skep/Service.ts";
 import type { Version } from "../../gen/skep/Version.ts";
 import { validateConfigSpec } from "../../model/validate/config.ts";
 import { validateSecretSpec } from "../../model/validate/secret.ts";
 import type { InputOf, ObjectOf } from "../../store/objects.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { checkNotForRepository } from "../repository/spec.ts";
 import { matchesAnnotated } from "./filters.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
-import { checkVersion, isPendingDelete, nameConflict, required, resolve } from "./resolve.ts";
+import { servicesThatNeed, type User } from "./needed-objects.ts";
+import { checkVersion, nameConflict, required, resolve } from "./resolve.ts";
 
 type SecretMethods = Pick<
   ControlMethods,
@@ -106,7 +107,8 @@ function fileOperations<T extends FileTable>(
     async remove(ref) {
       await store.update((tx) => {
         const { id, spec }: FileObject = resolve(tx, table, ref);
-        checkUnused(table, spec?.annotations?.name ?? id, servicesUsing(tx, table, id));
+        checkUnused(table, spec?.annotations?.name ?? id, usersOf(tx, table, id));
+        if (table === "secret") checkNotForRepository(tx, spec?.annotations?.name ?? id);
         tx.remove(table, id);
       });
       return {};
@@ -119,15 +121,22 @@ function withoutData<S extends Secret | null>(secret: S): S {
   return { ...secret, spec: { ...secret.spec, data: Buffer.alloc(0) } };
 }
 
-function servicesUsing(view: StoreView, table: FileTable, id: string): readonly Service[] {
-  return table === "secret" ? view.servicesUsingSecret(id) : view.servicesUsingConfig(id);
+function usersOf(view: StoreView, table: FileTable, id: string): User[] {
+  if (table === "secret") {
+    return servicesThatNeed(view, view.servicesUsingSecret(id), ({ container }) =>
+      (container?.secrets ?? []).some(({ secretId }) => secretId === id),
+    );
+  }
+  return servicesThatNeed(view, view.servicesUsingConfig(id), ({ container }) =>
+    (container?.configs ?? []).some(({ configId }) => configId === id),
+  );
 }
 
 /** Throws INVALID_ARGUMENT when a service uses the object. */
-function checkUnused(table: FileTable, name: string, services: readonly Service[]): void {
-  const users = services
-    .filter((service) => !isPendingDelete(service))
-    .map((service) => service.spec?.annotations?.name ?? service.id);
+function checkUnused(table: FileTable, name: string, services: readonly User[]): void {
+  const users = services.map(
+    ({ service, note }) => `${service.spec?.annotations?.name ?? service.id}${note}`,
+  );
   if (users.length === 0) return;
   const noun = users.length === 1 ? "service" : "services";
   throw new ClusterError(

@@ -131,6 +131,9 @@ export class AssignmentFeed {
       for (const dirty of this.#index.apply(event, view)) this.#markDirty(dirty);
       if (event.table === "task") {
         const nodes = new Set([event.object.nodeId, event.previous?.nodeId ?? ""]);
+        for (const trial of [event.object.trial, event.previous?.trial]) {
+          if (trial) nodes.add(trial.nodeId);
+        }
         for (const nodeId of nodes) this.#markTaskDirty(nodeId, `task/${event.object.id}`);
       } else if (event.table === "network") {
         // A change of the ingress networks affects all nodes, but it is rare.

@@ -16,6 +16,7 @@ import {
   networksOfService,
   serviceItem,
 } from "./assignment-items.ts";
+import { Trials } from "./trials.ts";
 
 /** Whom an assignment concerns: the nodes of a network, one node, or all nodes. */
 export type Scope = `network/${string}` | `node/${string}` | "all";
@@ -39,6 +40,7 @@ const noKeys: ReadonlySet<ItemKey> = new Set();
  */
 export class AssignmentIndex {
   readonly tunnels = new TunnelAssignments();
+  readonly trials = new Trials();
   readonly #endpoints = new Map<string, EndpointAssignment>();
   readonly #services = new Map<string, IndexedService>();
   readonly #keysOfScope = new Map<Scope, Set<ItemKey>>();
@@ -46,6 +48,7 @@ export class AssignmentIndex {
 
   /** Rebuilds the index from the current state. */
   reset(view: StoreView): void {
+    this.trials.clear();
     this.#endpoints.clear();
     this.#services.clear();
     this.#keysOfScope.clear();
@@ -57,6 +60,7 @@ export class AssignmentIndex {
     for (const service of view.all("service")) this.#putService(service, dirty);
     for (const node of view.all("node")) this.#swap([], endpointsOfNode(node), dirty);
     for (const task of view.all("task")) {
+      this.trials.change(undefined, task);
       this.#swap([], this.#endpointsOf(task, view.get("node", task.nodeId)), dirty);
     }
   }
@@ -84,6 +88,7 @@ export class AssignmentIndex {
     switch (event.table) {
       case "task": {
         const { kind, object, previous } = event;
+        this.trials.change(previous ?? object, kind === "remove" ? undefined : object);
         const idsBefore = (previous?.networks ?? []).map(
           ({ networkId }) => `${networkId}/${object.id}`,
         );

@@ -1,5 +1,6 @@
 import type { Assignment } from "../../gen/skep/Assignment.ts";
 import type { AssignmentChange } from "../../gen/skep/AssignmentChange.ts";
+import type { Task } from "../../gen/skep/Task.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { orderFor } from "../volumes/orders.ts";
 import type { AssignmentIndex, Scope } from "./assignment-index.ts";
@@ -37,6 +38,7 @@ export class NodeAssignments {
   readonly #sent = new Map<ItemKey, Assignment>();
   readonly #dirty = new Set<ItemKey>();
   #interests: NodeInterests = noInterests;
+  #trials: readonly Task[] = [];
   #interestsDirty = true;
   #sequence = 0;
   #isComplete = false;
@@ -106,7 +108,9 @@ export class NodeAssignments {
   #updateInterests({ view, index }: AssignmentSource): void {
     this.#interestsDirty = false;
     const before = this.#interests;
-    const after = interestsOf(view.tasksOfNode(this.nodeId), index.ingressNetworks);
+    this.#trials = index.trials.copiesFor(this.nodeId, view);
+    const tasks = view.tasksOfNode(this.nodeId).concat(this.#trials);
+    const after = interestsOf(tasks, index.ingressNetworks);
     this.#interests = after;
     for (const id of symmetricDifference(before.tasks, after.tasks)) this.#dirty.add(`task/${id}`);
     for (const id of symmetricDifference(before.secrets, after.secrets))
@@ -126,7 +130,7 @@ export class NodeAssignments {
     const { kind, id } = splitKey(key);
     switch (kind) {
       case "task": {
-        const task = view.get("task", id);
+        const task = view.get("task", id) ?? this.#trials.find((copy) => copy.id === id);
         if (task === undefined || task.nodeId !== this.nodeId || !isAssigned(task))
           return undefined;
         return taskItem(task, held.has(id));

@@ -8,8 +8,10 @@ import type { TaskStatusUpdate } from "../../gen/skep/TaskStatusUpdate.ts";
 import { mayStillRun } from "../../model/may-still-run.ts";
 import { isTerminal, taskStateOrder } from "../../model/task-state.ts";
 import { toTimestamp } from "../../model/time.ts";
+import { triedTaskId } from "../../model/trial.ts";
 import type { Store } from "../../store/store.ts";
 import { boundedStatus } from "./check-description.ts";
+import { afterTrial } from "./trials.ts";
 
 /** How long to collect statuses for one write. */
 const batchMs = 20;
@@ -97,10 +99,17 @@ export class StatusIntake {
     try {
       await store.batch(
         [...pending].map(([key, { nodeId, status }]) => (tx) => {
-          const task = tx.get("task", key.slice(key.indexOf("/") + 1));
-          const after = task && nextStatus(task, nodeId, status, { managerId, nowMs: clock.now() });
-          if (task !== undefined && after !== undefined)
-            tx.update("task", { ...task, status: after });
+          const id = key.slice(key.indexOf("/") + 1);
+          const task = tx.get("task", triedTaskId(id));
+          if (task === undefined) return;
+          const writer = { managerId, nowMs: clock.now() };
+          if (task.id === id) {
+            const after = nextStatus(task, nodeId, status, writer);
+            if (after !== undefined) tx.update("task", { ...task, status: after });
+            return;
+          }
+          const tried = afterTrial(task, { trialId: id, nodeId, status }, writer);
+          if (tried !== undefined) tx.update("task", tried);
         }),
       );
       for (const { resolve } of waiters) resolve();

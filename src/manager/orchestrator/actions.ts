@@ -1,5 +1,6 @@
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskState } from "../../gen/skep/TaskState.ts";
+import type { Trial } from "../../gen/skep/Trial.ts";
 import type { UpdateStatus } from "../../gen/skep/UpdateStatus.ts";
 
 /** The desired states of a task. They only change in the order READY, RUNNING, COMPLETE, SHUTDOWN, REMOVE. */
@@ -17,6 +18,8 @@ export type Action =
       readonly specVersion?: number;
     }
   | { readonly kind: "setDesired"; readonly taskId: string; readonly desired: DesiredState }
+  /** Asks a node whether it can prepare a task that has no place yet. */
+  | { readonly kind: "setTrial"; readonly taskId: string; readonly trial: Trial }
   /** Sets an observed state that an agent cannot report (its node is lost) or must not decide (constraints). */
   | {
       readonly kind: "setObserved";

@@ -6,7 +6,7 @@ import { taskStateOrder } from "../../model/task-state.ts";
 import { toTimestamp } from "../../model/time.ts";
 import type { Transaction } from "../../store/store-view.ts";
 import type { Action } from "./actions.ts";
-import { hasEnded, specVersionOf } from "./task-facts.ts";
+import { hasEnded, isUnassigned, specVersionOf } from "./task-facts.ts";
 
 /** The part of a transaction that actions need. */
 export type ActionStore = Pick<Transaction, "get" | "create" | "update" | "remove">;
@@ -39,6 +39,11 @@ export function applyAction(tx: ActionStore, action: Action, nowMs: number): voi
       if (task === undefined) return;
       if (taskStateOrder(action.desired) <= taskStateOrder(task.desiredState)) return;
       tx.update("task", { ...task, desiredState: action.desired });
+      return;
+    }
+    case "setTrial": {
+      const task = tx.get("task", action.taskId);
+      if (task && isUnassigned(task)) tx.update("task", { ...task, trial: action.trial });
       return;
     }
     case "setObserved": {

@@ -1,17 +1,18 @@
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { restartPolicyOf } from "../../model/defaults.ts";
-import { isGlobal, isGlobalJob } from "../../model/service-mode.ts";
 import type { Action } from "./actions.ts";
-import { nodeSlot, numberedSlot, type Slot, slotsOf } from "./slots.ts";
+import { type Slot, slotKeysOf, slotsOf } from "./slots.ts";
 import {
   hasEnded,
   isStopped,
   type NodeLookup,
   observedState,
+  runningAtMs,
   shouldRun,
   specVersionOf,
 } from "./task-facts.ts";
+import { fallbackOf } from "./updates/stand-in.ts";
 
 /** The rules for the task history. */
 export interface RetentionRules {
@@ -36,8 +37,7 @@ export function planReap(
       (service === undefined && observedState(task) === "ORPHANED"),
   );
   if (service !== undefined && rules.limit >= 0) {
-    const keyOf = isGlobal(service) || isGlobalJob(service) ? nodeSlot : numberedSlot;
-    for (const slot of slotsOf(service, tasks, nodes, keyOf)) {
+    for (const slot of slotsOf(service, tasks, nodes, slotKeysOf(service))) {
       removed.push(...surplusHistory(service, slot, nodes, rules.limit));
     }
   }
@@ -49,8 +49,19 @@ function surplusHistory(service: Service, slot: Slot, nodes: NodeLookup, limit: 
   const nodeIsGone = slot.key.nodeId !== "" && nodes.get(slot.key.nodeId) === undefined;
   const keep = nodeIsGone ? 0 : historyKept(service, slot, limit);
   const surplus = dead.slice(0, Math.max(0, dead.length - keep));
-  const first = firstOfUpdate(service, slot);
-  return surplus.filter((task) => task !== first);
+  if (surplus.length === 0) return surplus;
+  const needed = [firstOfUpdate(service, slot), ...(nodeIsGone ? [] : ofFallback(service, slot))];
+  return surplus.filter((task) => !needed.includes(task));
+}
+
+/** The tasks from which the old spec of a slot is restarted, however often its successors fail. */
+function ofFallback(service: Service, slot: Slot): (Task | undefined)[] {
+  const old = fallbackOf(service, slot);
+  if (old === undefined) return [];
+  const alike = slot.tasks.filter((task) => specVersionOf(task) === specVersionOf(old));
+  const attempts = restartPolicyOf(old.spec).maxAttempts;
+  const ran = alike.findLast((task) => runningAtMs(task) !== undefined);
+  return [ran, ...alike.slice(-attempts - 1), slot.tasks.at(-1)];
 }
 
 /**

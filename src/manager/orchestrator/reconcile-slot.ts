@@ -8,7 +8,6 @@ import { isOccupied, numberedSlot, slotsOf } from "./slots.ts";
 import { superviseSlot } from "./supervise-slot.ts";
 import type { NodeLookup } from "./task-facts.ts";
 import { isUpdating, planUpdate } from "./updates/update.ts";
-import { needsUpdate, progressOf } from "./updates/update-progress.ts";
 
 /**
  * Whether a change of a task can only affect its own slot. That is true for replicated services that are not being
@@ -22,8 +21,8 @@ export function isDecidedBySlot(service: Service): boolean {
 
 /**
  * Plans the same actions as `reconcileService`, but for one slot and from its tasks alone. So the cost does not depend
- * on the size of the service. Returns undefined when the other slots matter, because the slot is empty or waits for an
- * update.
+ * on the size of the service. Returns undefined when the other slots matter, because the slot is empty or has an
+ * outdated task.
  */
 export function reconcileSlot(
   service: Service,
@@ -33,7 +32,7 @@ export function reconcileSlot(
 ): Action[] | undefined {
   if (!isDecidedBySlot(service)) return undefined;
   const [slot] = slotsOf(service, tasks, nodes, numberedSlot);
-  if (slot === undefined || needsUpdate(progressOf(service, slot, 0))) return undefined;
+  if (slot === undefined || slot.outdated) return undefined;
   return [
     ...superviseSlot(service, slot, nodes, replicatedRules(service), context),
     ...planUpdate(service, [slot], isOccupied, context),

@@ -1,8 +1,15 @@
 import type { Task } from "../../gen/skep/Task.ts";
-import { type RestartPolicyValues, restartPolicyOf } from "../../model/defaults.ts";
+import {
+  type RestartPolicyValues,
+  restartPolicyOf,
+  stopGracePeriodMs,
+} from "../../model/defaults.ts";
+import { mayStillRun } from "../../model/may-still-run.ts";
+import { drainPeriodMs } from "../../model/networks/balancer-labels.ts";
 import {
   createdAtMs,
   endedByItself,
+  hasEnded,
   isOnDownNode,
   isOnLostNode,
   isStopped,
@@ -15,8 +22,8 @@ import {
 } from "./task-facts.ts";
 import { sameTaskSpec } from "./updates/dirty.ts";
 
-/** How long a replacement waits for the previous task to stop. */
-export const stopWaitMs = 60_000;
+/** How long a node may take to stop a task, besides the task's own drain and grace periods. */
+const stopSlackMs = 60_000;
 
 /**
  * Whether the slot gets a replacement for `ended`, its newest task. Attempts are counted from the slot's tasks of the
@@ -57,19 +64,22 @@ function attemptsOf(
 }
 
 /**
- * When a task with desired state READY may run. It waits for stopped tasks of its slot, for up to a minute, unless
- * their node is down. If it restarts a task that ended by itself, it also waits for the restart policy's delay.
+ * When a task with desired state READY may run. It is undefined while another task of its slot is stopping, however
+ * long that takes, unless that task's node is down. If it restarts a task that ended by itself, it also waits for the
+ * restart policy's delay.
  */
 export function promotionTimeMs(
   waiting: Task,
   tasksOfSlot: readonly Task[],
   nodes: NodeLookup,
-): number {
-  const before = tasksOfSlot.filter((task) => task.id !== waiting.id && !shouldRun(task));
-  const stopping = before.some((task) => !isStopped(task) && !isOnDownNode(task, nodes));
-  const startMs = createdAtMs(waiting);
-  // A successor may have waited long for a place, and its predecessor was stopped only then.
-  if (stopping) return Math.max(startMs, observedAtMs(waiting)) + stopWaitMs;
+): number | undefined {
+  const before = tasksOfSlot.filter(
+    (task) =>
+      task.id !== waiting.id && (!shouldRun(task) || hasEnded(task) || isOnLostNode(task, nodes)),
+  );
+  const reachable = before.filter((task) => !isOnDownNode(task, nodes));
+  if (reachable.some((task) => !isStopped(task))) return undefined;
+  const startMs = Math.max(createdAtMs(waiting), ...reachable.map(surelyGoneMs));
   const last = before.at(-1);
   const isRestart =
     last !== undefined &&
@@ -78,6 +88,15 @@ export function promotionTimeMs(
     sameTaskSpec(last, waiting);
   if (!isRestart) return startMs;
   return Math.max(startMs, observedAtMs(last) + restartPolicyOf(waiting.spec).delayMs);
+}
+
+// The manager may reject a task that still runs. Its node reports the end, unless it has never received the task.
+function surelyGoneMs(task: Task): number {
+  if (!hasEnded(task) || !mayStillRun(task)) return 0;
+  const graceMs = stopGracePeriodMs(task.spec?.container ?? null);
+  return (
+    observedAtMs(task) + drainPeriodMs(task.serviceAnnotations?.labels) + graceMs + stopSlackMs
+  );
 }
 
 /**

@@ -1,6 +1,7 @@
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { scheduleOf } from "../../model/job-schedule.ts";
+import { isGlobal, isGlobalJob } from "../../model/service-mode.ts";
 import type { SlotKey } from "./new-task.ts";
 import { mayRestart } from "./restart-policy.ts";
 import {
@@ -62,6 +63,11 @@ export function numberedSlot(task: Task): SlotKey {
 /** The slot of a global service's task, which is its node. */
 export function nodeSlot(task: Task): SlotKey {
   return { slot: 0, nodeId: task.nodeId };
+}
+
+/** How the tasks of a service are grouped into slots. */
+export function slotKeysOf(service: Service): (task: Task) => SlotKey {
+  return isGlobal(service) || isGlobalJob(service) ? nodeSlot : numberedSlot;
 }
 
 /** Whether the slot has a live task. */

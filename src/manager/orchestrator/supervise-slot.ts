@@ -5,9 +5,8 @@ import { createTask, type DecisionContext } from "./new-task.ts";
 import { promotionTimeMs, replacementTimeMs } from "./restart-policy.ts";
 import { isMoving, isOccupied, type Slot } from "./slots.ts";
 import { isUnassigned, type NodeLookup, observedState, stopTask } from "./task-facts.ts";
-import { keepsPlace } from "./updates/handover.ts";
-import { planStandIn } from "./updates/stand-in.ts";
-import { isUpdating } from "./updates/update.ts";
+import { isPrepared, keepsPlace, planTrial } from "./updates/handover.ts";
+import { fallbackOf, planStandIn } from "./updates/stand-in.ts";
 
 /** How the slots of a service are supervised. */
 export interface SlotRules {
@@ -31,23 +30,34 @@ export function superviseSlot(
   context: DecisionContext,
 ): Action[] {
   const actions: Action[] = slot.lost.map(stopTask);
+  const standIn = rules.mayCreate(slot) ? planStandIn(service, slot, nodes, context) : undefined;
+  actions.push(...(standIn ?? []));
   if (!isOccupied(slot)) {
-    if (slot.finished || !rules.mayCreate(slot)) return actions;
+    if (standIn !== undefined || slot.finished || !rules.mayCreate(slot)) return actions;
     const atMs = replacementTimeMs(slot.tasks.at(-1), service.specVersion?.index ?? 0);
     if (atMs > context.nowMs) actions.push({ kind: "wakeAt", atMs });
     else actions.push(createTask(service, slot.key, "READY", context));
     return actions;
   }
-  const surplus = surplusTasks(slot, rules.startFirst || isMoving(slot));
+  const [next, ...surplus] = bestFirst(slot.clean);
+  const [old, ...older] = bestFirst(slot.dirty);
+  surplus.push(...older);
+  if (next !== undefined && old !== undefined) {
+    const startFirst = rules.startFirst || isMoving(slot);
+    if (keepsPlace(old, next, startFirst))
+      actions.push(...planTrial(old, next, startFirst, context));
+    else surplus.push(old);
+  }
   actions.push(...surplus.map(stopTask));
-  if (rules.mayCreate(slot)) actions.push(...planStandIn(service, slot, nodes, context));
   for (const task of [...slot.clean, ...slot.dirty]) {
     if (task.desiredState !== "READY" || surplus.includes(task)) continue;
     // The wait for a predecessor begins only when that one has been asked to stop.
-    if (slot.dirty.some((old) => old !== task && !isUnassigned(old))) continue;
-    // A successor without a place stays READY, so that it also waits for an old task that is restarted meanwhile.
-    if (isUpdating(service) && isUnassigned(task) && slot.clean.includes(task)) continue;
+    if (slot.dirty.some((old) => old !== task && !(isUnassigned(old) && surplus.includes(old))))
+      continue;
+    // A successor stays READY until it is prepared, so that it also waits for an old task that is restarted meanwhile.
+    if (!isPrepared(task) && task === next && fallbackOf(service, slot) !== undefined) continue;
     const atMs = promotionTimeMs(task, slot.tasks, nodes);
+    if (atMs === undefined) continue;
     if (atMs <= context.nowMs) {
       actions.push({ kind: "setDesired", taskId: task.id, desired: rules.desiredState });
     } else {
@@ -55,19 +65,6 @@ export function superviseSlot(
     }
   }
   return actions;
-}
-
-/** The live tasks that should stop because there is a better one. */
-function surplusTasks(slot: Slot, startFirst: boolean): Task[] {
-  const clean = bestFirst(slot.clean);
-  const dirty = bestFirst(slot.dirty);
-  const surplus = [...clean.slice(1), ...dirty.slice(1)];
-  const next = clean[0];
-  const old = dirty[0];
-  if (next !== undefined && old !== undefined && !keepsPlace(old, next, startFirst)) {
-    surplus.push(old);
-  }
-  return surplus;
 }
 
 /** Sorts running tasks before others, then older ones before newer ones. */

@@ -22,7 +22,8 @@ export interface UpdateConfigJson {
   FailureAction?: "pause" | "continue" | "rollback";
   Monitor?: number;
   MaxFailureRatio: number;
-  Order: "stop-first" | "start-first";
+  /** Rollback settings without an order follow that of the update. */
+  Order?: "stop-first" | "start-first";
 }
 
 export interface ServiceModeJson {

@@ -1,6 +1,7 @@
 import type { ContainerStatus } from "../../gen/skep/ContainerStatus.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { isAttachment } from "../../model/networks/attachment.ts";
+import { prepareAndStart, prepareOrCheck } from "./late-links.ts";
 import type { TaskController, TaskExit } from "./task-runner.ts";
 
 /** Selects the controller for each task: for a container, or for the attachment of a standalone container. */
@@ -14,11 +15,13 @@ export class Controllers implements TaskController {
   }
 
   prepare(task: Task, signal: AbortSignal): Promise<void> {
-    return this.#of(task).prepare(task, signal);
+    return prepareOrCheck(this.#of(task), task, signal);
   }
 
   start(task: Task, signal: AbortSignal): Promise<void> {
-    return this.#of(task).start(task, signal);
+    return isAttachment(task)
+      ? this.#attachments.start(task, signal)
+      : prepareAndStart(this.#containers, task, signal);
   }
 
   wait(task: Task, signal: AbortSignal): Promise<TaskExit> {

@@ -6,7 +6,6 @@ import {
   clusterSettingsOf,
   healthCheckOf,
   restartPolicyOf,
-  rollbackConfigOf,
   stopGracePeriodMs,
   updateConfigOf,
 } from "../../../src/model/defaults.ts";
@@ -143,7 +142,6 @@ describe("defaults", () => {
       order: "STOP_FIRST",
     };
     assert.deepEqual(updateConfigOf(service), update);
-    assert.deepEqual(rollbackConfigOf(service), update);
     assert.equal(stopGracePeriodMs(null), 10_000);
     assert.deepEqual(clusterSettingsOf(undefined), {
       taskHistoryLimit: 5,

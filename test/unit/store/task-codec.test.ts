@@ -57,7 +57,8 @@ const taskFields = {
   ),
   jobIteration: version,
   moving: fc.boolean(),
-} satisfies Record<keyof TaskInput, fc.Arbitrary<unknown>>;
+  trial: fc.record({ id: text, nodeId: text, passed: fc.boolean() }),
+} satisfies Record<Exclude<keyof TaskInput, "_trial">, fc.Arbitrary<unknown>>;
 const tasks: fc.Arbitrary<TaskInput> = fc.record(taskFields, { requiredKeys: [] });
 
 describe("the task codec", () => {

@@ -8,16 +8,19 @@ import { ApiError } from "../../connection/client.ts";
 import { registryAuthHeaders } from "../../connection/registry-auth.ts";
 import { waitForService } from "../../service/wait.ts";
 import { problemText, type Session } from "../../session.ts";
+import { mayFailForGood } from "./jobs.ts";
 import { withFileIds } from "./make-plan.ts";
-import type { FileStep, ServiceStep, StackPlan } from "./plan-stack.ts";
+import { type FileStep, type ServiceStep, type StackPlan, startsAnew } from "./plan-stack.ts";
 import { waitForDependencies } from "./wait-for.ts";
 
 export interface DeployOptions {
   readonly prune: boolean;
   readonly withRegistryAuth: boolean;
   readonly detach: boolean;
+  /** Whether the outcome of jobs is awaited in spite of `detach`. */
+  readonly awaitsJobs?: boolean;
   readonly quiet: boolean;
-  /** Maximum time to wait for each dependency. */
+  /** Maximum time to wait for each dependency, and with `detach` for the jobs. */
   readonly waitTimeoutMs: number;
 }
 
@@ -54,8 +57,18 @@ export async function deployStack(
     const id = await putService(session, { ...step, spec: withFileIds(step.spec, ids) }, options);
     deployed.set(step.name, id);
   }
-  if (options.detach) return;
-  for (const id of deployed.values()) await waitForService(session, id, { quiet: options.quiet });
+  const { quiet, detach, awaitsJobs = false } = options;
+  const untilMs = detach ? session.now() + options.waitTimeoutMs : Number.POSITIVE_INFINITY;
+  // Jobs come first, because other services may never become healthy after a job has failed.
+  const jobs = plan.services.filter(mayFailForGood);
+  const others = plan.services.filter((step) => !mayFailForGood(step));
+  const awaited = detach
+    ? jobs.filter((job) => awaitsJobs && startsAnew(job))
+    : [...jobs, ...others];
+  for (const { name } of awaited) {
+    if (detach && !quiet) session.print(`Waiting for job ${name}`);
+    await waitForService(session, deployed.get(name) ?? name, { quiet, untilMs });
+  }
 }
 
 // Returns the IDs of all secrets or configs by name.
@@ -90,7 +103,7 @@ async function putFiles(
 
 async function putService(
   session: Session,
-  { name, spec, present, changes }: ServiceStep,
+  { name, spec, present, changes, runsAgain }: ServiceStep,
   options: DeployOptions,
 ): Promise<string> {
   const image = spec.TaskTemplate.ContainerSpec?.Image ?? "";
@@ -105,12 +118,16 @@ async function putService(
     return created.ID;
   }
   // An update without changes is needed to send new registry credentials to the nodes.
-  if (changes.length === 0 && Object.keys(headers).length === 0) {
+  if (changes.length === 0 && !runsAgain && Object.keys(headers).length === 0) {
     session.print(`Service ${name} is up to date`);
     return present.ID;
   }
-  session.print(`Updating service ${name} (id: ${present.ID})`);
-  const { ForceUpdate } = present.Spec.TaskTemplate;
+  session.print(
+    runsAgain
+      ? `Running service ${name} again, because it has failed`
+      : `Updating service ${name} (id: ${present.ID})`,
+  );
+  const ForceUpdate = present.Spec.TaskTemplate.ForceUpdate + (runsAgain ? 1 : 0);
   const body = { ...spec, TaskTemplate: { ...spec.TaskTemplate, ForceUpdate } };
   const { Warnings } = await session.client.post<ServiceUpdateResponseJson>(
     `/services/${present.ID}/update`,

@@ -3,6 +3,7 @@ import type { Session } from "../../session.ts";
 import type { FileIds } from "../specs/stack-container.ts";
 import { serviceSpecOf } from "../specs/stack-service.ts";
 import type { StackModel } from "../stack-model.ts";
+import { withFailedJobs } from "./jobs.ts";
 import { missingExternals, planStack, type StackPlan } from "./plan-stack.ts";
 import { type ResolveImage, resolveImages } from "./resolve-images.ts";
 import { readState, type StackState } from "./stack-state.ts";
@@ -20,7 +21,7 @@ export async function makePlan(
   const ids = fileIds(state);
   const specs = model.services.map((service) => serviceSpecOf(stack, service, model, ids));
   const resolved = await resolveImages(session, specs, state.services, resolveImage);
-  return planStack(stack, model, resolved, state);
+  return await withFailedJobs(session, planStack(stack, model, resolved, state));
 }
 
 /** Fills in the IDs of secrets and configs that were created after the spec. */

@@ -35,6 +35,8 @@ export interface ServiceStep {
   readonly present?: ServiceJson;
   /** Empty for a service that is up to date or new. */
   readonly changes: readonly FieldChange[];
+  /** Set for a job without changes that runs again, because it has failed for good. */
+  readonly runsAgain?: true;
 }
 
 /** All actions of a deployment. */
@@ -126,9 +128,14 @@ export function hasChanges(plan: StackPlan, prune: boolean): boolean {
     [...plan.secrets, ...plan.configs].some(({ action }) =>
       ["create", "labels", "changed"].includes(action),
     ) ||
-    plan.services.some(({ present, changes }) => present === undefined || changes.length > 0) ||
+    plan.services.some(startsAnew) ||
     (prune && plan.orphans.length > 0)
   );
+}
+
+/** Whether the step creates or updates its service. */
+export function startsAnew({ present, changes, runsAgain }: ServiceStep): boolean {
+  return present === undefined || changes.length > 0 || runsAgain === true;
 }
 
 /** Pure: the spec as the daemon would store it. An autoscaled service keeps its replicas, within the new bounds. */

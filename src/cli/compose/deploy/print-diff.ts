@@ -40,7 +40,7 @@ function fileLines(noun: "secret" | "config", { request, action }: FileStep): st
   }
 }
 
-function serviceLines({ name, spec, present, changes }: ServiceStep): string[] {
+function serviceLines({ name, spec, present, changes, runsAgain }: ServiceStep): string[] {
   if (present === undefined) {
     const fields = [...flatFields(spec)]
       .filter(([field]) => field !== "Name" && !field.includes("[com.docker.stack."))
@@ -52,6 +52,7 @@ function serviceLines({ name, spec, present, changes }: ServiceStep): string[] {
       ),
     ];
   }
+  if (runsAgain) return [`~ service ${name} has failed, and runs again`];
   if (changes.length === 0) return [];
   return [`~ service ${name}`, ...changes.map((change) => `    ${changeLine(change)}`)];
 }

@@ -2,7 +2,8 @@ import type { NodeJson } from "../../../rest/wire/node.ts";
 import type { ServiceJson } from "../../../rest/wire/service.ts";
 import type { TaskJson } from "../../../rest/wire/task.ts";
 import { pause } from "../../pause.ts";
-import { convergenceOf, hasSlots } from "../../service/convergence.ts";
+import { convergenceOf, hasSlots, ofCurrentRun } from "../../service/convergence.ts";
+import { taskFailure } from "../../service/task-failure.ts";
 import { filterQuery, type Session } from "../../session.ts";
 import type { Dependency } from "../schema/dependencies.ts";
 
@@ -30,7 +31,10 @@ export async function waitForDependencies(
       const progress = await progressOf(session, id, condition);
       if (progress === "fulfilled") break;
       if (progress !== "waiting") {
-        throw new Error(`service ${step.name} waits for ${service}: ${progress.failed}`);
+        throw await taskFailure(
+          session,
+          `service ${step.name} waits for ${service}: ${progress.failed}`,
+        );
       }
       if (session.now() > deadlineMs) {
         throw new Error(
@@ -44,7 +48,8 @@ export async function waitForDependencies(
   }
 }
 
-async function progressOf(
+/** Asks the daemon whether a service fulfils a condition. */
+export async function progressOf(
   session: Session,
   id: string,
   condition: NonNullable<Dependency["condition"]>,
@@ -64,9 +69,10 @@ async function progressOf(
 export function conditionProgress(
   condition: NonNullable<Dependency["condition"]>,
   service: ServiceJson,
-  tasks: readonly TaskJson[],
+  allTasks: readonly TaskJson[],
   nodes: readonly NodeJson[],
 ): Progress {
+  const tasks = ofCurrentRun(service, allTasks);
   const state = convergenceOf(service, tasks, nodes);
   if (state.failure !== undefined) return { failed: state.failure };
   const jobMode = service.Spec.Mode.ReplicatedJob ?? service.Spec.Mode.GlobalJob;

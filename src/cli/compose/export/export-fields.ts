@@ -100,7 +100,7 @@ export function deployFields(spec: ServiceSpecJson): object | undefined {
       max_attempts: unless(0, RestartPolicy.MaxAttempts),
       window: durationText(RestartPolicy.Window),
     }),
-    update_config: spec.UpdateConfig && updateFields(spec.UpdateConfig),
+    update_config: spec.UpdateConfig && updateFields(spec.UpdateConfig, "stop-first"),
     rollback_config: spec.RollbackConfig && updateFields(spec.RollbackConfig),
   });
 }
@@ -111,14 +111,14 @@ function modeFields({ Replicated, ReplicatedJob, GlobalJob }: ServiceModeJson): 
   return { mode: GlobalJob ? "global-job" : "global" };
 }
 
-function updateFields(config: UpdateConfigJson): object | undefined {
+function updateFields(config: UpdateConfigJson, defaultOrder?: string): object | undefined {
   return compact({
     parallelism: config.Parallelism,
     delay: durationText(config.Delay),
     monitor: durationText(config.Monitor),
     failure_action: unless("pause", config.FailureAction),
     max_failure_ratio: unless(0, config.MaxFailureRatio),
-    order: unless("stop-first", config.Order),
+    order: unless(defaultOrder, config.Order),
   });
 }
 

@@ -45,7 +45,9 @@ export function serviceSpecOf(
     Mode: modeOf(deploy),
     EndpointSpec: { Mode: deploy.endpoint_mode ?? "vip", Ports: ports.map(({ port }) => port) },
   };
-  if (deploy.update_config !== undefined) spec.UpdateConfig = updateOf(deploy.update_config);
+  if (deploy.update_config !== undefined) {
+    spec.UpdateConfig = updateOf({ order: "stop-first", ...defined(deploy.update_config) });
+  }
   if (deploy.rollback_config !== undefined) spec.RollbackConfig = updateOf(deploy.rollback_config);
   return spec;
 }
@@ -166,7 +168,7 @@ function updateOf(config: NonNullable<Deploy["update_config"]>): UpdateConfigJso
     FailureAction: config.failure_action ?? "pause",
     ...(config.monitor === undefined ? {} : { Monitor: nanos(config.monitor) }),
     MaxFailureRatio: config.max_failure_ratio ?? 0,
-    Order: config.order ?? "stop-first",
+    ...defined({ Order: config.order }),
   };
 }
 

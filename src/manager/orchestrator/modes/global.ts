@@ -13,7 +13,9 @@ import {
   specVersionOf,
   stopTask,
 } from "../task-facts.ts";
+import { isPrepared } from "../updates/handover.ts";
 import { isStartFirst, isUpdating, planUpdate } from "../updates/update.ts";
+import { isPaused as isUpdatePaused } from "../updates/update-status.ts";
 
 /** Nodes that can also be iterated. */
 export interface NodeList extends NodeLookup {
@@ -42,16 +44,21 @@ export function reconcileGlobal(
     startFirst: isStartFirst(service),
     mayCreate: (slot: Slot) => !isPaused(nodes.get(slot.key.nodeId)),
   } as const;
+  const eligibleSlots = slots.filter((slot) => eligible.has(slot.key.nodeId));
+  // Nodes that an update excludes keep their tasks until another node has prepared the new spec.
+  const isProven = eligibleSlots.some((slot) => slot.clean.some(isPrepared));
   for (const slot of slots) {
-    if (eligible.has(slot.key.nodeId))
+    const node = nodes.get(slot.key.nodeId);
+    if (eligible.has(slot.key.nodeId)) {
       actions.push(...superviseSlot(service, slot, nodes, rules, context));
-    else actions.push(...leaveNode(slot));
+    } else if (!isProven && keepsTasks(node) && isExcludedByUpdate(service, slot, node)) {
+      actions.push(...slot.lost.map(stopTask));
+    } else actions.push(...leaveNode(slot));
   }
   for (const node of eligible.values()) {
     if (isPaused(node) || slotByNode.has(node.id)) continue;
     actions.push(createTask(service, { slot: 0, nodeId: node.id }, "RUNNING", context));
   }
-  const eligibleSlots = slots.filter((slot) => eligible.has(slot.key.nodeId));
   const mayUpdate = (slot: Slot) => isOccupied(slot) && !isPaused(nodes.get(slot.key.nodeId));
   actions.push(...planUpdate(service, eligibleSlots, mayUpdate, context));
   return actions;
@@ -79,8 +86,8 @@ export function isPaused(node: Node | undefined): boolean {
 function isExcludedByUpdate(service: Service, slot: Slot, node: Node): boolean {
   const old = slot.tasks.findLast((task) => !isUnassigned(task));
   if (old === undefined || (!isOccupied(slot) && slot.lost.length === 0)) return false;
-  if (!isUpdating(service) && (node.meta?.version?.index ?? 0) > specVersionOf(service))
-    return false;
+  const isOpen = isUpdating(service) || isUpdatePaused(service);
+  if (!isOpen && (node.meta?.version?.index ?? 0) > specVersionOf(service)) return false;
   return matchesConstraints((old.spec?.placement?.constraints ?? []).map(parseConstraint), node);
 }
 

@@ -1,39 +1,80 @@
+import { isDeepStrictEqual } from "node:util";
 import type { Service } from "../../../gen/skep/Service.ts";
+import type { Task } from "../../../gen/skep/Task.ts";
 import { restartPolicyOf } from "../../../model/defaults.ts";
+import { isJob } from "../../../model/service-mode.ts";
 import type { Action } from "../actions.ts";
 import { createTask, type DecisionContext } from "../new-task.ts";
 import { mayRestart } from "../restart-policy.ts";
 import type { Slot } from "../slots.ts";
 import {
+  createdAtMs,
   endedByItself,
   hasEnded,
   isOnDownNode,
-  isUnassigned,
+  isOnLostNode,
   type NodeLookup,
   observedAtMs,
+  observedState,
+  runningAtMs,
   specVersionOf,
 } from "../task-facts.ts";
-import { sameTaskSpec } from "./dirty.ts";
-import { fitsNowhere } from "./handover.ts";
-import { isUpdating } from "./update.ts";
+import { fitsNowhere, isPrepared } from "./handover.ts";
+import { isStartFirst, isUpdating } from "./update.ts";
+import { isPaused } from "./update-status.ts";
 
 /**
- * Restarts a slot's old task with its own spec and restart policy while its successor fits nowhere. Otherwise an update
- * that cannot proceed would lose a replica with each crash and each lost node.
+ * The task whose spec the slot falls back to as long as no newer spec has taken over: the last one that was started.
+ * With stop-first, the old spec never returns by itself once a newer one was started, which may have changed the data.
+ */
+export function fallbackOf(service: Service, slot: Slot): Task | undefined {
+  const version = specVersionOf(service);
+  if (isJob(service) || slot.tasks.every((task) => specVersionOf(task) === version))
+    return undefined;
+  const startFirst = isStartFirst(service);
+  const started = slot.tasks.findLast(
+    (task) => runningAtMs(task) !== undefined || (!startFirst && wasStarted(task)),
+  );
+  if (started === undefined || specVersionOf(started) === version) return undefined;
+  if (isDeepStrictEqual(started.spec, service.spec?.task)) return undefined;
+  const last = slot.tasks.findLast((task) => specVersionOf(task) === specVersionOf(started));
+  // A node that has had no task of a global service for several updates must not return to what it ran then.
+  const writtenAt = last?.meta?.version?.index ?? 0;
+  const isStale = slot.key.nodeId !== "" && writtenAt < (service.previousSpecVersion?.index ?? 0);
+  if (last === undefined || (hasEnded(last) && isStale)) return undefined;
+  return mayRestart(last, slot.tasks) ? last : undefined;
+}
+
+/**
+ * Restarts a slot's old task with its own spec and restart policy while its successor has failed before it took over,
+ * fits nowhere or is still being prepared. Otherwise an update that cannot proceed would lose a replica with each crash
+ * and each lost node. Returns undefined if the old spec is not needed.
  */
 export function planStandIn(
   service: Service,
   slot: Slot,
   nodes: NodeLookup,
   context: DecisionContext,
-): Action[] {
+): Action[] | undefined {
+  if (slot.dirty.length > 0 || slot.clean.some(isPrepared)) return undefined;
+  const old = fallbackOf(service, slot);
+  if (old === undefined) return undefined;
+  const isLost = endedByItself(old) || isOnLostNode(old, nodes);
+  const hasFailed = slot.tasks.some(
+    (task) => specVersionOf(task) > specVersionOf(old) && endedByItself(task),
+  );
   const [next] = slot.clean;
-  if (next === undefined || slot.dirty.length > 0 || !isUpdating(service)) return [];
-  if (!slot.clean.every(fitsNowhere)) return [];
-  const old = slot.tasks.findLast((task) => !isUnassigned(task));
-  if (old === undefined || sameTaskSpec(old, next) || !mayRestart(old, slot.tasks)) return [];
+  if (!hasFailed && (next === undefined || !(isUpdating(service) || isPaused(service)))) {
+    return undefined;
+  }
+  if (next !== undefined && !fitsNowhere(next) && !isLost) return undefined;
+  // A successor that may run already would not wait for the stand-in.
+  if (next?.desiredState === "RUNNING" && !isStartFirst(service)) return undefined;
   if (!hasEnded(old) && !isOnDownNode(old, nodes)) return [];
-  const atMs = endedByItself(old) ? observedAtMs(old) + restartPolicyOf(old.spec).delayMs : 0;
+  // A successor that is only being prepared gets the same time, in which most become ready.
+  const waits = endedByItself(old) || (next !== undefined && !fitsNowhere(next));
+  const sinceMs = endedByItself(old) ? observedAtMs(old) : createdAtMs(next ?? old);
+  const atMs = waits ? sinceMs + restartPolicyOf(old.spec).delayMs : 0;
   if (atMs > context.nowMs) return [{ kind: "wakeAt", atMs }];
   const { task } = createTask(service, slot.key, "RUNNING", context);
   const { spec, specVersion, logDriver } = old;
@@ -44,4 +85,9 @@ export function planStandIn(
       specVersion: specVersionOf(service),
     },
   ];
+}
+
+// A task that ends quickly is never seen running.
+function wasStarted(task: Task): boolean {
+  return endedByItself(task) && observedState(task) !== "REJECTED";
 }

@@ -11,8 +11,16 @@ import {
   specVersionOf,
 } from "../task-facts.ts";
 
+/** A new task that has failed, or has ended by itself in another way within the monitored time. */
+export interface Failure {
+  readonly taskId: string;
+  readonly atMs: number;
+}
+
 /** The progress of an update in one slot. */
-export type SlotProgress =
+export type SlotProgress = Stage & { readonly failure?: Failure };
+
+type Stage =
   /** The slot has an outdated task, and there was no task of the current version yet. */
   | { readonly kind: "waiting" }
   /**
@@ -21,12 +29,7 @@ export type SlotProgress =
    */
   | { readonly kind: "busy"; readonly isInherited?: true }
   /** The first task of the current version has started, or failed before. */
-  | {
-      readonly kind: "tried";
-      readonly atMs: number;
-      /** Set when the task has failed, or has ended by itself in another way within the monitored time. */
-      readonly failure?: { readonly taskId: string; readonly atMs: number };
-    }
+  | { readonly kind: "tried"; readonly atMs: number }
   /**
    * The update has nothing to do here, because the slot has no task or only current ones. One of those may be about to
    * move.
@@ -36,22 +39,38 @@ export type SlotProgress =
 /** Determines the progress from the slot's tasks alone, so that every leader gets the same result. */
 export function progressOf(service: Service, slot: Slot, monitorMs: number): SlotProgress {
   const version = specVersionOf(service);
-  const first = slot.tasks.find(
-    (task) => specVersionOf(task) === version && !wasStoppedEarly(task),
-  );
+  const isAttempt = (task: Task) => specVersionOf(task) === version && !wasStoppedEarly(task);
+  const first = slot.tasks.find(isAttempt);
   if (first === undefined) {
     if (!slot.outdated) return { kind: "untouched" };
     return slot.clean.length > 0 ? { kind: "busy", isInherited: true } : { kind: "waiting" };
   }
-  const upAtMs = runningAtMs(first);
-  if (endedByItself(first)) {
-    const endMs = observedAtMs(first);
+  const progress = progressOfTask(first, monitorMs);
+  if (progress.kind === "busy" || runningAtMs(first) !== undefined) return progress;
+  // The old task has outlived the failure, or may have. So each further attempt is an update of the slot again.
+  let latest: SlotProgress = progress;
+  let before = first;
+  for (const task of slot.tasks.filter(isAttempt).slice(1)) {
+    if (runningAtMs(before) !== undefined) break;
+    if (observedState(before) !== "REJECTED" && !slot.outdated) break;
+    const step = progressOfTask(task, monitorMs);
+    const failure: Failure | undefined = step.failure ?? latest.failure;
+    latest = { ...(step.failure ? progress : step), ...(failure && { failure }) };
+    before = task;
+  }
+  return latest;
+}
+
+function progressOfTask(task: Task, monitorMs: number): SlotProgress {
+  const upAtMs = runningAtMs(task);
+  if (endedByItself(task)) {
+    const endMs = observedAtMs(task);
     const counts =
-      observedState(first) === "FAILED" || upAtMs === undefined || endMs - upAtMs <= monitorMs;
+      observedState(task) === "FAILED" || upAtMs === undefined || endMs - upAtMs <= monitorMs;
     return {
       kind: "tried",
       atMs: Math.min(endMs, upAtMs ?? endMs),
-      ...(counts ? { failure: { taskId: first.id, atMs: endMs } } : {}),
+      ...(counts ? { failure: { taskId: task.id, atMs: endMs } } : {}),
     };
   }
   return upAtMs === undefined ? { kind: "busy" } : { kind: "tried", atMs: upAtMs };

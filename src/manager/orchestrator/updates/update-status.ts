@@ -1,6 +1,8 @@
+import { defined } from "../../../base/defined.ts";
 import type { FailureAction } from "../../../gen/skep/FailureAction.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { UpdateState } from "../../../gen/skep/UpdateState.ts";
+import { rollbackSettings } from "../../../model/rollback-settings.ts";
 import { timestampMs, toTimestamp } from "../../../model/time.ts";
 import type { Action } from "../actions.ts";
 import { specVersionOf } from "../task-facts.ts";
@@ -68,6 +70,7 @@ export function failUpdate(
         startedAt: toTimestamp(nowMs),
         completedAt: null,
         message: `update rolled back ${cause}`,
+        rollback: rollbackSettings(service.spec, service.previousSpec),
       },
     };
   }
@@ -90,6 +93,7 @@ function setStatus(
       startedAt: toTimestamp(times.startedAtMs),
       completedAt: times.completedAtMs === undefined ? null : toTimestamp(times.completedAtMs),
       message,
+      ...(state === "ROLLBACK_PAUSED" && defined({ rollback: service.updateStatus?.rollback })),
     },
   };
 }

@@ -1,5 +1,6 @@
 import type { Service } from "../../../gen/skep/Service.ts";
-import { restartPolicyOf, rollbackConfigOf, updateConfigOf } from "../../../model/defaults.ts";
+import { restartPolicyOf, updateConfigOf, updateValues } from "../../../model/defaults.ts";
+import { rollbackSettings } from "../../../model/rollback-settings.ts";
 import type { Action } from "../actions.ts";
 import { createTask, type DecisionContext } from "../new-task.ts";
 import { mayRestart } from "../restart-policy.ts";
@@ -14,6 +15,8 @@ import {
   startedAtMs,
   startUpdate,
 } from "./update-status.ts";
+
+const retryPollMs = 1_000;
 
 interface TrackedSlot {
   readonly slot: Slot;
@@ -51,7 +54,7 @@ export function planUpdate(
     !isActive &&
     !tracked.some(({ slot, progress }) => needsUpdate(progress) && mayUpdate(slot))
   ) {
-    return replaceRunning(service, tracked, mayUpdate, context);
+    return replaceRunning(service, tracked, mayUpdate, 0, context);
   }
 
   if (isActive) {
@@ -68,8 +71,14 @@ export function planUpdate(
   }
   const actions: Action[] = isActive ? [] : [startUpdate(service, context.nowMs)];
   const steps = updateSlots(service, tracked, waiting, context);
-  actions.push(...steps, ...replaceRunning(service, tracked, mayUpdate, context));
-  const isBusy = tracked.some(({ progress }) => progress.kind === "busy");
+  const begun = steps.filter(({ kind }) => kind === "createTask").length;
+  const retries = replaceRunning(service, tracked, mayUpdate, begun, context);
+  actions.push(...steps, ...retries);
+  // Further attempts go on after the update if it tolerates their failures, and may never all rest at the same time.
+  const sinceMs = startedAtMs(service);
+  const isBusy = tracked.some(
+    ({ progress }) => progress.kind === "busy" && (progress.failure?.atMs ?? -1) < sinceMs,
+  );
   if (isActive && waiting.length === 0 && !isBusy) {
     actions.push(finishOrWait(service, tracked, context.nowMs));
   }
@@ -97,40 +106,57 @@ function updateSlots(
     (a, b) =>
       Number(isRunning(a.slot)) - Number(isRunning(b.slot)) || a.slot.key.slot - b.slot.key.slot,
   );
-  // The slot's supervisor stops the old task when the new one is far enough.
-  const desired = isStartFirst(service) ? "RUNNING" : "READY";
   for (const { slot } of order.slice(0, Math.max(0, free))) {
-    actions.push(createTask(service, slot.key, desired, context));
+    actions.push(createSuccessor(service, slot, context));
   }
   return actions;
 }
 
 /**
- * Creates replacements for old tasks that still run although the update is done with their slots. The old task runs
- * until the new one does. There are two such cases: the task is being moved to another node, or its first replacement
- * has failed. The latter is retried by the restart policy if the update continues despite failures.
+ * Creates replacements for old tasks that still run although the update is done with their slots. There are two such
+ * cases. A task that is being moved to another node runs until the new one does. A task whose successor has failed gets
+ * another one by the restart policy, in the update's order and within its parallelism, of which `begun` is used up.
  */
 function replaceRunning(
   service: Service,
   tracked: readonly TrackedSlot[],
   mayUpdate: (slot: Slot) => boolean,
+  begun: number,
   context: DecisionContext,
 ): Action[] {
   const actions: Action[] = [];
+  const busy = tracked.filter(({ progress }) => progress.kind === "busy").length;
+  let free = (configOf(service).parallelism || tracked.length) - busy - begun;
   for (const { slot, progress } of tracked) {
     if (progress.kind === "waiting" || progress.kind === "busy") continue;
     if (slot.dirty.length === 0 || slot.clean.length > 0) continue;
     if (!mayUpdate(slot)) continue;
-    const last = slot.tasks.findLast((task) => specVersionOf(task) === specVersionOf(service));
-    let atMs = 0;
-    if (last !== undefined && endedByItself(last)) {
-      if (!mayRestart(last, slot.tasks)) continue;
-      atMs = observedAtMs(last) + restartPolicyOf(last.spec).delayMs;
-    }
+    const atMs = retryTimeMs(service, slot);
+    if (atMs === undefined) continue;
     if (atMs > context.nowMs) actions.push({ kind: "wakeAt", atMs });
-    else actions.push(createTask(service, slot.key, "RUNNING", context));
+    else if (!slot.outdated) actions.push(createTask(service, slot.key, "RUNNING", context));
+    // After the update, a change in a busy slot causes no decision about the others.
+    else if (free <= 0) actions.push({ kind: "wakeAt", atMs: context.nowMs + retryPollMs });
+    else {
+      free -= 1;
+      actions.push(createSuccessor(service, slot, context));
+    }
   }
   return actions;
+}
+
+/** When the slot may get another task of the current spec; undefined if never. Resuming an update allows one at once. */
+function retryTimeMs(service: Service, slot: Slot): number | undefined {
+  const last = slot.tasks.findLast((task) => specVersionOf(task) === specVersionOf(service));
+  if (last === undefined || !endedByItself(last)) return 0;
+  if (observedAtMs(last) < startedAtMs(service)) return 0;
+  if (!mayRestart(last, slot.tasks)) return undefined;
+  return observedAtMs(last) + restartPolicyOf(last.spec).delayMs;
+}
+
+// The slot's supervisor stops the old task when the new one is far enough.
+function createSuccessor(service: Service, slot: Slot, context: DecisionContext): Action {
+  return createTask(service, slot.key, isStartFirst(service) ? "RUNNING" : "READY", context);
 }
 
 /** How long each batch is watched at least. The delay counts, so that the last batch is watched as long as the others. */
@@ -151,12 +177,9 @@ function finishOrWait(service: Service, tracked: readonly TrackedSlot[], nowMs: 
 }
 
 function failuresSince(tracked: readonly TrackedSlot[], sinceMs: number): string[] {
-  const failures: { taskId: string; atMs: number }[] = [];
-  for (const { progress } of tracked) {
-    if (progress.kind === "tried" && progress.failure && progress.failure.atMs >= sinceMs) {
-      failures.push(progress.failure);
-    }
-  }
+  const failures = tracked
+    .flatMap(({ progress }) => progress.failure ?? [])
+    .filter(({ atMs }) => atMs >= sinceMs);
   return failures.sort((a, b) => a.atMs - b.atMs).map(({ taskId }) => taskId);
 }
 
@@ -167,5 +190,7 @@ export function isUpdating(service: Service): boolean {
 }
 
 function configOf(service: Service) {
-  return isRollback(service) ? rollbackConfigOf(service) : updateConfigOf(service);
+  if (!isRollback(service)) return updateConfigOf(service);
+  const { updateStatus, previousSpec, spec } = service;
+  return updateValues(updateStatus?.rollback ?? rollbackSettings(previousSpec, spec));
 }

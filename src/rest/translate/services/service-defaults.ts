@@ -2,11 +2,12 @@ import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { UpdateConfig } from "../../../gen/skep/UpdateConfig.ts";
 import {
   restartPolicyOf,
-  rollbackConfigOf,
   stopGracePeriodMs,
   type UpdateConfigValues,
   updateConfigOf,
+  updateValues,
 } from "../../../model/defaults.ts";
+import { rollbackSettings } from "../../../model/rollback-settings.ts";
 import { toDuration } from "../../../model/time.ts";
 
 /** Fills in the default values of a service spec (`?insertDefaults=true`). */
@@ -40,7 +41,7 @@ export function withDefaults(spec: ServiceSpec): ServiceSpec {
       },
     },
     update: updateConfig(updateConfigOf({ spec })),
-    rollback: updateConfig(rollbackConfigOf({ spec })),
+    rollback: updateConfig(updateValues(rollbackSettings(spec, null))),
     endpoint: spec.endpoint ?? { mode: "VIP", ports: [] },
   };
 }

@@ -36,7 +36,7 @@ export function readServiceSpec(body: unknown): ServiceSpec {
     task,
     ...readMode(object.object("Mode")),
     update: readUpdateConfig(object.object("UpdateConfig")),
-    rollback: readUpdateConfig(object.object("RollbackConfig")),
+    rollback: readRollbackConfig(object.object("RollbackConfig")),
     endpoint: readEndpointSpec(object.object("EndpointSpec")),
   };
 }
@@ -89,8 +89,13 @@ function updateConfigJson(update: UpdateConfig): UpdateConfigJson {
     }),
     FailureAction: nameFor(failureActionNames, update.failureAction),
     MaxFailureRatio: update.maxFailureRatio,
-    Order: nameFor(updateOrderNames, update.order),
+    ...(update.hasNoOrder ? {} : { Order: nameFor(updateOrderNames, update.order) }),
   };
+}
+
+function readRollbackConfig(object: JsonObject | undefined): UpdateConfig | null {
+  const config = readUpdateConfig(object);
+  return config !== null && object?.text("Order") === "" ? { ...config, hasNoOrder: true } : config;
 }
 
 function readUpdateConfig(object: JsonObject | undefined): UpdateConfig | null {

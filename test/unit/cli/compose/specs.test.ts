@@ -249,7 +249,6 @@ describe("specs of stacks", () => {
             Parallelism: 0,
             FailureAction: "pause",
             MaxFailureRatio: 0,
-            Order: "stop-first",
           },
         },
       },

@@ -69,7 +69,13 @@ describe("the handover from an old task to its successor", function () {
     for (const task of placed.filter(({ desiredState }) => desiredState !== "SHUTDOWN")) {
       const node = must(leader.memory.store.view().get("node", task.nodeId), "the node");
       const others = placed.filter((other) => other !== task && other.nodeId === node.id);
-      assert.ok(new Pipeline(task).hasRoom(nodeInfoOf(node, others)));
+      // A limit per node counts the tasks that may run. A stop-first successor is prepared beside its predecessor.
+      const counted = others.map((other) =>
+        other.slot === task.slot && [other, task].some((one) => one.desiredState === "READY")
+          ? { ...other, desiredState: "SHUTDOWN" as const }
+          : other,
+      );
+      assert.ok(new Pipeline(task).hasRoom(nodeInfoOf(node, counted)));
     }
   }
 
@@ -214,11 +220,9 @@ describe("the handover from an old task to its successor", function () {
     await leader.deploy("web", specWith("v2", { ...replicas(1), ...nowhere }));
     await leader.memory.clock.run(100_000);
     leader.memory.seed("node", aNode({ id: "none" }));
-    await leader.memory.clock.run(1_000);
-    assert.deepEqual(
-      leader.tasks.map((task) => task.desiredState),
-      ["SHUTDOWN", "READY"],
-    );
+    const seen = new Set<string>();
+    await leader.settle(() => seen.add(leader.tasks.map((task) => task.desiredState).join(" ")));
+    assert.deepEqual([...seen], ["RUNNING READY", "SHUTDOWN READY", "RUNNING"]);
   });
 
   it("lets no other task take a claimed place, also under a new leader", async () => {

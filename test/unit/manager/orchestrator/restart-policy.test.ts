@@ -5,8 +5,8 @@ import {
   mayRestart,
   promotionTimeMs,
   replacementTimeMs,
-  stopWaitMs,
 } from "../../../../src/manager/orchestrator/restart-policy.ts";
+import { noLongerFits } from "../../../../src/model/may-still-run.ts";
 import { toTimestamp } from "../../../../src/model/time.ts";
 import { aNode, aTask, aTaskSpec } from "../../../support/builders.ts";
 
@@ -132,9 +132,23 @@ describe("promotionTimeMs", () => {
     },
     { name: "a stopped task: at once", before: made(0, "SHUTDOWN", 9, stopped), wantMs: 0 },
     {
-      name: "a stopping task: after a minute at most",
+      name: "a stopping task: not before it has ended",
       before: made(0, "RUNNING", 9, stopped),
-      wantMs: stopWaitMs,
+      wantMs: undefined,
+    },
+    {
+      name: "a task on a drained node that is about to be stopped: the same",
+      before: made(0, "RUNNING", 9, { desiredState: "RUNNING", nodeId: "drained" }),
+      wantMs: undefined,
+    },
+    {
+      name: "a task that the manager has rejected: when its node must have stopped it",
+      before: made(0, "REJECTED", 9, {
+        ...other,
+        spec: aTaskSpec({ container: { stopGracePeriod: { seconds: 600 } } }),
+        status: { state: "REJECTED", message: noLongerFits, timestamp: toTimestamp(t0 + 10_000) },
+      }),
+      wantMs: 665_000,
     },
     {
       name: "a stopping task on a node that is down: at once",
@@ -164,12 +178,14 @@ describe("promotionTimeMs", () => {
   ];
   const nodes = new Map([
     ["node1", aNode()],
+    ["drained", aNode({ id: "drained", spec: { availability: "DRAIN" } })],
     ["down", aNode({ id: "down", status: { state: "DOWN" } })],
   ]);
   for (const { name, before, wantMs } of cases) {
     it(name, () => {
       const waiting = made(10, "PENDING", 10, { desiredState: "READY", nodeId: "" });
-      assert.equal(promotionTimeMs(waiting, [before, waiting], nodes), t0 + 10_000 + wantMs);
+      const want = wantMs === undefined ? undefined : t0 + 10_000 + wantMs;
+      assert.equal(promotionTimeMs(waiting, [before, waiting], nodes), want);
     });
   }
 });

@@ -1,0 +1,86 @@
+import type { PortConfig } from "../../gen/skep/PortConfig.ts";
+import type { Task } from "../../gen/skep/Task.ts";
+import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
+import { matchesConstraints, parseConstraint } from "../../model/constraint.ts";
+import { atLeast } from "../../model/task-state.ts";
+import { toTimestamp } from "../../model/time.ts";
+import { trialNodeOf } from "../../model/trial.ts";
+import type { StoreView } from "../../store/store-view.ts";
+import { isLive } from "./assignment-items.ts";
+
+/** The tasks that nodes are trying. The store cannot find them by node, because some have none yet. */
+export class Trials {
+  /** The ids of tasks, by the id of the node that tries them. */
+  readonly #byNode = new Map<string, Set<string>>();
+
+  clear(): void {
+    this.#byNode.clear();
+  }
+
+  /** Records a change of a task. `after` is undefined if it was removed. */
+  change(before: Task | undefined, after: Task | undefined): void {
+    if (before?.trial) {
+      const ids = this.#byNode.get(before.trial.nodeId);
+      if (ids?.delete(before.id) && ids.size === 0) this.#byNode.delete(before.trial.nodeId);
+    }
+    const nodeId = after === undefined ? "" : trialNodeOf(after);
+    if (after === undefined || nodeId === "") return;
+    this.#byNode.set(nodeId, (this.#byNode.get(nodeId) ?? new Set<string>()).add(after.id));
+  }
+
+  /** The copies that the node shall prepare. To the node they are tasks that are never allowed to run. */
+  copiesFor(nodeId: string, view: StoreView): Task[] {
+    return [...(this.#byNode.get(nodeId) ?? [])].flatMap((id) => {
+      const task = view.get("task", id);
+      return task === undefined || trialNodeOf(task) !== nodeId ? [] : [copyOf(task, view)];
+    });
+  }
+}
+
+/**
+ * Pure: the task after a node has reported on the copy `trialId`, or undefined if that changes nothing. The task is
+ * rejected if the copy was.
+ */
+export function afterTrial(
+  task: Task,
+  { trialId, nodeId, status }: { trialId: string; nodeId: string; status: TaskStatus },
+  { managerId, nowMs }: { readonly managerId: string; readonly nowMs: number },
+): Task | undefined {
+  if (task.trial?.id !== trialId || trialNodeOf(task) !== nodeId) return undefined;
+  if (!atLeast(status.state, "READY")) return undefined;
+  if (status.state === "READY") return { ...task, trial: { ...task.trial, passed: true } };
+  // A node that shuts down stops its copies. The orchestrator then asks for another trial.
+  if (status.state === "SHUTDOWN") return { ...task, trial: { ...task.trial, nodeId: "" } };
+  const applied = { appliedBy: managerId, appliedAt: toTimestamp(nowMs), runningAt: null };
+  return { ...task, nodeId, status: { ...status, ...applied, state: "REJECTED", container: null } };
+}
+
+// The copy has no addresses, and only those host-mode ports that no task of the node holds.
+function copyOf(task: Task, view: StoreView): Task {
+  const { id = "", nodeId = "" } = task.trial ?? {};
+  const held = view
+    .tasksOfNode(nodeId)
+    .filter(isLive)
+    .flatMap(({ endpoint }) => endpoint?.ports ?? []);
+  const isFree = ({ publishMode, protocol, publishedPort }: PortConfig) =>
+    publishMode === "HOST" &&
+    !held.some((port) => port.protocol === protocol && port.publishedPort === publishedPort);
+  return {
+    ...task,
+    id,
+    nodeId,
+    spec: specOn(nodeId, task, view),
+    desiredState: "READY",
+    status: task.status && { ...task.status, state: "ASSIGNED", message: "", err: "" },
+    networks: [],
+    endpoint: task.endpoint && { ...task.endpoint, ports: task.endpoint.ports.filter(isFree) },
+  };
+}
+
+// A task without an address is tried before it has a node. If it cannot run on this one, its mounts need not exist here.
+function specOn(nodeId: string, { spec }: Task, view: StoreView): Task["spec"] {
+  const node = view.get("node", nodeId);
+  const constraints = (spec?.placement?.constraints ?? []).map(parseConstraint);
+  if (!spec?.container || (node && matchesConstraints(constraints, node))) return spec;
+  return { ...spec, container: { ...spec.container, mounts: [] } };
+}
