@@ -14,6 +14,7 @@ import { containerIdOf } from "../model/task-name.ts";
 import { timestampMs } from "../model/time.ts";
 import type { ChannelPool, UploadCall } from "../rpc/channel-pool.ts";
 import type { ContainerRuntime } from "../runtime/container-runtime.ts";
+import { wholeLines } from "../runtime/logs/whole-lines.ts";
 
 const retryMs = 500;
 const newTaskPollMs = 250;
@@ -151,7 +152,8 @@ export class LogPublisher {
       batch = [];
       if (messages.length > 0) await upload.write({ subscriptionId: id, messages });
     };
-    for await (const { atMs, nanos, stream, data } of entries) {
+    // Clients put the task's name before each message.
+    for await (const { atMs, nanos, stream, data } of wholeLines(entries)) {
       batch.push({
         context,
         timestamp: { seconds: Math.floor(atMs / 1000), nanos },
