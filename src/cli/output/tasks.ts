@@ -45,13 +45,29 @@ export function taskNotes(tasks: readonly TaskJson[], services: ObjectNames["ser
   const current = tasks.filter(
     ({ DesiredState }) => DesiredState === "running" || DesiredState === "ready",
   );
-  return sortTasks(current.filter(hasVolumeNote), services).map(
+  const notes = sortTasks(current.filter(hasVolumeNote), services).map(
     (task) => `${taskLabel(task, services)}: ${task.Status.Err}`,
   );
+  const warnings = current
+    .filter(hasWarning)
+    .map(
+      ({ ServiceID = "", Status }) =>
+        `${services.get(ServiceID)?.name ?? ServiceID}: ${Status.Message}`,
+    );
+  return [...notes, ...new Set(warnings)];
 }
 
-function hasVolumeNote({ Status }: TaskJson): boolean {
-  return /\bvolumes? \S/.test(Status.Err ?? "");
+function hasWarning({ Status }: TaskJson): boolean {
+  return Status.Message?.startsWith("warning: ") ?? false;
+}
+
+// A new task repeats its warning as an error for Docker's clients, which do not show messages.
+function errorOf(task: TaskJson): string {
+  return hasWarning(task) && task.Status.Err === task.Status.Message ? "" : (task.Status.Err ?? "");
+}
+
+function hasVolumeNote(task: TaskJson): boolean {
+  return /\bvolumes? \S/.test(errorOf(task));
 }
 
 /** The names of services and nodes by ID. */
@@ -129,7 +145,7 @@ function taskRow(
 ): string[] {
   const image = task.Spec.ContainerSpec?.Image ?? "";
   const state = task.Status.State ?? "new";
-  const error = task.Status.Err ?? "";
+  const error = errorOf(task);
   const elapsed = elapsedInWords(nowMs - parseTime(task.Status.Timestamp)).toLowerCase();
   // Only the default table has the notes below it.
   const isCut = error.length > 30 && (format === "table" || !hasVolumeNote(task));

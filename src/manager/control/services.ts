@@ -14,6 +14,7 @@ import { admitSpec } from "../autoscaler/admit-spec.ts";
 import { admitService } from "../features/admit.ts";
 import { Holdings } from "../images/holdings.ts";
 import { tagWarnings } from "../images/tag-warnings.ts";
+import { unmountedVolumeWarnings } from "../images/unmounted-volumes.ts";
 import { volumeWarnings } from "../volumes/spec-warnings.ts";
 import { matchesService } from "./filters.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
@@ -44,7 +45,11 @@ export function serviceMethods(deps: ControlDeps): ServiceMethods {
     const service = view.get("service", id) ?? null;
     const image = service?.spec?.task?.container?.image ?? "";
     const isNew = image !== service?.previousSpec?.task?.container?.image;
-    const imageWarnings = isNew ? tagWarnings({ view, holdings, nowMs: clock.now() }, image) : [];
+    const context = { view, holdings, nowMs: clock.now() };
+    const imageWarnings = [
+      ...(isNew ? tagWarnings(context, image) : []),
+      ...(service === null ? [] : unmountedVolumeWarnings(context, service)),
+    ];
     return { service, warnings: [...specWarnings, ...imageWarnings] };
   }
   return {

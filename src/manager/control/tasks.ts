@@ -1,4 +1,8 @@
+import type { Task } from "../../gen/skep/Task.ts";
 import { isAttachment } from "../../model/networks/attachment.ts";
+import type { StoreView } from "../../store/store-view.ts";
+import { Holdings } from "../images/holdings.ts";
+import { withUnmountedVolumeNote } from "../images/unmounted-volumes.ts";
 import { withVolumeNote } from "../volumes/task-notes.ts";
 import { matchesTask } from "./filters.ts";
 import { withHeldPortNotes } from "./held-port-notes.ts";
@@ -9,15 +13,21 @@ import { resolve } from "./resolve.ts";
 export function taskMethods({
   store,
   readBarrier,
+  clock,
 }: ControlDeps): Pick<ControlMethods, "getTask" | "listTasks"> {
+  const holdings = new Holdings();
+  function withNotes(view: StoreView, tasks: readonly Task[]): Task[] {
+    const context = { view, holdings, nowMs: clock.now() };
+    const noted = tasks.map((task) => withVolumeNote(view, task));
+    return withHeldPortNotes(noted, view.all("node")).map((task) =>
+      withUnmountedVolumeNote(context, task),
+    );
+  }
   return {
     async getTask({ ref }) {
       await readBarrier();
       const view = store.view();
-      const [task = null] = withHeldPortNotes(
-        [withVolumeNote(view, resolve(view, "task", ref))],
-        view.all("node"),
-      );
+      const [task = null] = withNotes(view, [resolve(view, "task", ref)]);
       return { task };
     },
     async listTasks({ filters }) {
@@ -29,10 +39,8 @@ export function taskMethods({
           : [...view.all("task")];
       // Attachments are created internally, so they are not listed. They can still be found by id.
       const tasks = candidates.filter((task) => !isAttachment(task));
-      const matching = tasks
-        .filter((task) => matchesTask(filters, task, view))
-        .map((task) => withVolumeNote(view, task));
-      return { tasks: withHeldPortNotes(matching, view.all("node")) };
+      const matching = tasks.filter((task) => matchesTask(filters, task, view));
+      return { tasks: withNotes(view, matching) };
     },
   };
 }

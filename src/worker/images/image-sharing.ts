@@ -97,8 +97,11 @@ export class ImageSharing {
   /** All images of this node, including those that do not fit into its inventory. */
   heldImages(): HeldImage[] {
     const { images } = this.#deps;
-    const architectures = new Map(images.list().map(({ id, architecture }) => [id, architecture]));
-    return images.storedImages().map((one) => heldImage(one, architectures.get(one.id) ?? ""));
+    const byId = new Map(images.list().map((image) => [image.id, image]));
+    return images.storedImages().map((one) => {
+      const image = byId.get(one.id);
+      return heldImage(one, image?.architecture ?? "", image?.config.volumes);
+    });
   }
 
   /** `leader` is the address of the manager that has this node's session; undefined without a session. */
@@ -115,7 +118,10 @@ export class ImageSharing {
   async #untilConfirmed(): Promise<void> {
     const late = new AbortController();
     const timer = this.#deps.clock.setTimer(leaderTimeoutMs, () => late.abort());
-    const isConfirmed = () => isDeepStrictEqual(this.#confirmed ?? this.#held, this.#held);
+    // An older leader does not store the volumes.
+    const names = (all: readonly HeldImage[]) => all.map(({ volumes: _, ...rest }) => rest);
+    const isConfirmed = () =>
+      isDeepStrictEqual(names(this.#confirmed ?? this.#held), names(this.#held));
     while (this.#leader !== undefined && !late.signal.aborted && !isConfirmed()) {
       await once(this.#messages, "message", { signal: late.signal }).catch(() => {});
     }

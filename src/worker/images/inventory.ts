@@ -4,16 +4,28 @@ import { originOf, repositoryDigest } from "../../image/peers/tag-origin.ts";
 
 /** The size of an inventory as JSON, which is enough for about 500 images. Images beyond it are not shared. */
 const inventoryBytesMax = 128 * 1024;
+/** Managers warn of no more than these VOLUME paths of one image. */
+const volumesMax = 8;
 
 const tagKinds = { pulled: "TAG_PULLED", made: "TAG_MADE", copied: "TAG_COPIED" } as const;
 
 /** Pure: what managers know of an image. */
-export function heldImage(image: StoredImage, architecture: string): HeldImage {
+export function heldImage(
+  image: StoredImage,
+  architecture: string,
+  volumes: readonly string[] = [],
+): HeldImage {
   const tags = image.tags.map((name) => {
     const { kind, atMs, isPushed = false } = originOf(image, name);
     return { name, kind: tagKinds[kind], atMs, isPushed, digest: repositoryDigest(image, name) };
   });
-  return { id: image.id, digests: digestsOf(image), tags, architecture };
+  return {
+    id: image.id,
+    digests: digestsOf(image),
+    tags,
+    architecture,
+    volumes: volumes.slice(0, volumesMax),
+  };
 }
 
 /** Pure: the images that fit into an inventory. Those with the newest tags come first, then the last ones added. */
