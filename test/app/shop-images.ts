@@ -14,20 +14,14 @@ const builds = [
   { tag: "shop-web:2", part: "web", flags: ["--build-arg", "VERSION=2"] },
 ];
 
-/** Gives a daemon the stand-in for Debian's image. */
-export async function importBase(daemon: TestDaemon): Promise<void> {
-  const path = "ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
-  await slowly(daemon, "import", "--change", path, join(await debianBase(), "root.tar"), baseTag);
-}
-
-/** Gives each daemon shop-db:1, shop-redis:1, shop-web:1 and shop-web:2, which are built once and cached. */
+/** Gives each daemon the base image, shop-db:1, shop-redis:1, shop-web:1 and shop-web:2, which are built once and cached. */
 export async function loadShopImages(daemons: readonly TestDaemon[]): Promise<void> {
   const archive = await shopArchive();
   await Promise.all(daemons.map((daemon) => slowly(daemon, "load", "-i", archive)));
 }
 
 async function shopArchive(): Promise<string> {
-  const inputs = [idOfCached(await debianBase()), JSON.stringify(builds), ...sources()];
+  const inputs = [idOfCached(await debianBase()), baseTag, JSON.stringify(builds), ...sources()];
   const folder = await cachedFolder("shop-images", inputs, async (draft) => {
     const builder = await TestCluster.create({ managers: 0, spares: 1 });
     try {
@@ -36,7 +30,7 @@ async function shopArchive(): Promise<string> {
         for (const { tag, part, flags } of builds) {
           await slowly(daemon, "build", "-t", tag, ...flags, join(shopFolder, part));
         }
-        const tags = builds.map(({ tag }) => tag);
+        const tags = [baseTag, ...builds.map(({ tag }) => tag)];
         await slowly(daemon, "save", "-o", join(draft, "images.tar"), ...tags);
       }
     } finally {
@@ -44,6 +38,11 @@ async function shopArchive(): Promise<string> {
     }
   });
   return join(folder, "images.tar");
+}
+
+async function importBase(daemon: TestDaemon): Promise<void> {
+  const path = "ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+  await slowly(daemon, "import", "--change", path, join(await debianBase(), "root.tar"), baseTag);
 }
 
 function sources(): string[] {

@@ -85,6 +85,12 @@ export class Shop {
     return Number((JSON.parse(text) as { version: string }).version);
   }
 
+  /** Waits until only the two wanted replicas of the web application are left. */
+  async webSettled(): Promise<void> {
+    const isSettled = async () => (await this.cluster.containersOf("shop_web")).length === 2;
+    await until("two containers of shop_web", 120_000, isSettled, 200);
+  }
+
   /** Waits until PostgreSQL runs on one of these daemons, and returns that one. */
   async databaseNode(among: readonly TestDaemon[] = this.cluster.members): Promise<TestDaemon> {
     const find = async () => (await this.cluster.containersOf("shop_db", among))[0]?.daemon;
