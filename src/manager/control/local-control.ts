@@ -10,6 +10,7 @@ import { networkMethods } from "./networks.ts";
 import { nodeMethods } from "./nodes.ts";
 import { pauseUpdateMethods } from "./pause-update.ts";
 import { configMethods, secretMethods } from "./secrets-and-configs.ts";
+import { withServiceNotes } from "./service-notes.ts";
 import { serviceMethods } from "./services.ts";
 import { taskMethods } from "./tasks.ts";
 import { volumeMethods } from "./volumes.ts";
@@ -18,7 +19,7 @@ import { volumeMethods } from "./volumes.ts";
 export function createControl(deps: ControlDeps): ControlMethods {
   return {
     ...nodeMethods(deps),
-    ...serviceMethods(deps),
+    ...withServiceNotes(serviceMethods(deps), deps),
     ...pauseUpdateMethods(deps),
     ...taskMethods(deps),
     ...networkMethods(deps),

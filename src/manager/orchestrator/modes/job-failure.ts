@@ -13,10 +13,11 @@ import { ofIteration } from "./replicated-job.ts";
  * failure at which Docker's clients stop waiting for a service. This status is not stored.
  */
 export function withJobFailure(service: Service, view: StoreView): Service {
-  // A scheduled job that was changed after its run has not been tried as it is now.
-  if (!isJob(service) || service.jobStatus?.startedAs) return service;
+  if (!isJob(service)) return service;
   const task = failedForGood(service, view.tasksOfService(service.id), nodesOf(view));
-  if (task === undefined) return service;
+  // A scheduled job that was changed after its run has not been tried as it is now. The status that a rollback stores
+  // is hidden, because a job has no rolling update that would complete it.
+  if (task === undefined || service.jobStatus?.startedAs) return { ...service, updateStatus: null };
   const reason = task.status?.err || "its node was lost or drained";
   const updateStatus = {
     state: "UPDATE_PAUSED",

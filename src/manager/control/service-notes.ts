@@ -1,0 +1,33 @@
+import type { Service } from "../../gen/skep/Service.ts";
+import { rollbackWarnings } from "../../model/rollback-settings.ts";
+import { withJobFailure } from "../orchestrator/modes/job-failure.ts";
+import type { ControlDeps, ControlMethods } from "./methods.ts";
+
+type NotedMethods = Pick<
+  ControlMethods,
+  "getService" | "listServices" | "createService" | "updateService"
+>;
+
+/** Adds to the answers about services what is not stored: that a job has failed, and warnings about rollbacks. */
+export function withServiceNotes<M extends NotedMethods>(methods: M, { store }: ControlDeps): M {
+  const noted = (service: Service) => withJobFailure(service, store.view());
+  const notes: NotedMethods = {
+    async getService(request) {
+      const answer = await methods.getService(request);
+      return { ...answer, service: answer.service && noted(answer.service) };
+    },
+    async listServices(request) {
+      const answer = await methods.listServices(request);
+      return { ...answer, services: answer.services.map(noted) };
+    },
+    createService: async (request) => warned(await methods.createService(request)),
+    updateService: async (request) => warned(await methods.updateService(request)),
+  };
+  return { ...methods, ...notes };
+}
+
+function warned<A extends { service: Service | null; warnings: string[] }>(answer: A): A {
+  const { spec = null, previousSpec = null } = answer.service ?? {};
+  const more = spec === null ? [] : rollbackWarnings(spec, previousSpec);
+  return { ...answer, warnings: [...answer.warnings, ...more] };
+}
