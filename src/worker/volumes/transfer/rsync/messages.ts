@@ -9,10 +9,16 @@ export class Messages {
   /** The first error that another pass would meet again. */
   #lasting = "";
 
+  get hasLastingError(): boolean {
+    return this.#lasting !== "";
+  }
+
   add(line: string): void {
     if (/^(file|directory) has vanished|^rsync warning/.test(line)) return;
     this.#first ||= line;
     const errno = /^rsync: .* \((\d+)\)$/.exec(line)?.[1];
+    // A broken connection is the consequence of another error.
+    if (errno === "32" || errno === "104") return;
     const isLasting =
       errno === undefined
         ? /overflows max-path|overly long name/.test(line)

@@ -1,5 +1,5 @@
 import { mkdir, readFile } from "node:fs/promises";
-import { PassThrough, type Writable } from "node:stream";
+import { PassThrough } from "node:stream";
 import { anySignal } from "../../../../base/async/any-signal.ts";
 import { type Clock, sleep } from "../../../../base/clock.ts";
 import { ClusterError } from "../../../../base/errors.ts";
@@ -7,10 +7,10 @@ import { Jail } from "./jail.ts";
 import { markScript } from "./listing.ts";
 import { Messages, progressOf } from "./messages.ts";
 import { receiverArguments } from "./options.ts";
-import { checkRoom } from "./room.ts";
+import { checkRoom, watchRoom } from "./room.ts";
 import type { Sender, SendRequest } from "./sender.ts";
+import { writeTo } from "./write-to.ts";
 
-const roomCheckMs = 100;
 const workCheckMs = 1_000;
 /** A pass fails when neither side does anything for this long. During the last one, a service waits. */
 const stallMs = { live: 120_000, last: 15_000 };
@@ -80,7 +80,9 @@ async function runStep(options: PassOptions, { step, onNumber, ...script }: Step
   if (signal.aborted) jail.kill();
   signal.addEventListener("abort", () => jail.kill());
   const life = { atMs: clock.monotonic() };
-  watch(options, jail, life, signal).catch((error: unknown) => stop.abort(error));
+  const fail = (error: unknown) => stop.abort(error);
+  watchRoom(to, clock, signal).catch(fail);
+  watchWork(options, jail, life, signal).catch(fail);
   const write = (data: Buffer) => {
     life.atMs = clock.monotonic();
     return writeTo(jail.input, data);
@@ -89,15 +91,18 @@ async function runStep(options: PassOptions, { step, onNumber, ...script }: Step
   const sent = from.send({ step, isLive, input: answers, write, signal }).then(
     () => void jail.input.end(),
     // A listing that was cut off must not pass for a whole one, so the input stays open.
-    (error: unknown) => stop.abort(error),
+    fail,
   );
   answers.once("close", () => jail.output.resume());
   try {
     const failure = messages.failure(await jail.ended, isLive && step === "rsync");
+    // The sender's last word counts too: it confirms that nothing has written to its folder.
+    if (failure === undefined) await sent;
+    else await checkRoom(to);
+    // When the receiver fails, the sender only notices a broken connection, and may be the first to end.
+    if (options.signal.aborted || !messages.hasLastingError) signal.throwIfAborted();
+    if (failure !== undefined) throw new ClusterError("FAILED_PRECONDITION", failure);
     signal.throwIfAborted();
-    if (failure === undefined) return;
-    await checkRoom(to);
-    throw new ClusterError("FAILED_PRECONDITION", failure);
   } finally {
     stop.abort();
     answers.destroy();
@@ -105,28 +110,18 @@ async function runStep(options: PassOptions, { step, onNumber, ...script }: Step
   }
 }
 
-async function watch(
-  { to, isLive, clock }: PassOptions,
+async function watchWork(
+  { isLive, clock }: PassOptions,
   jail: Jail,
   life: { atMs: number },
   signal: AbortSignal,
 ): Promise<never> {
   const limitMs = isLive ? stallMs.live : stallMs.last;
-  for (let waitedMs = 0; ; waitedMs += roomCheckMs) {
-    await sleep(clock, roomCheckMs, signal);
-    await checkRoom(to);
-    if (waitedMs % workCheckMs !== 0) continue;
+  for (;;) {
+    await sleep(clock, workCheckMs, signal);
     if (await jail.hasWorked()) life.atMs = clock.monotonic();
     if (clock.monotonic() - life.atMs > limitMs) {
       throw new ClusterError("DEADLINE_EXCEEDED", `the copy stood still for ${limitMs / 1000} s`);
     }
   }
-}
-
-// Errors are left to the exit code.
-function writeTo(stream: Writable, data: Buffer): Promise<void> {
-  return new Promise((resolve) => {
-    if (data.length === 0) resolve();
-    else stream.write(data, () => resolve());
-  });
 }

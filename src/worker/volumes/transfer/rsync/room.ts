@@ -1,9 +1,19 @@
 import { statfs } from "node:fs/promises";
+import { type Clock, sleep } from "../../../../base/clock.ts";
 import { ClusterError } from "../../../../base/errors.ts";
 
 // A copy leaves this much to the node's other data, or a twentieth of a small disk.
 const reserveBytes = 256 * 1024 * 1024;
 const reserveInodes = 10_000;
+const checkEveryMs = 50;
+
+/** Rejects when the file system of a folder becomes nearly full, or with the signal's reason. */
+export async function watchRoom(folder: string, clock: Clock, signal: AbortSignal): Promise<never> {
+  for (;;) {
+    await sleep(clock, checkEveryMs, signal);
+    await checkRoom(folder);
+  }
+}
 
 /** Throws RESOURCE_EXHAUSTED when the file system of a folder is nearly full. */
 export async function checkRoom(folder: string): Promise<void> {
