@@ -16,6 +16,7 @@ const files = ["store.proto", "raft.proto", "control.proto", "dispatcher.proto",
   "logs.proto",
   "images.proto",
   "health.proto",
+  "volume-transfer.proto",
 );
 
 const protoFolder = findProtoFolder();

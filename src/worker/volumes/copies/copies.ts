@@ -105,7 +105,7 @@ export class Copies {
     }
     await this.change(name, async () => {
       if (this.find(id) !== undefined) return;
-      await this.folders.createIncoming(wanted, this.#deps.clock.now());
+      await this.folders.createIncoming(wanted, wanted.createdAtMs ?? this.#deps.clock.now());
       const copy = await this.folders.readOther(id);
       if (copy !== undefined) this.#set(name, [...this.named(name), copy]);
     });

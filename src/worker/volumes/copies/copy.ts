@@ -17,7 +17,7 @@ export interface Copy {
 }
 
 /** A copy that a transfer is about to fill. */
-export type NewCopy = Pick<Copy, "id" | "name" | "labels">;
+export type NewCopy = Pick<Copy, "id" | "name" | "labels"> & { readonly createdAtMs?: number };
 
 /** Whether the text can be the id of a copy, and so the name of a folder. */
 export function isCopyId(text: string): boolean {

@@ -2,13 +2,14 @@ import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { ClusterError, errorMessage } from "../../../base/errors.ts";
+import type { Logger } from "../../../base/log.ts";
 import type { ReceiveOrder } from "../../../gen/skep/ReceiveOrder.ts";
 import type { TransferReport } from "../../../gen/skep/TransferReport.ts";
 import type { VolumeOrder } from "../../../gen/skep/VolumeOrder.ts";
 import type { Copies } from "../copies/copies.ts";
 import type { FillFromSnapshot } from "./fill-from-snapshot.ts";
 import type { Filling } from "./filling.ts";
-import { type ReceiveMoveDeps, receiveMove } from "./receive-move.ts";
+import { type ReceiveMoveDeps, receiveMove, recordOfSource } from "./receive-move.ts";
 import { receiveSnapshot } from "./receive-snapshot.ts";
 
 /** The rest of a longer reason is cut off, because it is stored in Raft. */
@@ -17,10 +18,11 @@ const progressEveryMs = 2_000;
 
 export interface ReceptionDeps extends ReceiveMoveDeps {
   readonly agent: {
-    readonly copies: Pick<Copies, "createIncoming" | "complete" | "hold">;
+    readonly copies: Pick<Copies, "find" | "createIncoming" | "complete" | "hold">;
     reportNow(): void;
   };
   readonly fillFromSnapshot?: FillFromSnapshot;
+  readonly log: Logger;
 }
 
 /** Fills the copy of one ReceiveOrder. A failure is final: the leader undoes the transfer, and may begin another. */
@@ -67,11 +69,14 @@ export class Reception {
 
   async #receive(order: VolumeOrder, receive: ReceiveOrder, signal: AbortSignal): Promise<void> {
     const { copies } = this.#deps.agent;
-    const { copyId: id, labels } = receive;
+    const { copyId: id } = receive;
     signal.throwIfAborted();
     const release = copies.hold(id);
     try {
-      const { state, dataPath } = await copies.createIncoming({ id, name: order.name, labels });
+      const isNewMove = receive.kind === "TRANSFER_MOVE" && copies.find(id) === undefined;
+      const record = isNewMove ? await recordOfSource({ order, receive, signal }, this.#deps) : undefined;
+      const labels = record?.labels ?? receive.labels;
+      const { state, dataPath } = await copies.createIncoming({ ...record, id, name: order.name, labels });
       // A copy in another state was completed before the daemon restarted.
       if (state === "COPY_INCOMING") {
         const workFolder = join(dirname(dataPath), "transfer");

@@ -4,6 +4,9 @@ import type { Clock } from "../../../base/clock.ts";
 import { ClusterError, errorMessage, isClusterError } from "../../../base/errors.ts";
 import { newId } from "../../../base/ids.ts";
 import type { Random } from "../../../base/random.ts";
+import type { DescribeCopyResponse } from "../../../gen/skep/DescribeCopyResponse.ts";
+import type { ReceiveOrder } from "../../../gen/skep/ReceiveOrder.ts";
+import type { VolumeOrder } from "../../../gen/skep/VolumeOrder.ts";
 import type { SenderAnswer } from "../../../gen/skep/SenderAnswer.ts";
 import type { SendVolumeRequest } from "../../../gen/skep/SendVolumeRequest.ts";
 import type { VolumeChunk } from "../../../gen/skep/VolumeChunk.ts";
@@ -26,6 +29,25 @@ export interface RemoteSenderDeps {
   readonly random: Random;
 }
 
+export function sourceOf({ id }: VolumeOrder, receive: ReceiveOrder): RemoteSource {
+  return { address: receive.fromAddress, volumeId: id, transferId: receive.transferId };
+}
+
+/** Asks the source for the record of its copy. Throws like `remoteSender`. */
+export async function describeRemote(
+  { address, ...request }: RemoteSource,
+  peers: Pick<ChannelPool, "unary">,
+  signal: AbortSignal,
+): Promise<DescribeCopyResponse> {
+  try {
+    checkAddress(address);
+    const options = { signal, timeoutMs: acceptMs };
+    return await peers.unary(address, "VolumeSource", "DescribeCopy", request, options);
+  } catch (cause) {
+    throw sourceError(cause);
+  }
+}
+
 /** The source of a move. Its errors are UNAVAILABLE if another attempt may succeed. */
 export function remoteSender(source: RemoteSource, deps: RemoteSenderDeps): Sender {
   return {
@@ -36,10 +58,7 @@ export function remoteSender(source: RemoteSource, deps: RemoteSenderDeps): Send
         await call(source, { ...request, signal: anySignal(request.signal, ended.signal) }, deps);
       } catch (cause) {
         request.signal.throwIfAborted();
-        const reason = errorMessage(cause);
-        throw isClusterError(cause, "FAILED_PRECONDITION")
-          ? new ClusterError(cause.code, `the source cannot send the volume: ${reason}`, { cause })
-          : new ClusterError("UNAVAILABLE", `the source cannot be reached: ${reason}`, { cause });
+        throw sourceError(cause);
       } finally {
         ended.abort();
       }
@@ -52,7 +71,7 @@ async function call(
   { step, isLive, input, write, signal }: SendRequest,
   { peers, clock, random }: RemoteSenderDeps,
 ): Promise<void> {
-  if (address === "") throw new ClusterError("UNAVAILABLE", "it does not listen");
+  checkAddress(address);
   const callId = newId(random);
   const chunks = peers.serverStream<SendVolumeRequest, VolumeChunk>(
     address,
@@ -82,4 +101,15 @@ async function call(
   // If the answers break off, the source ends the other call with the reason.
   if (step === "rsync") answer().catch(() => {});
   for await (const { data } of chunks) await write(data);
+}
+
+function checkAddress(address: string): void {
+  if (address === "") throw new ClusterError("UNAVAILABLE", "it does not listen");
+}
+
+function sourceError(cause: unknown): ClusterError {
+  const reason = errorMessage(cause);
+  return isClusterError(cause, "FAILED_PRECONDITION")
+    ? new ClusterError(cause.code, `the source cannot send the volume: ${reason}`, { cause })
+    : new ClusterError("UNAVAILABLE", `the source cannot be reached: ${reason}`, { cause });
 }

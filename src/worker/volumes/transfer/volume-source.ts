@@ -3,6 +3,9 @@ import { must } from "../../../base/assert.ts";
 import { anySignal } from "../../../base/async/any-signal.ts";
 import { type Clock, sleep } from "../../../base/clock.ts";
 import { ClusterError } from "../../../base/errors.ts";
+import type { DescribeCopyRequest } from "../../../gen/skep/DescribeCopyRequest.ts";
+import type { DescribeCopyResponse } from "../../../gen/skep/DescribeCopyResponse.ts";
+import type { Copy } from "../copies/copy.ts";
 import type { SenderAnswer } from "../../../gen/skep/SenderAnswer.ts";
 import type { SendOrder } from "../../../gen/skep/SendOrder.ts";
 import type { SendVolumeRequest } from "../../../gen/skep/SendVolumeRequest.ts";
@@ -20,6 +23,7 @@ const signOfLifeMs = 1_000;
 const noData = Buffer.alloc(0);
 
 export const volumeSourceRoles = {
+  DescribeCopy: "worker",
   SendVolume: "worker",
   AnswerSender: "worker",
 } as const satisfies Record<string, RoleRule>;
@@ -34,6 +38,7 @@ export function volumeSourceHandlers(
     return current;
   };
   return {
+    describeCopy: async (request, context) => started().describe(request, context),
     sendVolume: async (request, context, stream) => started().send(request, context, stream),
     answerSender: async (answers, context) => started().answer(answers, context),
   };
@@ -43,7 +48,7 @@ export function volumeSourceHandlers(
 export function sendOrderFor(
   orders: readonly VolumeOrder[],
   nodeId: string,
-  { volumeId, transferId }: Pick<SendVolumeRequest, "volumeId" | "transferId">,
+  { volumeId, transferId }: DescribeCopyRequest,
 ): SendOrder | undefined {
   const send = orders.find(({ id }) => id === volumeId)?.send;
   return send?.transferId === transferId && send.toNodeId === nodeId ? send : undefined;
@@ -76,17 +81,21 @@ export class VolumeSource {
     }
   }
 
+  describe(request: DescribeCopyRequest, context: CallContext): DescribeCopyResponse {
+    const { labels, sinceMs } = this.#activeCopy(this.#orderFor(request, context).copyId);
+    return { labels, createdAtMs: sinceMs };
+  }
+
   async send(
     request: SendVolumeRequest,
     context: CallContext,
     stream: MessageSink<VolumeChunk>,
   ): Promise<void> {
-    const { nodeId } = must(context.peer, "the caller's certificate");
-    const order = sendOrderFor(this.#agent.orders() ?? [], nodeId, request);
-    if (order === undefined || (request.isLast && order.stage !== "STAGE_FINAL")) {
-      const text = `it has no order to send this volume to node ${nodeId}`;
-      throw new ClusterError("PERMISSION_DENIED", text);
+    const order = this.#orderFor(request, context);
+    if (request.isLast && order.stage !== "STAGE_FINAL") {
+      throw new ClusterError("UNAVAILABLE", "it has no order for the last pass");
     }
+    const nodeId = order.toNodeId;
     const call = { nodeId, request, input: new PassThrough(), stop: new AbortController() };
     this.#calls.get(request.volumeId)?.stop.abort(new ClusterError("ABORTED", "a newer call came"));
     this.#calls.set(request.volumeId, call);
@@ -123,6 +132,19 @@ export class VolumeSource {
     }
   }
 
+  #orderFor(request: DescribeCopyRequest, { peer }: CallContext): SendOrder {
+    const { nodeId } = must(peer, "the caller's certificate");
+    const order = sendOrderFor(this.#agent.orders() ?? [], nodeId, request);
+    if (order !== undefined) return order;
+    throw new ClusterError("PERMISSION_DENIED", `it has no order to send this volume to node ${nodeId}`);
+  }
+
+  #activeCopy(id: string): Copy {
+    const copy = this.#agent.copies.find(id);
+    if (copy?.state === "COPY_ACTIVE") return copy;
+    throw new ClusterError("FAILED_PRECONDITION", "its copy is gone");
+  }
+
   async #sendCopy(
     copyId: string,
     { request: { step, isLast }, input }: Call,
@@ -131,14 +153,9 @@ export class VolumeSource {
   ): Promise<void> {
     const agent = this.#agent;
     const write = (data: Buffer) => stream.write({ data });
-    const pathOfCopy = () => {
-      const copy = agent.copies.find(copyId);
-      if (copy?.state === "COPY_ACTIVE") return copy.dataPath;
-      throw new ClusterError("FAILED_PRECONDITION", "its copy is gone");
-    };
     await write(noData);
     while (isLast && !agent.isQuiet(copyId)) {
-      pathOfCopy();
+      this.#activeCopy(copyId);
       const waited = new AbortController();
       const either = anySignal(signal, waited.signal);
       await Promise.race([
@@ -147,7 +164,7 @@ export class VolumeSource {
       ]).finally(() => waited.abort());
       await write(noData);
     }
-    await folderSender(pathOfCopy(), this.#clock, true).send({
+    await folderSender(this.#activeCopy(copyId).dataPath, this.#clock, true).send({
       step: step === "SEND_LIST" ? "list" : "rsync",
       ...{ isLive: !isLast, input, write, signal },
     });
