@@ -1,20 +1,23 @@
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/log.ts";
 import type { Random } from "../base/random.ts";
-import type { ChannelPool } from "../rpc/channel-pool.ts";
+import { ChannelPool } from "../rpc/channel-pool.ts";
 import type { IdentitySource } from "../rpc/credentials.ts";
 import type { ContainerRuntime } from "../runtime/container-runtime.ts";
+import type { ImageSharing } from "./images/image-sharing.ts";
 import type { NodeAddresses } from "./images/source-listener.ts";
-import type { TaskImages } from "./images/task-images.ts";
 import type { VolumeAgent } from "./volumes/orders/volume-agent.ts";
 import type { VolumePart } from "./volumes/orders/volume-part.ts";
+import { Transfers } from "./volumes/transfer/transfers.ts";
+import type { VolumeSource } from "./volumes/transfer/volume-source.ts";
 
 export interface VolumePartsDeps {
   readonly nodeId: string;
   /** The folder in which the worker stores its state. */
   readonly stateDir: string;
   readonly agent: VolumeAgent;
-  readonly taskImages: TaskImages;
+  readonly sharing: Pick<ImageSharing, "tasks" | "inventory">;
+  readonly volumeSource: VolumeSource;
   readonly runtime: ContainerRuntime;
   readonly channels: ChannelPool;
   readonly identity: IdentitySource;
@@ -25,6 +28,15 @@ export interface VolumePartsDeps {
 }
 
 /** Creates the parts that carry out the orders for transfers and backups. */
-export function createVolumeParts(_deps: VolumePartsDeps): VolumePart[] {
-  return [];
+export function createVolumeParts(deps: VolumePartsDeps): VolumePart[] {
+  const { agent, sharing, identity, clock, random } = deps;
+  const log = deps.log.child({ module: "volume-transfer" });
+  const transfers = new Transfers({
+    ...{ agent, clock, random, log },
+    source: deps.volumeSource,
+    address: () => sharing.inventory().address,
+    taskImages: sharing.tasks,
+    openPeers: () => new ChannelPool({ identity, clock, log, serverRole: "worker" }),
+  });
+  return [transfers];
 }

@@ -45,6 +45,7 @@ import { LogPublisher } from "./log-publisher.ts";
 import { createVolumeParts } from "./volume-parts.ts";
 import { VolumeAgent } from "./volumes/orders/volume-agent.ts";
 import { TaskVolumes } from "./volumes/task-volumes.ts";
+import { VolumeSource } from "./volumes/transfer/volume-source.ts";
 import type { Volumes } from "./volumes/volumes.ts";
 
 /** How long a shutdown waits for the leader to receive the final states of the tasks. */
@@ -85,6 +86,7 @@ export class Worker implements SessionListener {
   /** Attaches standalone containers to networks of the swarm. */
   readonly attachments: AttachmentTasks;
   readonly sharing: ImageSharing;
+  readonly volumeSource: VolumeSource;
   readonly #deps: WorkerDeps;
   readonly #volumes: VolumeAgent;
   readonly #store: AssignmentStore;
@@ -112,6 +114,7 @@ export class Worker implements SessionListener {
       clock,
       log: deps.log.child({ module: "volumes" }),
     });
+    this.volumeSource = new VolumeSource(this.#volumes, clock);
     this.#networking = new TaskNetworking({
       nodeId: options.nodeId,
       overlay: deps.overlay,
@@ -189,8 +192,9 @@ export class Worker implements SessionListener {
     const worker = new Worker(options, deps, store);
     try {
       await worker.#adopt();
-      const [agent, images] = [worker.#volumes, worker.sharing.tasks];
-      await agent.start(createVolumeParts({ ...options, ...deps, agent, taskImages: images }));
+      const { sharing, volumeSource } = worker;
+      const agent = worker.#volumes;
+      await agent.start(createVolumeParts({ ...options, ...deps, agent, sharing, volumeSource }));
     } catch (error) {
       // A new worker could not open the store otherwise, and two workers could drive the same tasks.
       await worker.#executor.stop();

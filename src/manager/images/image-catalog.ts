@@ -6,6 +6,7 @@ import type { LocateImageResponse } from "../../gen/skep/LocateImageResponse.ts"
 import { imageKey } from "../../model/images/image-key.ts";
 import { taskStateOrder } from "../../model/task-state.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { orderFor } from "../volumes/orders.ts";
 import { FetchTable } from "./fetch-table.ts";
 import { architectureOf, canServe, Holdings, hostnameOf, namesOf } from "./holdings.ts";
 import { tagClaims } from "./tag-claims.ts";
@@ -89,7 +90,10 @@ export class ImageCatalog {
   }
 }
 
-/** Throws PERMISSION_DENIED unless the node is to run a task with this image, or is a manager and so could make one. */
+/**
+ * Throws PERMISSION_DENIED unless the node is to run a task with this image, receives the volume of such a task, or is
+ * a manager and so could make one.
+ */
 export function checkReader(view: StoreView, nodeId: string, reference: string): void {
   if (view.get("node", nodeId)?.role === "MANAGER") return;
   const hasTask = view
@@ -99,6 +103,14 @@ export function checkReader(view: StoreView, nodeId: string, reference: string):
         spec?.container?.image === reference &&
         taskStateOrder(desiredState) <= taskStateOrder("COMPLETE"),
     );
-  if (hasTask && view.get("node", nodeId) !== undefined) return;
+  const isWanted = hasTask || receivesVolumeOf(view, nodeId, reference);
+  if (isWanted && view.get("node", nodeId) !== undefined) return;
   throw new ClusterError("PERMISSION_DENIED", `node ${nodeId} has no task with image ${reference}`);
+}
+
+function receivesVolumeOf(view: StoreView, nodeId: string, reference: string): boolean {
+  return [...view.all("volume")]
+    .filter(({ transfer }) => transfer?.toNodeId === nodeId)
+    .flatMap(({ id }) => orderFor(view, id, nodeId)?.receive?.images ?? [])
+    .some((image) => image.reference === reference);
 }

@@ -30,7 +30,9 @@ export async function recordOfSource(
 ): Promise<DescribeCopyResponse> {
   const peers = openPeers();
   const describe = () => describeRemote(sourceOf(order, receive), peers, signal);
-  return await patiently({ stage: receive.stage, signal, clock }, describe).finally(() => peers.stop());
+  return await patiently({ stage: receive.stage, signal, clock }, describe).finally(() =>
+    peers.stop(),
+  );
 }
 
 /** Carries out one stage of a move. The first calls `onReady`, and goes on until it is aborted. */

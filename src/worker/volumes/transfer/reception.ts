@@ -74,9 +74,16 @@ export class Reception {
     const release = copies.hold(id);
     try {
       const isNewMove = receive.kind === "TRANSFER_MOVE" && copies.find(id) === undefined;
-      const record = isNewMove ? await recordOfSource({ order, receive, signal }, this.#deps) : undefined;
+      const record = isNewMove
+        ? await recordOfSource({ order, receive, signal }, this.#deps)
+        : undefined;
       const labels = record?.labels ?? receive.labels;
-      const { state, dataPath } = await copies.createIncoming({ ...record, id, name: order.name, labels });
+      const { state, dataPath } = await copies.createIncoming({
+        ...record,
+        id,
+        name: order.name,
+        labels,
+      });
       // A copy in another state was completed before the daemon restarted.
       if (state === "COPY_INCOMING") {
         const workFolder = join(dirname(dataPath), "transfer");

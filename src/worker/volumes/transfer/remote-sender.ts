@@ -6,10 +6,10 @@ import { newId } from "../../../base/ids.ts";
 import type { Random } from "../../../base/random.ts";
 import type { DescribeCopyResponse } from "../../../gen/skep/DescribeCopyResponse.ts";
 import type { ReceiveOrder } from "../../../gen/skep/ReceiveOrder.ts";
-import type { VolumeOrder } from "../../../gen/skep/VolumeOrder.ts";
 import type { SenderAnswer } from "../../../gen/skep/SenderAnswer.ts";
 import type { SendVolumeRequest } from "../../../gen/skep/SendVolumeRequest.ts";
 import type { VolumeChunk } from "../../../gen/skep/VolumeChunk.ts";
+import type { VolumeOrder } from "../../../gen/skep/VolumeOrder.ts";
 import type { ChannelPool } from "../../../rpc/channel-pool.ts";
 import type { Sender, SendRequest } from "./rsync/sender.ts";
 

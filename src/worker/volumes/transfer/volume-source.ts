@@ -5,7 +5,6 @@ import { type Clock, sleep } from "../../../base/clock.ts";
 import { ClusterError } from "../../../base/errors.ts";
 import type { DescribeCopyRequest } from "../../../gen/skep/DescribeCopyRequest.ts";
 import type { DescribeCopyResponse } from "../../../gen/skep/DescribeCopyResponse.ts";
-import type { Copy } from "../copies/copy.ts";
 import type { SenderAnswer } from "../../../gen/skep/SenderAnswer.ts";
 import type { SendOrder } from "../../../gen/skep/SendOrder.ts";
 import type { SendVolumeRequest } from "../../../gen/skep/SendVolumeRequest.ts";
@@ -15,6 +14,7 @@ import type { VolumeSourceHandlers } from "../../../gen/skep/VolumeSource.ts";
 import type { ServiceHandlers } from "../../../rpc/api.ts";
 import type { CallContext, MessageSink } from "../../../rpc/call.ts";
 import type { RoleRule } from "../../../rpc/roles.ts";
+import type { Copy } from "../copies/copy.ts";
 import type { VolumeAgent } from "../orders/volume-agent.ts";
 import { folderSender } from "./rsync/sender.ts";
 import { writeTo } from "./rsync/write-to.ts";
@@ -136,7 +136,10 @@ export class VolumeSource {
     const { nodeId } = must(peer, "the caller's certificate");
     const order = sendOrderFor(this.#agent.orders() ?? [], nodeId, request);
     if (order !== undefined) return order;
-    throw new ClusterError("PERMISSION_DENIED", `it has no order to send this volume to node ${nodeId}`);
+    throw new ClusterError(
+      "PERMISSION_DENIED",
+      `it has no order to send this volume to node ${nodeId}`,
+    );
   }
 
   #activeCopy(id: string): Copy {
