@@ -107,7 +107,7 @@ export class Worker implements SessionListener {
     const { clock, random } = deps;
     this.#deps = deps;
     this.#store = store;
-    this.sharing = new ImageSharing(deps);
+    this.sharing = new ImageSharing({ ...deps, volumeSource: () => this.volumeSource });
     this.#volumes = new VolumeAgent({
       volumes: deps.volumes,
       describeAgain: () => this.describeAgain(),

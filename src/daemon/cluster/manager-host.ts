@@ -24,6 +24,11 @@ import {
   sourceHandlers,
   sourceRoles,
 } from "../../worker/images/image-source.ts";
+import {
+  type VolumeSource,
+  volumeSourceHandlers,
+  volumeSourceRoles,
+} from "../../worker/volumes/transfer/volume-source.ts";
 import type { KeyVault } from "../keys/key-vault.ts";
 import { UnlockKeyFollower } from "../keys/unlock-key-follower.ts";
 import type { MemberState } from "./member-file.ts";
@@ -47,6 +52,7 @@ export interface ManagerHostDeps {
   readonly managers: () => readonly string[];
   /** Undefined until the worker of this node has started. */
   readonly imageSource: () => ImageSourceDeps | undefined;
+  readonly volumeSource: () => VolumeSource | undefined;
   /** Aborts a start that waits for the other managers. */
   readonly stopping: AbortSignal;
   /** Encrypts the Raft log, and follows the autolock setting of the cluster. */
@@ -109,6 +115,7 @@ export class ManagerHost {
     const catalog = catalogHandlers(() => manager, clock);
     server.add("ImageCatalog", catalog, catalogRoles);
     server.add("ImageSource", sourceHandlers(deps.imageSource), sourceRoles);
+    server.add("VolumeSource", volumeSourceHandlers(deps.volumeSource), volumeSourceRoles);
     try {
       await server.listen(options.state.listenAddress);
       manager = await Manager.start(

@@ -270,6 +270,7 @@ export class NodeRunner {
         managers: () => this.managers(),
         stopping: this.#stopping.signal,
         imageSource: () => this.#worker?.sharing.source,
+        volumeSource: () => this.#worker?.volumeSource,
         vault,
         clock,
         random,

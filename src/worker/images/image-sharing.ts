@@ -14,13 +14,13 @@ import type { IdentitySource } from "../../rpc/credentials.ts";
 import { createLeaderApi } from "../../rpc/leader-forward.ts";
 import type { ImageSourceDeps } from "./image-source.ts";
 import { heldImage, limitInventory } from "./inventory.ts";
-import { type NodeAddresses, SourceListener } from "./source-listener.ts";
+import { type NodeAddresses, SourceListener, type SourceListenerDeps } from "./source-listener.ts";
 import { TaskImages } from "./task-images.ts";
 
 /** How long a question waits for the leader, and a change of the images for the managers to store it. */
 const leaderTimeoutMs = 3_000;
 
-export interface ImageSharingDeps {
+export interface ImageSharingDeps extends Pick<SourceListenerDeps, "volumeSource"> {
   readonly images: ImageStore;
   readonly identity: IdentitySource;
   readonly addresses: NodeAddresses;
@@ -62,7 +62,12 @@ export class ImageSharing {
     this.catalog = catalog;
     this.tasks = new TaskImages({ images, catalog, openPeers, clock, log });
     this.source = { images, catalog, incoming: (reference) => this.tasks.incoming(reference) };
-    this.#listener = new SourceListener(deps.addresses, this.source, { identity, clock, log });
+    this.#listener = new SourceListener(deps.addresses, this.source, {
+      identity,
+      clock,
+      log,
+      volumeSource: deps.volumeSource,
+    });
   }
 
   /** The port on which this worker serves images; 0 on a manager. */

@@ -3,6 +3,11 @@ import { errorMessage } from "../../base/errors.ts";
 import { formatHostPort, splitHostPort } from "../../base/ip.ts";
 import { workerImagePort } from "../../model/defaults.ts";
 import { RpcServer, type RpcServerDeps } from "../../rpc/server/rpc-server.ts";
+import {
+  type VolumeSource,
+  volumeSourceHandlers,
+  volumeSourceRoles,
+} from "../volumes/transfer/volume-source.ts";
 import { type ImageSourceDeps, sourceHandlers, sourceRoles } from "./image-source.ts";
 
 /** The host:port addresses that a node has, or would have, as a manager. */
@@ -11,17 +16,21 @@ export interface NodeAddresses {
   readonly advertiseAddress: string;
 }
 
-/** Serves images while this node is a worker. A manager serves them on the port that it has anyway. */
+export interface SourceListenerDeps extends RpcServerDeps {
+  readonly volumeSource: () => VolumeSource;
+}
+
+/** Serves images and volumes while this node is a worker. A manager serves them on the port that it has anyway. */
 export class SourceListener {
   readonly #addresses: NodeAddresses;
   readonly #source: ImageSourceDeps;
-  readonly #deps: RpcServerDeps;
+  readonly #deps: SourceListenerDeps;
   readonly #updates = new CoalescedRun(() => this.#update());
   #server: RpcServer | undefined;
   #port = 0;
   #isStopped = false;
 
-  constructor(addresses: NodeAddresses, source: ImageSourceDeps, deps: RpcServerDeps) {
+  constructor(addresses: NodeAddresses, source: ImageSourceDeps, deps: SourceListenerDeps) {
     this.#addresses = addresses;
     this.#source = source;
     this.#deps = deps;
@@ -61,6 +70,11 @@ export class SourceListener {
     this.#server = new RpcServer({ ...this.#deps, anonymousConnectionsMax: 0 });
     const handlers = sourceHandlers(() => this.#source);
     this.#server.add("ImageSource", handlers, sourceRoles);
+    this.#server.add(
+      "VolumeSource",
+      volumeSourceHandlers(this.#deps.volumeSource),
+      volumeSourceRoles,
+    );
     for (const port of [workerImagePort, 0]) {
       try {
         this.#port = await this.#server.listen(withPort(this.#addresses.listenAddress, port));
