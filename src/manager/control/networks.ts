@@ -6,7 +6,7 @@ import { isAttachment } from "../../model/networks/attachment.ts";
 import { atLeast, isTerminal } from "../../model/task-state.ts";
 import { validateNetworkSpec } from "../../model/validate/network.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { checkManagersEncrypt } from "../encryption/check-managers.ts";
+import { admitNetwork } from "../features/admit.ts";
 import { checkSubnetsFree } from "./check-subnets.ts";
 import { matchesAnnotated } from "./filters.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
@@ -43,7 +43,7 @@ export function networkMethods({ store, readBarrier, random }: ControlDeps): Net
         const name = wanted.annotations?.name ?? "";
         if (tx.byName("network", name) !== undefined) throw nameConflict("network", name);
         if (wanted.ingress) checkNoIngress(tx);
-        checkManagersEncrypt(tx, wanted);
+        admitNetwork(tx, wanted);
         checkSubnetsFree(tx, { id, spec: wanted });
         tx.create("network", { id, spec: wanted });
       });

@@ -31,9 +31,9 @@ export function needsOfNetwork(spec: NetworkSpec | null): { needs?: FeatureList 
 }
 
 /** The features that a node must have to run the task, including those of the networks that it was allocated on. */
-export function needsOfTask({ spec, serviceAnnotations }: Task): string[] {
+export function needsOfTask({ spec, serviceAnnotations, networks }: Task): string[] {
   const own = where((row) => row.task?.(spec, serviceAnnotations?.labels ?? {}));
-  return own;
+  return [...new Set([...own, ...networks.flatMap(({ needs }) => needs?.names ?? [])])];
 }
 
 function where(isUsed: (row: FeatureRow) => boolean | undefined): Feature[] {

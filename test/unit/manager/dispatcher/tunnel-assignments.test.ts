@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { AssignmentIndex } from "../../../../src/manager/dispatcher/assignment-index.ts";
 import { NodeAssignments } from "../../../../src/manager/dispatcher/node-assignments.ts";
-import { checkManagersEncrypt } from "../../../../src/manager/encryption/check-managers.ts";
+import { admitNetwork } from "../../../../src/manager/features/admit.ts";
 import { aCluster, aNetwork, aNode, aTask } from "../../../support/builders.ts";
 import { createMemoryStore } from "../../../support/memory-proposer.ts";
 
@@ -52,9 +52,6 @@ describe("the assignments of an encrypted network", () => {
   });
 
   it("do not come about while a manager has such a version", () => {
-    assert.throws(
-      () => network.spec && checkManagersEncrypt(view, network.spec),
-      /manager old .*upgrade/,
-    );
+    assert.throws(() => network.spec && admitNetwork(view, network.spec), /manager old .*upgrade/);
   });
 });
