@@ -3,7 +3,8 @@ import { copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } fro
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { runCommand } from "../../src/base/command.ts";
-import { failed, nodesOf, skep } from "../support/test-cluster.ts";
+import { addressOf } from "../../src/base/ip.ts";
+import { failed, nodesOf, serviceOf, skep } from "../support/test-cluster.ts";
 import { TestDaemon } from "../support/test-daemon.ts";
 import { createHosts, type TestHost, type TestNetwork } from "../support/test-hosts.ts";
 import { releasedFolder } from "../support/testdata.ts";
@@ -12,10 +13,14 @@ import { until } from "../support/until.ts";
 // The daemons of each version have written a folder of test/released (test/support/make-released-state.ts). The hosts
 // must have the same addresses as then: the manager the first one and the worker the second.
 
+/** These versions had no builds, autoscaling or encrypted networks. */
+const firstVersions = ["9b044b9", "5997d44"];
+
 for (const version of readdirSync(releasedFolder)) {
   describe(`the state of version ${version}`, function () {
     this.timeout(120_000);
     const folder = join(releasedFolder, version);
+    const isFirst = firstVersions.includes(version);
     let network: TestNetwork;
 
     beforeEach(async () => {
@@ -32,13 +37,14 @@ for (const version of readdirSync(releasedFolder)) {
         const nodes = await nodesOf(must(manager, "the manager")).catch(() => []);
         return nodes.filter(({ Status }) => Status.State === "ready").length === 2;
       });
-      await checkCluster(must(manager, "the manager"));
+      await checkCluster(must(manager, "the manager"), isFirst);
       await checkNode(must(worker, "the worker"));
       await until("two tasks of the service run", 60_000, async () => {
         const running = "{{.CurrentState}} {{.DesiredState}}";
         const ps = await skep(must(manager, "it"), "service", "ps", "web", "--format", running);
         return ps.split("\n").filter((line) => /^Running .* Running$/.test(line)).length === 2;
       });
+      if (!isFirst) await checkVolume(must(manager, "the manager"), must(worker, "the worker"));
     });
 
     it("can be a locked manager, which its unlock key unlocks", async () => {
@@ -49,7 +55,7 @@ for (const version of readdirSync(releasedFolder)) {
       const answer = await daemon.api("POST", "/swarm/unlock", { UnlockKey: key.trim() });
       assert.equal(answer.status, 200, JSON.stringify(answer.body));
       await until("a leader", 30_000, async () => (await daemon.skep("node", "ls")).exitCode === 0);
-      await checkCluster(daemon);
+      await checkCluster(daemon, isFirst);
     });
 
     it("can be a backup, which can be restored", async () => {
@@ -60,7 +66,7 @@ for (const version of readdirSync(releasedFolder)) {
       const address = ["--advertise-addr", daemon.host.ip];
       const restore = ["swarm", "restore", join(folder, "cluster.backup"), "--key-file", key];
       await skep(daemon, ...restore, ...address);
-      await checkCluster(daemon);
+      await checkCluster(daemon, isFirst);
     });
 
     async function openAll(hosts: readonly TestHost[], archives: readonly string[]) {
@@ -88,13 +94,20 @@ function moveRecords(data: string): void {
   }
 }
 
-async function checkCluster(manager: TestDaemon): Promise<void> {
+async function checkCluster(manager: TestDaemon, isFirst: boolean): Promise<void> {
   const list = async (...args: string[]) =>
     (await skep(manager, ...args)).trim().split("\n").sort();
   assert.deepEqual(await list("service", "ls", "--format", "{{.Name}} {{.Mode}}"), [
     "agent global",
+    ...(isFirst ? [] : ["db replicated", "scaled replicated"]),
     "web replicated",
   ]);
+  if (!isFirst) {
+    const policy = '{{index .Spec.Labels "skep.autoscale"}}';
+    assert.match(await skep(manager, "service", "inspect", "--format", policy, "scaled"), /max=3/);
+    const options = await list("network", "inspect", "--format", "{{json .Options}}", "secure");
+    assert.match(String(options), /"encrypted"/);
+  }
   assert.deepEqual(await list("secret", "ls", "--format", "{{.Name}}"), ["password"]);
   assert.deepEqual(await list("config", "ls", "--format", "{{.Name}}"), ["settings"]);
   const web =
@@ -110,6 +123,23 @@ async function checkCluster(manager: TestDaemon): Promise<void> {
     Buffer.from(String(JSON.parse(data[0] ?? "")), "base64").toString(),
     "released config",
   );
+}
+
+/** The service db has a volume and a built image, and reaches the service scaled over the encrypted network. */
+async function checkVolume(manager: TestDaemon, worker: TestDaemon): Promise<void> {
+  const { Endpoint } = await serviceOf(manager, "scaled");
+  const vip = addressOf(must(Endpoint?.VirtualIPs?.[0]?.Addr, "the virtual IP"));
+  const script = `cat /rows/count; printf 'GET / HTTP/1.0\\r\\n\\r\\n' | nc -w 3 ${vip} 80 | grep built`;
+  const read = ["service", "exec", "db", "sh", "-c", script];
+  const output = () =>
+    until("an answer", 60_000, () => skep(manager, ...read).catch(() => ""), 500);
+  assert.equal(await output(), "42\nbuilt\n");
+  const volumes = ["volume", "ls", "--cluster", "--format", "{{.Name}} {{.Node}}"];
+  assert.match(await skep(manager, ...volumes), /^rows h2$/m);
+  // The manager has fewer tasks, so it would get a task that nothing keeps on the worker.
+  await skep(manager, "service", "update", "--force", "db");
+  assert.equal(await output(), "42\nbuilt\n");
+  assert.match(await skep(worker, "ps"), /db\.1\./);
 }
 
 async function checkNode(worker: TestDaemon): Promise<void> {

@@ -2,21 +2,24 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { runCommand } from "../../src/base/command.ts";
-import { interfacesOfThisVersion } from "./interfaces.ts";
-import { joinSwarm, skep, TestCluster } from "./test-cluster.ts";
+import type * as Interfaces from "./interfaces.ts";
+import { docker, joinSwarm, skep, TestCluster } from "./test-cluster.ts";
+import { projectRoot } from "./test-daemon.ts";
 import { buildTestImage } from "./test-image.ts";
 import { until } from "./until.ts";
 
-// Creates a cluster with this source tree's version and saves its state folders for test/released. Run it as root for
-// each release:
-//   node dist/test/support/make-released-state.js test/released/VERSION
+// Creates a cluster and saves its state folders for test/released. BUILD is a built checkout of the release, by default
+// this one. Run it as root for each release:
+//   node dist/test/support/make-released-state.js test/released/VERSION [BUILD]
 // The certificates are valid for ten years, since the folders could not be opened after the usual 90 days.
 
 const folder = resolve(must(process.argv[2], "the folder to write to"));
 mkdirSync(folder, { recursive: true });
-const interfaces = await interfacesOfThisVersion();
+const build = resolve(process.argv[3] ?? projectRoot);
+const ofBuild: typeof Interfaces = await import(join(build, "dist/test/support/interfaces.js"));
+const interfaces = await ofBuild.interfacesOfThisVersion();
 writeFileSync(join(folder, "interfaces.json"), `${JSON.stringify(interfaces, undefined, 2)}\n`);
-const cluster = await TestCluster.create({ managers: 0, spares: 2 });
+const cluster = await TestCluster.create({ managers: 0, spares: 2, build });
 try {
   const [manager, worker] = cluster.spares;
   await make(must(manager, "the manager"), must(worker, "the worker"));
@@ -37,6 +40,7 @@ async function make(manager: Daemon, worker: Daemon): Promise<void> {
   await joinSwarm(worker, "worker", manager);
   await makeClusterObjects(manager);
   await makeNodeObjects(worker);
+  await makeStatefulService(manager, worker);
   await until("two running tasks", 30_000, async () => {
     return (await cluster.containersOf("web", [worker])).length === 2;
   });
@@ -79,15 +83,47 @@ async function makeClusterObjects(manager: Daemon): Promise<void> {
   await skep(manager, "service", "create", "-d", "--name", "agent", ...every, "released:1");
 }
 
+/** An autoscaled service, and one with a volume and a built image, both on an encrypted network. */
+async function makeStatefulService(manager: Daemon, worker: Daemon): Promise<void> {
+  const context = join(worker.host.stateDir, "context");
+  mkdirSync(context);
+  writeFileSync(join(context, "Dockerfile"), "FROM released:1\nRUN echo built > /www/index.html\n");
+  await skep(worker, "build", "-t", "built:1", context);
+  await skep(manager, "network", "create", "--opt", "encrypted", "secure");
+  const create = ["service", "create", "--network", "secure"];
+  // The service has no constraint, so only its volume can keep it on the worker later.
+  await skep(manager, "node", "update", "--availability", "pause", "h1");
+  await skep(manager, ...create, "--name", "db", "--mount", "src=rows,dst=/rows", "built:1");
+  await skep(manager, "node", "update", "--availability", "active", "h1");
+  const [db] = await cluster.containersOf("db", [worker]);
+  await docker(worker, "exec", must(db, "the task").id, "sh", "-c", "echo 42 > /rows/count");
+  const scaled = ["--autoscale", "min=1,max=3,cpu=70", "--constraint", "node.role==manager"];
+  const serve = ["built:1", "httpd", "-f", "-h", "/www"];
+  await skep(manager, ...create, "--name", "scaled", ...scaled, ...serve);
+}
+
 async function makeNodeObjects(worker: Daemon): Promise<void> {
-  const docker = async (...args: string[]): Promise<void> => {
-    const { exitCode, stderr } = await worker.docker(...args);
-    if (exitCode !== 0) throw new Error(`docker ${args.join(" ")}: ${stderr}`);
-  };
-  await docker("volume", "create", "--label", "kind=data", "data");
-  await docker("network", "create", "--subnet", "192.168.77.0/24", "yard");
+  await docker(worker, "volume", "create", "--label", "kind=data", "data");
+  await docker(worker, "network", "create", "--subnet", "192.168.77.0/24", "yard");
   const options = ["--restart", "always", "--network", "yard", "--hostname", "keeper"];
-  await docker("run", "-d", "--name", "keeper", "-v", "data:/data", ...options, "released:1");
-  await docker("exec", "keeper", "sh", "-c", "echo kept > /data/file; echo written > /root/file");
-  await docker("create", "--name", "never-started", "released:1");
+  await docker(
+    worker,
+    "run",
+    "-d",
+    "--name",
+    "keeper",
+    "-v",
+    "data:/data",
+    ...options,
+    "released:1",
+  );
+  await docker(
+    worker,
+    "exec",
+    "keeper",
+    "sh",
+    "-c",
+    "echo kept > /data/file; echo written > /root/file",
+  );
+  await docker(worker, "create", "--name", "never-started", "released:1");
 }
