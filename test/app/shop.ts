@@ -85,10 +85,10 @@ export class Shop {
     return Number((JSON.parse(text) as { version: string }).version);
   }
 
-  /** Waits until only the two wanted replicas of the web application are left. */
-  async webSettled(): Promise<void> {
-    const isSettled = async () => (await this.cluster.containersOf("shop_web")).length === 2;
-    await until("two containers of shop_web", 120_000, isSettled, 200);
+  /** Waits until a service has this many containers, including those that are stopping. */
+  async untilContainers(service: string, count: number): Promise<void> {
+    const has = async () => (await this.cluster.containersOf(service)).length === count;
+    await until(`${count} containers of ${service}`, 120_000, has, 200);
   }
 
   /** Waits until PostgreSQL runs on one of these daemons, and returns that one. */
@@ -102,6 +102,8 @@ export class Shop {
    * once. Resolves with the rows that it has.
    */
   async assertAllRows(at: readonly TestDaemon[] = this.cluster.members): Promise<number[]> {
+    // Otherwise a database that is about to be replaced could answer.
+    await this.cluster.converged("shop_db", 1, { timeoutMs: 120_000, by: must(at[0], "a node") });
     await this.customers.served(at.map(addressOf));
     const wanted = this.customers.rows("acknowledged").filter((row) => !this.#givenUp.has(row));
     const rows = await this.#storedRows(must(at[0], "a node"));

@@ -31,7 +31,7 @@ describe("the shop, when it is changed under load", function () {
   async function assertSmooth(version: number, change: () => Promise<unknown>): Promise<void> {
     const from = shop.customers.now();
     await change();
-    await shop.webSettled();
+    await shop.untilContainers("shop_web", 2);
     assert.equal(await shop.version(), version);
     await assertDataKept();
     assert.deepEqual(shop.customers.failures(from), []);
@@ -75,7 +75,7 @@ describe("the shop, when it is changed under load", function () {
 
   it("keeps them when the database is scaled to 0, and its node gets busy meanwhile", async () => {
     await run("service scale -d shop_db=0");
-    await shop.cluster.converged("shop_db", 0);
+    await shop.untilContainers("shop_db", 0);
     // A scheduler that did not know of the volume would now choose any other node.
     const onHome = `--constraint node.hostname==${hostnameOf(home)}`;
     await run(`service create -d --name busy --replicas 3 ${onHome} shop-redis:1`);
