@@ -5,6 +5,7 @@ import { SchedulerLoop } from "../scheduler/scheduler-loop.ts";
 import { ReconcileLoop } from "../store/reconcile-loop.ts";
 import type { Store } from "../store/store.ts";
 import { startAllocator } from "./allocator/allocator-loop.ts";
+import { backupReconciler } from "./backups/backup-reconciler.ts";
 import { rotationReconciler } from "./ca/ca-rotation.ts";
 import { networkReaper } from "./control/network-reaper.ts";
 import { tunnelKeysReconciler } from "./encryption/tunnel-keys.ts";
@@ -32,9 +33,11 @@ export function startLeaderLoops(deps: LeaderLoopDeps): { stop(): Promise<void> 
   const rotation = new ReconcileLoop(rotationReconciler(deps.random), { ...deps, debounceMs: 100 });
   const tunnelKeys = new ReconcileLoop(tunnelKeysReconciler(deps.random), deps);
   const volumes = new ReconcileLoop(volumeReconciler, deps);
+  const backups = new ReconcileLoop(backupReconciler, deps);
   const features = new ReconcileLoop(featureRecorder, deps);
   features.start();
   volumes.start();
+  backups.start();
   scheduler.start();
   reaper.start();
   rotation.start();
@@ -50,6 +53,7 @@ export function startLeaderLoops(deps: LeaderLoopDeps): { stop(): Promise<void> 
         tunnelKeys.stop(),
         features.stop(),
         volumes.stop(),
+        backups.stop(),
         scheduler.stop(),
         allocator.stop(),
       ]);

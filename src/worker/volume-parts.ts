@@ -6,6 +6,7 @@ import type { IdentitySource } from "../rpc/credentials.ts";
 import type { ContainerRuntime } from "../runtime/container-runtime.ts";
 import type { ImageSharing } from "./images/image-sharing.ts";
 import type { NodeAddresses } from "./images/source-listener.ts";
+import { openBackups } from "./volumes/backups/open-backups.ts";
 import type { VolumeAgent } from "./volumes/orders/volume-agent.ts";
 import type { VolumePart } from "./volumes/orders/volume-part.ts";
 import { Transfers } from "./volumes/transfer/transfers.ts";
@@ -31,12 +32,13 @@ export interface VolumePartsDeps {
 export function createVolumeParts(deps: VolumePartsDeps): VolumePart[] {
   const { agent, sharing, identity, clock, random } = deps;
   const log = deps.log.child({ module: "volume-transfer" });
+  const { backups, fillFromSnapshot } = openBackups(deps);
   const transfers = new Transfers({
-    ...{ agent, clock, random, log },
+    ...{ agent, fillFromSnapshot, clock, random, log },
     source: deps.volumeSource,
     address: () => sharing.inventory().address,
     taskImages: sharing.tasks,
     openPeers: () => new ChannelPool({ identity, clock, log, serverRole: "worker" }),
   });
-  return [transfers];
+  return [transfers, backups];
 }

@@ -174,6 +174,9 @@ export class FakeCluster implements ClusterApi {
     ref ? noVolume({ ref }) : { volumes: [] };
   readonly moveVolume: ClusterApi["moveVolume"] = noVolume;
   readonly useVolume: ClusterApi["useVolume"] = noVolume;
+  readonly backUpVolume: ClusterApi["backUpVolume"] = noVolume;
+  readonly getBackupStatus: ClusterApi["getBackupStatus"] = noVolume;
+  readonly restoreVolume: ClusterApi["restoreVolume"] = noVolume;
   readonly removeVolume: ClusterApi["removeVolume"] = noVolume;
   readonly pruneVolumes: ClusterApi["pruneVolumes"] = async () => ({ copies: [] });
 

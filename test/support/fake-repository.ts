@@ -6,6 +6,7 @@ const refuse = (): Promise<never> => Promise.reject(noRepository());
 /** A swarm that has no repository, and finds none. */
 export const withoutRepository: SwarmRepository = {
   ...{ get: refuse, set: refuse, backUp: refuse, savedSwarms: refuse, restore: refuse },
+  volumeBackups: refuse,
   unset: async () => {},
   warnings: () => [],
 };

@@ -151,10 +151,14 @@ export class Restic {
     return this.#output(access, ["dump", "--", snapshotId, `/${file}`], call);
   }
 
+  /** Whether this restic can restore sparse files without filling their holes. */
+  async restoresHoles(access: ResticAccess, { signal }: CallOptions): Promise<boolean> {
+    return !/^restic 0\.14\./.test(await this.#runner.briefly(access, ["version"], signal));
+  }
+
   /** Restores and verifies a snapshot, with its holes from restic 0.15 on. It does not sync the files. */
   async restore(access: ResticAccess, request: RestoreRequest, call: CallOptions): Promise<void> {
-    const version = await this.#runner.briefly(access, ["version"], call.signal);
-    const sparse = /^restic 0\.14\./.test(version) ? [] : ["--sparse"];
+    const sparse = (await this.restoresHoles(access, call)) ? ["--sparse"] : [];
     const onOutput = messageReader(({ bytes_restored = 0, total_bytes }) => {
       if (total_bytes !== undefined) request.onProgress?.(bytes_restored, total_bytes);
     });

@@ -15,6 +15,7 @@ import {
   printList,
   type Session,
 } from "../session.ts";
+import { addBackupCommands } from "../volumes/backup-commands.ts";
 import { type ListOptions, listClusterVolumes } from "../volumes/list-volumes.ts";
 import {
   elsewhereText,
@@ -115,6 +116,7 @@ export function addVolumeCommands(program: Command, open: OpenSession): void {
   }).option("--cluster", "show what the cluster knows of the volumes, on whichever node they are");
   addRemovals(volume, open);
   addTransferCommands(volume, open);
+  addBackupCommands(volume, open);
 }
 
 async function getLocal(session: Session, name: string): Promise<VolumeJson> {

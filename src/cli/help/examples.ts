@@ -142,6 +142,13 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
     "skep volume prune --all --force",
     "skep volume prune --cluster",
   ],
+  "volume backup": ["skep volume backup shop_db"],
+  "volume backups": ["skep volume backups", "skep volume backups shop_db"],
+  "volume restore": [
+    "skep volume restore shop_db",
+    "skep volume restore --at '2026-03-01 14:30' --node host3 shop_db",
+    "skep volume restore --all",
+  ],
   "volume move": ["skep volume move shop_db host3"],
   "volume use": [
     "skep volume use shop_db host2",

@@ -18,6 +18,7 @@ import { clusterBackupKey } from "../../manager/repository/passwords.ts";
 import { noRepository } from "../../manager/repository/repository-methods.ts";
 import { repositoryWarnings } from "../../manager/repository/schedule.ts";
 import { checkAccess } from "../../manager/repository/spec.ts";
+import { backupsAmong, seriesTags, type VolumeBackup } from "../../model/backups/backup-series.ts";
 import type {
   RepositoryData,
   RestoreFromRepository,
@@ -84,6 +85,14 @@ export class NodeRepository implements SwarmRepository {
       "UNAVAILABLE",
       `the backup of the swarm has failed on ${data.status.backupError}`,
     );
+  }
+
+  async volumeBackups(volumeId: string, signal: AbortSignal): Promise<VolumeBackup[]> {
+    await this.get();
+    const access = repositoryAccess(this.#deps.manager().store.view());
+    if (access === undefined) throw noRepository();
+    const snapshots = await this.#deps.restic.snapshots(access, seriesTags(volumeId), { signal });
+    return backupsAmong(snapshots, access);
   }
 
   async savedSwarms(given: RepositoryAccess, signal: AbortSignal): Promise<ClusterSnapshot[]> {

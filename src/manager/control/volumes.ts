@@ -1,6 +1,7 @@
 import { newId } from "../../base/ids.ts";
 import { requireFeature } from "../../model/features/availability.ts";
 import type { Transaction } from "../../store/store-view.ts";
+import { type BackupMethods, backupMethods } from "../backups/backup-methods.ts";
 import { listVolumes } from "../volumes/list-volumes.ts";
 import { noSuchVolume, planPrune, planRemoval } from "../volumes/remove-volumes.ts";
 import { requestMove, requestUse } from "../volumes/requests.ts";
@@ -14,7 +15,8 @@ type VolumeMethods = Pick<
 >;
 
 /** Control methods for the volumes of the whole cluster. */
-export function volumeMethods({ store, readBarrier, clock, random }: ControlDeps): VolumeMethods {
+export function volumeMethods(deps: ControlDeps): VolumeMethods & BackupMethods {
+  const { store, readBarrier, clock, random } = deps;
   const context = () => ({ nowMs: clock.now(), newId: () => newId(random) });
   // A request that turns out to change nothing must have seen the newest state too.
   async function change<T>(subject: string, make: (tx: Transaction) => T): Promise<T> {
@@ -25,6 +27,7 @@ export function volumeMethods({ store, readBarrier, clock, random }: ControlDeps
     });
   }
   return {
+    ...backupMethods(deps),
     async listVolumes({ ref }) {
       await readBarrier();
       const volumes = listVolumes(store.view(), ref);

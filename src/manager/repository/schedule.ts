@@ -2,6 +2,7 @@ import { createHash } from "node:crypto";
 import type { Repository } from "../../gen/skep/Repository.ts";
 import { durationMs, timestampMs } from "../../model/time.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { failingVolumes } from "../backups/backup-warnings.ts";
 
 /** What the leader remembers besides the store. A new leader begins without it. */
 export interface Memory {
@@ -74,6 +75,7 @@ export function repositoryWarnings(view: StoreView): string[] {
   const advice = '"skep swarm repository show" says why';
   return [
     ...(status?.backupError ? [`the last backup of the swarm has failed: ${advice}`] : []),
+    ...failingVolumes(view),
     ...(status?.pruneError ? [`old backups could not be removed: ${advice}`] : []),
   ];
 }

@@ -7,6 +7,7 @@ import { copiesOn, inventoryOf } from "../../model/volumes/copies.ts";
 import { currentUsersOf } from "../../model/volumes/tracking.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { backupOrderFor } from "../backups/backup-order.ts";
 
 /** Pure: what a node shall do about a volume; undefined if nothing, or if its version takes no orders. */
 export function orderFor(
@@ -30,15 +31,20 @@ export function orderFor(
     send: isHome ? sendOrder(volume) : null,
     setAsideCopyIds: volume.replaced.map(({ copyId }) => copyId).filter((one) => held.has(one)),
     discardCopyIds: volume.discardedCopyIds.filter((one) => held.has(one)),
-    backup: null,
+    ...backupOrderFor(view, volume, nodeId),
   };
   const concerned = order.setAsideCopyIds.length + order.discardCopyIds.length > 0;
-  return isHome || order.receive !== null || concerned ? order : undefined;
+  return isHome || order.receive !== null || order.backup !== null || concerned ? order : undefined;
 }
 
 /** The ids of the volumes whose orders an event may have changed. */
 export function reorderedVolumes(event: StoreEvent, view: StoreView): string[] {
   if (event.table === "volume") return [event.object.id];
+  if (event.table === "cluster") {
+    return [...view.all("volume")].flatMap((one) =>
+      one.transfer || one.backups?.run ? one.id : [],
+    );
+  }
   const isRelevant =
     event.table === "node" && summaryOf(event.previous) !== summaryOf(event.object);
   if (!isRelevant && event.table !== "service") return [];

@@ -1,5 +1,6 @@
 import { posix } from "node:path";
 import type { Mount } from "../../gen/skep/Mount.ts";
+import { checkBackupLabels } from "../backups/backup-labels.ts";
 import { checkPolicy } from "../volumes/volume-policy.ts";
 import { checkInteger, firstDuplicate, invalid, unimplemented } from "./common-checks.ts";
 
@@ -60,6 +61,7 @@ function checkVolume(field: string, mount: Mount): void {
     throw invalid(`${field} source`, "use letters, digits, '_', '.' and '-'");
   }
   checkPolicy(mount.source || mount.target, mount.volume?.labels ?? {});
+  checkBackupLabels(mount.source || mount.target, mount.volume?.labels ?? {});
   const subpath = mount.volume?.subpath ?? "";
   if (subpath === "") return;
   if (name === "") throw invalid(`${field} volume-subpath`, "name the volume that it is in");

@@ -40,6 +40,9 @@ type ControlMethod =
   | "MoveVolume"
   | "UseVolume"
   | "RemoveVolume"
+  | "BackUpVolume"
+  | "GetBackupStatus"
+  | "RestoreVolume"
   | "PruneVolumes"
   | "RebalanceService";
 

@@ -1,6 +1,7 @@
 import type { Repository } from "../../gen/skep/Repository.ts";
 import type { RepositoryAccess } from "../../gen/skep/RepositoryAccess.ts";
 import type { RepositorySpec } from "../../gen/skep/RepositorySpec.ts";
+import type { VolumeBackup } from "../../model/backups/backup-series.ts";
 import type { RestoredSwarm, RestoreSwarmOptions } from "./swarm-backup.ts";
 
 /** The repository that is set, and the name under which this swarm's snapshots lie there. */
@@ -31,6 +32,8 @@ export interface SwarmRepository {
   unset(): Promise<void>;
   /** Managers only. Lets the leader save the swarm, and throws if that fails. */
   backUp(signal: AbortSignal): Promise<RepositoryData>;
+  /** Managers only. The complete backups of a volume, or of all for "", oldest first. */
+  volumeBackups(volumeId: string, signal: AbortSignal): Promise<readonly VolumeBackup[]>;
   /** Works without a swarm. */
   savedSwarms(access: RepositoryAccess, signal: AbortSignal): Promise<readonly SavedSwarm[]>;
   /** Like `restoreSwarm`. The swarm then uses the repository through the given access. */

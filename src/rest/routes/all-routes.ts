@@ -20,6 +20,7 @@ import { swarmBackupRoutes } from "./swarm-backup.ts";
 import { swarmRepositoryRoutes } from "./swarm-repository.ts";
 import { systemRoutes } from "./system.ts";
 import { taskRoutes } from "./tasks.ts";
+import { volumeBackupRoutes } from "./volume-backups.ts";
 import { volumeRoutes } from "./volumes.ts";
 
 /** Every route of the API. */
@@ -31,6 +32,7 @@ export const allRoutes: readonly Route[] = [
   ...swarmRoutes,
   ...swarmBackupRoutes,
   ...swarmRepositoryRoutes,
+  ...volumeBackupRoutes,
   ...nodeRoutes,
   ...serviceRoutes,
   ...dryRunRoutes,

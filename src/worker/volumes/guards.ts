@@ -1,4 +1,5 @@
 import { ClusterError } from "../../base/errors.ts";
+import { checkBackupLabels } from "../../model/backups/backup-labels.ts";
 import { checkPolicy, policyLabel, policyOf } from "../../model/volumes/volume-policy.ts";
 import type { Volume } from "./volume.ts";
 
@@ -56,6 +57,7 @@ export function checkNewPolicy(
   existing: Volume | undefined,
 ): void {
   checkPolicy(name, labels);
+  checkBackupLabels(name, labels);
   if (existing === undefined || labels[policyLabel] === undefined) return;
   if (policyOf(existing.labels) === policyOf(labels)) return;
   throw new ClusterError(

@@ -2,7 +2,7 @@ import type { Backend } from "../../backend.ts";
 import { lacks } from "../refusal.ts";
 import type { Deployer } from "./deployer.ts";
 import { stackReads } from "./stack-reads.ts";
-import { stackVolumes } from "./stack-volumes.ts";
+import { ownVolume, stackVolumes } from "./stack-volumes.ts";
 import { stackWrites } from "./stack-writes.ts";
 
 /**
@@ -25,13 +25,27 @@ export function stackBackend({ cluster, node }: Backend, deployer: Deployer): Ba
     info: () => node.info(),
     version: () => node.version(),
     swarmState: () => node.swarmState(),
-    repository: only(node.repository, { warnings: () => node.repository.warnings() }, manageNode),
     portWarnings: async (ports) => (await node.portWarnings?.(ports)) ?? [],
     serviceLogs: (...args) => node.serviceLogs(...args), // The routes read the service or task first.
     networks: only(
       networks,
       { list: () => networks.list(), ofSwarm: () => networks.ofSwarm() },
       "change the local networks of this node",
+    ),
+    repository: only(
+      node.repository,
+      {
+        warnings: () => node.repository.warnings(),
+        // Nothing shows whose data lay in a volume that is gone, or in that of another swarm.
+        async volumeBackups(id, signal) {
+          const backups = await node.repository.volumeBackups(
+            await ownVolume(cluster, deployer, id),
+            signal,
+          );
+          return backups.filter(({ isForeign }) => !isForeign);
+        },
+      },
+      "manage the repository",
     ),
     containers: only(containers, { list: async () => [] }, manageNode),
     images: only(

@@ -6,7 +6,7 @@ import type { Deployer } from "./deployer.ts";
 import { readStackNames } from "./judge-service.ts";
 import type { StackNames } from "./stack-names.ts";
 
-/** What a deployer may do with the cluster's volumes: see, move, choose and remove those of the own stacks. */
+/** What a deployer may do with the cluster's volumes: see, move, choose, back up, restore and remove those of the own stacks. */
 export function stackVolumes(cluster: ClusterApi, deployer: Deployer): Partial<ClusterApi> {
   return {
     async listVolumes(request) {
@@ -26,6 +26,12 @@ export function stackVolumes(cluster: ClusterApi, deployer: Deployer): Partial<C
     },
     useVolume: async (request) =>
       cluster.useVolume({ ...request, ref: await ownVolume(cluster, deployer, request.ref) }),
+    backUpVolume: async ({ ref }) =>
+      cluster.backUpVolume({ ref: await ownVolume(cluster, deployer, ref) }),
+    getBackupStatus: async ({ ref }) =>
+      cluster.getBackupStatus({ ref: await ownVolume(cluster, deployer, ref) }),
+    restoreVolume: async (request) =>
+      cluster.restoreVolume({ ...request, ref: await ownVolume(cluster, deployer, request.ref) }),
     removeVolume: async (request) =>
       cluster.removeVolume({ ...request, ref: await ownVolume(cluster, deployer, request.ref) }),
   };

@@ -1,0 +1,68 @@
+import type { BackupStartedJson, BackupStatusJson } from "../../rest/wire/volume-backup.ts";
+import { escapeControl } from "../output/escape-control.ts";
+import { Progress } from "../output/progress.ts";
+import { formatBytes } from "../output/units.ts";
+import { patiently } from "../patiently.ts";
+import { pause } from "../pause.ts";
+import type { Session } from "../session.ts";
+import { knowingVolumes, volumePath } from "./volume-calls.ts";
+
+export interface BackUpOptions {
+  readonly detach?: boolean;
+  readonly quiet?: boolean;
+}
+
+const pollMs = 300;
+
+/** Runs `volume backup`. Ctrl-C ends only the waiting. */
+export async function backUpVolume(
+  session: Session,
+  name: string,
+  { detach, quiet }: BackUpOptions,
+): Promise<void> {
+  const path = `${volumePath(name)}/backup`;
+  const { ID } = await knowingVolumes(session.client.post<BackupStartedJson>(path));
+  if (detach === true) return session.print(name);
+  const progress = new Progress(session);
+  for (;;) {
+    const status = await patiently(session, () => session.client.get<BackupStatusJson>(path));
+    const { Pending, Last, Running } = status;
+    if (!Pending.includes(ID)) {
+      if (status.Error !== "" || Last === undefined) {
+        throw new Error(`the backup of volume ${name} failed: ${status.Error || "it was removed"}`);
+      }
+      const id = Last.ID.slice(0, 8);
+      const paused = `its containers paused for ${(Last.Pause / 1e9).toFixed(1)} s`;
+      if (quiet === true) session.print(id);
+      else progress.show([`volume ${name}: backup ${id} shows ${timeText(Last.Time)}; ${paused}`]);
+      if (Last.Warning !== "") session.warn(`WARNING: ${escapeControl(Last.Warning)}`);
+      return;
+    }
+    if (quiet !== true) progress.show([`volume ${name}: ${runningText(Running)}`]);
+    if (!(await pause(session.interrupted, pollMs))) {
+      session.print(
+        `\nOperation continuing in background.\nUse \`skep volume backups ${name}\` to check progress.`,
+      );
+      return;
+    }
+  }
+}
+
+/** Pure: what a backup is doing. */
+export function runningText(running: BackupStatusJson["Running"]): string {
+  if (running === undefined) return "waiting to begin the backup";
+  const { Phase, Hostname, DoneBytes, TotalBytes } = running;
+  const amount = TotalBytes > 0 ? `, ${formatBytes(DoneBytes)} of ${formatBytes(TotalBytes)}` : "";
+  return {
+    queued: `waiting for node ${Hostname}`,
+    copying: `copying on node ${Hostname}${amount}`,
+    uploading: `saving to the repository${amount}`,
+    locked: "waiting for the repository, which another restic has locked",
+    expiring: "removing old backups",
+  }[Phase];
+}
+
+/** Pure: a time of the API in whole seconds, as `--at` takes it. */
+export function timeText(time: string): string {
+  return time.replace(/\.\d+/, "");
+}

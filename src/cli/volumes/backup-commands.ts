@@ -1,0 +1,44 @@
+import type { Command } from "commander";
+import { formatHelp } from "../output/list.ts";
+import type { OpenSession } from "../session.ts";
+import { type BackUpOptions, backUpVolume } from "./back-up-volume.ts";
+import { type ListBackupsOptions, listBackups } from "./list-backups.ts";
+import { type RestoreOptions, restoreVolumes } from "./restore-volumes.ts";
+
+/** Adds `skep volume backup`, `backups` and `restore`, which docker does not have. */
+export function addBackupCommands(volume: Command, open: OpenSession): void {
+  volume
+    .command("backup")
+    .description(
+      "Save one instant of a service's volume to the repository; its tasks pause briefly",
+    )
+    .argument("<volume>")
+    .option("-d, --detach", "do not wait for the result")
+    .option("-q, --quiet", "print only the backup's ID")
+    .action((name: string, options: BackUpOptions) => backUpVolume(open(), name, options));
+  volume
+    .command("backups")
+    .description("List the backups of one volume or of all, oldest first")
+    .argument("[volume]")
+    .option("-a, --all", "also those that other swarms have made in this repository")
+    .option("-q, --quiet", "print only the IDs")
+    .option("--format <format>", formatHelp)
+    .action((name: string | undefined, options: ListBackupsOptions) =>
+      listBackups(open(), name, options),
+    );
+  volume
+    .command("restore")
+    .description("Return a volume to a backup and restart its tasks; the present data is kept")
+    .argument("[volume]")
+    .option("--all", "restore every volume whose node or data is gone")
+    .option("--at <time|id>", "a backup's ID, or the last one up to a time, a date or an age")
+    .option(
+      "--node <node>",
+      "where to restore it (default: its node if that is up, or one that fits)",
+    )
+    .option("-d, --detach", "do not wait for the result")
+    .option("-q, --quiet", "do not show progress")
+    .action((name: string | undefined, options: RestoreOptions) =>
+      restoreVolumes(open(), name, options),
+    );
+}

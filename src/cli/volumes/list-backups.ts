@@ -1,0 +1,63 @@
+import type { BackupStatusJson, VolumeBackupJson } from "../../rest/wire/volume-backup.ts";
+import { ApiError } from "../connection/client.ts";
+import { escapeControl } from "../output/escape-control.ts";
+import { checkFormat } from "../output/list.ts";
+import { formatAge, formatBytes, parseTime } from "../output/units.ts";
+import { printList, type Session } from "../session.ts";
+import { runningText, timeText } from "./back-up-volume.ts";
+import { knowingVolumes, volumePath } from "./volume-calls.ts";
+
+export interface ListBackupsOptions {
+  readonly all?: boolean;
+  readonly quiet?: boolean;
+  readonly format?: string;
+}
+
+const columns = [
+  ["ID", "ID"],
+  ["VOLUME NAME", "Name"],
+  ["TIME", "Time"],
+  ["AGE", "Age"],
+  ["SIZE", "Size"],
+  ["NODE", "Node"],
+] as const;
+
+/** Runs `volume backups`. */
+export async function listBackups(
+  session: Session,
+  name: string | undefined,
+  options: ListBackupsOptions,
+): Promise<void> {
+  checkFormat(options.format);
+  const path = name === undefined ? "/swarm/backups" : `${volumePath(name)}/backups`;
+  const backups = await knowingVolumes(
+    session.client.get<VolumeBackupJson[]>(path, { all: options.all }),
+  );
+  const notes = name === undefined ? [] : await notesOf(session, name, backups.length > 0);
+  const rows = backups
+    .sort((a, b) => a.Volume.localeCompare(b.Volume, "en", { numeric: true }))
+    .map(({ ID, Volume, Time, Size, Hostname, Foreign }) => [
+      ...[ID.slice(0, 8), Volume, timeText(Time), formatAge(session.now() - parseTime(Time))],
+      ...[formatBytes(Size), Foreign ? `${Hostname} (another swarm)` : Hostname],
+    ]);
+  printList(session, columns, rows, options);
+  if (options.quiet || (options.format ?? "table") !== "table" || notes.length === 0) return;
+  session.print(`\n${notes.map(escapeControl).join("\n")}`);
+}
+
+async function notesOf(session: Session, name: string, hasBackups: boolean): Promise<string[]> {
+  try {
+    const status = await session.client.get<BackupStatusJson>(`${volumePath(name)}/backup`);
+    const { Running, Last, Next } = status;
+    return [
+      ...(Running ? [`a backup is running: ${runningText(Running)}`] : []),
+      ...(status.Error ? [`the last backup failed: ${status.Error}`] : []),
+      ...(Last?.Warning ? [Last.Warning] : []),
+      ...(Next && !Running ? [`the next backup begins at ${timeText(Next)}`] : []),
+    ];
+  } catch (error) {
+    // The backups of a volume outlast it.
+    if (hasBackups && error instanceof ApiError) return [];
+    throw error;
+  }
+}

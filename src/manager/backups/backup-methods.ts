@@ -1,0 +1,37 @@
+import { newId } from "../../base/ids.ts";
+import { requireFeature } from "../../model/features/availability.ts";
+import type { ControlDeps, ControlMethods } from "../control/methods.ts";
+import { resolve } from "../control/resolve.ts";
+import { backupStatus, requestBackup, requestRestore } from "./backup-requests.ts";
+
+export type BackupMethods = Pick<
+  ControlMethods,
+  "backUpVolume" | "getBackupStatus" | "restoreVolume"
+>;
+
+/** Control methods for the backups of volumes. They only use the store; nodes do the work. */
+export function backupMethods({ store, readBarrier, clock, random }: ControlDeps): BackupMethods {
+  const nextId = () => newId(random);
+  return {
+    async backUpVolume({ ref }) {
+      await readBarrier();
+      return await store.update((tx) => {
+        requireFeature(tx, "backups", `volume ${ref}`);
+        return { backupId: requestBackup(tx, ref, nextId) };
+      });
+    },
+    async getBackupStatus({ ref }) {
+      await readBarrier();
+      return backupStatus(store.view(), ref);
+    },
+    async restoreVolume(request) {
+      await readBarrier();
+      return await store.update((tx) => {
+        requireFeature(tx, "backups", `volume ${request.ref}`);
+        const node = request.node === "" ? undefined : resolve(tx, "node", request.node);
+        const transferId = requestRestore(tx, request, node, { nowMs: clock.now(), newId: nextId });
+        return { transferId, volumeIds: [request.ref] };
+      });
+    },
+  };
+}

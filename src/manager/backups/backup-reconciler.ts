@@ -1,0 +1,39 @@
+import type { Volume } from "../../gen/skep/Volume.ts";
+import { hasBackupSchedule } from "../../model/backups/backup-labels.ts";
+import type { Reconciler } from "../../store/reconcile-loop.ts";
+import type { StoreView } from "../../store/store-view.ts";
+import { dueMsOf, planBackup } from "./plan-backup.ts";
+
+/** A longer timer would be wrong after a change of the system time. */
+const longestWaitMs = 3_600_000;
+
+/** Begins the backups of volumes, and records how they end. Keys are the ids of volumes. */
+export const backupReconciler: Reconciler = {
+  name: "backups",
+  keysOf(event, view) {
+    if (event.table === "volume") return [event.object.id];
+    if (event.table === "cluster") return keysOf(view, () => true);
+    if (event.table !== "node") return [];
+    const { id } = event.object;
+    return keysOf(view, ({ home, backups }) => home?.nodeId === id || backups?.run?.nodeId === id);
+  },
+  allKeys: (view) => keysOf(view, () => true),
+  reconcile(view, key, context) {
+    const volume = view.get("volume", key);
+    if (volume === undefined) return { changes: [] };
+    const backups = planBackup(view, volume, context);
+    if (backups !== undefined) {
+      return { changes: [(tx) => tx.update("volume", { ...volume, backups })] };
+    }
+    // A backup that is due and waits begins after the event that clears its way.
+    const dueMs = dueMsOf(volume) ?? 0;
+    if (dueMs <= context.nowMs) return { changes: [] };
+    return { changes: [], wakeAtMs: Math.min(dueMs, context.nowMs + longestWaitMs) };
+  },
+};
+
+function keysOf(view: StoreView, fits: (volume: Volume) => boolean): string[] {
+  const isActive = ({ labels, backups }: Volume) =>
+    Boolean(backups?.run || backups?.requestedId || hasBackupSchedule(labels));
+  return [...view.all("volume")].filter((one) => isActive(one) && fits(one)).map(({ id }) => id);
+}

@@ -1,0 +1,79 @@
+import { ClusterError } from "../../base/errors.ts";
+import type { GetBackupStatusResponse } from "../../gen/skep/GetBackupStatusResponse.ts";
+import type { Node } from "../../gen/skep/Node.ts";
+import type { RestoreVolumeRequest } from "../../gen/skep/RestoreVolumeRequest.ts";
+import type { Volume } from "../../gen/skep/Volume.ts";
+import { toTimestamp } from "../../model/time.ts";
+import { hostnameOf } from "../../model/volumes/copies.ts";
+import { completeObject } from "../../store/object-codecs.ts";
+import type { StoreView, Transaction } from "../../store/store-view.ts";
+import { listVolumes } from "../volumes/list-volumes.ts";
+import { noSuchVolume } from "../volumes/remove-volumes.ts";
+import { checkIdle, startTransfer, type TransferContext } from "../volumes/start-transfer.ts";
+import { backupObstacle, noRepositoryText } from "./backup-obstacle.ts";
+import { dueMsOf, noBackups, reportOf } from "./plan-backup.ts";
+import { restoreTarget } from "./restore-target.ts";
+
+// What users ask for. Each function throws NOT_FOUND, INVALID_ARGUMENT or FAILED_PRECONDITION before it changes anything.
+
+const volumeIdForm = /^[a-zA-Z0-9][\w.-]{0,254}(@[a-zA-Z0-9][\w.-]{0,254})?$/;
+
+/** Asks for a backup, and returns its id. One that runs already may show an earlier instant, so this one follows it. */
+export function requestBackup(tx: Transaction, ref: string, newId: () => string): string {
+  const volume = trackedVolume(tx, ref);
+  const obstacle = backupObstacle(tx, volume);
+  if (obstacle !== undefined)
+    throw refusal(`volume ${ref} cannot be backed up: ${obstacle.reason}`);
+  const backups = volume.backups ?? noBackups;
+  if (backups.requestedId !== "") return backups.requestedId;
+  const requestedId = newId();
+  tx.update("volume", { ...volume, backups: { ...backups, requestedId } });
+  return requestedId;
+}
+
+/** Pure: the state of a volume's backups, with the progress of the running one. */
+export function backupStatus(view: StoreView, ref: string): GetBackupStatusResponse {
+  const volume = trackedVolume(view, ref);
+  const backups = volume.backups ?? noBackups;
+  const node = view.get("node", backups.run?.nodeId ?? "");
+  const dueMs = dueMsOf(volume);
+  return {
+    backups,
+    report: (backups.run && reportOf(view, backups.run)) ?? null,
+    hostname: node === undefined ? "" : hostnameOf(node),
+    nextAt: dueMs === undefined ? null : toTimestamp(dueMs),
+  };
+}
+
+/** Begins a restore, and returns the id of its transfer. */
+export function requestRestore(
+  tx: Transaction,
+  { ref, snapshotId, diskBytes }: Omit<RestoreVolumeRequest, "node">,
+  wanted: Node | undefined,
+  context: TransferContext,
+): string {
+  if (!volumeIdForm.test(ref) || !/^[\da-f]{64}$/.test(snapshotId)) {
+    const text = `volume ${JSON.stringify(ref.slice(0, 300))}: the name or the backup's id is not valid`;
+    throw new ClusterError("INVALID_ARGUMENT", text);
+  }
+  if (!tx.cluster()?.repository) throw refusal(noRepositoryText);
+  const [name = ""] = ref.split("@");
+  const volume = tx.get("volume", ref) ?? completeObject("volume", { id: ref, name });
+  checkIdle(tx, volume);
+  const node = restoreTarget(tx, volume, diskBytes, wanted);
+  return startTransfer(tx, ref, { kind: "TRANSFER_RESTORE", node, snapshotId }, context);
+}
+
+function trackedVolume(view: StoreView, ref: string): Volume {
+  const volume = view.get("volume", ref);
+  const [listed] = ref === "" ? [] : listVolumes(view, ref);
+  if (volume !== undefined && listed?.policy !== "cache") return volume;
+  if (listed === undefined) throw noSuchVolume(ref);
+  throw refusal(
+    `volume ${ref} has no backups, because its policy is ${listed.policy}: only local volumes of a service with one replica, or with a name for each slot, are backed up`,
+  );
+}
+
+function refusal(text: string): ClusterError {
+  return new ClusterError("FAILED_PRECONDITION", text);
+}

@@ -1,0 +1,88 @@
+import type { BackupReport } from "../../gen/skep/BackupReport.ts";
+import type { BackupRun } from "../../gen/skep/BackupRun.ts";
+import type { Volume } from "../../gen/skep/Volume.ts";
+import type { VolumeBackups } from "../../gen/skep/VolumeBackups.ts";
+import { hasBackupSchedule, nextBackupMs } from "../../model/backups/backup-labels.ts";
+import { timestampMs, toTimestamp } from "../../model/time.ts";
+import { hostnameOf, inventoryOf, isDown } from "../../model/volumes/copies.ts";
+import type { StoreView } from "../../store/store-view.ts";
+import type { TransferContext } from "../volumes/start-transfer.ts";
+import { backupObstacle, noRepositoryText } from "./backup-obstacle.ts";
+
+/** The wait before a scheduled backup is tried again doubles with each failure. */
+const retryMs = { first: 30_000, max: 3_600_000 };
+const errorLengthMax = 1_000;
+
+/** The state of a volume that has never had a backup. */
+export const noBackups: VolumeBackups = {
+  ...{ lastAt: null, error: "", requestedId: "", run: null },
+  ...{ triedAt: null, failedAt: null, failures: 0, result: null },
+};
+
+/** Pure: the next state of a volume's backups; undefined if it stays. */
+export function planBackup(
+  view: StoreView,
+  volume: Volume,
+  { nowMs, newId }: TransferContext,
+): VolumeBackups | undefined {
+  const backups = volume.backups ?? noBackups;
+  if (backups.run !== null) return follow(view, volume, backups.run, nowMs);
+  if (backups.requestedId === "" && (dueMsOf(volume) ?? Infinity) > nowMs) return undefined;
+  const obstacle = backupObstacle(view, volume);
+  if (obstacle?.passes && (backups.requestedId === "" || volume.home !== null)) return undefined;
+  const tried = { ...backups, requestedId: "", triedAt: toTimestamp(nowMs) };
+  if (obstacle !== undefined) return failed(tried, obstacle.reason, nowMs);
+  const { nodeId = "", copyId = "" } = volume.home ?? {};
+  return { ...tried, run: { id: backups.requestedId || newId(), nodeId, copyId } };
+}
+
+/** Pure: when the schedule wants the next backup. Several missed times lead to one backup. */
+export function dueMsOf({ labels, backups, meta }: Volume): number | undefined {
+  if (!hasBackupSchedule(labels)) return undefined;
+  const { triedAt, failedAt, failures } = backups ?? noBackups;
+  const sinceMs = timestampMs(triedAt ?? meta?.createdAt);
+  // A schedule that cannot be read is due, so that its failure is shown.
+  const scheduledMs = nextBackupMs(labels, sinceMs) ?? (failures === 0 ? sinceMs : Infinity);
+  if (failures === 0) return scheduledMs;
+  const waitMs = Math.min(retryMs.first * 2 ** (failures - 1), retryMs.max);
+  return Math.min(scheduledMs, timestampMs(failedAt) + waitMs);
+}
+
+/** What the node has reported about a running backup. */
+export function reportOf(view: StoreView, run: BackupRun): BackupReport | undefined {
+  return inventoryOf(view.get("node", run.nodeId))?.backups.find(({ id }) => id === run.id);
+}
+
+function follow(
+  view: StoreView,
+  volume: Volume,
+  run: BackupRun,
+  nowMs: number,
+): VolumeBackups | undefined {
+  const ended = { ...(volume.backups ?? noBackups), run: null };
+  const node = view.get("node", run.nodeId);
+  const report = reportOf(view, run);
+  if (report?.result) {
+    const { result } = report;
+    return { ...ended, result, lastAt: result.at, error: "", failures: 0, failedAt: null };
+  }
+  if (node === undefined) return failed(ended, "its node was removed from the swarm", nowMs);
+  const host = hostnameOf(node);
+  if (report?.failure) return failed(ended, `node ${host}: ${report.failure}`, nowMs);
+  if (isDown(node) || !inventoryOf(node)) return failed(ended, `node ${host} went down`, nowMs);
+  if (!view.cluster()?.repository) return failed(ended, noRepositoryText, nowMs);
+  const { transfer, home } = volume;
+  const needsVolume = !report || ["BACKUP_QUEUED", "BACKUP_COPYING"].includes(report.phase);
+  if (!needsVolume || (transfer?.stage !== "STAGE_FINAL" && home?.copyId === run.copyId)) {
+    return undefined;
+  }
+  // The tasks are stopped for a transfer, which must not wait. A move brings the same data to another node.
+  return transfer?.kind === "TRANSFER_MOVE"
+    ? { ...ended, requestedId: ended.requestedId || run.id }
+    : failed(ended, "its data was replaced or removed before it was copied", nowMs);
+}
+
+function failed(backups: VolumeBackups, reason: string, nowMs: number): VolumeBackups {
+  const error = reason.slice(0, errorLengthMax);
+  return { ...backups, error, failures: backups.failures + 1, failedAt: toTimestamp(nowMs) };
+}

@@ -1,0 +1,79 @@
+import { ClusterError } from "../../base/errors.ts";
+import { formatBytes } from "../../base/size.ts";
+import type { Node } from "../../gen/skep/Node.ts";
+import type { Volume } from "../../gen/skep/Volume.ts";
+import { hostnameOf, inventoryOf, isDown } from "../../model/volumes/copies.ts";
+import { namedVolumesOf } from "../../model/volumes/task-volumes.ts";
+import { volumeOfUser } from "../../model/volumes/tracking.ts";
+import type { StoreView } from "../../store/store-view.ts";
+import { replacementObstacle } from "../volumes/start-transfer.ts";
+import { consumersOf } from "../volumes/volume-tasks.ts";
+
+/** An error names the obstacles of so many nodes. */
+const reasonsMax = 5;
+
+/**
+ * Pure: the node on which a volume is restored. That is `wanted`; else its home if that is up; else the node of the
+ * volumes that its tasks mount with it; else the best one that fits. Throws FAILED_PRECONDITION.
+ */
+export function restoreTarget(
+  view: StoreView,
+  volume: Volume,
+  diskBytes: number,
+  wanted: Node | undefined,
+): Node {
+  const bound = wanted ?? [volume, ...companionsOf(view, volume)].flatMap(liveNodeOf(view))[0];
+  const nodes = bound ? [bound] : bestFirst(view);
+  const reasons: string[] = [];
+  for (const node of nodes) {
+    const free = inventoryOf(node)?.freeBytes ?? 0;
+    const reason =
+      replacementObstacle(view, volume, "TRANSFER_RESTORE", node) ||
+      (free < diskBytes
+        ? `node ${hostnameOf(node)} has ${formatBytes(free)} free, but the backup needs ${formatBytes(diskBytes)}`
+        : "");
+    if (reason === "") return node;
+    reasons.push(reason);
+  }
+  const wayOut = wanted || !bound ? "" : "; --node chooses another node";
+  throw new ClusterError(
+    "FAILED_PRECONDITION",
+    `volume ${volume.id} cannot be restored: ${reasons.slice(0, reasonsMax).join("; ") || "all nodes are down"}${wayOut}`,
+  );
+}
+
+// The volumes that must be on one node with this one, with or without a home.
+function companionsOf(view: StoreView, first: Volume): Volume[] {
+  const found = new Map([[first.id, first]]);
+  for (const volume of found.values()) {
+    for (const { next, user } of consumersOf(view, volume)) {
+      for (const { name } of namedVolumesOf(next)) {
+        const other = volumeOfUser(view, user.service, name);
+        if (other !== undefined && !found.has(other.id)) found.set(other.id, other);
+      }
+    }
+  }
+  return [...found.values()].slice(1);
+}
+
+function liveNodeOf(view: StoreView): (volume: Volume) => Node[] {
+  return ({ transfer, home }) => {
+    const node = view.get("node", transfer?.toNodeId ?? home?.nodeId ?? "");
+    return node === undefined || isDown(node) ? [] : [node];
+  };
+}
+
+// Nodes with fewer volumes come first, so that restoring a whole cluster spreads them.
+function bestFirst(view: StoreView): Node[] {
+  const counts = new Map<Node, number>();
+  for (const node of [...view.all("volume")].flatMap(liveNodeOf(view))) {
+    counts.set(node, (counts.get(node) ?? 0) + 1);
+  }
+  const free = (node: Node) => inventoryOf(node)?.freeBytes ?? 0;
+  return [...view.all("node")]
+    .filter((node) => !isDown(node))
+    .sort(
+      (a, b) =>
+        (counts.get(a) ?? 0) - (counts.get(b) ?? 0) || free(b) - free(a) || (a.id < b.id ? -1 : 1),
+    );
+}

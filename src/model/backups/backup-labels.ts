@@ -1,0 +1,96 @@
+import { Cron } from "croner";
+import { readDurationNanos } from "../../base/duration.ts";
+import { ClusterError } from "../../base/errors.ts";
+import { policyLabel } from "../volumes/volume-policy.ts";
+import { parseRetention } from "./retention.ts";
+
+type Labels = Readonly<Record<string, string>>;
+
+/** The labels of a volume or mount that control its backups. They are labels so that any Docker client can set them. */
+export const backupLabels = {
+  schedule: "skep.backup",
+  timezone: "skep.backup.timezone",
+  keep: "skep.backup.keep",
+  maxPause: "skep.backup.max-pause",
+} as const;
+
+const pauseMs = { min: 100, usual: 30_000, max: 3_600_000 };
+const valueLengthMax = 200;
+/** Lets a mount switch off the schedule that the volume was created with. */
+const off = "off";
+
+const problems: Readonly<Record<string, (value: string, labels: Labels) => string>> = {
+  [backupLabels.schedule]: (value, labels) =>
+    value === off || (/^@|\s/.test(value.trim()) && next(value, "UTC", 0) !== undefined)
+      ? cacheProblem(labels)
+      : 'write it as cron does, such as "30 3 * * *" for 3:30 each night, or use @hourly, @daily, @weekly or off',
+  [backupLabels.timezone]: (value) =>
+    value !== "" && next("@daily", value, 0) !== undefined
+      ? ""
+      : "give an IANA name, such as Europe/Berlin",
+  [backupLabels.keep]: (value) =>
+    parseRetention(value) === undefined
+      ? 'give "all", a number of backups such as "14", or rules such as "last=3 daily=7 weekly=4" with last, hourly, daily, weekly, monthly and yearly, each above 0'
+      : "",
+  [backupLabels.maxPause]: (value) =>
+    readPauseMs(value) === undefined ? 'give a duration from 100ms to 1h, such as "10s"' : "",
+};
+
+/** Throws INVALID_ARGUMENT for a label below skep.backup that is unknown or has a wrong value. */
+export function checkBackupLabels(volume: string, labels: Labels): void {
+  const problem = backupLabelProblem(labels);
+  if (problem !== "") throw new ClusterError("INVALID_ARGUMENT", `volume ${volume}: ${problem}`);
+}
+
+/** Pure: what is wrong with the labels; "" if nothing is. Older versions have stored them unchecked. */
+export function backupLabelProblem(labels: Labels): string {
+  for (const [key, value] of Object.entries(labels)) {
+    if (!key.startsWith(backupLabels.schedule)) continue;
+    const check = problems[key];
+    if (check === undefined) {
+      const known = Object.values(backupLabels).join(", ");
+      return `the label ${JSON.stringify(key.slice(0, 60))} is unknown: use ${known}`;
+    }
+    const problem = check(value.length > valueLengthMax ? "" : value, labels);
+    if (problem !== "") {
+      return `the label ${key} is ${JSON.stringify(value.slice(0, 40))}: ${problem}`;
+    }
+  }
+  return "";
+}
+
+/** Whether the labels ask for regular backups. */
+export function hasBackupSchedule(labels: Labels): boolean {
+  return (labels[backupLabels.schedule] ?? off) !== off;
+}
+
+/** Pure: the first scheduled time after `afterMs`; undefined without a valid schedule. */
+export function nextBackupMs(labels: Labels, afterMs: number): number | undefined {
+  const { [backupLabels.schedule]: cron = off, [backupLabels.timezone]: zone = "UTC" } = labels;
+  return cron === off ? undefined : next(cron, zone, afterMs);
+}
+
+/** For how long a backup may freeze the volume's containers. */
+export function maxPauseMsOf(labels: Labels): number {
+  return readPauseMs(labels[backupLabels.maxPause] ?? "") ?? pauseMs.usual;
+}
+
+function cacheProblem(labels: Labels): string {
+  const isCache = labels[policyLabel] === "cache" && hasBackupSchedule(labels);
+  return isCache ? `a volume with ${policyLabel}=cache has no backups, so remove one of them` : "";
+}
+
+function readPauseMs(text: string): number | undefined {
+  const ms = Math.round((readDurationNanos(text) ?? 0) / 1e6);
+  return ms >= pauseMs.min && ms <= pauseMs.max ? ms : undefined;
+}
+
+function next(cron: string, timezone: string, afterMs: number): number | undefined {
+  // The library would take a text with a colon for a single date.
+  if (cron.includes(":")) return undefined;
+  try {
+    return new Cron(cron, { timezone }).nextRun(new Date(afterMs))?.getTime();
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,157 @@
+import { ClusterError } from "../../base/errors.ts";
+import type { ResticAccess } from "../../base/restic/access.ts";
+import type { Snapshot } from "../../base/restic/output.ts";
+import { expired, type Retention } from "./retention.ts";
+
+// restic also saves a snapshot when it could not read some files, and cannot change a snapshot's tags while other
+// backups run. So a backup is two snapshots with the same tag "pair=": the data, and a tiny receipt that is written once
+// restic has reported success. Data without a receipt is no backup.
+
+const volumeTag = "skep-volume";
+const receiptTag = "receipt";
+
+/** The name of the volume's folder in a snapshot. */
+export const dataEntry = "_data";
+
+/** A complete backup of a volume. */
+export interface VolumeBackup extends BackupFacts {
+  /** restic's id of the snapshot with the data. */
+  readonly id: string;
+  readonly volumeId: string;
+  /** The instant that it shows, in whole seconds. */
+  readonly timeMs: number;
+  /** Another swarm has made it, and not one from which this swarm was restored later. */
+  readonly isForeign: boolean;
+}
+
+/** What a receipt says. */
+export interface BackupFacts {
+  readonly hostname: string;
+  /** The length of all files, with their holes. */
+  readonly sizeBytes: number;
+  readonly diskBytes: number;
+}
+
+/** Which backup a user wants. Without either field it is the latest. */
+export interface BackupChoice {
+  /** An id, or its beginning. */
+  readonly id?: string;
+  /** The latest that is not after this time. */
+  readonly atMs?: number;
+}
+
+type Hosts = Pick<ResticAccess, "host" | "earlierHosts">;
+
+/** The tags that all snapshots of a volume have, or those of all volumes for "". */
+export function seriesTags(volumeId: string): string[] {
+  return volumeId === "" ? [volumeTag] : [volumeTag, `volume=${volumeId}`];
+}
+
+/** The tags of the snapshot with the data. `pair` is random. */
+export function dataTags(volumeId: string, pair: string): string[] {
+  return [...seriesTags(volumeId), `pair=${pair}`];
+}
+
+export function receiptTags(volumeId: string, pair: string, facts: BackupFacts): string[] {
+  const node = facts.hostname.replaceAll(/[^\w.-]/g, "_");
+  const sizes = [`size=${facts.sizeBytes}`, `disk=${facts.diskBytes}`];
+  return [...dataTags(volumeId, pair), receiptTag, `node=${node}`, ...sizes];
+}
+
+/** Pure: the complete backups among snapshots, in their order. */
+export function backupsAmong(snapshots: readonly Snapshot[], hosts: Hosts): VolumeBackup[] {
+  const complete = pairsOf(snapshots);
+  // The swarm from which this one was restored may still be running, and its later backups are not ours.
+  const forkedMs = new Map<string, number>();
+  for (const { data } of complete) {
+    const volumeId = tagOf(data, "volume");
+    if (data.host === hosts.host && !forkedMs.has(volumeId)) forkedMs.set(volumeId, data.timeMs);
+  }
+  return complete.map(({ data, receipt }) => {
+    const { id, timeMs, host } = data;
+    const volumeId = tagOf(data, "volume");
+    const isInherited =
+      hosts.earlierHosts.includes(host) && timeMs <= (forkedMs.get(volumeId) ?? Infinity);
+    return {
+      ...{ id, volumeId, timeMs, isForeign: host !== hosts.host && !isInherited },
+      hostname: tagOf(receipt, "node"),
+      sizeBytes: Number(tagOf(receipt, "size")) || 0,
+      diskBytes: Number(tagOf(receipt, "disk")) || 0,
+    };
+  });
+}
+
+/**
+ * Pure: the ids of the snapshots of one volume to remove after the backup `pair` has succeeded: those that have expired,
+ * and halves of backups that were interrupted. Other swarms' are left alone. Receipts come first.
+ */
+export function forgettable(
+  snapshots: readonly Snapshot[],
+  { host }: Hosts,
+  pair: string,
+  retention: Retention,
+): string[] {
+  const own = snapshots.filter((one) => one.host === host && tagOf(one, "pair") !== "");
+  const complete = pairsOf(own).map((one) => ({ ...one, timeMs: one.data.timeMs }));
+  const latest = complete.find(({ data }) => tagOf(data, "pair") === pair);
+  if (latest === undefined) return [];
+  // A backup from the future, made with a wrong clock, must not push out the others.
+  const old = expired(
+    complete.filter(({ timeMs }) => timeMs <= latest.timeMs),
+    retention,
+  );
+  const gone = new Set(old.filter((one) => one !== latest));
+  const kept = new Set(complete.flatMap((one) => (gone.has(one) ? [] : [one.data, one.receipt])));
+  return own
+    .filter((one) => !kept.has(one) && one.timeMs <= latest.timeMs)
+    .sort((a, b) => Number(isReceipt(b)) - Number(isReceipt(a)))
+    .map(({ id }) => id);
+}
+
+/** Pure: chooses among the backups of one volume, which are oldest first. Throws NOT_FOUND or INVALID_ARGUMENT. */
+export function chooseBackup(
+  volumeId: string,
+  backups: readonly VolumeBackup[],
+  { id, atMs }: BackupChoice,
+): VolumeBackup {
+  const own = backups.filter(({ isForeign }) => !isForeign);
+  const fitting =
+    id === undefined
+      ? own.filter(({ timeMs }) => timeMs <= (atMs ?? Infinity)).slice(-1)
+      : backups.filter((backup) => backup.id.startsWith(id));
+  const [found, other] = fitting;
+  if (other !== undefined) {
+    const text = `several backups of volume ${volumeId} begin with ${id}: give more digits`;
+    throw new ClusterError("INVALID_ARGUMENT", text);
+  }
+  if (found !== undefined) return found;
+  const missing = (text: string) => new ClusterError("NOT_FOUND", `volume ${volumeId} has ${text}`);
+  const list = `"skep volume backups ${volumeId}"`;
+  if (id !== undefined) throw missing(`no backup ${id}: ${list} lists them`);
+  const [oldest] = own;
+  if (oldest !== undefined) {
+    const [wanted, first] = [atMs ?? 0, oldest.timeMs].map((ms) => new Date(ms).toISOString());
+    throw missing(`no backup from ${wanted} or before: the oldest is from ${first}`);
+  }
+  throw missing(
+    backups.length === 0
+      ? 'no backup in the repository: "skep volume backups" lists those of all volumes'
+      : `only backups that another swarm has made: find one with "skep volume backups --all ${volumeId}", and give its ID with --at`,
+  );
+}
+
+function pairsOf(snapshots: readonly Snapshot[]): { data: Snapshot; receipt: Snapshot }[] {
+  const receipts = new Map(snapshots.filter(isReceipt).map((one) => [tagOf(one, "pair"), one]));
+  return snapshots.flatMap((data) => {
+    const receipt = isReceipt(data) ? undefined : receipts.get(tagOf(data, "pair"));
+    return receipt === undefined ? [] : { data, receipt };
+  });
+}
+
+function isReceipt({ tags }: Snapshot): boolean {
+  return tags.includes(receiptTag);
+}
+
+function tagOf({ tags }: Snapshot, key: string): string {
+  return tags.find((tag) => tag.startsWith(`${key}=`))?.slice(key.length + 1) ?? "";
+}

@@ -1,0 +1,51 @@
+const hourMs = 3_600_000;
+const dayMs = 24 * hourMs;
+
+// Backups with the same number lie in one period, in UTC. 1970 began on a Thursday, and weeks begin on Monday.
+const periods = {
+  last: (_ms: number, index: number) => index,
+  hourly: (ms: number) => Math.floor(ms / hourMs),
+  daily: (ms: number) => Math.floor(ms / dayMs),
+  weekly: (ms: number) => Math.floor((ms + 3 * dayMs) / (7 * dayMs)),
+  monthly: (ms: number) => new Date(ms).getUTCFullYear() * 12 + new Date(ms).getUTCMonth(),
+  yearly: (ms: number) => new Date(ms).getUTCFullYear(),
+};
+
+type Period = keyof typeof periods;
+
+/** For each kind of period, of how many the newest backup is kept. Periods without a backup do not count. */
+export type Retention = ReadonlyMap<Period, number>;
+
+/** Pure: reads "all", "14" or "last=3 daily=7", also with commas; undefined for other text. */
+export function parseRetention(text: string): Retention | undefined {
+  if (text === "all") return new Map([["last", Infinity]]);
+  const rules = new Map<Period, number>();
+  for (const word of text.trim().split(/[\s,]+/)) {
+    const [, name = "last", count] = /^(?:([a-z]+)=)?([1-9]\d{0,5})$/.exec(word) ?? [];
+    if (count === undefined || !isPeriod(name) || rules.has(name)) return undefined;
+    rules.set(name, Number(count));
+  }
+  return rules;
+}
+
+/** Pure: the backups that no rule keeps. The newest is never among them. */
+export function expired<T extends { readonly timeMs: number }>(
+  backups: readonly T[],
+  retention: Retention,
+): T[] {
+  const newestFirst = [...backups].sort((a, b) => b.timeMs - a.timeMs);
+  const kept = new Set(newestFirst.slice(0, 1));
+  for (const [period, count] of retention) {
+    const seen = new Set<number>();
+    for (const [index, backup] of newestFirst.entries()) {
+      const number = periods[period](backup.timeMs, index);
+      if (seen.size < count && !seen.has(number)) kept.add(backup);
+      seen.add(number);
+    }
+  }
+  return backups.filter((backup) => !kept.has(backup));
+}
+
+function isPeriod(name: string): name is Period {
+  return Object.hasOwn(periods, name);
+}

@@ -1,0 +1,52 @@
+import { defined } from "../../../base/defined.ts";
+import type { GetBackupStatusResponse } from "../../../gen/skep/GetBackupStatusResponse.ts";
+import type { VolumeBackup } from "../../../model/backups/backup-series.ts";
+import type { BackupStatusJson, VolumeBackupJson } from "../../wire/volume-backup.ts";
+import { millisJson, timestampJson } from "../fields/time.ts";
+
+const phases = {
+  BACKUP_QUEUED: "queued",
+  BACKUP_COPYING: "copying",
+  BACKUP_UPLOADING: "uploading",
+  BACKUP_LOCKED: "locked",
+  BACKUP_EXPIRING: "expiring",
+} as const;
+
+export function volumeBackupJson(backup: VolumeBackup): VolumeBackupJson {
+  return {
+    ID: backup.id,
+    Volume: backup.volumeId,
+    Time: millisJson(backup.timeMs),
+    Hostname: backup.hostname,
+    Size: backup.diskBytes,
+    Foreign: backup.isForeign,
+  };
+}
+
+export function backupStatusJson(status: GetBackupStatusResponse): BackupStatusJson {
+  const { backups, report, hostname, nextAt } = status;
+  const result = backups?.result;
+  return {
+    Pending: [backups?.run?.id ?? "", backups?.requestedId ?? ""].filter((id) => id !== ""),
+    Error: backups?.error ?? "",
+    ...defined({
+      Running: backups?.run
+        ? {
+            Phase: phases[report?.phase ?? "BACKUP_QUEUED"],
+            Hostname: hostname,
+            DoneBytes: report?.doneBytes ?? 0,
+            TotalBytes: report?.totalBytes ?? 0,
+          }
+        : undefined,
+      Last: result
+        ? {
+            ID: result.snapshotId,
+            Time: timestampJson(result.at),
+            Pause: result.pauseMs * 1e6,
+            Warning: result.warning,
+          }
+        : undefined,
+      Next: nextAt ? timestampJson(nextAt) : undefined,
+    }),
+  };
+}

@@ -1,0 +1,44 @@
+/** An item of GET /swarm/backups and /swarm/volumes/{name}/backups, which list the oldest first. */
+export interface VolumeBackupJson {
+  /** restic's ID of the snapshot. */
+  ID: string;
+  Volume: string;
+  /** The instant that it shows. */
+  Time: string;
+  /** The node that has made it. */
+  Hostname: string;
+  /** The space that the data took on disk. */
+  Size: number;
+  /** Another swarm has made it. Such backups are only listed with `all`. */
+  Foreign: boolean;
+}
+
+/** The response of POST /swarm/volumes/{name}/backup. */
+export interface BackupStartedJson {
+  ID: string;
+}
+
+/** The response of GET /swarm/volumes/{name}/backup. */
+export interface BackupStatusJson {
+  /** The IDs of the backups that have not ended: the running one, and a requested one. */
+  Pending: string[];
+  Running?: {
+    Phase: "queued" | "copying" | "uploading" | "locked" | "expiring";
+    Hostname: string;
+    DoneBytes: number;
+    TotalBytes: number;
+  };
+  /** The last successful backup. `Pause` is in nanoseconds. */
+  Last?: { ID: string; Time: string; Pause: number; Warning: string };
+  /** Why the backup that ended last has failed; "" if it has not. */
+  Error: string;
+  /** When the schedule or a retry starts the next one. */
+  Next?: string;
+}
+
+/** The response of POST /swarm/volumes/{name}/restore. */
+export interface RestoreStartedJson {
+  TransferID: string;
+  Volumes: string[];
+  Backup: VolumeBackupJson;
+}

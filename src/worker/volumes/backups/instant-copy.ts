@@ -1,0 +1,100 @@
+import { constants, copyFile, mkdir, statfs, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import type { Clock } from "../../../base/clock.ts";
+import { tryCommand } from "../../../base/command.ts";
+import { ClusterError, errorMessage, isClusterError } from "../../../base/errors.ts";
+import { formatBytes } from "../../../base/size.ts";
+import { backupLabels } from "../../../model/backups/backup-labels.ts";
+import { dataEntry } from "../../../model/backups/backup-series.ts";
+import type { VolumeFreezer } from "../../../runtime/freezer/volume-freezer.ts";
+import type { Copy } from "../copies/copy.ts";
+import { diskUsage } from "../copies/copy-sizes.ts";
+import { runPass } from "../transfer/rsync/pass.ts";
+import { folderSender } from "../transfer/rsync/sender.ts";
+
+/** Live passes go on while they get shorter by this factor, and take longer than `shortMs`. */
+const passes = { max: 6, gain: 0.7, shortMs: 1_000 };
+const cloneTimeoutMs = 3_600_000;
+
+export interface InstantCopyRequest {
+  readonly copy: Pick<Copy, "name" | "dataPath">;
+  /** A new folder on the volume's file system. The copy is its entry `dataEntry`. */
+  readonly folder: string;
+  readonly maxPauseMs: number;
+  readonly onProgress: (doneBytes: number, totalBytes: number) => void;
+  readonly signal: AbortSignal;
+}
+
+/** Copies a volume that is in use, so that the copy shows one instant. Resolves with that, and with the pause. */
+export async function makeInstantCopy(
+  { copy, folder, maxPauseMs, onProgress, signal }: InstantCopyRequest,
+  { freezer, clock }: { freezer: Pick<VolumeFreezer, "whileFrozen">; clock: Clock },
+): Promise<{ atMs: number; pauseMs: number }> {
+  const [to, workFolder] = [join(folder, dataEntry), join(folder, "passes")];
+  const pass = { from: folderSender(copy.dataPath, clock), to, workFolder, clock };
+  await mkdir(folder, { recursive: true, mode: 0o700 });
+  if (await hasReflinks(folder)) await clone(copy.dataPath, to);
+  else await checkSpace(copy.dataPath, folder);
+  try {
+    let beforeMs = Infinity;
+    for (let count = 0; count < passes.max; count += 1) {
+      const startMs = clock.monotonic();
+      await runPass({ ...pass, isLive: true, signal, ...(count === 0 ? { onProgress } : {}) });
+      const tookMs = clock.monotonic() - startMs;
+      if (tookMs < passes.shortMs || tookMs > passes.gain * beforeMs) break;
+      beforeMs = tookMs;
+    }
+  } catch (error) {
+    signal.throwIfAborted();
+    throw copyFailure(error);
+  }
+  let atMs = 0;
+  const lastPass = async (frozen: AbortSignal) => {
+    atMs = clock.now();
+    await runPass({ ...pass, isLive: false, signal: frozen }).catch((error: unknown) => {
+      throw copyFailure(error);
+    });
+  };
+  try {
+    const pauseMs = await freezer.whileFrozen(copy.name, { limitMs: maxPauseMs, signal }, lastPass);
+    return { atMs, pauseMs };
+  } catch (error) {
+    if (!isClusterError(error, "DEADLINE_EXCEEDED")) throw error;
+    throw new ClusterError(
+      "DEADLINE_EXCEEDED",
+      `the last changes could not be copied in a pause of ${maxPauseMs / 1000} s: allow more with the label ${backupLabels.maxPause}, or back up when less is written`,
+    );
+  }
+}
+
+function copyFailure(cause: unknown): ClusterError {
+  const text = `the copy beside the volume failed: ${errorMessage(cause)}`;
+  return new ClusterError("FAILED_PRECONDITION", text, { cause });
+}
+
+async function checkSpace(dataPath: string, folder: string): Promise<void> {
+  const needed = await diskUsage(dataPath);
+  const { bavail, bsize } = await statfs(folder);
+  if (!(needed > bavail * bsize)) return;
+  throw new ClusterError(
+    "RESOURCE_EXHAUSTED",
+    `the backup needs ${formatBytes(needed)} for a copy beside the volume, but only ${formatBytes(bavail * bsize)} are free: make room, or keep volumes on XFS or Btrfs, where the copy shares their space`,
+  );
+}
+
+async function hasReflinks(folder: string): Promise<boolean> {
+  const probe = join(folder, "probe");
+  try {
+    await writeFile(probe, "probe");
+    await copyFile(probe, `${probe}-clone`, constants.COPYFILE_FICLONE_FORCE);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+// This only saves space. The first pass compares every file, and mends whatever has failed or changed.
+async function clone(dataPath: string, to: string): Promise<void> {
+  const cp = ["cp", "--archive", "--one-file-system", "--reflink=always", "--", dataPath, to];
+  await tryCommand("setpriv", ["--pdeathsig", "KILL", ...cp], { timeoutMs: cloneTimeoutMs });
+}

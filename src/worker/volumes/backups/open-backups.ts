@@ -1,0 +1,34 @@
+import { join } from "node:path";
+import type { Clock } from "../../../base/clock.ts";
+import type { Logger } from "../../../base/log.ts";
+import type { Random } from "../../../base/random.ts";
+import { Restic } from "../../../base/restic/restic.ts";
+import type { ContainerRuntime } from "../../../runtime/container-runtime.ts";
+import type { VolumeAgent } from "../orders/volume-agent.ts";
+import type { FillFromSnapshot } from "../transfer/fill-from-snapshot.ts";
+import { restoreSnapshot } from "./restore-snapshot.ts";
+import { VolumeBackups } from "./volume-backups.ts";
+
+export interface OpenBackupsDeps {
+  /** restic's cache lies below it. */
+  readonly stateDir: string;
+  readonly agent: VolumeAgent;
+  readonly runtime: Pick<ContainerRuntime, "freezer">;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Logger;
+}
+
+/** Creates the part that makes backups, and the function with which transfers restore them. */
+export function openBackups({ stateDir, agent, runtime, clock, random, log }: OpenBackupsDeps): {
+  backups: VolumeBackups;
+  fillFromSnapshot: FillFromSnapshot;
+} {
+  const restic = new Restic({ folder: join(stateDir, "restic") }, { clock, random });
+  const backups = new VolumeBackups({
+    ...{ restic, clock, random, copies: agent.copies, freezer: runtime.freezer },
+    reportNow: () => agent.reportNow(),
+    log: log.child({ module: "volume-backups" }),
+  });
+  return { backups, fillFromSnapshot: (request) => restoreSnapshot(request, { restic, clock }) };
+}
