@@ -40,7 +40,7 @@ export class MovingService {
     };
     const Placement = { Constraints: ["node.role==worker"] };
     await createScriptService(this.#cluster.first, "db", "", {
-      TaskTemplate: { ContainerSpec, Placement, RestartPolicy: { Delay: 1e8 } },
+      TaskTemplate: { ContainerSpec, Placement, ForceUpdate: 0, RestartPolicy: { Delay: 1e8 } },
     });
     await this.settled();
   }
