@@ -149,6 +149,8 @@ function slotsOf(
   });
 }
 
+// A note about a volume ends with the ways out, so it stays whole.
 function shortened(text: string): string {
+  if (text.startsWith("volume ")) return text;
   return text.length > errorLengthMax ? `${text.slice(0, errorLengthMax - 1)}…` : text;
 }

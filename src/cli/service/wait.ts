@@ -1,8 +1,8 @@
 import type { NodeJson } from "../../rest/wire/node.ts";
 import type { ServiceJson } from "../../rest/wire/service.ts";
 import type { TaskJson } from "../../rest/wire/task.ts";
-import { ApiError } from "../connection/client.ts";
-import { escapeControl } from "../output/escape-control.ts";
+import { Progress } from "../output/progress.ts";
+import { patiently } from "../patiently.ts";
 import { pause } from "../pause.ts";
 import { filterQuery, type Session } from "../session.ts";
 import { type Convergence, convergenceOf } from "./convergence.ts";
@@ -11,8 +11,6 @@ import { taskFailure } from "./task-failure.ts";
 
 const pollMs = 200;
 const pollMsMax = 2_000;
-/** How long the swarm may be without a leader before the waiting fails. */
-const leaderlessMsMax = 30_000;
 const defaultMonitorMs = 5_000;
 
 export interface WaitOptions {
@@ -35,16 +33,16 @@ export async function waitForService(
   serviceId: string,
   options: WaitOptions,
 ): Promise<void> {
-  let drawn: readonly string[] = [];
+  const progress = new Progress(session);
   let stableSince: number | undefined;
   let rolledBackFor: string | undefined;
   for (;;) {
     const startMs = performance.now();
-    const { service, state } = await observePatiently(session, serviceId);
+    const { service, state } = await patiently(session, () => observe(session, serviceId));
     // A slow manager is asked less often, so that it has time for the tasks.
     const pauseMs = Math.min(pollMsMax, Math.max(pollMs, 4 * (performance.now() - startMs)));
     if (isScheduled(service.Spec.Labels ?? {}) && options.force !== true) return;
-    if (!options.quiet) drawn = draw(session, state, drawn);
+    if (!options.quiet) progress.show(linesOf(state, session.terminal));
     if (state.failure !== undefined) throw await taskFailure(session, state.failure);
     stableSince = state.converged ? (stableSince ?? session.now()) : undefined;
     const { Spec, UpdateStatus } = service;
@@ -75,20 +73,6 @@ interface Observation {
   readonly state: Convergence;
 }
 
-/** Waits for an election, because the next leader continues the operation. */
-async function observePatiently(session: Session, serviceId: string): Promise<Observation> {
-  const deadlineMs = session.now() + leaderlessMsMax;
-  for (;;) {
-    try {
-      return await observe(session, serviceId);
-    } catch (error) {
-      const isUnavailable = error instanceof ApiError && error.status === 503;
-      if (!isUnavailable || session.now() >= deadlineMs) throw error;
-      if (!(await pause(session.interrupted, pollMs))) throw error;
-    }
-  }
-}
-
 async function observe(session: Session, serviceId: string): Promise<Observation> {
   const service = await session.client.get<ServiceJson>(`/services/${serviceId}`);
   const filters = filterQuery([], { service: [serviceId], "_up-to-date": ["true"] });
@@ -97,27 +81,11 @@ async function observe(session: Session, serviceId: string): Promise<Observation
   return { service, state: convergenceOf(service, tasks, nodes) };
 }
 
-// On a terminal, the new lines overwrite the previous ones. Otherwise only changed lines of the total and the errors
-// are printed.
-function draw(
-  session: Session,
-  state: Convergence,
-  drawnBefore: readonly string[],
-): readonly string[] {
+// Outside a terminal, only the total and the errors are printed.
+function linesOf(state: Convergence, terminal: boolean): string[] {
   const verb = state.rollback ? "rolling back: " : "";
   const head = `${verb}overall progress: ${state.running} out of ${state.wanted} tasks`;
-  if (!session.terminal) {
-    const printed = [head, ...state.errors.map(escapeControl)];
-    for (const line of printed) if (!drawnBefore.includes(line)) session.print(line);
-    return printed;
-  }
-  const up = drawnBefore.length > 0 ? `\u001b[${drawnBefore.length}A\u001b[J` : "";
-  const lines = [
-    head,
-    ...state.lines,
-    ...(state.converged ? ["verify: waiting to see that tasks are stable"] : []),
-  ];
-  const shown = lines.map((line) => escapeControl(line).slice(0, session.columns));
-  session.print(`${up}${shown.join("\n")}`);
-  return lines;
+  if (!terminal) return [head, ...state.errors];
+  const verify = state.converged ? ["verify: waiting to see that tasks are stable"] : [];
+  return [head, ...state.lines, ...verify];
 }

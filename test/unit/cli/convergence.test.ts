@@ -308,14 +308,14 @@ describe("waiting for a service", () => {
     await waitForService(fake.session, "svc1", { quiet: true, rollback: true });
   });
 
-  it("overwrites its lines on a terminal, and shortens them to its width", async () => {
+  it("overwrites its lines on a terminal, and wraps them at its width", async () => {
     const fake = session([{}], [[], running]);
     await waitForService({ ...fake.session, terminal: true, columns: 20 }, "svc1", {
       quiet: false,
     });
     assert.deepEqual(fake.printed.slice(0, 2), [
-      "overall progress: 0 \n1/2: new\n2/2: new",
-      "\u001b[3A\u001b[Joverall progress: 2 \n1/2: running\n2/2: running\nverify: waiting to s",
+      "overall progress: 0\nout of 2 tasks\n1/2: new\n2/2: new",
+      "\u001b[4A\u001b[Joverall progress: 2\nout of 2 tasks\n1/2: running\n2/2: running\nverify: waiting to\nsee that tasks are\nstable",
     ]);
   });
 

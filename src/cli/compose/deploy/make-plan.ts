@@ -3,6 +3,7 @@ import type { Session } from "../../session.ts";
 import type { FileIds } from "../specs/stack-container.ts";
 import { serviceSpecOf } from "../specs/stack-service.ts";
 import type { StackModel } from "../stack-model.ts";
+import { warnOfMissingVolumes } from "./external-volumes.ts";
 import { withFailedJobs } from "./jobs.ts";
 import { missingExternals, planStack, type StackPlan } from "./plan-stack.ts";
 import { type ResolveImage, resolveImages } from "./resolve-images.ts";
@@ -18,6 +19,7 @@ export async function makePlan(
   const state = await readState(session, stack);
   const missing = missingExternals(model, state);
   if (missing.length > 0) throw new Error(missing.join("\n"));
+  await warnOfMissingVolumes(session, model);
   const ids = fileIds(state);
   const specs = model.services.map((service) => serviceSpecOf(stack, service, model, ids));
   const resolved = await resolveImages(session, specs, state.services, resolveImage);

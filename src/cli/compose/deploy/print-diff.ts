@@ -20,7 +20,7 @@ export function diffText(plan: StackPlan, prune: boolean): string {
   return lines.join("\n");
 }
 
-/** Pure: lists the nodes on which tasks would run, and the tasks that no node can run. */
+/** Pure: lists the nodes on which tasks would run, the tasks that no node can run, volumes and warnings. */
 export function placementText({ Services }: DryRunResponseJson): string {
   return Services.map(placementOf).join("\n");
 }
@@ -68,7 +68,8 @@ function valueText(value: string | undefined): string {
   return value === "(present)" ? "" : `: ${value}`;
 }
 
-function placementOf({ Name, Tasks, Unplaced, Refusal }: DryRunServiceJson): string {
+function placementOf(service: DryRunServiceJson): string {
+  const { Name, Tasks, Unplaced, Refusal, Warnings = [], VolumeNotes = [] } = service;
   if (Refusal !== "") return `service ${Name} would be refused: ${Refusal}`;
   const lines = [`service ${Name}`];
   const hosts = new Map<string, { kept: number; fresh: number }>();
@@ -89,5 +90,7 @@ function placementOf({ Name, Tasks, Unplaced, Refusal }: DryRunServiceJson): str
     lines.push(`    ! ${Count} task${Count > 1 ? "s" : ""} could not be placed: ${Explanation}`);
   }
   if (lines.length === 1) lines.push("    no tasks");
+  for (const note of VolumeNotes) lines.push(`    ${note}`);
+  for (const warning of Warnings) lines.push(`    ! ${warning}`);
   return lines.join("\n");
 }

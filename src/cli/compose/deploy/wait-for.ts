@@ -1,6 +1,7 @@
 import type { NodeJson } from "../../../rest/wire/node.ts";
 import type { ServiceJson } from "../../../rest/wire/service.ts";
 import type { TaskJson } from "../../../rest/wire/task.ts";
+import { Progress as ShownProgress } from "../../output/progress.ts";
 import { pause } from "../../pause.ts";
 import { convergenceOf, hasSlots, ofCurrentRun } from "../../service/convergence.ts";
 import { taskFailure } from "../../service/task-failure.ts";
@@ -8,6 +9,8 @@ import { filterQuery, type Session } from "../../session.ts";
 import type { Dependency } from "../schema/dependencies.ts";
 
 const pollMs = 300;
+/** The note of a task whose volume is being copied. That takes as long as it must, so the time does not count. */
+const underWay = /^volume \S+ is (moving to|being restored on) /;
 
 /** The state of a `depends_on` condition. `failed` is the reason why it can no longer be fulfilled. */
 export type Progress = "fulfilled" | "waiting" | { readonly failed: string };
@@ -25,8 +28,8 @@ export async function waitForDependencies(
   for (const { service, condition } of step.dependsOn) {
     const id = deployed.get(service);
     if (condition === undefined || id === undefined) continue;
-    const deadlineMs = session.now() + timeoutMs;
-    let printed = false;
+    let deadlineMs = session.now() + timeoutMs;
+    const shown = new ShownProgress(session);
     for (;;) {
       const progress = await progressOf(session, id, condition);
       if (progress === "fulfilled") break;
@@ -36,16 +39,24 @@ export async function waitForDependencies(
           `service ${step.name} waits for ${service}: ${progress.failed}`,
         );
       }
+      const notes = await volumeNotesOf(session, id);
+      if (notes.some((note) => underWay.test(note))) deadlineMs = session.now() + timeoutMs;
       if (session.now() > deadlineMs) {
         throw new Error(
           `service ${step.name} waited ${timeoutMs / 1000} s for ${service} (${condition}); see \`skep service ps ${service}\`, and deploy again`,
         );
       }
-      if (!printed) session.print(`Waiting for service ${service} (${condition})`);
-      printed = true;
+      shown.show([`Waiting for service ${service} (${condition})`, ...notes]);
       if (!(await pause(session.interrupted, pollMs))) return;
     }
   }
+}
+
+async function volumeNotesOf(session: Session, id: string): Promise<string[]> {
+  const filters = filterQuery([], { service: [id], "desired-state": ["running", "ready"] });
+  const tasks = await session.client.get<TaskJson[]>("/tasks", { filters });
+  const errors = new Set(tasks.map(({ Status }) => Status.Err ?? ""));
+  return [...errors].filter((text) => text.startsWith("volume "));
 }
 
 /** Asks the daemon whether a service fulfils a condition. */
