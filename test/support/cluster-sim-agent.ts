@@ -1,16 +1,21 @@
+import { isDeepStrictEqual } from "node:util";
 import { type Clock, sleep } from "../../src/base/clock.ts";
 import type { Random } from "../../src/base/random.ts";
 import { randomInteger } from "../../src/base/random.ts";
 import type { AssignmentsMessageInput } from "../../src/gen/skep/AssignmentsMessage.ts";
+import type { NodeDescription } from "../../src/gen/skep/NodeDescription.ts";
 import type { SessionMessageInput } from "../../src/gen/skep/SessionMessage.ts";
 import type { Task } from "../../src/gen/skep/Task.ts";
 import type { TaskState } from "../../src/gen/skep/TaskState.ts";
 import type { TaskStatus } from "../../src/gen/skep/TaskStatus.ts";
+import type { VolumeOrder } from "../../src/gen/skep/VolumeOrder.ts";
 import type { Dispatcher } from "../../src/manager/dispatcher/dispatcher.ts";
+import { featureNames } from "../../src/model/features/features.ts";
 import { isTerminal, taskStateOrder } from "../../src/model/task-state.ts";
 import { toTimestamp } from "../../src/model/time.ts";
 import { aNode } from "./builders.ts";
 import type { SimManager } from "./cluster-sim-manager.ts";
+import type { SimVolumeNode } from "./cluster-sim-volume-node.ts";
 import { HostClock } from "./sim-clock.ts";
 import type { SimNetwork } from "./sim-network.ts";
 import type { SimProcess, Timeline } from "./sim-timeline.ts";
@@ -36,6 +41,8 @@ interface Session {
   readonly id: string;
   readonly dispatcher: Dispatcher;
   readonly over: AbortController;
+  /** The last description that the leader has got. */
+  described: NodeDescription | null;
 }
 
 const callMs = 3_000;
@@ -45,13 +52,17 @@ export class SimAgent {
   readonly name: string;
   readonly clock: HostClock;
   readonly #world: AgentSurroundings;
+  readonly #volumes: SimVolumeNode | undefined;
+  readonly #description: NodeDescription | null;
   readonly #tasks = new Map<string, LocalTask>();
   #process: SimProcess | undefined;
   #session: Session | undefined;
   /** The managers' ends of this worker's streams. */
   readonly #served = new Map<AbortController, SimProcess>();
 
-  constructor(name: string, world: AgentSurroundings) {
+  constructor(name: string, world: AgentSurroundings, volumes?: SimVolumeNode) {
+    this.#volumes = volumes;
+    this.#description = workerNode(name).description;
     this.name = name;
     this.#world = world;
     this.clock = new HostClock(world.timeline);
@@ -74,15 +85,20 @@ export class SimAgent {
     if (this.#process !== undefined) return;
     const process = { name: this.name, isAlive: true, pausedUntilMs: 0 };
     this.#process = process;
-    void this.#run(process, this.clock.of(process));
+    const clock = this.clock.of(process);
+    this.#volumes?.daemonStarted(clock);
+    for (const local of this.#tasks.values()) this.#tend(local, clock);
+    void this.#run(process, clock);
   }
 
-  /** Crashes the host and all its tasks. */
-  crash(): void {
+  /** Kills the daemon. With `power`, the host crashes with all its tasks. */
+  crash(power = true): void {
     if (this.#process === undefined) return;
     this.#process.isAlive = false;
     this.#process = undefined;
     this.#session = undefined;
+    this.#volumes?.daemonEnded(power);
+    if (!power) return;
     for (const local of this.#tasks.values()) {
       local.isTold = false;
       if (!isTerminal(local.state)) this.#to(local, "FAILED", "the host went down");
@@ -165,7 +181,7 @@ export class SimAgent {
       return found;
     });
     const over = new AbortController();
-    const description = workerNode(this.name).description;
+    const description = this.#describeNode();
     const id = await new Promise<string>((resolve, reject) => {
       this.#stream<SessionMessageInput>(
         process,
@@ -180,7 +196,13 @@ export class SimAgent {
         reject(new Error("no session")),
       );
     });
-    return { manager, process: target, id, dispatcher, over };
+    return { manager, process: target, id, dispatcher, over, described: description };
+  }
+
+  #describeNode(): NodeDescription | null {
+    const volumes = this.#volumes?.inventory();
+    const description = this.#description;
+    return description && volumes ? { ...description, volumes } : description;
   }
 
   /** Simulates a server stream: messages arrive in order until either side or the link fails. */
@@ -234,20 +256,24 @@ export class SimAgent {
 
   #take(message: AssignmentsMessageInput, session: Session, clock: Clock): void {
     const kept = new Set<string>();
+    const orders = new Map<string, VolumeOrder | undefined>();
     for (const { action, assignment } of message.changes ?? []) {
+      const order = assignment?.volume as VolumeOrder | null | undefined;
+      if (order) orders.set(order.id, action === "ASSIGNMENT_REMOVE" ? undefined : order);
       const task = assignment?.task;
       if (task === undefined || task === null) continue;
       const id = task.id ?? "";
       if (action === "ASSIGNMENT_REMOVE") {
-        this.#tasks.delete(id);
+        this.#withdraw(id);
         continue;
       }
       kept.add(id);
       this.#assign(task as Task, clock);
     }
     if (message.type === "COMPLETE_SET") {
-      for (const id of this.#tasks.keys()) if (!kept.has(id)) this.#tasks.delete(id);
+      for (const id of this.#tasks.keys()) if (!kept.has(id)) this.#withdraw(id);
     }
+    this.#volumes?.takeOrders(message.type === "COMPLETE_SET", orders);
     const process = this.#process;
     if (process === undefined) return;
     this.#world.network.carry(process.name, session.process, "acknowledge", () => {
@@ -259,10 +285,17 @@ export class SimAgent {
     });
   }
 
+  #withdraw(taskId: string): void {
+    this.#tasks.delete(taskId);
+    this.#volumes?.stop(taskId);
+  }
+
   #assign(task: Task, clock: Clock): void {
     const known = this.#tasks.get(task.id);
     if (known !== undefined) {
-      known.task = task;
+      // As on a real node, a stop that a new leader holds back again goes on.
+      const isLower = taskStateOrder(task.desiredState) < taskStateOrder(known.task.desiredState);
+      known.task = isLower ? { ...task, desiredState: known.task.desiredState } : task;
       this.#tend(known, clock);
       return;
     }
@@ -282,6 +315,7 @@ export class SimAgent {
     const { desiredState, spec } = local.task;
     const image = spec?.container?.image ?? "";
     if (taskStateOrder(desiredState) > taskStateOrder("COMPLETE")) {
+      this.#volumes?.stop(local.task.id);
       this.#later(local, clock, 300, "SHUTDOWN");
     } else if (local.state === "ASSIGNED") {
       this.#later(local, clock, 200, image.startsWith("refused") ? "REJECTED" : "READY");
@@ -299,18 +333,45 @@ export class SimAgent {
     clock.setTimer(randomInteger(this.#world.random, 10, maxMs), () => {
       const isStill = this.#tasks.get(local.task.id) === local && local.state === from;
       if (!isStill || local.task.desiredState !== desiredState) return;
-      this.#to(local, to, to === "FAILED" || to === "REJECTED" ? `exit of ${this.name}` : "");
+      const outcome = this.#withVolumes(local.task, to);
+      const hasFailed = to === "FAILED" || to === "REJECTED";
+      if (outcome === "done") this.#to(local, to, hasFailed ? `exit of ${this.name}` : "");
+      if (outcome === "refuse") this.#to(local, "REJECTED", "its volume is not here");
       this.#tend(local, clock);
     });
+  }
+
+  #withVolumes(task: Task, to: TaskState): "done" | "wait" | "refuse" {
+    if (this.#volumes === undefined) return "done";
+    if (to === "READY" || to === "RUNNING") return this.#volumes.advance(task, to);
+    return to === "SHUTDOWN" && this.#volumes.containers.has(task.id) ? "wait" : "done";
   }
 
   #to(local: LocalTask, state: TaskState, message: string): void {
     local.state = state;
     local.message = message;
     local.isTold = false;
+    if (isTerminal(state)) this.#volumes?.containers.delete(local.task.id);
   }
 
   async #report(process: SimProcess, session: Session, clock: Clock): Promise<void> {
+    // States and descriptions go separate ways, so either may be the first.
+    const describesFirst = this.#volumes !== undefined && this.#world.random.float() < 0.5;
+    if (describesFirst) await this.#reportDescription(process, session);
+    await this.#reportStates(process, session, clock);
+    if (this.#volumes !== undefined) await this.#reportDescription(process, session);
+  }
+
+  async #reportDescription(process: SimProcess, session: Session): Promise<void> {
+    const description = this.#describeNode();
+    if (isDeepStrictEqual(description, session.described)) return;
+    await this.#world.network.call(process, session.process, callMs, () =>
+      session.dispatcher.updateDescription(this.name, session.id, description),
+    );
+    session.described = description;
+  }
+
+  async #reportStates(process: SimProcess, session: Session, clock: Clock): Promise<void> {
     const news = [...this.#tasks.values()].filter(
       ({ isTold, state }) => !isTold && state !== "ASSIGNED",
     );
@@ -339,6 +400,7 @@ export function workerNode(id: string): ReturnType<typeof aNode> {
       resources: { nanoCpus: 8e9, memoryBytes: 16 * 2 ** 30 },
       engine: { engineVersion: "test" },
       dataPathAddress: "10.77.0.1",
+      features: [...featureNames],
     },
     status: { state: "UNKNOWN" },
   });

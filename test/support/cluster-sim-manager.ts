@@ -7,6 +7,7 @@ import { createControl } from "../../src/manager/control/local-control.ts";
 import type { ControlMethods } from "../../src/manager/control/methods.ts";
 import { Leadership } from "../../src/manager/leadership.ts";
 import { removedRaftIds } from "../../src/manager/membership/removed-members.ts";
+import { featureNames } from "../../src/model/features/features.ts";
 import { RaftNode } from "../../src/raft/node/raft-node.ts";
 import type { RaftNodeOptions } from "../../src/raft/node/raft-node-options.ts";
 import type { StateMachine } from "../../src/raft/node/state-machine.ts";
@@ -28,7 +29,9 @@ export type Mistake =
   /** A member's state machine sometimes skips an entry. */
   | "skipped entry"
   /** A leader uses its own wall clock instead of the cluster's. */
-  | "own time";
+  | "own time"
+  /** The last pass of a move begins while a task still writes to the source. */
+  | "early last pass";
 
 export interface ManagerSurroundings {
   readonly timeline: Timeline;
@@ -281,7 +284,7 @@ export function managerNode(id: string): ReturnType<typeof aNode> {
     id,
     spec: { annotations: {}, desiredRole: "MANAGER", availability: "DRAIN" },
     role: "MANAGER",
-    description: { hostname: id },
+    description: { hostname: id, features: [...featureNames] },
     status: { state: "UNKNOWN" },
   });
 }

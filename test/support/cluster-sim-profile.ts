@@ -35,3 +35,16 @@ export function profileOf(random: Random, heaviest: boolean): SimProfile {
     wallSkewMs: random.float() < 0.5 ? 600_000 : 0,
   };
 }
+
+/** Seeds with the focus on volumes have three workers, and few random faults, because more are aimed at the moves. */
+export function volumesProfileOf(random: Random): SimProfile {
+  return {
+    ...profileOf(random, false),
+    managers: random.float() < 0.5 ? 1 : 3,
+    workers: 3,
+    clients: 1,
+    faultEveryMs: 8_000 + 20_000 * random.float(),
+    serviceShare: 0,
+    clientPauseMs: 10_000,
+  };
+}

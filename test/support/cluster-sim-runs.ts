@@ -7,6 +7,7 @@ export interface WorkerTask {
   readonly steps: number;
   readonly hours?: number | undefined;
   readonly heaviest: boolean;
+  readonly volumes?: boolean | undefined;
 }
 
 export type WorkerAnswer =
@@ -57,7 +58,7 @@ const failuresMax = 3;
 
 /** Runs the seeds on all cores, each in its own thread. */
 export async function runSeeds(options: RunsOptions): Promise<RunsResult> {
-  const { from, seeds, steps, hours, heaviest, jobs, onSeed, onProgress } = options;
+  const { from, seeds, steps, hours, heaviest, volumes, jobs, onSeed, onProgress } = options;
   const failures: string[] = [];
   const counts = new Map<string, number>();
   const total = { steps: 0, simulatedMs: 0, operations: 0 };
@@ -84,15 +85,19 @@ export async function runSeeds(options: RunsOptions): Promise<RunsResult> {
   };
   const threads = Math.min(jobs ?? availableParallelism(), seeds);
   await Promise.all(
-    Array.from({ length: threads }, () => runThread({ steps, hours, heaviest }, nextSeed, take)),
+    Array.from({ length: threads }, () =>
+      runThread({ steps, hours, heaviest, volumes }, nextSeed, take),
+    ),
   );
   return { failures, ...total, counts };
 }
 
 /** Returns the command that repeats a failed seed. */
-export function replayCommand(seed: number, { steps, hours, heaviest }: WorkerTask): string {
+export function replayCommand(seed: number, task: WorkerTask): string {
+  const { steps, hours, heaviest, volumes } = task;
+  const kind = `${heaviest ? " --heaviest" : ""}${volumes ? " --volumes" : ""}`;
   const length = hours === undefined ? `--steps ${steps}` : `--hours ${hours}`;
-  return `npm run test:sim -- --from ${seed} --seeds 1 ${length}${heaviest ? " --heaviest" : ""}`;
+  return `npm run test:sim -- --from ${seed} --seeds 1 ${length}${kind}`;
 }
 
 function runThread(

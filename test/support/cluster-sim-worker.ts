@@ -10,7 +10,7 @@ import type { WorkerAnswer, WorkerTask } from "./cluster-sim-runs.ts";
 Error.stackTraceLimit = 0;
 
 const port = must(parentPort ?? undefined, "a parent");
-const { steps, hours, heaviest } = workerData as WorkerTask;
+const { steps, hours, heaviest, volumes } = workerData as WorkerTask;
 
 port.on("message", (seed: number | undefined) => {
   if (seed === undefined) port.close();
@@ -25,6 +25,7 @@ async function run(seed: number): Promise<void> {
       seed,
       steps,
       heaviest,
+      volumes,
       ...(hours === undefined ? {} : { hours, onRound }),
     });
     answer = { seed, result: { ...result, counts: [...counts] } };

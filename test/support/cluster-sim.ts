@@ -8,7 +8,9 @@ import { ClusterFaults } from "./cluster-sim-faults.ts";
 import { type Mistake, SimManager } from "./cluster-sim-manager.ts";
 import { SimMembers } from "./cluster-sim-members.ts";
 import { ClusterOracle, fingerprint } from "./cluster-sim-oracle.ts";
-import { profileOf, type SimProfile } from "./cluster-sim-profile.ts";
+import { profileOf, type SimProfile, volumesProfileOf } from "./cluster-sim-profile.ts";
+import type { VolumeClient } from "./cluster-sim-volume-client.ts";
+import { SimVolumes } from "./cluster-sim-volumes.ts";
 import { checkLinearizable } from "./linearizability.ts";
 import { RegisterRecorder, registerModel } from "./linearizability-register.ts";
 import { seededRandom } from "./seeded-random.ts";
@@ -24,6 +26,8 @@ export interface SimOptions {
   readonly hours?: number;
   /** Uses five managers and the highest rate of faults. */
   readonly heaviest?: boolean;
+  /** Runs services with volumes, and aims faults at their moves. */
+  readonly volumes?: boolean | undefined;
   readonly mistake?: Mistake;
   readonly onEvent?: Timeline["onEvent"];
   /** Is called at the end of each round with the totals so far. */
@@ -82,6 +86,7 @@ class ClusterSim {
   readonly #members: SimMembers;
   readonly #agents: SimAgent[] = [];
   readonly #faults: ClusterFaults;
+  readonly #volumes: SimVolumes | undefined;
   readonly #clientClock: HostClock;
   readonly #violations: string[] = [];
   /** The values of the registers at the end of the last round. */
@@ -95,7 +100,9 @@ class ClusterSim {
     this.#options = options;
     timeline.onEvent = options.onEvent;
     this.#random = random;
-    this.#profile = profileOf(random, options.heaviest ?? false);
+    this.#profile = options.volumes
+      ? volumesProfileOf(random)
+      : profileOf(random, options.heaviest ?? false);
     this.#clientClock = new HostClock(timeline);
     this.#network = new SimNetwork(timeline, random, this.#count);
     this.#oracle = new ClusterOracle(this.#count, this.#report);
@@ -121,6 +128,14 @@ class ClusterSim {
       count: this.#count,
       addManager: () => void members.add(),
       demoteManager: () => members.demote(),
+    });
+    if (options.volumes !== true) return;
+    this.#volumes = new SimVolumes({
+      ...this.#surroundings(),
+      agents: this.#agents,
+      mistake: options.mistake,
+      leader: () => members.leader(),
+      startAgain: (manager) => this.#faults.startAgain(manager),
     });
   }
 
@@ -151,12 +166,18 @@ class ClusterSim {
     const recorder = new RegisterRecorder(() => this.#moments++);
     for (const [key, value] of this.#held) if (value !== null) recorder.holds(key, value);
     const clients = this.#makeClients(recorder);
-    const running = Promise.all(clients.map((client) => client.run()));
+    const operator = this.#volumes?.newClient();
+    const running = Promise.all([
+      ...clients.map((client) => client.run()),
+      operator?.run(this.#clientClock.of(operator.process)),
+    ]);
     this.#faults.start();
     while (!isOver()) await this.#step();
     this.#faults.heal();
     for (const client of clients) client.isStopping = true;
+    if (operator !== undefined) operator.isStopping = true;
     await this.#comeToRest(clients[0], running);
+    if (operator !== undefined) await this.#runWithAllVolumes(operator);
     const history = recorder.history();
     this.operations += history.length;
     const verdict = checkLinearizable(registerModel, history);
@@ -171,6 +192,20 @@ class ClusterSim {
     if (this.#options.hours !== undefined) await this.#refill();
   }
 
+  /** Checks that every service runs again once no drain or constraint is in its way. */
+  async #runWithAllVolumes(operator: VolumeClient): Promise<void> {
+    await this.#mustAnswer("deployment", () => operator.allowAll());
+    const why = (): string | undefined => {
+      const view = this.#members.leader()?.store?.view();
+      return this.#whyUnsettled() ?? (view && this.#volumes?.whyNotRunning(view));
+    };
+    await this.#until(
+      () => why() === undefined,
+      healedMaxMs,
+      () => why() ?? "it did at last",
+    );
+  }
+
   /** Replaces the managers that were removed in the last round. */
   async #refill(): Promise<void> {
     const size = (): number => this.#members.leader()?.raft?.status().members.length ?? 0;
@@ -182,6 +217,7 @@ class ClusterSim {
   async #step(): Promise<void> {
     this.timeline.step();
     await new Promise<void>((resolve) => void setImmediate(resolve));
+    this.#volumes?.check();
     const [violation] = this.#violations;
     if (violation !== undefined) throw new Error(violation);
   }
@@ -203,7 +239,7 @@ class ClusterSim {
     for (let at = 1; at <= workers; at += 1) {
       const name = `w${at}`;
       await this.#settled(first.store?.update((tx) => tx.create("node", workerNode(name))));
-      const agent = new SimAgent(name, this.#surroundings());
+      const agent = new SimAgent(name, this.#surroundings(), this.#volumes?.addNode(name));
       this.#agents.push(agent);
       agent.start();
     }
@@ -277,7 +313,9 @@ class ClusterSim {
       }
       if (fingerprint(other.store.view()) !== ours) return `the state of ${raftId} differs`;
     }
-    const why = whyNotConverged(store.view(), this.#agents.length);
+    const why =
+      whyNotConverged(store.view(), this.#agents.length) ??
+      this.#volumes?.oracle.whyUnfinished(store.view());
     return why && `${why}\n${this.#agents.map((agent) => agent.describe()).join("\n")}`;
   }
 

@@ -1,0 +1,147 @@
+import { type Clock, sleep } from "../../src/base/clock.ts";
+import { isClusterError } from "../../src/base/errors.ts";
+import { type Random, randomInteger } from "../../src/base/random.ts";
+import type { MountInput } from "../../src/gen/skep/Mount.ts";
+import type { ServiceSpec } from "../../src/gen/skep/ServiceSpec.ts";
+import type { ControlMethods } from "../../src/manager/control/methods.ts";
+import { toDuration } from "../../src/model/time.ts";
+import { aServiceSpec, aTaskSpec } from "./builders.ts";
+import type { SimManager } from "./cluster-sim-manager.ts";
+import { startFirstImage } from "./cluster-sim-volume-oracle.ts";
+import type { SimNetwork } from "./sim-network.ts";
+import type { SimProcess } from "./sim-timeline.ts";
+
+export interface VolumeClientSurroundings {
+  readonly network: SimNetwork;
+  readonly random: Random;
+  readonly workers: readonly string[];
+  leader(): SimManager | undefined;
+  count(event: string): void;
+  report(violation: string): void;
+}
+
+type Request = (control: ControlMethods) => Promise<unknown>;
+
+const mount = (source: string, readOnly = false): MountInput => {
+  return { type: "VOLUME", source, target: `/${source.slice(0, 4)}`, readOnly };
+};
+
+/** A database, a second user of its volume, a task with two volumes, and replicas with a volume each. */
+const services = {
+  db: { replicas: 1, mounts: [mount("data")] },
+  reader: { replicas: 1, mounts: [mount("data", true)] },
+  pair: { replicas: 1, mounts: [mount("left"), mount("right")] },
+  shards: { replicas: 2, mounts: [mount("part-{{.Task.Slot}}")] },
+};
+type ServiceName = keyof typeof services;
+const serviceNames: readonly ServiceName[] = ["db", "reader", "pair", "shards"];
+const volumeNames = ["data", "left", "right", "part-1", "part-2"];
+
+/** A user who deploys services with volumes, moves them and drains nodes, but never asks to give up data. */
+export class VolumeClient {
+  readonly process: SimProcess = { name: "operator", isAlive: true, pausedUntilMs: 0 };
+  isStopping = false;
+  readonly #world: VolumeClientSurroundings;
+  #deploys = 0;
+
+  constructor(world: VolumeClientSurroundings) {
+    this.#world = world;
+  }
+
+  async run(clock: Clock): Promise<void> {
+    for (const name of serviceNames) await this.#ask("deploy", this.#deploy(name, false));
+    while (!this.isStopping) {
+      await sleep(clock, randomInteger(this.#world.random, 0, 5_000));
+      await this.#ask(...this.#nextRequest());
+    }
+  }
+
+  /** Makes all nodes active, and deploys all services without constraints. Resolves with whether all was accepted. */
+  async allowAll(): Promise<boolean> {
+    const requests = [
+      ...this.#world.workers.map((node) => setAvailability(node, "ACTIVE")),
+      ...serviceNames.map((name) => this.#deploy(name, false)),
+    ];
+    for (const request of requests) if (!(await this.#ask("last request", request))) return false;
+    return true;
+  }
+
+  #nextRequest(): [string, Request] {
+    const [service, ref] = [this.#pick(serviceNames), this.#pick(volumeNames)];
+    const node = this.#pick(this.#world.workers);
+    const dice = this.#world.random.float();
+    if (dice < 0.3) return ["move", (control) => control.moveVolume({ ref, node })];
+    if (dice < 0.4) return ["drain", setAvailability(node, "DRAIN")];
+    if (dice < 0.6) return ["end of a drain", setAvailability(node, "ACTIVE")];
+    if (dice < 0.65) return ["removal", (control) => control.removeService({ ref: service })];
+    if (dice < 0.7) return ["prune", (c) => c.pruneVolumes({ all: false, dryRun: false })];
+    return ["deploy", this.#deploy(service, true)];
+  }
+
+  #deploy(name: ServiceName, varies: boolean): Request {
+    const spec = this.#specOf(name, varies);
+    return async (control) => {
+      const found = await control.getService({ ref: name }).catch((error: unknown) => {
+        if (!isClusterError(error, "NOT_FOUND")) throw error;
+      });
+      if (!found?.service) return await control.createService({ spec });
+      const { id: serviceId, meta } = found.service;
+      const rest = { version: meta?.version ?? null, registryAuthFrom: "spec", rollback: false };
+      return await control.updateService({ serviceId, spec, ...rest });
+    };
+  }
+
+  #specOf(name: ServiceName, varies: boolean): ServiceSpec {
+    const { random, workers } = this.#world;
+    const chance = (share: number): boolean => varies && random.float() < share;
+    const { replicas, mounts } = services[name];
+    const isStartFirst = name === "pair" && chance(0.3);
+    // Constraints that part two users of a volume would give one of them its own, so `data` has none.
+    const isConstrained = (name === "pair" || name === "shards") && chance(0.3);
+    this.#deploys += 1;
+    return aServiceSpec({
+      annotations: { name },
+      task: aTaskSpec({
+        container: { image: `${isStartFirst ? startFirstImage : "ok"}:${this.#deploys}`, mounts },
+        placement: { constraints: isConstrained ? [`node.hostname!=${this.#pick(workers)}`] : [] },
+      }),
+      replicated: { replicas: chance(0.15) ? 0 : replicas },
+      update: {
+        parallelism: 1,
+        order: isStartFirst ? "START_FIRST" : "STOP_FIRST",
+        failureAction: "CONTINUE_UPDATE",
+        monitor: toDuration(1_000),
+      },
+      // With a port, the dispatcher delays each stop until the load balancers know of it.
+      endpoint: { ports: name === "db" ? [{ targetPort: 5432 }] : [] },
+    });
+  }
+
+  async #ask(what: string, request: Request): Promise<boolean> {
+    const { network, leader, count, report } = this.#world;
+    const { process, control } = leader() ?? {};
+    if (process === undefined || control === undefined) return false;
+    try {
+      await network.call(this.process, process, 8_000, () => request(control));
+      count(`${what} accepted`);
+      return true;
+    } catch (error) {
+      if (!isClusterError(error) || isClusterError(error, "INTERNAL", "INVALID_ARGUMENT")) {
+        report(`${what}: ${String(error)}`);
+      }
+      return false;
+    }
+  }
+
+  #pick<T>(items: readonly T[]): T {
+    return items[Math.floor(this.#world.random.float() * items.length)] as T;
+  }
+}
+
+function setAvailability(ref: string, availability: "ACTIVE" | "DRAIN"): Request {
+  return async (control) => {
+    const { node } = await control.getNode({ ref });
+    const spec = node?.spec ? { ...node.spec, availability } : null;
+    return await control.updateNode({ nodeId: ref, version: node?.meta?.version ?? null, spec });
+  };
+}

@@ -1,0 +1,134 @@
+import type { Random } from "../../src/base/random.ts";
+import { observedState, shouldRun } from "../../src/manager/orchestrator/task-facts.ts";
+import type { StoreView } from "../../src/store/store-view.ts";
+import type { SimAgent } from "./cluster-sim-agent.ts";
+import type { Mistake, SimManager } from "./cluster-sim-manager.ts";
+import { VolumeClient } from "./cluster-sim-volume-client.ts";
+import { SimVolumeNode } from "./cluster-sim-volume-node.ts";
+import { VolumeOracle } from "./cluster-sim-volume-oracle.ts";
+import type { SimNetwork } from "./sim-network.ts";
+import type { Timeline } from "./sim-timeline.ts";
+
+export interface VolumesSurroundings {
+  readonly timeline: Timeline;
+  readonly network: SimNetwork;
+  readonly random: Random;
+  readonly managers: ReadonlyMap<number, SimManager>;
+  readonly agents: readonly SimAgent[];
+  readonly mistake: Mistake | undefined;
+  leader(): SimManager | undefined;
+  startAgain(manager: SimManager): void;
+  count(event: string): void;
+  report(violation: string): void;
+}
+
+/** The faults that are aimed at the steps of moves. */
+export const aimedFaults = [
+  "source killed",
+  "source lost power",
+  "source cut off",
+  "target killed",
+  "target lost power",
+  "target cut off",
+  "target full",
+  "link cut",
+  "leader killed",
+] as const;
+
+/** The share of steps after which one of them follows. */
+const faultShare = 0.12;
+
+/** The volumes of a simulated cluster: the workers' disks, their user, the faults aimed at moves, and the checks. */
+export class SimVolumes {
+  readonly oracle: VolumeOracle;
+  readonly #world: VolumesSurroundings;
+  readonly #nodes = new Map<string, SimVolumeNode>();
+  #client: VolumeClient | undefined;
+
+  constructor(world: VolumesSurroundings) {
+    this.#world = world;
+    this.oracle = new VolumeOracle(world.report);
+  }
+
+  addNode(name: string): SimVolumeNode {
+    const more = { oracle: this.oracle, nodes: this.#nodes, reached: this.#reached };
+    const node = new SimVolumeNode(name, { ...this.#world, ...more });
+    this.#nodes.set(name, node);
+    return node;
+  }
+
+  /** Returns the user of a round. Faults are aimed at moves until it stops. */
+  newClient(): VolumeClient {
+    this.#client = new VolumeClient({ ...this.#world, workers: [...this.#nodes.keys()] });
+    return this.#client;
+  }
+
+  /** Is called after every step. */
+  check(): void {
+    const managers = [...this.#world.managers.values()];
+    this.oracle.check(managers.flatMap(({ store }) => store?.view() ?? []));
+  }
+
+  /** Describes a task that does not run although nothing is in its way; undefined if all run. */
+  whyNotRunning(view: StoreView): string | undefined {
+    const tasks = [...view.all("task")].filter(shouldRun);
+    const task = tasks.find((one) => observedState(one) !== "RUNNING");
+    const name = task?.serviceAnnotations?.name;
+    return task && `a task of ${name} is ${observedState(task)}: ${task.status?.err}`;
+  }
+
+  readonly #reached = (step: string, source: string, target: string): void => {
+    const { timeline, random, count } = this.#world;
+    count(`volume step: ${step}`);
+    if (this.#client?.isStopping !== false || random.float() >= faultShare) return;
+    const fault = aimedFaults[Math.floor(random.float() * aimedFaults.length)] ?? "link cut";
+    // The fault comes before the step is reported, or just after that.
+    timeline.plan(random.float() < 0.5 ? 0 : 400 * random.float(), undefined, fault, () => {
+      const mend = this.#inject(fault, source, target);
+      if (mend === undefined) return;
+      count(`${fault} at: ${step}`);
+      // A node counts as down after about 15 s.
+      timeline.plan(
+        (random.float() < 0.3 ? 30_000 : 4_000) * random.float(),
+        undefined,
+        "mend",
+        mend,
+      );
+    });
+  };
+
+  /** Returns what ends the fault; undefined if its victim is not there. */
+  #inject(
+    fault: (typeof aimedFaults)[number],
+    source: string,
+    target: string,
+  ): (() => void) | undefined {
+    const { network, agents, managers, leader, startAgain } = this.#world;
+    if (fault === "leader killed") {
+      const manager = leader();
+      manager?.crash(false);
+      return manager && (() => startAgain(manager));
+    }
+    const agent = agents.find(
+      ({ name }) => name === (fault.startsWith("source") ? source : target),
+    );
+    const node = this.#nodes.get(agent?.name ?? "");
+    if (agent === undefined || node === undefined) return undefined;
+    if (fault === "target full") {
+      node.isFull = true;
+      return () => {
+        node.isFull = false;
+      };
+    }
+    if (fault.endsWith("killed") || fault.endsWith("power")) {
+      agent.crash(fault.endsWith("power"));
+      return () => agent.start();
+    }
+    const all = [...managers.values(), ...agents].map(({ name }) => name);
+    for (const other of fault === "link cut" ? [source] : all) {
+      network.cut(agent.name, other);
+      network.cut(other, agent.name);
+    }
+    return () => network.mend();
+  }
+}
