@@ -1,6 +1,5 @@
-import { nodesOf, type TestCluster } from "../support/test-cluster.ts";
+import type { TestCluster } from "../support/test-cluster.ts";
 import type { TestDaemon } from "../support/test-daemon.ts";
-import { until } from "../support/until.ts";
 
 /** The node's host name, as commands take it. */
 export function hostnameOf({ host }: TestDaemon): string {
@@ -33,18 +32,4 @@ export async function switchOn(node: TestDaemon): Promise<void> {
 /** Cuts a node off from the others until `node.host.heal()`. The customers still reach both sides. */
 export async function cutOff(cluster: TestCluster, node: TestDaemon): Promise<void> {
   await node.host.partition(othersThan(cluster, node).map(({ host }) => host));
-}
-
-/** Waits until the manager `by` shows the node in this state. */
-export async function seenAs(
-  state: "ready" | "down",
-  node: TestDaemon,
-  by: TestDaemon,
-): Promise<void> {
-  const name = hostnameOf(node);
-  const check = async () =>
-    (await nodesOf(by).catch(() => [])).some(
-      ({ Description, Status }) => Description?.Hostname === name && Status.State === state,
-    );
-  await until(`node ${name} ${state}`, 120_000, check, 200);
 }
