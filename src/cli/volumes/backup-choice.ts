@@ -18,5 +18,5 @@ function timeMsOf(text: string): number {
   const [, date, minute, second, zone = ""] = timeForm.exec(text) ?? [];
   // JavaScript would take February 30 for a day in March.
   if (date === undefined || new Date(date).toJSON()?.slice(0, 10) !== date) return Number.NaN;
-  return Date.parse(`${date}T${minute ?? "23:59"}${second ?? ":59"}${zone}`);
+  return Date.parse(`${date}T${minute ?? "23:59:59"}${second ?? ""}${zone}`);
 }

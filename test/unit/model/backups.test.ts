@@ -1,0 +1,135 @@
+import assert from "node:assert/strict";
+import { must } from "../../../src/base/assert.ts";
+import type { Snapshot } from "../../../src/base/restic/output.ts";
+import { parseBackupChoice } from "../../../src/cli/volumes/backup-choice.ts";
+import { backupLabelProblem, nextBackupMs } from "../../../src/model/backups/backup-labels.ts";
+import {
+  backupsAmong,
+  chooseBackup,
+  dataTags,
+  forgettable,
+  receiptTags,
+} from "../../../src/model/backups/backup-series.ts";
+import { expired, parseRetention } from "../../../src/model/backups/retention.ts";
+
+const hosts = { host: "us", earlierHosts: ["parent"] };
+const rules = (text: string) => must(parseRetention(text), text);
+
+function backup(id: string, timeMs: number, host = "us"): [data: Snapshot, receipt: Snapshot] {
+  const facts = { hostname: "n1", sizeBytes: 2, diskBytes: 1 };
+  return [
+    { id, timeMs, host, paths: [], tags: dataTags("data", id) },
+    { id: `${id}-receipt`, timeMs, host, paths: [], tags: receiptTags("data", id, facts) },
+  ];
+}
+
+describe("the labels of backups", () => {
+  const cases: [label: string, good: string[], bad: string[]][] = [
+    [
+      "skep.backup",
+      ["@daily", "30 3 * * *", "off"],
+      ["", "true", "0 0 30 2 *", "2030-01-01 10:00"],
+    ],
+    ["skep.backup.timezone", ["Europe/Berlin"], ["", "Mars/Olympus"]],
+    [
+      "skep.backup.keep",
+      ["all", "7", "last=1, daily=7"],
+      ["", "0", "daily=0", "7d", "1 2", "constructor=1"],
+    ],
+    ["skep.backup.max-pause", ["3s", "1h"], ["", "0", "5", "2h"]],
+    ["skep.backups", [], ["@daily"]],
+  ];
+  for (const [label, good, bad] of cases) {
+    it(`checks ${label}`, () => {
+      const accepted = [...good, ...bad].filter((value) => !backupLabelProblem({ [label]: value }));
+      assert.deepEqual(accepted, good);
+    });
+  }
+
+  it("refuses a schedule for a cache", () => {
+    assert.match(backupLabelProblem({ "skep.backup": "@daily", "skep.volume": "cache" }), /cache/);
+  });
+
+  it("reads a schedule in its zone", () => {
+    const labels = { "skep.backup": "30 3 * * *", "skep.backup.timezone": "Europe/Berlin" };
+    assert.equal(nextBackupMs(labels, Date.parse("2026-07-01")), Date.parse("2026-07-01T01:30Z"));
+  });
+});
+
+describe("the retention of backups", () => {
+  // March 2 is a Monday.
+  const times = ["01-10T12:00", "03-01T12:00", "03-02T10:00", "03-02T12:00", "03-02T12:30"];
+  const cases: [keep: string, kept: number[]][] = [
+    ["all", [0, 1, 2, 3, 4]],
+    ["1", [4]],
+    ["hourly=2", [2, 4]],
+    ["daily=3", [0, 1, 4]],
+    ["weekly=2", [1, 4]],
+    ["last=2 monthly=9", [0, 3, 4]],
+    ["yearly=5", [4]],
+  ];
+  for (const [keep, kept] of cases) {
+    it(`keeps ${keep}`, () => {
+      const all = times.map((time, at) => ({ at, timeMs: Date.parse(`2026-${time}Z`) }));
+      const gone = expired(all, rules(keep));
+      assert.deepEqual(
+        all.flatMap((one) => (gone.includes(one) ? [] : one.at)),
+        kept,
+      );
+    });
+  }
+
+  const series: [name: string, others: Snapshot[], want: string[]][] = [
+    ["removes an old backup, its receipt first", backup("a", 1), ["a-receipt", "a"]],
+    ["removes the half of an interrupted one", [backup("a", 1)[0]], ["a"]],
+    ["leaves those of other swarms", [...backup("a", 1, "parent"), ...backup("b", 2, "other")], []],
+    ["is not misled by one from the future", backup("a", 99), []],
+    ["keeps the new one beside one of the same second", backup("a", 5), []],
+  ];
+  for (const [name, others, want] of series) {
+    it(name, () => {
+      assert.deepEqual(
+        forgettable([...others, ...backup("new", 5)], hosts, "new", rules("1")),
+        want,
+      );
+    });
+  }
+
+  it("removes nothing unless the new backup is complete", () => {
+    const snapshots = [...backup("a", 1), ...backup("b", 2), backup("new", 5)[0]];
+    assert.deepEqual(forgettable(snapshots, hosts, "new", rules("1")), []);
+  });
+});
+
+describe("the choice of a backup", () => {
+  const snapshots = [
+    ...[...backup("aa1", 10, "parent"), ...backup("aa2", 20), ...backup("bb", 30, "parent")],
+    ...[...backup("cc", 40, "other"), backup("dd", 50)[0]],
+  ];
+  const cases: [name: string, choice: { id?: string; atMs?: number }, want: RegExp][] = [
+    ["the latest is a complete one of this swarm", {}, /^aa2$/],
+    ["a time takes the last one up to it", { atMs: 19 }, /^aa1$/],
+    ["a time before all names the oldest", { atMs: 9 }, /the oldest is from/],
+    ["an id may name another swarm's", { id: "cc" }, /^cc$/],
+    ["an id must be unique", { id: "aa" }, /more digits/],
+    ["a snapshot without a receipt is none", { id: "dd" }, /has no backup dd/],
+  ];
+  for (const [name, choice, want] of cases) {
+    it(name, async () => {
+      const choose = async () => chooseBackup("data", backupsAmong(snapshots, hosts), choice).id;
+      assert.match(await choose().catch(String), want);
+    });
+  }
+
+  it("reads --at", () => {
+    const nowMs = Date.parse("2026-03-01T12:00Z");
+    const read = (text: string) => parseBackupChoice(text, nowMs);
+    assert.equal(read("3fa9c2d4"), "3fa9c2d4");
+    assert.equal(read("2h"), "2026-03-01T10:00:00.000Z");
+    assert.equal(read("2026-02-01 14:30+01:00"), "2026-02-01T13:30:00.000Z");
+    assert.equal(read("2026-02-01"), new Date(2026, 1, 1, 23, 59, 59).toISOString());
+    for (const text of ["", "yesterday", "2026-02-30", "2026-02-01 25:00", "99999999h"]) {
+      assert.throws(() => read(text), /--at/, text);
+    }
+  });
+});
