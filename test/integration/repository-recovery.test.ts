@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import type { RepositoryJson } from "../../src/rest/wire/swarm-repository.ts";
 import { readmeCommands } from "../support/readme-commands.ts";
+import { startSftp } from "../support/repositories.ts";
 import { scriptImage } from "../support/script-service.ts";
 import { failed, getJson, nodesOf, skep, TestCluster, tasksOf } from "../support/test-cluster.ts";
 import type { TestDaemon } from "../support/test-daemon.ts";
@@ -129,5 +130,24 @@ describe("a new cluster from the repository", function () {
     assert.notEqual(now.Host, old.Host);
     const { stdout } = await restore("backups", "password.txt", "--list");
     assert.ok(stdout.includes(old.Host) && stdout.includes(now.Host), stdout);
+  });
+
+  it("asks which swarm is meant, and goes on with the location and key of the restore", async () => {
+    const server = await startSftp(manager.host);
+    await skep(manager, "swarm", "leave", "--force");
+    cpSync(at("backups"), server.folder, { recursive: true });
+    writeFileSync(at("key"), server.privateKey);
+    const args = [
+      ...["swarm", "restore", `--repository=${server.location}`],
+      ...[`--password-file=${at("password.txt")}`, `--sftp-key-file=${at("key")}`],
+      `--sftp-host-key=${server.hostKeyFile}`,
+    ];
+    assert.match(failed("restore", await manager.skep(...args)), /several swarms .* --snapshot/);
+    const restored = await manager.skep(...args, `--snapshot=${old.LastBackup?.Snapshot}`);
+    assert.deepEqual([restored.exitCode, restored.stderr], [0, ""]);
+    assert.equal(await skep(manager, "service", "ls", "--format={{.Name}}"), "db\n");
+    await skep(manager, "swarm", "repository", "backup");
+    const now = await getJson<RepositoryJson>(manager, "/swarm/repository");
+    assert.deepEqual([now.ID, now.Spec.Location], [old.ID, server.location]);
   });
 });
