@@ -1,3 +1,4 @@
+import { backupRows, restoreRows } from "./backup-rows.ts";
 import { type BadFlagTable, type BadValue, bad } from "./bad-flag-row.ts";
 
 /** A command with its required arguments, and the rows of its flags with a value. */
@@ -184,6 +185,7 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
   "swarm restore": {
     rest: ["/etc/hostname"],
     rows: {
+      ...restoreRows,
       "--key-file": [
         bad("--key-file", "/does/not/exist/k", file),
         bad("--key-file", "/dev/null", "a file with the key of the backup"),
@@ -194,6 +196,7 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
       "--data-path-addr": address,
     },
   },
+  ...backupRows,
   "node ls": { rest: [], rows: list },
   "node inspect": { rest: ["self"], rows: prettyInspect },
   "node ps": { rest: [], rows: list },
