@@ -1,6 +1,6 @@
 # Each target first installs what it needs, so root on a bare Debian 12 with Node 20 is enough. `make build` prepares a
 # host as a node: it installs only the programs that skepd needs.
-.PHONY: node demo console-picture bench-console test bench bench-startup bench-swarm bench-orchestrate bench-scheduler bench-failover bench-raft bench-large-state bench-growth bench-agents bench-metrics bench-autoscale bench-builds bench-images bench-network-change bench-lost-requests bench-network compatibility deps host-deps build package
+.PHONY: node demo console-picture bench-console test bench bench-startup bench-swarm bench-orchestrate bench-scheduler bench-failover bench-raft bench-large-state bench-growth bench-agents bench-metrics bench-autoscale bench-builds bench-images bench-volumes bench-network-change bench-lost-requests bench-network compatibility deps host-deps build package
 .NOTPARALLEL:
 
 # `make demo KEEP=1` leaves the cluster up.
@@ -68,6 +68,11 @@ bench-network-change: deps build
 # Compares running one node's image on five nodes with five pulls from docker-registry.
 bench-images: deps build
 	@node dist/bench/images.js
+
+# Backs up and moves a PostgreSQL of 1 GB under load, and then a million files.
+bench-volumes: deps build
+	@node dist/bench/volumes/database.js
+	@node dist/bench/volumes/files.js
 
 # Twenty Dockerfiles beside dockerd, Compose 2, the buildx plugin, and a context of 10 GB.
 bench-builds: deps build

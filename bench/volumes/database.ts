@@ -1,0 +1,150 @@
+import { chmodSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { loadavg } from "node:os";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { must } from "../../src/base/assert.ts";
+import { runCommand } from "../../src/base/command.ts";
+import { loadShopImages } from "../../test/app/shop-images.ts";
+import { limitRate } from "../../test/support/image-hosts.ts";
+import { nodeIdOf } from "../../test/support/test-cluster.ts";
+import { until } from "../../test/support/until.ts";
+import { type BenchHosts, createVolume, secondsOf, withHosts } from "./hosts.ts";
+
+// Backs up and moves a PostgreSQL under pgbench, and compares the move with a whole copy by plain rsync over the same
+// link. The result is the longest time without a completed transaction. Argument: pgbench's scale; 65 makes 1 GB.
+
+const scale = Number(process.argv[2] ?? 65);
+const megabitsPerSecond = 200;
+const moveSecondsMax = 15;
+const pauseSecondsMax = 3;
+/** pgbench writes its log when it ends, so it runs for so long at a time. */
+const roundSeconds = 3;
+const timeoutMs = 900_000;
+
+// pgbench's own rows are mostly blanks, which a move would compress to nothing.
+const fill = `set -e
+psql -qU shop -c "ALTER SYSTEM SET max_wal_size = '128MB'" -c "SELECT pg_reload_conf()"
+pgbench -U shop -qi -I dt shop
+psql -qU shop -c "INSERT INTO pgbench_branches SELECT n, 0 FROM generate_series(1, ${scale}) n" \\
+  -c "INSERT INTO pgbench_tellers SELECT n, (n - 1) / 10 + 1, 0 FROM generate_series(1, ${scale * 10}) n" \\
+  -c "INSERT INTO pgbench_accounts SELECT n, (n - 1) / 100000 + 1, 0, substr(encode(sha512(int4send(n)), 'base64'), 1, 84)
+      FROM generate_series(1, ${scale * 100_000}) n"
+pgbench -U shop -qi -I vp shop
+psql -qU shop -c CHECKPOINT -c "ALTER SYSTEM RESET max_wal_size" -c "SELECT pg_reload_conf()"`;
+
+const load = `cd /logs; while :; do
+  PGPASSWORD=bench PGCONNECT_TIMEOUT=2 pgbench -h db -U shop -nl -c 2 -R 100 -T ${roundSeconds} shop >/dev/null 2>&1 || sleep 0.1
+done`;
+
+await withHosts(async (hosts) => {
+  const { cluster, target, skep } = hosts;
+  const logs = join(cluster.first.host.stateDir, "logs");
+  const folder = await startDatabase(hosts);
+  const bytes = Number.parseInt((await runCommand("du", ["-sb", folder])).stdout, 10);
+  for (const { host } of cluster.daemons) await limitRate(host, megabitsPerSecond);
+  const peerSeconds = await copyWhole(hosts, folder);
+  await runCommand("sync", [], { timeoutMs });
+  await startLoad(hosts, logs);
+  const backup = await longestGap(logs, () => skep("volume", "backup", "data"));
+  const move = await longestGap(logs, async () => {
+    await skep("volume", "move", "data", await nodeIdOf(target));
+    await cluster.converged("db", 1, { timeoutMs });
+  });
+  const acknowledged = completionsOf(logs).length;
+  const stored = Number(
+    await inDatabase(hosts, "psql -U shop -Atc 'SELECT count(*) FROM pgbench_history'"),
+  );
+  const lines = [
+    `${Math.round(bytes / 1e6)} MB, 100 transactions a second, ${megabitsPerSecond} Mbit/s, load average ${loadavg()[0]?.toFixed(1)}`,
+    `whole copy by plain rsync: ${peerSeconds.toFixed(1)} s`,
+    `move: ${move.gap.toFixed(1)} s without the database (target: at most ${moveSecondsMax}), ${move.seconds.toFixed(0)} s in all`,
+    `backup: a pause of ${backup.gap.toFixed(1)} s (target: at most ${pauseSecondsMax}), ${backup.seconds.toFixed(0)} s in all`,
+    `transactions: ${acknowledged} acknowledged, ${stored} stored`,
+  ];
+  process.stdout.write(`${lines.join("\n")}\n`);
+  if (move.gap > moveSecondsMax || backup.gap > pauseSecondsMax || stored < acknowledged) {
+    process.exitCode = 1;
+  }
+});
+
+async function startDatabase(hosts: BenchHosts): Promise<string> {
+  const { cluster, skep } = hosts;
+  await loadShopImages(cluster.members);
+  const folder = await createVolume(hosts);
+  await skep("network", "create", "-d", "overlay", "back");
+  const flags = `--name db --network back --secret source=password,target=db_password --stop-grace-period 1m
+    --mount source=data,target=/var/lib/postgresql/data --health-start-period 5m --health-start-interval 1s`;
+  await skep(
+    "service",
+    "create",
+    "-d",
+    ...flags.split(/\s+/),
+    "--health-cmd",
+    "pg_isready -U shop",
+    "shop-db:1",
+  );
+  await cluster.converged("db", 1, { timeoutMs });
+  await inDatabase(hosts, fill);
+  return folder;
+}
+
+function inDatabase({ skep }: BenchHosts, script: string): Promise<string> {
+  return skep("service", "exec", "db", "sh", "-c", script);
+}
+
+async function startLoad({ skep }: BenchHosts, logs: string): Promise<void> {
+  mkdirSync(logs);
+  chmodSync(logs, 0o777);
+  const flags = `--name load --network back --constraint node.role==manager --mount type=bind,source=${logs},target=/logs`;
+  await skep("service", "create", "-d", ...flags.split(" "), "shop-db:1", "sh", "-c", load);
+  await until("transactions", 60_000, () => completionsOf(logs).length > 1_000, 500);
+}
+
+/** What a user without moves would wait for: the whole folder, sent to an rsync daemon. */
+async function copyWhole({ source, target }: BenchHosts, folder: string): Promise<number> {
+  const [config, copy] = [
+    join(target.host.stateDir, "rsyncd.conf"),
+    join(target.host.stateDir, "whole"),
+  ];
+  mkdirSync(copy);
+  writeFileSync(
+    config,
+    `[whole]\npath = ${copy}\nread only = no\nuid = 0\ngid = 0\nreverse lookup = no\n`,
+  );
+  const server = target.host.spawn("rsync", ["--daemon", "--no-detach", `--config=${config}`], {
+    stdio: "ignore",
+  });
+  const url = `rsync://${target.host.ip}/whole/`;
+  try {
+    await until("rsync's daemon", 30_000, () =>
+      source.host.exec(["rsync", url]).then(
+        () => true,
+        () => false,
+      ),
+    );
+    const args = [`--net=/run/netns/${source.host.name}`, "rsync", "-a", `${folder}/`, url];
+    return await secondsOf(() => runCommand("nsenter", args, { timeoutMs }));
+  } finally {
+    server.kill();
+  }
+}
+
+async function longestGap(logs: string, work: () => Promise<unknown>) {
+  const from = Date.now() / 1000;
+  const seconds = await secondsOf(work);
+  const to = Date.now() / 1000;
+  await sleep(roundSeconds * 1000);
+  await until("later transactions", 60_000, () => completionsOf(logs).some((at) => at > to), 500);
+  const times = completionsOf(logs);
+  const gaps = times.map((at, index) => (at > from ? at - (times[index - 1] ?? at) : 0));
+  return { seconds, gap: gaps.reduce((a, b) => Math.max(a, b), 0) };
+}
+
+/** When each transaction was completed, in seconds and in order. The last line of a log may be cut off. */
+function completionsOf(logs: string): number[] {
+  return readdirSync(logs)
+    .flatMap((name) => readFileSync(join(logs, name), "utf8").split("\n").slice(0, -1))
+    .map((line) => line.split(" ").map(Number))
+    .map((fields) => must(fields[4], "the seconds") + must(fields[5], "the microseconds") / 1e6)
+    .sort((a, b) => a - b);
+}
