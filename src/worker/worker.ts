@@ -193,16 +193,18 @@ export class Worker implements SessionListener {
     try {
       await worker.#adopt();
       const { sharing, volumeSource } = worker;
+      // The first inventory of volumes needs the listener's address: without one, the leader undoes this node's moves.
+      await sharing.start(() => worker.describeAgain());
       const agent = worker.#volumes;
       await agent.start(createVolumeParts({ ...options, ...deps, agent, sharing, volumeSource }));
     } catch (error) {
       // A new worker could not open the store otherwise, and two workers could drive the same tasks.
       await worker.#executor.stop();
       await worker.#volumes.stop();
+      await worker.sharing.stop();
       await store.close();
       throw error;
     }
-    await worker.sharing.start(() => worker.describeAgain());
     worker.#client.start();
     return worker;
   }

@@ -1,6 +1,7 @@
 import { PassThrough } from "node:stream";
 import { must } from "../../../base/assert.ts";
 import { anySignal } from "../../../base/async/any-signal.ts";
+import { untilAborted } from "../../../base/async/deadline.ts";
 import { type Clock, sleep } from "../../../base/clock.ts";
 import { ClusterError } from "../../../base/errors.ts";
 import type { DescribeCopyRequest } from "../../../gen/skep/DescribeCopyRequest.ts";
@@ -155,7 +156,11 @@ export class VolumeSource {
     signal: AbortSignal,
   ): Promise<void> {
     const agent = this.#agent;
-    const write = (data: Buffer) => stream.write({ data });
+    // A write can wait for ever when the target has died with data on its way, and the copy would stay held.
+    const write = async (data: Buffer) => {
+      signal.throwIfAborted();
+      await untilAborted(stream.write({ data }), signal);
+    };
     await write(noData);
     while (isLast && !agent.isQuiet(copyId)) {
       this.#activeCopy(copyId);
