@@ -10,6 +10,7 @@ import type { VolumeOrder } from "../../../gen/skep/VolumeOrder.ts";
 import type { Copies } from "../copies/copies.ts";
 import { isUnderName } from "../copies/copy.ts";
 import { CopySizes } from "../copies/copy-sizes.ts";
+import { roomOf } from "../transfer/rsync/room.ts";
 import type { Volumes } from "../volumes.ts";
 import { describeCopy, limitCopies, nextFreeBytes } from "./inventory.ts";
 import { OrderFollower } from "./order-follower.ts";
@@ -142,7 +143,7 @@ export class VolumeAgent {
     await this.copies.look(names);
     await this.#deps.volumes.homes.saved();
     const space = await statfs(this.copies.root).catch(() => undefined);
-    if (space) this.#freeBytes = nextFreeBytes(this.#freeBytes, space.bavail * space.bsize);
+    if (space) this.#freeBytes = nextFreeBytes(this.#freeBytes, Math.max(0, roomOf(space)));
     this.#sizes.measureDue(this.copies.all(), ({ name }) => this.#ordersByName.has(name));
     this.#update();
   }
