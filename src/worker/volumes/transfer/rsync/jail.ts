@@ -32,7 +32,7 @@ mount -n -o "bind,nodev,nosuid,noexec,$2" "$1" data
 [ -z "$3" ] || mount -n -o bind,nodev,nosuid,noexec "$3" work
 script=$4
 shift 4
-exec unshare --root=. --wd=/data env -i PATH=/usr/bin:/bin LC_ALL=C TMPDIR=/work sh -ec "$script" sh "$@"
+exec unshare --root=. --wd=/data /usr/bin/env -i PATH=/usr/bin:/bin LC_ALL=C TMPDIR=/work sh -ec "$script" sh "$@"
 `;
 
 export interface JailOptions {
