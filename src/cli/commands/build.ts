@@ -2,11 +2,11 @@ import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import type { Command } from "commander";
+import { formatBytes } from "../../base/size.ts";
 import type { BuildLineJson } from "../../rest/wire/build.ts";
 import { type BuildOptions, buildHeaders, buildQuery } from "../build/build-call.ts";
 import { readBounded, readFlagBytes } from "../input/flag-file.ts";
 import { invalid } from "../input/values.ts";
-import { formatBytes } from "../output/units.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
 
 /** Adds `skep build` and `skep builder prune`. */

@@ -1,7 +1,8 @@
 import type { Command } from "commander";
+import { formatBytes } from "../../base/size.ts";
 import type { ImageHistoryJson } from "../../rest/wire/image.ts";
 import { formatHelp } from "../output/list.ts";
-import { formatAge, formatBytes, shortId } from "../output/units.ts";
+import { formatAge, shortId } from "../output/units.ts";
 import { type OpenSession, printList } from "../session.ts";
 
 const commandLengthMax = 45;

@@ -2,6 +2,7 @@ import { createReadStream, createWriteStream } from "node:fs";
 import { pipeline } from "node:stream/promises";
 import type { Command } from "commander";
 import { ClusterError } from "../../base/errors.ts";
+import { formatBytes } from "../../base/size.ts";
 import type { ImageDeleteJson, ImageSummaryJson } from "../../rest/wire/image.ts";
 import { registryAuthHeaders } from "../connection/registry-auth.ts";
 import { checkFlagFile } from "../input/flag-file.ts";
@@ -9,7 +10,7 @@ import { checkPlatformFlag, splitReference } from "../input/image-names.ts";
 import { followProgress } from "../output/image-progress.ts";
 import { addInspect } from "../output/inspect.ts";
 import { formatHelp } from "../output/list.ts";
-import { formatAge, formatBytes, shortId } from "../output/units.ts";
+import { formatAge, shortId } from "../output/units.ts";
 import {
   collect,
   filterQuery,

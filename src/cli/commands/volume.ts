@@ -1,11 +1,11 @@
 import { type Command, Option } from "commander";
 import { ClusterError } from "../../base/errors.ts";
+import { formatBytes } from "../../base/size.ts";
 import type { VolumeJson } from "../../rest/wire/volume.ts";
 import { ApiError } from "../connection/client.ts";
 import { invalid, parseLabels } from "../input/values.ts";
 import { addInspect } from "../output/inspect.ts";
 import { formatHelp } from "../output/list.ts";
-import { formatBytes } from "../output/units.ts";
 import {
   collect,
   filterQuery,

@@ -1,6 +1,6 @@
+import { formatMemory } from "../../base/size.ts";
 import type { NodeJson } from "../../rest/wire/node.ts";
 import { labelLines, type OutlineEntry, outline } from "./outline.ts";
-import { formatMemory } from "./units.ts";
 
 /** Formats a node for `node inspect --pretty`. */
 export function prettyNode(node: NodeJson): string {

@@ -1,3 +1,4 @@
+import { formatMemory } from "../../base/size.ts";
 import type { DriverJson } from "../../rest/wire/common.ts";
 import type {
   MountJson,
@@ -9,7 +10,6 @@ import type {
 } from "../../rest/wire/service.ts";
 import { formatPort } from "../input/ports.ts";
 import { labelLines, type OutlineEntry, outline } from "./outline.ts";
-import { formatMemory } from "./units.ts";
 
 /** Formats a service for `service inspect --pretty`. */
 export function prettyService(service: ServiceJson): string {

@@ -5,9 +5,6 @@ export function formatAge(ms: number): string {
   return `${elapsedInWords(ms)} ago`;
 }
 
-// biome-ignore lint/performance/noBarrelFile: commands take all their formats from this file.
-export { formatBytes, formatMemory } from "../../base/size.ts";
-
 /** Parses an RFC 3339 time as milliseconds since 1970; 0 when it is absent or Go's zero time. */
 export function parseTime(text: string | undefined): number {
   return text === undefined || text.startsWith("0001-") ? 0 : Date.parse(text);

@@ -1,10 +1,10 @@
+import { formatMemory } from "../../base/size.ts";
 import type {
   ClusterMetricsJson,
   MetricsRowJson,
   NodeMetricsJson,
 } from "../../rest/wire/metrics.ts";
 import { escapeControl } from "../output/escape-control.ts";
-import { formatMemory } from "../output/units.ts";
 import type { TopState } from "./keys.ts";
 import { views } from "./selection.ts";
 import { columnsOf, omittedNote, type Row, rowsOf } from "./table.ts";

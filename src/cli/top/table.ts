@@ -1,10 +1,10 @@
+import { formatBytes, formatMemory } from "../../base/size.ts";
 import type {
   ClusterMetricsJson,
   MetricsRowJson,
   NodeMetricsJson,
   TaskMetricsJson,
 } from "../../rest/wire/metrics.ts";
-import { formatBytes, formatMemory } from "../output/units.ts";
 import type { Selection, SortKey, View } from "./selection.ts";
 
 /** A service, a node, or a task with the hostname of its node. */

@@ -1,7 +1,7 @@
+import { formatBytes } from "../../base/size.ts";
 import type { BackupStartedJson, BackupStatusJson } from "../../rest/wire/volume-backup.ts";
 import { escapeControl } from "../output/escape-control.ts";
 import { Progress } from "../output/progress.ts";
-import { formatBytes } from "../output/units.ts";
 import { patiently } from "../patiently.ts";
 import { pause } from "../pause.ts";
 import type { Session } from "../session.ts";

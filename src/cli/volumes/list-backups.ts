@@ -1,8 +1,9 @@
+import { formatBytes } from "../../base/size.ts";
 import type { BackupStatusJson, VolumeBackupJson } from "../../rest/wire/volume-backup.ts";
 import { ApiError } from "../connection/client.ts";
 import { escapeControl } from "../output/escape-control.ts";
 import { checkFormat } from "../output/list.ts";
-import { formatAge, formatBytes, parseTime } from "../output/units.ts";
+import { formatAge, parseTime } from "../output/units.ts";
 import { printList, type Session } from "../session.ts";
 import { runningText, timeText } from "./back-up-volume.ts";
 import { knowingVolumes, volumePath } from "./volume-calls.ts";

@@ -1,7 +1,7 @@
+import { formatBytes } from "../../base/size.ts";
 import type { ClusterVolumeJson } from "../../rest/wire/cluster-volume.ts";
 import { escapeControl } from "../output/escape-control.ts";
 import { checkFormat } from "../output/list.ts";
-import { formatBytes } from "../output/units.ts";
 import { filterQuery, labelsText, printList, type Session } from "../session.ts";
 import { knowingVolumes } from "./volume-calls.ts";
 import { backupText, staleCopyText, volumeNotes } from "./volume-texts.ts";

@@ -1,10 +1,11 @@
 import { ClusterError } from "../../base/errors.ts";
+import { formatBytes } from "../../base/size.ts";
 import type { ClusterVolumeJson, RemovedCopiesJson } from "../../rest/wire/cluster-volume.ts";
 import { ApiError } from "../connection/client.ts";
 import { nodeRefOf } from "../input/node-ref.ts";
 import { invalid } from "../input/values.ts";
 import { escapeControl } from "../output/escape-control.ts";
-import { formatBytes, shortId } from "../output/units.ts";
+import { shortId } from "../output/units.ts";
 import { forEachName, type Session } from "../session.ts";
 import { knowingVolumes, volumePath } from "./volume-calls.ts";
 

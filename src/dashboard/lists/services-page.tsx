@@ -1,4 +1,4 @@
-import { formatMemory } from "../../cli/output/units.ts";
+import { formatMemory } from "../../base/size.ts";
 import type { UsageJson } from "../../rest/wire/metrics.ts";
 import type { PortJson, ServiceJson } from "../../rest/wire/service.ts";
 import { useFilter } from "../components/filter.tsx";

@@ -1,7 +1,7 @@
 import "uplot/dist/uPlot.min.css";
 import "./metrics.css";
 import { useState } from "preact/hooks";
-import { formatMemory } from "../../cli/output/units.ts";
+import { formatMemory } from "../../base/size.ts";
 import type { MetricsHistoryJson } from "../../rest/wire/metrics.ts";
 import { Card, Empty, Problem } from "../components/page.tsx";
 import { usePolled } from "../state/use-polled.ts";

@@ -1,5 +1,5 @@
 import "./node-meters.css";
-import { formatMemory } from "../../cli/output/units.ts";
+import { formatMemory } from "../../base/size.ts";
 import type { UsageJson } from "../../rest/wire/metrics.ts";
 import type { NodeJson } from "../../rest/wire/node.ts";
 import { none, percent } from "../components/values.tsx";

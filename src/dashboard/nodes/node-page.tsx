@@ -1,4 +1,4 @@
-import { formatMemory } from "../../cli/output/units.ts";
+import { formatMemory } from "../../base/size.ts";
 import { Card, Empty, Facts, Page } from "../components/page.tsx";
 import { Status } from "../components/status.tsx";
 import { type Columns, Table } from "../components/table.tsx";

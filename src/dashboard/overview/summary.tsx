@@ -1,4 +1,4 @@
-import { formatMemory } from "../../cli/output/units.ts";
+import { formatMemory } from "../../base/size.ts";
 import { Card } from "../components/page.tsx";
 import { none } from "../components/values.tsx";
 import { href } from "../shell/location.ts";

@@ -1,5 +1,5 @@
 import "./volumes.css";
-import { formatBytes } from "../../cli/output/units.ts";
+import { formatBytes } from "../../base/size.ts";
 import {
   backupText,
   staleCopyText,

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { elapsedInWords } from "../../../src/base/elapsed.ts";
+import { formatBytes } from "../../../src/base/size.ts";
 import { checkFormat, formatList } from "../../../src/cli/output/list.ts";
 import {
   type Frame,
@@ -11,7 +12,7 @@ import {
 } from "../../../src/cli/output/logs.ts";
 import { formatTable } from "../../../src/cli/output/table.ts";
 import { taskRows } from "../../../src/cli/output/tasks.ts";
-import { formatBytes, parseTime, shortId } from "../../../src/cli/output/units.ts";
+import { parseTime, shortId } from "../../../src/cli/output/units.ts";
 import { sourceLabel } from "../../../src/cli/service/logs.ts";
 import { filterQuery } from "../../../src/cli/session.ts";
 import type { TaskJson } from "../../../src/rest/wire/task.ts";
