@@ -54,7 +54,7 @@ const faults: readonly Fault[] = [
   },
   {
     name: "the link stays cut",
-    stages: ["final"],
+    stages: ["copying", "final"],
     cause: ({ source, target }) => target.host.partition([source.host]),
     undoneFor: /the source cannot be reached|the copy stood still/,
   },
