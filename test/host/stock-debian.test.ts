@@ -12,6 +12,7 @@ import { checkRemoval, checkUnpacking, checkUpgrade } from "./package.ts";
 import { checkReboot } from "./reboot.ts";
 import { checkRouting } from "./routing.ts";
 import { checkSteering } from "./steering.ts";
+import { checkVolumes } from "./volumes.ts";
 
 // Starting the machines and a cluster takes a minute, so each part uses the state that the previous part left.
 describe("Skep as it is installed on stock Debian 12 and 13", function () {
@@ -47,6 +48,7 @@ describe("Skep as it is installed on stock Debian 12 and 13", function () {
 
   describe("in a new cluster", () => {
     checkFiveMinutes(theHosts);
+    checkVolumes(theHosts);
     checkSteering(theHosts);
     checkFastPath(theHosts);
     checkRouting(theHosts);
