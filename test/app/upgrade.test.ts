@@ -114,14 +114,17 @@ describe("the shop during an upgrade from 0.2.0", function () {
     assert.deepEqual(await shopContainers(), containers);
     assert.deepEqual(shop.customers.closeCodes(), []);
     assert.deepEqual(shop.customers.failures(), []);
-    await shop.assertAllRows();
+    await assertAllRows();
   });
 
   it("starts the database on its data again, also on the older worker", async () => {
     await skep(must(others[0], "a manager"), "service", "update", "--force", "shop_db");
     assert.equal(await shop.databaseNode(), database);
-    await shop.assertAllRows([...others, database]);
+    await assertAllRows();
   });
+
+  /** The first node is asked for the tasks, and the database's node is no manager any more. */
+  const assertAllRows = () => shop.assertAllRows([...others, database]);
 
   /** Replaces a node's daemon, and waits as the manual says. */
   async function replace(daemon: TestDaemon, build: string): Promise<void> {
