@@ -3,7 +3,7 @@ import { parseArgs } from "node:util";
 import { must } from "../../src/base/assert.ts";
 import { runCommand } from "../../src/base/command.ts";
 import { formatTable } from "../../src/cli/output/table.ts";
-import { rotate } from "../../src/overlay/sandboxes/balancer-rules.ts";
+import { rotate } from "../../src/overlay/state/backends.ts";
 import { TestCluster } from "../../test/support/test-cluster.ts";
 import { createHosts, type TestNetwork } from "../../test/support/test-hosts.ts";
 import { installPeer, installProgram } from "../install-peer.ts";

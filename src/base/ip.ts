@@ -111,3 +111,8 @@ export function isHostAddress(ip: string): boolean {
 export function isLoopback(ip: string): boolean {
   return ip === "::1" || (isIPv4(ip) && ip.startsWith("127."));
 }
+
+/** The subnet of an address in CIDR notation: "172.18.0.5/16" gives "172.18.0.0/16". */
+export function subnetOf(cidr: string): string {
+  return formatSubnet(parseSubnet(cidr));
+}

@@ -6,9 +6,9 @@ import type { Logger } from "../base/log.ts";
 import type { Random } from "../base/random.ts";
 import { DnsServer } from "../dns/server.ts";
 import { ImageStore } from "../image/image-store.ts";
-import { HostFirewall } from "../overlay/firewall/host-firewall.ts";
-import { LocalOverlay } from "../overlay/local/local-overlay.ts";
-import { readResolvConf } from "../overlay/local/resolver-files.ts";
+import { LocalNetworks } from "../local-networks/local-networks.ts";
+import { readResolvConf } from "../local-networks/resolver-files.ts";
+import { HostFirewall } from "../network/firewall/host-firewall.ts";
 import { Overlay } from "../overlay/overlay.ts";
 import { copyKeptSocket } from "../runtime/container/kept-socket.ts";
 import { ContainerRuntime } from "../runtime/container-runtime.ts";
@@ -73,7 +73,7 @@ export async function openHostParts(
     ...config.registries,
     usedLayerPaths: () => runtime.layerPathsInUse(),
   });
-  let local: LocalOverlay | undefined;
+  let local: LocalNetworks | undefined;
   // A repair before every part has read its records would remove rules that are still in use.
   let repairNetworks = async (): Promise<unknown> => undefined;
   const firewall = new HostFirewall({
@@ -109,7 +109,7 @@ export async function openHostParts(
     log: log.child({ module: "dns" }),
   });
   const networkLog = log.child({ module: "local-network" });
-  local = new LocalOverlay({
+  local = new LocalNetworks({
     userNamespace: runtime.remap?.namespacePath,
     execRoot: config.execRoot,
     dataFolder: state.networks,

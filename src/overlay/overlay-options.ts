@@ -1,6 +1,6 @@
+import type { Ipv6Options } from "../network/ports/ipv6-options.ts";
+import type { PortProtocol } from "../network/ports/port-protocol.ts";
 import type { FastPathOptions } from "./fast-path/loaded-programs.ts";
-import type { Ipv6Options } from "./ipv6/ipv6-options.ts";
-import type { PortProtocol } from "./network-state.ts";
 
 export interface OverlayOptions extends Ipv6Options, FastPathOptions {
   /** Folder for state that is lost at a reboot: namespaces and the records of sandboxes. */

@@ -4,14 +4,21 @@ import { CoalescedRun } from "../base/async/coalesced-run.ts";
 import { forEachLimited, throwCombined } from "../base/async/for-each-limited.ts";
 import type { Timer } from "../base/clock.ts";
 import { ClusterError } from "../base/errors.ts";
+import { namespaceExists } from "../network/kernel/namespace-file.ts";
+import { hostNames } from "../network/names.ts";
+import type { Listener } from "../network/ports/listeners.ts";
+import type { PortProtocol } from "../network/ports/port-protocol.ts";
 import { rebalanceFlows } from "./flows/balancer-flows.ts";
 import { EgressBridge } from "./host/egress-bridge.ts";
 import { HostNetwork } from "./host/host-network.ts";
-import { planPublishedPorts } from "./host/host-rules.ts";
 import type { IngressLink } from "./host/plan-ingress-link.ts";
-import type { Listener } from "./kernel/listeners.ts";
-import { namespaceExists } from "./kernel/namespace-file.ts";
-import { hostNames } from "./names.ts";
+import { NetworkSet } from "./networks/network-set.ts";
+import { withPrefix } from "./networks/plan-network.ts";
+import type { OverlayOptions } from "./overlay-options.ts";
+import { AttachedContainers } from "./sandboxes/attached-containers.ts";
+import { type VirtualIps, virtualIpsByNetwork } from "./sandboxes/balancer-rules.ts";
+import { SandboxSet } from "./sandboxes/sandbox-set.ts";
+import { backendOffset } from "./state/backends.ts";
 import {
   type AttachedContainer,
   type Attachment,
@@ -19,16 +26,10 @@ import {
   emptyNetworkState,
   type NetworkState,
   type OverlayNetwork,
-  type PortProtocol,
   type SandboxOptions,
-} from "./network-state.ts";
-import { NetworkSet } from "./networks/network-set.ts";
-import { withPrefix } from "./networks/plan-network.ts";
-import { UnderlayFinder } from "./networks/underlay.ts";
-import type { OverlayOptions } from "./overlay-options.ts";
-import { AttachedContainers } from "./sandboxes/attached-containers.ts";
-import { backendOffset, type VirtualIps, virtualIpsByNetwork } from "./sandboxes/balancer-rules.ts";
-import { SandboxSet } from "./sandboxes/sandbox-set.ts";
+} from "./state/network-state.ts";
+import { planPublishedPorts } from "./state/published-ports.ts";
+import { UnderlayFinder } from "./state/underlay.ts";
 import { Tunnel } from "./tunnel/tunnel.ts";
 
 const repairMs = 30_000;

@@ -6,7 +6,7 @@ import { must } from "../../src/base/assert.ts";
 import { tryCommand } from "../../src/base/command.ts";
 import { createNetworkNamespace } from "../../src/base/kernel/linux.ts";
 import type { EndpointConfig, PortBinding } from "../../src/model/containers/container-config.ts";
-import { hostNames } from "../../src/overlay/names.ts";
+import { hostNames } from "../../src/network/names.ts";
 import { LocalNetworkHost } from "../support/local-network-host.ts";
 import { createHosts, type TestHost, type TestNetwork } from "../support/test-hosts.ts";
 import { until } from "../support/until.ts";

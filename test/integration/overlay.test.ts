@@ -4,7 +4,7 @@ import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { tryCommand } from "../../src/base/command.ts";
-import type { NetworkState, OverlayEndpoint } from "../../src/overlay/network-state.ts";
+import type { NetworkState, OverlayEndpoint } from "../../src/overlay/state/network-state.ts";
 import { OverlayHost } from "../support/overlay-host.ts";
 import { createHosts, type TestNetwork } from "../support/test-hosts.ts";
 import { until } from "../support/until.ts";

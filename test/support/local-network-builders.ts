@@ -1,4 +1,4 @@
-import type { LocalNetwork, LocalSandbox } from "../../src/overlay/local/local-network.ts";
+import type { LocalNetwork, LocalSandbox } from "../../src/local-networks/local-state.ts";
 
 /** A local bridge network. */
 export function aLocalNetwork(parts: Partial<LocalNetwork> = {}): LocalNetwork {

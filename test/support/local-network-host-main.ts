@@ -5,9 +5,9 @@ import { type Logger, silentLogger } from "../../src/base/log.ts";
 import { systemRandom } from "../../src/base/random.ts";
 import { NodeNetworks } from "../../src/daemon/networks/node-networks.ts";
 import { DnsServer } from "../../src/dns/server.ts";
-import { HostFirewall } from "../../src/overlay/firewall/host-firewall.ts";
-import { LocalOverlay } from "../../src/overlay/local/local-overlay.ts";
-import { defaultAddressPools, parseAddressPool } from "../../src/overlay/local/subnet-pool.ts";
+import { LocalNetworks } from "../../src/local-networks/local-networks.ts";
+import { defaultAddressPools, parseAddressPool } from "../../src/local-networks/subnet-pool.ts";
+import { HostFirewall } from "../../src/network/firewall/host-firewall.ts";
 import type { LocalNetworkHostOptions } from "./local-network-host.ts";
 
 // The program of LocalNetworkHost. It runs local networks and a DnsServer in this process's network namespace.
@@ -17,7 +17,7 @@ const log: Logger = {
   error: (fields, message) => process.stderr.write(`${message} ${JSON.stringify(fields)}\n`),
   child: () => log,
 };
-let running: { local: LocalOverlay; networks: NodeNetworks } | undefined;
+let running: { local: LocalNetworks; networks: NodeNetworks } | undefined;
 
 async function start(options: LocalNetworkHostOptions): Promise<void> {
   const { execRoot, dataFolder, nameServers, pools, published } = options;
@@ -32,7 +32,7 @@ async function start(options: LocalNetworkHostOptions): Promise<void> {
       log,
     },
   }).start();
-  const local = new LocalOverlay({
+  const local = new LocalNetworks({
     ...{ execRoot, dataFolder, instance: "t", clock, random, log },
     pools: pools.length === 0 ? defaultAddressPools : pools.map(parseAddressPool),
     avoided: () => ["10.0.0.0/8"],

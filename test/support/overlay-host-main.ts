@@ -4,7 +4,7 @@ import { errorMessage } from "../../src/base/errors.ts";
 import { type Logger, silentLogger } from "../../src/base/log.ts";
 import { systemRandom } from "../../src/base/random.ts";
 import { DnsServer } from "../../src/dns/server.ts";
-import { HostFirewall } from "../../src/overlay/firewall/host-firewall.ts";
+import { HostFirewall } from "../../src/network/firewall/host-firewall.ts";
 import { Overlay } from "../../src/overlay/overlay.ts";
 import { buildZone } from "./build-zone.ts";
 import type { OverlayHostCalls } from "./overlay-host.ts";

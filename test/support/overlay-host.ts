@@ -1,7 +1,11 @@
 import type { ChildProcess } from "node:child_process";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { Attachment, NetworkState, SandboxOptions } from "../../src/overlay/network-state.ts";
+import type {
+  Attachment,
+  NetworkState,
+  SandboxOptions,
+} from "../../src/overlay/state/network-state.ts";
 import type { ZoneInput } from "./build-zone.ts";
 import type { TestHost } from "./test-hosts.ts";
 

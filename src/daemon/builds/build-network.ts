@@ -2,8 +2,8 @@ import { readFile } from "node:fs/promises";
 import { ClusterError } from "../../base/errors.ts";
 import type { BuildNetwork } from "../../image/build/buildah/build-flags.ts";
 import { buildHostname } from "../../image/build/buildah/buildah.ts";
+import { hostsText } from "../../local-networks/resolver-files.ts";
 import type { BuildRequest } from "../../model/images/build-request.ts";
-import { hostsText } from "../../overlay/local/resolver-files.ts";
 import type { ContainerNetworks } from "../../worker/containers/container-networks.ts";
 import { networkKind } from "../../worker/containers/launch-network.ts";
 

@@ -1,6 +1,6 @@
 import { splitHostPort } from "../../base/ip.ts";
 import { defaultVxlanPort } from "../../model/defaults.ts";
-import type { ClusterTraffic } from "../../overlay/firewall/expected-packets.ts";
+import type { ClusterTraffic } from "../../network/firewall/expected-packets.ts";
 import { defaultSwarmPort } from "../config/addresses.ts";
 import type { SwarmMember } from "./swarm-view.ts";
 

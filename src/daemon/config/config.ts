@@ -8,13 +8,13 @@ import { skepVersion } from "../../base/version.ts";
 import type { GenericResource } from "../../gen/skep/GenericResource.ts";
 import { withoutCredentials } from "../../image/registry/http/choose-proxy.ts";
 import type { RegistrySettings } from "../../image/registry/registry-settings.ts";
-import type { LogConfig } from "../../model/containers/log-config.ts";
-import { defaultWireguardPort } from "../../model/networks/encrypted-network.ts";
 import {
   type AddressPool,
   defaultAddressPools,
   parseAddressPool,
-} from "../../overlay/local/subnet-pool.ts";
+} from "../../local-networks/subnet-pool.ts";
+import type { LogConfig } from "../../model/containers/log-config.ts";
+import { defaultWireguardPort } from "../../model/networks/encrypted-network.ts";
 import type { ApiTls } from "../../rest/tls-server.ts";
 import { type AccessOptions, accessWarnings, readAccessOptions } from "../access/access-options.ts";
 import { apiTlsWarnings, readApiTls } from "./api-tls.ts";

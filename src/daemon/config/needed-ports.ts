@@ -2,7 +2,7 @@ import { tryCommand } from "../../base/command.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { splitHostPort } from "../../base/ip.ts";
 import { defaultVxlanPort } from "../../model/defaults.ts";
-import { bindFailure } from "../../overlay/kernel/port-check.ts";
+import { bindFailure } from "../../network/ports/port-check.ts";
 import { defaultSwarmPort } from "./addresses.ts";
 
 const timeoutMs = 5_000;

@@ -2,8 +2,8 @@ import { mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { errorMessage } from "../../base/errors.ts";
 import { mount, unmount } from "../../base/kernel/linux.ts";
-import { ipBatch, nftApply } from "../../overlay/kernel/commands.ts";
-import { makeNamespace, removeNamespaceFile } from "../../overlay/kernel/namespace-file.ts";
+import { ipBatch, nftApply } from "../../network/kernel/commands.ts";
+import { makeNamespace, removeNamespaceFile } from "../../network/kernel/namespace-file.ts";
 import type { KernelFault } from "./diagnose.ts";
 
 type Trial = readonly [feature: string, attempt: (namespace: string) => Promise<void>];

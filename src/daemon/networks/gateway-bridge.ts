@@ -1,13 +1,13 @@
-import type { EndpointOptions } from "../../model/networks/endpoint-options.ts";
+import type { LocalNetworks } from "../../local-networks/local-networks.ts";
 import {
   gatewayNetworkName,
   gatewayNetworkName6,
   isGatewayNetwork,
   type LocalNetwork,
   type LocalNetworkRequest,
-} from "../../overlay/local/local-network.ts";
-import type { LocalOverlay } from "../../overlay/local/local-overlay.ts";
-import type { LocalEndpointRequest } from "../../overlay/local/plan-new-endpoint.ts";
+} from "../../local-networks/local-state.ts";
+import type { LocalEndpointRequest } from "../../local-networks/plan-new-endpoint.ts";
+import type { EndpointOptions } from "../../model/networks/endpoint-options.ts";
 import type { SwarmEndpoints } from "./swarm-endpoints.ts";
 
 /** Containers on networks of the swarm reach the outside through this bridge, but not each other. */
@@ -41,7 +41,7 @@ export function needsGateway(
 }
 
 export interface GatewayDeps {
-  readonly local: LocalOverlay;
+  readonly local: LocalNetworks;
   readonly swarm: Pick<SwarmEndpoints, "of">;
   /** Creates a network of this node and emits its event. */
   readonly create: (request: LocalNetworkRequest) => Promise<LocalNetwork>;

@@ -4,8 +4,7 @@ import { ClusterError, errorMessage } from "../../base/errors.ts";
 import { addressOf } from "../../base/ip.ts";
 import type { Logger } from "../../base/log.ts";
 import type { DnsServer } from "../../dns/server.ts";
-import { requestedLinkName } from "../../model/networks/endpoint-options.ts";
-import { checkAddressesApart } from "../../overlay/address-clash.ts";
+import type { LocalNetworks } from "../../local-networks/local-networks.ts";
 import {
   bindingsOf,
   interfaceAddress,
@@ -15,12 +14,13 @@ import {
   type LocalNetworkRequest,
   type LocalSandbox,
   publishingEndpoint,
-} from "../../overlay/local/local-network.ts";
-import type { LocalOverlay } from "../../overlay/local/local-overlay.ts";
-import type { LocalEndpointRequest } from "../../overlay/local/plan-new-endpoint.ts";
-import { freeLink } from "../../overlay/local/plan-new-endpoint.ts";
-import { hostsText } from "../../overlay/local/resolver-files.ts";
-import type { TaskLinks } from "../../overlay/local/task-links.ts";
+} from "../../local-networks/local-state.ts";
+import type { LocalEndpointRequest } from "../../local-networks/plan-new-endpoint.ts";
+import { freeLink } from "../../local-networks/plan-new-endpoint.ts";
+import { hostsText } from "../../local-networks/resolver-files.ts";
+import type { TaskLinks } from "../../local-networks/task-links.ts";
+import { requestedLinkName } from "../../model/networks/endpoint-options.ts";
+import { checkAddressesApart } from "../../network/address-clash.ts";
 import type { Overlay } from "../../overlay/overlay.ts";
 import type {
   BoundPort,
@@ -45,7 +45,7 @@ export type OnNetwork = (
 ) => void;
 
 export interface NodeNetworksDeps {
-  readonly local: LocalOverlay;
+  readonly local: LocalNetworks;
   readonly overlay: Pick<
     Overlay,
     "connectContainer" | "disconnectContainer" | "attachedContainers"

@@ -4,22 +4,22 @@ import { localNames } from "../../dns/local-names.ts";
 import { NameIndex } from "../../dns/name-index.ts";
 import type { DnsServer } from "../../dns/server.ts";
 import { makeZone, type Zone } from "../../dns/zone.ts";
-import { defaultNetworkName, isGatewayNetwork } from "../../overlay/local/local-network.ts";
-import type { LocalOverlay } from "../../overlay/local/local-overlay.ts";
+import type { LocalNetworks } from "../../local-networks/local-networks.ts";
+import { defaultNetworkName, isGatewayNetwork } from "../../local-networks/local-state.ts";
 import {
   type HostResolver,
   needsResolver,
   type ResolverSettings,
   readResolvConf,
   resolvConfText,
-} from "../../overlay/local/resolver-files.ts";
+} from "../../local-networks/resolver-files.ts";
 import type { AssignmentSet } from "../../worker/agent/assignment-set.ts";
 import type { SandboxRequest } from "../../worker/containers/container-networks.ts";
 import { readHostFile } from "../../worker/executor/name-files.ts";
 import type { SwarmEndpoints } from "./swarm-endpoints.ts";
 
 export interface SandboxNamesDeps {
-  readonly local: LocalOverlay;
+  readonly local: LocalNetworks;
   readonly swarm: SwarmEndpoints;
   readonly dns: DnsServer;
   /** The name servers of the --dns option; empty = those of the host. */

@@ -1,11 +1,18 @@
 import { readFileSync } from "node:fs";
 import { macOf } from "../../base/ip.ts";
 import { deleteMapEntry, linkIndex, setMapEntry } from "../../base/kernel/bpf.ts";
-import { networkVxlan } from "../names.ts";
-import type { WantedNetwork } from "../networks/plan-network.ts";
+import { networkVxlan } from "../../network/names.ts";
 import { linkMap, macKey, receivingProgram, sendingProgram } from "./bridge-programs.ts";
 import { busyLinks } from "./busy-links.ts";
 import { type FastPathOptions, LoadedPrograms } from "./loaded-programs.ts";
+
+/** The endpoints that a network's bridge connects. */
+export interface BridgeEnds {
+  /** The MAC address behind each port, by the port's name. */
+  readonly ports: ReadonlyMap<string, string>;
+  /** The keys are the addresses of the endpoints on other nodes. */
+  readonly remotes: ReadonlyMap<string, string>;
+}
 
 /** Passes frames directly between a network's VXLAN device and its containers. */
 export class BridgeBypass {
@@ -26,7 +33,7 @@ export class BridgeBypass {
   }
 
   /** Call this when the bridge is as wanted. `isRepair` also looks for a container that has become busy. */
-  update({ ports, remotes }: WantedNetwork, isRepair: boolean): void {
+  update({ ports, remotes }: BridgeEnds, isRepair: boolean): void {
     if (ports.size === 0) return;
     this.#programs.change(this.#path, () => {
       withLink(networkVxlan, (vxlan) => {
@@ -52,7 +59,7 @@ export class BridgeBypass {
     this.#programs.unload();
   }
 
-  #addReceivers(ports: WantedNetwork["ports"], vxlan: number): void {
+  #addReceivers(ports: BridgeEnds["ports"], vxlan: number): void {
     if (this.#localMap === undefined) {
       this.#localMap = this.#programs.createMap(linkMap);
       this.#programs.attach(vxlan, "ingress", receivingProgram(this.#localMap));
@@ -83,7 +90,7 @@ export class BridgeBypass {
     );
   }
 
-  #setRemotes(map: number, remotes: WantedNetwork["remotes"], vxlan: number): void {
+  #setRemotes(map: number, remotes: BridgeEnds["remotes"], vxlan: number): void {
     for (const ip of this.#remotes) {
       if (remotes.has(ip)) continue;
       deleteMapEntry(map, macKey(macOf(ip)));

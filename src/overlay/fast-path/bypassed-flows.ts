@@ -5,8 +5,8 @@ import {
   type TrackedConnection,
 } from "../../base/kernel/conntrack-socket.ts";
 import { inNetworkNamespace } from "../../base/kernel/linux.ts";
-import { runIn } from "../kernel/commands.ts";
-import { hasFlows } from "../kernel/conntrack.ts";
+import { runIn } from "../../network/kernel/commands.ts";
+import { hasFlows } from "../../network/kernel/conntrack.ts";
 
 // Conntrack in the ingress network's namespace misses most packets of a connection on the fast path. It may then take an
 // idle one for dead, or an aborted one for open. The host's conntrack sees them all, so its verdict is copied.

@@ -4,12 +4,21 @@ import { CoalescedRun } from "../../base/async/coalesced-run.ts";
 import { addressOf } from "../../base/ip.ts";
 import { linkIndex } from "../../base/kernel/bpf.ts";
 import type { Logger } from "../../base/log.ts";
-import type { IngressLink } from "../host/plan-ingress-link.ts";
-import { setSysctls } from "../kernel/commands.ts";
-import { ingressUplink, networkVxlan } from "../names.ts";
+import { setSysctls } from "../../network/kernel/commands.ts";
+import { ingressUplink, networkVxlan } from "../../network/names.ts";
 import { copyHostTimeouts } from "./bypassed-flows.ts";
 import { type FastPathOptions, LoadedPrograms, supportsFastPath } from "./loaded-programs.ts";
 import { flowMap, learningProgram, replyProgram, requestProgram } from "./mesh-programs.ts";
+
+/** The ingress network's namespace, and the addresses between which it forwards. */
+export interface MeshEnds {
+  readonly namespacePath: string;
+  /** The node's address on the ingress network. */
+  readonly nodeAddress: string;
+  /** The namespace's end of the link to the host, and the host's end. */
+  readonly entry: string;
+  readonly gateway: string;
+}
 
 /** Forwards large TCP connections between the host and tasks on other nodes, past the ingress network's rules. */
 export class MeshForwarding {
@@ -18,7 +27,7 @@ export class MeshForwarding {
   readonly #review = new CoalescedRun(() => this.#reviewFlows());
   #path: string | undefined;
   /** The addresses and link indexes that are part of the loaded programs. */
-  #loaded: (IngressLink & { readonly uplink: number; readonly vxlan: number }) | undefined;
+  #loaded: (MeshEnds & { readonly uplink: number; readonly vxlan: number }) | undefined;
 
   constructor(options: FastPathOptions) {
     this.#programs = new LoadedPrograms(options);
@@ -26,7 +35,7 @@ export class MeshForwarding {
   }
 
   /** Call this after the link and the rules are in place, at each change of the tasks and at each repair. */
-  update(link: IngressLink): void {
+  update(link: MeshEnds): void {
     this.#load(link);
     this.#path = link.namespacePath;
     // Even if the fast path is off, connections may have taken it under an earlier daemon.
@@ -39,7 +48,7 @@ export class MeshForwarding {
     this.#programs.unload();
   }
 
-  #load(link: IngressLink): void {
+  #load(link: MeshEnds): void {
     const programs = this.#programs;
     programs.change(link.namespacePath, () => {
       const [uplink, vxlan] = [linkIndex(ingressUplink), linkIndex(networkVxlan)];

@@ -1,10 +1,11 @@
 import { forEachLimited } from "../../base/async/for-each-limited.ts";
 import { addressOf } from "../../base/ip.ts";
-import { forgetFlows } from "../kernel/conntrack.ts";
-import type { NetworkState } from "../network-state.ts";
-import { stoppedBackends, type VirtualIps } from "../sandboxes/balancer-rules.ts";
+import { forgetFlows } from "../../network/kernel/conntrack.ts";
+import { forgetUdpFlows } from "../../network/ports/udp-flows.ts";
+import type { VirtualIps } from "../sandboxes/balancer-rules.ts";
 import type { Sandbox } from "../sandboxes/sandbox.ts";
-import { forgetUdpFlows } from "./udp-flows.ts";
+import { stoppedBackends } from "../state/backends.ts";
+import type { NetworkState } from "../state/network-state.ts";
 
 /** How many namespaces are changed at the same time; each change is a child process. */
 const concurrencyMax = 8;

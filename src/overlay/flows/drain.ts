@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { type Clock, sleep } from "../../base/clock.ts";
 import { inNetworkNamespace } from "../../base/kernel/linux.ts";
-import { runIn } from "../kernel/commands.ts";
+import { runIn } from "../../network/kernel/commands.ts";
 
 const pollMs = 200;
 /** A connection is busy for this long after data has flowed. */

@@ -1,9 +1,9 @@
 import { networkInterfaces } from "node:os";
 import { isDeepStrictEqual } from "node:util";
 import { isLoopback, splitHostPort } from "../../base/ip.ts";
-import type { PublishedPort } from "../host/host-rules.ts";
-import type { Listener } from "../kernel/listeners.ts";
-import { forgetUdpFlows, type UdpFlow } from "./udp-flows.ts";
+import type { Listener } from "../../network/ports/listeners.ts";
+import { forgetUdpFlows, type UdpFlow } from "../../network/ports/udp-flows.ts";
+import type { PublishedPort } from "../state/published-ports.ts";
 
 /** By published UDP port: the addresses to which the rules of one namespace send its datagrams. */
 export type Receivers = ReadonlyMap<number, readonly string[]>;

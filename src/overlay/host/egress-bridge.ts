@@ -2,14 +2,14 @@ import { mkdir, readFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { writeFileAtomic } from "../../base/atomic-file.ts";
 import { errorMessage } from "../../base/errors.ts";
-import { macOf, parseSubnet } from "../../base/ip.ts";
+import { macOf, parseSubnet, subnetOf } from "../../base/ip.ts";
 import type { Logger } from "../../base/log.ts";
-import { ipBatch, listJson, setSysctls } from "../kernel/commands.ts";
-import { hostRoutes, overlappingRoute } from "../kernel/host-routes.ts";
-import { type AddressedLink, addressesOf } from "../kernel/link-info.ts";
-import type { HostNames } from "../names.ts";
-import { bridgeGateway } from "./bridge-addresses.ts";
-import { chooseEgressSubnet, overlapWarning, subnetOf } from "./egress-subnet.ts";
+import { ipBatch, listJson, setSysctls } from "../../network/kernel/commands.ts";
+import { hostRoutes, overlappingRoute } from "../../network/kernel/host-routes.ts";
+import { type AddressedLink, addressesOf } from "../../network/kernel/link-info.ts";
+import type { HostNames } from "../../network/names.ts";
+import { bridgeGateway } from "../state/bridge-addresses.ts";
+import { chooseEgressSubnet, overlapWarning } from "./egress-subnet.ts";
 
 export interface EgressBridgeOptions {
   readonly names: HostNames;

@@ -1,5 +1,5 @@
-import { formatSubnet, parseSubnet, type Subnet } from "../../base/ip.ts";
-import { overlappingRoute } from "../kernel/host-routes.ts";
+import { formatSubnet, type Subnet } from "../../base/ip.ts";
+import { overlappingRoute } from "../../network/kernel/host-routes.ts";
 
 /**
  * Subnets for the egress bridge in order of preference: the one of Docker's docker_gwbridge, then subnets that
@@ -32,9 +32,4 @@ export function overlapWarning(subnet: string, route: Subnet, isAsked: boolean):
   return isAsked
     ? `${clash}: give the daemon another --bip, or omit it to let the daemon choose a free subnet`
     : `${clash}: the daemon moves the bridge to another subnet as soon as no container uses it`;
-}
-
-/** The subnet of an address in CIDR notation: "172.18.0.5/16" gives "172.18.0.0/16". */
-export function subnetOf(cidr: string): string {
-  return formatSubnet(parseSubnet(cidr));
 }

@@ -1,6 +1,5 @@
-import { addressOf, parseSubnet, subnetContains } from "../../base/ip.ts";
-import { type Namespace, runIn } from "../kernel/commands.ts";
-import { subnetOf } from "./egress-subnet.ts";
+import { addressOf, parseSubnet, subnetContains, subnetOf } from "../../base/ip.ts";
+import { type Namespace, runIn } from "../../network/kernel/commands.ts";
 import type { IngressLink } from "./plan-ingress-link.ts";
 
 // Version 0.1.0 translated a connection to a published port once, on the host. Now the host and the ingress network's

@@ -1,8 +1,8 @@
 import { isIPv6 } from "node:net";
 import { isDeepStrictEqual } from "node:util";
 import type { Logger } from "../../base/log.ts";
-import { hostListeners, type Listener } from "../kernel/listeners.ts";
-import type { PublishedPort } from "./host-rules.ts";
+import { hostListeners, type Listener } from "../../network/ports/listeners.ts";
+import type { PublishedPort } from "../state/published-ports.ts";
 
 /** Lower user ids belong to root and to the accounts of system services (login.defs(5)). */
 const firstUserUid = 1000;

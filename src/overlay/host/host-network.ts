@@ -1,18 +1,18 @@
-import { parseSubnet, subnetsOverlap } from "../../base/ip.ts";
+import { parseSubnet, subnetOf, subnetsOverlap } from "../../base/ip.ts";
+import { listJson, nftTable, tryIn } from "../../network/kernel/commands.ts";
+import { hostRoutes } from "../../network/kernel/host-routes.ts";
+import { type AddressedLink, addressesOf } from "../../network/kernel/link-info.ts";
+import { RuleTable } from "../../network/kernel/rule-table.ts";
+import type { Listener } from "../../network/ports/listeners.ts";
 import type { FastPathOptions } from "../fast-path/loaded-programs.ts";
 import { PortFlows } from "../flows/port-flows.ts";
-import { HostIpv6, type HostIpv6Options } from "../ipv6/host-ipv6.ts";
-import { listJson, nftTable, tryIn } from "../kernel/commands.ts";
-import { hostRoutes } from "../kernel/host-routes.ts";
-import { type AddressedLink, addressesOf } from "../kernel/link-info.ts";
-import type { Listener } from "../kernel/listeners.ts";
-import { RuleTable } from "../kernel/rule-table.ts";
-import { bridgeGateway } from "./bridge-addresses.ts";
+import { bridgeGateway } from "../state/bridge-addresses.ts";
+import type { PublishedPort } from "../state/published-ports.ts";
 import type { EgressBridge } from "./egress-bridge.ts";
-import { subnetOf } from "./egress-subnet.ts";
 import { moveFormerFlows } from "./former-flows.ts";
 import { HeldPorts } from "./held-ports.ts";
-import { type PublishedPort, planHostRules } from "./host-rules.ts";
+import { HostIpv6, type HostIpv6Options } from "./host-ipv6.ts";
+import { planHostRules } from "./host-rules.ts";
 import { IngressGateway } from "./ingress-gateway.ts";
 import type { IngressLink } from "./plan-ingress-link.ts";
 

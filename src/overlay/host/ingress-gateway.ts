@@ -1,11 +1,17 @@
 import { isDeepStrictEqual } from "node:util";
+import {
+  bridgeBatch,
+  ipBatch,
+  listJson,
+  setSysctls,
+  tryIn,
+} from "../../network/kernel/commands.ts";
+import type { AddressedLink } from "../../network/kernel/link-info.ts";
+import { RuleTable } from "../../network/kernel/rule-table.ts";
+import { type HostNames, ingressUplink, networkBridge, sandboxTable } from "../../network/names.ts";
 import type { FastPathOptions } from "../fast-path/loaded-programs.ts";
 import { MeshForwarding } from "../fast-path/mesh-forwarding.ts";
-import { bridgeBatch, ipBatch, listJson, setSysctls, tryIn } from "../kernel/commands.ts";
-import type { AddressedLink } from "../kernel/link-info.ts";
-import { RuleTable } from "../kernel/rule-table.ts";
-import { type HostNames, ingressUplink, networkBridge, sandboxTable } from "../names.ts";
-import type { PublishedPort } from "./host-rules.ts";
+import type { PublishedPort } from "../state/published-ports.ts";
 import { planIngressRules } from "./ingress-rules.ts";
 import { type IngressLink, planIngressLink } from "./plan-ingress-link.ts";
 

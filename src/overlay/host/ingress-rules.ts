@@ -1,9 +1,9 @@
 import { addressOf } from "../../base/ip.ts";
+import { type Chain, roundRobin } from "../../network/kernel/plan-table.ts";
+import { ingressUplink, networkBridge } from "../../network/names.ts";
 import { admissionRules } from "../fast-path/bypassed-flows.ts";
-import { type Chain, roundRobin } from "../kernel/plan-table.ts";
-import { ingressUplink, networkBridge } from "../names.ts";
-import { rotate } from "../sandboxes/balancer-rules.ts";
-import type { PublishedPort } from "./host-rules.ts";
+import { rotate } from "../state/backends.ts";
+import type { PublishedPort } from "../state/published-ports.ts";
 
 /**
  * Pure: the chains in the ingress network's namespace. They distribute connections from the host to the tasks behind

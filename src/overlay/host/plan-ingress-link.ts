@@ -1,6 +1,6 @@
 import { macOf } from "../../base/ip.ts";
-import { type AddressedLink, addressesOf } from "../kernel/link-info.ts";
-import { type HostNames, ingressUplink, networkBridge } from "../names.ts";
+import { type AddressedLink, addressesOf } from "../../network/kernel/link-info.ts";
+import { type HostNames, ingressUplink, networkBridge } from "../../network/names.ts";
 
 /**
  * The link by which connections to published ports get from the host into the ingress network's namespace, where the

@@ -1,8 +1,5 @@
 import { CoalescedRun } from "../../base/async/coalesced-run.ts";
 import { ClusterError } from "../../base/errors.ts";
-import { BridgeBypass } from "../fast-path/bridge-bypass.ts";
-import type { FastPathOptions } from "../fast-path/loaded-programs.ts";
-import { allowIpv6Neighbours, canCarryIpv6 } from "../ipv6/link-settings.ts";
 import {
   bridgeBatch,
   ipBatch,
@@ -10,10 +7,17 @@ import {
   listLinks,
   type Namespace,
   tryIn,
-} from "../kernel/commands.ts";
-import { makeNamespace, namespaceExists, removeNamespaceFile } from "../kernel/namespace-file.ts";
-import { mergeReceivedSegments } from "../kernel/receive-offload.ts";
-import { networkVxlan } from "../names.ts";
+} from "../../network/kernel/commands.ts";
+import { allowIpv6Neighbours, canCarryIpv6 } from "../../network/kernel/ipv6-links.ts";
+import {
+  makeNamespace,
+  namespaceExists,
+  removeNamespaceFile,
+} from "../../network/kernel/namespace-file.ts";
+import { mergeReceivedSegments } from "../../network/kernel/receive-offload.ts";
+import { networkVxlan } from "../../network/names.ts";
+import { BridgeBypass } from "../fast-path/bridge-bypass.ts";
+import type { FastPathOptions } from "../fast-path/loaded-programs.ts";
 import { withChangedRemotes } from "./changed-remotes.ts";
 import { type ForwardingEntry, type NeighbourEntry, observedNetwork } from "./observed-network.ts";
 import {

@@ -6,12 +6,12 @@ import {
   type NetworkState,
   type OverlayNetwork,
   type SandboxRecord,
-} from "../network-state.ts";
+} from "../state/network-state.ts";
+import type { Underlay } from "../state/underlay.ts";
 import { stateSeenBy, underlayOf, wantedTunnel } from "../tunnel/plan-tunnel.ts";
 import type { Tunnel } from "../tunnel/tunnel.ts";
 import { NetworkNamespace } from "./network-namespace.ts";
 import { innerMtu, wantedNetwork } from "./plan-network.ts";
-import type { Underlay } from "./underlay.ts";
 
 const filePrefix = "net-";
 

@@ -1,5 +1,5 @@
-import type { LinkInfo } from "../kernel/link-info.ts";
-import { networkBridge, networkVxlan } from "../names.ts";
+import type { LinkInfo } from "../../network/kernel/link-info.ts";
+import { networkBridge, networkVxlan } from "../../network/names.ts";
 import type { ObservedNetwork, VxlanSettings } from "./plan-network.ts";
 
 /** The parts of `bridge -j fdb show` that are read. */

@@ -1,8 +1,8 @@
 import { isIPv4 } from "node:net";
 import { addressOf, canonicalIp, isHostAddress, macOf, parseSubnet } from "../../base/ip.ts";
-import { networkBridge, networkPort, networkVxlan } from "../names.ts";
-import type { NetworkState, OverlayNetwork, SandboxRecord } from "../network-state.ts";
-import { maxInnerMtu, type Underlay } from "./underlay.ts";
+import { networkBridge, networkPort, networkVxlan } from "../../network/names.ts";
+import type { NetworkState, OverlayNetwork, SandboxRecord } from "../state/network-state.ts";
+import { maxInnerMtu, type Underlay } from "../state/underlay.ts";
 
 /** The wanted content of a network's namespace. */
 export interface WantedNetwork {

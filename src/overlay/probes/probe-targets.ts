@@ -3,9 +3,9 @@ import { type Clock, sleep } from "../../base/clock.ts";
 import { EchoSocket } from "../../base/kernel/echo-socket.ts";
 import { inNetworkNamespace } from "../../base/kernel/linux.ts";
 import type { Random } from "../../base/random.ts";
-import { listJson, type Namespace } from "../kernel/commands.ts";
-import type { AddressedLink } from "../kernel/link-info.ts";
-import { UnderlayFinder } from "../networks/underlay.ts";
+import { listJson, type Namespace } from "../../network/kernel/commands.ts";
+import type { AddressedLink } from "../../network/kernel/link-info.ts";
+import { UnderlayFinder } from "../state/underlay.ts";
 import { type Echo, measurePath, type PathMeasurement, smallBytes } from "./measure-path.ts";
 import { Pinger } from "./pinger.ts";
 

@@ -1,9 +1,9 @@
 import { isIPv4 } from "node:net";
 import { macOf } from "../../base/ip.ts";
-import { bridgeBatch, ipBatch } from "../kernel/commands.ts";
-import { makeNamespace } from "../kernel/namespace-file.ts";
-import { networkVxlan } from "../names.ts";
-import { maxInnerMtu, UnderlayFinder } from "../networks/underlay.ts";
+import { bridgeBatch, ipBatch } from "../../network/kernel/commands.ts";
+import { makeNamespace } from "../../network/kernel/namespace-file.ts";
+import { networkVxlan } from "../../network/names.ts";
+import { maxInnerMtu, UnderlayFinder } from "../state/underlay.ts";
 
 /** This node's part of a network that exists only during a check. */
 export interface TrialSettings {

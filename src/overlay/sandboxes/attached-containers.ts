@@ -1,12 +1,13 @@
 import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
-import { ipBatch, tryIn } from "../kernel/commands.ts";
-import { namespaceExists } from "../kernel/namespace-file.ts";
-import { networkPort } from "../names.ts";
-import type { AttachedContainer, ContainerAttachment } from "../network-state.ts";
+import { ipBatch, tryIn } from "../../network/kernel/commands.ts";
+import { namespaceExists } from "../../network/kernel/namespace-file.ts";
+import { networkPort } from "../../network/names.ts";
 import type { NetworkSet } from "../networks/network-set.ts";
-import { backendOffset, planBalancer, type VirtualIps } from "./balancer-rules.ts";
+import { backendOffset } from "../state/backends.ts";
+import type { AttachedContainer, ContainerAttachment } from "../state/network-state.ts";
+import { planBalancer, type VirtualIps } from "./balancer-rules.ts";
 import { addOverlayExtras } from "./overlay-extras.ts";
 import { Sandbox } from "./sandbox.ts";
 import { planNetworkLink } from "./sandbox-links.ts";

@@ -1,7 +1,7 @@
 import { checkIpv6Mtu } from "../../model/networks/subnets.ts";
-import { addLinkExtras } from "../kernel/link-extras.ts";
-import type { Attachment } from "../network-state.ts";
+import { addLinkExtras } from "../../network/kernel/link-extras.ts";
 import type { NetworkSet } from "../networks/network-set.ts";
+import type { Attachment } from "../state/network-state.ts";
 
 /** Gives a container's link to an overlay network its IPv6 address, its options and routes to the other subnets. */
 export async function addOverlayExtras(

@@ -1,8 +1,8 @@
 import { addressOf, macOf, parseSubnet } from "../../base/ip.ts";
-import { bridgeGateway } from "../host/bridge-addresses.ts";
-import { egressPort, type HostNames, networkPort } from "../names.ts";
-import type { SandboxRecord } from "../network-state.ts";
+import { egressPort, type HostNames, networkPort } from "../../network/names.ts";
 import { withPrefix } from "../networks/plan-network.ts";
+import { bridgeGateway } from "../state/bridge-addresses.ts";
+import type { SandboxRecord } from "../state/network-state.ts";
 
 /** The properties of a network that its links depend on. */
 export interface SandboxNetwork {

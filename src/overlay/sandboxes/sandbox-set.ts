@@ -2,22 +2,24 @@ import { join } from "node:path";
 import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
-import { checkAddressesApart } from "../address-clash.ts";
-import { bridgeGateway, lastBridgeAddress, nextBridgeAddress } from "../host/bridge-addresses.ts";
-import { addIpv6Egress } from "../ipv6/host-ipv6.ts";
-import { ipBatch, tryIn } from "../kernel/commands.ts";
-import { hostListeners } from "../kernel/listeners.ts";
+import { checkAddressesApart } from "../../network/address-clash.ts";
+import { ipBatch, tryIn } from "../../network/kernel/commands.ts";
 import {
   makeSandboxNamespace,
   namespaceExists,
   removeNamespaceFile,
-} from "../kernel/namespace-file.ts";
-import { portIsTaken } from "../kernel/port-check.ts";
-import { type HostNames, networkPort } from "../names.ts";
-import type { Attachment, PortProtocol, SandboxOptions, SandboxRecord } from "../network-state.ts";
+} from "../../network/kernel/namespace-file.ts";
+import { type HostNames, networkPort } from "../../network/names.ts";
+import { hostListeners } from "../../network/ports/listeners.ts";
+import { portIsTaken } from "../../network/ports/port-check.ts";
+import type { PortProtocol } from "../../network/ports/port-protocol.ts";
 import type { NetworkSet } from "../networks/network-set.ts";
 import { withPrefix } from "../networks/plan-network.ts";
-import { backendOffset, planBalancer, type VirtualIps } from "./balancer-rules.ts";
+import { backendOffset } from "../state/backends.ts";
+import { bridgeGateway, lastBridgeAddress, nextBridgeAddress } from "../state/bridge-addresses.ts";
+import type { Attachment, SandboxOptions, SandboxRecord } from "../state/network-state.ts";
+import { planBalancer, type VirtualIps } from "./balancer-rules.ts";
+import { addIpv6Egress } from "./ipv6-egress.ts";
 import { addOverlayExtras } from "./overlay-extras.ts";
 import { Sandbox } from "./sandbox.ts";
 import { planSandboxLinks } from "./sandbox-links.ts";

@@ -1,10 +1,10 @@
 import { CoalescedRun } from "../../base/async/coalesced-run.ts";
 import type { IpFamily } from "../../base/cidr.ts";
-import { namespaceExists } from "../kernel/namespace-file.ts";
-import type { Chain } from "../kernel/plan-table.ts";
-import { RuleTable } from "../kernel/rule-table.ts";
-import { sandboxTable } from "../names.ts";
-import type { SandboxRecord } from "../network-state.ts";
+import { namespaceExists } from "../../network/kernel/namespace-file.ts";
+import type { Chain } from "../../network/kernel/plan-table.ts";
+import { RuleTable } from "../../network/kernel/rule-table.ts";
+import { sandboxTable } from "../../network/names.ts";
+import type { SandboxRecord } from "../state/network-state.ts";
 
 /** A container's network namespace and the load balancer in it. */
 export class Sandbox {

@@ -1,7 +1,7 @@
 import { canonicalIp, formatHostPort } from "../../base/ip.ts";
-import type { NetworkState, OverlayNetwork } from "../network-state.ts";
-import type { Underlay } from "../networks/underlay.ts";
-import type { TunnelEnd } from "./tunnel-ends.ts";
+import type { NetworkState, OverlayNetwork } from "../state/network-state.ts";
+import type { TunnelEnd } from "../state/tunnel-ends.ts";
+import type { Underlay } from "../state/underlay.ts";
 
 /** WireGuard adds 80 bytes over IPv6. Over IPv4 it adds 60, and the rest leaves room for its padding. */
 const headerBytes = 80;

@@ -3,8 +3,12 @@ import { isDeepStrictEqual } from "node:util";
 import { CoalescedRun } from "../../base/async/coalesced-run.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
-import type { HostProblem } from "../firewall/describe-refusal.ts";
-import { makeNamespace, namespaceExists, removeNamespaceFile } from "../kernel/namespace-file.ts";
+import type { HostProblem } from "../../network/firewall/describe-refusal.ts";
+import {
+  makeNamespace,
+  namespaceExists,
+  removeNamespaceFile,
+} from "../../network/kernel/namespace-file.ts";
 import type { DeviceSettings, TunnelState } from "./plan-tunnel.ts";
 import { TunnelObstacle } from "./tunnel-obstacle.ts";
 import { WireguardDevice, type WireguardDeviceOptions } from "./wireguard-device.ts";

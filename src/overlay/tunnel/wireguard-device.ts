@@ -2,10 +2,10 @@ import { closeSync, existsSync, openSync } from "node:fs";
 import { connect, type Socket } from "node:net";
 import { type Clock, sleep } from "../../base/clock.ts";
 import { errnoCode } from "../../base/errors.ts";
-import { ipBatch, listJson, runIn, tryIn } from "../kernel/commands.ts";
-import type { AddressedLink } from "../kernel/link-info.ts";
-import { namespaceExists } from "../kernel/namespace-file.ts";
-import { portIsTaken } from "../kernel/port-check.ts";
+import { ipBatch, listJson, runIn, tryIn } from "../../network/kernel/commands.ts";
+import type { AddressedLink } from "../../network/kernel/link-info.ts";
+import { namespaceExists } from "../../network/kernel/namespace-file.ts";
+import { portIsTaken } from "../../network/ports/port-check.ts";
 import {
   type DeviceSettings,
   type Peers,

@@ -1,6 +1,6 @@
 import type { HeldPort } from "../../gen/skep/HeldPort.ts";
+import { hostListeners, type Listener } from "../../network/ports/listeners.ts";
 import { planHolders } from "../../overlay/host/held-ports.ts";
-import { hostListeners, type Listener } from "../../overlay/kernel/listeners.ts";
 
 /** The list is limited because every manager stores it. Additional ports appear only in the node's log. */
 const reportedMax = 100;

@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import { addressOf } from "../../base/ip.ts";
 import type { Task } from "../../gen/skep/Task.ts";
+import { readResolvConf, resolvConfText } from "../../local-networks/resolver-files.ts";
 import { hostGateway, usesHostNetwork } from "../../model/networks/host-network.ts";
-import { readResolvConf, resolvConfText } from "../../overlay/local/resolver-files.ts";
 
 /** What a task's /etc/hosts and /etc/resolv.conf take from its host. */
 export interface HostNames {

@@ -1,7 +1,7 @@
 import type { PortConfig } from "../../gen/skep/PortConfig.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { asksForEncryption } from "../../model/networks/encrypted-network.ts";
-import type { HostPort, NetworkState, TaskPort } from "../../overlay/network-state.ts";
+import type { HostPort, NetworkState, TaskPort } from "../../overlay/state/network-state.ts";
 import type { AssignmentSet } from "../agent/assignment-set.ts";
 
 /** Pure: converts the assignments of this node to the networks, endpoints and services that the overlay must set up. */

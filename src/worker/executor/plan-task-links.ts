@@ -1,10 +1,10 @@
 import { defined } from "../../base/defined.ts";
 import type { Task } from "../../gen/skep/Task.ts";
+import { anySubnet } from "../../local-networks/plan-subnets.ts";
+import type { TaskLink } from "../../local-networks/task-links.ts";
 import { checkEndpointOptions } from "../../model/networks/endpoint-options.ts";
 import { isNodeDriver } from "../../model/networks/network-drivers.ts";
-import { anySubnet } from "../../overlay/local/plan-subnets.ts";
-import type { TaskLink } from "../../overlay/local/task-links.ts";
-import type { Attachment } from "../../overlay/network-state.ts";
+import type { Attachment } from "../../overlay/state/network-state.ts";
 import type { AssignmentSet } from "../agent/assignment-set.ts";
 
 /**

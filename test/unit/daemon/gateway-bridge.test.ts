@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { needsGateway } from "../../../src/daemon/networks/gateway-bridge.ts";
-import { gatewayNetworkName } from "../../../src/overlay/local/local-network.ts";
+import { gatewayNetworkName } from "../../../src/local-networks/local-state.ts";
 
 const open = { name: "app", internal: false };
 const closed = { name: "inner", internal: true };

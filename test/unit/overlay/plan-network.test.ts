@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { emptyNetworkState, type NetworkState } from "../../../src/overlay/network-state.ts";
 import {
   emptyObservedNetwork,
   expectedNetwork,
@@ -10,6 +9,7 @@ import {
   type WantedNetwork,
   wantedNetwork,
 } from "../../../src/overlay/networks/plan-network.ts";
+import { emptyNetworkState, type NetworkState } from "../../../src/overlay/state/network-state.ts";
 
 const path = "/run/skep/netns/net-n1";
 const vxlan = { vni: 4097, port: 4789, local: "192.0.2.1", mtu: 1450 };

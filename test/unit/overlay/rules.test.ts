@@ -1,15 +1,16 @@
 import assert from "node:assert/strict";
-import { planHostRules, planPublishedPorts } from "../../../src/overlay/host/host-rules.ts";
+import type { Chain } from "../../../src/network/kernel/plan-table.ts";
+import { hostNames } from "../../../src/network/names.ts";
+import { planHostRules } from "../../../src/overlay/host/host-rules.ts";
 import { planIngressRules } from "../../../src/overlay/host/ingress-rules.ts";
-import type { Chain } from "../../../src/overlay/kernel/plan-table.ts";
-import { hostNames } from "../../../src/overlay/names.ts";
-import type { NetworkState, SandboxRecord } from "../../../src/overlay/network-state.ts";
 import {
   planBalancer,
-  stoppedBackends,
   type VirtualIps,
   virtualIpsByNetwork,
 } from "../../../src/overlay/sandboxes/balancer-rules.ts";
+import { stoppedBackends } from "../../../src/overlay/state/backends.ts";
+import type { NetworkState, SandboxRecord } from "../../../src/overlay/state/network-state.ts";
+import { planPublishedPorts } from "../../../src/overlay/state/published-ports.ts";
 
 const network = {
   id: "n1",

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { CoalescedRun } from "../../../src/base/async/coalesced-run.ts";
+import { hostNames } from "../../../src/network/names.ts";
+import { planIngressLink } from "../../../src/overlay/host/plan-ingress-link.ts";
+import { observedNetwork } from "../../../src/overlay/networks/observed-network.ts";
+import { planSandboxLinks } from "../../../src/overlay/sandboxes/sandbox-links.ts";
 import {
   lastBridgeAddress,
   nextBridgeAddress,
-} from "../../../src/overlay/host/bridge-addresses.ts";
-import { planIngressLink } from "../../../src/overlay/host/plan-ingress-link.ts";
-import { hostNames } from "../../../src/overlay/names.ts";
-import { observedNetwork } from "../../../src/overlay/networks/observed-network.ts";
-import { planSandboxLinks } from "../../../src/overlay/sandboxes/sandbox-links.ts";
+} from "../../../src/overlay/state/bridge-addresses.ts";
 
 const names = hostNames("a1b2c3d4");
 

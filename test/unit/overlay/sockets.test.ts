@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
+import { type Listener, parseListeners } from "../../../src/network/ports/listeners.ts";
 import { hasBusyConnection } from "../../../src/overlay/flows/drain.ts";
 import { planHolders } from "../../../src/overlay/host/held-ports.ts";
-import { type Listener, parseListeners } from "../../../src/overlay/kernel/listeners.ts";
 
 describe("a connection of a stopping task", () => {
   const ends = "10.0.1.3:80 10.0.1.9:40000";

@@ -1,0 +1,74 @@
+import { ClusterError } from "../base/errors.ts";
+
+/** The driver options of a bridge network. */
+export interface BridgeOptions {
+  /** Name of the bridge; "" lets the daemon choose. */
+  readonly name: string;
+  readonly mtu: number;
+  /** Whether containers on the network can reach each other ("enable_icc"). */
+  readonly interContainerTraffic: boolean;
+  readonly masquerade: boolean;
+  /** The host address for published ports that name none. */
+  readonly hostAddress: string;
+}
+
+const prefix = "com.docker.network.";
+const mtuDefault = 1500;
+
+/** Reads Docker's options of the bridge driver. Throws INVALID_ARGUMENT for an unsupported option or a wrong value. */
+export function readBridgeOptions(options: Readonly<Record<string, string>>): BridgeOptions {
+  const read = {
+    name: "",
+    mtu: mtuDefault,
+    interContainerTraffic: true,
+    masquerade: true,
+    hostAddress: "0.0.0.0",
+  };
+  for (const [key, value] of Object.entries(options)) {
+    switch (key) {
+      case `${prefix}bridge.name`:
+        if (!/^[A-Za-z0-9_.-]{1,15}$/.test(value) || value === "." || value === "..") {
+          throw wrongValue(key, value, "a link name of at most 15 characters");
+        }
+        read.name = value;
+        break;
+      case `${prefix}driver.mtu`:
+      case "mtu":
+        read.mtu = Number(value);
+        if (!/^\d{1,5}$/.test(value) || read.mtu < 68 || read.mtu > 65_535) {
+          throw wrongValue(key, value, "a number from 68 to 65535");
+        }
+        break;
+      case `${prefix}bridge.enable_icc`:
+        read.interContainerTraffic = flag(key, value);
+        break;
+      case `${prefix}bridge.enable_ip_masquerade`:
+        read.masquerade = flag(key, value);
+        break;
+      case `${prefix}bridge.host_binding_ipv4`:
+        if (!/^\d+(\.\d+){3}$/.test(value)) throw wrongValue(key, value, "an IPv4 address");
+        read.hostAddress = value;
+        break;
+      case `${prefix}bridge.gateway_mode_ipv4`:
+      case `${prefix}bridge.gateway_mode_ipv6`:
+        if (value !== "nat") throw wrongValue(key, value, '"nat", the only supported mode');
+        break;
+      default:
+        throw new ClusterError(
+          "INVALID_ARGUMENT",
+          `network option ${key} is not supported by this daemon; remove it`,
+        );
+    }
+  }
+  return read;
+}
+
+function flag(key: string, value: string): boolean {
+  if (["true", "1", "t", "T", "TRUE", "True"].includes(value)) return true;
+  if (["false", "0", "f", "F", "FALSE", "False"].includes(value)) return false;
+  throw wrongValue(key, value, "true or false");
+}
+
+function wrongValue(key: string, value: string, wanted: string): ClusterError {
+  return new ClusterError("INVALID_ARGUMENT", `network option ${key}: "${value}" is not ${wanted}`);
+}

@@ -1,0 +1,292 @@
+import { mkdirSync, readdirSync } from "node:fs";
+import { join } from "node:path";
+import { CoalescedRun } from "../base/async/coalesced-run.ts";
+import { KeyedMutex } from "../base/async/keyed-mutex.ts";
+import { familyOf } from "../base/cidr.ts";
+import { parseSubnet } from "../base/ip.ts";
+import { ipBatch, listLinks, setSysctls, tryIn } from "../network/kernel/commands.ts";
+import { addGatewayAddress } from "../network/kernel/ipv6-links.ts";
+import {
+  makeSandboxNamespace,
+  namespaceExists,
+  removeNamespaceFile,
+} from "../network/kernel/namespace-file.ts";
+import { RuleTable } from "../network/kernel/rule-table.ts";
+import type { HostNames } from "../network/names.ts";
+import type { Ipv6Options } from "../network/ports/ipv6-options.ts";
+import { PortRelays } from "../network/ports/port-relays.ts";
+import { addLinks, createHostLinks, removeLinks, setDefaultRoutes } from "./endpoint-links.ts";
+import { planLocalRules, planRelayedPorts } from "./local-rules.ts";
+import {
+  type BoundPort,
+  bindingsOf,
+  interfaceAddress,
+  type LocalEndpoint,
+  type LocalNetwork,
+  type LocalSandbox,
+  subnetsOf,
+} from "./local-state.ts";
+import { planOwnParent } from "./parent-links.ts";
+import { planBridge, planEndpoint } from "./plan-local-links.ts";
+
+export interface LocalKernelOptions extends Ipv6Options {
+  readonly names: HostNames;
+  /** The folder where the sandboxes' namespaces are mounted. */
+  readonly folder: string;
+  /** Path of the user namespace that owns the sandboxes; the host's when absent. */
+  readonly userNamespace?: string | undefined;
+  readonly networks: () => readonly LocalNetwork[];
+  /** All sandboxes, including those that are being created. */
+  readonly sandboxes: () => readonly LocalSandbox[];
+}
+
+/** For at most this many published ports of a container, conntrack's UDP flows are deleted. */
+const flowsMax = 64;
+
+/**
+ * Creates and removes the bridges, links, namespaces and rules of local networks. Its own state can be read from the
+ * kernel again.
+ */
+export class LocalKernel {
+  readonly #options: LocalKernelOptions;
+  readonly #mutex = new KeyedMutex();
+  readonly #rules = new CoalescedRun(() => this.#applyRules());
+  readonly #table: RuleTable;
+  /** Undefined while no network has IPv6. */
+  #table6: RuleTable | undefined;
+  readonly #relays: PortRelays;
+  readonly #bridges = new Set<string>();
+  /** Whether the next run compares the kernel's rules with the expected ones. */
+  #verify = false;
+
+  constructor(options: LocalKernelOptions) {
+    this.#options = options;
+    this.#relays = new PortRelays(options);
+    this.#table = new RuleTable(undefined, options.names.localTable);
+  }
+
+  path(containerId: string): string {
+    return join(this.#options.folder, containerId);
+  }
+
+  isOpen(sandbox: LocalSandbox): boolean {
+    return namespaceExists(this.#pathOf(sandbox));
+  }
+
+  /** Creates the parent link of a macvlan or ipvlan network, if it is the daemon's and does not exist. */
+  async ensureParent({ parent }: LocalNetwork): Promise<void> {
+    if (parent?.isOwn !== true || (await this.#linkNames()).has(parent.link)) return;
+    await createHostLinks(planOwnParent(parent.link));
+    // The host takes no part in the network, not even by a link-local address.
+    setSysctls(undefined, { [`ipv6/conf/${parent.link}/disable_ipv6`]: "1" });
+  }
+
+  /** Removes the daemon's parent link with the last network on it. */
+  async removeParent({ id, parent }: LocalNetwork): Promise<void> {
+    const isShared = this.#options
+      .networks()
+      .some((other) => other.id !== id && other.parent?.link === parent?.link);
+    if (parent?.isOwn && !isShared) await tryIn(undefined, "ip", ["link", "del", parent.link]);
+  }
+
+  hasBridge({ bridge }: LocalNetwork): boolean {
+    return this.#bridges.has(bridge);
+  }
+
+  /** Creates the network's bridge if it does not exist. */
+  ensureBridge(network: LocalNetwork): Promise<void> {
+    return this.#mutex.run(network.bridge, async () => {
+      if (this.#bridges.has(network.bridge)) return;
+      await this.#makeBridge(network, (await this.#linkNames()).has(network.bridge));
+      await this.#rules.request();
+    });
+  }
+
+  /**
+   * Removes the network's address from its bridge, before the bridge gets another one. No container may be on the
+   * network.
+   */
+  dropAddress({ bridge, gateway, subnet }: LocalNetwork): Promise<void> {
+    return this.#mutex.run(bridge, async () => {
+      const address = `${gateway}/${parseSubnet(subnet).prefix}`;
+      await tryIn(undefined, "ip", ["addr", "del", address, "dev", bridge]);
+    });
+  }
+
+  /** Does nothing if there is no such bridge. */
+  removeBridge({ bridge }: LocalNetwork): Promise<void> {
+    return this.#mutex.run(bridge, async () => {
+      this.#bridges.delete(bridge);
+      await tryIn(undefined, "ip", ["link", "del", bridge]);
+      await this.#rules.request();
+    });
+  }
+
+  /** Creates the sandbox's namespace with all its links. */
+  async open(sandbox: LocalSandbox): Promise<void> {
+    if (sandbox.taskNamespace === undefined) {
+      await makeSandboxNamespace(this.#pathOf(sandbox), this.#options.userNamespace);
+    }
+    await this.#link(sandbox, sandbox.endpoints);
+    if (sandbox.ports.length > 0) await this.#publish(sandbox.ports);
+  }
+
+  /** Removes the sandbox's links and namespace, whichever of them exist. */
+  async close(sandbox: LocalSandbox): Promise<void> {
+    await this.unlink(sandbox, sandbox.endpoints);
+    removeNamespaceFile(this.path(sandbox.containerId));
+    if (sandbox.ports.length > 0) await this.#publish(sandbox.ports);
+  }
+
+  /** Creates the link of an endpoint that was added to the sandbox. */
+  async connect(sandbox: LocalSandbox, endpoint: LocalEndpoint): Promise<void> {
+    await this.#link(sandbox, [endpoint]);
+    await this.#rules.request();
+  }
+
+  /** Updates the default route and the rules after an endpoint was removed: another network may be the gateway now. */
+  async disconnected(sandbox: LocalSandbox): Promise<void> {
+    await setDefaultRoutes(this.#pathOf(sandbox), sandbox, this.#networks());
+    await this.#rules.request();
+  }
+
+  unlink(sandbox: LocalSandbox, endpoints: readonly LocalEndpoint[]): Promise<void> {
+    return removeLinks(this.#pathOf(sandbox), endpoints);
+  }
+
+  /**
+   * Creates missing bridges and rules again and deletes leftover links of this daemon. `bridges` are the networks that
+   * need a bridge. Resolves with the links of the host's namespace and the bridge of each.
+   */
+  async repair(bridges: readonly LocalNetwork[]): Promise<ReadonlyMap<string, string>> {
+    const links = await this.#linkNames();
+    await this.#removeLeftovers(links);
+    for (const network of bridges) {
+      await this.#mutex.run(network.bridge, () =>
+        this.#makeBridge(network, links.has(network.bridge)),
+      );
+    }
+    this.#verify = true;
+    await this.#rules.request();
+    return links;
+  }
+
+  /**
+   * Creates the sandbox's missing links and connects the others to their bridges again. Resolves with whether any link
+   * was missing.
+   */
+  async relink(sandbox: LocalSandbox): Promise<boolean> {
+    const links = await this.#linkNames();
+    const networks = this.#networks();
+    const missing = sandbox.endpoints.filter(({ port }) => port !== "" && !links.has(port));
+    if (missing.length > 0) await this.#link(sandbox, missing);
+    const path = this.#pathOf(sandbox);
+    const again = sandbox.endpoints
+      .filter(({ port }) => links.has(port))
+      .flatMap((endpoint) => {
+        const network = networks.get(endpoint.networkId);
+        return network === undefined ? [] : planEndpoint(endpoint, network, path).portLines;
+      });
+    await ipBatch(undefined, again);
+    return missing.length > 0;
+  }
+
+  /** Removes namespaces that belong to no sandbox. */
+  removeStrayNamespaces(): void {
+    const { folder, sandboxes } = this.#options;
+    mkdirSync(folder, { recursive: true, mode: 0o711 });
+    const containerIds = new Set(sandboxes().map(({ containerId }) => containerId));
+    for (const name of readdirSync(folder)) {
+      if (!containerIds.has(name)) removeNamespaceFile(join(folder, name));
+    }
+  }
+
+  /** Waits for pending changes, and stops accepting IPv6 clients for containers without an IPv6 address. */
+  async stop(): Promise<void> {
+    await this.#rules.idle();
+    await this.#relays.stop();
+  }
+
+  async #makeBridge(network: LocalNetwork, exists: boolean): Promise<void> {
+    await ipBatch(undefined, planBridge(network, exists));
+    setSysctls(undefined, { [`ipv4/conf/${network.bridge}/route_localnet`]: "1" });
+    const [subnet6] = subnetsOf(network, 6);
+    if (subnet6 !== undefined) {
+      await addGatewayAddress(network.bridge, interfaceAddress(network, subnet6.gateway).cidr);
+      if (!exists || !this.hasBridge(network)) await this.#options.forwardIpv6?.();
+    } else if (network.internal) {
+      // The rules for IPv4 would not keep IPv6 packets in.
+      setSysctls(undefined, { [`ipv6/conf/${network.bridge}/disable_ipv6`]: "1" });
+    }
+    this.#bridges.add(network.bridge);
+  }
+
+  #link(sandbox: LocalSandbox, endpoints: readonly LocalEndpoint[]): Promise<void> {
+    return addLinks(this.#pathOf(sandbox), sandbox, endpoints, this.#networks());
+  }
+
+  #pathOf({ containerId, taskNamespace }: LocalSandbox): string {
+    return taskNamespace ?? this.path(containerId);
+  }
+
+  // A UDP client that keeps its port would still be sent to the former target, because conntrack keeps UDP flows
+  // until they are idle. Their entries are deleted.
+  async #publish(ports: readonly BoundPort[]): Promise<void> {
+    await this.#rules.request();
+    for (const { protocol, hostIp, hostPort } of ports.slice(0, flowsMax).flatMap(bindingsOf)) {
+      const family = familyOf(hostIp);
+      if (protocol !== "udp" || (family === 6 && this.#table6 === undefined)) continue;
+      const args = ["-D", "-f", `ipv${family}`, "-p", "udp", "--orig-port-dst", String(hostPort)];
+      try {
+        await tryIn(undefined, "conntrack", args);
+      } catch (err) {
+        this.#options.log.debug({ err }, "cannot delete UDP flows of a published port");
+        return;
+      }
+    }
+  }
+
+  async #removeLeftovers(links: ReadonlyMap<string, string>): Promise<void> {
+    const { names, networks, sandboxes } = this.#options;
+    const usedLinks = new Set([
+      ...networks().map(({ bridge, parent }) => parent?.link ?? bridge),
+      ...sandboxes().flatMap(({ endpoints }) => endpoints.map(({ port }) => port)),
+    ]);
+    for (const link of links.keys()) {
+      const isOwn =
+        link.startsWith(names.localBridgePrefix) || link.startsWith(names.localPortPrefix);
+      if (isOwn && !usedLinks.has(link)) await tryIn(undefined, "ip", ["link", "del", link]);
+    }
+  }
+
+  async #applyRules(): Promise<void> {
+    const { networks, sandboxes } = this.#options;
+    const bridged = networks().filter(({ bridge }) => this.#bridges.has(bridge));
+    if (this.#verify) {
+      this.#verify = false;
+      await this.#table.check();
+      await this.#table6?.check();
+    }
+    // Without bridges no rules are needed, so a daemon without containers leaves no table on the host.
+    if (bridged.length === 0) await this.#table.remove();
+    else await this.#table.show(planLocalRules(bridged, sandboxes()));
+    if (bridged.some(({ ipv6 }) => ipv6)) {
+      this.#table6 ??= new RuleTable(undefined, this.#options.names.localTable, "ip6");
+      await this.#table6.show(planLocalRules(bridged, sandboxes(), 6));
+    } else {
+      await this.#table6?.remove();
+      this.#table6 = undefined;
+    }
+    await this.#relays.show(planRelayedPorts(bridged, sandboxes()));
+  }
+
+  #networks(): ReadonlyMap<string, LocalNetwork> {
+    return new Map(this.#options.networks().map((network) => [network.id, network]));
+  }
+
+  /** The links of the host's namespace, and the bridge of each. */
+  async #linkNames(): Promise<ReadonlyMap<string, string>> {
+    const links = await listLinks(undefined);
+    return new Map(links.map(({ ifname, master }) => [ifname, master ?? ""]));
+  }
+}

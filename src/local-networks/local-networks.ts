@@ -1,0 +1,115 @@
+import { join } from "node:path";
+import type { Timer } from "../base/clock.ts";
+import type { Random } from "../base/random.ts";
+import { hostNames } from "../network/names.ts";
+import type { Ipv6Options } from "../network/ports/ipv6-options.ts";
+import { LocalKernel } from "./local-kernel.ts";
+import { LocalStore } from "./local-store.ts";
+import { NetworkRegistry } from "./network-registry.ts";
+import { SandboxRegistry } from "./sandbox-registry.ts";
+import type { AddressPool } from "./subnet-pool.ts";
+import { TaskLinks } from "./task-links.ts";
+
+export interface LocalNetworksOptions extends Ipv6Options {
+  /** Folder for state that is lost at a reboot. */
+  readonly execRoot: string;
+  /** Path of the user namespace that owns the sandboxes; the host's when absent. */
+  readonly userNamespace?: string | undefined;
+  /** Folder for state that is kept across reboots. */
+  readonly dataFolder: string;
+  /** Unique per daemon on this machine. */
+  readonly instance: string;
+  readonly pools: readonly AddressPool[];
+  /** Subnets (CIDR) of the swarm; read at each use. */
+  readonly avoided: () => readonly string[];
+  /** Whether the swarm has published the port on this node; read at each use. */
+  readonly isPublished: (protocol: "tcp" | "udp", port: number) => boolean;
+  readonly random: Random;
+}
+
+const repairMs = 30_000;
+
+/**
+ * The local networks of this node and the sandboxes of containers on them. They outlive the daemon, and do not depend
+ * on a swarm.
+ */
+export class LocalNetworks {
+  readonly networks: NetworkRegistry;
+  readonly sandboxes: SandboxRegistry;
+  readonly taskLinks: TaskLinks;
+  readonly #options: LocalNetworksOptions;
+  readonly #store: LocalStore;
+  readonly #kernel: LocalKernel;
+  #timer: Timer | undefined;
+
+  constructor(options: LocalNetworksOptions) {
+    const { execRoot, dataFolder, instance, isPublished, log } = options;
+    const { pools, avoided, clock, random } = options;
+    const names = hostNames(instance);
+    this.#options = options;
+    const store = new LocalStore(dataFolder, log);
+    const kernel = new LocalKernel({
+      userNamespace: options.userNamespace,
+      ...options,
+      names,
+      folder: join(execRoot, "netns-local"),
+      networks: () => this.networks.all(),
+      sandboxes: () => this.sandboxes.all(),
+    });
+    this.#store = store;
+    this.#kernel = kernel;
+    const networks = () => this.networks;
+    this.sandboxes = new SandboxRegistry({
+      userlandProxy: options.userlandProxy ?? true,
+      ...{ names, isPublished, networks, kernel, store, random, log },
+    });
+    const sandboxes = () => this.sandboxes.all();
+    this.networks = new NetworkRegistry({
+      ...{ names, pools, avoided, sandboxes, kernel, store, clock, random, log },
+    });
+    this.taskLinks = new TaskLinks(this.networks, this.sandboxes);
+  }
+
+  /**
+   * Restores networks and sandboxes from their files, and removes everything else of this daemon from the kernel. Call
+   * this first.
+   */
+  async start(): Promise<void> {
+    const { networks, sandboxes } = await this.#store.load();
+    await this.sandboxes.load(sandboxes);
+    await this.networks.load(networks);
+    this.#kernel.removeStrayNamespaces();
+    await this.repair();
+    this.#scheduleRepair();
+  }
+
+  /** Stops the periodic repair; networks and sandboxes stay. */
+  async stop(): Promise<void> {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    await this.#kernel.stop();
+  }
+
+  /** The path of the sandbox's network namespace. */
+  path(containerId: string): string {
+    return this.#kernel.path(containerId);
+  }
+
+  /** Compares the kernel with the wanted state and repairs the differences; runs every 30 s. */
+  async repair(): Promise<void> {
+    await this.sandboxes.repair(await this.networks.repair());
+    await this.taskLinks.sweep();
+  }
+
+  #scheduleRepair(): void {
+    this.#timer = this.#options.clock.setTimer(repairMs, () => {
+      this.repair()
+        .catch((err: unknown) => {
+          this.#options.log.error({ err }, "cannot repair this node's local networks");
+        })
+        .finally(() => {
+          if (this.#timer !== undefined) this.#scheduleRepair();
+        });
+    });
+  }
+}

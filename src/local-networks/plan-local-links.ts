@@ -1,0 +1,77 @@
+import type { IpFamily } from "../base/cidr.ts";
+import { macOf, parseSubnet } from "../base/ip.ts";
+import { readBridgeOptions } from "./bridge-options.ts";
+import { interfaceAddress, type LocalEndpoint, type LocalNetwork } from "./local-state.ts";
+import { planChildLink } from "./parent-links.ts";
+
+/** Lines for `ip -batch`. */
+export interface EndpointLines {
+  /** Create the link; for the host's namespace. */
+  readonly hostLines: readonly string[];
+  /** Connect the link to the bridge; for the host's namespace, after `hostLines`. */
+  readonly portLines: readonly string[];
+  /** Configure the link's end in the sandbox; for the sandbox's namespace. */
+  readonly lines: readonly string[];
+}
+
+/** Pure: the commands that create or update a network's bridge. */
+export function planBridge(network: LocalNetwork, exists: boolean): readonly string[] {
+  const { bridge, subnet, gateway, options } = network;
+  const { mtu } = readBridgeOptions(options);
+  return [
+    ...(exists ? [] : [`link add ${bridge} type bridge mcast_snooping 0`]),
+    `addr replace ${gateway}/${parseSubnet(subnet).prefix} dev ${bridge}`,
+    // Without a fixed MAC address a bridge takes that of one of its ports, and containers lose their gateway when that
+    // port is removed.
+    `link set ${bridge} address ${macOf(gateway)} mtu ${mtu} up`,
+  ];
+}
+
+/** Pure: the commands that create an endpoint's link. */
+export function planEndpoint(
+  endpoint: LocalEndpoint,
+  network: LocalNetwork,
+  namespacePath: string,
+): EndpointLines {
+  const { port, link, mac, address } = endpoint;
+  const lines = [
+    `addr add ${interfaceAddress(network, address).cidr} brd + dev ${link}`,
+    `link set ${link} up`,
+  ];
+  if (network.parent !== undefined) {
+    // Older kernels look the new name up in the host's namespace, where "eth0" is usually taken.
+    const name = `new${endpoint.endpointId.slice(0, 12)}`;
+    return {
+      hostLines: [planChildLink(network, name, endpoint, namespacePath)],
+      portLines: [],
+      lines: [`link set ${name} name ${link}`, ...lines],
+    };
+  }
+  const { mtu, interContainerTraffic } = readBridgeOptions(network.options);
+  return {
+    hostLines: [
+      `link add ${port} mtu ${mtu} type veth peer name ${link} mtu ${mtu} address ${mac} netns ${namespacePath}`,
+    ],
+    portLines: [
+      `link set ${port} master ${network.bridge} up`,
+      // Hairpin mode lets a container reach itself through its own published port.
+      `link set ${port} type bridge_slave hairpin on${interContainerTraffic ? "" : " isolated on"}`,
+    ],
+    lines,
+  };
+}
+
+/**
+ * Pure: the command that sets a sandbox's default route; none without a gateway, since the route was removed with its
+ * link.
+ */
+export function planDefaultRoute(
+  gateway: { readonly endpoint: LocalEndpoint; readonly network: LocalNetwork } | undefined,
+  family: IpFamily = 4,
+): readonly string[] {
+  if (gateway === undefined) return [];
+  const { address, address6 = "", link } = gateway.endpoint;
+  const router = interfaceAddress(gateway.network, family === 4 ? address : address6).gateway;
+  const via = router === "" ? "" : `via ${router} `;
+  return [`route replace ${family === 4 ? "default" : "::/0"} ${via}dev ${link}`];
+}

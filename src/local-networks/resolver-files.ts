@@ -1,0 +1,94 @@
+import type { LocalEndpoint } from "./local-state.ts";
+
+/** A container's DNS options; empty lists stand for the host's settings. */
+export interface ResolverSettings {
+  readonly dns: readonly string[];
+  readonly dnsSearch: readonly string[];
+  readonly dnsOptions: readonly string[];
+}
+
+/** The settings of the host's resolv.conf that containers inherit. */
+export interface HostResolver {
+  readonly servers: readonly string[];
+  readonly search: readonly string[];
+  readonly options: readonly string[];
+}
+
+/** Pure: reads a resolv.conf. The last `search` line applies: see resolv.conf(5). */
+export function readResolvConf(text: string): HostResolver {
+  const rows = text.split("\n").map((line) => line.trim().split(/\s+/));
+  const of = (word: string) => rows.filter(([first]) => first === word);
+  return {
+    servers: of("nameserver").flatMap(([, server]) => server ?? []),
+    search: rows.findLast(([first]) => first === "search" || first === "domain")?.slice(1) ?? [],
+    options: of("options").flatMap((row) => row.slice(1)),
+  };
+}
+
+/**
+ * Pure: whether the sandbox needs the resolver at 127.0.0.11. It does on a network with container names, and if the
+ * host's name servers listen on the host's loopback addresses, which containers cannot reach.
+ */
+export function needsResolver(
+  hasNames: boolean,
+  { dns }: ResolverSettings,
+  host: HostResolver,
+): boolean {
+  if (hasNames) return true;
+  return dns.length === 0 && (host.servers.length === 0 || host.servers.some(isLoopback));
+}
+
+/** Pure: the container's resolv.conf. `resolver` is the result of `needsResolver`. */
+export function resolvConfText(
+  resolver: boolean,
+  settings: ResolverSettings,
+  host: HostResolver,
+): string {
+  const servers = settings.dns.length > 0 ? settings.dns : host.servers;
+  // As with Docker, "." stands for no search domain.
+  const search = settings.dnsSearch.length > 0 ? settings.dnsSearch : host.search;
+  const options = settings.dnsOptions.length > 0 ? settings.dnsOptions : host.options;
+  const dots = resolver && !options.some((option) => option.startsWith("ndots:"));
+  const words = [...options, ...(dots ? ["ndots:0"] : [])];
+  return lines([
+    ...(resolver ? ["127.0.0.11"] : servers).map((server) => `nameserver ${server}`),
+    ...(search.length === 0 || search.includes(".") ? [] : [`search ${search.join(" ")}`]),
+    ...(words.length === 0 ? [] : [`options ${words.join(" ")}`]),
+  ]);
+}
+
+/**
+ * Pure: the container's /etc/hosts. `extraHosts` are "name:address", where "host-gateway" stands for the node's
+ * address.
+ */
+export function hostsText(
+  hostname: string,
+  endpoints: readonly Pick<LocalEndpoint, "address">[],
+  extraHosts: readonly string[],
+  gateway: string,
+): string {
+  const short = hostname.includes(".") ? [hostname.replace(/\..*$/, "")] : [];
+  return lines([
+    "127.0.0.1\tlocalhost",
+    "::1\tlocalhost ip6-localhost ip6-loopback",
+    "fe00::0\tip6-localnet",
+    "ff00::0\tip6-mcastprefix",
+    "ff02::1\tip6-allnodes",
+    "ff02::2\tip6-allrouters",
+    ...extraHosts.flatMap((text) => {
+      const [, name = "", address = ""] = /^([^:=]+)[:=](.*)$/.exec(text) ?? [];
+      const ip = address === "host-gateway" ? gateway : address;
+      return ip === "" ? [] : [`${ip}\t${name}`];
+    }),
+    // A host name with a domain gets its first label as an alias.
+    ...endpoints.map(({ address }) => `${address}\t${[hostname, ...short].join(" ")}`),
+  ]);
+}
+
+function isLoopback(server: string): boolean {
+  return server.startsWith("127.") || server === "::1";
+}
+
+function lines(rows: readonly string[]): string {
+  return rows.map((row) => `${row}\n`).join("");
+}

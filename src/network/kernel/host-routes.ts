@@ -1,0 +1,58 @@
+import { type Cidr, parseCidr } from "../../base/cidr.ts";
+import { parseSubnet, type Subnet, subnetsOverlap } from "../../base/ip.ts";
+import { listJson } from "./commands.ts";
+import { kernelHasIpv6 } from "./ipv6-links.ts";
+
+interface RouteInfo {
+  readonly dst?: string;
+  readonly dev?: string;
+  readonly gateway?: string;
+  /** Unicast if absent. */
+  readonly type?: string;
+}
+
+/**
+ * VPN programs split the default route into 0.0.0.0/1 and 128.0.0.0/1, so wider routes than this count as default
+ * routes.
+ */
+const widestPrefix = 8;
+
+/**
+ * The destinations of the host's IPv4 routes in all routing tables, including the host's own addresses. Default
+ * routes and routes over links for which `isOurs` holds are left out.
+ */
+export async function hostRoutes(isOurs: (link: string) => boolean): Promise<readonly Subnet[]> {
+  const args = ["-4", "route", "show", "table", "all"];
+  return routeSubnets(await listJson<RouteInfo>(undefined, "ip", args), isOurs);
+}
+
+/**
+ * The IPv6 subnets that the host reaches directly on its links. Other routes do not count: a provider's prefix is often
+ * routed as a whole, so that parts of it can be given to networks.
+ */
+export async function hostSubnets6(): Promise<readonly Cidr[]> {
+  if (!kernelHasIpv6()) return [];
+  const routes = await listJson<RouteInfo>(undefined, "ip", ["-6", "route", "show"]);
+  return routes.flatMap(({ dst = "", gateway, type }) =>
+    dst.includes("/") && gateway === undefined && type === undefined ? parseCidr(dst) : [],
+  );
+}
+
+/** Pure: the destinations in the output of `ip -j -4 route show table all`. */
+export function routeSubnets(
+  routes: readonly RouteInfo[],
+  isOurs: (link: string) => boolean,
+): readonly Subnet[] {
+  return routes.flatMap(({ dst, dev, type }) => {
+    if (dst === undefined || dst === "default" || (dev !== undefined && isOurs(dev))) return [];
+    if (type === "broadcast" || type === "multicast") return [];
+    const subnet = parseSubnet(dst.includes("/") ? dst : `${dst}/32`);
+    return subnet.prefix < widestPrefix ? [] : [subnet];
+  });
+}
+
+/** Pure: the first route of the host that overlaps this subnet (CIDR). */
+export function overlappingRoute(subnet: string, routes: readonly Subnet[]): Subnet | undefined {
+  const network = parseSubnet(subnet);
+  return routes.find((route) => subnetsOverlap(network, route));
+}

@@ -1,0 +1,35 @@
+import { tryIn } from "../kernel/commands.ts";
+import type { PortProtocol } from "./port-protocol.ts";
+
+/** A socket of the host that waits for connections or datagrams. */
+export interface Listener {
+  readonly protocol: PortProtocol;
+  readonly port: number;
+  /** One address, "0.0.0.0" or "::" for all of one family, or "*" for all of both. */
+  readonly address: string;
+  readonly uid: number;
+  /** "" if it is unknown, as for the kernel's own sockets. */
+  readonly program: string;
+}
+
+/** The host's TCP and UDP listeners. Finding their programs is slow, because it reads every process's open files. */
+export async function hostListeners(withPrograms: boolean): Promise<readonly Listener[]> {
+  const args = ["--no-header", "--listening", "--numeric", "--tcp", "--udp", "--extended"];
+  const { stdout } = await tryIn(undefined, "ss", withPrograms ? [...args, "--processes"] : args);
+  return parseListeners(stdout);
+}
+
+/** Pure: reads the output of `ss`, which omits the uid of root. */
+export function parseListeners(listing: string): Listener[] {
+  return listing.split("\n").flatMap((line) => {
+    const [, protocol, host = "", port] = /^(\w+) +\S+ +\d+ +\d+ +(\S+):(\d+) /.exec(line) ?? [];
+    if (protocol !== "tcp" && protocol !== "udp") return [];
+    return {
+      protocol,
+      port: Number(port),
+      address: host.replace(/%.*|[[\]]/g, "").replace(/^::ffff:(?=\d+\.)/, ""),
+      uid: Number(/ uid:(\d+) ino:\d+ sk:/.exec(line)?.[1] ?? 0),
+      program: /users:\(\("([ !#-~]*)"/.exec(line)?.[1] ?? "",
+    };
+  });
+}

@@ -1,0 +1,1 @@
+export type PortProtocol = "tcp" | "udp" | "sctp";

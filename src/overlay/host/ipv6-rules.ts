@@ -1,0 +1,69 @@
+import { formatHostPort, splitHostPort } from "../../base/ip.ts";
+import { type Chain, roundRobin } from "../../network/kernel/plan-table.ts";
+import type { HostNames } from "../../network/names.ts";
+import type { RelayedPort } from "../../network/ports/relay.ts";
+import { egressAddress6 } from "../state/bridge-addresses6.ts";
+import type { SandboxRecord } from "../state/network-state.ts";
+import type { PublishedPort } from "../state/published-ports.ts";
+
+/**
+ * Pure: the IPv6 chains of the egress bridge in the host's namespace. They masquerade outgoing traffic and isolate the
+ * tasks. Ports that keep the client's address lead straight to this node's tasks if those have IPv6.
+ */
+export function planEgressRules6(
+  names: HostNames,
+  ports: readonly PublishedPort[],
+  sandboxes: readonly SandboxRecord[],
+): readonly Chain[] {
+  const bridge = `"${names.bridge}"`;
+  const target6 = (target: string) => {
+    const { host, port } = splitHostPort(target, 0);
+    const sandbox = sandboxes.find(({ bridgeAddress }) => bridgeAddress === host);
+    const address = sandbox && egressAddress6(names, sandbox);
+    return address === undefined ? [] : formatHostPort(address, port);
+  };
+  const publish = [
+    // Tasks cannot reach each other over the bridge, so the relay serves them, as it serves the host itself.
+    `iifname ${bridge} return`,
+    "ip6 daddr fe80::/10 return",
+    "fib daddr type != local return",
+    ...ports.flatMap(({ protocol, published, mode, targets, direct }) => {
+      const own = mode === "host" ? targets : (direct?.targets ?? []);
+      return roundRobin(own.flatMap(target6), `${protocol} dport ${published} `);
+    }),
+  ];
+  return [
+    { name: "publish", hook: "type nat hook prerouting priority -100", rules: publish },
+    {
+      name: "source",
+      hook: "type nat hook postrouting priority 100",
+      rules: [`iifname ${bridge} oifname != ${bridge} masquerade`],
+    },
+    {
+      name: "wall",
+      hook: "type filter hook forward priority 0",
+      rules: [
+        "ct state established,related accept",
+        "ct status dnat accept",
+        `oifname ${bridge} drop`,
+      ],
+    },
+  ];
+}
+
+/** Pure: where the relay sends the IPv6 clients of ports that have tasks. `entry` leads into the routing mesh. */
+export function planServiceRelays(
+  ports: readonly PublishedPort[],
+  entry: string | undefined,
+): readonly RelayedPort[] {
+  return ports.flatMap(({ protocol, published, mode, targets: [first] }) => {
+    const target = mode === "host" ? first : entry;
+    if (protocol === "sctp" || first === undefined || target === undefined) return [];
+    return {
+      protocol,
+      hostIp: "::",
+      hostPort: published,
+      target: splitHostPort(target, published),
+    };
+  });
+}

@@ -1,0 +1,52 @@
+import { addressOf } from "../../base/ip.ts";
+import type { NetworkState, TaskPort } from "./network-state.ts";
+
+/** A task that accepts connections. */
+export interface Backend {
+  readonly address: string;
+  readonly address6?: string;
+  readonly ports: readonly TaskPort[];
+}
+
+/** Pure: serving endpoints by "network id/service id", each list sorted by address. */
+export function servingBackends(state: NetworkState): ReadonlyMap<string, readonly Backend[]> {
+  const backends = new Map<string, Backend[]>();
+  for (const endpoint of state.endpoints) {
+    if (!endpoint.serving || endpoint.taskId === "" || endpoint.serviceId === "") continue;
+    const key = `${endpoint.networkId}/${endpoint.serviceId}`;
+    const backend = {
+      address: addressOf(endpoint.address),
+      ...(endpoint.address6 !== undefined && { address6: addressOf(endpoint.address6) }),
+      ports: endpoint.ports ?? [],
+    };
+    const list = backends.get(key);
+    if (list === undefined) backends.set(key, [backend]);
+    else list.push(backend);
+  }
+  for (const list of backends.values()) list.sort((a, b) => (a.address < b.address ? -1 : 1));
+  return backends;
+}
+
+/** Pure: `values` rotated so that the one at `offset` is first. */
+export function rotate<T>(values: readonly T[], offset: number): readonly T[] {
+  const start = values.length === 0 ? 0 : offset % values.length;
+  return [...values.slice(start), ...values.slice(0, start)];
+}
+
+/** Pure: addresses of backends that are serving in `before` but not in `after`. */
+export function stoppedBackends(before: NetworkState, after: NetworkState): readonly string[] {
+  const serving = new Set(
+    after.endpoints.filter((endpoint) => endpoint.serving).map(({ address }) => address),
+  );
+  return before.endpoints
+    .filter((endpoint) => endpoint.serving && !serving.has(endpoint.address))
+    .flatMap(({ address, address6 }) => (address6 ? [address, address6] : address))
+    .map(addressOf);
+}
+
+/** Pure: the offset at which the load balancer with this name begins, a hash of the name. */
+export function backendOffset(name: string): number {
+  let hash = 0;
+  for (const character of name) hash = (hash * 31 + (character.codePointAt(0) ?? 0)) >>> 0;
+  return hash % 1009;
+}

@@ -1,0 +1,98 @@
+import { addressOf, subnetOf } from "../../base/ip.ts";
+import type { PortProtocol } from "../../network/ports/port-protocol.ts";
+import { type Backend, servingBackends } from "./backends.ts";
+import type { NetworkState, SandboxRecord, TaskPort } from "./network-state.ts";
+
+/** A published port of the node and its targets. */
+export interface PublishedPort {
+  readonly protocol: PortProtocol;
+  readonly published: number;
+  readonly mode: "ingress" | "host";
+  /** Each is "address:port". Connections are refused if there are none. */
+  readonly targets: readonly string[];
+  /** Set for an ingress port that keeps the client's address, if this node has serving tasks for it. */
+  readonly direct?: DirectRoute;
+}
+
+/** The way from the host to its own tasks over the egress bridge, on which the source address stays as it is. */
+export interface DirectRoute {
+  /** Each is "address:port". */
+  readonly targets: readonly string[];
+  /** The tasks' overlay subnets. Replies to a client with such an address would go there, so it takes the mesh. */
+  readonly subnets: readonly string[];
+}
+
+/**
+ * Pure: the node's published ports. A host-mode port takes precedence over an ingress port of the same number. If
+ * two services have the same ingress port, the service with the lower id gets it.
+ */
+export function planPublishedPorts(
+  state: NetworkState,
+  sandboxes: readonly SandboxRecord[],
+): readonly PublishedPort[] {
+  const ports = new Map<string, PublishedPort>();
+  for (const { bridgeAddress, hostPorts } of sandboxes) {
+    if (bridgeAddress === "") continue;
+    for (const { protocol, published, target } of hostPorts) {
+      if (published === 0 || ports.has(`${protocol}/${published}`)) continue;
+      const targets = [`${bridgeAddress}:${target}`];
+      ports.set(`${protocol}/${published}`, { protocol, published, mode: "host", targets });
+    }
+  }
+  const ingress = state.networks.find((network) => network.ingress);
+  if (ingress !== undefined && ingress.nodeAddress !== "") {
+    const backends = servingBackends(state);
+    for (const service of [...state.services].sort((a, b) => (a.id < b.id ? -1 : 1))) {
+      const serving = backends.get(`${ingress.id}/${service.id}`) ?? [];
+      for (const port of service.ports) {
+        const { protocol, published, mode } = port;
+        const key = `${protocol}/${published}`;
+        if (mode !== "ingress" || published === 0 || ports.has(key)) continue;
+        const targets = serving.flatMap((backend) => targetOf(backend, port) ?? []);
+        const direct = port.keepsSource
+          ? directRoute(port, serving, sandboxes, ingress.id)
+          : undefined;
+        ports.set(key, { protocol, published, mode, targets, ...(direct && { direct }) });
+      }
+    }
+  }
+  return [...ports.values()].sort((a, b) => (portKey(a) < portKey(b) ? -1 : 1));
+}
+
+/**
+ * The address and port of a task for a published port of its service; undefined if the task does not serve it.
+ * During an update tasks differ: each keeps the target port of the spec that it was created from. A task that is
+ * older than the published port serves it only if it publishes the same target port under another number.
+ */
+function targetOf({ address, ports }: Backend, port: TaskPort): string | undefined {
+  if (ports.length === 0) return `${address}:${port.target}`;
+  const candidates = ports.filter(({ protocol }) => protocol === port.protocol);
+  const match =
+    candidates.find(({ published }) => published === port.published) ??
+    candidates.find(({ target }) => target === port.target);
+  return match && `${address}:${match.target}`;
+}
+
+function directRoute(
+  port: TaskPort,
+  serving: readonly Backend[],
+  sandboxes: readonly SandboxRecord[],
+  ingressId: string,
+): DirectRoute | undefined {
+  const backends = new Map(serving.map((backend) => [backend.address, backend]));
+  const targets: string[] = [];
+  const subnets = new Set<string>();
+  for (const { attachments, bridgeAddress } of sandboxes) {
+    const attachment = attachments.find(({ networkId }) => networkId === ingressId);
+    const backend = attachment && backends.get(addressOf(attachment.address));
+    const target = backend && targetOf({ ...backend, address: bridgeAddress }, port);
+    if (target === undefined || bridgeAddress === "") continue;
+    targets.push(target);
+    for (const { address } of attachments) subnets.add(subnetOf(address));
+  }
+  return targets.length === 0 ? undefined : { targets, subnets: [...subnets] };
+}
+
+function portKey({ protocol, published }: PublishedPort): string {
+  return `${protocol}/${String(published).padStart(5, "0")}`;
+}
