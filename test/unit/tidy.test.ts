@@ -50,6 +50,33 @@ const onlyWithin: Readonly<Record<string, readonly string[]>> = {
   "raft/core": ["base", "raft/core"],
 };
 
+/**
+ * The layers inside a folder, from the bottom. A part may import only itself and the parts of earlier rows. Files
+ * directly in the folder that no row names connect the parts, so they may import all of them.
+ */
+const innerLayers: Readonly<Record<string, readonly (readonly string[])[]>> = {
+  manager: [
+    ["common"],
+    [
+      "allocator",
+      "ca",
+      "encryption",
+      "events",
+      "exec",
+      "features",
+      "logs",
+      "membership",
+      "network-check",
+      "orchestrator",
+    ],
+    ["metrics", "recovery"],
+    ["autoscaler", "repository"],
+    ["volumes"],
+    ["backups", "dispatcher", "images"],
+    ["control"],
+  ],
+};
+
 const banned = [
   /\bDate\.now\b/,
   /\bnew Date\(\)/,
@@ -77,6 +104,15 @@ describe("the source tree", () => {
     const wrong = files.flatMap(({ path, text }) =>
       importsOf(path, text)
         .filter((target) => !isAllowed(path, target))
+        .map((target) => `${path} imports ${target}`),
+    );
+    assert.deepEqual(wrong, []);
+  });
+
+  it("imports only downward inside the folders that have layers", () => {
+    const wrong = files.flatMap(({ path, text }) =>
+      importsOf(path, text)
+        .filter((target) => runsUpward(path, target))
         .map((target) => `${path} imports ${target}`),
     );
     assert.deepEqual(wrong, []);
@@ -125,6 +161,12 @@ describe("the tidy test", () => {
     assert.equal(isAllowed("store/x.ts", "rpc/server.ts"), false);
     assert.equal(isAllowed("raft/core/raft.ts", "raft/storage/codec.ts"), false);
     assert.equal(isAllowed("raft/storage/codec.ts", "raft/core/raft.ts"), true);
+    assert.equal(runsUpward("manager/control/x.ts", "manager/volumes/a.ts"), false);
+    assert.equal(runsUpward("manager/manager.ts", "manager/control/a.ts"), false);
+    assert.equal(runsUpward("manager/volumes/x.ts", "manager/control/a.ts"), true);
+    assert.equal(runsUpward("manager/logs/x.ts", "manager/exec/a.ts"), true);
+    assert.equal(runsUpward("manager/control/x.ts", "manager/manager.ts"), true);
+    assert.equal(runsUpward("manager/unlisted/x.ts", "manager/common/a.ts"), true);
     assert.ok(banned.some((word) => word.test(" setTimeout(f, 1)")));
     assert.ok(!banned.some((word) => word.test("clock.setTimer(1, f); socket.setTimeout(5)")));
     assert.equal(withoutComments("a // Date.now\n/* x */b"), "a \nb");
@@ -148,6 +190,17 @@ function isAllowed(path: string, target: string): boolean {
   const allowed =
     narrow === undefined ? [folder, ...(mayImport[own] ?? [])] : (onlyWithin[narrow] ?? []);
   return longestMatch(allowed, target) !== undefined;
+}
+
+/** A folder that no row names may import none of its siblings, and none of them may import it. */
+function runsUpward(path: string, target: string): boolean {
+  const [folder = "", from = "", ...below] = path.split("/");
+  const [targetFolder, to = ""] = target.split("/");
+  const rows = innerLayers[folder];
+  if (rows === undefined || targetFolder !== folder || from === to) return false;
+  const rowOf = (part: string): number => rows.findIndex((row) => row.includes(part));
+  if (below.length === 0 && rowOf(from) < 0) return false;
+  return rowOf(to) < 0 || rowOf(to) >= rowOf(from);
 }
 
 function longestMatch(prefixes: readonly string[], path: string): string | undefined {

@@ -14,8 +14,8 @@ import {
   clusterSnapshots,
   clusterTag,
 } from "../../manager/repository/cluster-snapshots.ts";
+import { noRepository } from "../../manager/repository/no-repository.ts";
 import { clusterBackupKey } from "../../manager/repository/passwords.ts";
-import { noRepository } from "../../manager/repository/repository-methods.ts";
 import { repositoryWarnings } from "../../manager/repository/schedule.ts";
 import { checkAccess } from "../../manager/repository/spec.ts";
 import { backupsAmong, seriesTags, type VolumeBackup } from "../../model/backups/backup-series.ts";

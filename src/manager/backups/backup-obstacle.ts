@@ -2,11 +2,8 @@ import type { Volume } from "../../gen/skep/Volume.ts";
 import { backupLabelProblem } from "../../model/backups/backup-labels.ts";
 import { choiceOf, homeStateOf } from "../../model/volumes/home-state.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { noRepositoryText } from "../repository/no-repository.ts";
 import { lackOf } from "../volumes/obstacles.ts";
-
-/** The reason for every request that needs a repository and finds none. */
-export const noRepositoryText =
-  'the swarm has no repository for backups: set one with "skep swarm repository set"';
 
 /** Why no backup can begin. */
 export interface BackupObstacle {

@@ -7,10 +7,11 @@ import { toTimestamp } from "../../model/time.ts";
 import { hostnameOf } from "../../model/volumes/copies.ts";
 import { completeObject } from "../../store/object-codecs.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
+import { noRepositoryText } from "../repository/no-repository.ts";
 import { listVolumes } from "../volumes/list-volumes.ts";
 import { noSuchVolume } from "../volumes/remove-volumes.ts";
 import { checkIdle, startTransfer, type TransferContext } from "../volumes/start-transfer.ts";
-import { backupObstacle, noRepositoryText } from "./backup-obstacle.ts";
+import { backupObstacle } from "./backup-obstacle.ts";
 import { dueMsOf, noBackups, reportOf } from "./plan-backup.ts";
 import { restoreTarget } from "./restore-target.ts";
 

@@ -6,8 +6,9 @@ import { hasBackupSchedule, nextBackupMs } from "../../model/backups/backup-labe
 import { timestampMs, toTimestamp } from "../../model/time.ts";
 import { hostnameOf, inventoryOf, isDown } from "../../model/volumes/copies.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { noRepositoryText } from "../repository/no-repository.ts";
 import type { TransferContext } from "../volumes/start-transfer.ts";
-import { backupObstacle, noRepositoryText } from "./backup-obstacle.ts";
+import { backupObstacle } from "./backup-obstacle.ts";
 
 /** The wait before a scheduled backup is tried again doubles with each failure. */
 const retryMs = { first: 30_000, max: 3_600_000 };

@@ -7,7 +7,7 @@ import type { Node } from "../../gen/skep/Node.ts";
 import type { RootCa } from "../../gen/skep/RootCa.ts";
 import type { Reconciler } from "../../store/reconcile-loop.ts";
 import type { Transaction } from "../../store/store-view.ts";
-import { changeNode } from "../dispatcher/node-states.ts";
+import { changeNode } from "../common/change-node.ts";
 
 /**
  * Maximum number of nodes that renew their certificate at the same time, as in Swarm. More would overload the CA and

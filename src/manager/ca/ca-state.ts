@@ -8,7 +8,7 @@ import { timestampMs, toTimestamp } from "../../model/time.ts";
 import { messageCodec } from "../../rpc/load-proto.ts";
 import type { Store } from "../../store/store.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { notLeader } from "../control/control-server.ts";
+import { notLeader } from "../common/not-leader.ts";
 
 const certificateCodec = messageCodec<NodeCertificateInput, NodeCertificate>("NodeCertificate");
 

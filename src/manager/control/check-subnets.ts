@@ -6,7 +6,7 @@ import { isOverlay } from "../../model/networks/network-drivers.ts";
 import { invalid } from "../../model/validate/common-checks.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { isAllocated, planSubnets } from "../allocator/allocate-network.ts";
-import { isPendingDelete } from "./resolve.ts";
+import { isPendingDelete } from "../common/resolve.ts";
 
 /**
  * Refuses a new network that the allocator could not give its subnets, and that would stay useless. Throws

@@ -9,9 +9,9 @@ import type { NodeTlsInfo } from "../../gen/skep/NodeTlsInfo.ts";
 import type { UpdateClusterRequest } from "../../gen/skep/UpdateClusterRequest.ts";
 import { validateClusterSpec } from "../../model/validate/cluster.ts";
 import { updateRoot } from "../ca/ca-update.ts";
+import { checkVersion, required } from "../common/resolve.ts";
 import { admitCluster } from "../features/admit.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
-import { checkVersion, required } from "./resolve.ts";
 
 const noBytes = Buffer.alloc(0);
 

@@ -1,9 +1,9 @@
 import type { Clock } from "../../base/clock.ts";
-import { ClusterError } from "../../base/errors.ts";
 import type { ControlHandlers } from "../../gen/skep/Control.ts";
 import type { ServiceHandlers } from "../../rpc/api.ts";
 import { serviceDefinition } from "../../rpc/load-proto.ts";
 import type { RoleRule } from "../../rpc/roles.ts";
+import { notLeader } from "../common/not-leader.ts";
 import { type WatchedStore, watchStore } from "../events/watch.ts";
 import type { ControlMethods } from "./methods.ts";
 
@@ -47,15 +47,4 @@ export function controlHandlers(deps: ControlServerDeps): ServiceHandlers<Contro
     };
   }
   return handlers as ServiceHandlers<ControlHandlers>;
-}
-
-/** The error of a manager that is not the leader. Users see it when there is no leader. */
-export function notLeader(leaderAddress: string | undefined): ClusterError {
-  if (leaderAddress === undefined) {
-    const text = "the swarm has no leader now; make sure more than half of its managers are online";
-    return new ClusterError("NOT_LEADER", text);
-  }
-  return new ClusterError("NOT_LEADER", "this manager is not the leader", {
-    details: { leaderAddress },
-  });
 }

@@ -13,6 +13,7 @@ import { messageCodec } from "../../rpc/load-proto.ts";
 import { nodeInfoOf } from "../../scheduler/node-info.ts";
 import { needsScheduling, schedule } from "../../scheduler/schedule.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
+import { tryResolve } from "../common/resolve.ts";
 import { admitService } from "../features/admit.ts";
 import type { DecisionContext } from "../orchestrator/new-task.ts";
 import { reconcileService } from "../orchestrator/reconcile-service.ts";
@@ -22,7 +23,6 @@ import { pinForPreview, previewNotes, previewService } from "../volumes/preview.
 import { volumeWarnings } from "../volumes/spec-warnings.ts";
 import { checkPublishedPorts } from "./published-ports.ts";
 import { withFreedName } from "./removed-name.ts";
-import { tryResolve } from "./resolve.ts";
 
 const codec = messageCodec<ServiceInput, Service>("Service");
 

@@ -1,14 +1,14 @@
 import { must } from "../../base/assert.ts";
 import { serviceDefinition } from "../../rpc/load-proto.ts";
-import { metricsMethods } from "../metrics/metrics-methods.ts";
-import { networkCheckMethods } from "../network-check/check-network.ts";
-import { repositoryMethods } from "../repository/repository-methods.ts";
 import { clusterMethods } from "./clusters.ts";
 import { dryRunMethods } from "./dry-run-control.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
+import { metricsMethods } from "./metrics.ts";
+import { networkCheckMethods } from "./network-check.ts";
 import { networkMethods } from "./networks.ts";
 import { nodeMethods } from "./nodes.ts";
 import { pauseUpdateMethods } from "./pause-update.ts";
+import { repositoryMethods } from "./repository.ts";
 import { configMethods, secretMethods } from "./secrets-and-configs.ts";
 import { withServiceNotes } from "./service-notes.ts";
 import { serviceMethods } from "./services.ts";

@@ -6,13 +6,13 @@ import { isAttachment } from "../../model/networks/attachment.ts";
 import { atLeast, isTerminal } from "../../model/task-state.ts";
 import { validateNetworkSpec } from "../../model/validate/network.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { isPendingDelete, nameConflict, required, resolve } from "../common/resolve.ts";
 import { admitNetwork } from "../features/admit.ts";
 import { checkSubnetsFree } from "./check-subnets.ts";
 import { matchesAnnotated } from "./filters.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 import { servicesThatNeed, specToReturnTo } from "./needed-objects.ts";
 import { withFreedName } from "./removed-name.ts";
-import { isPendingDelete, nameConflict, required, resolve } from "./resolve.ts";
 
 type NetworkMethods = Pick<
   ControlMethods,

@@ -8,10 +8,10 @@ import { copiesOf, hostnameOf } from "../../model/volumes/copies.ts";
 import { currentUsersOf } from "../../model/volumes/tracking.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { allEndedMs } from "../ca/ca-state.ts";
+import { checkVersion, required, resolve } from "../common/resolve.ts";
 import { checkPromotion } from "../features/manager-role.ts";
 import { matchesNode } from "./filters.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
-import { checkVersion, required, resolve } from "./resolve.ts";
 
 type NodeMethods = Pick<ControlMethods, "getNode" | "listNodes" | "updateNode" | "removeNode">;
 

@@ -2,10 +2,10 @@ import { ClusterError } from "../../base/errors.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { UpdateStatus } from "../../gen/skep/UpdateStatus.ts";
 import { toTimestamp } from "../../model/time.ts";
+import { resolve } from "../common/resolve.ts";
 import { isUpdating } from "../orchestrator/updates/update.ts";
 import { isPaused, isRollback } from "../orchestrator/updates/update-status.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
-import { resolve } from "./resolve.ts";
 
 /** The control method that pauses and resumes updates and rollbacks. */
 export function pauseUpdateMethods({

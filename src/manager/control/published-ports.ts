@@ -3,7 +3,7 @@ import type { PortConfig } from "../../gen/skep/PortConfig.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { isPendingDelete } from "./resolve.ts";
+import { isPendingDelete } from "../common/resolve.ts";
 
 /**
  * Throws INVALID_ARGUMENT when another service has published one of the ports. An ingress port is in use on every node,

@@ -7,11 +7,11 @@ import { validateConfigSpec } from "../../model/validate/config.ts";
 import { validateSecretSpec } from "../../model/validate/secret.ts";
 import type { InputOf, ObjectOf } from "../../store/objects.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { checkVersion, nameConflict, required, resolve } from "../common/resolve.ts";
 import { checkNotForRepository } from "../repository/spec.ts";
 import { matchesAnnotated } from "./filters.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 import { servicesThatNeed, type User } from "./needed-objects.ts";
-import { checkVersion, nameConflict, required, resolve } from "./resolve.ts";
 
 type SecretMethods = Pick<
   ControlMethods,

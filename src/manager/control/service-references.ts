@@ -2,7 +2,7 @@ import { ClusterError } from "../../base/errors.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { hostNetwork } from "../../model/networks/host-network.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { tryResolve } from "./resolve.ts";
+import { tryResolve } from "../common/resolve.ts";
 
 /**
  * Replaces the names of networks by their ids. Throws NOT_FOUND for unknown networks, and INVALID_ARGUMENT for the

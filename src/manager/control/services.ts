@@ -11,6 +11,7 @@ import { toTimestamp } from "../../model/time.ts";
 import { validateServiceSpec } from "../../model/validate/service.ts";
 import type { Transaction } from "../../store/store-view.ts";
 import { admitSpec } from "../autoscaler/admit-spec.ts";
+import { checkVersion, isPendingDelete, required, resolve } from "../common/resolve.ts";
 import { admitService } from "../features/admit.ts";
 import { Holdings } from "../images/holdings.ts";
 import { tagWarnings } from "../images/tag-warnings.ts";
@@ -20,7 +21,6 @@ import { matchesService } from "./filters.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 import { checkPublishedPorts } from "./published-ports.ts";
 import { withFreedName } from "./removed-name.ts";
-import { checkVersion, isPendingDelete, required, resolve } from "./resolve.ts";
 import { countTasks } from "./service-counts.ts";
 import { resolveReferences } from "./service-references.ts";
 

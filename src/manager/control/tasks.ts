@@ -1,13 +1,13 @@
 import type { Task } from "../../gen/skep/Task.ts";
 import { isAttachment } from "../../model/networks/attachment.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { resolve } from "../common/resolve.ts";
 import { Holdings } from "../images/holdings.ts";
 import { withUnmountedVolumeNote } from "../images/unmounted-volumes.ts";
 import { withVolumeNote } from "../volumes/task-notes.ts";
 import { matchesTask } from "./filters.ts";
 import { withHeldPortNotes } from "./held-port-notes.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
-import { resolve } from "./resolve.ts";
 
 /** Control methods for tasks, which users can only read. */
 export function taskMethods({

@@ -1,13 +1,13 @@
 import { newId } from "../../base/ids.ts";
 import { requireFeature } from "../../model/features/availability.ts";
 import type { Transaction } from "../../store/store-view.ts";
-import { type BackupMethods, backupMethods } from "../backups/backup-methods.ts";
+import { resolve } from "../common/resolve.ts";
 import { listVolumes } from "../volumes/list-volumes.ts";
 import { noSuchVolume, planPrune, planRemoval } from "../volumes/remove-volumes.ts";
 import { requestMove, requestUse } from "../volumes/requests.ts";
 import { putVolume } from "../volumes/volume-reconciler.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
-import { resolve } from "./resolve.ts";
+import { type BackupMethods, backupMethods } from "./volume-backups.ts";
 
 type VolumeMethods = Pick<
   ControlMethods,

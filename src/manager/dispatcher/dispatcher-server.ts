@@ -5,7 +5,7 @@ import { durationMs, toDuration } from "../../model/time.ts";
 import type { ServiceHandlers } from "../../rpc/api.ts";
 import type { CallContext } from "../../rpc/call.ts";
 import type { RoleRule } from "../../rpc/roles.ts";
-import { notLeader } from "../control/control-server.ts";
+import { notLeader } from "../common/not-leader.ts";
 import { checkDescription } from "./check-description.ts";
 import type { Dispatcher } from "./dispatcher.ts";
 import { fitsPeriod } from "./heartbeats.ts";

@@ -16,6 +16,7 @@ import { clusterSettingsOf } from "../../model/defaults.ts";
 import type { HostWatches } from "../../rpc/host-watch.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
+import { changeNode, withState } from "../common/change-node.ts";
 import { ExecRelay } from "../exec/exec-relay.ts";
 import { demotedIfTooOld } from "../features/manager-role.ts";
 import { formerRaftIds } from "../membership/removed-members.ts";
@@ -24,13 +25,7 @@ import { ProbeOrders } from "../network-check/probe-orders.ts";
 import { AssignmentFeed } from "./assignment-feed.ts";
 import { graceFactor, Heartbeats, nextBeatMs, unknownGraceFactor } from "./heartbeats.ts";
 import { NetworkAttacher } from "./network-attacher.ts";
-import {
-  afterLeaderChange,
-  changeNode,
-  leaveMessage,
-  registered,
-  withState,
-} from "./node-states.ts";
+import { afterLeaderChange, leaveMessage, registered } from "./node-states.ts";
 import type { AttachmentRequest } from "./plan-attachment.ts";
 import { ReconnectTracker } from "./reconnect-tracker.ts";
 import { SessionRateLimit } from "./session-rate-limit.ts";

@@ -1,9 +1,7 @@
-import { isDeepStrictEqual } from "node:util";
 import { isLoopback, splitHostPort } from "../../base/ip.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
-import type { NodeState } from "../../gen/skep/NodeState.ts";
-import type { Transaction } from "../../store/store-view.ts";
+import { withState } from "../common/change-node.ts";
 
 /** The node after it has opened a session. */
 export function registered(node: Node, description: NodeDescription | null, addr: string): Node {
@@ -18,20 +16,6 @@ export function registered(node: Node, description: NodeDescription | null, addr
 function reachableAddress({ managerStatus }: Node, addr: string): string {
   const advertised = managerStatus?.addr ?? "";
   return isLoopback(addr) && advertised !== "" ? splitHostPort(advertised, 0).host : addr;
-}
-
-/** Changes a node, and writes it only if it differs. Returns false when the node does not exist. */
-export function changeNode(tx: Transaction, nodeId: string, change: (node: Node) => Node): boolean {
-  const node = tx.get("node", nodeId);
-  if (node === undefined) return false;
-  const changed = change(node);
-  if (!isDeepStrictEqual(changed, node)) tx.update("node", changed);
-  return true;
-}
-
-/** The node with another state. */
-export function withState(node: Node, state: NodeState, message: string): Node {
-  return { ...node, status: { addr: node.status?.addr ?? "", state, message } };
 }
 
 /** The status message for a node that has closed its session itself. */

@@ -9,7 +9,7 @@ import { isOverlay } from "../../model/networks/network-drivers.ts";
 import { isTerminal } from "../../model/task-state.ts";
 import { toTimestamp } from "../../model/time.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { resolve } from "../control/resolve.ts";
+import { resolve } from "../common/resolve.ts";
 import { aliasesOfServices } from "./service-names.ts";
 
 /** A node's request to attach one of its containers to a network. */

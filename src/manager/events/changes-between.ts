@@ -1,6 +1,6 @@
 import { type StoreEvent, tableNames, versionOf } from "../../store/objects.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { isPendingDelete } from "../control/resolve.ts";
+import { isPendingDelete } from "../common/resolve.ts";
 
 const tables = tableNames.filter((table) => table !== "cluster" && table !== "task");
 

@@ -8,7 +8,7 @@ import type { WatchMessage } from "../../gen/skep/WatchMessage.ts";
 import { timestampMs, toTimestamp } from "../../model/time.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
-import { isPendingDelete } from "../control/resolve.ts";
+import { isPendingDelete } from "../common/resolve.ts";
 import { changesBetween } from "./changes-between.ts";
 
 const messagesMax = 10_000;

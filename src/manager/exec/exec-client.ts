@@ -5,7 +5,7 @@ import type { ExecCommandInput } from "../../gen/skep/ExecCommand.ts";
 import type { ExecInputInput } from "../../gen/skep/ExecInput.ts";
 import type { ExecOutput } from "../../gen/skep/ExecOutput.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
-import { notLeader } from "../control/control-server.ts";
+import { notLeader } from "../common/not-leader.ts";
 
 /** The exit code after a lost connection, as in ssh. */
 const lostExitCode = 255;

@@ -9,7 +9,7 @@ import type { ExecOutput } from "../../gen/skep/ExecOutput.ts";
 import { checkTakesCommands } from "../../model/task-exec.ts";
 import type { MessageSink } from "../../rpc/call.ts";
 import type { Store } from "../../store/store.ts";
-import { resolve } from "../control/resolve.ts";
+import { resolve } from "../common/resolve.ts";
 
 /** How long a node may take to fetch a command. */
 const takeTimeoutMs = 15_000;

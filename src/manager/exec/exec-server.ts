@@ -2,9 +2,14 @@ import { must } from "../../base/assert.ts";
 import type { TaskExecHandlers } from "../../gen/skep/TaskExec.ts";
 import type { ServiceHandlers } from "../../rpc/api.ts";
 import type { RoleRule } from "../../rpc/roles.ts";
-import { notLeader } from "../control/control-server.ts";
-import type { DispatcherServerDeps } from "../dispatcher/dispatcher-server.ts";
+import { notLeader } from "../common/not-leader.ts";
 import type { ExecRelay } from "./exec-relay.ts";
+
+export interface TaskExecDeps {
+  /** Undefined unless this manager is the leader. */
+  readonly active: () => { readonly execRelay: ExecRelay } | undefined;
+  readonly leaderAddress: () => string | undefined;
+}
 
 export const taskExecRoles = {
   Run: "manager",
@@ -14,7 +19,7 @@ export const taskExecRoles = {
 } as const satisfies Record<string, RoleRule>;
 
 /** Handles the TaskExec service. A manager that is not the leader responds with the leader's address. */
-export function taskExecHandlers(deps: DispatcherServerDeps): ServiceHandlers<TaskExecHandlers> {
+export function taskExecHandlers(deps: TaskExecDeps): ServiceHandlers<TaskExecHandlers> {
   const relay = (): ExecRelay => {
     const active = deps.active()?.execRelay;
     if (active === undefined) throw notLeader(deps.leaderAddress());

@@ -5,11 +5,17 @@ import type { ServiceHandlers } from "../../rpc/api.ts";
 import type { CallContext } from "../../rpc/call.ts";
 import type { RoleRule } from "../../rpc/roles.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { notLeader } from "../control/control-server.ts";
-import type { Manager } from "../manager.ts";
+import { notLeader } from "../common/not-leader.ts";
 import { Holdings } from "./holdings.ts";
 import { checkReader, ImageCatalog } from "./image-catalog.ts";
 import { resolveTag } from "./resolve-tag.ts";
+
+/** The manager on which the catalog runs. */
+export interface CatalogHost {
+  readonly store: { view(): StoreView };
+  isLeader(): boolean;
+  leaderAddress(): string | undefined;
+}
 
 export const catalogRoles = {
   ResolveTag: "worker",
@@ -21,7 +27,7 @@ export const catalogRoles = {
 
 /** Handles the ImageCatalog service. `manager` returns undefined while the manager starts. */
 export function catalogHandlers(
-  manager: () => Pick<Manager, "store" | "isLeader" | "leaderAddress"> | undefined,
+  manager: () => CatalogHost | undefined,
   clock: Clock,
 ): ServiceHandlers<ImageCatalogHandlers> {
   const catalog = new ImageCatalog(clock);

@@ -10,7 +10,7 @@ import type { ServiceHandlers } from "../../rpc/api.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import { messageCodec } from "../../rpc/load-proto.ts";
 import type { RoleRule } from "../../rpc/roles.ts";
-import { notLeader } from "../control/control-server.ts";
+import { notLeader } from "../common/not-leader.ts";
 import { Handoff } from "./handoff.ts";
 import type { LogBroker } from "./log-broker.ts";
 

@@ -16,7 +16,7 @@ import type { CallContext } from "../../rpc/call.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import type { RoleRule } from "../../rpc/roles.ts";
 import type { Store } from "../../store/store.ts";
-import { notLeader } from "../control/control-server.ts";
+import { notLeader } from "../common/not-leader.ts";
 import { leaderAddressOf, type RaftControl } from "./raft-control.ts";
 import { removedRaftIds } from "./removed-members.ts";
 

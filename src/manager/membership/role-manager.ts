@@ -3,7 +3,7 @@ import type { Clock, Timer } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
 import type { RaftMember } from "../../gen/skep/RaftMember.ts";
 import type { Store } from "../../store/store.ts";
-import { changeNode } from "../dispatcher/node-states.ts";
+import { changeNode } from "../common/change-node.ts";
 import { planRoles, type RoleAction } from "./plan-roles.ts";
 import type { RaftControl } from "./raft-control.ts";
 import { recordRemoved, removedRaftIds } from "./removed-members.ts";

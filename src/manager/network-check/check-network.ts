@@ -1,78 +1,77 @@
-import { ClusterError } from "../../base/errors.ts";
+import type { Random } from "../../base/random.ts";
+import type { CheckNetworkRequest } from "../../gen/skep/CheckNetworkRequest.ts";
+import type { CheckNetworkResponse } from "../../gen/skep/CheckNetworkResponse.ts";
 import type { NetworkProblem } from "../../gen/skep/NetworkProblem.ts";
 import { defaultVxlanPort } from "../../model/defaults.ts";
 import { isServing } from "../../model/networks/endpoint-assignments.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import type { ControlDeps, ControlMethods } from "../control/methods.ts";
-import { resolve } from "../control/resolve.ts";
+import { resolve } from "../common/resolve.ts";
 import { judgePaths } from "./judge-paths.ts";
 import { type Outcome, pathsByNodes, summaryOf } from "./paths.ts";
 import { planOrders, trialGroup, trialId } from "./plan-orders.ts";
 import { groupsOf, hostnameOf, type Member, planProbes } from "./plan-probes.ts";
+import type { ProbeOrders } from "./probe-orders.ts";
 import { surveyPorts } from "./survey-ports.ts";
 
 /** The maximum number of problems in a response. The measurements of their paths are reported regardless. */
 const problemsMax = 200;
 
-/** The control method behind `skep network check`. */
-export function networkCheckMethods({
-  store,
-  readBarrier,
-  probeOrders,
-  random,
-}: ControlDeps): Pick<ControlMethods, "checkNetwork"> {
+export interface CheckNetworkDeps {
+  readonly store: { view(): StoreView };
+  readonly orders: ProbeOrders;
+  readonly random: Random;
+}
+
+/** Lets the nodes probe each other, and judges the results: the work behind `skep network check`. */
+export async function checkNetwork(
+  { ref, ports }: CheckNetworkRequest,
+  { store, orders, random }: CheckNetworkDeps,
+): Promise<CheckNetworkResponse> {
+  if (ports.length > 0) {
+    return {
+      paths: [],
+      problems: [],
+      omitted: 0,
+      warnings: await surveyPorts(ports, store.view(), orders),
+    };
+  }
+  const only = ref === "" ? undefined : resolve(store.view(), "network", ref);
+  const groups = groupsOf(store.view(), only);
+  const [hosts = []] = groups;
+  if (only === undefined)
+    groups.splice(
+      1,
+      0,
+      trialGroup(hosts.filter(isUp), Buffer.from(random.bytes(2)).readUInt16BE()),
+    );
+  const vxlanPort = store.view().cluster()?.networkDefaults?.vxlanPort || defaultVxlanPort;
+  const { byNode, omitted } = planProbes(groups.map((group) => group.filter(isUp)));
+  const results = await orders.run(planOrders(byNode, vxlanPort));
+  const view = store.view();
+  const outcomes = [...byNode]
+    .flatMap(([nodeId, pairs]) =>
+      pairs.flatMap((pair, at) => {
+        const result = results.get(nodeId)?.[at];
+        return result === undefined ? [] : { ...pair, ...result };
+      }),
+    )
+    .filter(({ from, to }) => stillRuns(from, view) && stillRuns(to, view))
+    // A node that has not reported may not have set up the trial network either.
+    .filter(({ to }) => to.network?.id !== trialId || results.has(to.node.id));
+  const paths = pathsByNodes(outcomes.filter(({ sent }) => sent > 0));
+  const isMute = ({ node }: Member): boolean => byNode.has(node.id) && !results.has(node.id);
+  const problems = [
+    ...hosts.filter((host) => !isUp(host) || isMute(host)).map(nodeProblem),
+    ...outcomes.filter(({ sent }) => sent === 0).map(sourceProblem),
+    ...paths.flatMap((between) => judgePaths(between, vxlanPort)),
+  ];
+  // Several networks often suffer from one cause.
+  const distinct = new Map(problems.map((one) => [one.problem, one]));
   return {
-    async checkNetwork({ ref, ports }) {
-      await readBarrier();
-      const orders = probeOrders?.();
-      if (orders === undefined) throw new ClusterError("NOT_LEADER", "the leader is not ready yet");
-      if (ports.length > 0) {
-        return {
-          paths: [],
-          problems: [],
-          omitted: 0,
-          warnings: await surveyPorts(ports, store.view(), orders),
-        };
-      }
-      const only = ref === "" ? undefined : resolve(store.view(), "network", ref);
-      const groups = groupsOf(store.view(), only);
-      const [hosts = []] = groups;
-      if (only === undefined)
-        groups.splice(
-          1,
-          0,
-          trialGroup(hosts.filter(isUp), Buffer.from(random.bytes(2)).readUInt16BE()),
-        );
-      const vxlanPort = store.view().cluster()?.networkDefaults?.vxlanPort || defaultVxlanPort;
-      const { byNode, omitted } = planProbes(groups.map((group) => group.filter(isUp)));
-      const results = await orders.run(planOrders(byNode, vxlanPort));
-      const view = store.view();
-      const outcomes = [...byNode]
-        .flatMap(([nodeId, pairs]) =>
-          pairs.flatMap((pair, at) => {
-            const result = results.get(nodeId)?.[at];
-            return result === undefined ? [] : { ...pair, ...result };
-          }),
-        )
-        .filter(({ from, to }) => stillRuns(from, view) && stillRuns(to, view))
-        // A node that has not reported may not have set up the trial network either.
-        .filter(({ to }) => to.network?.id !== trialId || results.has(to.node.id));
-      const paths = pathsByNodes(outcomes.filter(({ sent }) => sent > 0));
-      const isMute = ({ node }: Member): boolean => byNode.has(node.id) && !results.has(node.id);
-      const problems = [
-        ...hosts.filter((host) => !isUp(host) || isMute(host)).map(nodeProblem),
-        ...outcomes.filter(({ sent }) => sent === 0).map(sourceProblem),
-        ...paths.flatMap((between) => judgePaths(between, vxlanPort)),
-      ];
-      // Several networks often suffer from one cause.
-      const distinct = new Map(problems.map((one) => [one.problem, one]));
-      return {
-        paths: paths.flat().map(summaryOf),
-        problems: [...distinct.values()].slice(0, problemsMax),
-        omitted,
-        warnings: [],
-      };
-    },
+    paths: paths.flat().map(summaryOf),
+    problems: [...distinct.values()].slice(0, problemsMax),
+    omitted,
+    warnings: [],
   };
 }
 

@@ -1,7 +1,7 @@
 import type { ManagerStatus } from "../../gen/skep/ManagerStatus.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Transaction } from "../../store/store-view.ts";
-import { withState } from "../dispatcher/node-states.ts";
+import { withState } from "../common/change-node.ts";
 import { recordRemoved } from "../membership/removed-members.ts";
 
 /** The manager that continues the cluster alone. */

@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
 import type { Repository } from "../../gen/skep/Repository.ts";
+import { hasBackupSchedule } from "../../model/backups/backup-labels.ts";
 import { durationMs, timestampMs } from "../../model/time.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { failingVolumes } from "../backups/backup-warnings.ts";
 
 /** What the leader remembers besides the store. A new leader begins without it. */
 export interface Memory {
@@ -78,4 +78,14 @@ export function repositoryWarnings(view: StoreView): string[] {
     ...failingVolumes(view),
     ...(status?.pruneError ? [`old backups could not be removed: ${advice}`] : []),
   ];
+}
+
+/** One warning for all volumes whose schedule is failing, for the lists that users see every day. */
+function failingVolumes(view: StoreView): string[] {
+  const [first, ...more] = [...view.all("volume")].filter(
+    ({ labels, backups }) => backups?.error && hasBackupSchedule(labels),
+  );
+  if (first === undefined) return [];
+  const which = `volume ${first.id}${more.length > 0 ? ` and ${more.length} more` : ""}`;
+  return [`the last backup of ${which} has failed: "skep volume ls --cluster" says why`];
 }

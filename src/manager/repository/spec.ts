@@ -4,7 +4,7 @@ import type { RepositorySpec } from "../../gen/skep/RepositorySpec.ts";
 import { durationMs, toDuration } from "../../model/time.ts";
 import { checkInteger, invalid } from "../../model/validate/common-checks.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { resolve } from "../control/resolve.ts";
+import { resolve } from "../common/resolve.ts";
 import { passwordOf } from "./passwords.ts";
 
 /** The fields of a spec that name secrets, by the fields of the access that hold their data. */

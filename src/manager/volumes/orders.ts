@@ -7,7 +7,7 @@ import { copiesOn, inventoryOf } from "../../model/volumes/copies.ts";
 import { currentUsersOf } from "../../model/volumes/tracking.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { backupOrderFor } from "../backups/backup-order.ts";
+import { backupOrderFor } from "./backup-order.ts";
 
 /** Pure: what a node shall do about a volume; undefined if nothing, or if its version takes no orders. */
 export function orderFor(

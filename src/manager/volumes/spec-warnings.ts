@@ -12,7 +12,7 @@ import {
 import { listOf } from "../../model/volumes/volume-notes.ts";
 import { policyLabel } from "../../model/volumes/volume-policy.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { backupWarnings } from "../backups/backup-warnings.ts";
+import { backupWarnings } from "./backup-warnings.ts";
 import { volumeFor } from "./users.ts";
 
 /** Pure: what a user should know about the volumes of a spec. `view` does not have the spec yet. */

@@ -1,8 +1,8 @@
 import { newId } from "../../base/ids.ts";
 import { requireFeature } from "../../model/features/availability.ts";
-import type { ControlDeps, ControlMethods } from "../control/methods.ts";
-import { resolve } from "../control/resolve.ts";
-import { backupStatus, requestBackup, requestRestore } from "./backup-requests.ts";
+import { backupStatus, requestBackup, requestRestore } from "../backups/backup-requests.ts";
+import { resolve } from "../common/resolve.ts";
+import type { ControlDeps, ControlMethods } from "./methods.ts";
 
 export type BackupMethods = Pick<
   ControlMethods,

@@ -1,8 +1,8 @@
 import { ClusterError } from "../../base/errors.ts";
-import type { ControlDeps, ControlMethods } from "../control/methods.ts";
-import { resolve } from "../control/resolve.ts";
-import type { ClusterMetrics } from "./cluster-metrics.ts";
-import { currentRows } from "./current-rows.ts";
+import { resolve } from "../common/resolve.ts";
+import type { ClusterMetrics } from "../metrics/cluster-metrics.ts";
+import { currentRows } from "../metrics/current-rows.ts";
+import type { ControlDeps, ControlMethods } from "./methods.ts";
 
 /** The control methods that read the leader's metrics. */
 export function metricsMethods(

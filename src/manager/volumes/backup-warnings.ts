@@ -3,7 +3,7 @@ import { backupLabels, hasBackupSchedule } from "../../model/backups/backup-labe
 import { namedVolumesOf, ownerOfSlot } from "../../model/volumes/task-volumes.ts";
 import { ownLabelsOf, trackedVolumesOf } from "../../model/volumes/tracking.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { noRepositoryText } from "./backup-obstacle.ts";
+import { noRepositoryText } from "../repository/no-repository.ts";
 
 /** Pure: a warning for each volume of a service whose schedule would lead to no backup. */
 export function backupWarnings(view: StoreView, service: Pick<Service, "id" | "spec">): string[] {
@@ -24,14 +24,4 @@ export function backupWarnings(view: StoreView, service: Pick<Service, "id" | "s
     }
     return view.cluster()?.repository ? [] : `${start} ${noRepositoryText}`;
   });
-}
-
-/** Pure: one warning for all volumes whose schedule is failing, for the lists that users see every day. */
-export function failingVolumes(view: StoreView): string[] {
-  const [first, ...more] = [...view.all("volume")].filter(
-    ({ labels, backups }) => backups?.error && hasBackupSchedule(labels),
-  );
-  if (first === undefined) return [];
-  const which = `volume ${first.id}${more.length > 0 ? ` and ${more.length} more` : ""}`;
-  return [`the last backup of ${which} has failed: "skep volume ls --cluster" says why`];
 }

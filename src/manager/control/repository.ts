@@ -2,8 +2,9 @@ import { ClusterError } from "../../base/errors.ts";
 import type { RepositoryStatus } from "../../gen/skep/RepositoryStatus.ts";
 import { requireFeature } from "../../model/features/availability.ts";
 import { toTimestamp } from "../../model/time.ts";
-import type { ControlDeps, ControlMethods } from "../control/methods.ts";
-import { required } from "../control/resolve.ts";
+import { required } from "../common/resolve.ts";
+import { noRepository } from "../repository/no-repository.ts";
+import type { ControlDeps, ControlMethods } from "./methods.ts";
 
 /** Control methods for the repository. They only write the store: the caller and the leader's loop run restic. */
 export function repositoryMethods({
@@ -44,14 +45,6 @@ export function repositoryMethods({
       return {};
     },
   };
-}
-
-/** The error for a request that needs a repository. */
-export function noRepository(): ClusterError {
-  return new ClusterError(
-    "FAILED_PRECONDITION",
-    'the swarm has no repository for backups: set one with "skep swarm repository set"',
-  );
 }
 
 function newStatus(answeredRequests: number, nowMs: number): RepositoryStatus {

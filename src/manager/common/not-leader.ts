@@ -1,0 +1,12 @@
+import { ClusterError } from "../../base/errors.ts";
+
+/** The error of a manager that is not the leader. Users see it when there is no leader. */
+export function notLeader(leaderAddress: string | undefined): ClusterError {
+  if (leaderAddress === undefined) {
+    const text = "the swarm has no leader now; make sure more than half of its managers are online";
+    return new ClusterError("NOT_LEADER", text);
+  }
+  return new ClusterError("NOT_LEADER", "this manager is not the leader", {
+    details: { leaderAddress },
+  });
+}
