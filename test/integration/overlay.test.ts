@@ -4,6 +4,7 @@ import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { tryCommand } from "../../src/base/command.ts";
+import { setSysctls } from "../../src/network/kernel/commands.ts";
 import type { NetworkState, OverlayEndpoint } from "../../src/overlay/state/network-state.ts";
 import { OverlayHost } from "../support/overlay-host.ts";
 import { createHosts, type TestNetwork } from "../support/test-hosts.ts";
@@ -245,6 +246,18 @@ describe("overlay networks on two hosts", function () {
     const mesh = await ask(hostPath(1), made.hosts[0]?.ip ?? "", 9080, 10);
     assert.deepEqual([...new Set(mesh)].toSorted(byText), ["a", "c"]);
     await apply();
+  });
+
+  it("carry the mesh to other nodes after another program has loaded br_netfilter", async () => {
+    // The module turns this on in every namespace that exists, as when Docker starts after Skep.
+    const setting = "bridge/bridge-nf-call-iptables";
+    for (const node of [0, 1]) setSysctls(meshPath(node), { [setting]: "1" });
+    try {
+      const answers = await ask(hostPath(1), made.hosts[0]?.ip ?? "", 9080, 6);
+      assert.deepEqual([...new Set(answers)].toSorted(byText), ["a", "b", "c"]);
+    } finally {
+      for (const node of [0, 1]) setSysctls(meshPath(node), { [setting]: "0" });
+    }
   });
 
   it("redirect an unanswered connection when its endpoint stops serving", async () => {

@@ -35,9 +35,11 @@ export class IngressGateway {
     offset: number,
     verify: boolean,
   ): Promise<void> {
-    if (this.#table?.path !== link.namespacePath) {
-      // Traffic between tasks on the bridge must not pass these rules.
+    if (verify || this.#table?.path !== link.namespacePath) {
+      // Bridged frames need not pass these rules. Loading br_netfilter turns this on, also long after the start.
       setSysctls(link.namespacePath, { "bridge/bridge-nf-call-iptables": "0" });
+    }
+    if (this.#table?.path !== link.namespacePath) {
       const rules = new RuleTable(link.namespacePath, sandboxTable);
       this.#table = { path: link.namespacePath, rules };
     }

@@ -41,6 +41,8 @@ export function planIngressRules(
         ...admissionRules,
         "ct state established,related accept",
         "ct status dnat accept",
+        // Bridged frames come here too once another program, such as Docker, has loaded br_netfilter.
+        `iifname "${networkBridge}" oifname "${networkBridge}" accept`,
         "drop",
       ],
     },
