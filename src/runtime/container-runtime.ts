@@ -1,17 +1,15 @@
 import { constants } from "node:fs";
-import { readFile, writeFile } from "node:fs/promises";
+import { writeFile } from "node:fs/promises";
 import { availableParallelism } from "node:os";
 import type { Writable } from "node:stream";
-import { untilAborted, withDeadline } from "../base/async/deadline.ts";
+import { untilAborted } from "../base/async/deadline.ts";
 import { KeyedMutex } from "../base/async/keyed-mutex.ts";
-import { sleep } from "../base/clock.ts";
-import { ClusterError, errorMessage } from "../base/errors.ts";
+import { ClusterError } from "../base/errors.ts";
 import { newId } from "../base/ids.ts";
 import { unmount } from "../base/kernel/linux.ts";
 import type { Logger } from "../base/log.ts";
 import type { Random } from "../base/random.ts";
 import type { LogConfig } from "../model/containers/log-config.ts";
-import { signalNumber } from "../model/containers/signal.ts";
 import { cgroupFolders, removeCgroups } from "./cgroups/cgroup-paths.ts";
 import { type CounterReader, counterReader } from "./cgroups/counters.ts";
 import { type ContainerStats, cgroupReader, readStats } from "./cgroups/stats.ts";
@@ -23,13 +21,19 @@ import { validateContainerId } from "./container/container-paths.ts";
 import type { StoredSpec } from "./container/container-record.ts";
 import { destroyContainer } from "./container/destroy-container.ts";
 import { ExitWatcher } from "./container/exit-watcher.ts";
-import { type MakerDeps, makeContainer, resolveUser } from "./container/make-container.ts";
-import { isAlive, type ProcessIdentity } from "./container/process-identity.ts";
+import { type MakerDeps, makeContainer } from "./container/make-container.ts";
+import type { ProcessIdentity } from "./container/process-identity.ts";
 import { recordExit, unknownExit } from "./container/record-exit.ts";
 import { startContainer } from "./container/start-container.ts";
+import {
+  killForRemoval,
+  type StopDeps,
+  signalContainer,
+  stopContainer,
+} from "./container/stop-container.ts";
 import type { ContainerInfo, ContainerSpec, ExecSpec, ExitStatus } from "./container-spec.ts";
-import { type ExecSession, launchExec } from "./exec/exec.ts";
-import { buildExecProcess } from "./exec/exec-process.ts";
+import type { ExecSession } from "./exec/exec.ts";
+import { execIn } from "./exec/exec-in.ts";
 import { openFreezer } from "./freezer/open-freezer.ts";
 import type { VolumeFreezer } from "./freezer/volume-freezer.ts";
 import type { HostFacts } from "./host-facts.ts";
@@ -37,13 +41,9 @@ import { Limiter } from "./limiter.ts";
 import { ContainerLogs } from "./logs/container-logs.ts";
 import type { LogEntry } from "./logs/log-parser.ts";
 import { type LogOptions, readLog } from "./logs/log-reader.ts";
-import type { OciSpec } from "./oci/oci-types.ts";
 import { prepareHost, type RuntimeHostOptions } from "./prepare-host.ts";
 import { ReusableContainers } from "./reusable-containers.ts";
 import type { UserRemap } from "./userns/user-remap.ts";
-
-const killTimeoutMs = 10_000;
-const exitFileTimeoutMs = 2000;
 
 export interface ContainerRuntimeOptions extends RuntimeHostOptions {
   /** The log settings of containers that have none of their own. */
@@ -65,6 +65,7 @@ export class ContainerRuntime {
   // More concurrent launches would only slow each other down.
   readonly #limiter = new Limiter(Math.max(2, availableParallelism() * 2));
   readonly #watcher: ExitWatcher;
+  readonly #stopDeps: StopDeps;
   /** Containers that can be started again and keep their writable layer. */
   readonly reusable: ReusableContainers;
   readonly containerLogs: ContainerLogs;
@@ -76,6 +77,7 @@ export class ContainerRuntime {
     this.#random = random;
     this.containerLogs = new ContainerLogs(deps.clock, log, logDefaults);
     this.freezer = openFreezer(this.#containers, deps);
+    this.#stopDeps = { freezer: this.freezer, clock: deps.clock, log };
     this.reusable = new ReusableContainers({
       ...deps,
       freezer: this.freezer,
@@ -188,13 +190,7 @@ export class ContainerRuntime {
 
   /** Sends a signal to the container's first process. Throws FAILED_PRECONDITION when it has exited. */
   async kill(id: string, signal: string): Promise<void> {
-    const container = this.#get(id);
-    const number = signalNumber(signal);
-    await this.freezer.thawed(container.spec); // A grace period must not begin in a pause.
-    if (container.record.exit !== undefined || !(await isAlive(container.record.process))) {
-      throw new ClusterError("FAILED_PRECONDITION", `container ${id} is not running`);
-    }
-    process.kill(container.record.process.pid, number);
+    await signalContainer(this.#get(id), signal, this.freezer);
   }
 
   /** Sends the stop signal and, after the grace period, SIGKILL. Succeeds for a container that has exited. */
@@ -202,30 +198,7 @@ export class ContainerRuntime {
     id: string,
     options: { readonly signal?: string; readonly graceMs: number },
   ): Promise<ExitStatus> {
-    const container = this.#get(id);
-    if (container.record.exit !== undefined) return container.record.exit;
-    const { stopSignal } = container.spec;
-    const signal = options.signal ?? (stopSignal === "" ? "SIGTERM" : stopSignal);
-    // A program that has not started cannot handle a signal.
-    const graceMs = container.info.state === "created" ? 0 : options.graceMs;
-    if (graceMs > 0) {
-      await this.#tryKill(id, signal);
-      const graceEnd = new AbortController();
-      const timeout = sleep(this.#deps.clock, graceMs, graceEnd.signal).then(
-        () => undefined,
-        () => undefined,
-      );
-      const exit = await Promise.race([container.exited, timeout]);
-      graceEnd.abort();
-      if (exit !== undefined) return exit;
-    }
-    await this.#tryKill(id, "SIGKILL");
-    return await withDeadline(
-      this.#deps.clock,
-      killTimeoutMs,
-      `killing container ${id}`,
-      container.exited,
-    );
+    return await stopContainer(this.#get(id), options, this.#stopDeps);
   }
 
   /** Removes the container with all its files. Throws FAILED_PRECONDITION while it runs, unless forced. */
@@ -235,12 +208,7 @@ export class ContainerRuntime {
       if (container.info.state === "running" && options.force !== true) {
         throw new ClusterError("FAILED_PRECONDITION", `container ${id} is running; stop it first`);
       }
-      if (container.record.exit === undefined) {
-        await this.#tryKill(id, "SIGKILL");
-        // conmon writes the exit file a moment later. That file must be removed, too.
-        const timeout = sleep(this.#deps.clock, exitFileTimeoutMs);
-        await Promise.race([container.exited, timeout]);
-      }
+      await killForRemoval(container, this.#stopDeps);
       container.removing = true;
       await this.#destroy(id);
       container.setExit(unknownExit(this.#deps.clock.now()));
@@ -250,20 +218,9 @@ export class ContainerRuntime {
 
   /** Runs another command in a running container. */
   async exec(id: string, exec: ExecSpec): Promise<ExecSession> {
-    const { folders, spec } = this.#running(id);
-    await this.freezer.thawed(spec);
-    const config = JSON.parse(await readFile(folders.config, "utf8")) as OciSpec;
-    const user = exec.user === "" ? undefined : resolveUser(folders.rootfs, exec.user, []);
-    return await launchExec({
-      runcPath: this.#deps.runcPath,
-      runcRoot: this.#deps.layout.runcRoot,
-      containerId: id,
-      execId: newId(this.#random),
-      folder: folders.bundle,
-      process: buildExecProcess(config.process, exec, user, this.#deps.host),
-      openStdin: exec.openStdin,
-      clock: this.#deps.clock,
-    });
+    const container = this.#running(id);
+    await this.freezer.thawed(container.spec);
+    return await execIn(container, newId(this.#random), exec, this.#deps);
   }
 
   /** The container's output, oldest first. `follow` ends when the container exits, or when `until` resolves. */
@@ -362,12 +319,6 @@ export class ContainerRuntime {
     for (const container of [...containers]) {
       if (container !== undefined) await recordExit(container, deps);
     }
-  }
-
-  async #tryKill(id: string, signal: string): Promise<void> {
-    await this.kill(id, signal).catch((error: unknown) => {
-      this.#log.debug({ containerId: id, reason: errorMessage(error) }, "could not send a signal");
-    });
   }
 
   /** Removes a container in any state, including an incomplete one. */

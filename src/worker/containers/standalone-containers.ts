@@ -3,28 +3,27 @@ import type { Readable } from "node:stream";
 import { untilAborted } from "../../base/async/deadline.ts";
 import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
 import type { Clock } from "../../base/clock.ts";
-import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts";
+import { ClusterError, errorMessage } from "../../base/errors.ts";
 import { newContainerId } from "../../base/ids.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Random } from "../../base/random.ts";
 import type { ImageStore } from "../../image/image-store.ts";
 import type { ContainerConfig, EndpointConfig } from "../../model/containers/container-config.ts";
-import { checkLogConfig } from "../../model/containers/log-config.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
-import { checkRemappable } from "../../runtime/userns/remap-spec.ts";
 import { type AttachRequest, connectInput, openAttachOutput } from "./attach-session.ts";
-import { checkConfig, checkLimits, checkRestartPolicy, discardedLimits } from "./check-config.ts";
+import { checkLimits, checkRestartPolicy, discardedLimits } from "./check-config.ts";
 import { connectContainer, disconnectContainer, renewLinksTo } from "./connections.ts";
 import type { ContainerNetworks } from "./container-networks.ts";
 import type { ContainerVolumes } from "./container-volumes.ts";
+import { checkedSettings, storeContainer } from "./create-container.ts";
 import type { WaitCondition } from "./exit-waiters.ts";
-import { initialEndpoints, type NetworkOwner } from "./launch-network.ts";
-import { planLaunch, planLimits, standaloneLabel } from "./plan-launch.ts";
+import type { NetworkOwner } from "./launch-network.ts";
+import { planLimits } from "./plan-launch.ts";
 import { RecordStore } from "./record-store.ts";
-import { resolveConfig } from "./resolve-config.ts";
 import { StandaloneContainer } from "./standalone-container.ts";
 import type { OnStandalone, StandaloneDeps } from "./standalone-deps.ts";
 import { neverRun, type RunState, type StandaloneRecord } from "./standalone-record.ts";
+import { takeOver } from "./take-over.ts";
 
 export interface StandaloneContainersOptions {
   /** The folder in which the containers' records are stored. */
@@ -69,35 +68,10 @@ export class StandaloneContainers {
     deps: StandaloneContainersDeps,
   ): Promise<StandaloneContainers> {
     const all = new StandaloneContainers(options, deps);
-    const { runtime, images, log } = deps;
     for (const record of await all.#records.load()) {
       all.#containers.set(record.id, new StandaloneContainer(record, all.#containerDeps()));
     }
-    for (const { id, labels } of runtime.list()) {
-      // Without a record, its creation or removal was interrupted.
-      if (labels[standaloneLabel] === undefined || all.#containers.has(id)) continue;
-      await runtime.remove(id, { force: true });
-    }
-    for (const container of [...all.#containers.values()]) {
-      const { record } = container;
-      try {
-        if (runtime.find(record.id) === undefined && record.run.phase !== "removing") {
-          const image = images.find(record.imageId);
-          const layers = image === undefined ? [] : images.layerPaths(image);
-          log.warn(
-            { containerId: record.id },
-            "the files of a container were lost; it continues with an empty writable layer",
-          );
-          await runtime.reusable.define(definitionOf(record, layers, []));
-        }
-        await container.adopt();
-      } catch (err) {
-        log.error(
-          { containerId: record.id, err: errorMessage(err) },
-          "could not take over a container",
-        );
-      }
-    }
+    await takeOver(all.list(), deps);
     return all;
   }
 
@@ -154,20 +128,8 @@ export class StandaloneContainers {
       if (image === undefined) {
         throw new ClusterError("NOT_FOUND", `No such image: ${imageName(requested.image)}`);
       }
-      checkConfig(requested, cpus().length);
-      if (this.#deps.runtime.remap !== undefined && !requested.hostOptions?.hostUsers) {
-        checkRemappable({ ...requested, hostNetwork: requested.networkMode === "host" });
-      }
       const id = newContainerId(random);
-      const log = this.#deps.runtime.containerLogs.withDefaults({
-        driver: requested.logDriver,
-        options: requested.logOptions,
-      });
-      checkLogConfig(log);
-      const withLog = { ...requested, logDriver: log.driver, logOptions: log.options };
-      const config = resolveConfig(withLog, image.config, id);
-      const endpoints = initialEndpoints(config);
-      for (const { network } of endpoints) this.#checkNetwork(network);
+      const settings = checkedSettings(id, requested, image, this.#deps);
       return await this.#names.run("", async () => {
         const freeName = this.#freeName(name, findOwner);
         const record: StandaloneRecord = {
@@ -176,12 +138,16 @@ export class StandaloneContainers {
           name: freeName,
           createdAtMs: clock.now(),
           imageId: image.id,
-          config,
-          endpoints,
+          ...settings,
           run: neverRun,
         };
-        await this.#create(record, images.layerPaths(image));
-        return { id, warnings: discardedLimits(config, this.#deps.runtime.host) };
+        await storeContainer(record, images.layerPaths(image), {
+          ...this.#deps,
+          records: this.#records,
+        });
+        this.#containers.set(id, new StandaloneContainer(record, this.#containerDeps()));
+        this.#deps.onEvent("create", record);
+        return { id, warnings: discardedLimits(record.config, this.#deps.runtime.host) };
       });
     });
   }
@@ -278,32 +244,6 @@ export class StandaloneContainers {
     return disconnectContainer(this.get(id), nameOrId, this.#deps);
   }
 
-  async #create(record: StandaloneRecord, layerPaths: readonly string[]): Promise<void> {
-    const { runtime, volumes } = this.#deps;
-    const { id, config } = record;
-    try {
-      const mounts = await volumes.prepare({
-        containerId: id,
-        layerPaths,
-        mounts: config.mounts,
-        imageVolumes: config.volumes,
-        volumeDriver: config.volumeDriver,
-      });
-      await this.#records.save(record);
-      await runtime.reusable.define(definitionOf(record, layerPaths, mounts));
-      // The runtime knows the container now, so its volumes count as used without this reservation.
-      await volumes.release(id);
-    } catch (error) {
-      await volumes.abandon(id);
-      if (runtime.find(id) !== undefined) await runtime.remove(id);
-      await this.#records.remove(id);
-      await volumes.release(id);
-      throw error;
-    }
-    this.#containers.set(id, new StandaloneContainer(record, this.#containerDeps()));
-    this.#deps.onEvent("create", record);
-  }
-
   #containerDeps(): StandaloneDeps {
     return {
       ...this.#deps,
@@ -335,16 +275,6 @@ export class StandaloneContainers {
     return { pid, hostname, hosts: etcFiles.hosts, resolvConf: etcFiles.resolvConf };
   }
 
-  // A missing network is only an error at the start, because it may be created until then. Other errors are reported
-  // now.
-  #checkNetwork(network: string): void {
-    try {
-      this.#deps.networks.find(network);
-    } catch (error) {
-      if (!isClusterError(error, "NOT_FOUND")) throw error;
-    }
-  }
-
   #freeName(name: string, findOwner: (name: string) => string | undefined): string {
     if (name === "") {
       for (let tries = 0; ; tries += 1) {
@@ -360,17 +290,6 @@ export class StandaloneContainers {
       `Conflict. The container name "/${name}" is already in use by container "${owner}". You have to remove (or rename) that container to be able to reuse that name.`,
     );
   }
-}
-
-// The runtime's spec of a container that has not run yet. By it, the image's layers and the volumes count as used.
-function definitionOf(
-  record: StandaloneRecord,
-  layerPaths: readonly string[],
-  mounts: Parameters<typeof planLaunch>[0]["mounts"],
-): ReturnType<typeof planLaunch> {
-  const hostname = record.config.hostname || "localhost";
-  const network = { namespacePath: undefined, isHost: false, hosts: "", resolvConf: "", hostname };
-  return planLaunch({ record, layerPaths, mounts, network });
 }
 
 function imageName(reference: string): string {

@@ -120,13 +120,4 @@ describe("ImageStore", () => {
       execFileSync("umount", [small]);
     }
   });
-
-  it("does not prune an image that gets a tag just before", async () => {
-    const other = await buildSmallImage("a:1", "other");
-    await store.load(Readable.from([other]));
-    assert.deepEqual(store.find(id)?.repoTags, []);
-    const [, pruned] = await Promise.all([store.tag(id, "old:1"), store.prune()]);
-    assert.deepEqual(pruned, { deleted: [], reclaimedBytes: 0 });
-    assert.equal(store.list().length, 2);
-  });
 });

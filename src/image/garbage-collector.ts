@@ -1,0 +1,94 @@
+import { readdir } from "node:fs/promises";
+import { join } from "node:path";
+import type { Logger } from "../base/log.ts";
+import type { ContentStore } from "./content-store.ts";
+import { blobsOf, type StoredImage } from "./image-index.ts";
+import type { LayerStore } from "./layers/layer-store.ts";
+
+export interface GarbageCollectorDeps {
+  readonly root: string;
+  readonly content: ContentStore;
+  readonly layers: LayerStore;
+  readonly images: () => readonly StoredImage[];
+  /** The folders of layers that containers use. */
+  readonly usedLayerPaths?: () => Iterable<string>;
+  readonly log: Logger;
+}
+
+/** Removes the blobs and layers that no image and no container needs. */
+export class GarbageCollector {
+  readonly #deps: GarbageCollectorDeps;
+  readonly #held = new Set<StoredImage>();
+  /** The number of open leases. While there is one, nothing is removed. */
+  #leases = 0;
+  /** Whether there may be unused content. */
+  #hasGarbage = false;
+  #collecting: Promise<void> | undefined;
+
+  constructor(deps: GarbageCollectorDeps) {
+    this.#deps = deps;
+  }
+
+  /** Removes nothing while `work` runs. Leases may be nested. */
+  async lease<T>(work: () => Promise<T>): Promise<T> {
+    while (this.#collecting !== undefined) await this.#collecting;
+    this.#leases += 1;
+    try {
+      return await work();
+    } finally {
+      this.#leases -= 1;
+      if (this.#hasGarbage) void this.tryCollect();
+    }
+  }
+
+  /** Has the end of the last lease start a collection. */
+  expect(): void {
+    this.#hasGarbage = true;
+  }
+
+  /** Keeps the content of an image until `ended`. */
+  hold(image: StoredImage, ended: AbortSignal): StoredImage {
+    const held = { ...image };
+    this.#held.add(held);
+    ended.addEventListener("abort", () => {
+      this.#held.delete(held);
+      if (!this.#deps.images().some(({ id }) => id === held.id)) void this.tryCollect();
+    });
+    return held;
+  }
+
+  /** Collects immediately, or at the end of the last lease. */
+  async collect(): Promise<void> {
+    this.#hasGarbage = true;
+    // A collection that is running may have missed what has become unused since it began.
+    while (this.#collecting !== undefined) await this.#collecting;
+    if (this.#leases > 0 || !this.#hasGarbage) return;
+    this.#hasGarbage = false;
+    const collected = this.#removeUnused();
+    // Only the caller that started the collection gets its error.
+    const done = (): void => {
+      this.#collecting = undefined;
+    };
+    this.#collecting = collected.then(done, done);
+    await collected;
+  }
+
+  /** Like `collect`, but only logs an error. */
+  async tryCollect(): Promise<void> {
+    await this.collect().catch((err: unknown) =>
+      this.#deps.log.warn({ err }, "could not remove unused image content"),
+    );
+  }
+
+  async #removeUnused(): Promise<void> {
+    const { root, content, layers, images, usedLayerPaths } = this.#deps;
+    const kept = [...images(), ...this.#held];
+    const blobs = blobsOf(kept);
+    for (const name of await readdir(join(root, "blobs"))) {
+      const digest = `sha256:${name}`;
+      if (!blobs.has(digest)) await content.remove(digest);
+    }
+    const diffIds = kept.flatMap((image) => image.layers.map((layer) => layer.diffId));
+    await layers.removeExcept(new Set(diffIds), new Set(usedLayerPaths?.() ?? []));
+  }
+}

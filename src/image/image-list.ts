@@ -1,0 +1,82 @@
+import { KeyedMutex } from "../base/async/keyed-mutex.ts";
+import type { Logger } from "../base/log.ts";
+import type { ContentStore } from "./content-store.ts";
+import { describeImage, type Image } from "./image.ts";
+import { readIndex, type StoredImage, writeIndex } from "./image-index.ts";
+import type { LayerStore } from "./layers/layer-store.ts";
+
+export interface ImageListDeps {
+  readonly content: ContentStore;
+  readonly layers: LayerStore;
+  readonly log: Logger;
+}
+
+/** The index file in memory. A change becomes visible when it has been written. */
+export class ImageList {
+  readonly #path: string;
+  readonly #deps: ImageListDeps;
+  readonly #mutex = new KeyedMutex();
+  readonly #listeners = new Set<() => Promise<void>>();
+  #stored: readonly StoredImage[] = [];
+  #images: ReadonlyMap<string, Image> = new Map();
+
+  constructor(path: string, deps: ImageListDeps) {
+    this.#path = path;
+    this.#deps = deps;
+  }
+
+  get stored(): readonly StoredImage[] {
+    return this.#stored;
+  }
+
+  /** The same images with their configurations, by id. */
+  get images(): ReadonlyMap<string, Image> {
+    return this.#images;
+  }
+
+  /** Reads the file, and drops images whose content is missing. Throws DATA_LOSS when the file is damaged. */
+  async read(): Promise<{ hasDropped: boolean }> {
+    const intact: StoredImage[] = [];
+    const images = new Map<string, Image>();
+    const listed = await readIndex(this.#path);
+    for (const stored of listed) {
+      try {
+        for (const layer of stored.layers) await this.#deps.layers.restore(layer);
+        images.set(stored.id, await this.#imageOf(stored));
+        intact.push(stored);
+      } catch (err) {
+        const fields = { imageId: stored.id, tags: stored.tags, err };
+        this.#deps.log.warn(fields, "removed an image because its content is missing or damaged");
+      }
+    }
+    this.#stored = intact;
+    this.#images = images;
+    return { hasDropped: intact.length < listed.length };
+  }
+
+  /** `next` runs under a lock and gets the current images, because they may have changed since the caller looked. */
+  async change(next: (images: readonly StoredImage[]) => readonly StoredImage[]): Promise<void> {
+    await this.#mutex.run("index", async () => {
+      const stored = next(this.#stored);
+      const images = new Map<string, Image>();
+      for (const one of stored) images.set(one.id, await this.#imageOf(one));
+      await writeIndex(this.#path, stored);
+      this.#stored = stored;
+      this.#images = images;
+    });
+    for (const listener of this.#listeners) await listener();
+  }
+
+  /** Each change waits for `listener`, until the returned function is called. */
+  onChange(listener: () => Promise<void>): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  async #imageOf(stored: StoredImage): Promise<Image> {
+    const cached = this.#images.get(stored.id);
+    const names = { repoTags: stored.tags, repoDigests: stored.digests };
+    if (cached !== undefined) return { ...cached, ...names };
+    return describeImage(stored, await this.#deps.content.readBytes(stored.id));
+  }
+}

@@ -1,0 +1,72 @@
+import { withDeadline } from "../../base/async/deadline.ts";
+import { type Clock, sleep } from "../../base/clock.ts";
+import { ClusterError, errorMessage } from "../../base/errors.ts";
+import type { Logger } from "../../base/log.ts";
+import { signalNumber } from "../../model/containers/signal.ts";
+import type { ExitStatus } from "../container-spec.ts";
+import type { VolumeFreezer } from "../freezer/volume-freezer.ts";
+import type { Container } from "./container.ts";
+import { isAlive } from "./process-identity.ts";
+
+const killTimeoutMs = 10_000;
+const exitFileTimeoutMs = 2000;
+
+export interface StopDeps {
+  readonly freezer: VolumeFreezer;
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+/** Sends a signal to the container's first process. Throws FAILED_PRECONDITION when it has exited. */
+export async function signalContainer(
+  container: Container,
+  signal: string,
+  freezer: VolumeFreezer,
+): Promise<void> {
+  const number = signalNumber(signal);
+  await freezer.thawed(container.spec); // A grace period must not begin in a pause.
+  if (container.record.exit !== undefined || !(await isAlive(container.record.process))) {
+    throw new ClusterError("FAILED_PRECONDITION", `container ${container.spec.id} is not running`);
+  }
+  process.kill(container.record.process.pid, number);
+}
+
+/** Sends the stop signal and, after the grace period, SIGKILL. */
+export async function stopContainer(
+  container: Container,
+  options: { readonly signal?: string; readonly graceMs: number },
+  deps: StopDeps,
+): Promise<ExitStatus> {
+  if (container.record.exit !== undefined) return container.record.exit;
+  const { id, stopSignal } = container.spec;
+  const signal = options.signal ?? (stopSignal === "" ? "SIGTERM" : stopSignal);
+  // A program that has not started cannot handle a signal.
+  const graceMs = container.info.state === "created" ? 0 : options.graceMs;
+  if (graceMs > 0) {
+    await trySignal(container, signal, deps);
+    const graceEnd = new AbortController();
+    const timeout = sleep(deps.clock, graceMs, graceEnd.signal).then(
+      () => undefined,
+      () => undefined,
+    );
+    const exit = await Promise.race([container.exited, timeout]);
+    graceEnd.abort();
+    if (exit !== undefined) return exit;
+  }
+  await trySignal(container, "SIGKILL", deps);
+  return await withDeadline(deps.clock, killTimeoutMs, `killing container ${id}`, container.exited);
+}
+
+/** Kills a container that still runs, and waits briefly for conmon's exit file, which must be removed, too. */
+export async function killForRemoval(container: Container, deps: StopDeps): Promise<void> {
+  if (container.record.exit !== undefined) return;
+  await trySignal(container, "SIGKILL", deps);
+  await Promise.race([container.exited, sleep(deps.clock, exitFileTimeoutMs)]);
+}
+
+async function trySignal(container: Container, signal: string, deps: StopDeps): Promise<void> {
+  await signalContainer(container, signal, deps.freezer).catch((error: unknown) => {
+    const fields = { containerId: container.spec.id, reason: errorMessage(error) };
+    deps.log.debug(fields, "could not send a signal");
+  });
+}
