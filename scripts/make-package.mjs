@@ -104,7 +104,7 @@ function addCompletions() {
 
 function addManual() {
   const pages = join(tree, "usr/share/man");
-  execFileSync(process.execPath, [join(root, "scripts/man-pages.mjs"), pages]);
+  execFileSync(process.execPath, [join(root, "dist/scripts/manual/write-man-pages.js"), pages]);
   execFileSync("gzip", ["-9nr", pages]);
 }
 

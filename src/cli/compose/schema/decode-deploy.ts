@@ -4,6 +4,7 @@ import {
   choice,
   cpus,
   type Decode,
+  decoder,
   duration,
   flag,
   integer,
@@ -25,10 +26,10 @@ const updateFields = {
 };
 
 /** A size as a string of bytes, which is how `docker stack config` prints it. */
-const memory: Decode<string> = (tree, path, problems) => {
+const memory: Decode<string> = decoder(bytes.shape, (tree, path, problems) => {
   const count = bytes(tree, path, problems);
   return count === undefined ? undefined : String(count);
-};
+});
 
 const resourceFields = { cpus, memory };
 
@@ -77,14 +78,21 @@ export const deploy = record(
 
 /** Decodes `healthcheck` of a service. */
 export const healthcheck = record({
-  test: ((tree, path, problems) => {
-    if (tree.kind === "scalar" && typeof tree.value === "string") return ["CMD-SHELL", tree.value];
-    const words = list(textOrNumber)(tree, path, problems);
-    if (words === undefined || words.length === 0) return words;
-    if (["NONE", "CMD", "CMD-SHELL"].includes(words[0] ?? "")) return words;
-    problems.error(tree.location, `${path} must begin with NONE, CMD or CMD-SHELL, or be a string`);
-    return undefined;
-  }) satisfies Decode<string[]>,
+  test: decoder(
+    "a string, or a list that begins with NONE, CMD or CMD-SHELL",
+    (tree, path, problems) => {
+      if (tree.kind === "scalar" && typeof tree.value === "string")
+        return ["CMD-SHELL", tree.value];
+      const words = list(textOrNumber)(tree, path, problems);
+      if (words === undefined || words.length === 0) return words;
+      if (["NONE", "CMD", "CMD-SHELL"].includes(words[0] ?? "")) return words;
+      problems.error(
+        tree.location,
+        `${path} must begin with NONE, CMD or CMD-SHELL, or be a string`,
+      );
+      return undefined;
+    },
+  ),
   interval: duration,
   timeout: duration,
   retries: integer(),

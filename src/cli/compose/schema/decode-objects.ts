@@ -2,6 +2,7 @@ import {
   anyText,
   type Decode,
   type Decoded,
+  decoder,
   flag,
   list,
   mapOf,
@@ -56,18 +57,18 @@ export const config = record({
 });
 
 /** Checks that a section is a map. Its values are decoded one by one elsewhere. */
-const section: Decode<Record<string, never>> = (tree, path, problems) => {
+const section: Decode<Record<string, never>> = decoder("a map", (tree, path, problems) => {
   if (tree.kind !== "map") problems.error(tree.location, `${path} must be a map`);
   return {};
-};
+});
 
 export const top = record({
-  version: ((tree, path, problems) => {
+  version: decoder("3 to 3.13", (tree, path, problems) => {
     const value = anyText(tree, path, problems);
     if (value === undefined || /^3(\.\d+)?$/.test(value)) return value;
     problems.error(tree.location, `version ${value} is not supported: use 3 to 3.13, or omit it`);
     return undefined;
-  }) satisfies Decode<string>,
+  }),
   name: nonEmptyText,
   services: section,
   networks: section,

@@ -6,6 +6,7 @@ import {
   command,
   type Decode,
   type Decoded,
+  decoder,
   duration,
   fileMode,
   flag,
@@ -20,12 +21,12 @@ import {
 import { autoscale } from "./decode-autoscale.ts";
 import { deploy, healthcheck } from "./decode-deploy.ts";
 
-const absolutePath: Decode<string> = (tree, path, problems) => {
+const absolutePath: Decode<string> = decoder("an absolute path", (tree, path, problems) => {
   const value = nonEmptyText(tree, path, problems);
   if (value === undefined || value.startsWith("/")) return value;
   problems.error(tree.location, `${path} must be an absolute path, not "${value}"`);
   return undefined;
-};
+});
 
 const port = record(
   {
@@ -69,35 +70,42 @@ const fileReference = record({
   mode: fileMode,
 });
 
-const extraHost: Decode<string> = (tree, path, problems) => {
+const extraHost: Decode<string> = decoder("NAME:IP", (tree, path, problems) => {
   const host = nonEmptyText(tree, path, problems);
   if (host === undefined || /^[^:\s]+:\S+$/.test(host)) return host;
   problems.error(tree.location, `${path} must be name:ip, not "${host}"`);
   return undefined;
-};
+});
 
-const tmpfs: Decode<string> = (tree, path, problems) => {
-  const mount = nonEmptyText(tree, path, problems);
-  if (mount === undefined) return undefined;
-  const [target = "", options = ""] = mount.split(":");
-  const isWrong = options
-    .split(",")
-    .some(
-      (option) => /^(size|mode)=/.test(option) && !/^(size=\d+[kmgKMG]?|mode=[0-7]+)$/.test(option),
+const tmpfs: Decode<string> = decoder(
+  "a path, which may end in options such as :size=64m,mode=1777",
+  (tree, path, problems) => {
+    const mount = nonEmptyText(tree, path, problems);
+    if (mount === undefined) return undefined;
+    const [target = "", options = ""] = mount.split(":");
+    const isWrong = options
+      .split(",")
+      .some(
+        (option) =>
+          /^(size|mode)=/.test(option) && !/^(size=\d+[kmgKMG]?|mode=[0-7]+)$/.test(option),
+      );
+    if (target.startsWith("/") && !isWrong) return mount;
+    problems.error(
+      tree.location,
+      `${path} must be /path or /path:size=64m,mode=1777, not "${mount}"`,
     );
-  if (target.startsWith("/") && !isWrong) return mount;
-  problems.error(
-    tree.location,
-    `${path} must be /path or /path:size=64m,mode=1777, not "${mount}"`,
-  );
-  return undefined;
-};
+    return undefined;
+  },
+);
 
 /** Decodes a ulimit: one number for both limits, or a map with soft and hard. */
-const limit: Decode<number | { soft?: number; hard?: number }> = (tree, path, problems) =>
-  tree.kind === "map"
-    ? record({ soft: integer(-1), hard: integer(-1) })(tree, path, problems)
-    : integer(-1)(tree, path, problems);
+const limit: Decode<number | { soft?: number; hard?: number }> = decoder(
+  "a number, or a map with soft and hard; -1 is unlimited",
+  (tree, path, problems) =>
+    tree.kind === "map"
+      ? record({ soft: integer(-1), hard: integer(-1) })(tree, path, problems)
+      : integer(-1)(tree, path, problems),
+);
 
 const notForServices = "services do not support it";
 const useLimits = "set deploy.resources instead";

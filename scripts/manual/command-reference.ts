@@ -1,0 +1,73 @@
+import { flags, ignoredFlags } from "../../src/daemon/config/flags.ts";
+import {
+  type CommandHelp,
+  daemonTerm,
+  type Entry,
+  sentence,
+  skepVariables,
+  withDescendants,
+} from "./commands.ts";
+import { block, code, literal, page, table } from "./markdown.ts";
+
+/** Pure: the page with all commands and flags of `skep`. */
+export function skepReference(program: CommandHelp): string {
+  return page([
+    "# Commands of skep",
+    "`skep help COMMAND` and `man skep-COMMAND` show the same. The flags and variables below apply to all commands, and\n" +
+      "these flags stand before the command. The exit code is 125 for an unknown flag or an invalid value, and 1 for most\n" +
+      "other errors.",
+    entries("flag", program.flags),
+    entries("variable", skepVariables),
+    table(
+      ["command", "what it does"],
+      program.commands.map(({ path, description }) => [
+        `[${path[0]}](#skep-${path[0]})`,
+        literal(description),
+      ]),
+    ),
+    ...program.commands.flatMap(withDescendants).flatMap(section),
+  ]);
+}
+
+/** Pure: the page with all options of `skepd`. */
+export function skepdReference(): string {
+  return page([
+    "# Options of skepd",
+    "`skepd --help` and `man skepd` show the same. In `/etc/skep/daemon.json`, an option has the name of its long flag,\n" +
+      "unless the table gives a key. A flag that may be repeated is a list there, but `log-opts` is a map. The\n" +
+      "three proxy options may also stand in a map `proxies`.\n" +
+      "[operations.md](../operations.md#configuring-the-daemon) says how to change them.",
+    table(
+      ["flag", "key", "meaning"],
+      flags.map((flag) => [
+        code(daemonTerm(flag)),
+        flag.key === undefined ? "" : code(flag.key),
+        literal(flag.kind === "list" ? `${flag.help}; may be repeated` : flag.help),
+      ]),
+    ),
+    "## Options without effect",
+    "These options of dockerd are accepted with a warning, so that existing units start.",
+    `${ignoredFlags
+      .map(({ name }) => code(`--${name}`))
+      .sort()
+      .join(", ")}.`,
+  ]);
+}
+
+function section(command: CommandHelp): string[] {
+  const { path, description, usage, examples, commands } = command;
+  return [
+    `${path.length === 1 ? "##" : "###"} skep ${path.join(" ")}`,
+    literal(sentence(description)),
+    commands.length > 0 ? "" : code(usage),
+    entries("flag", command.flags),
+    block(examples),
+  ];
+}
+
+function entries(noun: string, list: readonly Entry[]): string {
+  return table(
+    [noun, "meaning"],
+    list.map(({ term, text }) => [code(term), literal(text)]),
+  );
+}
