@@ -22,6 +22,7 @@ import { LayerStore } from "./layers/layer-store.ts";
 import { goArchitecture } from "./parse-image-config.ts";
 import { withOrigin } from "./peers/tag-origin.ts";
 import { familiarTag, parseReference } from "./reference.ts";
+import { briefPatienceMs } from "./registry/patience.ts";
 import {
   type PullerDeps,
   pullImage,
@@ -162,8 +163,9 @@ export class ImageStore {
     text: string,
     auth?: RegistryAuth | string,
     signal?: AbortSignal,
+    patienceMs = briefPatienceMs,
   ): Promise<ResolvedReference> {
-    const options = defined({ auth: resolveAuth(auth), signal });
+    const options = defined({ auth: resolveAuth(auth), signal, patienceMs });
     return await this.withContent((parts) =>
       resolveReference(parseReference(text), options, parts),
     );

@@ -4,6 +4,7 @@ import type { IncomingMessage, RequestListener } from "node:http";
 import { connect, type Socket } from "node:net";
 import { join } from "node:path";
 import { pipeline, Readable } from "node:stream";
+import { fileURLToPath } from "node:url";
 import { gzipSync } from "node:zlib";
 import { must } from "../../src/base/assert.ts";
 import { systemClock } from "../../src/base/clock.ts";
@@ -102,6 +103,12 @@ describe("registries behind other servers", function () {
     }
   });
 
+  it("reaches a distant registry with addresses of both families, without a route for IPv6", async () => {
+    const main = fileURLToPath(new URL("../support/distant-pull-main.js", import.meta.url));
+    const host = must(network.hosts[0], "a host");
+    assert.equal(await host.exec([process.execPath, main, join(folder, "distant")]), "pulled");
+  });
+
   it("verifies certificates through a proxy, with those of certs.d", async () => {
     const { port } = await registry.serve(undefined, { ...tls, ca: tls.cert, requestCert: true });
     const { proxies, seen, address } = await proxyTo(port);
@@ -146,7 +153,7 @@ describe("registries behind other servers", function () {
     });
     const mirrors = [closed, await registry.serve()].map(({ address }) => `http://${address}/`);
     await pull("app:1", ann, { proxies, mirrors });
-    assert.deepEqual([logins, seen.length], [[undefined], 0]);
+    assert.deepEqual([logins, seen.length], [[undefined, undefined], 0]);
     const trusted = join(folder, "trusted.pem");
     writeFileSync(trusted, tls.cert);
     await pull("app:1", ann, { proxies, mirrors: mirrors.slice(0, 1), authorityFiles: [trusted] });
@@ -206,7 +213,7 @@ describe("registries behind other servers", function () {
       answer.writeHead(307, { location: `http://${other.address}/` }).end(),
     );
     await assert.rejects(pull(`${address}/app`, ann), /401/);
-    assert.deepEqual(logins, [undefined]);
+    assert.deepEqual(new Set(logins), new Set([undefined]));
   });
 
   it("repeats an upload that broke, and refuses a wrong digest for a push", async () => {

@@ -1,5 +1,6 @@
 import { request as httpsRequest } from "node:https";
 import { rootCertificates } from "node:tls";
+import { dialOptions } from "../../base/dial-options.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
 import type { ExternalCa } from "../../gen/skep/ExternalCa.ts";
 import type { TlsIdentity } from "../../rpc/credentials.ts";
@@ -53,6 +54,7 @@ export function askExternalCa(
     const call = httpsRequest(
       ca.url,
       {
+        ...dialOptions,
         method: "POST",
         headers: { "content-type": "application/json", "content-length": Buffer.byteLength(text) },
         ca: [...rootCertificates, ...trusted],

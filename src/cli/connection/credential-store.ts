@@ -16,11 +16,14 @@ export interface Credentials {
   readonly password: string;
   readonly serveraddress: string;
   readonly identitytoken?: string;
+  readonly registrytoken?: string;
 }
 
 /** The fields of docker's config.json that concern credentials. */
 export interface DockerConfig {
-  readonly auths?: Readonly<Record<string, { auth?: string; identitytoken?: string } | null>>;
+  readonly auths?: Readonly<
+    Record<string, { auth?: string; identitytoken?: string; registrytoken?: string } | null>
+  >;
   readonly credsStore?: string;
   readonly credHelpers?: Readonly<Record<string, string>>;
 }
@@ -49,7 +52,7 @@ export function findCredentials(config: DockerConfig, server: string): Credentia
       : { username: Username, password: Secret, serveraddress: server };
   }
   const entry = entryOf(config.auths, server);
-  if (!entry?.auth && !entry?.identitytoken) return undefined;
+  if (!entry?.auth && !entry?.identitytoken && !entry?.registrytoken) return undefined;
   const [username = "", ...password] = Buffer.from(entry.auth ?? "", "base64")
     .toString()
     .split(":");
@@ -57,7 +60,7 @@ export function findCredentials(config: DockerConfig, server: string): Credentia
     username,
     password: password.join(":"),
     serveraddress: server,
-    ...defined({ identitytoken: entry.identitytoken }),
+    ...defined({ identitytoken: entry.identitytoken, registrytoken: entry.registrytoken }),
   };
 }
 

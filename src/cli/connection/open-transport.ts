@@ -1,4 +1,3 @@
-import type { Duplex } from "node:stream";
 import type { Address, TlsSettings } from "./endpoint.ts";
 import type { Transport } from "./transport.ts";
 
@@ -12,11 +11,14 @@ export async function openTransport(
     return (await import("./tls-transport.ts")).tlsTransport(address.host, address.port, tls);
   }
   const { connect } = await import("node:net");
-  const dial = (): Duplex => connect(address);
-  if (address.kind === "unix") return { options: { socketPath: address.path }, dial };
+  if (address.kind === "unix") {
+    return { options: { socketPath: address.path }, dial: () => connect(address) };
+  }
+  const { dialOptions } = await import("../../base/dial-options.ts");
+  const options = { ...dialOptions, host: address.host, port: address.port };
   return {
-    options: { host: address.host, port: address.port },
-    dial,
+    options,
+    dial: () => connect(options),
     advice: ({ message }) =>
       /hang up|ECONNRESET|Parse Error/.test(message)
         ? "If it expects TLS, add --tlsverify."

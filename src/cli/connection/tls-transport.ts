@@ -1,5 +1,6 @@
 import { Agent } from "node:https";
 import { type ConnectionOptions, connect } from "node:tls";
+import { dialOptions } from "../../base/dial-options.ts";
 import { ClusterError, errnoCode } from "../../base/errors.ts";
 import { readAuthorities, readKeyPair, validityProblem } from "../../base/tls-files.ts";
 import type { TlsSettings } from "./endpoint.ts";
@@ -7,7 +8,7 @@ import type { Transport } from "./transport.ts";
 
 /** Connects by TLS. Throws INVALID_ARGUMENT if the files cannot be used. */
 export function tlsTransport(host: string, port: number, settings: TlsSettings): Transport {
-  const secure = readTlsSettings(settings);
+  const secure = { ...readTlsSettings(settings), ...dialOptions };
   return {
     options: { protocol: "https:", host, port, agent: new Agent({ ...secure, keepAlive: true }) },
     dial: () => connect({ ...secure, host, port }),

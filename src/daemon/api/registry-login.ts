@@ -1,4 +1,6 @@
 import { ClusterError } from "../../base/errors.ts";
+import { readDocument } from "../../image/registry/http/response-body.ts";
+import { reasonOf } from "../../image/registry/registry-errors.ts";
 import { RegistrySession } from "../../image/registry/registry-session.ts";
 import type { RegistryDeps } from "../../image/registry/registry-settings.ts";
 import type { RegistryAuth } from "../../model/images/registry-auth.ts";
@@ -15,12 +17,16 @@ export async function loginToRegistry(
     deps,
   );
   const { response } = await session.send({ method: "GET", path: "" });
-  const { statusCode, url = "" } = response.destroy();
-  if (statusCode === 200) return;
+  const { statusCode, url = "" } = response;
+  if (statusCode === 200) return void response.destroy();
+  const reason = reasonOf(await readDocument(response, signal).then(String, () => ""));
   const failed = `login attempt to ${url.split("?")[0]} failed`;
   throw statusCode === 401 || statusCode === 403
-    ? new ClusterError("UNAUTHENTICATED", `${failed}: incorrect username or password`)
-    : new ClusterError("UNAVAILABLE", `${failed} with status ${statusCode}`);
+    ? new ClusterError(
+        "UNAUTHENTICATED",
+        `${failed}: incorrect username or password${reason && ` (status ${statusCode}${reason})`}`,
+      )
+    : new ClusterError("UNAVAILABLE", `${failed} with status ${statusCode}${reason}`);
 }
 
 function registryOf(address: string): string {

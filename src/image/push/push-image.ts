@@ -46,7 +46,8 @@ export async function pushImages(
       const images = store.storedImages();
       const image = mustFind(images, name);
       const reference = parseReference(name);
-      const client = new RegistryClient(reference, { action: "push", auth, signal }, parts);
+      const onWait = (status: string) => onProgress({ id: "", status });
+      const client = new RegistryClient(reference, { action: "push", auth, signal, onWait }, parts);
       const { manifest, sent } = await pushImage(image, {
         client,
         content: parts.content,

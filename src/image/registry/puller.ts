@@ -15,6 +15,7 @@ import {
 } from "../manifest.ts";
 import { checkPlatform, parseConfigJson, parseImageConfig } from "../parse-image-config.ts";
 import { familiarDigest, familiarTag, type Reference } from "../reference.ts";
+import { fetchListedManifest, fetchManifest } from "./fetch-manifest.ts";
 import { documentBytesMax } from "./http/response-body.ts";
 import { RegistryClient, type RegistryClientDeps } from "./registry-client.ts";
 import { byteReporter, transferLayers } from "./transfer-layers.ts";
@@ -28,6 +29,8 @@ export interface PullerDeps extends RegistryClientDeps {
 interface Caller {
   readonly auth?: RegistryAuth;
   readonly signal?: AbortSignal;
+  readonly patienceMs?: number;
+  readonly onProgress?: OnProgress;
 }
 
 interface PullRequest extends Caller {
@@ -53,9 +56,9 @@ async function pullFrom(
   const { reference } = client;
   const { onProgress } = options;
   const name = familiarTag(reference);
-  const top = await client.manifest(reference.digest ?? reference.tag ?? "latest");
+  const top = await fetchManifest(client, deps.content);
   onProgress({ id: reference.tag ?? "", status: `Pulling from ${reference.repository}` });
-  const { manifest, fetched } = await imageManifest(name, client, top, options.platform);
+  const { manifest, fetched } = await imageManifest(client, top, options.platform, deps.content);
   const config = await fetchConfig(manifest.config, client, deps.content);
   checkPlatform(name, config, options.platform.architecture);
   if (config.diffIds.length !== manifest.layers.length) {
@@ -102,8 +105,7 @@ export async function resolveReference(
 }
 
 async function resolveAt(client: RegistryClient, deps: PullerDeps): Promise<ResolvedReference> {
-  const { reference } = client;
-  const top = await client.manifest(reference.digest ?? reference.tag ?? "latest");
+  const top = await fetchManifest(client, deps.content);
   const document = parseManifest(top.bytes);
   const common = { digest: top.digest, mediaType: top.mediaType, sizeBytes: top.bytes.length };
   if (document.kind === "index") {
@@ -119,13 +121,18 @@ async function resolveAt(client: RegistryClient, deps: PullerDeps): Promise<Reso
 /** Runs `work` with each mirror until one succeeds, and else with the registry. Mirrors get no credentials. */
 async function withMirrors<T>(
   reference: Reference,
-  { auth, signal }: Caller,
+  { auth, signal, patienceMs, onProgress }: Caller,
   deps: PullerDeps,
   work: (client: RegistryClient) => Promise<T>,
 ): Promise<T> {
+  const onWait = (status: string): void => {
+    deps.log.warn({ image: familiarTag(reference), status }, "waiting for a registry");
+    onProgress?.({ id: "", status });
+  };
+  const common = { action: "pull", signal, onWait } as const;
   for (const mirror of reference.registry === "docker.io" ? (deps.mirrors ?? []) : []) {
     try {
-      return await work(new RegistryClient(reference, { action: "pull", mirror, signal }, deps));
+      return await work(new RegistryClient(reference, { ...common, mirror }, deps));
     } catch (err) {
       if (!isClusterError(err)) throw err;
       deps.log.warn(
@@ -134,19 +141,20 @@ async function withMirrors<T>(
       );
     }
   }
-  return await work(new RegistryClient(reference, { action: "pull", auth, signal }, deps));
+  return await work(new RegistryClient(reference, { ...common, auth, patienceMs }, deps));
 }
 
 async function imageManifest(
-  name: string,
   client: RegistryClient,
   top: ManifestBytes,
   platform: Platform,
+  content: ContentStore,
 ): Promise<{ manifest: ImageManifest; fetched: ManifestBytes }> {
   const document = parseManifest(top.bytes);
   if (document.kind === "image") return { manifest: document, fetched: top };
+  const name = familiarTag(client.reference);
   const chosen = choosePlatform(name, document, platform);
-  const fetched = await client.manifest(chosen.digest);
+  const fetched = await fetchListedManifest(client, chosen.digest, content);
   checkSize(chosen, fetched.bytes.length);
   const manifest = parseManifest(fetched.bytes);
   if (manifest.kind !== "image") {

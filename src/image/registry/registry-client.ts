@@ -1,23 +1,24 @@
 import type { IncomingMessage } from "node:http";
-import { Backoff } from "../../base/async/backoff.ts";
-import { sleep } from "../../base/clock.ts";
 import { ClusterError, isClusterError } from "../../base/errors.ts";
 import type { Random } from "../../base/random.ts";
 import type { RegistryAuth } from "../../model/images/registry-auth.ts";
-import { type Descriptor, digestOf, type ManifestBytes, manifestMediaTypes } from "../manifest.ts";
-import { familiarName, isDigest, type Reference } from "../reference.ts";
-import { readBody, readDocument } from "./http/response-body.ts";
+import type { Descriptor } from "../manifest.ts";
+import { isDigest, type Reference } from "../reference.ts";
+import { readDocument } from "./http/response-body.ts";
+import { briefPatienceMs, Patience, parseRetryAfter, transferPatienceMs } from "./patience.ts";
 import { refusalError } from "./registry-errors.ts";
-import { type RegistryRequest, RegistrySession } from "./registry-session.ts";
+import { type RegistryAnswer, type RegistryRequest, RegistrySession } from "./registry-session.ts";
 import type { RegistryDeps } from "./registry-settings.ts";
-
-const triesMax = 4;
+import { resumedDownload } from "./resumed-download.ts";
 
 export interface RegistryClientOptions {
   readonly action: "pull" | "push";
   readonly auth?: RegistryAuth | undefined;
-  /** The URL of a mirror to ask in place of the registry. It gets one try, because the registry is still there. */
+  /** The URL of a mirror to ask in place of the registry. It gets one try for a manifest, and little patience. */
   readonly mirror?: string;
+  readonly patienceMs?: number | undefined;
+  /** Gets a sentence for the user before each long wait. */
+  readonly onWait?: ((status: string) => void) | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -26,8 +27,8 @@ export interface RegistryClientDeps extends RegistryDeps {
 }
 
 /**
- * Accesses one repository (OCI distribution specification). Throws the errors of `refusalError`; and after four tries
- * UNAVAILABLE when the registry does not answer, and DATA_LOSS for content that does not match its digest.
+ * Accesses one repository (OCI distribution specification). Throws the errors of `refusalError`; and when `planRetry`
+ * gives up, UNAVAILABLE when the registry does not answer, and DATA_LOSS for content with a wrong digest.
  */
 export class RegistryClient {
   readonly reference: Reference;
@@ -50,72 +51,73 @@ export class RegistryClient {
     );
   }
 
-  /** Fetches a manifest or index by tag or digest, and verifies it. */
-  async manifest(version: string): Promise<ManifestBytes> {
-    const subject = `manifest for ${familiarName(this.reference)}${isDigest(version) ? "@" : ":"}${version}`;
-    const path = `${this.reference.repository}/manifests/${version}`;
-    const headers = { accept: manifestMediaTypes.join(", ") };
-    return await this.retry(async () => {
-      const response = await this.request(subject, { method: "GET", path, headers });
-      const bytes = await readDocument(response, this.#options.signal);
-      const digest = digestOf(bytes);
-      if (isDigest(version) && digest !== version) {
-        throw new ClusterError("DATA_LOSS", `the ${subject} is damaged: its digest is ${digest}`);
-      }
-      const mediaType = response.headers["content-type"] ?? "";
-      // The digest of a schema 1 manifest leaves out its signature. The parser refuses those with a better message.
-      if (!mediaType.includes("prettyjws")) checkClaimedDigest(response, subject, digest);
-      return { bytes, digest, mediaType };
-    });
+  get isMirror(): boolean {
+    return this.#options.mirror !== undefined;
   }
 
-  /** Fetches a blob and passes its stream to `keep`, again for each retry. */
+  /** Fetches a blob and passes its stream to `keep`, and again if `keep` finds it damaged. */
   async blob<T>(
-    { digest }: Descriptor,
+    { digest, size }: Descriptor,
     keep: (stream: AsyncIterable<Uint8Array>) => Promise<T>,
   ): Promise<T> {
     const path = `${this.reference.repository}/blobs/${digest}`;
-    return await this.retry(async () => {
-      const response = await this.request(`blob ${digest}`, { method: "GET", path });
+    const request = (headers: Readonly<Record<string, string>>) =>
+      this.request(`blob ${digest}`, { method: "GET", path, headers });
+    const { signal } = this.#options;
+    const damages = this.#patience();
+    for (;;) {
       try {
-        return await keep(readBody(response, this.#options.signal));
-      } finally {
-        response.destroy();
+        return await keep(
+          resumedDownload({ sizeBytes: size, request, patience: this.#patience(), signal }),
+        );
+      } catch (error) {
+        if (!isClusterError(error, "DATA_LOSS")) throw error;
+        await damages.after(error);
       }
-    });
+    }
   }
 
   /** Sends a request once, and throws unless it succeeds. `subject` is its object in error messages. */
   async request(subject: string, request: RegistryRequest): Promise<IncomingMessage> {
-    const { response, isFromTokenServer } = await this.#session.send(request);
-    const status = response.statusCode ?? 0;
-    if (status < 300 && !isFromTokenServer) return response;
-    const { action, auth, signal } = this.#options;
-    throw refusalError({
-      reference: this.reference,
-      action,
-      subject,
-      status,
-      isFromTokenServer,
-      body: await readDocument(response, signal).then(String, () => ""),
-      hasCredentials: auth !== undefined,
-      hasToken: this.#session.hasToken,
-    });
+    const answer = await this.#session.send(request);
+    const { response, isFromTokenServer } = answer;
+    if ((response.statusCode ?? 0) < 300 && !isFromTokenServer) return response;
+    throw await this.#refusal(subject, answer);
+  }
+
+  /** Reads the body of a response. Throws the errors of `readDocument`. */
+  async read(response: IncomingMessage): Promise<Buffer> {
+    return await readDocument(response, this.#options.signal);
   }
 
   /** Repeats `work` after errors that may pass. */
   async retry<T>(work: () => Promise<T>): Promise<T> {
+    return await this.#patience().run(work);
+  }
+
+  async #refusal(subject: string, answer: RegistryAnswer): Promise<ClusterError> {
+    const { response, isFromTokenServer, login } = answer;
+    // A date is compared with the server's own clock, which may differ from ours.
+    const nowMs = Date.parse(response.headers.date ?? "") || this.#deps.clock.now();
+    return refusalError({
+      reference: this.reference,
+      action: this.#options.action,
+      subject,
+      status: response.statusCode ?? 0,
+      isFromTokenServer,
+      body: await this.read(response).then(String, () => ""),
+      retryAfterMs: parseRetryAfter(response.headers["retry-after"], nowMs),
+      ...login,
+    });
+  }
+
+  #patience(): Patience {
+    const { mirror, onWait, signal } = this.#options;
+    const { patienceMs = mirror === undefined ? transferPatienceMs : briefPatienceMs } =
+      this.#options;
     const { clock, random } = this.#deps;
-    const backoff = new Backoff({ initialMs: 200, maxMs: 5000, random });
-    for (let attempt = 1; ; attempt += 1) {
-      try {
-        return await work();
-      } catch (error) {
-        const again = isClusterError(error, "UNAVAILABLE", "RESOURCE_EXHAUSTED", "DATA_LOSS");
-        if (!again || attempt >= triesMax || this.#options.mirror !== undefined) throw error;
-        await sleep(clock, backoff.nextMs(), this.#options.signal);
-      }
-    }
+    const hasAnswered = () => this.#session.hasAnswered;
+    return new Patience({ patienceMs, hasAnswered, onWait, signal, clock, random });
   }
 }
 

@@ -1,7 +1,12 @@
+import { defined } from "../../base/defined.ts";
 import { ClusterError } from "../../base/errors.ts";
+import { field } from "../../base/json-field.ts";
 import { familiarName, type Reference } from "../reference.ts";
+import type { Trouble } from "./patience.ts";
 
-const reasonLengthMax = 300;
+const reasonLengthMax = 500;
+/** Beside the usual ones, those from 520 on, with which Cloudflare reports a server that does not answer. */
+const busyStatuses = [408, 429, 500, 502, 503, 504, 520, 521, 522, 523, 524];
 
 /** A request that a registry or its token server has not fulfilled. */
 export interface Refusal {
@@ -11,13 +16,38 @@ export interface Refusal {
   readonly subject: string;
   readonly status: number;
   readonly body: string;
+  /** The time that the server asks the client to wait. */
+  readonly retryAfterMs?: number | undefined;
   readonly hasCredentials: boolean;
   readonly hasToken: boolean;
   readonly isFromTokenServer: boolean;
 }
 
-/** Pure: the error for a refusal. Only UNAVAILABLE and RESOURCE_EXHAUSTED are worth another try. */
+/** Pure: the error for a refusal. Its details have the `Trouble`, and `registryStatus` unless a token server refused. */
 export function refusalError(refusal: Refusal): ClusterError {
+  const { status, isFromTokenServer } = refusal;
+  const trouble: Trouble | undefined = busyStatuses.includes(status) ? "busy" : undefined;
+  const retryAfterMs = trouble && refusal.retryAfterMs;
+  const { code, message } = describe(refusal);
+  const wait = retryAfterMs ? ` (it asks to wait ${Math.ceil(retryAfterMs / 1000)} s)` : "";
+  const details = defined({
+    trouble,
+    retryAfterMs: retryAfterMs?.toString(),
+    registryStatus: isFromTokenServer ? undefined : String(status),
+  });
+  return new ClusterError(code, `${message}${wait}`, { details });
+}
+
+/** Pure: the message in the body of a refusal, after a colon; "" when there is none. */
+export function reasonOf(body: string): string {
+  const text = messagesOf(body)
+    .join("; ")
+    .replace(/[\p{Cc}\s]+/gu, " ")
+    .trim();
+  return text === "" ? "" : `: ${text.slice(0, reasonLengthMax)}`;
+}
+
+function describe(refusal: Refusal): ClusterError {
   const { reference, subject, status, isFromTokenServer } = refusal;
   const server = `${isFromTokenServer ? "the token server of " : ""}registry ${reference.registry}`;
   const reason = reasonOf(refusal.body);
@@ -28,10 +58,10 @@ export function refusalError(refusal: Refusal): ClusterError {
   if (status === 429) {
     return new ClusterError(
       "RESOURCE_EXHAUSTED",
-      `the rate limit of ${server} is exceeded; try again later`,
+      `the rate limit of ${server} is exceeded${reason || "; try again later"}`,
     );
   }
-  const isFinal = refusal.action === "push" && status < 500;
+  const isFinal = refusal.action === "push" && status < 500 && status !== 408;
   return new ClusterError(
     isFinal ? "FAILED_PRECONDITION" : "UNAVAILABLE",
     `${server} answered ${status} for the ${subject}${reason}`,
@@ -60,14 +90,17 @@ function denial(refusal: Refusal, answer: string): ClusterError {
   );
 }
 
-/** The first message in an error document of the distribution specification, after a colon. */
-function reasonOf(body: string): string {
+// The distribution specification has `errors`. Token servers and gateways have other fields, or plain text.
+function messagesOf(body: string): string[] {
+  let document: unknown;
   try {
-    const message = (JSON.parse(body) as { errors?: { message?: unknown }[] }).errors?.[0]?.message;
-    return typeof message === "string"
-      ? `: ${message.slice(0, reasonLengthMax).replace(/\p{Cc}/gu, " ")}`
-      : "";
+    document = JSON.parse(body);
   } catch {
-    return ""; // Proxies answer with HTML.
+    return /^\s*[<{]/.test(body) ? [] : [body]; // Proxies answer with HTML.
   }
+  const errors = field(document, "errors");
+  const found = Array.isArray(errors)
+    ? errors.flatMap((one) => [field(one, "message") || field(one, "code"), field(one, "detail")])
+    : ["details", "message", "error_description", "error"].map((name) => field(document, name));
+  return [...new Set(found)].filter((one): one is string => typeof one === "string" && one !== "");
 }

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import type { RegistryAuth } from "../../model/images/registry-auth.ts";
-import { basicAuthorization, parseChallenge } from "./auth-challenge.ts";
+import { basicAuthorization, type Challenge, parseChallenge } from "./auth-challenge.ts";
 import { type HttpRequest, isSameServer } from "./http/http-client.ts";
 import { readDocument } from "./http/response-body.ts";
 import { type Endpoint, findEndpoint } from "./registry-endpoint.ts";
@@ -21,7 +21,12 @@ export interface RegistryAnswer {
   readonly response: IncomingMessage;
   /** Whether the token server refused, so that the response is its own and not the registry's. */
   readonly isFromTokenServer: boolean;
+  /** Whether the user's credentials are for the server that answered, and whether a token server accepted them. */
+  readonly login: { readonly hasCredentials: boolean; readonly hasToken: boolean };
 }
+
+/** One request may have to authenticate with the registry, and with the servers that it is redirected to. */
+const challengesMax = 3;
 
 /** Sends requests to one registry or mirror, and authenticates whenever it asks for that. */
 export class RegistrySession {
@@ -30,6 +35,10 @@ export class RegistrySession {
   readonly #deps: RegistryDeps;
   #endpoint: Endpoint | undefined;
   #authorization: string | undefined;
+  #hasToken = false;
+  #hasAnswered = false;
+  /** The anonymous tokens for other servers, by their origin. */
+  readonly #guestTokens = new Map<string, string>();
 
   constructor(server: string, options: SessionOptions, deps: RegistryDeps) {
     this.#server = server;
@@ -37,45 +46,80 @@ export class RegistrySession {
     this.#deps = deps;
   }
 
-  /** Whether a token server has accepted this session. */
-  get hasToken(): boolean {
-    return this.#authorization?.startsWith("Bearer ") === true;
+  /** Whether the registry has answered this session with more than a challenge. */
+  get hasAnswered(): boolean {
+    return this.#hasAnswered;
   }
 
   /** Resolves with the last response, whatever its status. Throws UNAVAILABLE when there is none. */
   async send(request: RegistryRequest): Promise<RegistryAnswer> {
+    this.#endpoint ??= await findEndpoint(this.#server, this.#options.signal, this.#deps);
+    const endpoint = this.#endpoint;
+    const challenged = new Set<string>();
+    for (;;) {
+      const response = await this.#sendOnce(request, endpoint);
+      const from = new URL(response.url ?? "");
+      const isOwn = isSameServer(endpoint.base, from);
+      const hasCredentials = isOwn && this.#options.auth !== undefined;
+      const login = { hasCredentials, hasToken: isOwn && this.#hasToken };
+      const answer = { response, isFromTokenServer: false, login };
+      const challenge = parseChallenge(response.headers["www-authenticate"] ?? "");
+      if (response.statusCode !== 401 || challenge === undefined) return answer;
+      if (challenge.scheme === "basic" && !hasCredentials) return answer;
+      if (challenged.has(from.origin) || challenged.size === challengesMax) return answer;
+      challenged.add(from.origin);
+      response.destroy();
+      const refusal = await (isOwn
+        ? this.#logIn(challenge, endpoint)
+        : this.#enterAsGuest(challenge, from, endpoint));
+      if (refusal !== undefined) return { response: refusal, isFromTokenServer: true, login };
+    }
+  }
+
+  // Returns the token server's response if it refuses.
+  async #logIn(
+    challenge: Challenge,
+    { base, http }: Endpoint,
+  ): Promise<IncomingMessage | undefined> {
     const { auth, scopes, signal } = this.#options;
-    this.#endpoint ??= await findEndpoint(this.#server, signal, this.#deps);
-    const { base, http } = this.#endpoint;
-    const first = await this.#sendOnce(request, this.#endpoint);
-    const { statusCode, headers, url = "" } = first.response;
-    if (statusCode !== 401) return first;
-    // The target of a redirect could otherwise name a token server that collects the password.
-    if (!isSameServer(base, new URL(url))) return first;
-    const challenge = parseChallenge(headers["www-authenticate"] ?? "");
-    if (challenge?.scheme === "bearer") {
-      first.response.destroy();
+    if (auth?.registryToken && (challenge.scheme === "bearer" || auth.username === "")) {
+      this.#authorization = `Bearer ${auth.registryToken}`;
+    } else if (challenge.scheme === "bearer") {
       const asked = tokenRequest(challenge, base, scopes, auth);
       const response = await http.follow(asked);
-      if (response.statusCode !== 200) return { response, isFromTokenServer: true };
+      if (response.statusCode !== 200) return response;
       this.#authorization = `Bearer ${readToken(await readDocument(response, signal), asked.url)}`;
-    } else if (challenge !== undefined && auth !== undefined) {
-      first.response.destroy();
-      this.#authorization = basicAuthorization(auth);
-    } else return first;
-    return await this.#sendOnce(request, this.#endpoint);
+      this.#hasToken = true;
+    } else if (auth !== undefined) this.#authorization = basicAuthorization(auth);
+    return undefined;
+  }
+
+  // The token is asked for without credentials: the target of a redirect could name a server that collects them.
+  async #enterAsGuest(
+    challenge: Challenge,
+    server: URL,
+    { http }: Endpoint,
+  ): Promise<IncomingMessage | undefined> {
+    if (challenge.scheme !== "bearer") return undefined;
+    // The repository may have another name there.
+    const repository = /^\/v2\/(.+)\/(?:manifests|blobs)\//.exec(server.pathname)?.[1];
+    const scopes = challenge.scope === "" && repository ? [`repository:${repository}:pull`] : [];
+    const asked = tokenRequest(challenge, server, scopes, undefined);
+    const response = await http.follow(asked);
+    if (response.statusCode !== 200) return response;
+    const token = readToken(await readDocument(response, this.#options.signal), asked.url);
+    this.#guestTokens.set(server.origin, `Bearer ${token}`);
+    return undefined;
   }
 
   async #sendOnce(
     { path, ...request }: RegistryRequest,
     { base, http }: Endpoint,
-  ): Promise<RegistryAnswer> {
-    const url = new URL(path, base);
-    const authorization = isSameServer(base, url) ? this.#authorization : undefined;
-    const headers = {
-      ...request.headers,
-      ...(authorization === undefined ? {} : { authorization }),
-    };
-    return { response: await http.follow({ ...request, url, headers }), isFromTokenServer: false };
+  ): Promise<IncomingMessage> {
+    const response = await http.follow({ ...request, url: new URL(path, base) }, (url) =>
+      isSameServer(base, url) ? this.#authorization : this.#guestTokens.get(url.origin),
+    );
+    this.#hasAnswered ||= response.statusCode !== 401;
+    return response;
   }
 }

@@ -1,5 +1,6 @@
 import { get as httpGet, type IncomingMessage } from "node:http";
 import { get as httpsGet } from "node:https";
+import { dialOptions } from "../../base/dial-options.ts";
 import { field } from "../../base/json-field.ts";
 
 /** Enough for one series with many labels. A longer response fails the query. */
@@ -16,7 +17,7 @@ export async function queryPrometheus(
   url.searchParams.set("query", expression);
   const get = url.protocol === "https:" ? httpsGet : httpGet;
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    get(url, { agent: false, signal }, resolve).on("error", (error) =>
+    get(url, { ...dialOptions, agent: false, signal }, resolve).on("error", (error) =>
       // For a name with several addresses, Node reports an error without a message.
       reject(error instanceof AggregateError ? error.errors[0] : error),
     );

@@ -5,6 +5,8 @@ export interface RegistryAuth {
   readonly username: string;
   readonly password: string;
   readonly identityToken: string;
+  /** A bearer token for the registry itself, which needs no token server. */
+  readonly registryToken?: string;
   readonly serverAddress: string;
 }
 
@@ -37,6 +39,8 @@ export function parseRegistryAuth(header: string | undefined): RegistryAuth | un
     identityToken: text("identitytoken"),
     serverAddress: text("serveraddress"),
   };
+  const registryToken = text("registrytoken");
+  if (registryToken !== "") return { ...auth, registryToken };
   return auth.username === "" && auth.identityToken === "" ? undefined : auth;
 }
 

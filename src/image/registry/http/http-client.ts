@@ -2,6 +2,7 @@ import type { ClientRequest, IncomingMessage } from "node:http";
 import { Agent } from "node:https";
 import { pipeline } from "node:stream/promises";
 import type { Clock } from "../../../base/clock.ts";
+import { defined } from "../../../base/defined.ts";
 import { ClusterError, errnoCode, errorMessage, isClusterError } from "../../../base/errors.ts";
 import type { RegistryDeps } from "../registry-settings.ts";
 import { bareHost } from "./addresses.ts";
@@ -15,6 +16,17 @@ const idleTimeoutMs = 60_000;
 const uploadTimeoutMs = 300_000;
 const keepAliveMs = 5000;
 const redirectsMax = 5;
+/** The failures of a connection that time may heal, unlike those of certificates and unknown names. */
+const passingCodes = [
+  "ECONNREFUSED",
+  "ECONNRESET",
+  "EPIPE",
+  "ETIMEDOUT",
+  "EHOSTUNREACH",
+  "ENETUNREACH",
+  "EAI_AGAIN",
+  "ERR_STREAM_PREMATURE_CLOSE",
+];
 
 export interface HttpRequest {
   readonly method: "GET" | "HEAD" | "POST" | "PATCH" | "PUT";
@@ -63,11 +75,15 @@ export class HttpClient {
   }
 
   /**
-   * Sends a request and follows redirects. Only the origin of the request gets its credentials and its body. The `url`
-   * of the response tells who has answered. Throws UNAVAILABLE.
+   * Sends a request and follows redirects. Only the origin of the request gets its credentials and its body;
+   * `authorizationFor` may have others for each server. The `url` of the response tells who has answered. Throws
+   * UNAVAILABLE.
    */
-  async follow(request: HttpRequest): Promise<IncomingMessage> {
-    const { authorization: _, ...anonymous } = request.headers ?? {};
+  async follow(
+    request: HttpRequest,
+    authorizationFor: (url: URL) => string | undefined = () => undefined,
+  ): Promise<IncomingMessage> {
+    const { authorization: own, ...anonymous } = request.headers ?? {};
     const refusal = (how: string) =>
       new ClusterError("UNAVAILABLE", `${request.url.host} redirects ${how}`);
     let { url } = request;
@@ -75,11 +91,9 @@ export class HttpClient {
       const isOwn = isSameServer(request.url, url);
       if (!isOwn && request.body !== undefined)
         throw refusal(`to ${url.origin}, which must not get the request`);
-      const response = await this.send({
-        ...request,
-        url,
-        ...(isOwn ? {} : { headers: anonymous }),
-      });
+      const authorization = (isOwn ? own : undefined) ?? authorizationFor(url);
+      const headers = { ...anonymous, ...defined({ authorization }) };
+      const response = await this.send({ ...request, url, headers });
       if (![301, 302, 303, 307, 308].includes(response.statusCode ?? 0)) return response;
       response.destroy();
       url = locationOf(response);
@@ -150,7 +164,10 @@ export function locationOf({ headers: { location }, url = "" }: IncomingMessage)
 export function unreachable(host: string, cause: unknown, proxy?: URL): ClusterError {
   const via = proxy === undefined ? "" : ` through the proxy ${proxy.host}`;
   // Node reports a name with several addresses as an AggregateError without a message.
-  let reason = errorMessage(cause instanceof AggregateError ? cause.errors[0] : cause).trim();
+  const first: unknown = cause instanceof AggregateError ? cause.errors[0] : cause;
+  let reason = errorMessage(first).trim();
+  // Our own errors, such as timeouts, have no code.
+  const mayPass = passingCodes.includes(errnoCode(first) ?? "ETIMEDOUT");
   if (/wrong version number|packet length too long/.test(reason)) {
     reason =
       'server gave HTTP response to HTTPS client; list it in "insecure-registries" to allow that';
@@ -161,5 +178,6 @@ export function unreachable(host: string, cause: unknown, proxy?: URL): ClusterE
   }
   return new ClusterError("UNAVAILABLE", `cannot reach registry ${host}${via}: ${reason}`, {
     cause,
+    details: mayPass ? { trouble: "connection" } : {},
   });
 }

@@ -4,6 +4,7 @@ import { type Agent, request as httpsRequest, type RequestOptions } from "node:h
 import { isIP, type LookupFunction, type Socket } from "node:net";
 import { unescape as percentDecode } from "node:querystring";
 import { connect, type SecureContext } from "node:tls";
+import { dialOptions, routable } from "../../../base/dial-options.ts";
 import { bareHost, portOf } from "./addresses.ts";
 import { chooseProxy, type Proxies } from "./choose-proxy.ts";
 
@@ -28,7 +29,8 @@ export async function openRequest(
   const proxy = chooseProxy(url, route.proxies);
   if (proxy === undefined) {
     const addresses = route.pinned.get(url.hostname);
-    const direct = addresses === undefined ? options : { ...options, lookup: answering(addresses) };
+    const pinned = addresses === undefined ? {} : { lookup: routable(answering(addresses)) };
+    const direct = { ...options, ...dialOptions, ...pinned };
     return url.protocol === "https:"
       ? httpsRequest(url, { ...direct, agent: route.agent })
       : httpRequest(url, direct);
@@ -68,7 +70,12 @@ function askProxy(proxy: URL, options: RequestOptions, { tls }: Route): ClientRe
     "base64",
   );
   const authorization = proxy.username === "" ? {} : { "proxy-authorization": `Basic ${login}` };
-  const common = { ...options, agent: false, headers: { ...options.headers, ...authorization } };
+  const common = {
+    ...options,
+    ...dialOptions,
+    agent: false,
+    headers: { ...options.headers, ...authorization },
+  };
   if (proxy.protocol === "http:") return httpRequest(proxy.origin, common);
   // The proxy's certificate is verified even on the way to an insecure registry.
   const verified = { ...tls, rejectUnauthorized: true, servername: serverName(proxy) };

@@ -14,7 +14,10 @@ export async function* readBody(
   } catch (error) {
     signal?.throwIfAborted();
     const message = `the connection to the registry broke: ${errorMessage(error)}`;
-    throw new ClusterError("UNAVAILABLE", message, { cause: error });
+    throw new ClusterError("UNAVAILABLE", message, {
+      cause: error,
+      details: { trouble: "connection" },
+    });
   }
 }
 

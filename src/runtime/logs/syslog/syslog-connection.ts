@@ -4,6 +4,7 @@ import { connect, isIP, isIPv6 } from "node:net";
 import { Writable } from "node:stream";
 import { connect as connectTls } from "node:tls";
 import type { Clock } from "../../../base/clock.ts";
+import { dialOptions } from "../../../base/dial-options.ts";
 import type { SyslogSettings } from "../../../model/containers/syslog-settings.ts";
 import { openPacketSocket } from "../../container/packet-socket.ts";
 
@@ -18,12 +19,13 @@ export function connectSyslog(
   const { protocol, host, port } = address;
   if (protocol === "udp") return openUdp(host, port);
   // The sockets are read, so that they notice when the server closes them.
-  if (protocol === "tcp") return connect({ host, port }).resume();
+  if (protocol === "tcp") return connect({ ...dialOptions, host, port }).resume();
   const [ca, cert, key] = [tlsFiles.ca, tlsFiles.cert, tlsFiles.key].map((path) =>
     path ? readFileSync(path) : undefined,
   );
   const name = isIP(host) === 0 ? { servername: host } : {};
   return connectTls({
+    ...dialOptions,
     host,
     port,
     ...name,

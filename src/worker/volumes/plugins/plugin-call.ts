@@ -1,5 +1,6 @@
 import { request as httpRequest, type IncomingMessage } from "node:http";
 import { request as httpsRequest, type RequestOptions } from "node:https";
+import { dialOptions } from "../../../base/dial-options.ts";
 import { ClusterError, errorMessage } from "../../../base/errors.ts";
 
 const mediaType = "application/vnd.docker.plugins.v1.2+json";
@@ -45,7 +46,7 @@ async function post(
   const request = options.protocol === "https:" ? httpsRequest : httpRequest;
   const headers = { Accept: mediaType, "Content-Type": mediaType };
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    request({ ...options, method: "POST", headers, agent: false }, resolve)
+    request({ ...options, ...dialOptions, method: "POST", headers, agent: false }, resolve)
       .on("error", reject)
       .end(JSON.stringify(body));
   });

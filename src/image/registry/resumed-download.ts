@@ -1,0 +1,68 @@
+import type { IncomingMessage } from "node:http";
+import { isClusterError } from "../../base/errors.ts";
+import { readBody } from "./http/response-body.ts";
+import type { Patience } from "./patience.ts";
+
+/** After so many continuations, progress no longer renews the patience. */
+const continuationsMax = 1000;
+
+export interface Download {
+  readonly sizeBytes: number;
+  /** Sends the request with these further headers, and throws unless it succeeds. */
+  readonly request: (headers: Readonly<Record<string, string>>) => Promise<IncomingMessage>;
+  readonly patience: Patience;
+  readonly signal: AbortSignal | undefined;
+}
+
+/**
+ * The bytes of a blob, over as many connections as it takes. Each asks for the rest by `Range`. From a server that sends
+ * more than that, the known bytes are skipped. The reader must verify size and digest.
+ */
+export async function* resumedDownload(download: Download): AsyncGenerator<Uint8Array, void, void> {
+  const { sizeBytes, patience, signal } = download;
+  let offset = 0;
+  for (let continuations = 0; ; continuations += 1) {
+    const before = offset;
+    const hasAdvanced = () => offset > before && continuations < continuationsMax;
+    let response: IncomingMessage | undefined;
+    try {
+      response = await requestFrom(offset, download);
+      let position = firstByteOf(response) || 0;
+      for await (const chunk of readBody(response, signal)) {
+        const fresh = chunk.subarray(Math.max(0, offset - position));
+        position += chunk.length;
+        offset += fresh.length;
+        if (fresh.length > 0) yield fresh;
+      }
+      // An answer may end early without an error: one without a length, or one with only a part of the range.
+      if (offset >= sizeBytes || !hasAdvanced()) return;
+      patience.renew();
+    } catch (error) {
+      if (offset > 0 && offset >= sizeBytes) return;
+      if (hasAdvanced()) patience.renew();
+      await patience.after(error);
+    } finally {
+      response?.destroy();
+    }
+  }
+}
+
+async function requestFrom(offset: number, { request }: Download): Promise<IncomingMessage> {
+  if (offset > 0) {
+    try {
+      const response = await request({ range: `bytes=${offset}-` });
+      if (firstByteOf(response) <= offset) return response;
+      response.destroy();
+    } catch (error) {
+      // Some servers refuse ranges, with 416 or another status.
+      if (!isClusterError(error, "UNAVAILABLE") || "trouble" in error.details) throw error;
+    }
+  }
+  return await request({});
+}
+
+// NaN for a part that does not say where it begins.
+function firstByteOf({ statusCode, headers }: IncomingMessage): number {
+  if (statusCode !== 206) return 0;
+  return Number(/^bytes[ =](\d+)-/.exec(headers["content-range"] ?? "")?.[1]);
+}
