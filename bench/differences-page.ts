@@ -12,6 +12,8 @@ interface Difference {
   readonly theirs: string;
   readonly ours: string;
   readonly why: string;
+  /** Both daemons refuse the command with the same exit code, and nothing else is known to differ. */
+  readonly isWording: boolean;
 }
 
 const heading = "## Commands of the docker CLI";
@@ -33,9 +35,10 @@ export function differencesPage(
     const [left, right] = [theirs.get(step), ours.get(step)];
     return left === undefined || right === undefined ? [] : differenceOf(step, left, right);
   });
+  const real = differences.filter(({ isWording }) => !isWording);
   const wrong = steps.filter((step) => ours.get(step)?.problem !== undefined).length;
-  const open = differences.filter(({ why }) => why === "").length;
-  const summary = `${steps.length} commands, ${differences.length} answered differently, ${open} of them unexplained; ${wrong} failed the suite on skepd`;
+  const open = real.filter(({ why }) => why === "").length;
+  const summary = `${steps.length} commands, ${real.length} treated differently, ${open} of them unexplained; ${wrong} failed the suite on skepd`;
   const text = [
     heading,
     "",
@@ -44,12 +47,13 @@ export function differencesPage(
     "without ids, addresses and times.",
     "",
     `${summary}.`,
+    `Both refuse ${differences.length - real.length} others with the same exit code but in other words, so scripts should not match the text of errors.`,
     "",
     "| command | Docker Engine | Skep | why |",
     "| --- | --- | --- | --- |",
-    ...differences.map(
+    ...real.map(
       ({ run, theirs: left, ours: right, why }) =>
-        `| \`${cell(run)}\` | ${cell(left)} | ${cell(right)} | ${cell(why)} |`,
+        `| \`${cell(run)}\` | ${cell(brief(left))} | ${cell(brief(right))} | ${cell(why)} |`,
     ),
     "",
   ].join("\n");
@@ -61,15 +65,16 @@ function differenceOf(step: Step, theirs: Outcome, ours: Outcome): Difference[] 
   if (left === right) return [];
   const run = step.run.length > 120 ? `${step.run.slice(0, 119)}…` : step.run;
   const why = reasons.find(({ command }) => command.test(step.run))?.why ?? "";
-  return [{ run, theirs: left, ours: right, why }];
+  const isWording = why === "" && ours.exitCode !== 0 && ours.exitCode === theirs.exitCode;
+  return [{ run, theirs: left, ours: right, why, isWording }];
 }
 
 // The text that is compared: the exit code with the error message, or whether the output is as expected.
 function answerOf(step: Step, outcome: Outcome): string {
   const { exitCode, stderr, problem } = outcome;
   if (exitCode !== 0) return `exit ${exitCode}: ${plain(stderr)}`;
-  if ((step.exit ?? 0) !== 0) return "succeeds";
-  return problem === undefined ? "as wanted" : `succeeds, but ${plain(problem)}`;
+  const isPlain = problem === undefined || (step.exit ?? 0) !== 0;
+  return isPlain ? "succeeds" : `succeeds, but ${plain(problem)}`;
 }
 
 /** The text without ids, addresses and other parts that differ in each run. */
@@ -85,6 +90,13 @@ export function plain(text: string): string {
     .replace(/\b(container|image) (?=\d*[a-f])[0-9a-f]{12}\b/g, "$1 ID")
     .replace(/\b\d+\.\d+\.\d+\.\d+(:\d+)?\b/g, "ADDRESS")
     .replace(/(?<=daemon: )[A-Z](?=[a-z])/, (letter) => letter.toLowerCase());
+}
+
+// Only the cause of an error is shown.
+function brief(answer: string): string {
+  return answer
+    .replace(/(docker: )?Error response from daemon: |rpc error: code = \w+ desc = /g, "")
+    .replace(/: $/, "");
 }
 
 function cell(text: string): string {

@@ -18,7 +18,13 @@ describe("the page of differences", () => {
       ours: failed("no such thing"),
       want: 0,
     },
-    { name: "other words", theirs: failed("no"), ours: failed("no such thing"), want: 1 },
+    { name: "other words", theirs: failed("no"), ours: failed("no such thing"), want: 0 },
+    {
+      name: "another exit code",
+      theirs: failed("no"),
+      ours: { ...failed("no"), exitCode: 2 },
+      want: 1,
+    },
     { name: "one failure", theirs: ok, ours: failed("no"), want: 1 },
     {
       name: "output that is not as wanted",
@@ -34,11 +40,20 @@ describe("the page of differences", () => {
       const page = differencesPage(groups, new Map([[step, theirs]]), new Map([[step, ours]]));
       assert.match(
         page.summary,
-        new RegExp(`^1 commands, ${want} answered differently, 0 of them`),
+        new RegExp(`^1 commands, ${want} treated differently, ${want} of them`),
       );
       assert.equal(page.text.split("\n").filter((line) => line.startsWith("| `")).length, want);
     });
   }
+
+  it("counts other words in one sentence, unless more is known to differ", () => {
+    const steps = [{ run: "node rm a" }, { run: "swarm init --cert-expiry 1m" }];
+    const answers = (text: string) => new Map(steps.map((step) => [step, failed(text)]));
+    const { text } = differencesPage([{ title: "g", steps }], answers("no"), answers("never"));
+    assert.match(text, /1 treated differently, 0 of them unexplained/);
+    assert.match(text, /Both refuse 1 others/);
+    assert.deepEqual(text.match(/^\| `.*?`/gm), ["| `swarm init --cert-expiry 1m`"]);
+  });
 
   it("replaces its section and keeps the rest of the page", () => {
     const { text } = differencesPage([], new Map(), new Map());
