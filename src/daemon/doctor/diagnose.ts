@@ -107,7 +107,7 @@ const checks: Readonly<Record<string, (host: HostState) => readonly Problem[]>> 
       problem: `the kernel does not support ${feature}: ${error}`,
       effect: "Networks or containers that need it do not start.",
       remedy:
-        "boot a kernel of version 5.4 or later that supports it, such as Debian's linux-image-amd64",
+        "boot a kernel of version 5.6 or later that supports it, such as Debian's linux-image-amd64",
     })),
   programs: ({ programs }) => programs.flatMap(programProblem),
   forwarding: ({ isForwarding }) =>

@@ -1,9 +1,10 @@
-import { mkdirSync, rmSync } from "node:fs";
+import { closeSync, mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { errorMessage } from "../../base/errors.ts";
 import { mount, unmount } from "../../base/kernel/linux.ts";
 import { ipBatch, nftApply } from "../../network/kernel/commands.ts";
 import { makeNamespace, removeNamespaceFile } from "../../network/kernel/namespace-file.ts";
+import { openInRoot, openPathOnly } from "../../runtime/rootfs/open-in-root.ts";
 import type { KernelFault } from "./diagnose.ts";
 
 type Trial = readonly [feature: string, attempt: (namespace: string) => Promise<void>];
@@ -67,6 +68,10 @@ export async function tryKernel(folders: {
     }
   });
   await attempt("layered file systems (overlayfs)", () => mountLayers(folders.layers));
+  await attempt("opening files inside a container's root (openat2)", () => {
+    const fd = openInRoot("/", ".", openPathOnly);
+    if (fd !== undefined) closeSync(fd);
+  });
   return faults;
 }
 
