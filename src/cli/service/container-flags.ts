@@ -1,3 +1,4 @@
+import { capabilityName } from "../../base/kernel/capability-names.ts";
 import type { ContainerSpecJson, HealthcheckJson } from "../../rest/wire/service.ts";
 import { invalid, parseCount, parseDuration } from "../input/values.ts";
 import type { ServiceFlags } from "./flags.ts";
@@ -39,11 +40,6 @@ function applyCapabilities(container: ContainerSpecJson, flags: ServiceFlags): v
   ];
   container.CapabilityAdd = merged(container.CapabilityAdd, added, dropped);
   container.CapabilityDrop = merged(container.CapabilityDrop, dropped, added);
-}
-
-function capabilityName(text: string): string {
-  const name = text.toUpperCase();
-  return name === "ALL" || name.startsWith("CAP_") ? name : `CAP_${name}`;
 }
 
 function healthOf(

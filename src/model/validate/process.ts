@@ -1,6 +1,7 @@
 import { isClusterError } from "../../base/errors.ts";
+import { capabilityName, isCapability } from "../../base/kernel/capability-names.ts";
+import { oomScoreRange } from "../../base/kernel/oom-score.ts";
 import type { ContainerSpec } from "../../gen/skep/ContainerSpec.ts";
-import { capabilityName, isCapability } from "../containers/capability-names.ts";
 import { signalNumber } from "../containers/signal.ts";
 import { checkInteger, firstDuplicate, invalid } from "./common-checks.ts";
 
@@ -39,7 +40,7 @@ export function checkProcess(container: ContainerSpec): void {
   if (!["", "default"].includes(container.isolation)) {
     throw invalid(`isolation "${container.isolation}"`, "Linux nodes know only the default");
   }
-  checkInteger("oom-score-adj", container.oomScoreAdj, -1000, 1000);
+  checkInteger("oom-score-adj", container.oomScoreAdj, oomScoreRange.min, oomScoreRange.max);
   checkSysctls(container.sysctls);
   for (const name of [...container.capabilityAdd, ...container.capabilityDrop]) {
     checkCapability(name);

@@ -2,9 +2,9 @@ import { ClusterError } from "../../base/errors.ts";
 import {
   capabilityName,
   capabilityNames,
-  defaultCapabilities,
   isCapability,
-} from "../../model/containers/capability-names.ts";
+} from "../../base/kernel/capability-names.ts";
+import { defaultCapabilities } from "../../model/containers/default-capabilities.ts";
 
 /** Decodes a capability mask of /proc/PID/status, such as "000001fffeffffff". */
 export function capabilitiesOfMask(hexMask: string): ReadonlySet<string> {

@@ -1,5 +1,6 @@
 import { posix } from "node:path";
 import { ClusterError } from "../../base/errors.ts";
+import { oomScoreRange } from "../../base/kernel/oom-score.ts";
 import type { ContainerSpec, MountSpec } from "../container-spec.ts";
 import type { HostFacts } from "../host-facts.ts";
 import type { ProcessUser } from "../rootfs/user-lookup.ts";
@@ -204,7 +205,7 @@ function buildEnv(spec: ContainerSpec, user: ProcessUser): string[] {
  */
 function allowedOomScore(wanted: number | undefined, host: HostFacts): number | undefined {
   if (wanted === undefined) return undefined;
-  const bounded = Math.max(-1000, Math.min(1000, wanted));
+  const bounded = Math.max(oomScoreRange.min, Math.min(oomScoreRange.max, wanted));
   if (host.capabilities.has("CAP_SYS_RESOURCE")) return bounded;
   return Math.max(bounded, host.oomScoreAdj);
 }

@@ -1,6 +1,6 @@
 import { isIPv4 } from "node:net";
 import { ClusterError } from "../../base/errors.ts";
-import { capabilityName, isCapability } from "../../model/containers/capability-names.ts";
+import { capabilityName, isCapability } from "../../base/kernel/capability-names.ts";
 import type { ContainerConfig, ContainerLimits } from "../../model/containers/container-config.ts";
 import { signalNumber } from "../../model/containers/signal.ts";
 import { pidsMax } from "../../model/resources.ts";

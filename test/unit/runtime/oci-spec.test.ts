@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { isClusterError } from "../../../src/base/errors.ts";
-import { defaultCapabilities } from "../../../src/model/containers/capability-names.ts";
+import { defaultCapabilities } from "../../../src/model/containers/default-capabilities.ts";
 import { readSecurityOptions } from "../../../src/rest/translate/containers/security-options.ts";
 import type { ContainerSpec } from "../../../src/runtime/container-spec.ts";
 import { buildExecProcess } from "../../../src/runtime/exec/exec-process.ts";

@@ -1,4 +1,5 @@
 import { defined } from "../../../base/defined.ts";
+import { capabilityName } from "../../../base/kernel/capability-names.ts";
 import type {
   ContainerSpecJson,
   FileTargetJson,
@@ -73,8 +74,8 @@ function setProcess(container: ContainerSpecJson, fields: StackService["fields"]
   if (fields.stdin_open !== undefined) container.OpenStdin = fields.stdin_open;
   if (fields.healthcheck !== undefined) container.Healthcheck = health(fields.healthcheck);
   if (fields.oom_score_adj !== undefined) container.OomScoreAdj = fields.oom_score_adj;
-  if (fields.cap_add !== undefined) container.CapabilityAdd = fields.cap_add.map(capability);
-  if (fields.cap_drop !== undefined) container.CapabilityDrop = fields.cap_drop.map(capability);
+  if (fields.cap_add !== undefined) container.CapabilityAdd = fields.cap_add.map(capabilityName);
+  if (fields.cap_drop !== undefined) container.CapabilityDrop = fields.cap_drop.map(capabilityName);
   if (fields.ulimits !== undefined) {
     container.Ulimits = Object.entries(fields.ulimits)
       .sort(([a], [b]) => (a < b ? -1 : 1))
@@ -131,11 +132,6 @@ function health(fields: NonNullable<ServiceFields["healthcheck"]>): HealthcheckJ
   if (fields.start_period !== undefined) json.StartPeriod = nanos(fields.start_period);
   if (fields.start_interval !== undefined) json.StartInterval = nanos(fields.start_interval);
   return json;
-}
-
-function capability(text: string): string {
-  const name = text.toUpperCase();
-  return name === "ALL" || name.startsWith("CAP_") ? name : `CAP_${name}`;
 }
 
 function nanos(text: string): number {

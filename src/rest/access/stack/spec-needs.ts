@@ -1,8 +1,9 @@
 import { autoscaleLabel } from "../../../base/autoscale/policy.ts";
+import { capabilityName } from "../../../base/kernel/capability-names.ts";
 import type { Mount } from "../../../gen/skep/Mount.ts";
 import type { NetworkSpecInput } from "../../../gen/skep/NetworkSpec.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
-import { capabilityName, defaultCapabilities } from "../../../model/containers/capability-names.ts";
+import { defaultCapabilities } from "../../../model/containers/default-capabilities.ts";
 import { defaultVxlanPort, workerImagePort } from "../../../model/defaults.ts";
 import { defaultWireguardPort } from "../../../model/networks/encrypted-network.ts";
 import { hostNetwork } from "../../../model/networks/host-network.ts";

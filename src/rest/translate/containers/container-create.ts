@@ -1,3 +1,4 @@
+import { oomScoreRange } from "../../../base/kernel/oom-score.ts";
 import type {
   ContainerConfig,
   ContainerLimits,
@@ -76,7 +77,7 @@ export function readContainerCreate(body: unknown): ContainerConfig {
     dnsOptions: host.texts("DnsOptions"),
     extraHosts: host.texts("ExtraHosts"),
     limits: { ...noLimits, ...readLimits(host) },
-    oomScoreAdj: host.integer("OomScoreAdj", { min: -1000, max: 1000 }),
+    oomScoreAdj: host.integer("OomScoreAdj", oomScoreRange),
     capabilityAdd: host.texts("CapAdd"),
     capabilityDrop: host.texts("CapDrop"),
     groupAdd: host.texts("GroupAdd"),

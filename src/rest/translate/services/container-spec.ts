@@ -1,3 +1,4 @@
+import { oomScoreRange } from "../../../base/kernel/oom-score.ts";
 import type { ContainerSpec } from "../../../gen/skep/ContainerSpec.ts";
 import type { DnsConfig } from "../../../gen/skep/DnsConfig.ts";
 import type { HealthConfig } from "../../../gen/skep/HealthConfig.ts";
@@ -88,7 +89,7 @@ export function readContainerSpec(object: JsonObject): ContainerSpec {
       soft: ulimit.integer("Soft", { min: -1 }),
       hard: ulimit.integer("Hard", { min: -1 }),
     })),
-    oomScoreAdj: object.integer("OomScoreAdj", { min: -1000, max: 1000 }),
+    oomScoreAdj: object.integer("OomScoreAdj", oomScoreRange),
     registryAuth: "",
     isolation: object.text("Isolation"),
   };

@@ -8,13 +8,6 @@ PERFMON BPF CHECKPOINT_RESTORE`
     .split(/\s+/)
     .map((name) => `CAP_${name}`);
 
-/** The capabilities of a container by default. They are the same as Docker's. */
-export const defaultCapabilities: readonly string[] =
-  `CHOWN DAC_OVERRIDE FSETID FOWNER MKNOD NET_RAW SETGID SETUID SETFCAP SETPCAP NET_BIND_SERVICE
-SYS_CHROOT KILL AUDIT_WRITE`
-    .split(/\s+/)
-    .map((name) => `CAP_${name}`);
-
 /**
  * Normalizes the name of a capability: "net_admin" becomes CAP_NET_ADMIN, "all" becomes ALL. Does not check whether it
  * exists.
