@@ -3,11 +3,21 @@ import type {
   ResourcesJson,
   ServiceModeJson,
   ServiceSpecJson,
-  UpdateConfigJson,
 } from "../../../rest/wire/service.ts";
+import { keysOfJson } from "../../fields/field-keys.ts";
+import {
+  containerFields,
+  healthFields,
+  limitFields,
+  placementFields,
+  reservationFields,
+  restartFields,
+  rollbackFields,
+  updateFields,
+} from "../../fields/service-fields.ts";
 import { isSameReference } from "../../input/image-names.ts";
 import { imageLabel } from "../names.ts";
-import { compact, durationText, ownLabels, sizeText, unless } from "./export-values.ts";
+import { compact, ownLabels, unless } from "./export-values.ts";
 
 /** The image as the compose file named it, unless `service update` has set another one since. */
 export function imageOf({ Labels, TaskTemplate }: ServiceSpecJson): string {
@@ -17,29 +27,17 @@ export function imageOf({ Labels, TaskTemplate }: ServiceSpecJson): string {
 }
 
 /** The compose fields for the settings of a container that refer to no other object. */
-export function containerFields(container: ContainerSpecJson): object {
+export function containerKeys(container: ContainerSpecJson): object {
   const { Healthcheck = {}, DNSConfig = {}, Env = [], Ulimits = [] } = container;
   const variables = Env.map((text) => {
     const [name, ...value] = text.split("=");
     return [name, value.length === 0 ? null : value.join("=")];
   });
   return {
-    entrypoint: container.Command,
-    command: container.Args,
+    ...keysOfJson(containerFields, container),
     environment: Object.fromEntries(variables),
     labels: ownLabels(container.Labels),
-    hostname: container.Hostname,
-    working_dir: container.Dir,
-    user: container.User,
     group_add: container.Groups,
-    init: container.Init,
-    tty: container.TTY,
-    stdin_open: container.OpenStdin,
-    read_only: container.ReadOnly,
-    isolation: container.Isolation,
-    stop_signal: container.StopSignal,
-    stop_grace_period: durationText(container.StopGracePeriod),
-    oom_score_adj: container.OomScoreAdj,
     cap_add: container.CapabilityAdd,
     cap_drop: container.CapabilityDrop,
     sysctls: container.Sysctls,
@@ -53,14 +51,7 @@ export function containerFields(container: ContainerSpecJson): object {
     dns: DNSConfig.Nameservers,
     dns_search: DNSConfig.Search,
     dns_opt: DNSConfig.Options,
-    healthcheck: compact({
-      test: Healthcheck.Test,
-      interval: durationText(Healthcheck.Interval),
-      timeout: durationText(Healthcheck.Timeout),
-      retries: Healthcheck.Retries,
-      start_period: durationText(Healthcheck.StartPeriod),
-      start_interval: durationText(Healthcheck.StartInterval),
-    }),
+    healthcheck: compact({ test: Healthcheck.Test, ...keysOfJson(healthFields, Healthcheck) }),
   };
 }
 
@@ -84,24 +75,19 @@ export function deployFields(spec: ServiceSpecJson): object | undefined {
     endpoint_mode: unless("vip", spec.EndpointSpec?.Mode),
     labels: ownLabels(spec.Labels),
     resources: compact({
-      limits: resourceFields(Resources.Limits),
-      reservations: resourceFields(Resources.Reservations),
+      limits: compact(keysOfJson(limitFields, Resources.Limits ?? {})),
+      reservations: reservationKeys(Resources.Reservations ?? {}),
     }),
     placement: compact({
       constraints: Placement.Constraints,
       preferences: Placement.Preferences?.map(({ Spread }) => ({
         spread: Spread?.SpreadDescriptor,
       })),
-      max_replicas_per_node: Placement.MaxReplicas,
+      ...keysOfJson(placementFields, Placement),
     }),
-    restart_policy: compact({
-      condition: RestartPolicy.Condition,
-      delay: durationText(RestartPolicy.Delay),
-      max_attempts: unless(0, RestartPolicy.MaxAttempts),
-      window: durationText(RestartPolicy.Window),
-    }),
-    update_config: spec.UpdateConfig && updateFields(spec.UpdateConfig, "stop-first"),
-    rollback_config: spec.RollbackConfig && updateFields(spec.RollbackConfig),
+    restart_policy: compact(keysOfJson(restartFields, RestartPolicy)),
+    update_config: compact(keysOfJson(updateFields, spec.UpdateConfig ?? {})),
+    rollback_config: compact(keysOfJson(rollbackFields, spec.RollbackConfig ?? {})),
   });
 }
 
@@ -111,28 +97,10 @@ function modeFields({ Replicated, ReplicatedJob, GlobalJob }: ServiceModeJson): 
   return { mode: GlobalJob ? "global-job" : "global" };
 }
 
-function updateFields(config: UpdateConfigJson, defaultOrder?: string): object | undefined {
+function reservationKeys(reservations: ResourcesJson): object | undefined {
   return compact({
-    parallelism: config.Parallelism,
-    delay: durationText(config.Delay),
-    monitor: durationText(config.Monitor),
-    failure_action: unless("pause", config.FailureAction),
-    max_failure_ratio: unless(0, config.MaxFailureRatio),
-    order: unless(defaultOrder, config.Order),
-  });
-}
-
-function resourceFields({
-  NanoCPUs,
-  MemoryBytes,
-  Pids,
-  GenericResources,
-}: ResourcesJson = {}): object | undefined {
-  return compact({
-    cpus: NanoCPUs && String(NanoCPUs / 1e9),
-    memory: sizeText(MemoryBytes),
-    pids: Pids,
-    generic_resources: GenericResources?.map(
+    ...keysOfJson(reservationFields, reservations),
+    generic_resources: reservations.GenericResources?.map(
       ({ NamedResourceSpec: named, DiscreteResourceSpec: count }) =>
         named
           ? { named_resource_spec: { kind: named.Kind, value: named.Value } }

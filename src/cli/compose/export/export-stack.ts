@@ -8,7 +8,7 @@ import type {
 } from "../../../rest/wire/service.ts";
 import type { StackState } from "../deploy/stack-state.ts";
 import { scopedName, stackLabel } from "../names.ts";
-import { containerFields, deployFields, imageOf, portsOf } from "./export-fields.ts";
+import { containerKeys, deployFields, imageOf, portsOf } from "./export-fields.ts";
 import { compact, ownLabels, unless } from "./export-values.ts";
 
 type Section = "networks" | "volumes" | "secrets" | "configs";
@@ -62,7 +62,7 @@ function serviceFields(
   const { ContainerSpec: container = {}, LogDriver } = spec.TaskTemplate;
   return compact({
     image: imageOf(spec),
-    ...containerFields(container),
+    ...containerKeys(container),
     ports: portsOf(spec),
     networks,
     volumes: container.Mounts?.map((mount) => volumeOf(mount, declare)),

@@ -1,37 +1,26 @@
+import { decodersOf } from "../../fields/field-keys.ts";
+import {
+  healthFields,
+  limitFields,
+  placementFields,
+  reservationFields,
+  restartFields,
+  rollbackFields,
+  updateFields,
+} from "../../fields/service-fields.ts";
 import {
   anyText,
-  bytes,
   choice,
-  cpus,
-  type Decode,
   decoder,
-  duration,
   flag,
   integer,
   list,
   mapOf,
   nonEmptyText,
-  ratio,
   record,
   textOrNumber,
 } from "./decode.ts";
 import { autoscale } from "./decode-autoscale.ts";
-
-const updateFields = {
-  parallelism: integer(),
-  delay: duration,
-  monitor: duration,
-  max_failure_ratio: ratio,
-  order: choice("stop-first", "start-first"),
-};
-
-/** A size as a string of bytes, which is how `docker stack config` prints it. */
-const memory: Decode<string> = decoder(bytes.shape, (tree, path, problems) => {
-  const count = bytes(tree, path, problems);
-  return count === undefined ? undefined : String(count);
-});
-
-const resourceFields = { cpus, memory };
 
 /** Decodes `deploy` of a service. */
 export const deploy = record(
@@ -41,16 +30,13 @@ export const deploy = record(
     replicas: integer(),
     "x-autoscale": autoscale,
     labels: mapOf(anyText, ""),
-    update_config: record({
-      ...updateFields,
-      failure_action: choice("pause", "continue", "rollback"),
-    }),
-    rollback_config: record({ ...updateFields, failure_action: choice("pause", "continue") }),
+    update_config: record(decodersOf(updateFields)),
+    rollback_config: record(decodersOf(rollbackFields)),
     resources: record({
-      limits: record({ ...resourceFields, pids: integer() }),
+      limits: record(decodersOf(limitFields)),
       reservations: record(
         {
-          ...resourceFields,
+          ...decodersOf(reservationFields),
           generic_resources: list(
             record({
               discrete_resource_spec: record({ kind: nonEmptyText, value: integer(1) }),
@@ -61,16 +47,11 @@ export const deploy = record(
         { devices: "reserve a generic resource that the nodes offer (generic_resources)" },
       ),
     }),
-    restart_policy: record({
-      condition: choice("none", "on-failure", "any"),
-      delay: duration,
-      max_attempts: integer(),
-      window: duration,
-    }),
+    restart_policy: record(decodersOf(restartFields)),
     placement: record({
       constraints: list(nonEmptyText),
       preferences: list(record({ spread: nonEmptyText })),
-      max_replicas_per_node: integer(),
+      ...decodersOf(placementFields),
     }),
   },
   { job: "" },
@@ -93,10 +74,6 @@ export const healthcheck = record({
       return undefined;
     },
   ),
-  interval: duration,
-  timeout: duration,
-  retries: integer(),
-  start_period: duration,
-  start_interval: duration,
+  ...decodersOf(healthFields),
   disable: flag,
 });

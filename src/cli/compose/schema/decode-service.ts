@@ -1,9 +1,10 @@
+import { decodersOf } from "../../fields/field-keys.ts";
+import { containerFields } from "../../fields/service-fields.ts";
 import {
   anyText,
   anything,
   bytes,
   choice,
-  command,
   type Decode,
   type Decoded,
   decoder,
@@ -173,10 +174,10 @@ const refused: Readonly<Record<string, string>> = {
 /** Decodes a service in long syntax. */
 export const service = record(
   {
+    ...decodersOf(containerFields),
     build: anything,
     cap_add: list(nonEmptyText),
     cap_drop: list(nonEmptyText),
-    command,
     configs: list(fileReference),
     depends_on: mapOf(
       record({
@@ -189,16 +190,12 @@ export const service = record(
     dns: list(nonEmptyText),
     dns_opt: list(nonEmptyText),
     dns_search: list(nonEmptyText),
-    entrypoint: command,
     env_file: list(record({ path: nonEmptyText, required: flag, format: choice("raw") })),
     environment: mapOf(anyText, null),
     extra_hosts: list(extraHost),
     group_add: list(textOrNumber),
     healthcheck,
-    hostname: nonEmptyText,
     image: nonEmptyText,
-    init: flag,
-    isolation: text,
     labels: mapOf(anyText, ""),
     logging: record({ driver: nonEmptyText, options: mapOf(anyText, "") }),
     networks: mapOf(
@@ -216,22 +213,14 @@ export const service = record(
       ),
       null,
     ),
-    oom_score_adj: integer(-1000, 1000),
     ports: list(port),
-    read_only: flag,
     restart: text,
     secrets: list(fileReference),
-    stdin_open: flag,
-    stop_grace_period: duration,
     stop_drain_period: duration,
-    stop_signal: textOrNumber,
     sysctls: mapOf(anyText, ""),
     tmpfs: list(tmpfs),
-    tty: flag,
     ulimits: mapOf(limit),
-    user: textOrNumber,
     volumes: list(volume),
-    working_dir: nonEmptyText,
     "x-autoscale": autoscale,
   },
   ignored,

@@ -5,7 +5,8 @@ import type {
   FileTargetJson,
   HealthcheckJson,
 } from "../../../rest/wire/service.ts";
-import { parseDuration } from "../../input/values.ts";
+import { jsonOfKeys } from "../../fields/field-keys.ts";
+import { containerFields, healthFields } from "../../fields/service-fields.ts";
 import { byText, objectName, stackLabels } from "../names.ts";
 import type { FileReferenceFields, ServiceFields } from "../schema/decode-service.ts";
 import type { StackFile, StackModel, StackService } from "../stack-model.ts";
@@ -28,6 +29,7 @@ export function containerOf(
   const container: ContainerSpecJson = {
     Image: fields.image ?? "",
     Labels: stackLabels(stack, fields.labels),
+    ...jsonOfKeys(containerFields, fields),
   };
   setProcess(container, fields);
   setHostSettings(container, fields);
@@ -60,20 +62,8 @@ export function containerOf(
 }
 
 function setProcess(container: ContainerSpecJson, fields: StackService["fields"]): void {
-  if (fields.entrypoint !== undefined) container.Command = fields.entrypoint;
-  if (fields.command !== undefined) container.Args = fields.command;
-  if (fields.working_dir !== undefined) container.Dir = fields.working_dir;
-  if (fields.user !== undefined) container.User = fields.user;
   if (fields.group_add !== undefined) container.Groups = fields.group_add;
-  if (fields.init !== undefined) container.Init = fields.init;
-  if (fields.stop_signal !== undefined) container.StopSignal = fields.stop_signal;
-  if (fields.stop_grace_period !== undefined) {
-    container.StopGracePeriod = nanos(fields.stop_grace_period);
-  }
-  if (fields.tty !== undefined) container.TTY = fields.tty;
-  if (fields.stdin_open !== undefined) container.OpenStdin = fields.stdin_open;
   if (fields.healthcheck !== undefined) container.Healthcheck = health(fields.healthcheck);
-  if (fields.oom_score_adj !== undefined) container.OomScoreAdj = fields.oom_score_adj;
   if (fields.cap_add !== undefined) container.CapabilityAdd = fields.cap_add.map(capabilityName);
   if (fields.cap_drop !== undefined) container.CapabilityDrop = fields.cap_drop.map(capabilityName);
   if (fields.ulimits !== undefined) {
@@ -91,9 +81,6 @@ function setProcess(container: ContainerSpecJson, fields: StackService["fields"]
 }
 
 function setHostSettings(container: ContainerSpecJson, fields: StackService["fields"]): void {
-  if (fields.hostname !== undefined) container.Hostname = fields.hostname;
-  if (fields.read_only !== undefined) container.ReadOnly = fields.read_only;
-  if (fields.isolation !== undefined) container.Isolation = fields.isolation;
   if (fields.sysctls !== undefined) container.Sysctls = fields.sysctls;
   if (fields.extra_hosts !== undefined) {
     container.Hosts = fields.extra_hosts.map((text) => {
@@ -124,16 +111,5 @@ function references(
 
 function health(fields: NonNullable<ServiceFields["healthcheck"]>): HealthcheckJson {
   if (fields.disable === true) return { Test: ["NONE"] };
-  const json: HealthcheckJson = {};
-  if (fields.test !== undefined) json.Test = fields.test;
-  if (fields.interval !== undefined) json.Interval = nanos(fields.interval);
-  if (fields.timeout !== undefined) json.Timeout = nanos(fields.timeout);
-  if (fields.retries !== undefined) json.Retries = fields.retries;
-  if (fields.start_period !== undefined) json.StartPeriod = nanos(fields.start_period);
-  if (fields.start_interval !== undefined) json.StartInterval = nanos(fields.start_interval);
-  return json;
-}
-
-function nanos(text: string): number {
-  return parseDuration("duration", text);
+  return { ...defined({ Test: fields.test }), ...jsonOfKeys(healthFields, fields) };
 }

@@ -2,15 +2,22 @@ import { defined } from "../../../base/defined.ts";
 import type {
   NetworkAttachmentConfigJson,
   ResourceRequirementsJson,
-  ResourcesJson,
   RestartPolicyJson,
   ServiceModeJson,
   ServiceSpecJson,
   TaskSpecJson,
   UpdateConfigJson,
 } from "../../../rest/wire/service.ts";
+import { jsonOfKeys } from "../../fields/field-keys.ts";
+import {
+  limitFields,
+  placementFields,
+  reservationFields,
+  restartFields,
+  rollbackFields,
+  updateFields,
+} from "../../fields/service-fields.ts";
 import type { PortRequest } from "../../input/ports.ts";
-import { parseCpus, parseDuration } from "../../input/values.ts";
 import { withKeepSource } from "../../service/keep-source.ts";
 import { withSkepLabels } from "../../service/skep-labels.ts";
 import { imageLabel, objectName, scopedName, stackLabels } from "../names.ts";
@@ -22,6 +29,11 @@ type Deploy = NonNullable<ServiceFields["deploy"]>;
 
 /** Networks without DNS names for containers. */
 const plainNetworks = ["host", "bridge", "none"];
+const updateDefaults: UpdateConfigJson = {
+  Parallelism: 1,
+  FailureAction: "pause",
+  MaxFailureRatio: 0,
+};
 
 /** Pure: the service spec, with the same values as from `docker stack deploy`. It refers to networks by name. */
 export function serviceSpecOf(
@@ -46,9 +58,18 @@ export function serviceSpecOf(
     EndpointSpec: { Mode: deploy.endpoint_mode ?? "vip", Ports: ports.map(({ port }) => port) },
   };
   if (deploy.update_config !== undefined) {
-    spec.UpdateConfig = updateOf({ order: "stop-first", ...defined(deploy.update_config) });
+    spec.UpdateConfig = {
+      ...updateDefaults,
+      Order: "stop-first",
+      ...jsonOfKeys(updateFields, deploy.update_config),
+    };
   }
-  if (deploy.rollback_config !== undefined) spec.RollbackConfig = updateOf(deploy.rollback_config);
+  if (deploy.rollback_config !== undefined) {
+    spec.RollbackConfig = {
+      ...updateDefaults,
+      ...jsonOfKeys(rollbackFields, deploy.rollback_config),
+    };
+  }
   return spec;
 }
 
@@ -82,9 +103,7 @@ function taskOf(
               Spread: { SpreadDescriptor: spread },
             })),
           }),
-      ...(placement.max_replicas_per_node === undefined
-        ? {}
-        : { MaxReplicas: placement.max_replicas_per_node }),
+      ...jsonOfKeys(placementFields, placement),
     };
   }
   return task;
@@ -144,14 +163,7 @@ function portsOf({ ports = [] }: StackService["fields"]): PortRequest[] {
 // `restart` applies only without `deploy.restart_policy`.
 function restartOf({ deploy, restart }: StackService["fields"]): RestartPolicyJson | undefined {
   const policy = deploy?.restart_policy;
-  if (policy !== undefined) {
-    return {
-      ...defined({ Condition: policy.condition }),
-      ...(policy.delay === undefined ? {} : { Delay: nanos(policy.delay) }),
-      ...defined({ MaxAttempts: policy.max_attempts }),
-      ...(policy.window === undefined ? {} : { Window: nanos(policy.window) }),
-    };
-  }
+  if (policy !== undefined) return jsonOfKeys(restartFields, policy);
   if (restart === "always" || restart === "unless-stopped") return { Condition: "any" };
   const [, attempts] = /^on-failure(?::(\d+))?$/.exec(restart ?? "") ?? [];
   if (restart?.startsWith("on-failure") !== true) return undefined;
@@ -161,28 +173,12 @@ function restartOf({ deploy, restart }: StackService["fields"]): RestartPolicyJs
   };
 }
 
-function updateOf(config: NonNullable<Deploy["update_config"]>): UpdateConfigJson {
-  return {
-    Parallelism: config.parallelism ?? 1,
-    ...(config.delay === undefined ? {} : { Delay: nanos(config.delay) }),
-    FailureAction: config.failure_action ?? "pause",
-    ...(config.monitor === undefined ? {} : { Monitor: nanos(config.monitor) }),
-    MaxFailureRatio: config.max_failure_ratio ?? 0,
-    ...defined({ Order: config.order }),
-  };
-}
-
 function requirements(resources: NonNullable<Deploy["resources"]>): ResourceRequirementsJson {
   const { limits, reservations } = resources;
   const json: ResourceRequirementsJson = {};
-  if (limits !== undefined) {
-    json.Limits = {
-      ...cpuAndMemory(limits),
-      ...defined({ Pids: limits.pids }),
-    };
-  }
+  if (limits !== undefined) json.Limits = jsonOfKeys(limitFields, limits);
   if (reservations === undefined) return json;
-  json.Reservations = cpuAndMemory(reservations);
+  json.Reservations = jsonOfKeys(reservationFields, reservations);
   const generic = reservations.generic_resources;
   if (generic !== undefined) {
     json.Reservations.GenericResources = generic.map(
@@ -193,15 +189,4 @@ function requirements(resources: NonNullable<Deploy["resources"]>): ResourceRequ
     );
   }
   return json;
-}
-
-function cpuAndMemory({ cpus, memory }: { cpus?: string; memory?: string }): ResourcesJson {
-  return {
-    ...(cpus === undefined ? {} : { NanoCPUs: parseCpus("cpus", cpus) }),
-    ...(memory === undefined ? {} : { MemoryBytes: Number(memory) }),
-  };
-}
-
-function nanos(text: string): number {
-  return parseDuration("duration", text);
 }

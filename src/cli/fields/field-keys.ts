@@ -1,0 +1,30 @@
+import type { JsonOf, Table } from "./plain-field.ts";
+
+type Decoders<T extends Table> = { [Key in keyof T]: T[Key]["kind"]["decode"] };
+
+/** The decoders of a table's compose keys, for `record`. */
+export function decodersOf<T extends Table>(table: T): Decoders<T> {
+  const entries = Object.entries(table).map(([key, { kind }]) => [key, kind.decode]);
+  return Object.fromEntries(entries) as Decoders<T>;
+}
+
+/** Pure: the fields whose keys are set in a decoded part of a compose file. */
+export function jsonOfKeys<T extends Table>(
+  table: T,
+  decoded: Readonly<Record<string, unknown>>,
+): JsonOf<T> {
+  const entries = Object.entries(table).flatMap(([key, { json, kind }]) =>
+    decoded[key] === undefined ? [] : [[json, kind.fromKey(decoded[key])]],
+  );
+  return Object.fromEntries(entries) as JsonOf<T>;
+}
+
+/** Pure: the compose keys for the fields of an object of the API, without those that have their usual value. */
+export function keysOfJson(table: Table, object: object): Record<string, unknown> {
+  const values = new Map(Object.entries(object));
+  const entries = Object.entries(table).flatMap(([key, { json, kind, usual }]) => {
+    const value = values.get(json);
+    return value === undefined || value === usual ? [] : [[key, kind.toKey(value)]];
+  });
+  return Object.fromEntries(entries);
+}

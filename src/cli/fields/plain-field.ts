@@ -1,0 +1,24 @@
+import type { ValueKind } from "./value-kinds.ts";
+
+/** A field of the API's object `Json` that has one compose key, and at most one flag. */
+export interface PlainField<Json, Name extends keyof Json = keyof Json> {
+  readonly json: Name;
+  readonly kind: ValueKind<NonNullable<Json[Name]>>;
+  /** The flag of `service create` and `service update`, such as "-u, --user <user>", and its help. */
+  readonly flag?: readonly [usage: string, help: string];
+  /** A value that an exported compose file leaves out, because it is the default. */
+  readonly usual?: Json[Name] | undefined;
+}
+
+/** A table of fields by their compose keys. The compiler checks that each kind has the type of its field. */
+export type PlainFields<Json> = Readonly<
+  Record<string, { [Name in keyof Json]-?: PlainField<Json, Name> }[keyof Json]>
+>;
+
+/** Any such table. */
+export type Table = Readonly<Record<string, PlainField<Record<string, unknown>>>>;
+
+/** The part of the API's object that a table fills. */
+export type JsonOf<T extends Table> = {
+  -readonly [Key in keyof T as T[Key]["json"]]?: ReturnType<T[Key]["kind"]["fromKey"]>;
+};
