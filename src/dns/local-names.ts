@@ -33,7 +33,12 @@ export function localNames(
     endpoints.map(({ networkId, address, address6 = "", aliases }): [string, NamedEndpoint] => [
       `${containerId}/${networkId}`,
       {
-        ...{ networkId, address, address6, taskId: containerId, taskName: name, serviceId: "" },
+        networkId,
+        address,
+        address6,
+        taskId: containerId,
+        taskName: name,
+        serviceId: "",
         aliases: [...aliases, ...hostnames, containerId.slice(0, shortIdLength)],
         serving: true,
       },

@@ -2,7 +2,6 @@ import { mkdirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { CoalescedRun } from "../base/async/coalesced-run.ts";
 import { KeyedMutex } from "../base/async/keyed-mutex.ts";
-import { familyOf } from "../base/cidr.ts";
 import { parseSubnet } from "../base/ip.ts";
 import { ipBatch, listLinks, setSysctls, tryIn } from "../network/kernel/commands.ts";
 import { addGatewayAddress } from "../network/kernel/ipv6-links.ts";
@@ -15,11 +14,10 @@ import { RuleTable } from "../network/kernel/rule-table.ts";
 import type { HostNames } from "../network/names.ts";
 import type { Ipv6Options } from "../network/ports/ipv6-options.ts";
 import { PortRelays } from "../network/ports/port-relays.ts";
+import { UdpSenders } from "../network/ports/udp-senders.ts";
 import { addLinks, createHostLinks, removeLinks, setDefaultRoutes } from "./endpoint-links.ts";
-import { planLocalRules, planRelayedPorts } from "./local-rules.ts";
+import { planLocalRules, planRelayedPorts, planUdpReceivers } from "./local-rules.ts";
 import {
-  type BoundPort,
-  bindingsOf,
   interfaceAddress,
   type LocalEndpoint,
   type LocalNetwork,
@@ -40,9 +38,6 @@ export interface LocalKernelOptions extends Ipv6Options {
   readonly sandboxes: () => readonly LocalSandbox[];
 }
 
-/** For at most this many published ports of a container, conntrack's UDP flows are deleted. */
-const flowsMax = 64;
-
 /**
  * Creates and removes the bridges, links, namespaces and rules of local networks. Its own state can be read from the
  * kernel again.
@@ -55,6 +50,7 @@ export class LocalKernel {
   /** Undefined while no network has IPv6. */
   #table6: RuleTable | undefined;
   readonly #relays: PortRelays;
+  readonly #senders = new UdpSenders();
   readonly #bridges = new Set<string>();
   /** Whether the next run compares the kernel's rules with the expected ones. */
   #verify = false;
@@ -128,14 +124,14 @@ export class LocalKernel {
       await makeSandboxNamespace(this.#pathOf(sandbox), this.#options.userNamespace);
     }
     await this.#link(sandbox, sandbox.endpoints);
-    if (sandbox.ports.length > 0) await this.#publish(sandbox.ports);
+    if (sandbox.ports.length > 0) await this.#rules.request();
   }
 
   /** Removes the sandbox's links and namespace, whichever of them exist. */
   async close(sandbox: LocalSandbox): Promise<void> {
     await this.unlink(sandbox, sandbox.endpoints);
     removeNamespaceFile(this.path(sandbox.containerId));
-    if (sandbox.ports.length > 0) await this.#publish(sandbox.ports);
+    if (sandbox.ports.length > 0) await this.#rules.request();
   }
 
   /** Creates the link of an endpoint that was added to the sandbox. */
@@ -229,23 +225,6 @@ export class LocalKernel {
     return taskNamespace ?? this.path(containerId);
   }
 
-  // A UDP client that keeps its port would still be sent to the former target, because conntrack keeps UDP flows
-  // until they are idle. Their entries are deleted.
-  async #publish(ports: readonly BoundPort[]): Promise<void> {
-    await this.#rules.request();
-    for (const { protocol, hostIp, hostPort } of ports.slice(0, flowsMax).flatMap(bindingsOf)) {
-      const family = familyOf(hostIp);
-      if (protocol !== "udp" || (family === 6 && this.#table6 === undefined)) continue;
-      const args = ["-D", "-f", `ipv${family}`, "-p", "udp", "--orig-port-dst", String(hostPort)];
-      try {
-        await tryIn(undefined, "conntrack", args);
-      } catch (err) {
-        this.#options.log.debug({ err }, "cannot delete UDP flows of a published port");
-        return;
-      }
-    }
-  }
-
   async #removeLeftovers(links: ReadonlyMap<string, string>): Promise<void> {
     const { names, networks, sandboxes } = this.#options;
     const usedLinks = new Set([
@@ -277,6 +256,11 @@ export class LocalKernel {
       await this.#table6?.remove();
       this.#table6 = undefined;
     }
+    await this.#senders
+      .follow(undefined, planUdpReceivers(bridged, sandboxes()))
+      .catch((err: unknown) => {
+        this.#options.log.warn({ err }, "cannot redirect the UDP senders of a published port");
+      });
     await this.#relays.show(planRelayedPorts(bridged, sandboxes()));
   }
 

@@ -1,8 +1,8 @@
 import { join } from "node:path";
-import type { Timer } from "../base/clock.ts";
 import type { Random } from "../base/random.ts";
 import { hostNames } from "../network/names.ts";
 import type { Ipv6Options } from "../network/ports/ipv6-options.ts";
+import { RepairTimer } from "../network/repair-timer.ts";
 import { LocalKernel } from "./local-kernel.ts";
 import { LocalStore } from "./local-store.ts";
 import { NetworkRegistry } from "./network-registry.ts";
@@ -27,8 +27,6 @@ export interface LocalNetworksOptions extends Ipv6Options {
   readonly random: Random;
 }
 
-const repairMs = 30_000;
-
 /**
  * The local networks of this node and the sandboxes of containers on them. They outlive the daemon, and do not depend
  * on a swarm.
@@ -37,19 +35,21 @@ export class LocalNetworks {
   readonly networks: NetworkRegistry;
   readonly sandboxes: SandboxRegistry;
   readonly taskLinks: TaskLinks;
-  readonly #options: LocalNetworksOptions;
   readonly #store: LocalStore;
   readonly #kernel: LocalKernel;
-  #timer: Timer | undefined;
+  readonly #timer: RepairTimer;
 
   constructor(options: LocalNetworksOptions) {
     const { execRoot, dataFolder, instance, isPublished, log } = options;
     const { pools, avoided, clock, random } = options;
     const names = hostNames(instance);
-    this.#options = options;
+    this.#timer = new RepairTimer(clock, () =>
+      this.repair().catch((err: unknown) =>
+        log.error({ err }, "cannot repair this node's local networks"),
+      ),
+    );
     const store = new LocalStore(dataFolder, log);
     const kernel = new LocalKernel({
-      userNamespace: options.userNamespace,
       ...options,
       names,
       folder: join(execRoot, "netns-local"),
@@ -61,11 +61,25 @@ export class LocalNetworks {
     const networks = () => this.networks;
     this.sandboxes = new SandboxRegistry({
       userlandProxy: options.userlandProxy ?? true,
-      ...{ names, isPublished, networks, kernel, store, random, log },
+      names,
+      isPublished,
+      networks,
+      kernel,
+      store,
+      random,
+      log,
     });
     const sandboxes = () => this.sandboxes.all();
     this.networks = new NetworkRegistry({
-      ...{ names, pools, avoided, sandboxes, kernel, store, clock, random, log },
+      names,
+      pools,
+      avoided,
+      sandboxes,
+      kernel,
+      store,
+      clock,
+      random,
+      log,
     });
     this.taskLinks = new TaskLinks(this.networks, this.sandboxes);
   }
@@ -80,13 +94,12 @@ export class LocalNetworks {
     await this.networks.load(networks);
     this.#kernel.removeStrayNamespaces();
     await this.repair();
-    this.#scheduleRepair();
+    this.#timer.start();
   }
 
   /** Stops the periodic repair; networks and sandboxes stay. */
   async stop(): Promise<void> {
-    this.#timer?.cancel();
-    this.#timer = undefined;
+    this.#timer.stop();
     await this.#kernel.stop();
   }
 
@@ -99,17 +112,5 @@ export class LocalNetworks {
   async repair(): Promise<void> {
     await this.sandboxes.repair(await this.networks.repair());
     await this.taskLinks.sweep();
-  }
-
-  #scheduleRepair(): void {
-    this.#timer = this.#options.clock.setTimer(repairMs, () => {
-      this.repair()
-        .catch((err: unknown) => {
-          this.#options.log.error({ err }, "cannot repair this node's local networks");
-        })
-        .finally(() => {
-          if (this.#timer !== undefined) this.#scheduleRepair();
-        });
-    });
   }
 }

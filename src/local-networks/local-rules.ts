@@ -1,7 +1,16 @@
 import { familyOf, type IpFamily } from "../base/cidr.ts";
 import { formatHostPort } from "../base/ip.ts";
 import type { Chain } from "../network/kernel/plan-table.ts";
+import {
+  forwardRules,
+  hairpinRule,
+  hostChains,
+  knownFlowRules,
+  outboundRule,
+  type PortForward,
+} from "../network/ports/port-rules.ts";
 import type { RelayedPort } from "../network/ports/relay.ts";
+import type { Receivers } from "../network/ports/udp-senders.ts";
 import { readBridgeOptions } from "./bridge-options.ts";
 import { isEveryAddress } from "./choose-ports.ts";
 import {
@@ -12,9 +21,6 @@ import {
   publishingEndpoint,
   subnetsOf,
 } from "./local-state.ts";
-
-/** The names that nftables has for the IP header. */
-const headers = { 4: "ip", 6: "ip6" } as const;
 
 /** A published port and the container's address behind it. */
 interface Publication {
@@ -33,52 +39,49 @@ export function planLocalRules(
   family: IpFamily = 4,
 ): readonly Chain[] {
   const bridges = networks.filter(({ bridge }) => bridge !== "");
-  const publications = publicationsOf(networks, sandboxes, family).filter(
-    ({ port }) => familyOf(port.hostIp) === family,
-  );
+  const forwards = publicationsOf(networks, sandboxes, family)
+    .filter(({ port }) => familyOf(port.hostIp) === family)
+    .sort(byPort)
+    .map(forwardOf);
   const all = setOf(bridges);
   const closed = setOf(bridges.filter(({ internal }) => internal));
-  const publish = publishRules(publications, family);
-  return [
-    {
-      name: "guard",
-      hook: "type filter hook prerouting priority -300",
-      // `route_localnet` lets replies to 127.0.0.1 pass our links. Packets that arrive for loopback addresses are
-      // dropped.
-      rules:
-        bridges.length === 0 || family === 6 ? [] : [`iifname ${all} ip daddr 127.0.0.0/8 drop`],
-    },
-    // This priority comes before that of the swarm's rules: a container's published port takes precedence over an
-    // ingress port of the same number.
-    {
-      name: "publish",
-      hook: "type nat hook prerouting priority -101",
-      // Ports published on 127.0.0.1 must not be reachable from other hosts.
-      rules: family === 4 ? ["ip daddr 127.0.0.0/8 return", ...publish] : publish,
-    },
-    { name: "publish_local", hook: "type nat hook output priority -101", rules: publish },
-    {
-      name: "source",
-      hook: "type nat hook postrouting priority 100",
-      rules: bridges.flatMap((network) => sourceRules(network, family)),
-    },
-    {
-      name: "wall",
-      hook: "type filter hook forward priority 0",
-      rules: [
-        ...bridges.map(({ bridge }) => `iifname "${bridge}" oifname "${bridge}" accept`),
-        ...(closed === "" ? [] : [`iifname ${closed} drop`, `oifname ${closed} drop`]),
-        ...(bridges.length === 0
-          ? []
-          : [
-              `iifname ${all} ct state established,related accept`,
-              `oifname ${all} ct state established,related accept`,
-              `oifname ${all} ct status dnat accept`,
-              `oifname ${all} drop`,
-            ]),
-      ],
-    },
+  const publish = [
+    // The kernel routes neither loopback nor link-local IPv6 packets to another link.
+    ...(family === 6 ? ["ip6 daddr { ::1, fe80::/10 } return"] : []),
+    ...forwardRules(forwards, family),
   ];
+  return hostChains({
+    owner: "node",
+    // `route_localnet` lets replies to 127.0.0.1 pass our links. Packets that arrive for loopback addresses are
+    // dropped.
+    guard: all === "" || family === 6 ? [] : [`iifname ${all} ip daddr 127.0.0.0/8 drop`],
+    // Ports published on 127.0.0.1 must not be reachable from other hosts.
+    publish: family === 4 ? ["ip daddr 127.0.0.0/8 return", ...publish] : publish,
+    publishLocal: publish,
+    wall: [
+      ...bridges.map(({ bridge }) => `iifname "${bridge}" oifname "${bridge}" accept`),
+      ...(closed === "" ? [] : [`iifname ${closed} drop`, `oifname ${closed} drop`]),
+      ...(all === ""
+        ? []
+        : [...knownFlowRules(all), `oifname ${all} ct status dnat accept`, `oifname ${all} drop`]),
+    ],
+    source: bridges.flatMap((network) => sourceRules(network, family)),
+  });
+}
+
+/** Pure: the containers behind each published UDP port. */
+export function planUdpReceivers(
+  networks: readonly LocalNetwork[],
+  sandboxes: readonly LocalSandbox[],
+): Receivers {
+  const receivers = new Map<number, string[]>();
+  for (const family of [4, 6] as const) {
+    for (const { port, address } of publicationsOf(networks, sandboxes, family)) {
+      if (port.protocol !== "udp" || familyOf(port.hostIp) !== family) continue;
+      receivers.set(port.hostPort, [...(receivers.get(port.hostPort) ?? []), address]);
+    }
+  }
+  return receivers;
 }
 
 /**
@@ -113,33 +116,19 @@ function publicationsOf(
   });
 }
 
-// Ports of a single address come first, because they take precedence over the same port of all addresses.
-function publishRules(publications: readonly Publication[], family: IpFamily): string[] {
-  const sorted = [...publications].sort(byPort);
-  const isOpen = ({ port }: Publication) => isEveryAddress(port.hostIp);
-  const rule = ({ address, port }: Publication) =>
-    `${port.protocol} dport ${port.hostPort} dnat to ${formatHostPort(address, port.containerPort)}`;
-  return [
-    // The kernel routes neither loopback nor link-local IPv6 packets to another link.
-    ...(family === 6 ? ["ip6 daddr { ::1, fe80::/10 } return"] : []),
-    ...sorted
-      .filter((one) => !isOpen(one))
-      .map((one) => `${headers[family]} daddr ${one.port.hostIp} ${rule(one)}`),
-    "fib daddr type != local return",
-    ...sorted.filter(isOpen).map(rule),
-  ];
+function forwardOf({ port, address }: Publication): PortForward {
+  const { protocol, hostIp, hostPort, containerPort } = port;
+  const targets = [formatHostPort(address, containerPort)];
+  return { protocol, hostIp: isEveryAddress(hostIp) ? undefined : hostIp, hostPort, targets };
 }
 
 function sourceRules(network: LocalNetwork, family: IpFamily): string[] {
   const { bridge, internal, options } = network;
   const subnet = subnetsOf(network, family)[0]?.subnet;
   if (internal || subnet === undefined) return [];
-  const ownSources = family === 4 ? `{ 127.0.0.0/8, ${subnet} }` : subnet;
   return [
-    `oifname "${bridge}" ${headers[family]} saddr ${ownSources} ct status dnat masquerade`,
-    ...(readBridgeOptions(options).masquerade
-      ? [`${headers[family]} saddr ${subnet} oifname != "${bridge}" masquerade`]
-      : []),
+    hairpinRule(bridge, subnet, family),
+    ...(readBridgeOptions(options).masquerade ? [outboundRule(`"${bridge}"`, subnet, family)] : []),
   ];
 }
 

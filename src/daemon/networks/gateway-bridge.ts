@@ -13,7 +13,12 @@ import type { SwarmEndpoints } from "./swarm-endpoints.ts";
 /** Containers on networks of the swarm reach the outside through this bridge, but not each other. */
 const gatewayNetwork: LocalNetworkRequest = {
   name: gatewayNetworkName,
-  ...{ subnet: "", gateway: "", ipRange: "", reserved: {}, internal: false, attachable: false },
+  subnet: "",
+  gateway: "",
+  ipRange: "",
+  reserved: {},
+  internal: false,
+  attachable: false,
   options: { "com.docker.network.bridge.enable_icc": "false" },
   labels: {},
 };

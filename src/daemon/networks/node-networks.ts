@@ -7,20 +7,14 @@ import type { DnsServer } from "../../dns/server.ts";
 import type { LocalNetworks } from "../../local-networks/local-networks.ts";
 import {
   bindingsOf,
-  interfaceAddress,
   isGatewayNetwork,
-  type LocalEndpoint,
   type LocalNetwork,
   type LocalNetworkRequest,
   type LocalSandbox,
   publishingEndpoint,
 } from "../../local-networks/local-state.ts";
-import type { LocalEndpointRequest } from "../../local-networks/plan-new-endpoint.ts";
-import { freeLink } from "../../local-networks/plan-new-endpoint.ts";
 import { hostsText } from "../../local-networks/resolver-files.ts";
 import type { TaskLinks } from "../../local-networks/task-links.ts";
-import { requestedLinkName } from "../../model/networks/endpoint-options.ts";
-import { checkAddressesApart } from "../../network/address-clash.ts";
 import type { Overlay } from "../../overlay/overlay.ts";
 import type {
   BoundPort,
@@ -31,18 +25,13 @@ import type {
   OpenSandbox,
   SandboxRequest,
 } from "../../worker/containers/container-networks.ts";
-import type { AttachmentGrant } from "../../worker/executor/attachment-tasks.ts";
 import type { Worker } from "../../worker/worker.ts";
-import { Gateway, needsGateway } from "./gateway-bridge.ts";
+import { checkEndpointsApart, describeEndpoint, localRequest } from "./endpoints.ts";
+import { Gateway } from "./gateway-bridge.ts";
+import { NetworkEvents, type OnNetwork } from "./network-events.ts";
+import { openSandbox } from "./open-sandbox.ts";
 import { SandboxNames } from "./sandbox-names.ts";
 import { type SwarmEndpoint, SwarmEndpoints } from "./swarm-endpoints.ts";
-
-/** Receives the network events that Docker's API reports. */
-export type OnNetwork = (
-  action: "create" | "destroy" | "connect" | "disconnect",
-  networkId: string,
-  attributes: Readonly<Record<string, string>>,
-) => void;
 
 export interface NodeNetworksDeps {
   readonly local: LocalNetworks;
@@ -71,6 +60,7 @@ export class NodeNetworks implements ContainerNetworks {
   readonly #requests = new Map<string, SandboxRequest>();
   readonly #names: SandboxNames;
   readonly #gateway: Gateway;
+  readonly #events: NetworkEvents;
   /** The connections of containers to networks of the swarm. */
   readonly swarm: SwarmEndpoints;
   readonly taskLinks: TaskLinks;
@@ -80,6 +70,7 @@ export class NodeNetworks implements ContainerNetworks {
     const { local, dns, nameServers } = deps;
     const onDetached = (id: string, endpoint: SwarmEndpoint) => this.#detached(id, endpoint);
     this.swarm = new SwarmEndpoints({ ...deps, onDetached });
+    this.#events = new NetworkEvents(deps.emit, () => this.list());
     this.taskLinks = local.taskLinks;
     const { swarm } = this;
     this.#gateway = new Gateway({ local, swarm, create: (request) => this.create(request) });
@@ -110,7 +101,7 @@ export class NodeNetworks implements ContainerNetworks {
   /** Throws the errors of `planNewNetwork`. */
   async create(request: LocalNetworkRequest): Promise<LocalNetwork> {
     const network = await this.#deps.local.networks.create(request);
-    this.#emit("create", network);
+    this.#events.ofNetwork("create", network);
     return network;
   }
 
@@ -119,7 +110,7 @@ export class NodeNetworks implements ContainerNetworks {
     const { networks } = this.#deps.local;
     const network = networks.get(id);
     await networks.remove(network);
-    this.#emit("destroy", network);
+    this.#events.ofNetwork("destroy", network);
   }
 
   async open(container: SandboxRequest): Promise<OpenSandbox> {
@@ -129,7 +120,16 @@ export class NodeNetworks implements ContainerNetworks {
     const ofSwarm = container.endpoints.filter(({ network }) => this.#local(network) === undefined);
     const grants = isNew ? await this.swarm.attachAll(container, ofSwarm) : [];
     try {
-      await this.#openSandbox(container, grants);
+      const findLocal = (network: string) => this.#local(network);
+      await openSandbox(container, grants, {
+        local,
+        swarm: this.swarm,
+        gateway: this.#gateway,
+        findLocal,
+      });
+      this.#names.changed();
+      this.#requests.set(container.id, container);
+      await this.#names.serve(container.id, container);
       if (isNew) checkEndpointsApart(this.#endpointsOf(container.id));
     } catch (error) {
       await this.close(container.id);
@@ -139,7 +139,7 @@ export class NodeNetworks implements ContainerNetworks {
     }
     const { id, hostname, extraHosts } = container;
     const sandbox = local.sandboxes.get(id) ?? noSandbox;
-    if (isNew) this.#emitEach("connect", id, this.inspect(id));
+    if (isNew) this.#events.ofEndpoints("connect", id, this.inspect(id));
     const gateway = publishingEndpoint(sandbox, this.#byId()) ?? sandbox.endpoints[0];
     const endpoints = this.inspect(id);
     return {
@@ -169,7 +169,7 @@ export class NodeNetworks implements ContainerNetworks {
       await local.sandboxes.close(containerId);
       this.#names.changed();
     }
-    this.#emitEach("disconnect", containerId, endpoints);
+    this.#events.ofEndpoints("disconnect", containerId, endpoints);
   }
 
   /** Closes the sandboxes of all other containers. Those have exited while no daemon was running. */
@@ -198,7 +198,7 @@ export class NodeNetworks implements ContainerNetworks {
       throw error;
     }
     const endpoints = this.inspect(containerId).filter((one) => one.networkId === networkId);
-    this.#emitEach("connect", containerId, endpoints);
+    this.#events.ofEndpoints("connect", containerId, endpoints);
     return must(endpoints[0], "the new endpoint");
   }
 
@@ -211,7 +211,7 @@ export class NodeNetworks implements ContainerNetworks {
     }
     await this.#gateway.update(containerId);
     this.#names.changed();
-    this.#emitEach("disconnect", containerId, endpoints);
+    this.#events.ofEndpoints("disconnect", containerId, endpoints);
   }
 
   inspect(containerId: string): readonly Endpoint[] {
@@ -232,55 +232,11 @@ export class NodeNetworks implements ContainerNetworks {
     });
   }
 
-  async #openSandbox(container: SandboxRequest, grants: readonly AttachmentGrant[]): Promise<void> {
-    const { local } = this.#deps;
-    const { id, name, hostname, ports } = container;
-    const localEndpoints = container.endpoints.filter(
-      ({ network }) => this.#local(network) !== undefined,
-    );
-    const swarmEndpoints = container.endpoints.filter((one) => !localEndpoints.includes(one));
-    const links: string[] = [];
-    // Automatic names avoid those that other endpoints request.
-    const requested = container.endpoints.flatMap(
-      ({ options = {} }) => requestedLinkName(options) ?? [],
-    );
-    const takenFor = ({ options = {} }: Pick<LocalEndpointRequest, "options">) =>
-      requestedLinkName(options) === undefined ? [...links, ...requested] : links;
-    for (const endpoint of swarmEndpoints)
-      links.push(freeLink(takenFor(endpoint), endpoint.options));
-    const hasIpv6 = grants.some(({ address6 }) => address6 !== undefined);
-    const networks = localEndpoints.map(({ network, options }) => ({
-      ...must(this.#local(network), network),
-      options,
-    }));
-    const assigned = this.swarm.assigned();
-    const ofSwarm = grants.flatMap(({ networkId }, index) => {
-      const network = assigned?.network.get(networkId);
-      return network === undefined ? [] : { ...network, options: swarmEndpoints[index]?.options };
-    });
-    const gateway = needsGateway(networks, ofSwarm) ? [await this.#gateway.request(hasIpv6)] : [];
-    await local.sandboxes.open({
-      containerId: id,
-      name,
-      hostname,
-      endpoints: [...localEndpoints.map((one) => this.#localRequest(one)), ...gateway].map(
-        (request) => ({ ...request, takenLinks: takenFor(request) }),
-      ),
-      ports,
-    });
-    for (const [index, grant] of grants.entries()) {
-      const link = must(links[index], "the name of a link");
-      await this.swarm.link(id, local.path(id), grant, link, swarmEndpoints[index]?.options);
-    }
-    this.#names.changed();
-    this.#requests.set(id, container);
-    await this.#names.serve(id, container);
-  }
-
   async #connectLocal(containerId: string, endpoint: EndpointRequest): Promise<string> {
     const { sandboxes } = this.#deps.local;
     const takenLinks = this.swarm.of(containerId).map(({ link }) => link);
-    const request = { ...this.#localRequest(endpoint), takenLinks };
+    const { id } = must(this.#local(endpoint.network), endpoint.network);
+    const request = { ...localRequest(id, endpoint), takenLinks };
     return (await sandboxes.connect(containerId, request)).networkId;
   }
 
@@ -294,15 +250,19 @@ export class NodeNetworks implements ContainerNetworks {
 
   async #detached(containerId: string, endpoint: SwarmEndpoint): Promise<void> {
     this.#names.changed();
-    this.#emitEach("disconnect", containerId, [endpoint]);
+    this.#events.ofEndpoints("disconnect", containerId, [endpoint]);
     if (this.#deps.local.sandboxes.get(containerId) !== undefined) {
       await this.#gateway.update(containerId);
     }
   }
 
   #endpointsOf(containerId: string): readonly Endpoint[] {
-    const { endpoints } = this.#deps.local.sandboxes.get(containerId) ?? noSandbox;
-    return [...this.swarm.of(containerId), ...endpoints.map((one) => this.#endpoint(one))];
+    const { sandboxes, networks } = this.#deps.local;
+    const { endpoints } = sandboxes.get(containerId) ?? noSandbox;
+    return [
+      ...this.swarm.of(containerId),
+      ...endpoints.map((one) => describeEndpoint(networks.get(one.networkId), one)),
+    ];
   }
 
   /** The network of this node with this full id or name. */
@@ -310,72 +270,15 @@ export class NodeNetworks implements ContainerNetworks {
     return this.list().find(({ id, name }) => id === network || name === network);
   }
 
-  #localRequest({
-    network,
-    aliases,
-    ip = "",
-    mac = "",
-    options,
-  }: EndpointRequest): LocalEndpointRequest {
-    return { networkId: must(this.#local(network), network).id, aliases, ip, mac, options };
-  }
-
-  #endpoint({ endpointId, networkId, address, address6, mac, aliases }: LocalEndpoint): Endpoint {
-    const network = this.#deps.local.networks.get(networkId);
-    const { prefix, gateway } = interfaceAddress(network, address);
-    const ipv6 = address6 === undefined ? undefined : interfaceAddress(network, address6);
-    return {
-      network: network.name,
-      networkId,
-      endpointId,
-      ip: address,
-      prefixLength: prefix,
-      gateway,
-      ...(ipv6 && { address6: ipv6.cidr, gateway6: ipv6.gateway }),
-      mac,
-      aliases,
-    };
-  }
-
   #byId(): ReadonlyMap<string, LocalNetwork> {
     return new Map(this.list().map((network) => [network.id, network]));
   }
-
-  #emitEach(
-    action: "connect" | "disconnect",
-    containerId: string,
-    endpoints: readonly Endpoint[],
-  ): void {
-    const networks = this.#byId();
-    for (const { networkId, network: name } of endpoints) {
-      const network = networks.get(networkId) ?? { id: networkId, name, driver: "overlay" };
-      this.#emit(action, network, { container: containerId });
-    }
-  }
-
-  #emit(
-    action: "create" | "destroy" | "connect" | "disconnect",
-    { id, name, driver }: Pick<KnownNetwork, "id" | "name"> & { readonly driver: string },
-    more: Readonly<Record<string, string>> = {},
-  ): void {
-    this.#deps.emit(action, id, { ...more, name, type: driver });
-  }
-}
-
-function checkEndpointsApart(endpoints: readonly Endpoint[]): void {
-  const links = endpoints.flatMap(({ network, ip, prefixLength, gateway, address6, gateway6 }) => {
-    const owner = `network ${network}`;
-    const ipv6 = address6 === undefined ? [] : [{ owner, address: address6, gateway: gateway6 }];
-    return [{ owner, address: `${ip}/${prefixLength}`, gateway }, ...ipv6];
-  });
-  checkAddressesApart(
-    links,
-    "a container cannot join both; create one of them with another subnet",
-  );
 }
 
 const noSandbox: LocalSandbox = {
-  ...{ containerId: "", name: "", hostname: "" },
+  containerId: "",
+  name: "",
+  hostname: "",
   endpoints: [],
   ports: [],
 };

@@ -1,6 +1,13 @@
 import { type Chain, roundRobin } from "../../network/kernel/plan-table.ts";
 import type { HostNames } from "../../network/names.ts";
 import type { Listener } from "../../network/ports/listeners.ts";
+import {
+  forwardRules,
+  hairpinRule,
+  hostChains,
+  knownFlowRules,
+  outboundRule,
+} from "../../network/ports/port-rules.ts";
 import { bridgeGateway } from "../state/bridge-addresses.ts";
 import type { PublishedPort } from "../state/published-ports.ts";
 
@@ -29,14 +36,11 @@ export function planHostRules(input: HostRulesInput): readonly Chain[] {
   // Replies to these sources would not come back: loopback addresses, and clients whose address is also in the ingress
   // network's subnet.
   const lostSources = ingress === undefined ? [] : ["127.0.0.0/8", ingress.subnet];
+  const forwards = ports
+    .filter(({ mode }) => mode === "host")
+    .map(({ protocol, published, targets }) => ({ protocol, hostPort: published, targets }));
   const publish = [
-    "fib daddr type != local return",
-    ...ports
-      .filter(({ mode }) => mode === "host")
-      .map(
-        ({ protocol, published, targets }) =>
-          `${protocol} dport ${published} dnat to ${targets[0]}`,
-      ),
+    ...forwardRules(forwards, 4),
     ...held,
     ...ports
       .filter(({ direct }) => direct !== undefined)
@@ -45,38 +49,28 @@ export function planHostRules(input: HostRulesInput): readonly Chain[] {
   ];
   return [
     ...ports.flatMap((port) => directChain(port, bridgeSubnet)),
-    // `route_localnet` lets replies to 127.0.0.1 pass our links. Packets that arrive for loopback addresses are
-    // dropped.
-    {
-      name: "guard",
-      hook: "type filter hook prerouting priority -300",
-      rules: [`ip daddr 127.0.0.0/8 iifname ${ownLinks} drop`],
-    },
-    { name: "publish", hook: "type nat hook prerouting priority -100", rules: publish },
-    { name: "publish_local", hook: "type nat hook output priority -100", rules: publish },
-    {
-      name: "source",
-      hook: "type nat hook postrouting priority 100",
-      rules: [
-        `oifname "${names.bridge}" ip saddr { 127.0.0.0/8, ${bridgeSubnet} } ct status dnat masquerade`,
-        ...lostSources.map(
-          (source) =>
-            `oifname "${names.ingress}" ip saddr ${source} snat to ${bridgeGateway(bridgeSubnet)}`,
-        ),
-        `ip saddr ${bridgeSubnet} oifname != ${ownLinks} masquerade`,
-      ],
-    },
-    {
-      name: "wall",
-      hook: "type filter hook forward priority 0",
-      rules: [
-        `iifname ${ownLinks} ct state established,related accept`,
-        `oifname ${ownLinks} ct state established,related accept`,
+    ...hostChains({
+      owner: "swarm",
+      // `route_localnet` lets replies to 127.0.0.1 pass our links. Packets that arrive for loopback addresses are
+      // dropped.
+      guard: [`ip daddr 127.0.0.0/8 iifname ${ownLinks} drop`],
+      publish,
+      publishLocal: publish,
+      wall: [
+        ...knownFlowRules(ownLinks),
         "ct status dnat accept",
         `oifname ${ownLinks} drop`,
         `iifname "${names.ingress}" drop`,
       ],
-    },
+      source: [
+        hairpinRule(names.bridge, bridgeSubnet, 4),
+        ...lostSources.map(
+          (source) =>
+            `oifname "${names.ingress}" ip saddr ${source} snat to ${bridgeGateway(bridgeSubnet)}`,
+        ),
+        outboundRule(ownLinks, bridgeSubnet, 4),
+      ],
+    }),
     {
       name: "refuse",
       hook: "type filter hook input priority 0",

@@ -1,6 +1,7 @@
 import { formatHostPort, splitHostPort } from "../../base/ip.ts";
-import { type Chain, roundRobin } from "../../network/kernel/plan-table.ts";
+import type { Chain } from "../../network/kernel/plan-table.ts";
 import type { HostNames } from "../../network/names.ts";
+import { forwardRules, hostChains } from "../../network/ports/port-rules.ts";
 import type { RelayedPort } from "../../network/ports/relay.ts";
 import { egressAddress6 } from "../state/bridge-addresses6.ts";
 import type { SandboxRecord } from "../state/network-state.ts";
@@ -22,33 +23,25 @@ export function planEgressRules6(
     const address = sandbox && egressAddress6(names, sandbox);
     return address === undefined ? [] : formatHostPort(address, port);
   };
-  const publish = [
-    // Tasks cannot reach each other over the bridge, so the relay serves them, as it serves the host itself.
-    `iifname ${bridge} return`,
-    "ip6 daddr fe80::/10 return",
-    "fib daddr type != local return",
-    ...ports.flatMap(({ protocol, published, mode, targets, direct }) => {
-      const own = mode === "host" ? targets : (direct?.targets ?? []);
-      return roundRobin(own.flatMap(target6), `${protocol} dport ${published} `);
-    }),
-  ];
-  return [
-    { name: "publish", hook: "type nat hook prerouting priority -100", rules: publish },
-    {
-      name: "source",
-      hook: "type nat hook postrouting priority 100",
-      rules: [`iifname ${bridge} oifname != ${bridge} masquerade`],
-    },
-    {
-      name: "wall",
-      hook: "type filter hook forward priority 0",
-      rules: [
-        "ct state established,related accept",
-        "ct status dnat accept",
-        `oifname ${bridge} drop`,
-      ],
-    },
-  ];
+  const forwards = ports.map(({ protocol, published, mode, targets, direct }) => {
+    const own = mode === "host" ? targets : (direct?.targets ?? []);
+    return { protocol, hostPort: published, targets: own.flatMap(target6) };
+  });
+  return hostChains({
+    owner: "swarm",
+    // The relay serves the tasks themselves, as it serves the host.
+    publish: [
+      `iifname ${bridge} return`,
+      "ip6 daddr fe80::/10 return",
+      ...forwardRules(forwards, 6),
+    ],
+    wall: [
+      "ct state established,related accept",
+      "ct status dnat accept",
+      `oifname ${bridge} drop`,
+    ],
+    source: [`iifname ${bridge} oifname != ${bridge} masquerade`],
+  });
 }
 
 /** Pure: where the relay sends the IPv6 clients of ports that have tasks. `entry` leads into the routing mesh. */

@@ -1,0 +1,68 @@
+import { must } from "../../base/assert.ts";
+import type { LocalNetworks } from "../../local-networks/local-networks.ts";
+import type { LocalNetwork } from "../../local-networks/local-state.ts";
+import type { LocalEndpointRequest } from "../../local-networks/plan-new-endpoint.ts";
+import { freeLink } from "../../local-networks/plan-new-endpoint.ts";
+import { requestedLinkName } from "../../model/networks/endpoint-options.ts";
+import type { SandboxRequest } from "../../worker/containers/container-networks.ts";
+import type { AttachmentGrant } from "../../worker/executor/attachment-tasks.ts";
+import { localRequest } from "./endpoints.ts";
+import { type Gateway, needsGateway } from "./gateway-bridge.ts";
+import type { SwarmEndpoints } from "./swarm-endpoints.ts";
+
+export interface OpenSandboxDeps {
+  readonly local: LocalNetworks;
+  readonly swarm: SwarmEndpoints;
+  readonly gateway: Gateway;
+  /** The network of this node with this full id or name. */
+  readonly findLocal: (network: string) => LocalNetwork | undefined;
+}
+
+/** Creates a container's namespace with all its links. `grants` are the swarm's answers for its overlay networks. */
+export async function openSandbox(
+  container: SandboxRequest,
+  grants: readonly AttachmentGrant[],
+  deps: OpenSandboxDeps,
+): Promise<void> {
+  const { local, swarm, findLocal } = deps;
+  const { id, name, hostname, ports } = container;
+  const localEndpoints = container.endpoints.filter(
+    ({ network }) => findLocal(network) !== undefined,
+  );
+  const swarmEndpoints = container.endpoints.filter((one) => !localEndpoints.includes(one));
+  const links: string[] = [];
+  // Automatic names avoid those that other endpoints request.
+  const requested = container.endpoints.flatMap(
+    ({ options = {} }) => requestedLinkName(options) ?? [],
+  );
+  const takenFor = ({ options = {} }: Pick<LocalEndpointRequest, "options">) =>
+    requestedLinkName(options) === undefined ? [...links, ...requested] : links;
+  for (const endpoint of swarmEndpoints) links.push(freeLink(takenFor(endpoint), endpoint.options));
+  const hasIpv6 = grants.some(({ address6 }) => address6 !== undefined);
+  const networks = localEndpoints.map(({ network, options }) => ({
+    ...must(findLocal(network), network),
+    options,
+  }));
+  const assigned = swarm.assigned();
+  const ofSwarm = grants.flatMap(({ networkId }, index) => {
+    const network = assigned?.network.get(networkId);
+    return network === undefined ? [] : { ...network, options: swarmEndpoints[index]?.options };
+  });
+  const gateway = needsGateway(networks, ofSwarm) ? [await deps.gateway.request(hasIpv6)] : [];
+  await local.sandboxes.open({
+    containerId: id,
+    name,
+    hostname,
+    endpoints: [
+      ...localEndpoints.map((one) =>
+        localRequest(must(findLocal(one.network), one.network).id, one),
+      ),
+      ...gateway,
+    ].map((request) => ({ ...request, takenLinks: takenFor(request) })),
+    ports,
+  });
+  for (const [index, grant] of grants.entries()) {
+    const link = must(links[index], "the name of a link");
+    await swarm.link(id, local.path(id), grant, link, swarmEndpoints[index]?.options);
+  }
+}

@@ -1,0 +1,87 @@
+import { join } from "node:path";
+import { hostNames } from "../network/names.ts";
+import type { PortProtocol } from "../network/ports/port-protocol.ts";
+import { EgressBridge } from "./host/egress-bridge.ts";
+import { HostNetwork } from "./host/host-network.ts";
+import { NetworkSet } from "./networks/network-set.ts";
+import type { OverlayOptions } from "./overlay-options.ts";
+import { AttachedContainers } from "./sandboxes/attached-containers.ts";
+import type { VirtualIps } from "./sandboxes/balancer-rules.ts";
+import type { Sandbox } from "./sandboxes/sandbox.ts";
+import { SandboxSet } from "./sandboxes/sandbox-set.ts";
+import type { SandboxRecord } from "./state/network-state.ts";
+import { Tunnel } from "./tunnel/tunnel.ts";
+
+/** The parts of `Overlay`, each of which owns some of the kernel's state. */
+export interface OverlayParts {
+  /** The folder where namespaces are mounted. */
+  readonly folder: string;
+  readonly bridge: EgressBridge;
+  readonly tunnel: Tunnel;
+  readonly networks: NetworkSet;
+  readonly host: HostNetwork;
+  readonly sandboxes: SandboxSet;
+  readonly attached: AttachedContainers;
+}
+
+/** What the parts ask of the whole. */
+export interface OverlayHooks {
+  readonly virtualIps: () => VirtualIps;
+  readonly reconcile: () => Promise<void>;
+  readonly isPublished: (protocol: PortProtocol, port: number) => boolean;
+}
+
+/** Creates the parts and connects them. It changes nothing in the kernel. */
+export function createParts(options: OverlayOptions, hooks: OverlayHooks): OverlayParts {
+  const { log, execRoot } = options;
+  const names = hostNames(options.instance);
+  const folder = join(execRoot, "netns");
+  const bridge = new EgressBridge({
+    names,
+    configuredSubnet: options.bridgeSubnet,
+    subnetFile: options.bridgeSubnetFile ?? "",
+    isUsed: (): boolean => sandboxes.usesBridge,
+    log,
+  });
+  const records = (): SandboxRecord[] =>
+    linkedSandboxes({ sandboxes, attached }).map(({ record }) => record);
+  const namespace = join(execRoot, "tunnel");
+  const isPublished = (port: number) =>
+    hooks.isPublished("udp", port) || options.isPortHeld?.("udp", port) === true;
+  const tunnel = new Tunnel({ ...options, namespace, link: names.tunnel, isPublished });
+  const networks = new NetworkSet({
+    ...options,
+    tunnel,
+    folder,
+    records,
+  });
+  const host = new HostNetwork({ ...options, names, bridge, networks, records });
+  const sandboxes = new SandboxSet({
+    userNamespace: options.userNamespace,
+    folder,
+    recordsFolder: join(execRoot, "sandboxes"),
+    names,
+    bridgeSubnet: () => bridge.subnet,
+    networks,
+    virtualIps: hooks.virtualIps,
+    reconcile: hooks.reconcile,
+    isPortHeld: options.isPortHeld ?? (() => false),
+    log,
+  });
+  const attached = new AttachedContainers({
+    recordsFolder: join(execRoot, "guests"),
+    networks,
+    virtualIps: hooks.virtualIps,
+    reconcile: hooks.reconcile,
+    log,
+  });
+  return { folder, bridge, tunnel, networks, host, sandboxes, attached };
+}
+
+/** The tasks and standalone containers that have their links. */
+export function linkedSandboxes({
+  sandboxes,
+  attached,
+}: Pick<OverlayParts, "sandboxes" | "attached">): Sandbox[] {
+  return [...sandboxes.linked(), ...attached.sandboxes()];
+}

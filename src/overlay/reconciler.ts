@@ -1,0 +1,192 @@
+import { CoalescedRun } from "../base/async/coalesced-run.ts";
+import { forEachLimited, throwCombined } from "../base/async/for-each-limited.ts";
+import { ClusterError } from "../base/errors.ts";
+import { namespaceExists } from "../network/kernel/namespace-file.ts";
+import { rebalanceFlows } from "./flows/balancer-flows.ts";
+import type { IngressLink } from "./host/plan-ingress-link.ts";
+import { withPrefix } from "./networks/plan-network.ts";
+import type { OverlayOptions } from "./overlay-options.ts";
+import { linkedSandboxes, type OverlayParts } from "./overlay-parts.ts";
+import { type VirtualIps, virtualIpsByNetwork } from "./sandboxes/balancer-rules.ts";
+import { backendOffset } from "./state/backends.ts";
+import {
+  emptyNetworkState,
+  type NetworkState,
+  type OverlayNetwork,
+} from "./state/network-state.ts";
+import { planPublishedPorts } from "./state/published-ports.ts";
+import { UnderlayFinder } from "./state/underlay.ts";
+
+/** How many namespaces are changed at the same time; each change is a child process. */
+const concurrencyMax = 8;
+
+/** Brings all parts to the wanted state, in the order in which they depend on each other. Runs never overlap. */
+export class Reconciler {
+  readonly #options: OverlayOptions;
+  readonly #parts: OverlayParts;
+  readonly #underlay = new UnderlayFinder();
+  readonly #run = new CoalescedRun(() => this.#reconcile());
+  /** The state for the next run; `NetworkSet` holds the state of the current run. */
+  #wanted: NetworkState = emptyNetworkState;
+  #virtualIps: VirtualIps = new Map();
+  /** Whether any state was applied; until then the kernel's networks are left unchanged. */
+  #known = false;
+  #verify = false;
+
+  constructor(options: OverlayOptions, parts: OverlayParts) {
+    this.#options = options;
+    this.#parts = parts;
+  }
+
+  get wanted(): NetworkState {
+    return this.#wanted;
+  }
+
+  get virtualIps(): VirtualIps {
+    return this.#virtualIps;
+  }
+
+  /** Resolves after a run that began after this call. */
+  run(): Promise<void> {
+    return this.#run.request();
+  }
+
+  idle(): Promise<void> {
+    return this.#run.idle();
+  }
+
+  /** See `Overlay.apply`. */
+  async apply(state: NetworkState): Promise<void> {
+    const before = this.#known ? this.#wanted : undefined;
+    this.#wanted = state;
+    this.#known = true;
+    await this.#run.request();
+    // The caller stops the removed backends once this promise resolves. Their unanswered connections must be
+    // forgotten before that, because TCP repeats its first packet after a second.
+    const ingress = this.#ingressNetwork();
+    await rebalanceFlows(before, state, {
+      ingressPath: ingress && this.#parts.networks.namespace(ingress.id).path,
+      sandboxes: linkedSandboxes(this.#parts),
+      virtualIps: this.#virtualIps,
+    });
+  }
+
+  /** A run that reads the kernel's state instead of relying on what was applied before. */
+  async repair(): Promise<void> {
+    const errors = await attempt(() => this.#parts.bridge.review());
+    this.#verify = true;
+    await this.#run.request();
+    throwCombined(errors);
+  }
+
+  /** Forgets the state and removes everything. Resolves with the failures of single sandboxes. */
+  async removeAll(): Promise<unknown[]> {
+    this.#known = false;
+    this.#wanted = emptyNetworkState;
+    this.#parts.networks.state = emptyNetworkState;
+    this.#virtualIps = new Map();
+    const ids = this.#parts.sandboxes.all().map(({ record }) => record.containerId);
+    const attached = this.#parts.attached
+      .sandboxes()
+      .flatMap(({ record: { containerId, attachments } }) =>
+        attachments.map(({ networkId }) => ({ containerId, networkId })),
+      );
+    const errors = [
+      ...(await forEachLimited(ids, concurrencyMax, (id) => this.#parts.sandboxes.remove(id))),
+      ...(await forEachLimited(attached, concurrencyMax, ({ containerId, networkId }) =>
+        this.#parts.attached.disconnect(containerId, networkId),
+      )),
+    ];
+    await this.#parts.networks.removeUnused(new Set());
+    await this.#parts.host.removeAll();
+    return errors;
+  }
+
+  async #reconcile(): Promise<void> {
+    const verify = this.#verify;
+    this.#verify = false;
+    if (!this.#known) {
+      // Ports published by a previous daemon stay published until the first state arrives.
+      if (!this.#parts.host.adopted) await this.#publish(verify);
+      return;
+    }
+    const networks = this.#parts.networks;
+    // Use one state for the whole run: a load balancer must not name an endpoint that the networks cannot reach yet.
+    networks.state = this.#wanted;
+    this.#virtualIps = virtualIpsByNetwork(this.#wanted, this.#virtualIps);
+    const local = this.#options.dataPathAddress();
+    if (local === "" && networks.state.networks.length > 0) {
+      throw new ClusterError("UNAVAILABLE", "this node's data path address is not known yet");
+    }
+    networks.underlay = await this.#underlay.find(local);
+    await networks.syncTunnel(verify);
+    if (verify) this.#verifyPresence();
+    const errors = [
+      ...(await forEachLimited(networks.state.networks, concurrencyMax, ({ id }) => {
+        const namespace = networks.namespace(id);
+        if (verify) namespace.invalidate();
+        return namespace.sync();
+      })),
+      ...(await forEachLimited(linkedSandboxes(this.#parts), concurrencyMax, (sandbox) =>
+        sandbox.balance(verify),
+      )),
+      ...(await attempt(() => this.#publish(verify))),
+    ];
+    await networks.removeUnused(this.#usedNetworks());
+    throwCombined(errors);
+  }
+
+  /** The ingress network (routing mesh), if this node is on it. */
+  #ingressNetwork(): OverlayNetwork | undefined {
+    const { networks } = this.#parts.networks.state;
+    return networks.find(({ ingress, nodeAddress }) => ingress && nodeAddress !== "");
+  }
+
+  #ingressLink(): Omit<IngressLink, "gateway"> | undefined {
+    const network = this.#ingressNetwork();
+    return (
+      network && {
+        namespacePath: this.#parts.networks.namespace(network.id).path,
+        nodeAddress: withPrefix(network.nodeAddress, network.subnet),
+        entry: this.#parts.sandboxes.ingressEntry(),
+        mtu: this.#parts.networks.underlay.mtu,
+      }
+    );
+  }
+
+  #publish(verify: boolean): Promise<void> {
+    const ports = planPublishedPorts(
+      this.#parts.networks.state,
+      linkedSandboxes(this.#parts).map(({ record }) => record),
+    );
+    return this.#parts.host.publish(
+      ports,
+      this.#ingressLink(),
+      backendOffset(this.#options.instance),
+      verify,
+    );
+  }
+
+  #verifyPresence(): void {
+    for (const { record, path } of linkedSandboxes(this.#parts)) {
+      if (namespaceExists(path)) continue;
+      const { containerId } = record;
+      this.#options.log.error({ containerId }, "a sandbox's network namespace is gone");
+    }
+  }
+
+  #usedNetworks(): ReadonlySet<string> {
+    const all = [...this.#parts.sandboxes.all(), ...this.#parts.attached.sandboxes()];
+    const attachments = all.flatMap(({ record }) => record.attachments);
+    return new Set(attachments.map(({ networkId }) => networkId));
+  }
+}
+
+async function attempt(fn: () => Promise<void>): Promise<unknown[]> {
+  try {
+    await fn();
+    return [];
+  } catch (error) {
+    return [error];
+  }
+}
