@@ -1,8 +1,11 @@
 import assert from "node:assert/strict";
+import { readFileSync, writeFileSync } from "node:fs";
 import type { Socket } from "node:net";
+import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { connectFrom } from "../support/connect-from.ts";
 import { releasedBuild } from "../support/released-build.ts";
+import { standIn } from "../support/stand-in.ts";
 import { nodesOf, skep, TestCluster } from "../support/test-cluster.ts";
 import { projectRoot } from "../support/test-daemon.ts";
 import type { TestHost } from "../support/test-hosts.ts";
@@ -19,14 +22,24 @@ const image = {
   files: { "server.sh": server },
 };
 const kinds = ["idle", "talks", "listens"] as const;
+/**
+ * On a busy host, packets arrive between the deletion of the old entries and the creation of the new ones. This
+ * stand-in pauses there, and notes the entries that packets have made meanwhile.
+ */
+const slowConntrack = (notes: string) => `[ "$1" = --load-file ] || exec "$real" "$@"
+read -r first; echo "$first" | "$real" "$@"
+case $first in "-D --dst-nat"*) sleep 0.5; "$real" -L --dst-nat >>${notes};; esac
+exec "$real" "$@"`;
 
 for (const version of ["0.1.0", "0.2.0"] as const) {
   describe(`an upgrade from ${version}`, function () {
     this.timeout(600_000);
     let cluster: TestCluster;
     const connections: Connection[] = [];
+    let endStandIn: (() => void) | undefined;
 
     after(async () => {
+      endStandIn?.();
       for (const connection of connections) connection.close();
       await cluster?.destroy();
     });
@@ -49,6 +62,9 @@ for (const version of ["0.1.0", "0.2.0"] as const) {
         }
       }
 
+      const strayEntries = join(first.host.stateDir, "stray-entries");
+      writeFileSync(strayEntries, "");
+      endStandIn = standIn("conntrack", slowConntrack(strayEntries));
       for (const daemon of members) await daemon.restartAs(projectRoot);
 
       await until("both nodes ready", waitMs, async () => {
@@ -68,6 +84,7 @@ for (const version of ["0.1.0", "0.2.0"] as const) {
         dead.filter((result) => result !== true),
         [],
       );
+      assert.equal(readFileSync(strayEntries, "utf8"), "");
     });
   });
 }

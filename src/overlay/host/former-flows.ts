@@ -1,5 +1,5 @@
 import { addressOf, parseSubnet, subnetContains, subnetOf } from "../../base/ip.ts";
-import { type Namespace, runIn } from "../../network/kernel/commands.ts";
+import { ipBatch, type Namespace, runIn } from "../../network/kernel/commands.ts";
 import type { IngressLink } from "./plan-ingress-link.ts";
 
 // Version 0.1.0 translated a connection to a published port once, on the host. Now the host and the ingress network's
@@ -21,7 +21,15 @@ export async function moveFormerFlows(link: IngressLink): Promise<void> {
   const plan = planFormerFlows(stdout, link);
   if (plan.inMesh.length === 0) return;
   await load(link.namespacePath, plan.inMesh);
-  await load(undefined, [`-D ${filter.join(" ")}`, ...plan.onHost]);
+  // Between the two steps, a packet would make an entry of its own and leave by the egress bridge. For a client on
+  // 127.0.0.1 that entry masquerades, so the kernel deletes it once the route changes, and resets the next reply.
+  const blackhole = `blackhole ${link.entry}/32`;
+  await ipBatch(undefined, [`route replace ${blackhole}`]);
+  try {
+    await load(undefined, [`-D ${filter.join(" ")}`, ...plan.onHost]);
+  } finally {
+    await ipBatch(undefined, [`route del ${blackhole}`]);
+  }
 }
 
 /** Pure: the commands of conntrack(8) that create the two new entries for each TCP connection in `listing`. */
