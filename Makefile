@@ -1,120 +1,137 @@
-# Each target first installs what it needs, so root on a bare Debian 12 with Node 20 is enough. `make build` prepares a
-# host as a node: it installs only the programs that skepd needs.
-.PHONY: node demo console-picture bench-console test bench bench-startup bench-swarm bench-orchestrate bench-scheduler bench-failover bench-raft bench-large-state bench-growth bench-agents bench-metrics bench-autoscale bench-builds bench-images bench-volumes bench-network-change bench-lost-requests bench-network compatibility deps host-deps build package
+# Each target first installs what it uses, so root on a bare Debian 12 with Node 20 is enough: `deps-GROUP` installs a
+# group of scripts/install-deps. `make help` prints the targets that have a comment with "##".
+.PHONY: $(shell sed -n 's/^\([a-z-]*\):.*/\1/p' Makefile)
 .NOTPARALLEL:
 
-# `make demo KEEP=1` leaves the cluster up.
-demo: deps build
+## Lists the targets.
+help:
+	@awk '/^## / { text = substr($$0, 4); next } text { sub(/:.*/, ""); printf "%-21s %s\n", $$0, text; text = "" }' Makefile
+
+## Shows a cluster of five hosts on this machine. `make demo KEEP=1` leaves it up.
+demo: deps-cluster compile
 	@node dist/demo/demo.js $(if $(KEEP),--keep)
 
-# Takes the README's picture of the console, with the demo's cluster.
-console-picture: deps build
+## Takes the README's picture of the console, with the demo's cluster.
+console-picture: deps-cluster deps-browser compile
 	@node dist/demo/demo.js --picture=docs/console.png
 
-test: deps build
-	@node scripts/run-tests.mjs
+## Runs unit and contract tests, the simulation, and real daemons for every main ability.
+test: deps-test compile
+	@node scripts/run-tests.mjs test
 
-# Runs the six main benchmarks in sequence, which takes about twenty minutes on two idle cores.
+## Runs all other tests: faults, other clients, the browser, the application, stock machines and upgrades.
+test-full: deps-test-full compile
+	@node scripts/run-tests.mjs test-full
+
+## Runs `test` and `test-full` together, with one count at the end.
+test-all: deps-test-full compile
+	@node scripts/run-tests.mjs test test-full
+
+## Runs the linter.
+lint: deps-npm
+	@npm run --silent generate
+	@npm run --silent lint
+
+## Runs the six main benchmarks in sequence, which takes about twenty minutes on two idle cores.
 bench: bench-swarm bench-orchestrate bench-scheduler bench-raft bench-large-state bench-failover
 
-# Compares joins, task starts, failover and memory use with Docker Swarm.
-bench-swarm: deps build
+## Compares joins, task starts, failover and memory use with Docker Swarm.
+bench-swarm: deps-cluster deps-docker compile
 	@node dist/bench/peer-swarm.js
 
-# Compares a rolling update and scaling with Docker Swarm.
-bench-orchestrate: deps build
+## Compares a rolling update and scaling with Docker Swarm.
+bench-orchestrate: deps-cluster deps-docker compile
 	@node dist/bench/orchestrate.js
 
-# Schedules a million tasks onto 10,000 nodes within one process.
-bench-scheduler: deps build
+## Schedules a million tasks onto 10,000 nodes within one process.
+bench-scheduler: deps-npm compile
 	@node dist/bench/scheduler.js
 
-# Compares committed writes per second with Debian's etcd.
-bench-raft: deps build
+## Compares committed writes per second with Debian's etcd.
+bench-raft: deps-cluster deps-certificates deps-etcd compile
 	@node dist/bench/raft.js
 
-# Compares the start-up time of `skep --help` with that of Node itself.
-bench-startup: deps build
+## Compares the start-up time of `skep --help` with that of Node itself.
+bench-startup: deps-npm compile
 	@node dist/bench/startup.js
 
-# Measures memory use, and the time that a manager needs to join or restart, with 100,000 tasks.
-bench-large-state: deps build
+## Measures memory use, and the time that a manager needs to join or restart, with 100,000 tasks.
+bench-large-state: deps-cluster deps-certificates compile
 	@node dist/bench/large-state.js
 
-# Measures the live memory of a manager and a worker during ten minutes of constant changes.
-bench-growth: deps build
+## Measures the live memory of a manager and a worker during ten minutes of constant changes.
+bench-growth: deps-cluster compile
 	@node dist/bench/growth.js
 
-# Measures one manager with 100 to 2,000 agents, which join, idle, run tasks, fail, and reconnect after its restart.
-bench-agents: deps build
+## Measures one manager with 100 to 2,000 agents, which join, idle, run tasks, fail, and reconnect after its restart.
+bench-agents: deps-cluster compile
 	@node dist/bench/agents.js
 
-# Measures what metrics cost: the CPU time of the leader and of an agent, and the leader's memory.
-bench-metrics: deps build
+## Measures what metrics cost: the CPU time of the leader and of an agent, and the leader's memory.
+bench-metrics: deps-cluster compile
 	@node --expose-gc dist/bench/metrics/main.js
 
-# Compares overlay networks, load balancers and encryption with manually configured links, and DNS with Docker's.
-bench-network: deps build
+## Compares overlay networks, load balancers and encryption with manually configured links, and DNS with Docker's.
+bench-network: deps-cluster deps-docker deps-encryption deps-traffic compile
 	@node dist/bench/network/main.js
 
-# Sends 500 requests per second, and counts those lost during updates, drains, restarts and a network partition.
-bench-lost-requests: deps build
+## Sends 500 requests per second, and counts those lost during updates, drains, restarts and a network partition.
+bench-lost-requests: deps-cluster deps-docker compile
 	@node dist/bench/lost-requests.js
 
-# Measures the cost per container when one task changes, in a network with 500 services of 20 tasks.
-bench-network-change: deps build
+## Measures the cost per container when one task changes, in a network with 500 services of 20 tasks.
+bench-network-change: deps-cluster compile
 	@node dist/bench/network-change.js
 
-# Compares running one node's image on five nodes with five pulls from docker-registry.
-bench-images: deps build
+## Compares running one node's image on five nodes with five pulls from docker-registry.
+bench-images: deps-cluster deps-builds deps-registry compile
 	@node dist/bench/images.js
 
-# Backs up and moves a PostgreSQL of 1 GB under load, and then a million files.
-bench-volumes: deps build
+## Backs up and moves a PostgreSQL of 1 GB under load, and then a million files.
+bench-volumes: deps-cluster deps-builds deps-volumes deps-debian-root compile
 	@node dist/bench/volumes/database.js
 	@node dist/bench/volumes/files.js
 
-# Twenty Dockerfiles beside dockerd, Compose 2, the buildx plugin, and a context of 10 GB.
-bench-builds: deps build
+## Builds twenty Dockerfiles beside dockerd, with Compose 2 and buildx, and with a context of 10 GB.
+bench-builds: deps-cluster deps-docker deps-builds deps-compose deps-debian-root compile
 	@node dist/bench/builds/compare.js
 	@node dist/bench/builds/compose-v2.js
 	@node dist/bench/builds/buildx.js
 	@node dist/bench/builds/large-context.js
 
-# Raises the load of an autoscaled service for ten minutes, and lowers it again. It takes 17 minutes.
-bench-autoscale: deps build
+## Raises the load of an autoscaled service for ten minutes, and lowers it again. It takes 17 minutes.
+bench-autoscale: deps-cluster compile
 	@node dist/bench/autoscale.js
 
-# Measures first paint, frame rate and memory of the console with 1,000 tasks on 50 nodes, for ten minutes.
-bench-console: deps build
+## Measures first paint, frame rate and memory of the console with 1,000 tasks on 50 nodes, for ten minutes.
+bench-console: deps-cluster deps-browser compile
 	@node dist/bench/console/main.js
 
-# Kills the leader of three managers fifty times.
-bench-failover: deps build
+## Kills the leader of three managers fifty times.
+bench-failover: deps-cluster compile
 	@node dist/bench/failover.js
 
-# Compares with a real dockerd, command by command, and writes docs/compatibility.md.
-compatibility: deps build
+## Compares with a real dockerd, command by command, and writes docs/compatibility.md.
+compatibility: deps-cluster deps-docker deps-builds compile
 	@node dist/bench/docker-differences.js
 
-build: host-deps
-	@npm run --silent build
+## Prepares this host as a node: installs only the programs that skepd needs, and builds.
+build: deps-host compile
 
-# Writes skep_VERSION_ARCH.deb. `make package ARCH=arm64` chooses the architecture. It needs neither root nor the
-# programs that skepd runs.
-package: node
-	@node scripts/missing-packages.mjs >/dev/null || npm install --no-save --loglevel=error
-	@npm run --silent build
+## Writes skep_VERSION_ARCH.deb, and needs no root. `make package ARCH=arm64` chooses the architecture.
+package: compile
 	@node scripts/make-package.mjs $(ARCH)
 
-# Install scripts are disabled, because some test dependencies would compile optional native code.
-deps host-deps package: export npm_config_ignore_scripts = true
+## Installs what all tests need.
+deps: deps-test-full
 
-deps: node
-	@scripts/install-deps
+host-deps: deps-host
 
-host-deps: node
-	@scripts/install-deps host
+compile: deps-npm
+	@npm run --silent build
+
+deps-%: node
+	@scripts/install-deps $*
 
 # Reports a missing or outdated Node before anything is installed.
 node:

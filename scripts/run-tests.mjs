@@ -1,27 +1,15 @@
-// Runs the test suites in separate processes. At the end it prints the failed and flaky tests and the number of all
-// tests.
-// Usage: run-tests.mjs [unit|contract|simulation|mutation|integration|app|host …]
-import { spawn } from "node:child_process";
+// Runs tests in separate processes, as test/support/test-plan.ts plans them. At the end it prints the time of each
+// phase, the failed and flaky tests, and the number of all tests.
+// Usage: run-tests.mjs [test|test-full|SUITE …]; without arguments it runs everything.
+import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, readdirSync, statSync } from "node:fs";
+import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
-import { concludeRuns, dealOut, hasFailed } from "../dist/test/support/test-runs.js";
+import * as plan from "../dist/test/support/test-plan.js";
+import { concludeRuns, hasFailed } from "../dist/test/support/test-runs.js";
 
-// Suites by their folder in dist/test. The files are distributed to `processes`, of which `lanes` run at the same time.
-// Integration tests mostly wait for real daemons, so each file has its own process. They and the suites after them depend
-// on how busy the machine is, so a failed file is `repeated` once at the end, without other tests.
-// The simulation uses no real time, so it runs in the `background`, on the processor time that the others leave.
-const eachFile = Number.POSITIVE_INFINITY;
-const suites = [
-  { name: "unit", processes: 3, lanes: 3 },
-  { name: "contract", processes: 2, lanes: 2 },
-  { name: "simulation", processes: 1, lanes: 1, background: true },
-  { name: "mutation", processes: 1, lanes: 1 },
-  { name: "integration", processes: eachFile, lanes: 3, repeated: true },
-  { name: "app", processes: eachFile, lanes: 2, repeated: true },
-  { name: "host", processes: eachFile, lanes: 1, repeated: true },
-];
+const built = "dist/test";
 // Linux shares processor time between sessions first, so the session needs a low priority as well (sched(7)).
 const atLowestPriority = [
   ...["setsid", "setpriv", "--pdeathsig", "KILL", "sh", "-c"],
@@ -30,56 +18,111 @@ const atLowestPriority = [
 // Node would read these certificates at the start of hundreds of processes, which takes 60 to 90 ms of CPU each. No
 // test needs them.
 delete process.env.NODE_EXTRA_CA_CERTS;
-const wanted = process.argv.slice(2);
-const unknown = wanted.filter((name) => !suites.some((suite) => suite.name === name));
-if (unknown.length > 0) {
-  console.error(`there is no test suite ${unknown.join(", ")}; choose from ${suites.map(({ name }) => name).join(", ")}`);
-  process.exit(2);
-}
-const chosen = suites.filter(({ name }) => wanted.length === 0 || wanted.includes(name));
+
+const files = plan.chooseFiles(testFiles(), wantedNames());
+const has = (name) => files.some(({ path }) => plan.suiteOf(path).name === name);
 const runs = [];
 const toRepeat = [];
 const repeated = new Map();
+const times = [];
+const warnings = missingPrograms();
 
-const inBackground = [];
-for (const suite of chosen) {
-  if (suite.background && chosen.length > 1) {
-    inBackground.push(runSuite(suite, { prefix: atLowestPriority }));
-    continue;
-  }
-  console.log(`\n=== ${suite.name} ===`);
-  // The mutants do not mind a busy machine, unlike the suites after them.
-  const preparing = suite.name === "mutation" && wanted.length === 0 ? prepareMachines() : undefined;
-  await runSuite(suite, { live: suite.lanes === 1 });
-  await preparing;
+for (const warning of warnings) console.log(warning);
+const isAlone = plan.planJobs(plan.background, files).flatMap((job) => job.paths).length === files.length;
+const inBackground = runPhase(plan.background, isAlone ? { live: true } : { prefix: atLowestPriority });
+for (const phase of plan.phases) {
+  const prepares = has("host") && phase.suites.some(({ name }) => name === "integration");
+  await runPhase(phase, { live: phase.lanes === 1, chore: prepares ? prepareMachines : undefined });
 }
-await Promise.all(inBackground);
-if (toRepeat.length > 0) console.log("\n=== failed files again, one at a time ===");
-for (const run of toRepeat) repeated.set(run, await runShown(run.title, run.files));
+await inBackground;
+if (toRepeat.length > 0) {
+  console.log("\n=== failed files again, one at a time ===");
+  await timed("failed files again", async () => {
+    for (const run of toRepeat) repeated.set(run, await runShown(run.title, run.files));
+  });
+}
 
 const { total, failures, flaky } = concludeRuns(runs, repeated);
+console.log(`\n=== times ===\n${[...times, `in all: ${Math.round(process.uptime())} s`].join("\n")}`);
+if (warnings.length + flaky.length > 0) console.log(`\n${[...warnings, ...flaky].join("\n")}`);
 if (failures.length > 0) console.log(`\n=== failed ===\n${failures.join("\n")}`);
-if (flaky.length > 0) console.log(`\n${flaky.join("\n")}`);
 console.log(`\n${total.passed} passed, ${total.failed} failed, ${total.skipped} skipped`);
 process.exitCode = total.failed === 0 ? 0 : 1; // process.exit would lose what a pipe has not taken yet
 
-/** Creates the missing disk images of the host suite. If that fails, the suite tries again and reports the error. */
-function prepareMachines() {
-  const args = ["--pdeathsig", "KILL", process.execPath, "dist/test/support/prepare-machines.js"];
-  return once(spawn("setpriv", args, { stdio: "ignore" }), "exit");
+function wantedNames() {
+  const wanted = process.argv.slice(2);
+  const known = [...plan.targets, ...plan.suites.map(({ name }) => name)];
+  const unknown = wanted.filter((name) => !known.includes(name));
+  if (unknown.length === 0) return wanted;
+  console.error(`there is no test suite ${unknown.join(", ")}; choose from ${known.join(", ")}`);
+  process.exit(2);
 }
 
-async function runSuite(suite, options) {
-  const queue = dealOut(testFilesIn(join("dist/test", suite.name)), suite.processes);
-  const lane = async () => {
-    for (let files = queue.shift(); files !== undefined; files = queue.shift()) {
-      const title = files.length === 1 ? files[0] : `${suite.name}, ${files.length} files`;
-      const run = await runShown(title, files, options);
-      runs.push(run);
-      if (suite.repeated && hasFailed(run)) toRepeat.push(run);
+function testFiles() {
+  return readdirSync(built, { recursive: true })
+    .filter((path) => path.endsWith(".test.js"))
+    .sort()
+    .map((path) => ({ path, bytes: statSync(join(built, path)).size }));
+}
+
+function missingPrograms() {
+  const usesClients = files.some(
+    ({ path }) => /^(integration|app)\//.test(path) && plan.targetOf(path) === "test-full",
+  );
+  if (!usesClients || spawnSync("sh", ["-c", "command -v micromamba"]).status === 0) return [];
+  return [
+    "micromamba is missing, so the tests with today's clients from conda-forge are skipped unless those are in the " +
+      "cache; put micromamba on the PATH to run them",
+  ];
+}
+
+/** Creates the missing disk images of the host suite. If that fails, the suite tries again and reports the error. */
+function prepareMachines() {
+  const args = ["--pdeathsig", "KILL", process.execPath, `${built}/support/prepare-machines.js`];
+  return timed("images of machines", () => once(spawn("setpriv", args, { stdio: "ignore" }), "exit"));
+}
+
+/** A `chore` takes one of the phase's lanes, until it is done. */
+async function runPhase(phase, { chore, ...options }) {
+  const waiting = plan.planJobs(phase, files);
+  if (waiting.length === 0) return;
+  const name = [...new Set(waiting.map(({ suite }) => suite.name))].join(", ");
+  const running = new Set();
+  // A lane ends when all waiting jobs are of suites without a free lane. The lanes that run those suites go on.
+  const lane = async (first) => {
+    await first?.();
+    for (let job; (job = plan.nextJob(waiting, [...running])); running.delete(job)) {
+      waiting.splice(waiting.indexOf(job), 1);
+      running.add(job);
+      await runJob(job, options);
     }
   };
-  await Promise.all(Array.from({ length: suite.lanes }, lane));
+  if (options.prefix === undefined) console.log(`\n=== ${name} ===`);
+  const lanes = () => Array.from({ length: phase.lanes }, (_, at) => lane(at === 0 ? chore : undefined));
+  await timed(options.prefix ? `${name} (in the background)` : name, () => Promise.all(lanes()));
+}
+
+async function runJob({ suite, paths }, options) {
+  const own = paths.map((path) => join(built, path));
+  const title = own.length === 1 ? own[0] : `${suite.name}, ${own.length} files`;
+  const run = await runShown(title, own, options);
+  runs.push(run);
+  if (suite.repeated && hasFailed(run)) toRepeat.push(run);
+}
+
+async function timed(name, work) {
+  const [startS, before] = [process.uptime(), processorTicks()];
+  await work();
+  const after = processorTicks();
+  const share = (kind) => Math.round((100 * (after[kind] - before[kind])) / (after.all - before.all || 1));
+  const seconds = Math.round(process.uptime() - startS);
+  times.push(`${name}: ${seconds} s; processors ${share("idle")} % idle, ${share("nice")} % at low priority`);
+}
+
+function processorTicks() {
+  const ticks = readFileSync("/proc/stat", "utf8").split(/\s+/).slice(1, 9).map(Number);
+  const [, nice, , idle, ioWait] = ticks;
+  return { all: ticks.reduce((sum, count) => sum + count), nice, idle: idle + ioWait };
 }
 
 /** Shows the output when the process has ended, or immediately if it is `live`. `prefix` precedes mocha's command. */
@@ -106,12 +149,4 @@ function runMocha(title, files, live, prefix) {
     for (const stream of [child.stdout, child.stderr]) stream.setEncoding("utf8").on("data", take);
     child.on("close", (exitCode) => resolve({ title, files, exitCode, output, shown }));
   });
-}
-
-function testFilesIn(folder) {
-  if (!existsSync(folder)) return [];
-  return readdirSync(folder, { recursive: true })
-    .filter((name) => name.endsWith(".test.js"))
-    .sort()
-    .map((name) => ({ path: join(folder, name), bytes: statSync(join(folder, name)).size }));
 }

@@ -1,5 +1,4 @@
-// The decisions of scripts/run-tests.mjs: which files share a process, the result in a process's output, and the total
-// result.
+// The result in the output of a process that scripts/run-tests.mjs has started, and the total result.
 
 export interface Counts {
   readonly passed: number;
@@ -23,18 +22,6 @@ export interface Outcome {
   readonly failures: readonly string[];
   /** A line with the first failure of each file that failed and then passed when it ran alone. */
   readonly flaky: readonly string[];
-}
-
-/** Distributes files to processes, beginning with the largest files, which take longest. */
-export function dealOut(
-  files: readonly { readonly path: string; readonly bytes: number }[],
-  processes: number,
-): string[][] {
-  const sorted = files.toSorted((a, b) => b.bytes - a.bytes).map(({ path }) => path);
-  const count = Math.min(processes, sorted.length);
-  return Array.from({ length: count }, (_, first) =>
-    sorted.filter((_path, at) => at % count === first),
-  );
 }
 
 export function hasFailed(run: TestRun): boolean {

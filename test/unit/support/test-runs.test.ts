@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { concludeRuns, dealOut, hasFailed, type TestRun } from "../../support/test-runs.ts";
+import { concludeRuns, hasFailed, type TestRun } from "../../support/test-runs.ts";
 
 const run = (title: string, exitCode: number, output: string): TestRun => ({
   title,
@@ -47,21 +47,5 @@ describe("the outcome of all test processes", () => {
     const cases = [run("c", 1, "3 passed, 0 failed, 0 skipped\n"), run("d", 139, "no result")];
     assert.deepEqual(cases.map(hasFailed), [true, true]);
     assert.deepEqual(concludeRuns(cases, new Map()).total, { passed: 3, failed: 2, skipped: 0 });
-  });
-});
-
-describe("the dealing out of test files", () => {
-  const files = [
-    { path: "small", bytes: 1 },
-    { path: "large", bytes: 3 },
-    { path: "middle", bytes: 2 },
-  ];
-
-  it("gives each process large and small ones", () => {
-    assert.deepEqual(dealOut(files, 2), [["large", "small"], ["middle"]]);
-  });
-
-  it("starts no process without a file", () => {
-    assert.deepEqual(dealOut(files, 9), [["large"], ["middle"], ["small"]]);
   });
 });

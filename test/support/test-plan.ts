@@ -1,0 +1,155 @@
+// Which test files `make test` and `make test-full` run, and in which order. scripts/run-tests.mjs follows this plan.
+
+export const targets = ["test", "test-full"] as const;
+export type Target = (typeof targets)[number];
+
+/** The test files of one folder in test/. */
+export interface Suite {
+  readonly name: string;
+  /** The target of make that runs its files, except for `mainAbilities`. */
+  readonly target: Target;
+  /** The number of processes that share its files. Without it, each file has its own process. */
+  readonly processes?: number;
+  /** The most of its processes that run at the same time, if fewer than its phase allows. */
+  readonly lanes?: number;
+  /** Its tests depend on how busy the machine is, so a failed process runs once more at the end, alone. */
+  readonly repeated?: boolean;
+}
+
+/** Suites that run at the same time. Their processes start in this order, whenever one of the lanes is free. */
+export interface Phase {
+  readonly lanes: number;
+  readonly suites: readonly Suite[];
+}
+
+export const phases: readonly Phase[] = [
+  {
+    lanes: 3,
+    suites: [
+      { name: "unit", target: "test", processes: 2 },
+      { name: "contract", target: "test", processes: 3, repeated: true },
+    ],
+  },
+  // Tests of real daemons wait for much of their time, so more of them run than the machine has cores.
+  {
+    lanes: 4,
+    suites: [
+      { name: "mutation", target: "test-full" },
+      { name: "app", target: "test-full", lanes: 1, repeated: true },
+      { name: "integration", target: "test-full", repeated: true },
+    ],
+  },
+  // Emulated machines miss Skep's default deadlines if they have to share the processor.
+  { lanes: 1, suites: [{ name: "host", target: "test-full", repeated: true }] },
+];
+
+/** These use no real time, so they run beside all phases, on the processor time that those leave. */
+export const background: Phase = {
+  lanes: 1,
+  suites: [
+    { name: "simulation", target: "test", processes: 1 },
+    { name: "seeds", target: "test-full", processes: 1 },
+  ],
+};
+
+export const suites = [...phases, background].flatMap((phase) => phase.suites);
+
+/** The files of test/integration that `make test` runs. They may use only the group "test" of scripts/install-deps. */
+export const mainAbilities = [
+  "access-roles",
+  "autoscale",
+  "build-in-swarm",
+  "cluster",
+  "docker-cli",
+  "encryption",
+  "features",
+  "metrics",
+  "names-and-updates",
+  "registries",
+  "roles",
+  "service-exec",
+  "service-logs",
+  "stack",
+  "update-leader-lost",
+  "volume-backups",
+  "volume-move",
+];
+
+/** Files of test/integration that take much longer than their size suggests. They start first, so that none ends alone. */
+export const slowFiles = [
+  "volume-backups",
+  "volume-move-faults",
+  "package-npm",
+  "recovery",
+  "rolling-update",
+  "released",
+  "failover",
+  "consensus-disk",
+  "consensus-clock",
+  "docker-cli/compatibility",
+  "docker-api/docker-compose",
+  "docker-api/ansible",
+  "mixed-versions",
+  "lost-requests",
+  "package-debian",
+];
+
+/** A compiled test file. */
+export interface TestFile {
+  /** Relative to dist/test, such as "integration/cluster.test.js". */
+  readonly path: string;
+  readonly bytes: number;
+}
+
+/** The files for one process. */
+export interface Job {
+  readonly suite: Suite;
+  readonly paths: readonly string[];
+}
+
+/** Throws for a file outside all suites, which would otherwise never run. */
+export function suiteOf(path: string): Suite {
+  const suite = suites.find(({ name }) => path.startsWith(`${name}/`));
+  if (suite !== undefined) return suite;
+  const names = suites.map(({ name }) => name).join(", ");
+  throw new Error(`test/${path} is in no suite; move it into one of the folders ${names}`);
+}
+
+export function targetOf(path: string): Target {
+  return mainAbilities.map(integrationFile).includes(path) ? "test" : suiteOf(path).target;
+}
+
+/** The files of the named targets and suites, or all files if there are no names. */
+export function chooseFiles(files: readonly TestFile[], names: readonly string[]): TestFile[] {
+  return files.filter(({ path }) => {
+    const own = [suiteOf(path).name, targetOf(path)];
+    return names.length === 0 || own.some((name) => names.includes(name));
+  });
+}
+
+/** The processes of a phase, in the order in which they start. Within a suite, the longest come first. */
+export function planJobs(phase: Phase, files: readonly TestFile[]): Job[] {
+  const slow = slowFiles.map(integrationFile).toReversed();
+  const sorted = files
+    .toSorted((a, b) => slow.indexOf(b.path) - slow.indexOf(a.path) || b.bytes - a.bytes)
+    .map(({ path }) => path);
+  return phase.suites.flatMap((suite) => {
+    const own = sorted.filter((path) => suiteOf(path) === suite);
+    const count = Math.min(suite.processes ?? own.length, own.length);
+    return Array.from({ length: count }, (_, first) => ({
+      suite,
+      paths: own.filter((_path, at) => at % count === first),
+    }));
+  });
+}
+
+/** The first waiting job whose suite has a free lane. */
+export function nextJob(waiting: readonly Job[], running: readonly Job[]): Job | undefined {
+  return waiting.find(
+    ({ suite }) => running.filter((job) => job.suite === suite).length !== suite.lanes,
+  );
+}
+
+function integrationFile(name: string): string {
+  return `integration/${name}.test.js`;
+}

@@ -1,0 +1,92 @@
+import assert from "node:assert/strict";
+import { existsSync, readdirSync } from "node:fs";
+import { join } from "node:path";
+import { sorted } from "../../support/test-cluster.ts";
+import { projectRoot } from "../../support/test-daemon.ts";
+import {
+  background,
+  chooseFiles,
+  type Job,
+  mainAbilities,
+  nextJob,
+  phases,
+  planJobs,
+  slowFiles,
+  suiteOf,
+  type TestFile,
+  targetOf,
+} from "../../support/test-plan.ts";
+
+const folder = join(projectRoot, "test");
+
+function jobsFor(files: readonly TestFile[], ...names: string[]): Job[] {
+  return [...phases, background].flatMap((phase) => planJobs(phase, chooseFiles(files, names)));
+}
+
+describe("the plan of the tests", () => {
+  const all = readdirSync(folder, { recursive: true, encoding: "utf8" })
+    .filter((path) => path.endsWith(".test.ts"))
+    .map((path) => ({ path: path.replace(/ts$/, "js"), bytes: 0 }));
+  const pathsFor = (...names: string[]) => jobsFor(all, ...names).flatMap(({ paths }) => paths);
+
+  it("runs each file in exactly one of make test and make test-full", () => {
+    const want = sorted(all.map(({ path }) => path));
+    assert.ok(want.includes("unit/support/test-plan.test.js"));
+    assert.deepEqual(sorted([...pathsFor("test"), ...pathsFor("test-full")]), want);
+    assert.deepEqual(sorted(pathsFor()), want);
+  });
+
+  it("names only files that exist", () => {
+    const exists = (name: string) => existsSync(join(folder, `integration/${name}.test.ts`));
+    assert.deepEqual(
+      [...mainAbilities, ...slowFiles].filter((name) => !exists(name)),
+      [],
+    );
+  });
+
+  const cases = [
+    { given: "unit/raft/new.test.js", want: "test" },
+    { given: "contract/new.test.js", want: "test" },
+    { given: "simulation/new.test.js", want: "test" },
+    { given: "integration/cluster.test.js", want: "test" },
+    { given: "integration/new.test.js", want: "test-full" },
+    { given: "app/cluster.test.js", want: "test-full" },
+  ];
+  for (const { given, want } of cases) {
+    it(`gives ${given} to make ${want}`, () => assert.equal(targetOf(given), want));
+  }
+
+  it("refuses a file outside all suites", () => {
+    assert.throws(() => jobsFor([{ path: "other/a.test.js", bytes: 1 }], "unit"), /is in no suite/);
+  });
+
+  it("runs all files of a suite that is named", () => {
+    const want = all.map(({ path }) => path).filter((path) => path.startsWith("integration/"));
+    assert.deepEqual(sorted(pathsFor("integration")), sorted(want));
+  });
+
+  it("starts slow files first, and then large ones", () => {
+    const paths = ["small", "recovery", "large"].map((name) => `integration/${name}.test.js`);
+    const jobs = jobsFor(paths.map((path, bytes) => ({ path, bytes })));
+    assert.deepEqual(
+      jobs.map((job) => job.paths),
+      [[paths[1]], [paths[2]], [paths[0]]],
+    );
+  });
+
+  it("gives large and small files to each process that runs several", () => {
+    const files = [1, 3, 2].map((bytes) => ({ path: `unit/${bytes}`, bytes }));
+    assert.deepEqual(
+      jobsFor(files).map((job) => job.paths),
+      [["unit/3", "unit/1"], ["unit/2"]],
+    );
+  });
+
+  it("passes over a suite whose lanes are taken", () => {
+    const job = (path: string): Job => ({ suite: suiteOf(path), paths: [path] });
+    const [app, other] = [job("app/b"), job("integration/a")];
+    assert.equal(nextJob([app, other], [job("integration/b")]), app);
+    assert.equal(nextJob([app, other], [job("app/a")]), other);
+    assert.equal(nextJob([app], [job("app/a")]), undefined);
+  });
+});
