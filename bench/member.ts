@@ -14,7 +14,8 @@ import type { RaftMember } from "../src/raft/storage/snapshot-store.ts";
 import { GrpcTransport } from "../src/raft/transport/grpc-transport.ts";
 import { serveRaft } from "../src/raft/transport/raft-service.ts";
 import { ChannelPool } from "../src/rpc/channel-pool.ts";
-import { fixedIdentity, type TlsIdentity } from "../src/rpc/credentials.ts";
+import { fixedIdentity } from "../test/support/fixed-identity.ts";
+import { type TlsIdentity } from "../src/rpc/credentials.ts";
 import { RpcServer } from "../src/rpc/server/rpc-server.ts";
 import { kvDefinition, type PutRequest } from "./kv.ts";
 

@@ -10,7 +10,8 @@ import type { TaskStatus } from "../src/gen/skep/TaskStatus.ts";
 import { isTerminal, taskStateOrder } from "../src/model/task-state.ts";
 import { toTimestamp } from "../src/model/time.ts";
 import { ChannelPool } from "../src/rpc/channel-pool.ts";
-import { fixedIdentity, type TlsIdentity } from "../src/rpc/credentials.ts";
+import { fixedIdentity } from "../test/support/fixed-identity.ts";
+import { type TlsIdentity } from "../src/rpc/credentials.ts";
 import { messageCodec } from "../src/rpc/load-proto.ts";
 import {
   type AssignmentSet,

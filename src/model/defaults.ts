@@ -77,25 +77,6 @@ export function stopGracePeriodMs(
   return durationMs(container?.stopGracePeriod, stopGraceMs);
 }
 
-/** The times of a health check with the defaults filled in (Dockerfile reference, HEALTHCHECK). */
-export interface HealthCheckValues {
-  readonly intervalMs: number;
-  readonly timeoutMs: number;
-  readonly retries: number;
-  readonly startPeriodMs: number;
-  readonly startIntervalMs: number;
-}
-
-/** The times of a health check. 0 means the default. */
-export function healthCheckOf(config: HealthConfig): HealthCheckValues {
-  return {
-    intervalMs: durationMs(config.interval, 0) || 30_000,
-    timeoutMs: durationMs(config.timeout, 0) || 30_000,
-    retries: config.retries || 3,
-    startPeriodMs: durationMs(config.startPeriod, 0),
-    startIntervalMs: durationMs(config.startInterval, 0) || 5_000,
-  };
-}
 
 /** Cluster settings with their defaults filled in. */
 export interface ClusterValues {

@@ -36,15 +36,10 @@ export function atLeast(a: TaskState, b: TaskState): boolean {
 }
 
 /**
- * Whether an observed state may follow another one:
- * NEW -> PENDING (allocator) -> ASSIGNED (scheduler) -> any later state up to RUNNING (agent). From each of these, a
- * task may change to the final states COMPLETE, SHUTDOWN, FAILED, REJECTED and ORPHANED. The agent may skip states,
- * because it only reports the latest. REMOVE is a desired state only.
+ * Whether a task may go from one observed state to another: only forward, and not from a final state. It may skip any,
+ * because a node only reports the latest, also to a cluster that was restored from an older backup. REMOVE is a desired
+ * state only.
  */
 export function isLegalTransition(from: TaskState, to: TaskState): boolean {
-  if (to === "REMOVE" || isTerminal(from) || orders[to] <= orders[from]) return false;
-  if (isTerminal(to)) return true;
-  if (from === "NEW") return to === "PENDING";
-  if (from === "PENDING") return to === "ASSIGNED";
-  return true;
+  return to === from || (to !== "REMOVE" && !isTerminal(from) && atLeast(to, from));
 }

@@ -23,16 +23,6 @@ export function toDuration(ms: number): Duration {
   return withoutMinusZero(seconds, Math.round((ms - seconds * 1000) * 1_000_000));
 }
 
-/** Converts nanoseconds, the unit of Docker's API, to a Duration. */
-export function durationFromNanos(nanoseconds: number): Duration {
-  return withoutMinusZero(Math.trunc(nanoseconds / 1e9), Math.trunc(nanoseconds % 1e9));
-}
-
-/** Converts a Duration to nanoseconds; 0 when it is not set. Exact up to 104 days. */
-export function durationNanos(duration: Duration | null | undefined): number {
-  return duration ? duration.seconds * 1e9 + duration.nanos : 0;
-}
-
 function withoutMinusZero(seconds: number, nanos: number): Duration {
   return { seconds: seconds === 0 ? 0 : seconds, nanos: nanos === 0 ? 0 : nanos };
 }

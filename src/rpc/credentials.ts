@@ -34,11 +34,6 @@ export interface IdentitySource {
   onChange(listener: (identity: TlsIdentity) => void): () => void;
 }
 
-/** An identity that never changes. */
-export function fixedIdentity(identity: TlsIdentity): IdentitySource {
-  return { current: () => identity, onChange: () => () => {} };
-}
-
 /** TLS options that servers and clients have in common. */
 export function contextOptions(identity: TlsIdentity): SecureContextOptions {
   return {

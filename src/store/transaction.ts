@@ -13,6 +13,8 @@ import { alreadyExists, nameTaken, outOfDate } from "./refusals.ts";
 import type { StoreChange } from "./store-entry.ts";
 import type { NamedTable, Transaction } from "./store-view.ts";
 import { createTables, type Tables, tableOf } from "./tables/tables.ts";
+import { assert } from "../base/assert.ts";
+import { atLeast, isLegalTransition } from "../model/task-state.ts";
 
 /** A spec counts as one more action for each 160 KiB, so that a batch of 50 fits twice into an entry of the log. */
 const bytesPerAction = 160 * 1024;
@@ -66,6 +68,7 @@ export class OverlayTransaction implements Transaction {
     const current = this.get(table, object.id);
     if (current === undefined) throw notFound(table, object.id);
     if (versionOf(current) !== versionOf(object)) throw outOfDate(table, object.id);
+    if (table === "task") assertMovesForward(current as Task, object as Task);
     this.#checkName(table, object);
     const before = this.#touched[table].get(object.id);
     const kind = before?.kind === "create" ? "create" : "update";
@@ -200,6 +203,17 @@ export class OverlayTransaction implements Transaction {
     for (const object of find(this.#overlay)) merged.push(object);
     return merged;
   }
+}
+
+// This fails the writer before anything is proposed. Committed entries are never checked, because every manager must
+// apply them, whichever version wrote them.
+function assertMovesForward(before: Task, after: Task): void {
+  const from = before.status?.state ?? "NEW";
+  const to = after.status?.state ?? "NEW";
+  assert(
+    isLegalTransition(from, to) && atLeast(after.desiredState, before.desiredState),
+    `task ${after.id} cannot go from ${from} (desired ${before.desiredState}) to ${to} (desired ${after.desiredState})`,
+  );
 }
 
 function noChanges(): Record<TableName, Map<string, StoreChange | null>> {

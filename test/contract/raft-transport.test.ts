@@ -9,7 +9,7 @@ import { encodeMessage } from "../../src/raft/transport/message-codec.ts";
 import { raftProtocol, serveRaft } from "../../src/raft/transport/raft-service.ts";
 import type { TransportHandler } from "../../src/raft/transport/raft-transport.ts";
 import { ChannelPool } from "../../src/rpc/channel-pool.ts";
-import { fixedIdentity } from "../../src/rpc/credentials.ts";
+import { fixedIdentity } from "../support/fixed-identity.ts";
 import { RpcServer } from "../../src/rpc/server/rpc-server.ts";
 import { CuttingProxy } from "../support/cutting-proxy.ts";
 import { aConfState } from "../support/raft-memory-storage.ts";

@@ -60,7 +60,6 @@ for (const hierarchy of freezerHierarchies) {
     it("stops all writers and no reader, and counts the pause", async () => {
       const one = freezer();
       const db = must(writers.get("db"), "db");
-      assert.ok((await one.writersOf("data")).includes(db.pid));
       const pauseMs = await one.whileFrozen("data", options, async () => {
         const before = await db.written();
         await writesOn("reader");

@@ -4,7 +4,7 @@ import { errorMessage, isClusterError } from "../../src/base/errors.ts";
 import { silentLogger } from "../../src/base/log.ts";
 import { raftProtocol } from "../../src/raft/transport/raft-service.ts";
 import { ChannelPool } from "../../src/rpc/channel-pool.ts";
-import { fixedIdentity } from "../../src/rpc/credentials.ts";
+import { fixedIdentity } from "./fixed-identity.ts";
 import { serviceDefinition } from "../../src/rpc/load-proto.ts";
 
 // Calls every method of every manager with a node's certificate, in its own process, so that it can run in any network

@@ -39,15 +39,6 @@ export async function hasStopped(file: string): Promise<boolean> {
   return text === undefined || /^(FROZEN|frozen 1)$/m.test(text);
 }
 
-/** The processes of the cgroup and of those below it. */
-export async function processesOf(file: string): Promise<number[]> {
-  const folder = dirname(file);
-  const names = await readdir(folder, { recursive: true }).catch(() => ["cgroup.procs"]);
-  const lists = names.filter((name) => name.endsWith("cgroup.procs"));
-  const texts = await Promise.all(lists.map((name) => read(join(folder, name))));
-  return texts.flatMap((text) => text?.match(/\d+/g) ?? []).map(Number);
-}
-
 function isV2(file: string): boolean {
   return file.endsWith("cgroup.freeze");
 }

@@ -87,12 +87,6 @@ export class VolumeFreezer {
     return (this.#pausedMs.get(id) ?? 0) + current;
   }
 
-  /** The processes of the containers that can write the volume. */
-  async writersOf(volume: string): Promise<number[]> {
-    const files = this.#writers(volume).map(this.#deps.freezerFileOf);
-    return (await Promise.all(files.map(processesOf))).flat();
-  }
-
   #writers(volume: string): string[] {
     return this.#deps.running().flatMap((one) => (writes(one, volume) ? [one.id] : []));
   }

@@ -57,11 +57,6 @@ export class Reporter {
     }
   }
 
-  /** The number of states that the leader has not received yet. */
-  get pendingCount(): number {
-    return this.#pending.size;
-  }
-
   #schedule(delayMs: number): void {
     if (this.#send === undefined || this.#sending || this.#timer !== undefined) return;
     if (this.#pending.size === 0) return;

@@ -10,7 +10,7 @@ import {
   raftMembershipHandlers,
 } from "../../../src/manager/membership/raft-membership.ts";
 import { ChannelPool } from "../../../src/rpc/channel-pool.ts";
-import { fixedIdentity } from "../../../src/rpc/credentials.ts";
+import { fixedIdentity } from "../../support/fixed-identity.ts";
 import { aNetwork, aNode, aTask } from "../../support/builders.ts";
 import { FakeClock, settle } from "../../support/fake-clock.ts";
 import { FakeRaft } from "../../support/fake-raft.ts";

@@ -4,6 +4,7 @@ import { type StoreEvent, versionOf } from "../../../src/store/objects.ts";
 import { aNode, aServiceSpec, aTask } from "../../support/builders.ts";
 import { settle } from "../../support/fake-clock.ts";
 import { createMemoryStore } from "../../support/memory-proposer.ts";
+import { must } from "../../../src/base/assert.ts";
 
 const hasCode = (code: string) => (error: unknown) => isClusterError(error) && error.code === code;
 
@@ -55,6 +56,29 @@ describe("the store", () => {
       await assert.rejects(store.update(change), hasCode(code));
     }
   });
+
+  for (const { name, to } of [
+    { name: "an earlier state", to: { status: { state: "STARTING" }, desiredState: "SHUTDOWN" } },
+    { name: "an earlier desired state", to: { status: { state: "RUNNING" }, desiredState: "RUNNING" } },
+  ] as const) {
+    it(`proposes no task with ${name}, but applies an entry that has one`, async () => {
+      const { store, proposer, seed } = createMemoryStore();
+      seed("task", aTask({ id: "t1", status: { state: "RUNNING" }, desiredState: "SHUTDOWN" }));
+      const stored = () => must(store.view().get("task", "t1"), "the task");
+      const object = { ...aTask({ id: "t1", ...to }), meta: stored().meta };
+      await assert.rejects(
+        store.update((tx) => tx.update("task", object)),
+        /task t1 cannot go from RUNNING \(desired SHUTDOWN\)/,
+      );
+      assert.equal(proposer.proposals, 0);
+      // A transaction writes the same entry for a task that it removes and creates again.
+      await store.update((tx) => {
+        tx.remove("task", "t1");
+        tx.create("task", object);
+      });
+      assert.deepEqual([stored().status?.state, stored().desiredState], [to.status.state, to.desiredState]);
+    });
+  }
 
   it("proposes an empty entry after a proposal with unknown outcome", async () => {
     const { store, proposer } = createMemoryStore();

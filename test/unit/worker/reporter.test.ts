@@ -40,7 +40,8 @@ describe("Reporter", () => {
     reporter.report("b", status("RUNNING"));
     await clock.run(10);
     assert.deepEqual(sent, [["a PREPARING", "b RUNNING"]]);
-    assert.equal(reporter.pendingCount, 0);
+    await clock.run(5_000);
+    assert.equal(sent.length, 1, "nothing is sent again");
   });
 
   it("keeps states while there is no manager, and sends all states to a new one", async () => {
@@ -62,10 +63,11 @@ describe("Reporter", () => {
     reporter.connected(send, []);
     reporter.report("a", status("RUNNING"));
     await clock.run(100);
-    assert.equal(reporter.pendingCount, 1);
+    assert.deepEqual(sent, []);
     await clock.run(500);
     assert.deepEqual(sent, [["a RUNNING"]]);
-    assert.equal(reporter.pendingCount, 0);
+    await clock.run(5_000);
+    assert.equal(sent.length, 1, "nothing is sent again");
   });
 
   it("sends a state that changed while the previous one was being sent", async () => {
