@@ -51,59 +51,11 @@ import { effectiveRole, refusalOf, removedRaftIds } from "./membership/removed-m
 import { takeOver } from "./recovery/take-over.ts";
 import { meterTasks } from "./task-meter.ts";
 import { timedStateMachine } from "./timed-state-machine.ts";
+import type { ManagerDeps, ManagerOptions } from "./manager-options.ts";
+import { addManagerServices } from "./manager-services.ts";
 
 const catchUpMaxMs = 10_000;
 const pollMs = 20;
-
-export interface ManagerOptions {
-  readonly nodeId: string;
-  /** The raft id of this member; 0 when it must first ask the leader for one. */
-  readonly raftId: number;
-  /** The "host:port" at which other managers reach this one. */
-  readonly address: string;
-  /** Set when the first manager of a new cluster starts for the first time. */
-  readonly bootstrap?: Pick<NewCluster, "cluster" | "node">;
-  /** Set when this manager becomes the only one, after a forced new cluster or a restore. Contains its certificate. */
-  readonly takeOver?: { readonly certificatePem: string };
-}
-
-/** What the manager provides for starting raft. */
-export interface RaftParts {
-  readonly raftId: number;
-  readonly isBootstrap: boolean;
-  /** The members that the leader named when this node joined; otherwise empty. */
-  readonly peers: readonly RaftMember[];
-  readonly stateMachine: StateMachine;
-  /** Whether the state lists this raft id as removed. Removed ids are never reused. */
-  readonly isRemoved: (raftId: number) => boolean;
-  /** Log entries between snapshots, from the cluster's current spec; 0 when it does not say. */
-  readonly snapshotEntries: () => number;
-  /** Number of old snapshots to keep, from the cluster's current spec. */
-  readonly oldSnapshots: () => number;
-}
-
-export interface ManagerDeps {
-  /** Starts the raft node and adds the Raft service to the server. */
-  readonly startRaft: (parts: RaftParts) => Promise<RaftControl>;
-  /** Stores the raft id that the leader assigned, before raft starts. */
-  readonly onRaftId: (raftId: number) => Promise<void>;
-  /** Aborts a start that waits for other managers. */
-  readonly stopping: AbortSignal;
-  /** Addresses of managers to join through. */
-  readonly managers: () => readonly string[];
-  readonly channels: ChannelPool;
-  /** The client certificate for external CAs. */
-  readonly identity?: IdentitySource;
-  /** Must listen before this manager joins, because the leader connects back to it. */
-  readonly server: Pick<RpcServer, "add" | "remove">;
-  /** Tells which hosts answer. Without it, tasks stay in rotation until their node is down. */
-  readonly hosts?: HostWatches;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly log: Logger;
-  /** Receives metrics about transactions and about the start of tasks. */
-  readonly meter?: Meter;
-}
 
 /**
  * The parts that run on every manager: the raft member, the store and the gRPC services. On the leader it also runs all
@@ -117,7 +69,6 @@ export class Manager {
   readonly #options: ManagerOptions;
   readonly #deps: ManagerDeps;
   readonly #stopping = new AbortController();
-  readonly #services: string[] = [];
   readonly #localControl: ControlMethods;
   readonly #signer: Signer;
   readonly #clusterClock: ClusterClock;
@@ -126,6 +77,7 @@ export class Manager {
   #leadership: Leadership | undefined;
   readonly #stopwatch: Stopwatch;
   #unmeter: () => void = () => {};
+  #removeServices: () => void = () => {};
 
   private constructor(options: ManagerOptions, deps: ManagerDeps) {
     this.#options = options;
@@ -257,7 +209,7 @@ export class Manager {
       });
     }
     await this.#leadership?.stop();
-    for (const service of this.#services.splice(0)) this.#deps.server.remove(service);
+    this.#removeServices();
     await this.#raft?.stop();
   }
 
@@ -322,29 +274,21 @@ export class Manager {
   }
 
   #addServices(): void {
-    const { channels, clock, random, server } = this.#deps;
-    const leaderAddress = (): string | undefined => this.leaderAddress();
-    const isLeader = (): boolean => this.isLeader();
-    const { store, news } = this;
-    const logs = { active: () => this.#logBroker(), leaderAddress };
-    const add: RpcServer["add"] = (service, handlers, roles) => {
-      server.add(service, handlers, roles);
-      this.#services.push(service);
-    };
-    add("Health", { check: async () => ({ status: "SERVING" as const }) }, { Check: "anyone" });
-    const local = (): ControlMethods | undefined => this.#localWhenLeading();
-    add("Control", controlHandlers({ local, leaderAddress, store, clock }), controlRoles);
-    const active = (): Dispatcher | undefined => this.#leadership?.dispatcher;
-    add("Dispatcher", dispatcherHandlers({ active, leaderAddress }, news), dispatcherRoles);
-    add("TaskExec", taskExecHandlers({ active, leaderAddress }), taskExecRoles);
-    const readBarrier = (): Promise<void> => this.#readBarrier();
-    const state = caStateOver({ store, isLeader, leaderAddress, readBarrier });
-    add("NodeCa", caHandlers({ state, signer: this.#signer, clock, random }), caRoles);
-    const raft = (): RaftControl | undefined => this.#raft;
-    const membership = raftMembershipHandlers({ raft, store, channels, random });
-    add("RaftMembership", membership, raftMembershipRoles);
-    add("Logs", logsHandlers(logs), logsRoles);
-    add("LogBroker", logBrokerHandlers(logs), logBrokerRoles);
+    this.#removeServices = addManagerServices(
+      {
+        store: this.store,
+        news: this.news,
+        signer: this.#signer,
+        isLeader: () => this.isLeader(),
+        leaderAddress: () => this.leaderAddress(),
+        readBarrier: () => this.#readBarrier(),
+        raft: () => this.#raft,
+        control: () => this.#localWhenLeading(),
+        dispatcher: () => this.#leadership?.dispatcher,
+        logBroker: () => this.#logBroker(),
+      },
+      this.#deps,
+    );
   }
 
   #localWhenLeading(): ControlMethods | undefined {

@@ -47,39 +47,11 @@ import { VolumeAgent } from "./volumes/orders/volume-agent.ts";
 import { TaskVolumes } from "./volumes/task-volumes.ts";
 import { VolumeSource } from "./volumes/transfer/volume-source.ts";
 import type { Volumes } from "./volumes/volumes.ts";
+import { adoptTasks } from "./adopt-tasks.ts";
+import type { WorkerDeps, WorkerOptions } from "./worker-options.ts";
 
 /** How long a shutdown waits for the leader to receive the final states of the tasks. */
 const finalReportTimeoutMs = 1_000;
-
-export interface WorkerOptions {
-  readonly nodeId: string;
-  /** The folder in which the worker stores its state. */
-  readonly stateDir: string;
-}
-
-export interface WorkerDeps extends Pick<ImageSharingDeps, "identity" | "addresses"> {
-  readonly channels: ChannelPool;
-  /** The addresses of the managers, beginning with the most likely leader. */
-  readonly managers: () => readonly string[];
-  readonly describe: () => NodeDescription;
-  /** Called with the node object, managers and root certificates that the leader sends. */
-  readonly onSession: (message: SessionMessage) => void;
-  /** Called when `assigned` has changed. */
-  readonly onAssignments: () => void;
-  /** Called when a manager refuses this node, for example because it was removed from the cluster. */
-  readonly onRefused: (reason: string) => void;
-  readonly images: ImageStore;
-  readonly runtime: ContainerRuntime;
-  readonly overlay: Overlay;
-  readonly dns: DnsServer;
-  readonly volumes: Volumes;
-  readonly swarmAttachments: SwarmAttachments;
-  readonly taskLinks: TaskLinks;
-  readonly onContainer: OnContainer;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly log: Logger;
-}
 
 /** Receives assignments from the leader, runs the tasks of this node and reports their states. Every node has one. */
 export class Worker implements SessionListener {
@@ -342,36 +314,8 @@ export class Worker implements SessionListener {
 
   async #adopt(): Promise<void> {
     const { set, statuses } = await this.#store.load();
-    const { runtime, overlay } = this.#deps;
     this.#set = set;
-    this.#networking.restore(set);
-    const sandboxes = new Map(overlay.sandboxes().map(({ id, path }) => [id, path]));
-    for (const task of set.task.values()) {
-      const containerId = containerIdOf(task.id);
-      const sandbox = sandboxes.get(containerId);
-      const state = runtime.find(containerId)?.state;
-      // A created container needs the resolver, too, because its start does not create one.
-      if (sandbox !== undefined && (state === "running" || state === "created")) {
-        await this.#networking.adopt(task, containerId, sandbox);
-      }
-      this.#executor.assign(task, statuses.get(task.id));
-    }
-    await this.#removeUnknown(new Set([...set.task.keys()].map(containerIdOf)));
-  }
-
-  // Removes the containers and sandboxes of tasks that were withdrawn just before the daemon died.
-  async #removeUnknown(containerIds: ReadonlySet<string>): Promise<void> {
-    for (const { id, labels } of this.#deps.runtime.list()) {
-      if (containerIds.has(id) || labels["com.docker.swarm.task.id"] === undefined) continue;
-      await this.#deps.volumes.abandon(id);
-      await this.#deps.runtime.remove(id, { force: true });
-      await this.#deps.volumes.release(id);
-      await this.#networking.detach(id);
-    }
-    for (const { id } of this.#deps.overlay.sandboxes()) {
-      if (containerIds.has(id) || this.#deps.runtime.find(id) !== undefined) continue;
-      await this.#networking.detach(id);
-    }
+    await adoptTasks(set, statuses, { ...this.#deps, networking: this.#networking, executor: this.#executor });
   }
 
   #statusChanged(taskId: string, status: TaskStatus): void {

@@ -31,20 +31,17 @@ import { checkJoinToken, requestMembership, withSwarmPort } from "./request-memb
 import { newMember, seedRaft } from "./restore.ts";
 import { stateOfMember, stateWithoutMember } from "./swarm-state.ts";
 import type { SwarmView } from "./swarm-view.ts";
+import { type FirstStart, firstManager, joinedNode, restoredManager } from "./first-start.ts";
+import { type MemberDeps, resumeMember } from "./resume-member.ts";
 
 const joinWaitMs = 20_000;
 /** After this time `init` answers, although the node is not ready yet. */
 const registerWaitMs = 5000;
 const pollMs = 20;
 
-export interface ClusterMembershipDeps extends NodeRunnerDeps {
-  /** The other parts of the daemon read this node's membership from it. */
-  readonly view: SwarmView;
-}
-
 /** Starts this node in its swarm, and lets it join, leave and unlock one. Only one such change runs at a time. */
 export class ClusterMembership {
-  readonly #deps: ClusterMembershipDeps;
+  readonly #deps: MemberDeps;
   readonly #starting: MemberStarter;
   #member: NodeRunner | undefined;
   #error = "";
@@ -52,7 +49,7 @@ export class ClusterMembership {
   #attempt: JoinAttempt | undefined;
   #busy = false;
 
-  constructor(deps: ClusterMembershipDeps) {
+  constructor(deps: MemberDeps) {
     this.#deps = deps;
     this.#starting = new MemberStarter({
       ...deps,
@@ -71,30 +68,13 @@ export class ClusterMembership {
   async #startFromDisk(): Promise<void> {
     if (this.#member !== undefined) return;
     try {
-      const member = await this.#openMember();
+      const member = await resumeMember(this.#deps);
       if (member === undefined) this.#left();
       else this.#started(member);
     } catch (error) {
       this.#failed(error);
       throw error;
     }
-  }
-
-  async #openMember(): Promise<NodeRunner | undefined> {
-    const { stateDir, vault, log } = this.#deps;
-    const state = await stateDir.readMember();
-    if (state === undefined) return undefined;
-    if (state.isBeginning) {
-      log.warn(
-        {},
-        "the daemon ended before this node was in a swarm; run init, join or restore again",
-      );
-      await stateDir.clearMember();
-      return undefined;
-    }
-    this.#deps.view.starting(state);
-    await vault.open(state);
-    return await NodeRunner.start(state, await vault.loadIdentity(), this.#deps);
   }
 
   /** Undefined while the node is in no swarm, or has not started there yet. */
@@ -132,21 +112,13 @@ export class ClusterMembership {
         options.listenAddress,
         options.dataPathAddress,
       );
-      validateAddressPools(options.addressPools, options.subnetSize);
-      validateClusterSpec(options.spec);
-      await checkManagerPorts(addresses.listenAddress, options.dataPathPort);
-      const { bootstrap, state } = newCluster(options, addresses, this.#deps);
-      const { identity } = bootstrap;
-      await this.#begin(
-        state,
-        () => new KeyFile(this.#deps.stateDir.certificates).save(identity),
-        () => NodeRunner.start(state, identity, this.#deps, bootstrap),
-      );
+      const member = await firstManager(options, addresses, this.#deps);
+      await this.#begin(member);
       // Registering changes the node's version. A client that read the node before could not update it.
       for (let ms = 0; ms < registerWaitMs && !this.#member?.registered; ms += pollMs) {
         await sleep(this.#deps.clock, pollMs);
       }
-      return identity.nodeId;
+      return member.state.nodeId;
     });
   }
 
@@ -192,21 +164,11 @@ export class ClusterMembership {
       const { advertiseAddress, listenAddress, dataPathAddress } = options;
       const addresses = this.#addresses(advertiseAddress, listenAddress, dataPathAddress);
       const backup = await readBackup(file, options.key);
-      const { stateDir, vault } = this.#deps;
-      const member = await newMember(backup, addresses, this.#deps);
-      const { state, identity } = member;
-      await this.#begin(
-        state,
-        async () => {
-          await vault.open(state);
-          await vault.saveIdentity(identity);
-          await seedRaft(stateDir.raft, member, backup, this.#deps);
-        },
-        () => NodeRunner.start(state, identity, this.#deps),
-      );
+      const member = await restoredManager(backup, addresses, this.#deps);
+      await this.#begin(member);
       const { clusterId, createdAt } = backup.metadata;
       this.#deps.log.warn({ clusterId, createdAt }, "restored a cluster from its backup");
-      return { nodeId: state.nodeId, clusterId, backupCreatedAt: createdAt };
+      return { nodeId: member.state.nodeId, clusterId, backupCreatedAt: createdAt };
     });
   }
 
@@ -237,23 +199,9 @@ export class ClusterMembership {
   }
 
   async #join(options: JoinSwarmOptions, addresses: ChosenAddresses, work: JoinWork) {
-    const { stateDir, clock, random } = this.#deps;
+    const { clock } = this.#deps;
     try {
-      const { listenAddress } = addresses;
-      const identity = await requestMembership(options, { clock, random, listenAddress }, work);
-      const state: MemberState = {
-        formatVersion: 1,
-        nodeId: identity.nodeId,
-        clusterId: identity.clusterId,
-        ...addresses,
-        raftId: 0,
-        managers: options.remoteAddresses.map(withSwarmPort),
-      };
-      await this.#begin(
-        state,
-        () => new KeyFile(stateDir.certificates).save(identity),
-        () => NodeRunner.start(state, identity, this.#deps),
-      );
+      await this.#begin(await joinedNode(options, addresses, work, this.#deps));
       while (this.#member?.registered !== true) await sleep(clock, pollMs, work.signal);
     } finally {
       this.#attempt = undefined;
@@ -321,18 +269,14 @@ export class ClusterMembership {
   }
 
   /** Writes the new membership to disk and starts the node with it. If that fails, it deletes the membership again. */
-  async #begin(
-    state: MemberState,
-    save: () => Promise<void>,
-    start: () => Promise<NodeRunner>,
-  ): Promise<void> {
+  async #begin({ state, identity, bootstrap, save }: FirstStart): Promise<void> {
     const { stateDir } = this.#deps;
     try {
       await stateDir.writeMember({ ...state, isBeginning: true });
       await save();
       if (!state.isBeginning) await stateDir.writeMember(state);
       this.#deps.view.starting(state);
-      this.#started(await start());
+      this.#started(await NodeRunner.start(state, identity, this.#deps, bootstrap));
       for (const warning of this.warnings()) this.#deps.log.warn({}, warning);
     } catch (error) {
       this.#left();

@@ -19,6 +19,7 @@ import type { MemberState } from "./member-file.ts";
 import { MemberRecord } from "./member-record.ts";
 import type { NodeRunnerDeps } from "./node-runner-deps.ts";
 import { hasOtherRole, isRenewalDue, mustRejoinRaft } from "./wanted-role.ts";
+import { ManagerRole } from "./manager-role.ts";
 
 /** Runs this node in its swarm: always as a worker, and as a manager too when its certificate has that role. */
 export class NodeRunner {
@@ -28,11 +29,9 @@ export class NodeRunner {
   readonly #identityUpdater: IdentityUpdater;
   readonly #renewer: CertificateRenewer;
   readonly #record: MemberRecord;
-  #managerHost: ManagerHost | undefined;
+  readonly #role: ManagerRole;
   #worker: Worker | undefined;
   #session: SessionMessage | undefined;
-  /** Held while the manager starts or stops. */
-  readonly #roleChanges = new KeyedMutex();
   readonly #stopping = new AbortController();
   #refusal = "";
   #isShuttingDown = false;
@@ -50,6 +49,21 @@ export class NodeRunner {
       route: (address) =>
         address === this.state.advertiseAddress ? localAddress(this.state.listenAddress) : address,
     });
+    this.#role = new ManagerRole(
+      {
+        identity: this.#identity,
+        record: this.#record,
+        channels: this.#channels,
+        stopping: this.#stopping.signal,
+        managers: () => this.managers(),
+        worker: () => this.#worker,
+        session: () => this.#session,
+        isRefused: () => this.#refusal !== "",
+        onRefused: (reason) => this.#onRefused(reason),
+        followFeatures: () => this.#followFeatures(),
+      },
+      deps,
+    );
     this.#identityUpdater = new IdentityUpdater({
       identity: this.#identity,
       save: (changed) => deps.vault.saveIdentity(changed),
@@ -123,12 +137,12 @@ export class NodeRunner {
 
   /** Undefined on a worker. */
   manager(): Manager | undefined {
-    return this.#managerHost?.manager;
+    return this.#role.host?.manager;
   }
 
   /** For metrics; undefined on a worker. */
   raftStatus(): RaftNodeStatus | undefined {
-    return this.#managerHost?.raftStatus();
+    return this.#role.host?.raftStatus();
   }
 
   /** Undefined until the worker has started. */
@@ -138,7 +152,7 @@ export class NodeRunner {
 
   /** Whether the leader has accepted this node, and it runs in the role of its certificate. */
   get registered(): boolean {
-    const hasRole = this.#identity.current().role === "worker" || this.#managerHost !== undefined;
+    const hasRole = this.#identity.current().role === "worker" || this.#role.host !== undefined;
     return this.#session !== undefined && hasRole;
   }
 
@@ -190,7 +204,7 @@ export class NodeRunner {
     await runAll([
       () => this.#renewer.stop(),
       () => this.#worker?.stop(),
-      () => this.#managerHost?.stop(),
+      () => this.#role.host?.stop(),
       async () => this.#channels.stop(),
     ]);
   }
@@ -208,14 +222,14 @@ export class NodeRunner {
         this.#deps.log.warn({ err }, "left the swarm without reaching the other managers");
       });
     await this.#worker?.leave();
-    await this.#managerHost?.stop();
+    await this.#role.host?.stop();
     this.#channels.stop();
     await this.#deps.host.overlay.removeAll();
   }
 
   /** Starts in the role that the node had when the daemon stopped. */
   async #resumeRole(bootstrap?: NewCluster): Promise<void> {
-    if (!this.#isNewManager) await this.#takeRole(bootstrap);
+    if (!this.#isNewManager) await this.#role.take(bootstrap);
   }
 
   // Joining the Raft group can take long or fail: neither tasks nor the API may wait for a new manager.
@@ -226,70 +240,6 @@ export class NodeRunner {
 
   get #isNewManager(): boolean {
     return this.#identity.current().role === "manager" && this.state.raftId === 0;
-  }
-
-  /**
-   * Starts or stops the manager to match the role of the certificate. The next call completes what failed or
-   * was interrupted.
-   */
-  async #takeRole(bootstrap?: NewCluster): Promise<void> {
-    await this.#roleChanges.run("", async () => {
-      if (this.#identity.current().role === "worker") {
-        await this.#stopManager();
-        await this.#forgetRaft();
-        return;
-      }
-      const { raftId } = this.state;
-      const isRemoved = mustRejoinRaft(this.#session, raftId);
-      if (isRemoved) {
-        this.#deps.log.info(
-          { raftId },
-          "this manager was removed from the Raft group; joining again with a new id",
-        );
-        await this.#stopManager();
-      }
-      if (this.#managerHost !== undefined || this.#refusal !== "") return;
-      if (isRemoved || raftId === 0) await this.#forgetRaft();
-      await this.#startManager(bootstrap);
-    });
-  }
-
-  async #startManager(bootstrap: NewCluster | undefined): Promise<void> {
-    const { stateDir, vault, clock, random, log, meter } = this.#deps;
-    const { isBeginning, takingOver } = this.state;
-    this.#managerHost = await ManagerHost.start(
-      {
-        state: this.state,
-        folder: stateDir.raft,
-        resticFolder: join(stateDir.root, "restic", "cluster"),
-        bootstrap,
-      },
-      {
-        identity: this.#identity,
-        channels: this.#channels,
-        managers: () => this.managers(),
-        stopping: this.#stopping.signal,
-        imageSource: () => this.#worker?.sharing.source,
-        volumeSource: () => this.#worker?.volumeSource,
-        vault,
-        clock,
-        random,
-        log,
-        meter,
-        onRaftId: (raftId) => this.#record.change({ raftId }),
-        onLeader: (address) => this.#worker?.followLeader(address),
-        onRaftFailed: this.#deps.onRaftFailed,
-        onRefused: (reason) => this.#onRefused(reason),
-      },
-    );
-    this.#managerHost.manager.store.subscribe((events) => {
-      if (events.some(({ table }) => table === "cluster")) this.#followFeatures();
-    });
-    this.#followFeatures();
-    if (this.#refusal !== "") await this.#stopManager();
-    if (isBeginning || takingOver !== undefined) {
-      await this.#record.change({ isBeginning: undefined, takingOver: undefined });
-    }
   }
 
   async #startWorker(): Promise<void> {
@@ -351,13 +301,7 @@ export class NodeRunner {
     if (this.#refusal !== "") return;
     this.#refusal = reason;
     this.#deps.log.error({ reason }, "the cluster no longer accepts this node");
-    void this.#roleChanges.run("", () => this.#stopManager());
-  }
-
-  async #stopManager(): Promise<void> {
-    const host = this.#managerHost;
-    this.#managerHost = undefined;
-    await host?.stop();
+    void this.#role.suspend();
   }
 
   async #renew(): Promise<void> {
@@ -377,16 +321,7 @@ export class NodeRunner {
     if (now !== role) this.#deps.log.info({ role: now }, "role changed");
     // A role that arrived during the renewal was compared with the old certificate.
     if (this.#session !== before && hasOtherRole(this.#session, now)) this.#renewer.renewNow();
-    await this.#takeRole();
-  }
-
-  // Clears the id first, because a manager with an id cannot start without its log. If the daemon ends in between,
-  // the next call deletes the rest.
-  async #forgetRaft(): Promise<void> {
-    await this.#record.change({ raftId: 0 });
-    await this.#deps.stateDir.clearRaft();
-    await this.#deps.vault.becomeWorker();
-    this.#followFeatures();
+    await this.#role.take();
   }
 
   #followFeatures(): void {

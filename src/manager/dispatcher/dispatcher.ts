@@ -32,6 +32,7 @@ import { SessionRateLimit } from "./session-rate-limit.ts";
 import { SilentNodes } from "./silent-nodes.ts";
 import { StatusIntake } from "./status-intake.ts";
 import { Wakeup } from "./wakeup.ts";
+import { NodeLiveness } from "./node-liveness.ts";
 
 export interface DispatcherDeps {
   readonly store: Store;
@@ -64,9 +65,8 @@ export class Dispatcher {
   readonly #deps: DispatcherDeps;
   readonly #log: Logger;
   readonly #sessions = new Map<string, Session>();
-  readonly #heartbeats: Heartbeats;
+  readonly #liveness: NodeLiveness;
   readonly #sessionLimit: SessionRateLimit;
-  readonly #reconnects: ReconnectTracker;
   readonly #feed: AssignmentFeed;
   readonly #silent: SilentNodes;
   readonly #intake: StatusIntake;
@@ -90,10 +90,10 @@ export class Dispatcher {
     this.execRelay = new ExecRelay(deps, wakeSession);
     this.metrics = new ClusterMetrics(deps);
     this.#sessionLimit = new SessionRateLimit(deps.clock);
-    this.#reconnects = new ReconnectTracker(deps.clock);
-    this.#heartbeats = new Heartbeats({
-      clock: deps.clock,
-      onOverdue: (nodeId) => void this.#heartbeatFailed(nodeId),
+    this.#liveness = new NodeLiveness({
+      ...deps,
+      log: this.#log,
+      onOverdue: (nodeId) => this.#end(nodeId, new ClusterError("DEADLINE_EXCEEDED", "heartbeat failure")),
     });
   }
 
@@ -109,7 +109,7 @@ export class Dispatcher {
     }
     this.#unsubscribe = store.subscribe((events) => this.#apply(events));
     const nodes = [...store.view().all("node")].filter(({ status }) => status?.state !== "DOWN");
-    for (const { id } of nodes) this.#heartbeats.beat(id, this.#periodMs(), unknownGraceFactor);
+    for (const { id } of nodes) this.#liveness.expect(id);
     await store.batch(
       nodes.map(({ id }) => (tx) => {
         if (!this.#sessions.has(id)) changeNode(tx, id, afterLeaderChange);
@@ -121,7 +121,7 @@ export class Dispatcher {
   async stop(): Promise<void> {
     this.#stopped = true;
     this.#unsubscribe();
-    this.#heartbeats.stop();
+    this.#liveness.stop();
     this.#silent.stop();
     this.metrics.stop();
     this.execRelay.stop();
@@ -165,9 +165,7 @@ export class Dispatcher {
   /** Records a heartbeat and returns when the next one is due, in milliseconds. */
   heartbeat(nodeId: string, sessionId: string): number {
     this.#check(nodeId, sessionId);
-    const periodMs = this.#periodMs();
-    this.#heartbeats.beat(nodeId, periodMs, graceFactor);
-    return nextBeatMs(periodMs, this.#deps.random);
+    return nextBeatMs(this.#liveness.beat(nodeId), this.#deps.random);
   }
 
   /**
@@ -179,7 +177,7 @@ export class Dispatcher {
     await this.#deps.store.update((tx) => {
       changeNode(tx, nodeId, (node) => withState(node, "DOWN", leaveMessage(node)));
     });
-    this.#heartbeats.forget(nodeId);
+    this.#liveness.left(nodeId);
     this.#end(nodeId, new ClusterError("CANCELLED", "the node has left the swarm"));
     this.#log.info({ nodeId }, "node has left");
   }
@@ -255,7 +253,7 @@ export class Dispatcher {
     const before = this.#sessions.get(nodeId);
     this.#sessions.set(nodeId, session);
     before?.ended.abort(new ClusterError("ABORTED", "the node has opened a newer session"));
-    this.#heartbeats.beat(nodeId, this.#periodMs(), graceFactor);
+    this.#liveness.beat(nodeId);
     // This writes even if nothing changes. The write fails if this manager is no longer the leader without knowing it,
     // so the node does not get outdated tasks. It also conflicts with a concurrent write that marks the node as down.
     const isKnown = await store.update((tx) => {
@@ -268,7 +266,7 @@ export class Dispatcher {
       this.#end(nodeId, removed(nodeId));
       throw removed(nodeId);
     }
-    this.#reconnects.add(nodeId);
+    this.#liveness.registered(nodeId);
     this.#log.info({ nodeId, address }, "node registered");
     return session;
   }
@@ -299,37 +297,6 @@ export class Dispatcher {
     return session;
   }
 
-  async #heartbeatFailed(nodeId: string): Promise<void> {
-    if (this.#stopped) return;
-    const periodMs = this.#periodMs();
-    if (this.#reconnects.mayBeWaiting(nodeId, periodMs)) {
-      this.#heartbeats.beat(nodeId, periodMs, 1);
-      return;
-    }
-    this.#end(nodeId, new ClusterError("DEADLINE_EXCEEDED", "heartbeat failure"));
-    const isBack = (): boolean => this.#heartbeats.has(nodeId);
-    try {
-      const isDown = await this.#deps.store.update(
-        (tx) =>
-          !isBack() &&
-          changeNode(tx, nodeId, (node) =>
-            withState(
-              node,
-              "DOWN",
-              node.status?.state === "UNKNOWN"
-                ? 'heartbeat failure for node in "unknown" state'
-                : "heartbeat failure",
-            ),
-          ),
-      );
-      if (isDown) this.#log.info({ nodeId }, "node is down");
-    } catch (error) {
-      if (this.#stopped || isBack()) return;
-      this.#log.warn({ err: error, nodeId }, "cannot mark a node as down; trying again");
-      this.#heartbeats.beat(nodeId, this.#periodMs(), 1);
-    }
-  }
-
   #apply(events: readonly StoreEvent[]): void {
     for (const event of events) {
       this.#silent.apply(event);
@@ -338,13 +305,12 @@ export class Dispatcher {
       if (event.table !== "node") continue;
       const { id } = event.object;
       if (event.kind === "remove") {
-        this.#heartbeats.forget(id);
+        this.#liveness.forget(id);
         this.#sessionLimit.forget(id);
-        this.#reconnects.forget(id);
         this.#end(id, removed(id));
       } else if (event.kind === "create") {
-        // The node has just received its certificate. If it never connects, it becomes down.
-        this.#heartbeats.beat(id, this.#periodMs(), unknownGraceFactor);
+        // The node has just received its certificate.
+        this.#liveness.expect(id);
       } else {
         this.#sessions.get(id)?.wakeup.wake();
       }
@@ -354,10 +320,6 @@ export class Dispatcher {
   #end(nodeId: string, reason: ClusterError): void {
     this.#sessions.get(nodeId)?.ended.abort(reason);
     this.#sessions.delete(nodeId);
-  }
-
-  #periodMs(): number {
-    return clusterSettingsOf(this.#deps.store.view().cluster()).heartbeatPeriodMs;
   }
 }
 

@@ -36,6 +36,7 @@ import { toGrpcError } from "../status.ts";
 import { type AnyCall, ServedCall } from "./served-call.ts";
 import { type AuthContext, shortcutInterceptor } from "./shortcut-call.ts";
 import { TlsListener } from "./tls-listener.ts";
+import { type LiveStream, type LooseHandler, serveMethod } from "./serve-method.ts";
 
 export interface RpcServerDeps {
   readonly identity: IdentitySource;
@@ -55,18 +56,6 @@ export interface RpcServerDeps {
 /** Accepts a link from a node and returns the handler of its messages. Throws to refuse the link. */
 export type LinkAcceptor = (nodeId: string, link: Link) => (bytes: Buffer) => void;
 
-/** Ends a call with an error. */
-type EndCall = (error: unknown) => void;
-
-/** An open stream or link. */
-interface LiveStream {
-  /** "" for a caller without a certificate. */
-  readonly nodeId: string;
-  /** Throws when the caller is no longer permitted to use it. */
-  readonly check: () => void;
-  readonly cut: EndCall;
-}
-
 /** The permitted callers of a method, and the largest request that they may send. */
 interface RequestLimit {
   readonly rule: RoleRule;
@@ -75,12 +64,6 @@ interface RequestLimit {
 
 /** A handler of any type in `ServiceHandlers`. The definition of the service determines which. */
 type AnyHandler = (...args: never[]) => Promise<unknown>;
-type LooseHandler = (
-  input: unknown,
-  context: CallContext,
-  stream?: MessageSink<unknown>,
-) => Promise<unknown>;
-
 const grpcProtocol = "h2";
 
 /**
@@ -142,12 +125,10 @@ export class RpcServer {
     for (const [name, method] of Object.entries(definition)) {
       const handler = must(handlers[lowerFirst(name)], `handler of ${service}.${name}`);
       const rule = must(roles[name], `role rule of ${service}.${name}`);
-      implementation[name] = this.#wrap(
-        `${service}.${name}`,
-        handler as LooseHandler,
-        rule,
-        method.requestStream,
-        method.responseStream,
+      const { requestStream, responseStream } = method;
+      implementation[name] = serveMethod(
+        { name: `${service}.${name}`, handler: handler as LooseHandler, rule, requestStream, responseStream },
+        { peerFrom: (certificate) => this.#peerFrom(certificate), live: this.#live, log: this.#log },
       );
       const bytesMax = requestBytesMax(`${service}.${name}`, rule);
       this.#requests.set(method.path, { rule, bytesMax });
@@ -273,65 +254,6 @@ export class RpcServer {
     }
   }
 
-  #wrap(
-    name: string,
-    handler: LooseHandler,
-    rule: RoleRule,
-    requestStream: boolean,
-    responseStream: boolean,
-  ): UntypedHandleCall {
-    const run = async (call: AnyCall, cut: EndCall): Promise<unknown> => {
-      const peer = this.#peerOf(call);
-      authorize(rule, peer, name);
-      const context = new ServedCall(call, peer);
-      if (!requestStream && !responseStream) return await handler(call.request, context);
-      const stream: LiveStream = {
-        nodeId: peer?.nodeId ?? "",
-        check: () => authorize(rule, this.#peerOf(call), name),
-        cut: (error) => {
-          context.abort();
-          cut(error);
-        },
-      };
-      this.#live.add(stream);
-      // Tells the caller that the call was accepted, because the first message may take long.
-      if (responseStream) call.sendMetadata(new Metadata());
-      try {
-        // Keeps the stream open when the handler stops reading early, so that it can still respond.
-        const input = requestStream ? call.iterator({ destroyOnReturn: false }) : call.request;
-        return responseStream
-          ? await handler(input, context, messageSink(call, context.signal))
-          : await handler(input, context);
-      } finally {
-        this.#live.delete(stream);
-      }
-    };
-    if (responseStream) {
-      const serveStream = (call: AnyCall): void => {
-        const end = once((error?: unknown) => {
-          if (error === undefined) call.end();
-          else call.emit("error", this.#describe(name, error));
-        });
-        void run(call, end).then(() => end(), end);
-      };
-      return serveStream as UntypedHandleCall;
-    }
-    const serveUnary = (call: AnyCall, reply: sendUnaryData<unknown>): void => {
-      const end = once((error: unknown, response?: unknown) => {
-        if (error === undefined) reply(null, response);
-        else reply(this.#describe(name, error));
-      });
-      void run(call, end).then((response) => end(undefined, response), end);
-    };
-    return serveUnary as UntypedHandleCall;
-  }
-
-  #peerOf(call: AnyCall): PeerIdentity | undefined {
-    // Undefined unless the certificate was verified with our root.
-    const certificate = call.getAuthContext()?.sslPeerCertificate;
-    return this.#peerFrom(certificate);
-  }
-
   #peerFrom(certificate: PeerCertificate | undefined): PeerIdentity | undefined {
     if (certificate === undefined) return undefined;
     const peer = parsePeerSubject(certificate.subject, this.#deps.identity.current().clusterId);
@@ -343,30 +265,11 @@ export class RpcServer {
     const validFromMs = (): number => Date.parse(certificate.valid_from);
     return { ...peer, role: this.#deps.roleOf?.(peer, validFromMs) ?? peer.role };
   }
-
-  #describe(name: string, error: unknown): ReturnType<typeof toGrpcError> & Error {
-    if (errnoCode(error) === "ERR_STREAM_PREMATURE_CLOSE") {
-      this.#log.debug({ method: name }, "the caller disconnected during a stream");
-    } else if (!(error instanceof ClusterError)) {
-      this.#log.error({ method: name, err: error }, "rpc handler failed");
-    }
-    return Object.assign(new Error(errorMessage(error)), toGrpcError(error));
-  }
 }
 
 /** The certificate of the other side; undefined unless it was verified with our root. */
 function certificateOf(socket: TLSSocket): PeerCertificate | undefined {
   return socket.authorized ? socket.getPeerCertificate() : undefined;
-}
-
-/** Ignores all but the first call, because a stream that was ended early must not be ended again. */
-function once<A extends unknown[]>(work: (...args: A) => void): (...args: A) => void {
-  let isDone = false;
-  return (...args) => {
-    if (isDone) return;
-    isDone = true;
-    work(...args);
-  };
 }
 
 function lowerFirst(text: string): string {

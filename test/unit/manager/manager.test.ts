@@ -4,7 +4,8 @@ import { silentLogger } from "../../../src/base/log.ts";
 import { systemRandom } from "../../../src/base/random.ts";
 import { makeCluster } from "../../../src/manager/cluster-init.ts";
 import { networkReaper } from "../../../src/manager/control/network-reaper.ts";
-import { Manager, type RaftParts } from "../../../src/manager/manager.ts";
+import { type RaftParts } from "../../../src/manager/manager-options.ts";
+import { Manager } from "../../../src/manager/manager.ts";
 import {
   joinRaft,
   raftMembershipHandlers,

@@ -1,0 +1,141 @@
+import { join } from "node:path";
+import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
+import { runAll } from "../../base/async/run-all.ts";
+import { errorMessage, isClusterError } from "../../base/errors.ts";
+import { CertificateRenewer } from "../../ca/node/renewer.ts";
+import type { SessionMessage } from "../../gen/skep/SessionMessage.ts";
+import type { NewCluster } from "../../manager/cluster-init.ts";
+import type { Manager } from "../../manager/manager.ts";
+import type { RaftNodeStatus } from "../../raft/node/raft-node-options.ts";
+import { ChannelPool } from "../../rpc/channel-pool.ts";
+import type { TlsIdentity } from "../../rpc/credentials.ts";
+import { Worker } from "../../worker/worker.ts";
+import { localAddress } from "../config/addresses.ts";
+import { CurrentIdentity } from "../keys/current-identity.ts";
+import { IdentityUpdater } from "../keys/identity-updater.ts";
+import { describeThisNode } from "./describe-this-node.ts";
+import { ManagerHost } from "./manager-host.ts";
+import type { MemberState } from "./member-file.ts";
+import { MemberRecord } from "./member-record.ts";
+import type { NodeRunnerDeps } from "./node-runner-deps.ts";
+import { hasOtherRole, isRenewalDue, mustRejoinRaft } from "./wanted-role.ts";
+
+/** What a manager needs of the node on which it runs. */
+export interface HostingNode {
+  readonly identity: CurrentIdentity;
+  readonly record: MemberRecord;
+  readonly channels: ChannelPool;
+  readonly stopping: AbortSignal;
+  readonly managers: () => readonly string[];
+  readonly worker: () => Worker | undefined;
+  /** The leader's latest message. */
+  readonly session: () => SessionMessage | undefined;
+  readonly isRefused: () => boolean;
+  readonly onRefused: (reason: string) => void;
+  /** Called when the features that the cluster uses may have changed. */
+  readonly followFeatures: () => void;
+}
+
+/** Runs a manager on this node for as long as the node has that role. */
+export class ManagerRole {
+  readonly #node: HostingNode;
+  readonly #deps: NodeRunnerDeps;
+  /** Held while the manager starts or stops. */
+  readonly #changes = new KeyedMutex();
+  #host: ManagerHost | undefined;
+
+  constructor(node: HostingNode, deps: NodeRunnerDeps) {
+    this.#node = node;
+    this.#deps = deps;
+  }
+
+  /** Undefined while no manager runs. */
+  get host(): ManagerHost | undefined {
+    return this.#host;
+  }
+
+  /** Stops the manager after any change that is under way, and keeps its log. */
+  async suspend(): Promise<void> {
+    await this.#changes.run("", () => this.#stopHost());
+  }
+
+  /**
+   * Starts or stops the manager to match the role of the certificate. The next call completes what failed or
+   * was interrupted.
+   */
+  async take(bootstrap?: NewCluster): Promise<void> {
+    await this.#changes.run("", async () => {
+      if (this.#node.identity.current().role === "worker") {
+        await this.#stopHost();
+        await this.#forgetRaft();
+        return;
+      }
+      const { raftId } = this.#node.record.state;
+      const isRemoved = mustRejoinRaft(this.#node.session(), raftId);
+      if (isRemoved) {
+        this.#deps.log.info(
+          { raftId },
+          "this manager was removed from the Raft group; joining again with a new id",
+        );
+        await this.#stopHost();
+      }
+      if (this.#host !== undefined || this.#node.isRefused()) return;
+      if (isRemoved || raftId === 0) await this.#forgetRaft();
+      await this.#startHost(bootstrap);
+    });
+  }
+
+  async #startHost(bootstrap: NewCluster | undefined): Promise<void> {
+    const { stateDir, vault, clock, random, log, meter } = this.#deps;
+    const { isBeginning, takingOver } = this.#node.record.state;
+    this.#host = await ManagerHost.start(
+      {
+        state: this.#node.record.state,
+        folder: stateDir.raft,
+        resticFolder: join(stateDir.root, "restic", "cluster"),
+        bootstrap,
+      },
+      {
+        identity: this.#node.identity,
+        channels: this.#node.channels,
+        managers: this.#node.managers,
+        stopping: this.#node.stopping,
+        imageSource: () => this.#node.worker()?.sharing.source,
+        volumeSource: () => this.#node.worker()?.volumeSource,
+        vault,
+        clock,
+        random,
+        log,
+        meter,
+        onRaftId: (raftId) => this.#node.record.change({ raftId }),
+        onLeader: (address) => this.#node.worker()?.followLeader(address),
+        onRaftFailed: this.#deps.onRaftFailed,
+        onRefused: this.#node.onRefused,
+      },
+    );
+    this.#host.manager.store.subscribe((events) => {
+      if (events.some(({ table }) => table === "cluster")) this.#node.followFeatures();
+    });
+    this.#node.followFeatures();
+    if (this.#node.isRefused()) await this.#stopHost();
+    if (isBeginning || takingOver !== undefined) {
+      await this.#node.record.change({ isBeginning: undefined, takingOver: undefined });
+    }
+  }
+
+  async #stopHost(): Promise<void> {
+    const host = this.#host;
+    this.#host = undefined;
+    await host?.stop();
+  }
+
+  // Clears the id first, because a manager with an id cannot start without its log. If the daemon ends in between,
+  // the next call deletes the rest.
+  async #forgetRaft(): Promise<void> {
+    await this.#node.record.change({ raftId: 0 });
+    await this.#deps.stateDir.clearRaft();
+    await this.#deps.vault.becomeWorker();
+    this.#node.followFeatures();
+  }
+
+}
