@@ -14,9 +14,9 @@ import type { RaftMember } from "../src/raft/storage/snapshot-store.ts";
 import { GrpcTransport } from "../src/raft/transport/grpc-transport.ts";
 import { serveRaft } from "../src/raft/transport/raft-service.ts";
 import { ChannelPool } from "../src/rpc/channel-pool.ts";
-import { fixedIdentity } from "../test/support/fixed-identity.ts";
-import { type TlsIdentity } from "../src/rpc/credentials.ts";
+import type { TlsIdentity } from "../src/rpc/credentials.ts";
 import { RpcServer } from "../src/rpc/server/rpc-server.ts";
+import { fixedIdentity } from "../test/support/fixed-identity.ts";
 import { kvDefinition, type PutRequest } from "./kv.ts";
 
 export interface MemberOptions {

@@ -10,8 +10,7 @@ import type { TaskStatus } from "../src/gen/skep/TaskStatus.ts";
 import { isTerminal, taskStateOrder } from "../src/model/task-state.ts";
 import { toTimestamp } from "../src/model/time.ts";
 import { ChannelPool } from "../src/rpc/channel-pool.ts";
-import { fixedIdentity } from "../test/support/fixed-identity.ts";
-import { type TlsIdentity } from "../src/rpc/credentials.ts";
+import type { TlsIdentity } from "../src/rpc/credentials.ts";
 import { messageCodec } from "../src/rpc/load-proto.ts";
 import {
   type AssignmentSet,
@@ -21,6 +20,7 @@ import {
 import { DispatcherClient } from "../src/worker/agent/dispatcher-client.ts";
 import { Reporter } from "../src/worker/agent/reporter.ts";
 import { UsageMeter } from "../src/worker/agent/usage-meter.ts";
+import { fixedIdentity } from "../test/support/fixed-identity.ts";
 import { madeUpCounters } from "./metrics/made-up-counters.ts";
 
 /** Simulated time to start or stop a container, in milliseconds. */

@@ -1,7 +1,6 @@
 import type { Cluster } from "../gen/skep/Cluster.ts";
 import type { ContainerSpec } from "../gen/skep/ContainerSpec.ts";
 import type { FailureAction } from "../gen/skep/FailureAction.ts";
-import type { HealthConfig } from "../gen/skep/HealthConfig.ts";
 import type { RestartCondition } from "../gen/skep/RestartCondition.ts";
 import type { TaskSpec } from "../gen/skep/TaskSpec.ts";
 import type { UpdateConfig } from "../gen/skep/UpdateConfig.ts";
@@ -76,7 +75,6 @@ export function stopGracePeriodMs(
 ): number {
   return durationMs(container?.stopGracePeriod, stopGraceMs);
 }
-
 
 /** Cluster settings with their defaults filled in. */
 export interface ClusterValues {

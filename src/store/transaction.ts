@@ -1,3 +1,4 @@
+import { assert } from "../base/assert.ts";
 import { ClusterError } from "../base/errors.ts";
 import type { Cluster } from "../gen/skep/Cluster.ts";
 import type { Node } from "../gen/skep/Node.ts";
@@ -5,6 +6,7 @@ import type { Service } from "../gen/skep/Service.ts";
 import type { Task } from "../gen/skep/Task.ts";
 import type { Volume } from "../gen/skep/Volume.ts";
 import { sizeOf } from "../model/size-of.ts";
+import { atLeast, isLegalTransition } from "../model/task-state.ts";
 import { deepFreeze } from "./deep-freeze.ts";
 import { withIdPrefix } from "./live-view.ts";
 import { completeObject } from "./object-codecs.ts";
@@ -13,8 +15,6 @@ import { alreadyExists, nameTaken, outOfDate } from "./refusals.ts";
 import type { StoreChange } from "./store-entry.ts";
 import type { NamedTable, Transaction } from "./store-view.ts";
 import { createTables, type Tables, tableOf } from "./tables/tables.ts";
-import { assert } from "../base/assert.ts";
-import { atLeast, isLegalTransition } from "../model/task-state.ts";
 
 /** A spec counts as one more action for each 160 KiB, so that a batch of 50 fits twice into an entry of the log. */
 const bytesPerAction = 160 * 1024;

@@ -34,7 +34,11 @@ export function createVolumeParts(deps: VolumePartsDeps): VolumePart[] {
   const log = deps.log.child({ module: "volume-transfer" });
   const { backups, fillFromSnapshot } = openBackups(deps);
   const transfers = new Transfers({
-    ...{ agent, fillFromSnapshot, clock, random, log },
+    agent,
+    fillFromSnapshot,
+    clock,
+    random,
+    log,
     source: deps.volumeSource,
     address: () => sharing.inventory().address,
     taskImages: sharing.tasks,

@@ -1,21 +1,12 @@
 import { join } from "node:path";
-import type { Clock } from "../base/clock.ts";
 import { errorMessage } from "../base/errors.ts";
-import type { Logger } from "../base/log.ts";
-import type { Random } from "../base/random.ts";
-import type { DnsServer } from "../dns/server.ts";
 import type { AssignmentsMessage } from "../gen/skep/AssignmentsMessage.ts";
-import type { NodeDescription } from "../gen/skep/NodeDescription.ts";
 import type { SessionMessage } from "../gen/skep/SessionMessage.ts";
 import type { Task } from "../gen/skep/Task.ts";
 import type { TaskStatus } from "../gen/skep/TaskStatus.ts";
 import type { TaskStatusUpdateInput } from "../gen/skep/TaskStatusUpdate.ts";
-import type { ImageStore } from "../image/image-store.ts";
-import type { TaskLinks } from "../local-networks/task-links.ts";
 import { containerIdOf } from "../model/task-name.ts";
-import type { Overlay } from "../overlay/overlay.ts";
-import type { ChannelPool } from "../rpc/channel-pool.ts";
-import type { ContainerRuntime } from "../runtime/container-runtime.ts";
+import { adoptTasks } from "./adopt-tasks.ts";
 import {
   type AssignmentSet,
   applyAssignments,
@@ -29,25 +20,19 @@ import { Prober } from "./agent/prober.ts";
 import { Reporter } from "./agent/reporter.ts";
 import { UsageMeter } from "./agent/usage-meter.ts";
 import { watchLeader } from "./agent/watch-leader.ts";
-import {
-  AttachmentTasks,
-  type RequestAttachment,
-  type SwarmAttachments,
-} from "./executor/attachment-tasks.ts";
-import { ContainerTasks, type OnContainer } from "./executor/container-task.ts";
+import { AttachmentTasks, type RequestAttachment } from "./executor/attachment-tasks.ts";
+import { ContainerTasks } from "./executor/container-task.ts";
 import { Controllers } from "./executor/controllers.ts";
 import { Executor } from "./executor/executor.ts";
 import type { HealthState } from "./executor/health-check.ts";
 import { shutDownTasks } from "./executor/shut-down-tasks.ts";
 import { TaskNetworking } from "./executor/task-networking.ts";
-import { ImageSharing, type ImageSharingDeps } from "./images/image-sharing.ts";
+import { ImageSharing } from "./images/image-sharing.ts";
 import { LogPublisher } from "./log-publisher.ts";
 import { createVolumeParts } from "./volume-parts.ts";
 import { VolumeAgent } from "./volumes/orders/volume-agent.ts";
 import { TaskVolumes } from "./volumes/task-volumes.ts";
 import { VolumeSource } from "./volumes/transfer/volume-source.ts";
-import type { Volumes } from "./volumes/volumes.ts";
-import { adoptTasks } from "./adopt-tasks.ts";
 import type { WorkerDeps, WorkerOptions } from "./worker-options.ts";
 
 /** How long a shutdown waits for the leader to receive the final states of the tasks. */
@@ -315,7 +300,11 @@ export class Worker implements SessionListener {
   async #adopt(): Promise<void> {
     const { set, statuses } = await this.#store.load();
     this.#set = set;
-    await adoptTasks(set, statuses, { ...this.#deps, networking: this.#networking, executor: this.#executor });
+    await adoptTasks(set, statuses, {
+      ...this.#deps,
+      networking: this.#networking,
+      executor: this.#executor,
+    });
   }
 
   #statusChanged(taskId: string, status: TaskStatus): void {

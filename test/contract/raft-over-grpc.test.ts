@@ -13,8 +13,8 @@ import type { RaftMember } from "../../src/raft/storage/snapshot-store.ts";
 import { GrpcTransport } from "../../src/raft/transport/grpc-transport.ts";
 import { serveRaft } from "../../src/raft/transport/raft-service.ts";
 import { ChannelPool } from "../../src/rpc/channel-pool.ts";
-import { fixedIdentity } from "../support/fixed-identity.ts";
 import { RpcServer } from "../../src/rpc/server/rpc-server.ts";
+import { fixedIdentity } from "../support/fixed-identity.ts";
 import { ListMachine } from "../support/raft-group.ts";
 import { TestCa } from "../support/test-certificates.ts";
 

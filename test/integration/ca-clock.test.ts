@@ -13,10 +13,10 @@ import { CurrentIdentity } from "../../src/daemon/keys/current-identity.ts";
 import { IdentityUpdater } from "../../src/daemon/keys/identity-updater.ts";
 import { caStateOver } from "../../src/manager/ca/ca-state.ts";
 import { ChannelPool } from "../../src/rpc/channel-pool.ts";
-import { fixedIdentity } from "../support/fixed-identity.ts";
 import { RpcServer } from "../../src/rpc/server/rpc-server.ts";
 import { aNode } from "../support/builders.ts";
 import { CaFixture } from "../support/ca-fixtures.ts";
+import { fixedIdentity } from "../support/fixed-identity.ts";
 import { createMemoryStore } from "../support/memory-proposer.ts";
 import { until } from "../support/until.ts";
 

@@ -4,8 +4,8 @@ import { errorMessage, isClusterError } from "../../src/base/errors.ts";
 import { silentLogger } from "../../src/base/log.ts";
 import { raftProtocol } from "../../src/raft/transport/raft-service.ts";
 import { ChannelPool } from "../../src/rpc/channel-pool.ts";
-import { fixedIdentity } from "./fixed-identity.ts";
 import { serviceDefinition } from "../../src/rpc/load-proto.ts";
+import { fixedIdentity } from "./fixed-identity.ts";
 
 // Calls every method of every manager with a node's certificate, in its own process, so that it can run in any network
 // namespace. First it opens a stream to each manager, if it may, and prints "holding". After a line of input it prints

@@ -4,4 +4,3 @@ import type { IdentitySource, TlsIdentity } from "../../src/rpc/credentials.ts";
 export function fixedIdentity(identity: TlsIdentity): IdentitySource {
   return { current: () => identity, onChange: () => () => {} };
 }
-

@@ -34,9 +34,15 @@ export async function openBuildNetwork(
   }
   const network = networks.find(["", "default"].includes(networkMode) ? "bridge" : networkMode);
   const { netnsPath, hosts, resolvConf } = await networks.open({
-    ...{ id, name, hostname: buildHostname, extraHosts },
+    id,
+    name,
+    hostname: buildHostname,
+    extraHosts,
     endpoints: kind === "none" ? [] : [{ network: network.id, aliases: [], ip: "", mac: "" }],
-    ...{ ports: [], dns: [], dnsSearch: [], dnsOptions: [] },
+    ports: [],
+    dns: [],
+    dnsSearch: [],
+    dnsOptions: [],
   });
   return { namespace: netnsPath, hosts, resolvConf };
 }

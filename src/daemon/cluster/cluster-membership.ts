@@ -2,15 +2,13 @@ import { existsSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import { sleep } from "../../base/clock.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
-import { KeyFile } from "../../ca/node/key-file.ts";
 import { newRaftId } from "../../manager/membership/raft-membership.ts";
 import { readBackup } from "../../manager/recovery/backup.ts";
-import { validateAddressPools, validateClusterSpec } from "../../model/validate/cluster.ts";
 import type { SwarmStateData } from "../../rest/backend/node-info.ts";
 import type { RestoredSwarm, RestoreSwarmOptions } from "../../rest/backend/swarm-backup.ts";
 import type { InitSwarmOptions, JoinSwarmOptions } from "../../rest/backend.ts";
 import { addressWarnings, type ChosenAddresses, chooseAddresses } from "../config/addresses.ts";
-import { checkManagerPorts } from "../config/needed-ports.ts";
+import { type FirstStart, firstManager, joinedNode, restoredManager } from "./first-start.ts";
 import { checkWasManager, forcedAddresses } from "./force-new-cluster.ts";
 import { JoinAttempt, type JoinWork } from "./join-attempt.ts";
 import type { MemberState } from "./member-file.ts";
@@ -23,16 +21,11 @@ import {
   managerLeaveError,
   notStartedError,
 } from "./membership-errors.ts";
-import { newCluster } from "./new-cluster.ts";
 import { NodeRunner } from "./node-runner.ts";
-import type { NodeRunnerDeps } from "./node-runner-deps.ts";
 import { isTokenOfOwnCluster } from "./own-cluster-token.ts";
-import { checkJoinToken, requestMembership, withSwarmPort } from "./request-membership.ts";
-import { newMember, seedRaft } from "./restore.ts";
-import { stateOfMember, stateWithoutMember } from "./swarm-state.ts";
-import type { SwarmView } from "./swarm-view.ts";
-import { type FirstStart, firstManager, joinedNode, restoredManager } from "./first-start.ts";
+import { checkJoinToken, withSwarmPort } from "./request-membership.ts";
 import { type MemberDeps, resumeMember } from "./resume-member.ts";
+import { stateOfMember, stateWithoutMember } from "./swarm-state.ts";
 
 const joinWaitMs = 20_000;
 /** After this time `init` answers, although the node is not ready yet. */

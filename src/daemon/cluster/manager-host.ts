@@ -7,8 +7,8 @@ import type { Random } from "../../base/random.ts";
 import { Restic } from "../../base/restic/restic.ts";
 import type { NewCluster } from "../../manager/cluster-init.ts";
 import { catalogHandlers, catalogRoles } from "../../manager/images/catalog-server.ts";
-import { type RaftParts } from "../../manager/manager-options.ts";
 import { Manager } from "../../manager/manager.ts";
+import type { RaftParts } from "../../manager/manager-options.ts";
 import { nodesThatLostPermissions } from "../../manager/membership/lost-permissions.ts";
 import { RepositoryLoop } from "../../manager/repository/repository-loop.ts";
 import { replaceManager } from "../../raft/core/replace-manager.ts";
@@ -231,7 +231,9 @@ function startRepositoryLoop(
 ): () => Promise<void> {
   const loop = new RepositoryLoop({
     ...deps,
-    ...{ nodeId: state.nodeId, store: manager.store, isLeader: () => manager.isLeader() },
+    nodeId: state.nodeId,
+    store: manager.store,
+    isLeader: () => manager.isLeader(),
     restic: new Restic({ folder: resticFolder }, deps),
   });
   return () => loop.stop();

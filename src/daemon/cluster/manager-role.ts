@@ -1,24 +1,14 @@
 import { join } from "node:path";
 import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
-import { runAll } from "../../base/async/run-all.ts";
-import { errorMessage, isClusterError } from "../../base/errors.ts";
-import { CertificateRenewer } from "../../ca/node/renewer.ts";
 import type { SessionMessage } from "../../gen/skep/SessionMessage.ts";
 import type { NewCluster } from "../../manager/cluster-init.ts";
-import type { Manager } from "../../manager/manager.ts";
-import type { RaftNodeStatus } from "../../raft/node/raft-node-options.ts";
-import { ChannelPool } from "../../rpc/channel-pool.ts";
-import type { TlsIdentity } from "../../rpc/credentials.ts";
-import { Worker } from "../../worker/worker.ts";
-import { localAddress } from "../config/addresses.ts";
-import { CurrentIdentity } from "../keys/current-identity.ts";
-import { IdentityUpdater } from "../keys/identity-updater.ts";
-import { describeThisNode } from "./describe-this-node.ts";
+import type { ChannelPool } from "../../rpc/channel-pool.ts";
+import type { Worker } from "../../worker/worker.ts";
+import type { CurrentIdentity } from "../keys/current-identity.ts";
 import { ManagerHost } from "./manager-host.ts";
-import type { MemberState } from "./member-file.ts";
-import { MemberRecord } from "./member-record.ts";
+import type { MemberRecord } from "./member-record.ts";
 import type { NodeRunnerDeps } from "./node-runner-deps.ts";
-import { hasOtherRole, isRenewalDue, mustRejoinRaft } from "./wanted-role.ts";
+import { mustRejoinRaft } from "./wanted-role.ts";
 
 /** What a manager needs of the node on which it runs. */
 export interface HostingNode {
@@ -137,5 +127,4 @@ export class ManagerRole {
     await this.#deps.vault.becomeWorker();
     this.#node.followFeatures();
   }
-
 }

@@ -1,5 +1,3 @@
-import { join } from "node:path";
-import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
 import { runAll } from "../../base/async/run-all.ts";
 import { errorMessage, isClusterError } from "../../base/errors.ts";
 import { CertificateRenewer } from "../../ca/node/renewer.ts";
@@ -14,12 +12,11 @@ import { localAddress } from "../config/addresses.ts";
 import { CurrentIdentity } from "../keys/current-identity.ts";
 import { IdentityUpdater } from "../keys/identity-updater.ts";
 import { describeThisNode } from "./describe-this-node.ts";
-import { ManagerHost } from "./manager-host.ts";
+import { ManagerRole } from "./manager-role.ts";
 import type { MemberState } from "./member-file.ts";
 import { MemberRecord } from "./member-record.ts";
 import type { NodeRunnerDeps } from "./node-runner-deps.ts";
-import { hasOtherRole, isRenewalDue, mustRejoinRaft } from "./wanted-role.ts";
-import { ManagerRole } from "./manager-role.ts";
+import { hasOtherRole, isRenewalDue } from "./wanted-role.ts";
 
 /** Runs this node in its swarm: always as a worker, and as a manager too when its certificate has that role. */
 export class NodeRunner {

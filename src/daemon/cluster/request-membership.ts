@@ -41,7 +41,10 @@ export async function requestMembership(
       signal.throwIfAborted();
       const address = withSwarmPort(remote);
       const request = {
-        ...{ address, token, availability, managerObstacle },
+        address,
+        token,
+        availability,
+        managerObstacle,
         checkVxlanPort: async (port: number) => {
           await checkVxlanPort(port);
           // Without this, the manager would create a node for an attempt that was aborted.

@@ -1,12 +1,7 @@
-import { readFileSync } from "node:fs";
 import { isIP } from "node:net";
-import { Command, Option } from "commander";
-import { decodeText } from "../../base/decode-text.ts";
-import { ClusterError, errnoCode, errorMessage } from "../../base/errors.ts";
+import { ClusterError, errorMessage } from "../../base/errors.ts";
 import { parseSubnet } from "../../base/ip.ts";
-import { skepVersion } from "../../base/version.ts";
 import type { GenericResource } from "../../gen/skep/GenericResource.ts";
-import { withoutCredentials } from "../../image/registry/http/choose-proxy.ts";
 import type { RegistrySettings } from "../../image/registry/registry-settings.ts";
 import {
   type AddressPool,
@@ -18,7 +13,7 @@ import { defaultWireguardPort } from "../../model/networks/encrypted-network.ts"
 import type { ApiTls } from "../../rest/tls-server.ts";
 import { type AccessOptions, accessWarnings, readAccessOptions } from "../access/access-options.ts";
 import { apiTlsWarnings, readApiTls } from "./api-tls.ts";
-import { type Flag, flags, ignoredFlags } from "./flags.ts";
+import { ignoredFlags } from "./flags.ts";
 import { parseGenericResources } from "./generic-resources.ts";
 import { readLogDefaults } from "./log-defaults.ts";
 import {
@@ -28,11 +23,17 @@ import {
   checkedPort,
   checkedRemap,
   checkedSize,
-  duplicateOptions,
 } from "./option-checks.ts";
+import {
+  defaultConfigFile,
+  isEnabled,
+  listOf,
+  type RawValue,
+  readOptionValues,
+  textOf,
+} from "./option-values.ts";
 import { realFolder } from "./real-folder.ts";
-import { registrySettings, spreadProxies } from "./registry-options.ts";
-import { defaultConfigFile, isEnabled, listOf, type RawValue, readOptionValues, textOf } from "./option-values.ts";
+import { registrySettings } from "./registry-options.ts";
 
 /** The validated configuration of the daemon. */
 export interface DaemonConfig {
@@ -239,4 +240,3 @@ function checkIgnored(values: ReadonlyMap<string, RawValue>): void {
     }
   }
 }
-

@@ -1,37 +1,12 @@
 import { readFileSync } from "node:fs";
-import { isIP } from "node:net";
 import { Command, Option } from "commander";
 import { decodeText } from "../../base/decode-text.ts";
 import { ClusterError, errnoCode, errorMessage } from "../../base/errors.ts";
-import { parseSubnet } from "../../base/ip.ts";
 import { skepVersion } from "../../base/version.ts";
-import type { GenericResource } from "../../gen/skep/GenericResource.ts";
 import { withoutCredentials } from "../../image/registry/http/choose-proxy.ts";
-import type { RegistrySettings } from "../../image/registry/registry-settings.ts";
-import {
-  type AddressPool,
-  defaultAddressPools,
-  parseAddressPool,
-} from "../../local-networks/subnet-pool.ts";
-import type { LogConfig } from "../../model/containers/log-config.ts";
-import { defaultWireguardPort } from "../../model/networks/encrypted-network.ts";
-import type { ApiTls } from "../../rest/tls-server.ts";
-import { type AccessOptions, accessWarnings, readAccessOptions } from "../access/access-options.ts";
-import { apiTlsWarnings, readApiTls } from "./api-tls.ts";
 import { type Flag, flags, ignoredFlags } from "./flags.ts";
-import { parseGenericResources } from "./generic-resources.ts";
-import { readLogDefaults } from "./log-defaults.ts";
-import {
-  badOption,
-  checkedCgroup,
-  checkedLabels,
-  checkedPort,
-  checkedRemap,
-  checkedSize,
-  duplicateOptions,
-} from "./option-checks.ts";
-import { realFolder } from "./real-folder.ts";
-import { registrySettings, spreadProxies } from "./registry-options.ts";
+import { badOption, duplicateOptions } from "./option-checks.ts";
+import { spreadProxies } from "./registry-options.ts";
 
 /** An option as the user wrote it, before it is checked. */
 export type RawValue = string | boolean | readonly string[];
@@ -54,7 +29,11 @@ export function readOptionValues(argv: readonly string[]): Map<string, RawValue>
   return new Map([...fromFile, ...flags]);
 }
 
-export function textOf(values: ReadonlyMap<string, RawValue>, name: string, fallback: string): string {
+export function textOf(
+  values: ReadonlyMap<string, RawValue>,
+  name: string,
+  fallback: string,
+): string {
   const value = values.get(name);
   return typeof value === "string" ? value : fallback;
 }
@@ -170,4 +149,3 @@ function itemText(item: unknown): string {
     .map(([key, value]) => `${key}=${String(value)}`)
     .join(",");
 }
-

@@ -16,8 +16,14 @@ const errorLengthMax = 1_000;
 
 /** The state of a volume that has never had a backup. */
 export const noBackups: VolumeBackups = {
-  ...{ lastAt: null, error: "", requestedId: "", run: null },
-  ...{ triedAt: null, failedAt: null, failures: 0, result: null },
+  lastAt: null,
+  error: "",
+  requestedId: "",
+  run: null,
+  triedAt: null,
+  failedAt: null,
+  failures: 0,
+  result: null,
 };
 
 /** Pure: the next state of a volume's backups; undefined if it stays. */

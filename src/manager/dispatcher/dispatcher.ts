@@ -12,7 +12,6 @@ import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
 import type { Peer } from "../../gen/skep/Peer.ts";
 import type { SessionMessageInput } from "../../gen/skep/SessionMessage.ts";
 import type { TaskStatusUpdate } from "../../gen/skep/TaskStatusUpdate.ts";
-import { clusterSettingsOf } from "../../model/defaults.ts";
 import type { HostWatches } from "../../rpc/host-watch.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
@@ -23,16 +22,15 @@ import { formerRaftIds } from "../membership/removed-members.ts";
 import { ClusterMetrics } from "../metrics/cluster-metrics.ts";
 import { ProbeOrders } from "../network-check/probe-orders.ts";
 import { AssignmentFeed } from "./assignment-feed.ts";
-import { graceFactor, Heartbeats, nextBeatMs, unknownGraceFactor } from "./heartbeats.ts";
+import { nextBeatMs } from "./heartbeats.ts";
 import { NetworkAttacher } from "./network-attacher.ts";
+import { NodeLiveness } from "./node-liveness.ts";
 import { afterLeaderChange, leaveMessage, registered } from "./node-states.ts";
 import type { AttachmentRequest } from "./plan-attachment.ts";
-import { ReconnectTracker } from "./reconnect-tracker.ts";
 import { SessionRateLimit } from "./session-rate-limit.ts";
 import { SilentNodes } from "./silent-nodes.ts";
 import { StatusIntake } from "./status-intake.ts";
 import { Wakeup } from "./wakeup.ts";
-import { NodeLiveness } from "./node-liveness.ts";
 
 export interface DispatcherDeps {
   readonly store: Store;
@@ -93,7 +91,8 @@ export class Dispatcher {
     this.#liveness = new NodeLiveness({
       ...deps,
       log: this.#log,
-      onOverdue: (nodeId) => this.#end(nodeId, new ClusterError("DEADLINE_EXCEEDED", "heartbeat failure")),
+      onOverdue: (nodeId) =>
+        this.#end(nodeId, new ClusterError("DEADLINE_EXCEEDED", "heartbeat failure")),
     });
   }
 

@@ -42,7 +42,9 @@ export class NetworkAttacher {
     if (refused === "") {
       const networkName = network.spec?.annotations?.name ?? "";
       return {
-        ...{ taskId: newTask.id, networkId: network.id, networkName },
+        taskId: newTask.id,
+        networkId: network.id,
+        networkName,
         refusedAliases: [...refusedAliases],
       };
     }

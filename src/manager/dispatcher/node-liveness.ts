@@ -1,37 +1,10 @@
-import { isDeepStrictEqual } from "node:util";
 import type { Clock } from "../../base/clock.ts";
-import { ClusterError } from "../../base/errors.ts";
-import { newId } from "../../base/ids.ts";
 import type { Logger } from "../../base/log.ts";
-import type { Random } from "../../base/random.ts";
-import { trustBundleOf } from "../../ca/x509/trust.ts";
-import type { AssignmentsMessageInput } from "../../gen/skep/AssignmentsMessage.ts";
-import type { AssignmentsRequest } from "../../gen/skep/AssignmentsRequest.ts";
-import type { AttachNetworkResponse } from "../../gen/skep/AttachNetworkResponse.ts";
-import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
-import type { Peer } from "../../gen/skep/Peer.ts";
-import type { SessionMessageInput } from "../../gen/skep/SessionMessage.ts";
-import type { TaskStatusUpdate } from "../../gen/skep/TaskStatusUpdate.ts";
 import { clusterSettingsOf } from "../../model/defaults.ts";
-import type { HostWatches } from "../../rpc/host-watch.ts";
-import type { StoreEvent } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
 import { changeNode, withState } from "../common/change-node.ts";
-import { ExecRelay } from "../exec/exec-relay.ts";
-import { demotedIfTooOld } from "../features/manager-role.ts";
-import { formerRaftIds } from "../membership/removed-members.ts";
-import { ClusterMetrics } from "../metrics/cluster-metrics.ts";
-import { ProbeOrders } from "../network-check/probe-orders.ts";
-import { AssignmentFeed } from "./assignment-feed.ts";
-import { graceFactor, Heartbeats, nextBeatMs, unknownGraceFactor } from "./heartbeats.ts";
-import { NetworkAttacher } from "./network-attacher.ts";
-import { afterLeaderChange, leaveMessage, registered } from "./node-states.ts";
-import type { AttachmentRequest } from "./plan-attachment.ts";
+import { graceFactor, Heartbeats, unknownGraceFactor } from "./heartbeats.ts";
 import { ReconnectTracker } from "./reconnect-tracker.ts";
-import { SessionRateLimit } from "./session-rate-limit.ts";
-import { SilentNodes } from "./silent-nodes.ts";
-import { StatusIntake } from "./status-intake.ts";
-import { Wakeup } from "./wakeup.ts";
 
 export interface NodeLivenessDeps {
   readonly store: Store;
@@ -120,7 +93,6 @@ export class NodeLiveness {
       this.#heartbeats.beat(nodeId, this.#periodMs(), 1);
     }
   }
-
 
   #periodMs(): number {
     return clusterSettingsOf(this.#deps.store.view().cluster()).heartbeatPeriodMs;

@@ -73,7 +73,10 @@ export function backupsAmong(snapshots: readonly Snapshot[], hosts: Hosts): Volu
     const isInherited =
       hosts.earlierHosts.includes(host) && timeMs <= (forkedMs.get(volumeId) ?? Infinity);
     return {
-      ...{ id, volumeId, timeMs, isForeign: host !== hosts.host && !isInherited },
+      id,
+      volumeId,
+      timeMs,
+      isForeign: host !== hosts.host && !isInherited,
       hostname: tagOf(receipt, "node"),
       sizeBytes: Number(tagOf(receipt, "size")) || 0,
       diskBytes: Number(tagOf(receipt, "disk")) || 0,

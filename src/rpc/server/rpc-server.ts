@@ -1,20 +1,17 @@
 import type { PeerCertificate, TLSSocket } from "node:tls";
 import {
-  Metadata,
   Server,
   ServerCredentials,
   type ServiceDefinition,
-  type sendUnaryData,
   type UntypedHandleCall,
 } from "@grpc/grpc-js";
 import { assert, must } from "../../base/assert.ts";
 import { withDeadline } from "../../base/async/deadline.ts";
 import type { Clock } from "../../base/clock.ts";
 import { systemClock } from "../../base/clock.ts";
-import { ClusterError, errnoCode, errorMessage, isClusterError } from "../../base/errors.ts";
+import { ClusterError, isClusterError } from "../../base/errors.ts";
 import { formatHostPort } from "../../base/ip.ts";
 import type { Logger } from "../../base/log.ts";
-import { type CallContext, type MessageSink, messageSink } from "../call.ts";
 import type { IdentitySource } from "../credentials.ts";
 import {
   anonymousBytesMax,
@@ -32,11 +29,9 @@ import {
   parsePeerSubject,
   type RoleRule,
 } from "../roles.ts";
-import { toGrpcError } from "../status.ts";
-import { type AnyCall, ServedCall } from "./served-call.ts";
+import { type LiveStream, type LooseHandler, serveMethod } from "./serve-method.ts";
 import { type AuthContext, shortcutInterceptor } from "./shortcut-call.ts";
 import { TlsListener } from "./tls-listener.ts";
-import { type LiveStream, type LooseHandler, serveMethod } from "./serve-method.ts";
 
 export interface RpcServerDeps {
   readonly identity: IdentitySource;
@@ -127,8 +122,18 @@ export class RpcServer {
       const rule = must(roles[name], `role rule of ${service}.${name}`);
       const { requestStream, responseStream } = method;
       implementation[name] = serveMethod(
-        { name: `${service}.${name}`, handler: handler as LooseHandler, rule, requestStream, responseStream },
-        { peerFrom: (certificate) => this.#peerFrom(certificate), live: this.#live, log: this.#log },
+        {
+          name: `${service}.${name}`,
+          handler: handler as LooseHandler,
+          rule,
+          requestStream,
+          responseStream,
+        },
+        {
+          peerFrom: (certificate) => this.#peerFrom(certificate),
+          live: this.#live,
+          log: this.#log,
+        },
       );
       const bytesMax = requestBytesMax(`${service}.${name}`, rule);
       this.#requests.set(method.path, { rule, bytesMax });
@@ -148,7 +153,9 @@ export class RpcServer {
       let handleMessage: (bytes: Buffer) => void = () => {};
       const link = new Link(
         {
-          ...{ socket, sendsPings: false, clock: this.#deps.clock ?? systemClock },
+          socket,
+          sendsPings: false,
+          clock: this.#deps.clock ?? systemClock,
           address: formatHostPort(socket.remoteAddress ?? "unknown", socket.remotePort ?? 0),
         },
         { onOpen() {}, onDrain() {}, onEnd() {}, onMessage: (bytes) => handleMessage(bytes) },

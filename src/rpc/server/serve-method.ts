@@ -1,41 +1,11 @@
-import type { PeerCertificate, TLSSocket } from "node:tls";
-import {
-  Metadata,
-  Server,
-  ServerCredentials,
-  type ServiceDefinition,
-  type sendUnaryData,
-  type UntypedHandleCall,
-} from "@grpc/grpc-js";
-import { assert, must } from "../../base/assert.ts";
-import { withDeadline } from "../../base/async/deadline.ts";
-import type { Clock } from "../../base/clock.ts";
-import { systemClock } from "../../base/clock.ts";
-import { ClusterError, errnoCode, errorMessage, isClusterError } from "../../base/errors.ts";
-import { formatHostPort } from "../../base/ip.ts";
+import type { PeerCertificate } from "node:tls";
+import { Metadata, type sendUnaryData, type UntypedHandleCall } from "@grpc/grpc-js";
+import { ClusterError, errnoCode, errorMessage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import { type CallContext, type MessageSink, messageSink } from "../call.ts";
-import type { IdentitySource } from "../credentials.ts";
-import {
-  anonymousBytesMax,
-  anonymousConnectionsMax,
-  anonymousOptions,
-  requestBytesMax,
-  transportOptions,
-} from "../limits.ts";
-import { Link } from "../link/link.ts";
-import { serviceDefinition } from "../load-proto.ts";
-import {
-  authorize,
-  type NodeRoleName,
-  type PeerIdentity,
-  parsePeerSubject,
-  type RoleRule,
-} from "../roles.ts";
+import { authorize, type PeerIdentity, type RoleRule } from "../roles.ts";
 import { toGrpcError } from "../status.ts";
 import { type AnyCall, ServedCall } from "./served-call.ts";
-import { type AuthContext, shortcutInterceptor } from "./shortcut-call.ts";
-import { TlsListener } from "./tls-listener.ts";
 
 /** Ends a call with an error. */
 type EndCall = (error: unknown) => void;
@@ -73,64 +43,70 @@ export interface ServeMethodDeps {
 }
 
 /** Turns a handler into one for grpc-js, which first checks the caller, and sends what is thrown as a status. */
-export function serveMethod({ name, handler, rule, requestStream, responseStream }: ServedMethod, { peerFrom, live, log }: ServeMethodDeps): UntypedHandleCall {
+export function serveMethod(
+  { name, handler, rule, requestStream, responseStream }: ServedMethod,
+  { peerFrom, live, log }: ServeMethodDeps,
+): UntypedHandleCall {
   // There is no certificate unless it was verified with our root.
   const peerOf = (call: AnyCall) => peerFrom(call.getAuthContext()?.sslPeerCertificate);
-    const run = async (call: AnyCall, cut: EndCall): Promise<unknown> => {
-      const peer = peerOf(call);
-      authorize(rule, peer, name);
-      const context = new ServedCall(call, peer);
-      if (!requestStream && !responseStream) return await handler(call.request, context);
-      const stream: LiveStream = {
-        nodeId: peer?.nodeId ?? "",
-        check: () => authorize(rule, peerOf(call), name),
-        cut: (error) => {
-          context.abort();
-          cut(error);
-        },
-      };
-      live.add(stream);
-      // Tells the caller that the call was accepted, because the first message may take long.
-      if (responseStream) call.sendMetadata(new Metadata());
-      try {
-        // Keeps the stream open when the handler stops reading early, so that it can still respond.
-        const input = requestStream ? call.iterator({ destroyOnReturn: false }) : call.request;
-        return responseStream
-          ? await handler(input, context, messageSink(call, context.signal))
-          : await handler(input, context);
-      } finally {
-        live.delete(stream);
-      }
+  const run = async (call: AnyCall, cut: EndCall): Promise<unknown> => {
+    const peer = peerOf(call);
+    authorize(rule, peer, name);
+    const context = new ServedCall(call, peer);
+    if (!requestStream && !responseStream) return await handler(call.request, context);
+    const stream: LiveStream = {
+      nodeId: peer?.nodeId ?? "",
+      check: () => authorize(rule, peerOf(call), name),
+      cut: (error) => {
+        context.abort();
+        cut(error);
+      },
     };
-    if (responseStream) {
-      const serveStream = (call: AnyCall): void => {
-        const end = once((error?: unknown) => {
-          if (error === undefined) call.end();
-          else call.emit("error", describe(name, error, log));
-        });
-        void run(call, end).then(() => end(), end);
-      };
-      return serveStream as UntypedHandleCall;
+    live.add(stream);
+    // Tells the caller that the call was accepted, because the first message may take long.
+    if (responseStream) call.sendMetadata(new Metadata());
+    try {
+      // Keeps the stream open when the handler stops reading early, so that it can still respond.
+      const input = requestStream ? call.iterator({ destroyOnReturn: false }) : call.request;
+      return responseStream
+        ? await handler(input, context, messageSink(call, context.signal))
+        : await handler(input, context);
+    } finally {
+      live.delete(stream);
     }
-    const serveUnary = (call: AnyCall, reply: sendUnaryData<unknown>): void => {
-      const end = once((error: unknown, response?: unknown) => {
-        if (error === undefined) reply(null, response);
-        else reply(describe(name, error, log));
+  };
+  if (responseStream) {
+    const serveStream = (call: AnyCall): void => {
+      const end = once((error?: unknown) => {
+        if (error === undefined) call.end();
+        else call.emit("error", describe(name, error, log));
       });
-      void run(call, end).then((response) => end(undefined, response), end);
+      void run(call, end).then(() => end(), end);
     };
-    return serveUnary as UntypedHandleCall;
+    return serveStream as UntypedHandleCall;
   }
+  const serveUnary = (call: AnyCall, reply: sendUnaryData<unknown>): void => {
+    const end = once((error: unknown, response?: unknown) => {
+      if (error === undefined) reply(null, response);
+      else reply(describe(name, error, log));
+    });
+    void run(call, end).then((response) => end(undefined, response), end);
+  };
+  return serveUnary as UntypedHandleCall;
+}
 
-
-  function describe(name: string, error: unknown, log: Logger): ReturnType<typeof toGrpcError> & Error {
-    if (errnoCode(error) === "ERR_STREAM_PREMATURE_CLOSE") {
-      log.debug({ method: name }, "the caller disconnected during a stream");
-    } else if (!(error instanceof ClusterError)) {
-      log.error({ method: name, err: error }, "rpc handler failed");
-    }
-    return Object.assign(new Error(errorMessage(error)), toGrpcError(error));
+function describe(
+  name: string,
+  error: unknown,
+  log: Logger,
+): ReturnType<typeof toGrpcError> & Error {
+  if (errnoCode(error) === "ERR_STREAM_PREMATURE_CLOSE") {
+    log.debug({ method: name }, "the caller disconnected during a stream");
+  } else if (!(error instanceof ClusterError)) {
+    log.error({ method: name, err: error }, "rpc handler failed");
   }
+  return Object.assign(new Error(errorMessage(error)), toGrpcError(error));
+}
 
 /** Ignores all but the first call, because a stream that was ended early must not be ended again. */
 function once<A extends unknown[]>(work: (...args: A) => void): (...args: A) => void {
@@ -141,4 +117,3 @@ function once<A extends unknown[]>(work: (...args: A) => void): (...args: A) => 
     work(...args);
   };
 }
-

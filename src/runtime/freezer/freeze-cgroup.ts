@@ -1,4 +1,4 @@
-import { readdir, readFile, writeFile } from "node:fs/promises";
+import { readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { type Clock, sleep } from "../../base/clock.ts";
 import { errnoCode } from "../../base/errors.ts";

@@ -4,7 +4,7 @@ import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
 import type { Clock } from "../../base/clock.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { ContainerSpec } from "../container-spec.ts";
-import { freezeCgroup, hasStopped, isFreezing, processesOf, thawCgroup } from "./freeze-cgroup.ts";
+import { freezeCgroup, hasStopped, isFreezing, thawCgroup } from "./freeze-cgroup.ts";
 import { startThawGuard, thawRecorded } from "./thaw-guard.ts";
 
 /** How long after the limit the guard thaws, if the daemon has not. */

@@ -116,7 +116,11 @@ export class TaskImages {
       this.#incoming.set(reference, incoming);
       try {
         const { documents: _, ...image } = await fetchFromPeers(reference, located, {
-          ...{ incoming, peers, signal, clock, log },
+          incoming,
+          peers,
+          signal,
+          clock,
+          log,
           locate: async (failedNodeIds) =>
             (await catalog.locateImage({ reference, digest, failedNodeIds })).sources,
           knownLayers: () => images.storedImages().flatMap(({ layers }) => layers),

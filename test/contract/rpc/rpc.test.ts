@@ -13,10 +13,10 @@ import type { SnapshotAck } from "../../../src/gen/skep/SnapshotAck.ts";
 import type { ServiceHandlers, UnaryApi } from "../../../src/rpc/api.ts";
 import type { CallContext } from "../../../src/rpc/call.ts";
 import { ChannelPool } from "../../../src/rpc/channel-pool.ts";
-import { fixedIdentity } from "../../support/fixed-identity.ts";
-import { type IdentitySource, type TlsIdentity } from "../../../src/rpc/credentials.ts";
+import type { IdentitySource, TlsIdentity } from "../../../src/rpc/credentials.ts";
 import { createLeaderApi, maySendAgain } from "../../../src/rpc/leader-forward.ts";
 import { RpcServer } from "../../../src/rpc/server/rpc-server.ts";
+import { fixedIdentity } from "../../support/fixed-identity.ts";
 import { TestCa } from "../../support/test-certificates.ts";
 
 describe("rpc over mutual TLS", () => {

@@ -12,11 +12,11 @@ import { createKeyAndCsr } from "../../../src/ca/x509/csr.ts";
 import type { Cluster } from "../../../src/gen/skep/Cluster.ts";
 import type { Node } from "../../../src/gen/skep/Node.ts";
 import { ChannelPool } from "../../../src/rpc/channel-pool.ts";
-import { fixedIdentity } from "../../support/fixed-identity.ts";
-import { type TlsIdentity } from "../../../src/rpc/credentials.ts";
+import type { TlsIdentity } from "../../../src/rpc/credentials.ts";
 import { RpcServer } from "../../../src/rpc/server/rpc-server.ts";
 import { aNode } from "../../support/builders.ts";
 import { CaFixture } from "../../support/ca-fixtures.ts";
+import { fixedIdentity } from "../../support/fixed-identity.ts";
 
 class FakeState implements CaState {
   nodes = new Map<string, Node>();

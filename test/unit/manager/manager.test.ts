@@ -4,17 +4,17 @@ import { silentLogger } from "../../../src/base/log.ts";
 import { systemRandom } from "../../../src/base/random.ts";
 import { makeCluster } from "../../../src/manager/cluster-init.ts";
 import { networkReaper } from "../../../src/manager/control/network-reaper.ts";
-import { type RaftParts } from "../../../src/manager/manager-options.ts";
 import { Manager } from "../../../src/manager/manager.ts";
+import type { RaftParts } from "../../../src/manager/manager-options.ts";
 import {
   joinRaft,
   raftMembershipHandlers,
 } from "../../../src/manager/membership/raft-membership.ts";
 import { ChannelPool } from "../../../src/rpc/channel-pool.ts";
-import { fixedIdentity } from "../../support/fixed-identity.ts";
 import { aNetwork, aNode, aTask } from "../../support/builders.ts";
 import { FakeClock, settle } from "../../support/fake-clock.ts";
 import { FakeRaft } from "../../support/fake-raft.ts";
+import { fixedIdentity } from "../../support/fixed-identity.ts";
 import { createMemoryStore } from "../../support/memory-proposer.ts";
 
 const address = "10.0.0.1:2377";

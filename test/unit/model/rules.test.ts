@@ -4,7 +4,6 @@ import type { GenericResource } from "../../../src/gen/skep/GenericResource.ts";
 import type { TaskState } from "../../../src/gen/skep/TaskState.ts";
 import {
   clusterSettingsOf,
-  healthCheckOf,
   restartPolicyOf,
   stopGracePeriodMs,
   updateConfigOf,
@@ -21,14 +20,7 @@ import {
 } from "../../../src/model/service-mode.ts";
 import { taskName } from "../../../src/model/task-name.ts";
 import { isLegalTransition, isTerminal, taskStateOrder } from "../../../src/model/task-state.ts";
-import {
-  durationFromNanos,
-  durationMs,
-  durationNanos,
-  timestampMs,
-  toDuration,
-  toTimestamp,
-} from "../../../src/model/time.ts";
+import { durationMs, timestampMs, toDuration, toTimestamp } from "../../../src/model/time.ts";
 import { aService, aServiceSpec, aTask, aTaskSpec } from "../../support/builders.ts";
 
 describe("task states", () => {

@@ -3,10 +3,10 @@ import { silentLogger } from "../../../src/base/log.ts";
 import type { HealthHandlers } from "../../../src/gen/skep/Health.ts";
 import type { ServiceHandlers } from "../../../src/rpc/api.ts";
 import { ChannelPool } from "../../../src/rpc/channel-pool.ts";
-import { fixedIdentity } from "../../support/fixed-identity.ts";
 import { sendTrailersAtOnce, type TrailedStream } from "../../../src/rpc/server/prompt-trailers.ts";
 import { RpcServer } from "../../../src/rpc/server/rpc-server.ts";
 import { CuttingProxy } from "../../support/cutting-proxy.ts";
+import { fixedIdentity } from "../../support/fixed-identity.ts";
 import { TestCa } from "../../support/test-certificates.ts";
 
 describe("trailers", () => {

@@ -5,10 +5,10 @@ import type { RaftHandlers } from "../../../src/gen/skep/Raft.ts";
 import type { SnapshotAck } from "../../../src/gen/skep/SnapshotAck.ts";
 import type { ServiceHandlers } from "../../../src/rpc/api.ts";
 import { ChannelPool } from "../../../src/rpc/channel-pool.ts";
-import { fixedIdentity } from "../../support/fixed-identity.ts";
-import { type TlsIdentity } from "../../../src/rpc/credentials.ts";
+import type { TlsIdentity } from "../../../src/rpc/credentials.ts";
 import type { NodeRoleName } from "../../../src/rpc/roles.ts";
 import { RpcServer } from "../../../src/rpc/server/rpc-server.ts";
+import { fixedIdentity } from "../../support/fixed-identity.ts";
 import { TestCa } from "../../support/test-certificates.ts";
 
 describe("open streams and links", () => {

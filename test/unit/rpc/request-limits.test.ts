@@ -7,10 +7,10 @@ import type { NodeCaHandlers } from "../../../src/gen/skep/NodeCa.ts";
 import type { RaftMembershipHandlers } from "../../../src/gen/skep/RaftMembership.ts";
 import type { ServiceHandlers } from "../../../src/rpc/api.ts";
 import { ChannelPool } from "../../../src/rpc/channel-pool.ts";
-import { fixedIdentity } from "../../support/fixed-identity.ts";
-import { type TlsIdentity } from "../../../src/rpc/credentials.ts";
+import type { TlsIdentity } from "../../../src/rpc/credentials.ts";
 import { anonymousBytesMax, messageBytesMax, requestBytesMax } from "../../../src/rpc/limits.ts";
 import { RpcServer } from "../../../src/rpc/server/rpc-server.ts";
+import { fixedIdentity } from "../../support/fixed-identity.ts";
 import { TestCa } from "../../support/test-certificates.ts";
 import { until } from "../../support/until.ts";
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
+import { must } from "../../../src/base/assert.ts";
 import { isClusterError } from "../../../src/base/errors.ts";
 import { type StoreEvent, versionOf } from "../../../src/store/objects.ts";
 import { aNode, aServiceSpec, aTask } from "../../support/builders.ts";
 import { settle } from "../../support/fake-clock.ts";
 import { createMemoryStore } from "../../support/memory-proposer.ts";
-import { must } from "../../../src/base/assert.ts";
 
 const hasCode = (code: string) => (error: unknown) => isClusterError(error) && error.code === code;
 
@@ -59,7 +59,10 @@ describe("the store", () => {
 
   for (const { name, to } of [
     { name: "an earlier state", to: { status: { state: "STARTING" }, desiredState: "SHUTDOWN" } },
-    { name: "an earlier desired state", to: { status: { state: "RUNNING" }, desiredState: "RUNNING" } },
+    {
+      name: "an earlier desired state",
+      to: { status: { state: "RUNNING" }, desiredState: "RUNNING" },
+    },
   ] as const) {
     it(`proposes no task with ${name}, but applies an entry that has one`, async () => {
       const { store, proposer, seed } = createMemoryStore();
@@ -76,7 +79,10 @@ describe("the store", () => {
         tx.remove("task", "t1");
         tx.create("task", object);
       });
-      assert.deepEqual([stored().status?.state, stored().desiredState], [to.status.state, to.desiredState]);
+      assert.deepEqual(
+        [stored().status?.state, stored().desiredState],
+        [to.status.state, to.desiredState],
+      );
     });
   }
 

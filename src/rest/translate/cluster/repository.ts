@@ -33,7 +33,10 @@ export function readRepositoryAccess(object: JsonObject): RepositoryAccess {
     s3Ca: readBase64(object, "S3CA"),
     sftpKey: readBase64(object, "SFTPKey"),
     sftpHostKeys: object.texts("SFTPHostKeys"),
-    ...{ repositoryId: "", keyId: "", host: "", earlierHosts: [] },
+    repositoryId: "",
+    keyId: "",
+    host: "",
+    earlierHosts: [],
   };
 }
 

@@ -26,7 +26,11 @@ export function openBackups({ stateDir, agent, runtime, clock, random, log }: Op
 } {
   const restic = new Restic({ folder: join(stateDir, "restic") }, { clock, random });
   const backups = new VolumeBackups({
-    ...{ restic, clock, random, copies: agent.copies, freezer: runtime.freezer },
+    restic,
+    clock,
+    random,
+    copies: agent.copies,
+    freezer: runtime.freezer,
     reportNow: () => agent.reportNow(),
     log: log.child({ module: "volume-backups" }),
   });

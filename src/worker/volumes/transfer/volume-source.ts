@@ -174,7 +174,10 @@ export class VolumeSource {
     }
     await folderSender(this.#activeCopy(copyId).dataPath, this.#clock, true).send({
       step: step === "SEND_LIST" ? "list" : "rsync",
-      ...{ isLive: !isLast, input, write, signal },
+      isLive: !isLast,
+      input,
+      write,
+      signal,
     });
     if (isLast && !agent.isQuiet(copyId)) {
       throw new ClusterError("FAILED_PRECONDITION", "a container has started with it");
