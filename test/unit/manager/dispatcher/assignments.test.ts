@@ -251,8 +251,9 @@ async function randomWalk(seed: number): Promise<void> {
           desiredState: pick(["RUNNING", "SHUTDOWN"] as const),
           spec: aTaskSpec({ container: { secrets: pick([[], [{ secretId: "secret1" }]]) } }),
         });
-        if (task) tx.update("task", { ...fresh, meta: task.meta });
-        else tx.create("task", fresh);
+        // `update` refuses an earlier state. This gives the same event.
+        if (task) tx.remove("task", task.id);
+        tx.create("task", fresh);
       }
     });
     if (random.float() < 0.5) continue;
