@@ -1,5 +1,5 @@
 import { ClusterError, errorMessage } from "../base/errors.ts";
-import type { TemplateFunction } from "../base/template/functions.ts";
+import { commonFunctions, type TemplateFunction } from "../base/template/functions.ts";
 import { Template } from "../base/template/template.ts";
 
 /**
@@ -30,7 +30,7 @@ export function fillPlaceholders(
 ): string {
   if (!text.includes("{{")) return text;
   try {
-    return new Template(text, { functions }).render(context);
+    return new Template(text, { functions: { join, ...functions } }).render(context);
   } catch (error) {
     const shown = text.length > 100 ? `${text.slice(0, 99)}…` : text;
     throw new ClusterError(
@@ -41,11 +41,18 @@ export function fillPlaceholders(
   }
 }
 
-/** A context for the validation of placeholders before there is a task. */
+/** A context for the validation of placeholders before there is a task. Its texts are long enough for `index`. */
 export function probeContext(labels: Readonly<Record<string, string>>): PlaceholderContext {
+  const any = "x".repeat(64);
   return {
-    Service: { ID: "", Name: "", Labels: labels },
-    Node: { ID: "", Hostname: "", Platform: { Architecture: "", OS: "" } },
-    Task: { ID: "", Name: "", Slot: "" },
+    Service: { ID: any, Name: any, Labels: labels },
+    Node: { ID: any, Hostname: any, Platform: { Architecture: any, OS: any } },
+    Task: { ID: any, Name: any, Slot: "1" },
   };
+}
+
+// In a service, Docker's `join` takes the separator and then the texts. In `--format` it takes a list first.
+function join(first: unknown, ...rest: readonly unknown[]): unknown {
+  const args = typeof first === "string" ? [rest, first] : [first, ...rest];
+  return commonFunctions["join"]?.(...args);
 }

@@ -1,4 +1,5 @@
-import { ClusterError } from "../errors.ts";
+import { unquote } from "./escapes.ts";
+import { problem, short } from "./problem.ts";
 
 /**
  * A token of an action. `space` tells whether there was white space before it: `.A .B` is two operands, `.A.B` is one.
@@ -29,8 +30,7 @@ export function lex(template: string): Piece[] {
     const open = rest.indexOf("{{");
     const text = open < 0 ? rest : rest.slice(0, open);
     const trimEnd = open >= 0 && /^\{\{-\s/.test(rest.slice(open));
-    let trimmed = trimNext ? text.trimStart() : text;
-    if (trimEnd) trimmed = trimmed.trimEnd();
+    const trimmed = withoutBlanks(text, trimNext, trimEnd);
     if (trimmed !== "") pieces.push({ kind: "text", text: trimmed });
     if (open < 0) return pieces;
     const body = rest.slice(open + 2);
@@ -46,24 +46,20 @@ export function lex(template: string): Piece[] {
   }
 }
 
-/** Creates an INVALID_ARGUMENT error for a template. */
-export function problem(reason: string): ClusterError {
-  return new ClusterError("INVALID_ARGUMENT", `template: ${reason}`);
+// Go knows fewer kinds of white space than String.trim.
+function withoutBlanks(text: string, atStart: boolean, atEnd: boolean): string {
+  let end = text.length;
+  while (atEnd && end > 0 && " \t\r\n".includes(text.charAt(end - 1))) end -= 1;
+  return atStart ? text.slice(0, end).replace(/^[ \t\r\n]+/, "") : text.slice(0, end);
 }
 
-/** Shortens a text for error messages. */
-export function short(text: string): string {
-  return text.length > shownMax ? `${text.slice(0, shownMax)}…` : text;
-}
-
-const shownMax = 200;
-
-// Finds the }} that closes an action. Ignores those in strings.
+// Finds the }} that closes an action. Ignores those in strings and comments.
 function closeOf(body: string): number {
-  for (let index = 0; index < body.length; index += 1) {
+  const commentEnd = /^-?\s*\/\*/.test(body) ? body.indexOf("*/") : -1;
+  for (let index = commentEnd + 1; index < body.length; index += 1) {
     const char = body[index];
     if (char === "}" && body[index + 1] === "}") return index;
-    if (char === '"' || char === "`") index = endOfString(body, index);
+    if (char === '"' || char === "`" || char === "'") index = endOfString(body, index);
     if (index < 0) return -1;
   }
   return -1;
@@ -74,13 +70,26 @@ function endOfString(text: string, start: number): number {
   if (text[start] === "`") return text.indexOf("`", start + 1);
   for (let index = start + 1; index < text.length; index += 1) {
     if (text[index] === "\\") index += 1;
-    else if (text[index] === '"') return index;
+    else if (text[index] === text[start]) return index;
   }
   return -1;
 }
 
-const tokenForm =
-  /(\s+)|("(?:[^"\\]|\\.)*")|(`[^`]*`)|(-?\d+(?:\.\d+)?)|\.([A-Za-z_]\w*)|\$(\w*)|([A-Za-z_]\w*)|(:=|[.|()=,])/y;
+const tokenForm = new RegExp(
+  [
+    /(\s+)/u,
+    /("(?:[^"\\]|\\.)*")/u,
+    /(`[^`]*`)/u,
+    /('(?:[^'\\]|\\.)+'|[-+]?(?:0[xXoObB][\p{AHex}_]+|(?:\d[\d_]*\.?\d*|\.\d+)(?:[eE][-+]?\d+)?))/u,
+    /\.([\p{L}_][\p{L}\p{Nd}_]*)/u,
+    /\$([\p{L}\p{Nd}_]*)/u,
+    /([\p{L}_][\p{L}\p{Nd}_]*)/u,
+    /(:=|[.|()=,])/u,
+  ]
+    .map(({ source }) => source)
+    .join("|"),
+  "yu",
+);
 
 function tokens(source: string): Token[] {
   const found: Token[] = [];
@@ -97,8 +106,9 @@ function tokens(source: string): Token[] {
       continue;
     }
     if (quoted !== undefined) found.push({ kind: "string", text: unquote(quoted), space });
-    else if (raw !== undefined) found.push({ kind: "string", text: raw.slice(1, -1), space });
-    else if (digits !== undefined) found.push({ kind: "number", value: Number(digits), space });
+    else if (raw !== undefined)
+      found.push({ kind: "string", text: raw.slice(1, -1).replaceAll("\r", ""), space });
+    else if (digits !== undefined) found.push({ kind: "number", value: numberOf(digits), space });
     else if (field !== undefined) found.push({ kind: "field", name: field, space });
     else if (variable !== undefined) found.push({ kind: "variable", name: variable, space });
     else if (word !== undefined) found.push({ kind: "word", text: word, space });
@@ -108,10 +118,13 @@ function tokens(source: string): Token[] {
   return found;
 }
 
-function unquote(quoted: string): string {
-  try {
-    return JSON.parse(quoted) as string;
-  } catch {
-    throw problem(`the string ${quoted} cannot be read`);
+// A character in single quotes is its code, and a leading 0 makes a number octal.
+function numberOf(literal: string): number {
+  const digits = literal.replace(/^[-+]|_/g, "").replace(/^0(?=\d+$)/, "0o");
+  const chars = literal.startsWith("'") ? [...unquote(literal)] : [];
+  const value = chars.length === 1 ? chars[0]?.codePointAt(0) : Number(digits);
+  if (value === undefined || !Number.isFinite(value)) {
+    throw problem(`the number ${short(literal)} cannot be read`);
   }
+  return literal.startsWith("-") ? -value : value;
 }

@@ -1,27 +1,6 @@
-import { lex, type Piece, problem, short, type Token } from "./lex.ts";
-
-/** An expression with a value. */
-export type Operand =
-  | { readonly kind: "dot" }
-  | { readonly kind: "literal"; readonly value: unknown }
-  | { readonly kind: "variable"; readonly name: string }
-  | { readonly kind: "call"; readonly name: string }
-  | { readonly kind: "pipeline"; readonly pipeline: Pipeline }
-  | { readonly kind: "field"; readonly of: Operand; readonly names: readonly string[] };
-
-/** An operand, or a function with its arguments. */
-export interface Command {
-  readonly first: Operand;
-  readonly args: readonly Operand[];
-}
-
-/** Commands that are separated by "|". Each gets the result of the previous one as its last argument. */
-export interface Pipeline {
-  readonly variables: readonly string[];
-  /** Whether the variables are declared (`:=`) or assigned (`=`). */
-  readonly declares: boolean;
-  readonly commands: readonly Command[];
-}
+import { lex, type Piece, type Token } from "./lex.ts";
+import { nestingMax, type Pipeline, parsePipeline } from "./pipeline.ts";
+import { problem, short } from "./problem.ts";
 
 /** A node of the syntax tree. */
 export type TemplateNode =
@@ -33,21 +12,23 @@ export type TemplateNode =
       readonly body: readonly TemplateNode[];
       readonly otherwise: readonly TemplateNode[];
     }
+  | { readonly kind: "template"; readonly name: string; readonly pipeline: Pipeline | undefined }
   | { readonly kind: "break" | "continue" };
 
-/**
- * Parses a template in the syntax of Go's text/template. Does not support define, block and template. Throws
- * INVALID_ARGUMENT.
- */
-export function parseTemplate(template: string): readonly TemplateNode[] {
-  const reader = new PieceReader(lex(template));
-  const nodes = reader.nodes(undefined);
-  return nodes;
+/** A template, and those that it defines by name. */
+export interface ParsedTemplate {
+  readonly nodes: readonly TemplateNode[];
+  readonly definitions: ReadonlyMap<string, readonly TemplateNode[]>;
 }
 
-const nestingMax = 50;
+/** Parses a template in the syntax of Go's text/template. Throws INVALID_ARGUMENT. */
+export function parseTemplate(template: string): ParsedTemplate {
+  const reader = new PieceReader(lex(template));
+  return { nodes: reader.nodes(undefined), definitions: reader.definitions };
+}
 
 class PieceReader {
+  readonly definitions = new Map<string, readonly TemplateNode[]>();
   readonly #pieces: readonly Piece[];
   #index = 0;
   #depth = 0;
@@ -78,6 +59,8 @@ class PieceReader {
       this.#index += 1;
       if (word === "if" || word === "with" || word === "range") {
         nodes.push(this.#block(word, piece.tokens.slice(1), piece.source));
+      } else if (word === "define" || word === "block" || word === "template") {
+        nodes.push(...this.#named(word, piece.tokens.slice(1), piece.source));
       } else if (word === "break" || word === "continue") {
         nodes.push({ kind: word });
       } else {
@@ -86,9 +69,26 @@ class PieceReader {
     }
   }
 
-  #block(kind: "if" | "with" | "range", head: readonly Token[], source: string): TemplateNode {
+  // `block` both defines a template and calls it.
+  #named(word: string, [name, ...rest]: readonly Token[], source: string): TemplateNode[] {
+    if (name?.kind !== "string") throw problem(`{{${short(source)}}} needs a name in quotes`);
+    if (word !== "template") {
+      this.#enter();
+      this.definitions.set(name.text, this.nodes(word));
+      this.#index += 1;
+      this.#depth -= 1;
+    }
+    const pipeline = rest.length === 0 ? undefined : parsePipeline(rest, source);
+    return word === "define" ? [] : [{ kind: "template", name: name.text, pipeline }];
+  }
+
+  #enter(): void {
     this.#depth += 1;
     if (this.#depth > nestingMax) throw problem(`more than ${nestingMax} nested blocks`);
+  }
+
+  #block(kind: "if" | "with" | "range", head: readonly Token[], source: string): TemplateNode {
+    this.#enter();
     const pipeline = parsePipeline(head, source);
     const body = this.nodes(kind);
     let otherwise: TemplateNode[] = [];
@@ -113,122 +113,4 @@ class PieceReader {
 
 function keywordOf(tokens: readonly Token[]): string | undefined {
   return tokens[0]?.kind === "word" ? tokens[0].text : undefined;
-}
-
-function parsePipeline(tokens: readonly Token[], source: string): Pipeline {
-  const reader = new TokenReader(tokens, source);
-  const pipeline = reader.pipeline();
-  reader.mustEnd();
-  return pipeline;
-}
-
-class TokenReader {
-  readonly #tokens: readonly Token[];
-  readonly #source: string;
-  #index = 0;
-  #depth = 0;
-
-  constructor(tokens: readonly Token[], source: string) {
-    this.#tokens = tokens;
-    this.#source = source;
-  }
-
-  pipeline(): Pipeline {
-    const { variables, declares } = this.#variables();
-    const commands = [this.#command()];
-    while (this.#takeSign("|")) commands.push(this.#command());
-    return { variables, declares, commands };
-  }
-
-  mustEnd(): void {
-    if (this.#index < this.#tokens.length) throw this.#syntaxError();
-  }
-
-  #variables(): { variables: string[]; declares: boolean } {
-    const start = this.#index;
-    const variables: string[] = [];
-    for (;;) {
-      const token = this.#tokens[this.#index];
-      if (token?.kind !== "variable" || token.name === "") break;
-      variables.push(token.name);
-      this.#index += 1;
-      if (!this.#takeSign(",")) break;
-    }
-    for (const sign of [":=", "="] as const) {
-      if (variables.length > 0 && this.#takeSign(sign)) {
-        return { variables, declares: sign === ":=" };
-      }
-    }
-    this.#index = start;
-    return { variables: [], declares: false };
-  }
-
-  #command(): Command {
-    const first = this.#operand();
-    const args: Operand[] = [];
-    while (this.#startsOperand()) args.push(this.#operand());
-    if (args.length > 0 && first.kind !== "call") throw this.#syntaxError();
-    return { first, args };
-  }
-
-  #startsOperand(): boolean {
-    const token = this.#tokens[this.#index];
-    if (token === undefined) return false;
-    return token.kind !== "sign" || token.text === "(" || token.text === ".";
-  }
-
-  #operand(): Operand {
-    const token = this.#tokens[this.#index];
-    this.#index += 1;
-    let operand: Operand;
-    if (token?.kind === "field") {
-      this.#index -= 1;
-      return this.#fields({ kind: "dot" }, true);
-    }
-    if (token?.kind === "variable") operand = { kind: "variable", name: token.name };
-    else if (token?.kind === "string") operand = { kind: "literal", value: token.text };
-    else if (token?.kind === "number") operand = { kind: "literal", value: token.value };
-    else if (token?.kind === "word") operand = wordOperand(token.text);
-    else if (token?.kind === "sign" && token.text === ".") operand = { kind: "dot" };
-    else if (token?.kind === "sign" && token.text === "(") operand = this.#bracket();
-    else throw this.#syntaxError();
-    return this.#fields(operand, false);
-  }
-
-  #bracket(): Operand {
-    this.#depth += 1;
-    if (this.#depth > nestingMax) throw problem(`more than ${nestingMax} nested brackets`);
-    const pipeline = this.pipeline();
-    if (!this.#takeSign(")")) throw this.#syntaxError();
-    this.#depth -= 1;
-    return { kind: "pipeline", pipeline };
-  }
-
-  #fields(of: Operand, leading: boolean): Operand {
-    const names: string[] = [];
-    for (;;) {
-      const token = this.#tokens[this.#index];
-      if (token?.kind !== "field" || (token.space && !(leading && names.length === 0))) break;
-      names.push(token.name);
-      this.#index += 1;
-    }
-    return names.length === 0 ? of : { kind: "field", of, names };
-  }
-
-  #takeSign(text: string): boolean {
-    const token = this.#tokens[this.#index];
-    if (token?.kind !== "sign" || token.text !== text) return false;
-    this.#index += 1;
-    return true;
-  }
-
-  #syntaxError(): Error {
-    return problem(`{{${short(this.#source)}}} cannot be read`);
-  }
-}
-
-function wordOperand(word: string): Operand {
-  if (word === "true" || word === "false") return { kind: "literal", value: word === "true" };
-  if (word === "nil") return { kind: "literal", value: null };
-  return { kind: "call", name: word };
 }

@@ -1,3 +1,5 @@
+import { floatText } from "./floats.ts";
+
 /** Whether a value counts as true in a template: it is not false, 0, empty or nil. */
 export function isTrue(value: unknown): boolean {
   if (value === undefined || value === null || value === false || value === 0) return false;
@@ -11,8 +13,33 @@ export function goText(value: unknown): string {
   if (value === null) return "<nil>";
   if (Array.isArray(value)) return `[${value.map(goText).join(" ")}]`;
   if (typeof value === "object") {
-    const entries = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1));
-    return `map[${entries.map(([key, item]) => `${key}:${goText(item)}`).join(" ")}]`;
+    const entries = sortedEntries(value).map(([key, item]) => `${key}:${goText(item)}`);
+    return `map[${entries.join(" ")}]`;
   }
-  return String(value);
+  if (typeof value !== "number" || isWhole(value)) return String(value);
+  return (value < 0 ? "-" : "") + floatText(Math.abs(value), "g", undefined);
+}
+
+/** Whether a value is a whole number that fits Go's 64 bits. */
+export function isWhole(value: unknown): boolean {
+  return Number.isInteger(value) && Math.abs(Number(value)) <= 2 ** 64;
+}
+
+/** The entries of a map in Go's order. */
+export function sortedEntries(map: object): [string, unknown][] {
+  return Object.entries(map).sort(([a], [b]) => compareTexts(a, b));
+}
+
+/** Orders texts by their bytes, as Go does. */
+export function compareTexts(a: string, b: string): number {
+  return Buffer.compare(Buffer.from(a), Buffer.from(b));
+}
+
+/** The type of a value in Go. */
+export function typeName(value: unknown): string {
+  if (value === undefined || value === null) return "<nil>";
+  if (typeof value === "number") return isWhole(value) ? "int" : "float64";
+  if (typeof value !== "object") return typeof value === "boolean" ? "bool" : "string";
+  const isTexts = Object.values(value).every((item) => typeof item === "string");
+  return (Array.isArray(value) ? "[]" : "map[string]") + (isTexts ? "string" : "interface {}");
 }

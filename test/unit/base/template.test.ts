@@ -80,7 +80,7 @@ describe("template", () => {
     {
       name: "printf",
       given: '{{printf "%5d|%-5s|%05d|%q|%.1f|%%" 42 "a" 7 "x" 1.25}}',
-      want: '   42|a    |00007|"x"|1.3|%',
+      want: '   42|a    |00007|"x"|1.2|%',
     },
     { name: "println", given: '{{println "a" 1}}', want: "a 1\n" },
     {
@@ -122,7 +122,7 @@ describe("template", () => {
     },
     { name: "strange signs", given: "{{.ID # }}", says: /cannot be read/ },
     { name: "index out of range", given: "{{index .Ports 9}}", says: /out of range/ },
-    { name: "range over a number", given: "{{range .Replicas}}{{end}}", says: /range goes over/ },
+    { name: "range over a text", given: "{{range .Name}}{{end}}", says: /range goes over/ },
     { name: "break outside", given: "{{break}}", says: /outside of a range/ },
     { name: "wrong argument", given: "{{upper .Ports}}", says: /upper takes a string/ },
     { name: "huge pad", given: "{{pad .ID 99999999 0}}", says: /pad takes a whole number/ },

@@ -1,0 +1,149 @@
+import { quote } from "./escapes.ts";
+import { floatText } from "./floats.ts";
+import { checkLength } from "./problem.ts";
+import { goText, isWhole, sortedEntries, typeName } from "./values.ts";
+
+/** What stands between % and the end of a verb. */
+interface Directive {
+  readonly flags: string;
+  readonly width: number;
+  readonly precision: number | undefined;
+  readonly verb: string;
+}
+
+/** Go's limit for widths and precisions. */
+const widthMax = 1_000_000;
+const directiveForm =
+  /%([-+# 0]*)((?:\[\d+\])?\*|\d*)(?:\.((?:\[\d+\])?\*|\d*))?(\[\d+\])?(.?)|[^%]+/gsu;
+/** The verbs for whole numbers, with their base and the prefix for the flag #. */
+const bases: Readonly<Record<string, readonly [base: number, prefix: string]>> = {
+  v: [10, ""],
+  d: [10, ""],
+  b: [2, "0b"],
+  o: [8, "0"],
+  O: [8, "0o"],
+  x: [16, "0x"],
+  X: [16, "0x"],
+};
+
+/** Go's fmt.Sprintf. Like Go, it writes mistakes into the result, as in `%!d(string=a)`. */
+export function printf(format: string, args: readonly unknown[]): string {
+  let result = "";
+  let next = 0;
+  let isReordered = false;
+  const select = (index: string | undefined): void => {
+    if (!index?.startsWith("[")) return;
+    next = Number.parseInt(index.slice(1), 10) - 1;
+    isReordered = true;
+  };
+  const sizeOf = (text: string, mistake: string): number | undefined => {
+    select(text);
+    const size = text.endsWith("*") ? args[next++] : Number(text);
+    if (typeof size === "number" && isWhole(size) && Math.abs(size) <= widthMax) return size;
+    result += `%!(${mistake})`;
+    return undefined;
+  };
+  for (const [whole, flags, widthText = "", digits, index, verb] of format.matchAll(
+    directiveForm,
+  )) {
+    const width = sizeOf(widthText, "BADWIDTH") ?? 0;
+    const precision = digits === undefined ? undefined : sizeOf(digits, "BADPREC");
+    select(index);
+    if (flags === undefined) result += whole;
+    else if (!verb) result += "%!(NOVERB)";
+    else if (verb === "%") result += "%";
+    else if (!(next in args)) result += `%!${verb}(${index ? "BADINDEX" : "MISSING"})`;
+    else {
+      result += formatted(args[next++], {
+        flags: width < 0 ? `-${flags}` : flags,
+        width: Math.abs(width),
+        precision: precision !== undefined && precision < 0 ? undefined : precision,
+        verb,
+      });
+    }
+    checkLength(result);
+  }
+  const extra = isReordered ? [] : args.slice(next).map((value) => withType(value));
+  return extra.length === 0 ? result : `${result}%!(EXTRA ${extra.join(", ")})`;
+}
+
+function formatted(value: unknown, directive: Directive): string {
+  const { verb } = directive;
+  if (verb === "T") return padded(typeName(value), directive);
+  if (typeof value === "object" && value !== null) return collectionText(value, directive);
+  let text: string | undefined;
+  if (typeof value === "number") text = numberText(value, directive);
+  else if (typeof value === "string") text = stringText(value, directive);
+  else if (verb === "v" || (verb === "t" && typeof value === "boolean"))
+    text = goText(value ?? null);
+  return text === undefined ? `%!${verb}(${withType(value, directive)})` : padded(text, directive);
+}
+
+// The verb applies to each item.
+function collectionText(value: object, directive: Directive): string {
+  const rows = Array.isArray(value) ? value.map((item) => [item]) : sortedEntries(value);
+  let text = "";
+  for (const row of rows) {
+    text += ` ${row.map((item) => formatted(item, directive)).join(":")}`;
+    checkLength(text);
+  }
+  return `${Array.isArray(value) ? "" : "map"}[${text.slice(1)}]`;
+}
+
+function stringText(value: string, { flags, precision, verb }: Directive): string | undefined {
+  const isAlternate = flags.includes("#");
+  if (verb === "x" || verb === "X") {
+    const hex = Buffer.from(value).subarray(0, precision).toString("hex");
+    const prefix = isAlternate && hex !== "" ? "0x" : "";
+    const text = flags.includes(" ") ? hex.replace(/../g, ` ${prefix}$&`).slice(1) : prefix + hex;
+    return verb === "X" ? text.toUpperCase() : text;
+  }
+  const text =
+    precision === undefined
+      ? value
+      : [...value.slice(0, 2 * precision)].slice(0, precision).join("");
+  if (verb === "s" || (verb === "v" && !isAlternate)) return text;
+  if (verb === "q" && isAlternate && !/[`\uFEFF]|[^\t -~\u0080-\uFFFF]/.test(text))
+    return `\`${text}\``;
+  return verb === "q" || verb === "v" ? quote(text, '"', flags.includes("+")) : undefined;
+}
+
+// JSON does not tell 2.0 from 2, so a whole number takes the verbs of both types.
+function numberText(value: number, directive: Directive): string | undefined {
+  const { flags, width, precision, verb } = directive;
+  const plus = flags.includes("+") && verb !== "v" ? "+" : flags.includes(" ") ? " " : "";
+  const sign = value < 0 ? "-" : plus;
+  const zeros = flags.includes("0") && !flags.includes("-") ? width - sign.length : 0;
+  if (/[efg]/i.test(verb) || (verb === "v" && !isWhole(value))) {
+    const text = floatText(Math.abs(value), verb === "v" ? "g" : verb.toLowerCase(), precision);
+    return sign + (/[EG]/.test(verb) ? text.toUpperCase() : text).padStart(zeros, "0");
+  }
+  if (!isWhole(value)) return undefined;
+  const char = String.fromCodePoint(value >= 0 && value <= 0x10ffff ? value : 0xfffd);
+  if (verb === "c") return char;
+  if (verb === "q") return quote(char, "'", flags.includes("+"));
+  if (verb === "U") return `U+${value.toString(16).toUpperCase().padStart(4, "0")}`;
+  const [base, prefix] = bases[verb] ?? [];
+  if (base === undefined) return undefined;
+  const digits = BigInt(Math.abs(value))
+    .toString(base)
+    .padStart(precision ?? zeros, "0");
+  const hasPrefix = verb === "O" || (flags.includes("#") && !(verb === "o" && digits[0] === "0"));
+  const text = sign + (hasPrefix ? prefix : "") + digits;
+  const isZeroFlagVoid = precision !== undefined && zeros > 0;
+  return (verb === "X" ? text.toUpperCase() : text).padStart(isZeroFlagVoid ? width : 0);
+}
+
+// The width counts characters, not the halves of surrogate pairs.
+function padded(text: string, { flags, width }: Directive): string {
+  if (text.length >= 2 * width) return text;
+  const length = width + text.length - [...text].length;
+  if (flags.includes("-")) return text.padEnd(length);
+  return text.padStart(length, flags.includes("0") ? "0" : " ");
+}
+
+function withType(value: unknown, directive?: Directive): string {
+  if (value === undefined || value === null) return "<nil>";
+  const text = directive ? formatted(value, { ...directive, verb: "v" }) : goText(value);
+  return `${typeName(value)}=${text}`;
+}
