@@ -11,7 +11,7 @@ const unitNanos: Readonly<Record<string, number>> = {
 /** The nanoseconds of a duration as Docker writes it, such as "1h30m", "500ms" or "0"; undefined for other text. */
 export function readDurationNanos(text: string): number | undefined {
   if (text === "0") return 0;
-  const parts = [...text.matchAll(/(\d+(?:\.\d+)?)(ns|us|µs|ms|s|m|h)/gy)];
+  const parts = [...text.matchAll(/(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|ms|s|m|h)/gy)];
   if (parts.length === 0 || parts.map(([whole]) => whole).join("") !== text) return undefined;
   return parts.reduce(
     (sum, [, value, unit]) => sum + Math.round(Number(value) * (unitNanos[unit ?? ""] ?? 0)),

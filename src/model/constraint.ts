@@ -60,6 +60,11 @@ export function matchesConstraints(
   });
 }
 
+/** Whether a text names a property of nodes other than a label, as "node.id" does. */
+export function isPlainAttribute(text: string): boolean {
+  return plainAttributes.some((name) => name === text.toLowerCase());
+}
+
 function parseKey(key: string, text: string): { attribute: Attribute; label: string } {
   const lower = key.toLowerCase();
   const plain = plainAttributes.find((name) => name === lower);

@@ -80,7 +80,6 @@ const serviceCases: readonly Case[] = [
   ["--update-delay -1s", /--update-delay .*: -1s is negative/],
   ["--update-monitor -1s", /--update-monitor .*: -1s is negative/],
   ["--rollback-order any", /--rollback-order .*: "any" is not one of/],
-  ["--rollback-failure-action rollback", /rollback-failure-action: a rollback cannot be rolled/],
   ["--rollback-max-failure-ratio -1", /rollback-max-failure-ratio: give a number from 0 to 1/],
   ["--label skep.schedule=@daily", /label skep\.schedule\): only a replicated-job or global-job/],
 ];

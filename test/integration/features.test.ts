@@ -76,6 +76,49 @@ describe("options of services", function () {
     await remove("named");
   });
 
+  it("take log options without a driver, quoted arguments, and Go's functions in a config", async () => {
+    const file = join(cluster.first.host.stateDir, "content");
+    writeFileSync(file, "p@ss word");
+    await skep(cluster.first, "secret", "create", "pw", file);
+    writeFileSync(file, '{{secret "pw" | urlquery}} {{join "-" .Service.Name .Task.Slot}}');
+    await skep(cluster.first, "config", "create", "--template-driver", "golang", "url", file);
+    const create =
+      "service create -d --name go --no-healthcheck --secret pw --config url --log-opt max-size=1m";
+    const entrypoint = `sh -c 'echo "$0" > /title; exec sleep 1000' --title="a b"`;
+    await skep(cluster.first, ...create.split(" "), "--entrypoint", entrypoint, "skep-web:1");
+    await cluster.converged("go", 1);
+    const container = must((await cluster.containersOf("go"))[0], "the container");
+    const output = await until("the title", 20_000, () =>
+      inside(container, "cat /title /url").catch(() => ""),
+    );
+    assert.equal(output, "--title=a b\np%40ss+word go-1");
+    const { HostConfig } = await getJson<{ HostConfig: { LogConfig: object } }>(
+      container.daemon,
+      `/containers/${container.id}/json`,
+    );
+    assert.deepEqual(HostConfig.LogConfig, { Type: "json-file", Config: { "max-size": "1m" } });
+    await remove("go");
+  });
+
+  it("run global services and jobs that have a limit of replicas per node", async () => {
+    const limit = "--replicas-max-per-node 1 --stop-signal SIGKILL";
+    const old = await start("agent", 2, ...`--mode global ${limit}`.split(" "));
+    const update =
+      "service update -d --force --update-order start-first --update-parallelism 0 agent";
+    await skep(cluster.first, ...update.split(" "));
+    await until("two successors", 30_000, async () => {
+      const tasks = await tasksOf(cluster.first, "agent");
+      const added = tasks.filter(({ ID }) => old.every(({ taskId }) => taskId !== ID));
+      return added.filter(({ Status }) => Status.State === "running").length === 2;
+    });
+    const create = `service create --name once --mode global-job ${limit} --no-healthcheck skep-web:1 true`;
+    const { stderr, exitCode } = await cluster.first.skep(...create.split(" "));
+    assert.equal(exitCode, 0, stderr);
+    assert.match(stderr, /limit of replicas per node is ignored/);
+    await skep(cluster.first, "service", "update", "--force", "once");
+    await remove("agent", "once");
+  });
+
   it("mount a volume that outlives its containers, and a tmpfs", async () => {
     const flags = "--mount type=volume,source=data,target=/data --mount type=tmpfs,target=/scratch";
     const place = ["--constraint", "node.role==worker"];

@@ -13,7 +13,7 @@ PERFMON BPF CHECKPOINT_RESTORE`
  * exists.
  */
 export function capabilityName(text: string): string {
-  const upper = text.toUpperCase();
+  const upper = text.trim().toUpperCase();
   return upper === "ALL" || upper.startsWith("CAP_") ? upper : `CAP_${upper}`;
 }
 

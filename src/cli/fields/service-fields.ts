@@ -20,7 +20,7 @@ export const containerFields = {
   command: { json: "Args", kind: kinds.commandLine },
   hostname: {
     json: "Hostname",
-    kind: kinds.nonEmptyText,
+    kind: kinds.optionalText,
     flag: ["--hostname <name>", "hostname of the containers; may contain templates"],
   },
   user: {
@@ -30,7 +30,7 @@ export const containerFields = {
   },
   working_dir: {
     json: "Dir",
-    kind: kinds.nonEmptyText,
+    kind: kinds.optionalText,
     flag: ["-w, --workdir <path>", "working directory"],
   },
   tty: {
@@ -122,7 +122,7 @@ export const limitFields = {
   },
   pids: {
     json: "Pids",
-    kind: kinds.count,
+    kind: kinds.limit,
     flag: ["--limit-pids <n>", "maximum number of processes (0 = no limit)"],
   },
 } as const satisfies PlainFields<ResourcesJson>;
@@ -221,7 +221,7 @@ function replacementFields<Prefix extends string>(
     },
     failure_action: {
       json: "FailureAction",
-      kind: kinds.choice(...actions),
+      kind: kinds.failureAction(actions),
       flag: [`--${prefix}-failure-action <word>`, `what to do on failure: ${actionsText}`],
       usual: "pause",
     },

@@ -5,12 +5,14 @@ import {
   parseBoolean,
   parseBytes,
   parseChoice,
+  parseCommandLine,
   parseCount,
   parseCpus,
   parseDuration,
   parseRatio,
 } from "../input/values.ts";
-import { splitWords } from "../service/items.ts";
+
+type FailureAction = "pause" | "continue" | "rollback";
 
 /** How a kind of value is written in a flag and in a compose file. `Json` is its type in the API. */
 export interface ValueKind<Json, Decoded = unknown> {
@@ -23,12 +25,20 @@ export interface ValueKind<Json, Decoded = unknown> {
 }
 
 export const text = unconverted((_, value) => value, decode.text);
-export const nonEmptyText = unconverted((_, value) => value, decode.nonEmptyText);
+export const optionalText = unconverted((_, value) => value, decode.optionalText);
 export const textOrNumber = unconverted((_, value) => value, decode.textOrNumber);
 export const boolean = unconverted(parseBoolean, decode.flag);
 export const count = unconverted(parseCount, decode.integer());
 export const ratio = unconverted(parseRatio, decode.ratio);
-export const commandLine = unconverted((flag, value) => splitWords(value, flag), decode.command);
+export const commandLine = unconverted(parseCommandLine, decode.command);
+
+/** A number of which 0 means no limit. Docker also takes -1 for that. */
+export const limit: ValueKind<number, number> = {
+  ...count,
+  fromFlag: (flag, value) => (value === "-1" ? 0 : parseCount(flag, value)),
+  decode: decode.integer(-1),
+  fromKey: (value) => Math.max(0, value),
+};
 
 export const duration: ValueKind<number, string> = {
   fromFlag: parseDuration,
@@ -56,6 +66,13 @@ export const size: ValueKind<number, string> = {
 
 export function choice<const T extends string>(...words: readonly T[]): ValueKind<T, T> {
   return unconverted((flag, value) => parseChoice(flag, value, words), decode.choice(...words));
+}
+
+/** Compose files may ask for a rollback also when a rollback fails. That pauses it, as in Docker. */
+export function failureAction(
+  inFlags: readonly FailureAction[],
+): ValueKind<FailureAction, FailureAction> {
+  return { ...choice(...inFlags), decode: decode.choice("pause", "continue", "rollback") };
 }
 
 export function integer({ min, max }: { min: number; max: number }): ValueKind<number, number> {

@@ -1,6 +1,7 @@
 import { readDurationNanos } from "../../base/duration.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { readBytes } from "../../base/size.ts";
+import { shellWords } from "./shell-words.ts";
 
 // These functions parse flag values like docker's CLI. Each error names the flag and describes a valid value.
 
@@ -20,7 +21,8 @@ export function parseBytes(flag: string, text: string): number {
 
 /** Parses a number of CPUs such as "0.5" as billionths. */
 export function parseCpus(flag: string, text: string): number {
-  if (!/^\d*\.?\d+$/.test(text)) throw invalid(flag, text, "a number of CPUs such as 0.5");
+  if (!/^(\d+(\.\d*)?|\.\d+)$/.test(text))
+    throw invalid(flag, text, "a number of CPUs such as 0.5");
   return Math.round(Number(text) * 1e9);
 }
 
@@ -56,6 +58,13 @@ export function parseChoice<T extends string>(
   return found;
 }
 
+/** Splits a command line into words like a shell. */
+export function parseCommandLine(flag: string, text: string): string[] {
+  const words = shellWords(text);
+  if (words === undefined) throw invalid(flag, text, "a command line without unclosed quotes");
+  return words;
+}
+
 /** Parses "key=value" texts as an object. A key without a value gets "". */
 export function parseLabels(flag: string, texts: readonly string[]): Record<string, string> {
   const labels: Record<string, string> = {};
@@ -75,10 +84,12 @@ export function splitPair(text: string): [string, string] {
 
 /**
  * Splits "type=volume,source=a,readonly" into keys and values. A key without a value gets "true"; keys become lower
- * case.
+ * case. As in CSV, an entry in double quotes may contain commas, and "" in it is one quote.
  */
 export function parseEntries(text: string): (readonly [key: string, value: string])[] {
-  return text.split(",").map((part) => {
+  const fields = text.matchAll(/(?:^|(?<=,))(?:"((?:[^"]|"")*)"(?=,|$)|[^,]*)/g);
+  return Array.from(fields, ([plain, quoted]) => {
+    const part = quoted?.replaceAll('""', '"') ?? plain;
     const [key, value] = splitPair(part);
     return [key.trim().toLowerCase(), part.includes("=") ? value : "true"] as const;
   });

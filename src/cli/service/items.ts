@@ -1,5 +1,4 @@
 import { isIP } from "node:net";
-import { must } from "../../base/assert.ts";
 import type {
   GenericResourceJson,
   MountJson,
@@ -197,14 +196,4 @@ export function withClientValue(
   if (text.includes("=")) return text;
   const value = environment[text];
   return value === undefined ? text : `${text}=${value}`;
-}
-
-/** Splits a command line at blanks outside quotes. Throws INVALID_ARGUMENT for an unclosed quote. */
-export function splitWords(text: string, flag: string): string[] {
-  return [...text.matchAll(/"([^"]*)"|'([^']*)'|(\S+)/g)].map(([, a, b, c]) => {
-    if (c?.startsWith('"') || c?.startsWith("'")) {
-      throw invalid(flag, text, "a command line without unclosed quotes");
-    }
-    return must(a ?? b ?? c, "a word");
-  });
 }

@@ -1,6 +1,6 @@
 import type { ContainerSpecJson, ServiceSpecJson, TaskSpecJson } from "../../rest/wire/service.ts";
 import { parsePortRequests } from "../input/ports.ts";
-import { parseChoice, parseCount } from "../input/values.ts";
+import { parseChoice, parseCommandLine, parseCount } from "../input/values.ts";
 import { applyContainerFlags } from "./container-flags.ts";
 import { type FileReferences, noFiles } from "./file-references.ts";
 import type { ServiceFlags } from "./flags.ts";
@@ -12,7 +12,6 @@ import {
   parsePreference,
   parseUlimit,
   resourceKind,
-  splitWords,
 } from "./items.ts";
 import { withKeepSource } from "./keep-source.ts";
 import { changedLabels, changedList, changedOptional } from "./lists.ts";
@@ -36,7 +35,7 @@ export function updatedSpec(
   task.ContainerSpec ??= {};
   const container = task.ContainerSpec;
   if (flags.image !== undefined) container.Image = flags.image;
-  if (flags.args !== undefined) container.Args = splitWords(flags.args, "--args");
+  if (flags.args !== undefined) container.Args = parseCommandLine("--args", flags.args);
   if (flags.maxConcurrent !== undefined) {
     setMaxConcurrent(spec, parseCount("--max-concurrent", flags.maxConcurrent));
   }

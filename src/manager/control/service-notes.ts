@@ -1,4 +1,5 @@
 import type { Service } from "../../gen/skep/Service.ts";
+import { idleSettingWarnings } from "../../model/idle-settings.ts";
 import { rollbackWarnings } from "../../model/rollback-settings.ts";
 import { withJobFailure } from "../orchestrator/modes/job-failure.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
@@ -8,7 +9,7 @@ type NotedMethods = Pick<
   "getService" | "listServices" | "createService" | "updateService"
 >;
 
-/** Adds to the answers about services what is not stored: that a job has failed, and warnings about rollbacks. */
+/** Adds to the answers about services what is not stored: that a job has failed, and warnings about settings. */
 export function withServiceNotes<M extends NotedMethods>(methods: M, { store }: ControlDeps): M {
   const noted = (service: Service) => withJobFailure(service, store.view());
   const notes: NotedMethods = {
@@ -28,6 +29,9 @@ export function withServiceNotes<M extends NotedMethods>(methods: M, { store }: 
 
 function warned<A extends { service: Service | null; warnings: string[] }>(answer: A): A {
   const { spec = null, previousSpec = null } = answer.service ?? {};
-  const more = spec === null ? [] : rollbackWarnings(spec, previousSpec);
+  const more =
+    spec === null
+      ? []
+      : [...rollbackWarnings(spec, previousSpec), ...idleSettingWarnings(spec, previousSpec)];
   return { ...answer, warnings: [...answer.warnings, ...more] };
 }

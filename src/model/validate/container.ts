@@ -42,7 +42,7 @@ function checkPlaceholders(
 
 function checkNames(container: ContainerSpec): void {
   const hostname = container.hostname.replaceAll(/\{\{[^}]*\}\}/g, "x");
-  if (hostname !== "" && !/^[a-zA-Z0-9]([a-zA-Z0-9_.-]*[a-zA-Z0-9])?$/.test(hostname)) {
+  if (!/^[\w.-]*$/.test(hostname)) {
     throw invalid(`hostname "${container.hostname}"`, "use letters, digits, '-' and '.'");
   }
   if (hostname.length > 253) throw invalid("hostname", "it is longer than 253 characters");
@@ -55,7 +55,7 @@ function checkNames(container: ContainerSpec): void {
       throw invalid(`dns-option "${option}"`, "write one option, as ndots:2");
   }
   for (const domain of container.dns?.search ?? []) {
-    if (domain !== "." && !/^[a-zA-Z0-9_]([a-zA-Z0-9_.-]*[a-zA-Z0-9])?\.?$/.test(domain)) {
+    if (!/^[\w.-]*$/.test(domain)) {
       throw invalid(`dns-search "${domain}"`, "give a domain, as example.com");
     }
     if (domain.length > 253) throw invalid("dns-search", "it is longer than 253 characters");
@@ -73,9 +73,6 @@ function checkHealth(health: HealthConfig): void {
   const [kind] = health.test;
   if (kind !== undefined && !["", "NONE", "CMD", "CMD-SHELL"].includes(kind)) {
     throw invalid("healthcheck test", `it begins with NONE, CMD or CMD-SHELL, not "${kind}"`);
-  }
-  if (kind === "NONE" && health.test.length > 1) {
-    throw invalid("healthcheck test", "NONE takes no command");
   }
   const durations: readonly (readonly [string, Duration | null])[] = [
     ["interval", health.interval],

@@ -1,16 +1,15 @@
 import type { Placement } from "../../gen/skep/Placement.ts";
-import { parseConstraint } from "../constraint.ts";
-import type { ServiceMode } from "../service-mode.ts";
+import { isPlainAttribute, parseConstraint } from "../constraint.ts";
 import { spreadLabel } from "../spread-label.ts";
 import { checkInteger, invalid } from "./common-checks.ts";
 
 /** Validates constraints, preferences and the limit of tasks for each node. */
-export function checkPlacement(placement: Placement | null, mode: ServiceMode): void {
+export function checkPlacement(placement: Placement | null): void {
   if (!placement) return;
   for (const text of placement.constraints) parseConstraint(text);
   for (const { spread } of placement.preferences) {
     const descriptor = spread?.descriptor ?? "";
-    if (spreadLabel(descriptor) === undefined) {
+    if (spreadLabel(descriptor) === undefined && !isPlainAttribute(descriptor)) {
       throw invalid(
         `placement-pref "${descriptor}"`,
         "write it as spread=node.labels.KEY or spread=engine.labels.KEY",
@@ -18,10 +17,4 @@ export function checkPlacement(placement: Placement | null, mode: ServiceMode): 
     }
   }
   checkInteger("replicas-max-per-node", placement.maxReplicasPerNode, 0, Number.MAX_SAFE_INTEGER);
-  if (placement.maxReplicasPerNode > 0 && (mode === "global" || mode === "globalJob")) {
-    throw invalid(
-      "replicas-max-per-node",
-      "a global service has one task a node anyway: leave it out, or use a replicated mode",
-    );
-  }
 }

@@ -20,7 +20,7 @@ const ownSysctls =
 /** Validates the settings of a container's process. Throws INVALID_ARGUMENT. */
 export function checkProcess(container: ContainerSpec): void {
   for (const entry of container.env) {
-    if (entry.startsWith("=") || entry === "" || entry.includes("\0")) {
+    if (entry.startsWith("=") || entry.includes("\0")) {
       throw invalid(`env "${entry}"`, "write it as NAME=value");
     }
   }
@@ -37,7 +37,7 @@ export function checkProcess(container: ContainerSpec): void {
   if (!["", "true", "false"].includes(container.init)) {
     throw invalid(`init "${container.init}"`, "use true, false, or leave it out");
   }
-  if (!["", "default"].includes(container.isolation)) {
+  if (!["", "default"].includes(container.isolation.toLowerCase())) {
     throw invalid(`isolation "${container.isolation}"`, "Linux nodes know only the default");
   }
   checkInteger("oom-score-adj", container.oomScoreAdj, oomScoreRange.min, oomScoreRange.max);

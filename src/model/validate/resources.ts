@@ -45,5 +45,6 @@ function checkAmounts(prefix: string, resources: Resources | null): void {
   if (memoryBytes > 0 && memoryBytes < memoryBytesMin) {
     throw invalid(`${prefix}-memory`, `${memoryBytes} bytes is too little: give at least 4 MiB`);
   }
-  checkInteger(`${prefix}-pids`, pids, 0, pidsMax);
+  // Both -1 and 0 mean no limit.
+  if (pids !== -1) checkInteger(`${prefix}-pids`, pids, 0, pidsMax);
 }

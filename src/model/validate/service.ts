@@ -31,12 +31,11 @@ export function validateServiceSpec(spec: ServiceSpec): void {
   checkContainer(task.container, spec.annotations?.labels);
   checkResources(task.resources);
   checkRestartPolicy(task.restart);
-  checkPlacement(task.placement, mode);
+  checkPlacement(task.placement);
   checkNetworks(task.networks);
-  if (task.logDriver && task.logDriver.name === "") throw invalid("log-driver", "name the driver");
   checkInteger("force-update", task.forceUpdate, 0, Number.MAX_SAFE_INTEGER);
-  if ((mode === "replicatedJob" || mode === "globalJob") && (spec.update || spec.rollback)) {
-    throw invalid("update-config", "a job is not updated gradually: leave update and rollback out");
+  if ((mode === "replicatedJob" || mode === "globalJob") && spec.update) {
+    throw invalid("update-config", "a job is not updated gradually: leave the update settings out");
   }
   checkUpdateConfig("update", spec.update);
   checkUpdateConfig("rollback", spec.rollback);
@@ -64,7 +63,7 @@ function checkNetworks(networks: readonly NetworkAttachmentConfig[]): void {
   for (const network of networks) {
     if (network.target === "") throw invalid("network", "name the network to attach to");
     for (const alias of network.aliases) {
-      if (!/^[a-zA-Z0-9]([a-zA-Z0-9_.-]*[a-zA-Z0-9])?$/.test(alias)) {
+      if (!/^[\w.*-]*$/.test(alias)) {
         throw invalid(`network alias "${alias}"`, "use letters, digits, '-', '_' and '.'");
       }
     }

@@ -14,12 +14,6 @@ export function checkUpdateConfig(
   if (!(config.maxFailureRatio >= 0 && config.maxFailureRatio <= 1)) {
     throw invalid(`${prefix}-max-failure-ratio`, "give a number from 0 to 1");
   }
-  if (prefix === "rollback" && config.failureAction === "ROLLBACK_UPDATE") {
-    throw invalid(
-      "rollback-failure-action",
-      "a rollback cannot be rolled back: use pause or continue",
-    );
-  }
 }
 
 /** Validates a restart policy. */

@@ -4,7 +4,7 @@ import { registryAuthOf } from "../../../src/cli/connection/registry-auth.ts";
 import { specOfFlags } from "../../../src/cli/service/create-spec.ts";
 import { parseFileRequest, secretReference } from "../../../src/cli/service/file-references.ts";
 import type { ServiceFlags } from "../../../src/cli/service/flags.ts";
-import { splitWords, withClientValue } from "../../../src/cli/service/items.ts";
+import { withClientValue } from "../../../src/cli/service/items.ts";
 import { updatedSpec } from "../../../src/cli/service/update-spec.ts";
 import type { ServiceSpecJson } from "../../../src/rest/wire/service.ts";
 
@@ -290,8 +290,20 @@ describe("references to secrets and configs", () => {
 });
 
 describe("words and credentials", () => {
-  it("splits words at blanks outside quotes", () => {
-    assert.deepEqual(splitWords(`a "b c" 'd e' f`, "--args"), ["a", "b c", "d e", "f"]);
+  it("splits --args and --entrypoint like a shell", () => {
+    const line = `app --title="a b" 'c d'e f\\ g "h\\"i" j\u00a0k`;
+    const want = ["app", "--title=a b", "c de", "f g", 'h"i', "j\u00a0k"];
+    const spec = updatedSpec(specOfFlags("x", [], {}), { args: line, entrypoint: line });
+    assert.deepEqual(spec.TaskTemplate.ContainerSpec, { Image: "x", Args: want, Command: want });
+  });
+
+  it("keeps commas in a quoted entry of a flag", () => {
+    const mount = ['target=/d,"volume-opt=o=addr=10.0.0.1,rw","volume-label=a=""b"""'];
+    const { Mounts } = specOfFlags("x", [], { mount }).TaskTemplate.ContainerSpec ?? {};
+    assert.deepEqual(Mounts?.[0]?.VolumeOptions, {
+      DriverConfig: { Options: { o: "addr=10.0.0.1,rw" } },
+      Labels: { a: '"b"' },
+    });
   });
 
   it("uses the client's environment variables", () => {

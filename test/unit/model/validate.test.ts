@@ -244,10 +244,6 @@ describe("service specs", () => {
       given: task({ placement: { preferences: [{ spread: { descriptor: "node.zone" } }] } }),
       want: /placement-pref "node.zone"/,
     },
-    {
-      given: { ...task({ placement: { maxReplicasPerNode: 1 } }), global: {} },
-      want: /replicas-max-per-node/,
-    },
     { given: task({ restart: { delay: { seconds: -1 } } }), want: /restart-delay/ },
     {
       given: task({ networks: [{ target: "n" }, { target: "n" }] }),
@@ -255,7 +251,6 @@ describe("service specs", () => {
     },
     { given: { update: { maxFailureRatio: 1.5 } }, want: /update-max-failure-ratio/ },
     { given: { update: { delay: { seconds: -1 } } }, want: /update-delay/ },
-    { given: { rollback: { failureAction: "ROLLBACK_UPDATE" } }, want: /rollback-failure-action/ },
     { given: { update: {}, replicatedJob: { totalCompletions: 1 } }, want: /a job is not updated/ },
     { given: ports("DNSRR", { targetPort: 80 }), want: /dnsrr has no virtual IP/ },
     { given: ports("VIP", { targetPort: 0 }), want: /publish target/ },

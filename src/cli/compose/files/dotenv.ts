@@ -56,7 +56,9 @@ class DotenvReader implements Dotenv {
     const start = this.#offset;
     const line = this.#line;
     const [, name, equals] =
-      this.#take(/[^\S\n]*(?:export[^\S\n]+)?(?:([A-Za-z_][\w.-]*)[^\S\n]*(=[^\S\n]*)?)?/y) ?? [];
+      this.#take(
+        /[^\S\n]*(?:export[^\S\n]+)?(?:([^\s=#]+(?==)|[A-Za-z_][\w.-]*)[^\S\n]*(=[^\S\n]*)?)?/y,
+      ) ?? [];
     const value = equals === undefined ? undefined : this.#value(line);
     const rest = this.#restOfLine().trim();
     this.#offset += 1;
@@ -75,7 +77,11 @@ class DotenvReader implements Dotenv {
   #value(line: number): string {
     const quote = this.#text.charAt(this.#offset);
     const end = quote === "'" || quote === '"' ? this.#closing(quote) : -1;
-    if (end < 0) return this.#filled(withoutComment(this.#restOfLine()), line);
+    // In `"a" b` the quotes are a part of the value.
+    const lineEnd = /[^\S\n]*(#|\n|$)/y;
+    lineEnd.lastIndex = end + 1;
+    if (end < 0 || !lineEnd.test(this.#text))
+      return this.#filled(withoutComment(this.#restOfLine()), line);
     const inside = this.#text.slice(this.#offset + 1, end);
     this.#offset = end + 1;
     this.#line += inside.split("\n").length - 1;

@@ -16,11 +16,11 @@ function filled(tree: Tree, variables: Variables, problems: Problems): Tree {
     case "scalar": {
       if (typeof tree.value !== "string" || !tree.value.includes("$")) return tree;
       try {
-        const text = substitute(tree.value, variables, (name) => {
-          problems.warn(
-            tree.location,
-            `variable ${name} is not set, so it is replaced by an empty string`,
-          );
+        const text = substitute(tree.value, variables, (name, typed, isKept) => {
+          const result = isKept
+            ? `${typed} stays in the default`
+            : "it is replaced by an empty string";
+          problems.warn(tree.location, `variable ${name} is not set, so ${result}`);
           return "";
         });
         return { ...tree, value: text, text };

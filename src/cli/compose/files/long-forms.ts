@@ -108,6 +108,7 @@ class LongForms {
         this.#problems.error(item.location, "an item of this list must be KEY=value");
         continue;
       }
+      if (text === "") continue;
       const index = text.indexOf("=");
       const key = index < 0 ? text : text.slice(0, index);
       const value = index < 0 ? defaultValue(item) : scalar(text.slice(index + 1), item.location);

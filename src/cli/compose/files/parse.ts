@@ -35,7 +35,8 @@ export function parseFile(text: string, file: string, problems: Problems): MapTr
     problems.error(builder.start, `too large: more than ${depthMax} levels`);
     return undefined;
   }
-  const [first, second] = documents;
+  const [first, ...more] = documents;
+  const second = more.find(({ contents }) => !isScalar(contents) || contents.value !== null);
   for (const { message, pos } of documents.flatMap(({ errors }) => errors)) {
     const location = builder.locationAt(pos[0]);
     problems.error(location, `not valid YAML: ${plain(message)}${hintFor(lines, text, location)}`);

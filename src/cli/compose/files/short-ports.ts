@@ -13,15 +13,17 @@ const wanted =
 /** Pure: converts a port in short syntax, such as "8080:80/udp". Returns an error message for an invalid one. */
 export function parseShortPort(text: string): readonly LongPort[] | string {
   const match =
-    /^(?:(?:(\[[0-9a-fA-F:.]+\]|\d+\.\d+\.\d+\.\d+):)?(?:(\d+)(?:-(\d+))?)?:)?(\d+)(?:-(\d+))?(?:\/(\w+))?$/.exec(
+    /^(?:(?:(\[[0-9a-fA-F:.]+\]|\d+\.\d+\.\d+\.\d+):)?(?:(\d+)(?:-(\d+))?)?:)?(\d+)(?:-(\d+))?(?:\/(\w+)?)?$/.exec(
       text,
     );
   if (match === null) return `"${text}" must be ${wanted}`;
-  const [, host, from, to = from, target = "", targetEnd = target, protocol = "tcp"] = match;
+  const [, host, given, to = given, target = "", targetEnd = target, protocol = "tcp"] = match;
+  // Port 0 asks for any free port.
+  const from = given === "0" && to === "0" ? undefined : given;
   if (!["tcp", "udp", "sctp"].includes(protocol.toLowerCase())) {
     return `"${text}": the protocol must be tcp, udp or sctp`;
   }
-  const numbers = [from ?? "1", to ?? "1", target, targetEnd].map(Number);
+  const numbers = [from ?? "1", from === undefined ? "1" : to, target, targetEnd].map(Number);
   const [first = 0, last = 0, start = 0, end = 0] = numbers;
   if (numbers.some((port) => port < 1 || port > 65_535)) {
     return `"${text}": ports must be from 1 to 65535`;

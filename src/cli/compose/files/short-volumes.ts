@@ -10,7 +10,7 @@ export interface LongVolume {
 
 const propagations = ["shared", "slave", "private", "rshared", "rslave", "rprivate"];
 /** Options without an effect in a swarm. Docker ignores them too. */
-const ignoredOptions = ["z", "Z", "cached", "delegated", "consistent"];
+const ignoredOptions = ["", "z", "Z", "cached", "delegated", "consistent"];
 
 /**
  * Pure: converts a volume in short syntax, such as "data:/path:ro". Returns an error message for an invalid one. Paths

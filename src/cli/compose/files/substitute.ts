@@ -1,8 +1,11 @@
 /** Looks up the value of a variable; undefined when it is not set. */
 export type Variables = (name: string) => string | undefined;
 
-/** Returns the replacement of a variable that is not set. `typed` is the reference as written, such as "${A}". */
-export type OnUnset = (name: string, typed: string) => string;
+/**
+ * Returns the replacement of a variable that is not set. `typed` is the reference as written, such as "${A}". If
+ * `isKept`, that text stays, whatever is returned.
+ */
+export type OnUnset = (name: string, typed: string, isKept: boolean) => string;
 
 /** A text cannot be substituted, because its syntax is invalid or a required variable is missing. */
 export class SubstitutionError extends Error {
@@ -21,6 +24,9 @@ const depthMax = 20;
  * Replaces `$A`, `${A}`, `${A-b}` `${A:-b}` (default), `${A?text}` `${A:?text}` (required), `${A+b}` `${A:+b}` (only
  * when set). The forms with a colon treat an empty value as unset. Defaults may contain variables. `$$` is a dollar
  * sign. `onUnset` returns the replacement of variables that are not set. Throws SubstitutionError.
+ *
+ * `docker stack` takes a default literally, and people put hashes of passwords there. So a default stays as it is if a
+ * `$` in it begins no variable (`$2y$05$abc`), and so does a `$name` in it that is not set (`$apr1$abc`).
  */
 export function substitute(
   text: string,
@@ -69,7 +75,7 @@ class Substitution {
     const plain = this.#match(/\$([A-Za-z_]\w*)/y);
     if (plain !== null) {
       this.#offset += plain[0].length;
-      return this.#value(plain[1] ?? "", plain[0], isUsed);
+      return this.#value(plain[1] ?? "", plain[0], isUsed, depth > 0);
     }
     const braced = this.#match(/\$\{([A-Za-z_]\w*)(:?[-?+]|\})/y);
     if (braced === null || depth > depthMax) {
@@ -79,7 +85,7 @@ class Substitution {
     }
     const [whole, name = "", operator = ""] = braced;
     this.#offset += whole.length;
-    if (operator === "}") return this.#value(name, whole, isUsed);
+    if (operator === "}") return this.#value(name, whole, isUsed, false);
     return this.#choice(name, operator, isUsed, depth);
   }
 
@@ -93,7 +99,7 @@ class Substitution {
     const isSet = value !== undefined && !(operator.startsWith(":") && value === "");
     const action = operator.at(-1);
     const usesWord = action === "+" ? isSet : !isSet;
-    const word = this.#until("}", isUsed && usesWord, depth + 1);
+    const word = this.#literalWord() ?? this.#until("}", isUsed && usesWord, depth + 1);
     if (this.#text.charAt(this.#offset) !== "}") {
       throw new SubstitutionError(`"${this.#text}" has no closing }`);
     }
@@ -109,7 +115,19 @@ class Substitution {
     return action === "+" ? "" : (value ?? "");
   }
 
-  #value(name: string, typed: string, isUsed: boolean): string {
-    return isUsed ? (this.#variables(name) ?? this.#onUnset(name, typed)) : "";
+  #literalWord(): string | undefined {
+    const word = this.#match(/[^}]*/y)?.[0] ?? "";
+    if (!/\$(?!\{?[A-Za-z_])/.test(word.replaceAll("$$", " "))) return undefined;
+    // In `${A:-${B:-$1}}` the lone `$` belongs to the inner default.
+    if (/\$\{[A-Za-z_]/.test(word)) return undefined;
+    this.#offset += word.length;
+    return word;
+  }
+
+  #value(name: string, typed: string, isUsed: boolean, isKept: boolean): string {
+    const value = isUsed ? this.#variables(name) : "";
+    if (value !== undefined) return value;
+    const replacement = this.#onUnset(name, typed, isKept);
+    return isKept ? typed : replacement;
   }
 }

@@ -13,9 +13,14 @@ export function checkObjects(project: Project, tree: MapTree, problems: Problems
       const path = `${section}.${name}`;
       if (fields.external === true) {
         const others = Object.keys(fields).filter((key) => key !== "external" && key !== "name");
-        if (others.length > 0) {
+        if (others.length === 0) continue;
+        // A volume without the driver that its user expects would put data in the wrong place.
+        if (section === "volumes") {
           const text = `${path} is external, so ${others.join(", ")} cannot be set here`;
           problems.error(entry.keyLocation, text);
+        } else {
+          const text = `${path} is external, so it is used as it is, ignoring ${others.join(", ")}`;
+          problems.warn(entry.keyLocation, text);
         }
       } else if (section === "secrets" || section === "configs") {
         const sources = (["file", "environment", "content"] as const).filter(

@@ -102,17 +102,8 @@ class ServiceCheck {
     if (isGlobal && replicas !== undefined) {
       this.#error(["deploy", "replicas"], `${path}.replicas has no meaning in mode ${mode}`);
     }
-    if (isGlobal && (placement?.max_replicas_per_node ?? 0) > 0) {
-      const key = "max_replicas_per_node";
-      this.#error(
-        ["deploy", "placement", key],
-        `${path}.placement.${key} has no meaning in mode ${mode}`,
-      );
-    }
-    for (const key of ["update_config", "rollback_config"] as const) {
-      if (mode.endsWith("-job") && deploy[key] !== undefined) {
-        this.#error(["deploy", key], `${path}.${key} has no meaning for jobs`);
-      }
+    if (mode.endsWith("-job") && deploy.update_config !== undefined) {
+      this.#error(["deploy", "update_config"], `${path}.update_config has no meaning for jobs`);
     }
     for (const text of placement?.constraints ?? []) {
       if (/^\s*[^\s=!]+\s*(==|!=)\s*\S.*$/.test(text)) continue;
@@ -205,6 +196,14 @@ class ServiceCheck {
         if (kind === type || volume[kind] === undefined) continue;
         this.#problems.error(location, `${path}.${kind} cannot be used with type ${type}`);
       }
+    }
+    for (const text of this.#service.fields.tmpfs ?? []) {
+      const [target = ""] = text.split(":");
+      if (!targets.has(target)) continue;
+      this.#warn(
+        ["tmpfs"],
+        `${this.#path}.tmpfs: ${target} is ignored, because volumes has it too`,
+      );
     }
   }
 

@@ -7,6 +7,7 @@ import {
   list,
   mapOf,
   nonEmptyText,
+  optionalText,
   record,
   text,
 } from "./decode.ts";
@@ -17,14 +18,14 @@ const common = { name: nonEmptyText, external: flag, labels: mapOf(anyText, "") 
 export const network = record(
   {
     ...common,
-    driver: nonEmptyText,
+    driver: optionalText,
     driver_opts: mapOf(anyText, ""),
     attachable: flag,
     internal: flag,
     enable_ipv6: flag,
     ipam: record(
       {
-        driver: nonEmptyText,
+        driver: optionalText,
         config: list(
           record(
             { subnet: nonEmptyText, gateway: nonEmptyText, ip_range: nonEmptyText },
@@ -39,11 +40,11 @@ export const network = record(
 );
 
 /** Decodes a top-level volume. */
-export const volume = record({ ...common, driver: nonEmptyText, driver_opts: mapOf(anyText, "") });
+export const volume = record({ ...common, driver: optionalText, driver_opts: mapOf(anyText, "") });
 
 /** Decodes a top-level secret. */
 export const secret = record(
-  { ...common, file: nonEmptyText, environment: nonEmptyText, template_driver: nonEmptyText },
+  { ...common, file: nonEmptyText, environment: nonEmptyText, template_driver: optionalText },
   { driver: "secrets are kept by the cluster", driver_opts: "" },
 );
 
@@ -53,7 +54,7 @@ export const config = record({
   file: nonEmptyText,
   environment: nonEmptyText,
   content: text,
-  template_driver: nonEmptyText,
+  template_driver: optionalText,
 });
 
 /** Checks that a section is a map. Its values are decoded one by one elsewhere. */
@@ -65,6 +66,7 @@ const section: Decode<Record<string, never>> = decoder("a map", (tree, path, pro
 export const top = record({
   version: decoder("3 to 3.13", (tree, path, problems) => {
     const value = anyText(tree, path, problems);
+    if (value === "") return undefined;
     if (value === undefined || /^3(\.\d+)?$/.test(value)) return value;
     problems.error(tree.location, `version ${value} is not supported: use 3 to 3.13, or omit it`);
     return undefined;

@@ -15,6 +15,7 @@ import {
   list,
   mapOf,
   nonEmptyText,
+  optionalText,
   record,
   text,
   textOrNumber,
@@ -65,7 +66,7 @@ const volume = record(
 
 const fileReference = record({
   source: nonEmptyText,
-  target: nonEmptyText,
+  target: optionalText,
   uid: textOrNumber,
   gid: textOrNumber,
   mode: fileMode,
@@ -73,7 +74,7 @@ const fileReference = record({
 
 const extraHost: Decode<string> = decoder("NAME:IP", (tree, path, problems) => {
   const host = nonEmptyText(tree, path, problems);
-  if (host === undefined || /^[^:\s]+:\S+$/.test(host)) return host;
+  if (host === undefined || /^[^:\s][^:]*: *\S+$/.test(host)) return host;
   problems.error(tree.location, `${path} must be name:ip, not "${host}"`);
   return undefined;
 });
@@ -88,7 +89,7 @@ const tmpfs: Decode<string> = decoder(
       .split(",")
       .some(
         (option) =>
-          /^(size|mode)=/.test(option) && !/^(size=\d+[kmgKMG]?|mode=[0-7]+)$/.test(option),
+          /^(size|mode)=/.test(option) && !/^(size=\d+(\.\d+)?[kmgKMG]?|mode=[0-7]+)$/.test(option),
       );
     if (target.startsWith("/") && !isWrong) return mount;
     problems.error(
@@ -187,9 +188,9 @@ export const service = record(
       }),
     ),
     deploy,
-    dns: list(nonEmptyText),
+    dns: list(optionalText),
     dns_opt: list(nonEmptyText),
-    dns_search: list(nonEmptyText),
+    dns_search: list(optionalText),
     env_file: list(record({ path: nonEmptyText, required: flag, format: choice("raw") })),
     environment: mapOf(anyText, null),
     extra_hosts: list(extraHost),
@@ -197,10 +198,10 @@ export const service = record(
     healthcheck,
     image: nonEmptyText,
     labels: mapOf(anyText, ""),
-    logging: record({ driver: nonEmptyText, options: mapOf(anyText, "") }),
+    logging: record({ driver: optionalText, options: mapOf(anyText, "") }),
     networks: mapOf(
       record(
-        { aliases: list(nonEmptyText), driver_opts: mapOf(anyText, "") },
+        { aliases: list(optionalText), driver_opts: mapOf(anyText, "") },
         {
           ipv4_address: "the swarm assigns the addresses",
           ipv6_address: "the swarm assigns the addresses",

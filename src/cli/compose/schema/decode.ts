@@ -1,9 +1,9 @@
 import { errorMessage } from "../../../base/errors.ts";
+import { shellWords } from "../../input/shell-words.ts";
 import { parseDuration } from "../../input/values.ts";
 import { kindName, type ScalarTree, type Tree } from "../files/tree.ts";
 import type { Problems } from "../problems.ts";
 import type { Shape } from "./shape.ts";
-import { shellWords } from "./shell-words.ts";
 import { formatDuration } from "./units.ts";
 
 /**
@@ -39,6 +39,12 @@ export const nonEmptyText: Decode<string> = decoder("a string", (tree, path, pro
   const value = text(tree, path, problems);
   return value === "" ? reportWrongType(tree, path, "a string that is not empty", problems) : value;
 });
+
+/** Decodes a string, and skips an empty one. */
+export const optionalText: Decode<string> = decoder(
+  text.shape,
+  (tree, path, problems) => text(tree, path, problems) || undefined,
+);
 
 /** Decodes a string or number as a string. */
 export const textOrNumber: Decode<string> = decoder(
@@ -118,8 +124,8 @@ export const fileMode: Decode<number> = decoder(
 export const cpus: Decode<string> = decoder(
   "a number of CPUs such as 0.5",
   (tree, path, problems) => {
-    const value = numberOf(tree);
-    if (tree.kind === "scalar" && value >= 0 && /^\d*\.?\d+$/.test(tree.text)) return tree.text;
+    if (isEmptyString(tree)) return undefined;
+    if (tree.kind === "scalar" && /^(\d+(\.\d*)?|\.\d+)$/.test(tree.text)) return tree.text;
     return reportWrongType(tree, path, `a number of CPUs such as "0.5"`, problems);
   },
 );
@@ -127,7 +133,7 @@ export const cpus: Decode<string> = decoder(
 /** Decodes a size such as 512m as bytes. */
 export const bytes: Decode<number> = decoder("a size such as 512m", (tree, path, problems) => {
   const sizeText = tree.kind === "scalar" && typeof tree.value !== "boolean" ? tree.text : "";
-  const match = /^(\d+(?:\.\d+)?)\s*([kmgtp]?)(?:i?b)?$/i.exec(sizeText);
+  const match = /^(\d+(?:\.\d*)?|\.\d+)\s*([kmgtp]?)(?:i?b)?$/i.exec(sizeText);
   if (match === null) return reportWrongType(tree, path, "a size such as 512m or 1g", problems);
   const power = ["", "k", "m", "g", "t", "p"].indexOf((match[2] ?? "").toLowerCase());
   return Math.floor(Number(match[1]) * 1024 ** power);
@@ -167,6 +173,7 @@ export const command: Decode<string[]> = decoder(
 export function choice<const T extends string>(...words: readonly T[]): Decode<T> {
   const wanted = `one of ${words.join(", ")}`;
   return decoder(wanted, (tree, path, problems) => {
+    if (isEmptyString(tree)) return undefined;
     const found = words.find((each) => tree.kind === "scalar" && each === tree.text.toLowerCase());
     return found ?? reportWrongType(tree, path, wanted, problems);
   });
@@ -255,6 +262,11 @@ function distance(a: string, b: string): number {
     row = next;
   }
   return row[b.length] ?? 0;
+}
+
+// This is what a variable without a value leaves, and Docker takes it as "not set".
+function isEmptyString(tree: Tree): boolean {
+  return tree.kind === "scalar" && tree.value === "";
 }
 
 function numberOf(tree: Tree): number {

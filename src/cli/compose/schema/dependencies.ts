@@ -17,15 +17,18 @@ export function dependenciesOf(service: ProjectService, project: Project): reado
   );
 }
 
-/** Pure: sorts services so that each comes after its dependencies, and otherwise by name. Circular ones come last. */
+/** Pure: sorts services so that each comes after its dependencies, and otherwise by name. In a circle, only conditions count. */
 export function inDeployOrder(project: Project): readonly ProjectService[] {
   const remaining = [...project.services].sort((a, b) => (a.name < b.name ? -1 : 1));
   const ordered: ProjectService[] = [];
   const done = new Set<string>();
   for (;;) {
-    const index = remaining.findIndex((service) =>
-      dependenciesOf(service, project).every(({ service: name }) => done.has(name)),
-    );
+    const firstReady = (counts: (dependency: Dependency) => boolean): number =>
+      remaining.findIndex((service) =>
+        dependenciesOf(service, project).every((each) => done.has(each.service) || !counts(each)),
+      );
+    let index = firstReady(() => true);
+    if (index < 0) index = firstReady(({ condition }) => condition !== undefined);
     const [next] = remaining.splice(Math.max(0, index), 1);
     if (next === undefined) return ordered;
     ordered.push(next);
@@ -44,7 +47,9 @@ export function checkDependencies(project: Project, problems: Problems): void {
       const location = locationOf(service, "depends_on", name);
       const other = services.get(name);
       if (other === undefined) {
-        if (required) problems.error(location, `${path}: there is no service ${name}`);
+        const text = `${path}: there is no service ${name}`;
+        if (required && condition !== undefined) problems.error(location, text);
+        else if (required) problems.warn(location, text);
       } else if (condition === undefined) {
         problems.warn(
           location,
@@ -58,7 +63,13 @@ export function checkDependencies(project: Project, problems: Problems): void {
       }
       if (restart === true) problems.warn(location, `${path}.${name}.restart is ignored`);
     }
-    const circle = circleFrom(service, services);
+    // A circle does harm only if a service waits in it. Otherwise any order will do.
+    const awaited = dependenciesOf(service, project).filter(({ condition }) => condition);
+    const circle = circleFrom(
+      service.name,
+      awaited.map((each) => each.service),
+      services,
+    );
     if (circle !== undefined) {
       problems.error(
         locationOf(service, "depends_on"),
@@ -74,19 +85,26 @@ function ends({ fields: { deploy } }: ProjectService): boolean {
 }
 
 function circleFrom(
-  start: ProjectService,
+  start: string,
+  firstSteps: readonly string[],
   services: ReadonlyMap<string, ProjectService>,
 ): readonly string[] | undefined {
   const seen = new Set<string>();
-  const follow = (name: string, path: readonly string[]): readonly string[] | undefined => {
-    for (const next of Object.keys(services.get(name)?.fields.depends_on ?? {})) {
-      if (next === start.name) return [...path, next];
+  const follow = (
+    steps: readonly string[],
+    path: readonly string[],
+  ): readonly string[] | undefined => {
+    for (const next of steps) {
+      if (next === start) return [...path, next];
       if (seen.has(next)) continue;
       seen.add(next);
-      const found = follow(next, [...path, next]);
+      const found = follow(Object.keys(services.get(next)?.fields.depends_on ?? {}), [
+        ...path,
+        next,
+      ]);
       if (found !== undefined) return found;
     }
     return undefined;
   };
-  return follow(start.name, [start.name]);
+  return follow(firstSteps, [start]);
 }

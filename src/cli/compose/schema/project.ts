@@ -66,7 +66,7 @@ export function locationOf({ tree }: ProjectService, ...keys: readonly string[])
   return location;
 }
 
-const namePattern = /^[a-zA-Z0-9][a-zA-Z0-9._-]*$/;
+const namePattern = /^(?!__proto__$)\w[\w.-]*$/;
 
 function decodeServices(tree: MapTree, problems: Problems): ProjectService[] {
   const section = child(tree, "services");

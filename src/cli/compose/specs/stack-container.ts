@@ -39,10 +39,9 @@ export function containerOf(
       .map(([name, value]) => (value === null ? name : `${name}=${value}`))
       .sort(byText);
   }
-  const mounts = [
-    ...(fields.volumes ?? []).map((volume) => mountOf(stack, volume, model)),
-    ...(fields.tmpfs ?? []).map(tmpfsMount),
-  ];
+  const mounts = (fields.volumes ?? []).map((volume) => mountOf(stack, volume, model));
+  const targets = new Set(mounts.map(({ Target }) => Target));
+  mounts.push(...(fields.tmpfs ?? []).map(tmpfsMount).filter(({ Target }) => !targets.has(Target)));
   if (mounts.length > 0) container.Mounts = mounts;
   if (fields.secrets !== undefined) {
     container.Secrets = references(stack, fields.secrets, model.secrets).map(({ File, name }) => ({
@@ -85,7 +84,11 @@ function setHostSettings(container: ContainerSpecJson, fields: StackService["fie
   if (fields.extra_hosts !== undefined) {
     container.Hosts = fields.extra_hosts.map((text) => {
       const index = text.indexOf(":");
-      return `${text.slice(index + 1)} ${text.slice(0, index)}`;
+      const ip = text
+        .slice(index + 1)
+        .trim()
+        .replace(/^\[(.*)\]$/, "$1");
+      return `${ip} ${text.slice(0, index)}`;
     });
   }
   const { dns, dns_search, dns_opt } = fields;

@@ -453,7 +453,6 @@ configs:
       "f.yml:7:3: secrets.s.file: there is no file /p/gone.txt",
       "f.yml:9:3: configs.c.environment: variable GONE is not set",
       "f.yml:10:3: configs.d needs exactly one of file, environment or content, or external: true",
-      "f.yml:11:3: configs.e is external, so file cannot be set here",
     ]);
   });
 

@@ -68,7 +68,7 @@ const deployKeys: Record<string, RegExp> = {
   "update_config: {max_failure_ratio: 2}": /max_failure_ratio must be a number from 0 to 1/,
   "update_config: {order: random}": /order must be one of stop-first, start-first/,
   "update_config: {failure_action: cry}": /failure_action must be one of pause, continue, rollback/,
-  "rollback_config: {failure_action: rollback}":
+  "rollback_config: {failure_action: cry}":
     /rollback_config\.failure_action must be one of pause, continue/,
   "resources: {limits: {cpus: lots}}": /limits\.cpus must be a number of CPUs/,
   "resources: {limits: {memory: 5 apples}}":
@@ -126,7 +126,7 @@ const whole: { name: string; given: string; want: string[] }[] = [
   },
   {
     name: "an unknown dependency",
-    given: "services:\n  a:\n    image: x\n    depends_on: [z]\n",
+    given: "services:\n  a:\n    image: x\n    depends_on: {z: {condition: service_started}}\n",
     want: ["f.yml:4:18: services.a.depends_on: there is no service z"],
   },
   {
@@ -196,9 +196,9 @@ const whole: { name: string; given: string; want: string[] }[] = [
     ],
   },
   {
-    name: "an external network with settings",
-    given: "services: {a: {image: x}}\nnetworks:\n  n: {external: true, driver: overlay}\n",
-    want: ["f.yml:3:3: networks.n is external, so driver cannot be set here"],
+    name: "an external volume with settings",
+    given: "services: {a: {image: x}}\nvolumes:\n  n: {external: true, driver: local}\n",
+    want: ["f.yml:3:3: volumes.n is external, so driver cannot be set here"],
   },
   {
     name: "a name no service can have",

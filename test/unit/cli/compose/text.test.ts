@@ -5,8 +5,8 @@ import { parseDotenv } from "../../../../src/cli/compose/files/dotenv.ts";
 import { parseShortPort } from "../../../../src/cli/compose/files/short-ports.ts";
 import { parseShortVolume } from "../../../../src/cli/compose/files/short-volumes.ts";
 import { substitute } from "../../../../src/cli/compose/files/substitute.ts";
-import { shellWords } from "../../../../src/cli/compose/schema/shell-words.ts";
 import { formatDuration } from "../../../../src/cli/compose/schema/units.ts";
+import { shellWords } from "../../../../src/cli/input/shell-words.ts";
 import { parseDuration } from "../../../../src/cli/input/values.ts";
 
 describe("variables in compose files", () => {
@@ -25,6 +25,12 @@ describe("variables in compose files", () => {
     { given: "${NONE:-a${NONE2:-b${SET}}c}", want: "abvaluec" },
     { given: "${NONE:-}", want: "" },
     { given: "${NONE:-a$$b}", want: "a$b" },
+    { given: "u:${NONE:-$2y$05$1abc}", want: "u:$2y$05$1abc" },
+    { given: "${NONE-$2y$05$SET/x.$$}", want: "$2y$05$SET/x.$$" },
+    { given: "${NONE:-$apr1$salt$Hash/x}", want: "$apr1$salt$Hash/x" },
+    { given: "${NONE:-${NONE2:-$6$x}} ${NONE:-^a$}", want: "$6$x ^a$" },
+    { given: "${SET:-$2y$05$1abc} ${NONE:-$OTHER}", want: "value o" },
+    { given: "${NONE:?costs 5$}", want: /missing a value: costs 5\$$/ },
     { given: "${SET?no}", want: "value" },
     { given: "${EMPTY?no}", want: "" },
     { given: "${NONE?give it}", want: /required variable NONE is missing a value: give it$/ },

@@ -88,7 +88,7 @@ const common: BadFlagTable = {
     bad("--limit-memory", "1k", "give at least 4 MiB", "daemon"),
   ],
   "--limit-pids": [
-    bad("--limit-pids", "-1", count),
+    bad("--limit-pids", "-2", count),
     bad("--limit-pids", "99999999999", "from 0 to 4194304", "daemon"),
   ],
   "--reserve-cpu": [
@@ -111,7 +111,7 @@ const common: BadFlagTable = {
   ],
   "--health-retries": [bad("--health-retries", "-1", count)],
   "--max-concurrent": [bad("--max-concurrent", "2", "only to replicated-job")],
-  "--log-driver": [bad("--log-driver", "", "name the driver", "daemon")],
+  "--log-driver": { none: "a node may have any driver, and without a name it uses its default" },
   "--log-opt": [bad("--log-opt", "=5m", "key=value")],
   "--schedule": [
     {
@@ -253,11 +253,6 @@ export const createRows: BadFlagTable = {
   "--mode": [
     bad("--mode", "many", "replicated, global, replicated-job, global-job"),
     { args: ["--mode=global", "--replicas=2"], want: /"2" for --replicas: it must be omitted/ },
-    {
-      args: ["--mode=global", "--replicas-max-per-node=2"],
-      want: /replicas-max-per-node: a global service has one task a node/,
-      by: "daemon",
-    },
   ],
   "--env-file": [bad("--env-file", "/does/not/exist", "a file that can be read")],
 };

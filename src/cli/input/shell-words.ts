@@ -20,7 +20,7 @@ export function shellWords(text: string): string[] | undefined {
     } else if (quote === "" && (char === '"' || char === "'")) {
       quote = char;
       word ??= "";
-    } else if (quote === "" && /\s/.test(char)) {
+    } else if (quote === "" && " \t\r\n".includes(char)) {
       if (word !== undefined) words.push(word);
       word = undefined;
     } else {
