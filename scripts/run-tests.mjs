@@ -5,11 +5,13 @@ import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { stripVTControlCharacters } from "node:util";
 import * as plan from "../dist/test/support/test-plan.js";
 import { concludeRuns, hasFailed } from "../dist/test/support/test-runs.js";
 
 const built = "dist/test";
+const measureMs = 3_000;
 // Linux shares processor time between sessions first, so the session needs a low priority as well (sched(7)).
 const atLowestPriority = [
   ...["setsid", "setpriv", "--pdeathsig", "KILL", "sh", "-c"],
@@ -87,19 +89,30 @@ async function runPhase(phase, { chore, ...options }) {
   const waiting = plan.planJobs(phase, files);
   if (waiting.length === 0) return;
   const name = [...new Set(waiting.map(({ suite }) => suite.name))].join(", ");
-  const running = new Set();
-  // A lane ends when all waiting jobs are of suites without a free lane. The lanes that run those suites go on.
-  const lane = async (first) => {
-    await first?.();
-    for (let job; (job = plan.nextJob(waiting, [...running])); running.delete(job)) {
-      waiting.splice(waiting.indexOf(job), 1);
-      running.add(job);
-      await runJob(job, options);
-    }
-  };
   if (options.prefix === undefined) console.log(`\n=== ${name} ===`);
-  const lanes = () => Array.from({ length: phase.lanes }, (_, at) => lane(at === 0 ? chore : undefined));
-  await timed(options.prefix ? `${name} (in the background)` : name, () => Promise.all(lanes()));
+  await timed(options.prefix ? `${name} (in the background)` : name, async () => {
+    const running = new Map();
+    const start = (job, work) => running.set(job, work.then(() => running.delete(job)));
+    if (chore !== undefined) start({}, chore());
+    let spareShare = 0;
+    while (waiting.length > 0) {
+      const job = plan.nextJob(waiting, [...running.keys()]);
+      if (job !== undefined && plan.hasFreeLane(phase, running.size, spareShare)) {
+        waiting.splice(waiting.indexOf(job), 1);
+        start(job, runJob(job, options));
+        spareShare = 0;
+      } else {
+        spareShare = await Promise.race([measureSpareShare(), Promise.race(running.values()).then(() => 0)]);
+      }
+    }
+    await Promise.all(running.values());
+  });
+}
+
+async function measureSpareShare() {
+  const before = processorTicks();
+  await sleep(measureMs, undefined, { ref: false });
+  return shareSince(before, "idle") + shareSince(before, "nice");
 }
 
 async function runJob({ suite, paths }, options) {
@@ -113,10 +126,14 @@ async function runJob({ suite, paths }, options) {
 async function timed(name, work) {
   const [startS, before] = [process.uptime(), processorTicks()];
   await work();
-  const after = processorTicks();
-  const share = (kind) => Math.round((100 * (after[kind] - before[kind])) / (after.all - before.all || 1));
+  const share = (kind) => Math.round(100 * shareSince(before, kind));
   const seconds = Math.round(process.uptime() - startS);
   times.push(`${name}: ${seconds} s; processors ${share("idle")} % idle, ${share("nice")} % at low priority`);
+}
+
+function shareSince(before, kind) {
+  const now = processorTicks();
+  return (now[kind] - before[kind]) / (now.all - before.all || 1);
 }
 
 function processorTicks() {

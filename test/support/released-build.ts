@@ -1,4 +1,4 @@
-import { existsSync, rmSync, symlinkSync } from "node:fs";
+import { existsSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { runCommand, tryCommand } from "../../src/base/command.ts";
 import { cachedFolder } from "./cache-folder.ts";
@@ -22,10 +22,18 @@ export async function releasedBuild(version: keyof typeof releases): Promise<str
     await runCommand("tar", ["-C", folder, "-xf", archive]);
     rmSync(archive);
     linkPackages(folder);
+    compileOnlyProduct(join(folder, "tsconfig.json"));
     await runCommand("npm", ["--prefix", folder, "run", "build"], { timeoutMs: 600_000 });
   });
   linkPackages(built);
   return built;
+}
+
+// Checking types and compiling the tests would take most of the build's time.
+function compileOnlyProduct(file: string): void {
+  const config = JSON.parse(readFileSync(file, "utf8"));
+  const compilerOptions = { ...config.compilerOptions, noCheck: true };
+  writeFileSync(file, JSON.stringify({ ...config, compilerOptions, include: ["src"] }));
 }
 
 // The source tree that made the build may be gone.

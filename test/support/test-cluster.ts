@@ -157,19 +157,31 @@ export class TestCluster {
     }
   }
 
+  // Hundreds of clusters are made, so the archives and the tokens go through the API, which saves starts of the CLI.
   async #loadImages(images: readonly TestImageOptions[]): Promise<void> {
     for (const [index, image] of images.entries()) {
-      const path = join(must(this.daemons[0], "a daemon").host.stateDir, `image${index}.tar`);
-      writeFileSync(path, await buildTestImage(image));
-      await Promise.all(this.daemons.map((daemon) => skep(daemon, "image", "load", "-i", path)));
+      const archive = await buildTestImage(image);
+      const { stateDir } = must(this.daemons[0], "a daemon").host;
+      writeFileSync(join(stateDir, `image${index}.tar`), archive); // Some callers load it elsewhere.
+      const loading = this.daemons.map(async (daemon) => {
+        const { body } = await daemon.api("POST", "/images/load?quiet=1", archive, 120_000);
+        const answer = JSON.stringify(body);
+        if (!answer.includes("Loaded image")) throw new Error(`cannot load an image: ${answer}`);
+      });
+      await Promise.all(loading);
     }
   }
 
   async #join(): Promise<void> {
     const { first } = this;
     await skep(first, "swarm", "init", "--advertise-addr", first.host.ip);
-    for (const daemon of this.managers.slice(1)) await joinSwarm(daemon, "manager", first);
-    await Promise.all(this.workers.map((daemon) => joinSwarm(daemon, "worker", first)));
+    const swarm = await getJson<{ JoinTokens: { Manager: string; Worker: string } }>(
+      first,
+      "/swarm",
+    );
+    const { Manager, Worker } = swarm.JoinTokens;
+    for (const daemon of this.managers.slice(1)) await joinWith(Manager, daemon, first);
+    await Promise.all(this.workers.map((daemon) => joinWith(Worker, daemon, first)));
     await until("every node ready", 20_000, async () => {
       const nodes = await nodesOf(first);
       const reachable = nodes.filter((node) => node.ManagerStatus?.Reachability === "reachable");
@@ -209,8 +221,7 @@ export async function joinSwarm(
   manager: TestDaemon,
 ): Promise<void> {
   const token = (await skep(manager, "swarm", "join-token", "-q", role)).trim();
-  const advertise = ["--advertise-addr", daemon.host.ip];
-  await skep(daemon, "swarm", "join", "--token", token, ...advertise, `${manager.host.ip}:2377`);
+  await joinWith(token, daemon, manager);
 }
 
 export async function nodesOf(daemon: TestDaemon): Promise<NodeJson[]> {
@@ -260,6 +271,11 @@ export function sorted(texts: Iterable<string>): string[] {
 /** Process ids by task id. */
 export function pidsOf(containers: readonly TaskContainer[]): Map<string, number> {
   return new Map(containers.map(({ taskId, pid }) => [taskId, pid]));
+}
+
+async function joinWith(token: string, daemon: TestDaemon, manager: TestDaemon): Promise<void> {
+  const advertise = ["--advertise-addr", daemon.host.ip];
+  await skep(daemon, "swarm", "join", "--token", token, ...advertise, `${manager.host.ip}:2377`);
 }
 
 function succeeded(what: string, { exitCode, stdout, stderr }: CommandResult): string {

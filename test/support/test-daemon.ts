@@ -96,17 +96,17 @@ export class TestDaemon {
     this.#process?.kill(signal);
   }
 
-  /** Makes a call of the Engine API. `path` has no version prefix. */
+  /** Makes a call of the Engine API. `path` has no version prefix. A buffer is sent as it is, other bodies as JSON. */
   api(method: string, path: string, body?: unknown, timeoutMs = 30_000): Promise<ApiAnswer> {
     return new Promise((resolve, reject) => {
-      const text = body === undefined ? undefined : JSON.stringify(body);
+      const isJson = body !== undefined && !Buffer.isBuffer(body);
       const call = request(
         {
           socketPath: this.socket,
           method,
           path,
           timeout: timeoutMs,
-          headers: text === undefined ? {} : { "content-type": "application/json" },
+          headers: isJson ? { "content-type": "application/json" } : {},
         },
         (answer) => {
           const chunks: Buffer[] = [];
@@ -119,7 +119,7 @@ export class TestDaemon {
       );
       call.on("timeout", () => call.destroy(new Error(`${method} ${path} took too long`)));
       call.on("error", reject);
-      call.end(text);
+      call.end(isJson ? JSON.stringify(body) : body);
     });
   }
 

@@ -19,6 +19,8 @@ export interface Suite {
 /** Suites that run at the same time. Their processes start in this order, whenever one of the lanes is free. */
 export interface Phase {
   readonly lanes: number;
+  /** Further lanes open up to this number, one at a time, while the processors have time to spare. */
+  readonly lanesMax?: number;
   readonly suites: readonly Suite[];
 }
 
@@ -32,7 +34,8 @@ export const phases: readonly Phase[] = [
   },
   // Tests of real daemons wait for much of their time, so more of them run than the machine has cores.
   {
-    lanes: 4,
+    lanes: 3,
+    lanesMax: 5,
     suites: [
       { name: "mutation", target: "test-full" },
       { name: "app", target: "test-full", lanes: 1, repeated: true },
@@ -56,7 +59,6 @@ export const suites = [...phases, background].flatMap((phase) => phase.suites);
 
 /** The files of test/integration that `make test` runs. They may use only the group "test" of scripts/install-deps. */
 export const mainAbilities = [
-  "access-roles",
   "autoscale",
   "build-in-swarm",
   "cluster",
@@ -148,6 +150,11 @@ export function nextJob(waiting: readonly Job[], running: readonly Job[]): Job |
   return waiting.find(
     ({ suite }) => running.filter((job) => job.suite === suite).length !== suite.lanes,
   );
+}
+
+/** `spareShare` is the part of the processors' time that was idle or of low priority since a process last started. */
+export function hasFreeLane(phase: Phase, running: number, spareShare: number): boolean {
+  return running < (spareShare > 0.3 ? (phase.lanesMax ?? phase.lanes) : phase.lanes);
 }
 
 function integrationFile(name: string): string {

@@ -6,6 +6,7 @@ import { projectRoot } from "../../support/test-daemon.ts";
 import {
   background,
   chooseFiles,
+  hasFreeLane,
   type Job,
   mainAbilities,
   nextJob,
@@ -80,6 +81,14 @@ describe("the plan of the tests", () => {
       jobsFor(files).map((job) => job.paths),
       [["unit/3", "unit/1"], ["unit/2"]],
     );
+  });
+
+  it("opens further lanes only while the processors have time to spare", () => {
+    const phase = { lanes: 2, lanesMax: 3, suites: [] };
+    const freeAt = (spare: number) => [1, 2, 3].map((count) => hasFreeLane(phase, count, spare));
+    assert.deepEqual(freeAt(0.1), [true, false, false]);
+    assert.deepEqual(freeAt(0.9), [true, true, false]);
+    assert.equal(hasFreeLane({ lanes: 1, suites: [] }, 1, 1), false);
   });
 
   it("passes over a suite whose lanes are taken", () => {
