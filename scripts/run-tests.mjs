@@ -1,6 +1,6 @@
 // Runs tests in separate processes, as test/support/test-plan.ts plans them. At the end it prints the time of each
 // phase, the failed and flaky tests, and the number of all tests.
-// Usage: run-tests.mjs [test|test-full|SUITE …]; without arguments it runs everything.
+// Usage: run-tests.mjs [test|test-full|quick|SUITE …]; without arguments it runs everything.
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { readdirSync, readFileSync, statSync } from "node:fs";
@@ -53,7 +53,7 @@ process.exitCode = total.failed === 0 ? 0 : 1; // process.exit would lose what a
 
 function wantedNames() {
   const wanted = process.argv.slice(2);
-  const known = [...plan.targets, ...plan.suites.map(({ name }) => name)];
+  const known = [...plan.targets, "quick", ...plan.suites.map(({ name }) => name)];
   const unknown = wanted.filter((name) => !known.includes(name));
   if (unknown.length === 0) return wanted;
   console.error(`there is no test suite ${unknown.join(", ")}; choose from ${known.join(", ")}`);

@@ -96,6 +96,21 @@ export const slowFiles = [
   "package-debian",
 ];
 
+/** The files and folders of test/unit that `npm run check` leaves to `make test`. They take a third of the suite's time. */
+export const slowUnitTests = [
+  "ca/ca-server.test",
+  "cli/compose/files.test",
+  "fuzz.test",
+  "manager/allocator/large-swarm.test",
+  "manager/orchestrator/preparation.test",
+  "manager/orchestrator/reconcile-service.property.test",
+  "manager/orchestrator/reconcilers.property.test",
+  "manager/volumes/homes.test",
+  "raft/storage/",
+  "store/snapshot.test",
+  "support/linearizability.test",
+];
+
 /** A compiled test file. */
 export interface TestFile {
   /** Relative to dist/test, such as "integration/cluster.test.js". */
@@ -121,10 +136,10 @@ export function targetOf(path: string): Target {
   return mainAbilities.map(integrationFile).includes(path) ? "test" : suiteOf(path).target;
 }
 
-/** The files of the named targets and suites, or all files if there are no names. */
+/** The files of the named targets and suites, or all files if there are no names. "quick" names most unit tests. */
 export function chooseFiles(files: readonly TestFile[], names: readonly string[]): TestFile[] {
   return files.filter(({ path }) => {
-    const own = [suiteOf(path).name, targetOf(path)];
+    const own = [suiteOf(path).name, targetOf(path), ...(isQuick(path) ? ["quick"] : [])];
     return names.length === 0 || own.some((name) => names.includes(name));
   });
 }
@@ -155,6 +170,10 @@ export function nextJob(waiting: readonly Job[], running: readonly Job[]): Job |
 /** `spareShare` is the part of the processors' time that was idle or of low priority since a process last started. */
 export function hasFreeLane(phase: Phase, running: number, spareShare: number): boolean {
   return running < (spareShare > 0.3 ? (phase.lanesMax ?? phase.lanes) : phase.lanes);
+}
+
+function isQuick(path: string): boolean {
+  return path.startsWith("unit/") && !slowUnitTests.some((slow) => path.startsWith(`unit/${slow}`));
 }
 
 function integrationFile(name: string): string {

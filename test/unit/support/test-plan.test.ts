@@ -13,6 +13,7 @@ import {
   phases,
   planJobs,
   slowFiles,
+  slowUnitTests,
   suiteOf,
   type TestFile,
   targetOf,
@@ -43,6 +44,13 @@ describe("the plan of the tests", () => {
       [...mainAbilities, ...slowFiles].filter((name) => !exists(name)),
       [],
     );
+  });
+
+  it("leaves only slow unit tests out of the quick ones", () => {
+    const quick = pathsFor("quick");
+    const left = pathsFor("unit").filter((path) => !quick.includes(path));
+    const reasons = left.map((path) => slowUnitTests.find((slow) => path.includes(slow)));
+    assert.deepEqual(new Set(reasons), new Set(slowUnitTests));
   });
 
   const cases = [
