@@ -32,12 +32,13 @@ export const phases: readonly Phase[] = [
       { name: "contract", target: "test", processes: 3, repeated: true },
     ],
   },
+  // The mutants keep two cores busy, and a test that times out on a busy machine would seem to detect one.
+  { lanes: 1, suites: [{ name: "mutation", target: "test-full", repeated: true }] },
   // Tests of real daemons wait for much of their time, so more of them run than the machine has cores.
   {
     lanes: 3,
     lanesMax: 5,
     suites: [
-      { name: "mutation", target: "test-full" },
       { name: "app", target: "test-full", lanes: 1, repeated: true },
       { name: "integration", target: "test-full", repeated: true },
     ],
