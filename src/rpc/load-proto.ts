@@ -12,6 +12,7 @@ export interface MessageCodec<Input, Output> {
 }
 
 const files = ["store.proto", "raft.proto", "control.proto", "dispatcher.proto", "ca.proto"].concat(
+  "buildkit.proto",
   "exec.proto",
   "logs.proto",
   "images.proto",

@@ -4,7 +4,7 @@ import { condaProgram } from "./conda-program.ts";
 import type { TestDaemon } from "./test-daemon.ts";
 
 // Debian 12 has Docker's CLI 20, which sends other requests than today's.
-const wanted = "docker-cli=29.5.2";
+export const currentDockerPackage = "docker-cli=29.5.2";
 
 /** Runs a command of Docker's CLI with a daemon. */
 export type DockerCli = (daemon: TestDaemon, ...args: string[]) => Promise<CommandResult>;
@@ -15,7 +15,7 @@ export const withoutCurrentDocker =
 
 /** Docker CLI 29 from the cache. It is undefined if it is not there and micromamba is not installed. */
 export async function currentDocker(): Promise<DockerCli | undefined> {
-  const program = await condaProgram(wanted, "docker");
+  const program = await condaProgram(currentDockerPackage, "docker");
   if (program === undefined) return undefined;
   return (daemon, ...args) =>
     tryCommand(program, ["-H", `unix://${daemon.socket}`, ...args], {

@@ -94,7 +94,12 @@ export class FakeBackend implements Backend {
       unlockKey: async () => "SWMKEY-1-right",
       images: this.#makeImages(),
       swarmImages: { resolve: async () => undefined, release: async () => ({ kind: "free" }) },
-      builder: { build: async () => anImage().id, cacheBytes: async () => 0, prune: async () => 0 },
+      builder: {
+        build: async () => anImage().id,
+        cacheUsage: async () => ({ bytes: 0, createdMs: 0, lastUsedMs: 0, isInUse: false }),
+        prune: async () => 0,
+      },
+      buildKit: { serveControl: async () => {}, acceptSession: () => async () => {} },
       imageWriter: {
         push: async () => [],
         commit: async () => anImage(),

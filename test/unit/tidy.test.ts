@@ -36,12 +36,14 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     "local-networks",
     "dns",
   ],
+  buildkit: ["base", "model", "gen", "rpc/load-proto.ts", "rpc/status.ts"],
   rest: ["base", "model", "gen"],
   cli: ["base", "rest/wire"],
   dashboard: ["base", "rest/wire", "cli/output/units.ts", "cli/volumes/volume-texts.ts"],
   daemon: [
     ...["base", "model", "gen", "rpc", "ca", "raft", "store", "scheduler", "manager"],
     ...["image", "runtime", "network", "overlay", "local-networks", "dns", "worker", "rest"],
+    "buildkit",
   ],
 };
 

@@ -1,4 +1,4 @@
-import { posix } from "node:path";
+import { ignorePatterns } from "../../base/dockerignore.ts";
 import { ClusterError } from "../../base/errors.ts";
 
 interface Rule {
@@ -22,8 +22,7 @@ export class Dockerignore {
 
   /** Throws INVALID_ARGUMENT for a malformed pattern. */
   constructor(text: string) {
-    const lines = text.split("\n").filter((line) => !line.startsWith("#") && line.trim() !== "");
-    this.#rules = lines.map((line) => parseRule(line.trim()));
+    this.#rules = ignorePatterns(text).map(parseRule);
   }
 
   /** The last rule that matches the path or one of its parents decides. */
@@ -42,7 +41,7 @@ export class Dockerignore {
 
 function parseRule(line: string): Rule {
   const isException = line.startsWith("!");
-  const glob = posix.normalize(line.slice(isException ? 1 : 0).trim()).replace(/^\/|\/$/g, "");
+  const glob = line.slice(isException ? 1 : 0);
   const source = glob.replace(/\*\*\/?|\[[^\]]+\]|\\.|[^\w[]/g, (token) => {
     if (token.startsWith("[")) return token;
     return wildcards[token] ?? token.slice(-1).replace(/\W/, "\\$&");

@@ -4,7 +4,9 @@ import { ClusterError } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Random } from "../../base/random.ts";
 import { Restic } from "../../base/restic/restic.ts";
+import { BuildKitApi } from "../../buildkit/buildkit-api.ts";
 import type { LogMessage } from "../../gen/skep/LogMessage.ts";
+import { goArchitecture } from "../../image/parse-image-config.ts";
 import { subnetsOf } from "../../local-networks/local-state.ts";
 import { toTimestamp } from "../../model/time.ts";
 import type { ClusterApi } from "../../rest/backend/cluster-api.ts";
@@ -82,13 +84,18 @@ function makeLocalNode(deps: BackendDeps): LocalNode {
     log,
   });
   const repository = new NodeRepository({
-    ...{ swarm, clock, manager: () => managerOf(swarm) },
+    swarm,
+    clock,
+    manager: () => managerOf(swarm),
     restic: new Restic({ folder: join(config.dataRoot, "restic", "requests") }, deps),
   });
   return {
     info: async () =>
       nodeInfo({
-        ...{ engineId, hostname, config, host: host.runtime.host },
+        engineId,
+        hostname,
+        config,
+        host: host.runtime.host,
         warnings: [
           ...host.firewall.problems().map(warningText),
           ...host.overlay.warnings(),
@@ -97,8 +104,12 @@ function makeLocalNode(deps: BackendDeps): LocalNode {
       }),
     examineHost: () =>
       examineHost({
-        ...{ host, clock, random, swarm: swarm.state() },
-        ...{ dataRoot: config.dataRoot, execRoot: config.execRoot },
+        host,
+        clock,
+        random,
+        swarm: swarm.state(),
+        dataRoot: config.dataRoot,
+        execRoot: config.execRoot,
         imagePort: swarm.member()?.worker()?.sharing.port ?? 0,
         certificateFile: join(new StateDir(config.dataRoot).certificates, "swarm-node.crt"),
       }),
@@ -125,7 +136,7 @@ function makeLocalNode(deps: BackendDeps): LocalNode {
     }),
     imageWriter: new NodeImageWriter({ config, registries, host, containers, events, clock, log }),
     containers,
-    builder: NodeBuilder.start({ config, host, swarm, events, random, log }),
+    ...builders(deps),
     swarmImages: swarmImages(() => swarm.member(), clock),
     volumes: new NodeVolumes(host.volumes, random),
     networks: localNetworks(host.localNetworks, swarm),
@@ -180,4 +191,9 @@ function localNetworks(
     create: async (options) => (await networks.create(options)).id,
     remove: (id) => networks.remove(id),
   };
+}
+
+function builders(deps: BackendDeps): Pick<LocalNode, "builder" | "buildKit"> {
+  const builder = NodeBuilder.start(deps);
+  return { builder, buildKit: new BuildKitApi(builder, goArchitecture(process.arch), deps.clock) };
 }

@@ -23,6 +23,10 @@ export class BuildCache {
     this.#log = log;
   }
 
+  get isInUse(): boolean {
+    return this.#users > 0;
+  }
+
   /** Runs a build. Afterwards the cache is measured in the background, and discarded if it is above its limit. */
   async use<T>(build: () => Promise<T>): Promise<T> {
     await this.maintain(async () => {

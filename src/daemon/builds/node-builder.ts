@@ -1,14 +1,18 @@
-import { mkdir, readdir } from "node:fs/promises";
-import { join } from "node:path";
-import type { Readable } from "node:stream";
+import { mkdir, readdir, stat } from "node:fs/promises";
+import { dirname, join } from "node:path";
 import { ClusterError, errnoCode, errorMessage } from "../../base/errors.ts";
 import { newContainerId } from "../../base/ids.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Random } from "../../base/random.ts";
 import { buildImage } from "../../image/build/build-image.ts";
 import { Buildah, removeFolder } from "../../image/build/buildah/buildah.ts";
-import type { BuildRequest } from "../../model/images/build-request.ts";
-import type { BuildCaller, LocalBuilder } from "../../rest/backend/builder.ts";
+import type {
+  BuildCacheUsage,
+  BuildCaller,
+  Builder,
+  BuildRequest,
+  BuildSource,
+} from "../../model/images/build-request.ts";
 import { cgroupFolders, removeCgroups } from "../../runtime/cgroups/cgroup-paths.ts";
 import { Limiter } from "../../runtime/limiter.ts";
 import type { LocalEvents } from "../api/local-events.ts";
@@ -33,7 +37,7 @@ export interface NodeBuilderDeps {
 }
 
 /** Gives each build its folders, network and cgroup, and removes them afterwards. */
-export class NodeBuilder implements LocalBuilder {
+export class NodeBuilder implements Builder {
   readonly #deps: NodeBuilderDeps;
   readonly #cache: BuildCache;
   /** Contains a folder for each running build. */
@@ -60,7 +64,7 @@ export class NodeBuilder implements LocalBuilder {
     return builder;
   }
 
-  async build(request: BuildRequest, archive: Readable, caller: BuildCaller): Promise<string> {
+  async build(request: BuildRequest, source: BuildSource, caller: BuildCaller): Promise<string> {
     return await this.#limiter.run(async () => {
       caller.signal.throwIfAborted();
       const id = newContainerId(this.#deps.random);
@@ -68,7 +72,7 @@ export class NodeBuilder implements LocalBuilder {
         try {
           await mkdir(this.#workspaceOf(id).cwd, { recursive: true, mode: 0o700 });
           await this.#buildah.prepare();
-          return await this.#build(id, request, archive, caller);
+          return await this.#build(id, request, source, caller);
         } catch (error) {
           if (caller.signal.aborted) this.#cache.noteKilledBuild();
           throw isDiskFull(error) ? this.#diskFull(error) : error;
@@ -79,8 +83,18 @@ export class NodeBuilder implements LocalBuilder {
     });
   }
 
-  async cacheBytes(): Promise<number> {
-    return await this.#buildah.sizeBytes();
+  async cacheUsage(): Promise<BuildCacheUsage> {
+    const changedMs = (path: string) =>
+      stat(path).then(
+        ({ mtimeMs }) => mtimeMs,
+        () => 0,
+      );
+    // The first build adds the cache to its parent, and each build adds and removes a folder of its own.
+    const [createdMs = 0, lastUsedMs = 0] = await Promise.all(
+      [dirname(this.#work), this.#work].map(changedMs),
+    );
+    const bytes = await this.#buildah.sizeBytes();
+    return { bytes, createdMs, lastUsedMs, isInUse: this.#cache.isInUse };
   }
 
   async prune(): Promise<number> {
@@ -90,7 +104,7 @@ export class NodeBuilder implements LocalBuilder {
   async #build(
     id: string,
     request: BuildRequest,
-    archive: Readable,
+    source: BuildSource,
     caller: BuildCaller,
   ): Promise<string> {
     const { host, events, swarm } = this.#deps;
@@ -109,7 +123,7 @@ export class NodeBuilder implements LocalBuilder {
         images: host.images,
         buildah: this.#buildah,
       };
-      const image = await buildImage(request, archive, deps);
+      const image = await buildImage(request, source, deps);
       for (const name of request.tags) events.emit("image", "tag", image.id, { name });
       return image.id;
     } finally {

@@ -1,13 +1,12 @@
 import { defined } from "../../base/defined.ts";
 import { ClusterError, isClusterError } from "../../base/errors.ts";
-import type { BuildRequest, OnBuildOutput } from "../../model/images/build-request.ts";
+import type { BuildRequest, BuildSource, OnBuildOutput } from "../../model/images/build-request.ts";
 import {
   type Platform,
   parsePlatformText,
   platformText,
 } from "../../model/images/image-platform.ts";
-import type { RegistryAuth } from "../../model/images/registry-auth.ts";
-import type { Image } from "../image.ts";
+import type { Image, OnProgress } from "../image.ts";
 import type { StoredImage, StoredLayer } from "../image-index.ts";
 import type { ImageStore } from "../image-store.ts";
 import { goArchitecture } from "../parse-image-config.ts";
@@ -34,6 +33,7 @@ export interface BaseImageDeps {
   readonly findInSwarm: FindInSwarm;
   /** Keeps the content of an image until the build ends, even if the image is removed. */
   readonly hold: (id: string) => StoredImage;
+  readonly login: BuildSource["login"];
   readonly onOutput: OnBuildOutput;
   readonly signal: AbortSignal;
 }
@@ -100,19 +100,10 @@ export function platformArgs(target: string): Record<string, string> {
   return { ...argsOf("BUILD", platformOf("")), ...argsOf("TARGET", platformOf(target)) };
 }
 
-/** Pure: the credentials for the registry of an image. Clients name a registry by its host or by a URL. */
-export function loginFor(image: string, logins: readonly RegistryAuth[]): RegistryAuth | undefined {
-  const { registry } = parseReference(image);
-  return logins.find(({ serverAddress }) => {
-    const [host] = serverAddress.replace(/^https?:\/\//, "").split("/");
-    return (host === "index.docker.io" ? "docker.io" : host) === registry;
-  });
-}
-
 async function findOrPull(
   name: string,
-  { platform, pull, logins }: BuildRequest,
-  { images, onOutput, signal }: BaseImageDeps,
+  { platform, pull }: BuildRequest,
+  { images, login, onOutput, signal }: BaseImageDeps,
 ): Promise<Image> {
   const local = images.find(name);
   const fits = platform === "" || local?.architecture === platformOf(platform).architecture;
@@ -121,9 +112,12 @@ async function findOrPull(
     const message = `image ${local.repoTags[0] ?? name} is for ${local.architecture}, not for ${platform}`;
     throw new ClusterError("FAILED_PRECONDITION", message);
   }
-  const auth = loginFor(name, logins);
+  const auth = await login(parseReference(name).registry);
   await onOutput(`Pulling ${name}\n`);
-  return await images.pull(name, { auth, platform: platform || undefined, signal });
+  const onProgress: OnProgress = ({ status }) => {
+    if (status.startsWith("Retrying in")) void onOutput(`${status}\n`);
+  };
+  return await images.pull(name, { auth, platform: platform || undefined, onProgress, signal });
 }
 
 function platformOf(text: string): Platform {

@@ -4,10 +4,9 @@ import { lstat, mkdir, readdir, readFile, readlink, realpath } from "node:fs/pro
 import { join } from "node:path";
 import type { Readable } from "node:stream";
 import { ClusterError, isClusterError } from "../../base/errors.ts";
+import { buildTextBytesMax } from "../../model/images/build-request.ts";
 import { decompress } from "../layers/decompress.ts";
 import { unpackLayer } from "../layers/unpack.ts";
-
-const textBytesMax = 1024 * 1024;
 
 /** The files that a client has sent for a build, unpacked in a folder. */
 export class BuildContext {
@@ -21,6 +20,7 @@ export class BuildContext {
   static async unpack(archive: Readable, folder: string): Promise<BuildContext> {
     await mkdir(folder, { mode: 0o755 });
     await unpackLayer(decompress(archive), folder).catch((cause: unknown) => {
+      archive.destroy();
       if (!isClusterError(cause)) throw cause;
       const message = cause.message.replaceAll("the layer", "the build context");
       throw new ClusterError("INVALID_ARGUMENT", message, { cause });
@@ -32,20 +32,20 @@ export class BuildContext {
   async dockerfile(path: string): Promise<string> {
     const name = path || "Dockerfile";
     const text =
-      (await this.text(name)) ??
-      (name === "Dockerfile" ? await this.text("dockerfile") : undefined);
+      (await this.#text(name)) ??
+      (name === "Dockerfile" ? await this.#text("dockerfile") : undefined);
     if (text !== undefined) return text;
     throw new ClusterError("INVALID_ARGUMENT", `Cannot locate specified Dockerfile: ${name}`);
   }
 
   /** The text of a regular file; undefined when there is none. Throws INVALID_ARGUMENT above 1 MiB. */
-  async text(path: string): Promise<string | undefined> {
+  async #text(path: string): Promise<string | undefined> {
     const file = await this.#resolve(path);
     if (file === undefined) return undefined;
     const found = await lstat(file);
     if (!found.isFile()) return undefined;
-    if (found.size <= textBytesMax) return await readFile(file, "utf8");
-    throw new ClusterError("INVALID_ARGUMENT", `${path} is larger than ${textBytesMax} bytes`);
+    if (found.size <= buildTextBytesMax) return await readFile(file, "utf8");
+    throw new ClusterError("INVALID_ARGUMENT", `${path} is larger than ${buildTextBytesMax} bytes`);
   }
 
   /** A digest of the names, modes and content of everything at and below these paths. */

@@ -1,8 +1,7 @@
 import { mkdir, rm, writeFile } from "node:fs/promises";
-import { join } from "node:path";
-import type { Readable } from "node:stream";
+import { basename, join } from "node:path";
 import { ClusterError } from "../../base/errors.ts";
-import type { BuildRequest } from "../../model/images/build-request.ts";
+import type { BuildRequest, BuildSource } from "../../model/images/build-request.ts";
 import type { Image } from "../image.ts";
 import { familiarTag, parseReference } from "../reference.ts";
 import { type BaseImageDeps, platformArgs, resolveImages, resultPlatform } from "./base-images.ts";
@@ -10,81 +9,95 @@ import { BuildContext } from "./build-context.ts";
 import { type BuildEnvironment, buildFlags } from "./buildah/build-flags.ts";
 import { BuildOutput } from "./buildah/build-output.ts";
 import { type Exchange, type GivenImage, giveImage } from "./buildah/give-image.ts";
+import { triggersOfImage } from "./buildah/image-configs.ts";
 import { runtimeWrapper } from "./buildah/runtime-wrapper.ts";
 import { takeImage } from "./buildah/take-image.ts";
+import { checkWildcards } from "./check-wildcards.ts";
 import { argumentKeys } from "./dockerfile/argument-keys.ts";
 import { checkSyntax, isAtLeast } from "./dockerfile/check-syntax.ts";
+import { contextPaths } from "./dockerfile/context-paths.ts";
 import { parseDockerfile } from "./dockerfile/instructions.ts";
-import { planStages, type Source, type Step } from "./dockerfile/plan-stages.ts";
+import { withPlainSteps } from "./dockerfile/plain-steps.ts";
+import { planStages, type Source } from "./dockerfile/plan-stages.ts";
 import { rewriteDockerfile } from "./dockerfile/rewrite.ts";
+import { defeatsCache, triggersOf } from "./dockerfile/triggers.ts";
 import { emptyContext, withWorkdirSteps } from "./dockerfile/workdir-steps.ts";
-import { digestMounts, mountAwareVersion } from "./mount-digests.ts";
+import { digestInputs } from "./input-digests.ts";
+import { withRenewals } from "./renewals.ts";
+import { writeSecrets } from "./write-secrets.ts";
 
 /** What one build works with. `cwd` and `runFolder` are empty folders, which the caller removes afterwards. */
-export type BuildDeps = Exchange & BaseImageDeps & BuildEnvironment;
+export type BuildDeps = Exchange & Omit<BaseImageDeps, "login"> & BuildEnvironment;
 
 /**
- * Builds an image from the tar archive of a context, and adds it to the store. Before any output, it throws
- * INVALID_ARGUMENT for a wrong request or Dockerfile and FAILED_PRECONDITION without buildah. Later it throws ABORTED
- * when a step fails, and the errors of a pull.
+ * Builds an image, and adds it to the store. Before any output, it throws INVALID_ARGUMENT for a wrong request or
+ * Dockerfile and FAILED_PRECONDITION without buildah. Later it throws ABORTED when a step fails, and the errors of a
+ * pull.
  */
 export async function buildImage(
   request: BuildRequest,
-  archive: Readable,
+  source: BuildSource,
   deps: BuildDeps,
 ): Promise<Image> {
-  const { buildah, onOutput, runFolder, network } = deps;
+  const { buildah, onOutput, cwd, runFolder } = deps;
   const tags = [...new Set(request.tags.map(checkedTag))];
-  const predefined = platformArgs(request.platform);
+  const options = { ...request, predefined: platformArgs(request.platform) };
   const version = await buildah.version();
-  const context = await BuildContext.unpack(archive, join(deps.cwd, "context"));
-  const dockerfile = parseDockerfile(await context.dockerfile(request.dockerfile));
-  if (request.isDockerfileAdded) await rm(join(context.folder, request.dockerfile));
-  for (const instruction of dockerfile.instructions) checkSyntax(instruction, version);
-  const written = planStages(dockerfile.instructions, { ...request, predefined });
+  const { text, fetchContext } = await readDockerfile(request, source, join(cwd, "context"));
+  const { instructions, escapeCharacter } = parseDockerfile(text);
+  for (const instruction of instructions) checkSyntax(instruction, version);
+  const written = planStages(instructions, options);
 
-  const bases = await resolveImages(written, request, deps);
+  const bases = await resolveImages(written, request, { ...deps, login: source.login });
   const given = new Map<Source, GivenImage>();
-  for (const [source, base] of bases) given.set(source, await giveImage(base, deps));
-  const ofBases = (read: (base: GivenImage) => string) =>
-    new Map([...given].map(([source, base]) => [source, read(base)]));
-  const plan = withWorkdirSteps(
+  for (const [name, base] of bases) given.set(name, await giveImage(base, deps));
+  const ofBases = <T>(read: (image: Image, id: string) => T) =>
+    new Map([...given].map(([name, { original, id }]) => [name, read(original, id)]));
+  const plain = withPlainSteps(
     written,
-    ofBases(({ original }) => original.config.user),
+    options,
+    ofBases(({ config }) => config.env),
   );
-  const imageIds = ofBases(({ id }) => id);
-  const inputs = JSON.stringify([
-    dockerfile,
-    [...imageIds.values()],
-    request.buildArgs,
-    predefined,
-  ]);
-  const mountDigests = isAtLeast(version, mountAwareVersion)
-    ? new Map<Step, string>()
-    : await digestMounts(plan, context, inputs);
-  const workingDirs = ofBases(({ original }) => original.config.workingDir);
-  const files = {
-    Dockerfile: rewriteDockerfile(plan, {
-      ...dockerfile,
-      imageIds,
-      workingDirs,
-      mountDigests,
-      argumentKeys: argumentKeys(plan, { ...predefined, ...request.buildArgs }),
-    }),
-    ignore: (await context.text(".dockerignore")) ?? "",
-    runtime: runtimeWrapper(deps.remapCommand),
-    hosts: network.hosts,
-    "resolv.conf": network.resolvConf,
-  };
-  await mkdir(join(runFolder, "contexts", emptyContext), { recursive: true });
-  for (const [name, text] of Object.entries(files)) await writeFile(join(runFolder, name), text);
-  for (const [id, bytes] of request.secrets)
-    await writeFile(join(runFolder, `secret-${id}`), bytes);
+  const triggers = triggersOf(plain, ofBases(triggersOfImage));
+  const steps = [...plain.stages.flatMap((stage) => stage.steps), ...triggers];
+  const secretIds = await writeSecrets(steps, source, runFolder);
+  const context = await fetchContext(contextPaths(steps));
+  await checkWildcards(steps, context.folder, version);
+
+  const renewed = await withRenewals(
+    plain,
+    request,
+    join(buildah.folder, "renewals"),
+    basename(cwd),
+  );
+  const plan = withWorkdirSteps(
+    renewed,
+    ofBases(({ config }) => config.user),
+  );
+  const imageIds = ofBases((_, id) => id);
+  const values = { ...options.predefined, ...request.buildArgs };
+  const dockerfile = rewriteDockerfile(plan, {
+    escapeCharacter,
+    imageIds,
+    workingDirs: ofBases(({ config }) => config.workingDir),
+    inputDigests: await digestInputs(
+      plan,
+      context,
+      JSON.stringify([plan, [...imageIds.values()], values]),
+    ),
+    argumentKeys: argumentKeys(plan, values),
+  });
+  await writeRunFolder(dockerfile, version, deps);
 
   const output = new BuildOutput(plan);
-  const target = request.platform === "" ? [] : [`--platform=${predefined["TARGETPLATFORM"]}`];
-  const args = ["build", ...buildFlags(request, deps), ...target, context.folder];
-  const exitCode = await buildah.stream(args, deps, (text) => onOutput(output.translate(text)));
+  const noCache = request.noCache || triggers.some(defeatsCache);
+  const target =
+    request.platform === "" ? [] : [`--platform=${options.predefined["TARGETPLATFORM"]}`];
+  const exitCode = await buildah.stream(
+    ["build", ...buildFlags({ ...request, noCache }, secretIds, deps), ...target, context.folder],
+    { ...deps, script: join(runFolder, "runtime") },
+    (part) => onOutput(output.translate(part)),
+  );
   if (exitCode !== 0) throw output.failure();
   const platform = resultPlatform(plan, bases, request.platform);
   return await takeImage(
@@ -93,6 +106,40 @@ export async function buildImage(
     { tags, labels: request.labels, platform },
     deps,
   );
+}
+
+// A client that has sent its Dockerfile apart is later asked only for the paths that the build reads.
+async function readDockerfile(
+  { dockerfile: path, isDockerfileAdded }: BuildRequest,
+  source: BuildSource,
+  folder: string,
+): Promise<{ text: string; fetchContext(paths: readonly string[]): Promise<BuildContext> }> {
+  const fetchContext = async (paths: readonly string[]) =>
+    await BuildContext.unpack(await source.archive(paths), folder);
+  if (source.dockerfile !== undefined) return { text: source.dockerfile, fetchContext };
+  const context = await fetchContext(["."]);
+  const text = await context.dockerfile(path);
+  if (isDockerfileAdded) await rm(join(context.folder, path));
+  return { text, fetchContext: async () => context };
+}
+
+async function writeRunFolder(
+  dockerfile: string,
+  version: string,
+  { runFolder, network, remapCommand }: BuildDeps,
+): Promise<void> {
+  const files = {
+    Dockerfile: dockerfile,
+    ignore: "",
+    hosts: network.hosts,
+    "resolv.conf": network.resolvConf,
+  };
+  for (const [name, text] of Object.entries(files)) await writeFile(join(runFolder, name), text);
+  await mkdir(join(runFolder, "contexts", emptyContext), { recursive: true });
+  const followsLinks = !isAtLeast(version, "1.36");
+  await writeFile(join(runFolder, "runtime"), runtimeWrapper({ remapCommand, followsLinks }), {
+    mode: 0o700,
+  });
 }
 
 function checkedTag(text: string): string {

@@ -1,3 +1,4 @@
+import type { Readable } from "node:stream";
 import type { RegistryAuth } from "./registry-auth.ts";
 
 /** The settings of one build of an image. An empty text or 0 means that a setting is not given. */
@@ -12,16 +13,14 @@ export interface BuildRequest {
   readonly buildArgs: Readonly<Record<string, string>>;
   readonly labels: Readonly<Record<string, string>>;
   readonly noCache: boolean;
+  /** The stages that are built without the cache even if `noCache` is false. */
+  readonly noCacheStages: readonly string[];
   /** Whether base images are pulled even if this node has them. */
   readonly pull: boolean;
   readonly networkMode: string;
   /** "name:address" */
   readonly extraHosts: readonly string[];
   readonly limits: BuildLimits;
-  /** Credentials for the registries of base images. */
-  readonly logins: readonly RegistryAuth[];
-  /** The content for `RUN --mount=type=secret`, by id. */
-  readonly secrets: ReadonlyMap<string, Uint8Array>;
 }
 
 /** The resources that each RUN instruction may use. */
@@ -41,3 +40,45 @@ export interface BuildLimits {
 
 /** Receives the output of a build. The build waits for the promise, so a slow client loses nothing. */
 export type OnBuildOutput = (text: string) => Promise<void>;
+
+/** The limit for a Dockerfile and a .dockerignore file. */
+export const buildTextBytesMax = 1024 * 1024;
+
+/** What a build fetches from its client. */
+export interface BuildSource {
+  /** The text of the Dockerfile; undefined if it is a file of the archive. */
+  readonly dockerfile: string | undefined;
+  /** The context as a tar archive that has at least these paths, which may have wildcards. It is called once. */
+  archive(paths: readonly string[]): Promise<Readable>;
+  /** The content for `RUN --mount=type=secret`. */
+  secret(id: string): Promise<Uint8Array | undefined>;
+  /** The credentials for the registry of a base image, such as "docker.io". */
+  login(registry: string): Promise<RegistryAuth | undefined>;
+  /** Whether the client offers an agent for `RUN --mount=type=ssh`. */
+  hasSshAgent(id: string): Promise<boolean>;
+}
+
+export interface BuildCaller {
+  readonly onOutput: OnBuildOutput;
+  /** Cancels the build. */
+  readonly signal: AbortSignal;
+}
+
+export interface BuildCacheUsage {
+  readonly bytes: number;
+  readonly createdMs: number;
+  readonly lastUsedMs: number;
+  readonly isInUse: boolean;
+}
+
+/** Builds images on this node. */
+export interface Builder {
+  /** Returns the id of the image. Throws INVALID_ARGUMENT for a wrong request or Dockerfile, and ABORTED when a step fails. */
+  build(request: BuildRequest, source: BuildSource, caller: BuildCaller): Promise<string>;
+  cacheUsage(): Promise<BuildCacheUsage>;
+  /** Removes the build cache unless a build is using it, and returns the number of freed bytes. */
+  prune(): Promise<number>;
+}
+
+/** Tells the audit log what a client of BuildKit starts on its connection. */
+export type OnBuildAction = (action: "build" | "prune", tags: readonly string[]) => void;

@@ -28,7 +28,7 @@ type Subject = Pick<AuditEntry, "name" | "image" | "replicas">;
 
 /** Other parameters, such as the arguments of a build, may hold secrets. */
 const shownParameter =
-  /^(name|fromImage|repo|tag|t|container|path|signal|force|rollback|node|copy|empty|all|dryRun|rotate\w+)$/;
+  /^(call|name|fromImage|repo|tag|t|container|path|signal|force|rollback|node|copy|empty|all|dryRun|rotate\w+)$/;
 const changesNothing = /\/(resize|wait|dry-run|json)$/;
 const lookupMaxMs = 1000;
 
@@ -43,7 +43,7 @@ export async function audited(
     !changesNothing.test(route.pattern);
   const storedName = isNotable ? await nameOfTarget(request, context) : undefined;
   let subject: Subject = {};
-  const record = (result: Pick<AuditEntry, "outcome" | "status" | "reason">): void => {
+  const record = (result: Partial<AuditEntry> & Pick<AuditEntry, "outcome">): void => {
     const { user, via, from } = caller;
     const name = storedName ?? subject.name;
     audit({ user, via, from, action: actionOf(request), ...subject, name, ...result });
@@ -51,8 +51,10 @@ export async function audited(
   const onJson = (body: unknown): void => {
     if (request.query.get("rollback") !== "previous") subject = subjectOf(body); // A rollback ignores its body.
   };
+  const onAction = (query: URLSearchParams): void =>
+    record({ action: actionOf({ ...request, query }), outcome: "started" });
   try {
-    const reply = await serve({ ...request, onJson });
+    const reply = await serve({ ...request, onJson, onAction });
     if (isNotable) record(resultOf(reply));
     return reply;
   } catch (error) {

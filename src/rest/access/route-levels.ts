@@ -74,7 +74,8 @@ const table: readonly (readonly [Level, ByMethod])[] = [
       HEAD: ["/containers/{id}/archive"],
       PUT: ["/containers/{id}/archive"],
       POST: [
-        ...["/nodes/{id}/update", "/tasks/{id}/exec", "/build", "/build/prune", "/commit"],
+        ...["/nodes/{id}/update", "/tasks/{id}/exec", "/commit"],
+        ...["/build", "/build/prune", "/grpc", "/session"],
         ...below("/swarm", "init join leave update unlock backup restore repository"),
         ...below("/swarm/repository", "backup list restore"),
         ...below("/networks", "prune check {id}/connect {id}/disconnect"),

@@ -36,6 +36,8 @@ export interface StreamReply {
  */
 export interface UpgradeReply {
   readonly kind: "upgrade";
+  /** The value of the header Upgrade, if it is not "tcp". */
+  readonly protocol?: string;
   readonly contentType: string;
   /** Resolves when everything is written. The connection is closed afterwards. */
   readonly serve: (pipe: Duplex, signal: AbortSignal) => Promise<void>;

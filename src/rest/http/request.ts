@@ -24,6 +24,8 @@ export interface RestRequest {
   readonly signal: AbortSignal;
   /** Gets the JSON body when the route has read it, for the audit log. */
   readonly onJson?: (body: unknown) => void;
+  /** Adds a line to the audit log for something that the client starts on an upgraded connection. */
+  readonly onAction?: (parameters: URLSearchParams) => void;
 }
 
 /** The dependencies of routes. */

@@ -57,7 +57,7 @@ export async function writeUpgrade(
     "HTTP/1.1 101 UPGRADED",
     `Content-Type: ${reply.contentType}`,
     "Connection: Upgrade",
-    "Upgrade: tcp",
+    `Upgrade: ${reply.protocol ?? "tcp"}`,
     ...Object.entries(headers).map(([name, value]) => `${name}: ${value}`),
   ];
   socket.write(`${lines.join("\r\n")}\r\n\r\n`);

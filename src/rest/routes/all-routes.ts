@@ -8,6 +8,7 @@ import { doctorRoutes } from "./doctor.ts";
 import { dryRunRoutes } from "./dry-run.ts";
 import { eventRoutes } from "./events.ts";
 import { buildRoutes } from "./images/build.ts";
+import { buildKitRoutes } from "./images/buildkit.ts";
 import { imageRoutes } from "./images/images.ts";
 import { metricsRoutes } from "./metrics.ts";
 import { networkEndpointRoutes } from "./networks/network-endpoints.ts";
@@ -43,6 +44,7 @@ export const allRoutes: readonly Route[] = [
   ...secretAndConfigRoutes,
   ...imageRoutes,
   ...buildRoutes,
+  ...buildKitRoutes,
   ...containerRoutes,
   ...containerArchiveRoutes,
   ...execRoutes,

@@ -8,6 +8,7 @@ import type { RestContext, RestRequest, Route } from "../http/request.ts";
 import { noFilters } from "../translate/cluster/list-filters.ts";
 import { containerSummaryJson } from "../translate/containers/container.ts";
 import { JsonObject } from "../translate/fields/json-object.ts";
+import { buildCacheJson } from "../translate/images/build-cache.ts";
 import { imageSummaryJson } from "../translate/images/image.ts";
 import { layersSize, sharedSizes } from "../translate/images/image-sizes.ts";
 import { type InfoParts, infoJson, swarmHeader, versionJson } from "../translate/node/system.ts";
@@ -30,6 +31,7 @@ async function ping(request: RestRequest, { backend }: RestContext): Promise<Rep
     status: 200,
     text: request.method === "HEAD" ? "" : "OK",
     headers: {
+      // With "2", old clients would ask POST /build for BuildKit. Those with buildx use /grpc either way.
       "Builder-Version": "1",
       Swarm: swarmHeader(backend.node.swarmState()),
       "Cache-Control": "no-cache, no-store, must-revalidate",
@@ -104,11 +106,11 @@ async function auth(request: RestRequest, { backend }: RestContext): Promise<Rep
 
 async function diskUsage(_: RestRequest, { backend, clock }: RestContext): Promise<Reply> {
   const { node } = backend;
-  const [images, containers, volumes, cacheBytes] = await Promise.all([
+  const [images, containers, volumes, cache] = await Promise.all([
     node.images.list(),
     node.containers.list(),
     measureVolumes(node),
-    node.builder.cacheBytes(),
+    node.builder.cacheUsage(),
   ]);
   const shared = sharedSizes(images);
   return ok({
@@ -123,8 +125,8 @@ async function diskUsage(_: RestRequest, { backend, clock }: RestContext): Promi
       SizeRootFs: 0,
     })),
     Volumes: volumes.map((volume) => volumeJson(volume, true)),
-    BuildCache: cacheBytes === 0 ? [] : [{ ID: "buildah", Type: "regular", Size: cacheBytes }],
-    BuilderSize: cacheBytes,
+    BuildCache: cache.bytes === 0 ? [] : [buildCacheJson(cache)],
+    BuilderSize: cache.bytes,
   });
 }
 

@@ -22,7 +22,11 @@ export interface BuildEnvironment {
 }
 
 /** Pure: the flags of `buildah build`. */
-export function buildFlags(request: BuildRequest, place: BuildEnvironment): string[] {
+export function buildFlags(
+  request: BuildRequest,
+  secretIds: readonly string[],
+  place: BuildEnvironment,
+): string[] {
   const { runFolder, cgroup, network } = place;
   return [
     // OCI's format has no HEALTHCHECK, SHELL and ONBUILD.
@@ -31,10 +35,10 @@ export function buildFlags(request: BuildRequest, place: BuildEnvironment): stri
     // As in Docker, an image gets no label of its builder, and RUN gets proxies only from build arguments.
     ...["--identity-label=false", "--http-proxy=false"],
     `--file=${runFolder}/Dockerfile`,
+    // This file is empty. The client has applied .dockerignore, by rules that differ from buildah's.
     `--ignorefile=${runFolder}/ignore`,
     `--build-context=${emptyContext}=${runFolder}/contexts`,
-    // The script cannot be the runtime itself, because /run is usually mounted with noexec.
-    ...["--runtime=/usr/bin/env", `--runtime-flag=split-string=sh '${runFolder}/runtime'`],
+    `--runtime=${runFolder}/runtime`,
     `--runtime-flag=root=${runFolder}/runc`,
     `--cgroup-parent=${cgroup}`,
     // This is the namespace that buildah runs in, whose hostname is in /etc/hosts.
@@ -44,7 +48,7 @@ export function buildFlags(request: BuildRequest, place: BuildEnvironment): stri
     ...["hosts", "resolv.conf"].map((name) => `--volume=${runFolder}/${name}:/etc/${name}`),
     ...(request.noCache ? ["--no-cache"] : []),
     ...Object.entries(request.buildArgs).map(([name, value]) => `--build-arg=${name}=${value}`),
-    ...[...request.secrets.keys()].map((id) => `--secret=id=${id},src=${runFolder}/secret-${id}`),
+    ...secretIds.map((id) => `--secret=id=${id},src=${runFolder}/secret-${id}`),
     ...limitFlags(request.limits),
   ];
 }

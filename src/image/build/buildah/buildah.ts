@@ -22,36 +22,38 @@ const outputLengthMax = 8 * 1024 * 1024;
 const contained = [
   ...["--pdeathsig", "KILL", "unshare", "--pid", "--kill-child", "--mount-proc"],
   ...["--propagation", "slave", "--uts", "sh", "-c"],
-  ...['echo "$0" > /proc/sys/kernel/hostname; exec buildah "$@" 2>&1', buildHostname],
+  `exec 2>&1; echo ${buildHostname} > /proc/sys/kernel/hostname
+  [ -z "$0" ] || [ -x "$0" ] || { mount --bind "$0" "$0" && mount -o remount,bind,exec "$0"; } || exit
+  exec buildah "$@"`,
 ];
 
 export interface RunOptions {
   readonly cwd: string;
+  /** A script that buildah must be able to run, although /run is usually mounted with noexec. */
+  readonly script?: string;
   /** Kills buildah. */
   readonly signal: AbortSignal;
 }
 
 /** Runs the program buildah with a storage of its own, which is the build cache. */
 export class Buildah {
+  /** Everything that buildah keeps is below this folder. */
+  readonly folder: string;
   /** The ids of the images that this process has added to the storage. */
   readonly #imported = new Set<string>();
   readonly #lock = new KeyedMutex();
-  readonly #folder: string;
   readonly #env: NodeJS.ProcessEnv;
   #isPrepared = false;
 
   constructor(folder: string, env: NodeJS.ProcessEnv) {
-    this.#folder = folder;
-    this.#env = {
-      ...env,
-      ...settingsEnv(folder),
-    };
+    this.folder = folder;
+    this.#env = settingsEnv(folder, env);
   }
 
   /** Creates the storage and its settings, unless they exist. */
   async prepare(): Promise<void> {
     await this.#lock.run("settings", async () => {
-      if (!this.#isPrepared) await writeSettings(this.#folder);
+      if (!this.#isPrepared) await writeSettings(this.folder);
       this.#isPrepared = true;
     });
   }
@@ -66,14 +68,14 @@ export class Buildah {
 
   /** Has a folder for each layer of the storage. */
   get layersFolder(): string {
-    return join(this.#folder, "storage/overlay");
+    return join(this.folder, "storage/overlay");
   }
 
   /** The disk space of the storage. */
   async sizeBytes(): Promise<number> {
-    if (!existsSync(this.#folder)) return 0;
+    if (!existsSync(this.folder)) return 0;
     // du also prints a total when files have vanished while it ran.
-    const { stdout } = await tryCommand("du", ["-sxB1", this.#folder], { timeoutMs: 600_000 });
+    const { stdout } = await tryCommand("du", ["-sxB1", this.folder], { timeoutMs: 600_000 });
     return Number.parseInt(stdout, 10) || 0;
   }
 
@@ -103,12 +105,15 @@ export class Buildah {
   /** Runs a command, passes on both of its outputs, and returns its exit code; null when it was killed. */
   async stream(
     args: readonly string[],
-    { cwd, signal }: RunOptions,
+    { cwd, script = "", signal }: RunOptions,
     onOutput: OnBuildOutput,
   ): Promise<number | null> {
     signal.throwIfAborted();
-    const child = spawn("setpriv", [...contained, "--log-level=error", ...args], {
-      ...{ cwd, env: this.#env, signal, killSignal: "SIGKILL" },
+    const child = spawn("setpriv", [...contained, script, "--log-level=error", ...args], {
+      cwd,
+      env: this.#env,
+      signal,
+      killSignal: "SIGKILL",
       stdio: ["ignore", "pipe", "ignore"],
     });
     let failure: Error | undefined;
@@ -124,19 +129,19 @@ export class Buildah {
 
   /** Removes the containers and temporary files of commands that were killed. No command may be running. */
   async removeLeftovers(): Promise<void> {
-    const temporary = join(this.#folder, "tmp");
+    const temporary = join(this.folder, "tmp");
     for (const name of await readdir(temporary)) {
       // These folders hold the content of `RUN --mount=type=cache`.
       if (!name.startsWith("buildah-cache")) await removeFolder(join(temporary, name));
     }
-    await this.run(["rm", "--all"], { cwd: this.#folder, signal: AbortSignal.timeout(600_000) });
+    await this.run(["rm", "--all"], { cwd: this.folder, signal: AbortSignal.timeout(600_000) });
   }
 
   /** Removes the whole storage. No command may be running. */
   async clear(): Promise<void> {
     this.#imported.clear();
     this.#isPrepared = false;
-    await removeFolder(this.#folder);
+    await removeFolder(this.folder);
   }
 }
 

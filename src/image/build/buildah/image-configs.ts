@@ -5,6 +5,7 @@ import { type HistoryRecord, historyRecords } from "../../history-records.ts";
 import type { Image } from "../../image.ts";
 import { asWritten } from "../dockerfile/rewrite.ts";
 import { workdirDestination } from "../dockerfile/workdir-steps.ts";
+import { renewalLabel } from "../renewals.ts";
 
 /** All ports of TCP and UDP. An image with more is refused. */
 const portsMax = 2 * 65_536;
@@ -17,9 +18,17 @@ export interface ResultSettings extends Pick<BuildRequest, "tags" | "labels"> {
 interface ConfigDocument extends Platform {
   readonly config?: {
     readonly Labels?: Readonly<Record<string, string>> | null;
+    readonly OnBuild?: unknown;
+    readonly WorkingDir?: string;
     readonly ExposedPorts?: object | null;
   };
   readonly history?: readonly HistoryRecord[];
+}
+
+/** Pure: the instructions that an image has declared with ONBUILD. */
+export function triggersOfImage({ rawConfig }: Pick<Image, "rawConfig">): string[] {
+  const triggers = (rawConfig as ConfigDocument).config?.OnBuild;
+  return Array.isArray(triggers) ? triggers.map(String) : [];
 }
 
 /** Pure: the configuration of a base image for buildah, which needs exactly one dated history entry for each layer. */
@@ -45,7 +54,7 @@ export function resultConfig(configText: string, diffIds: readonly string[]): st
   const document = JSON.parse(configText) as ConfigDocument;
   const history: HistoryRecord[] = [];
   for (const { created_by: step = "", comment = "", ...rest } of document.history ?? []) {
-    if (step.startsWith(baseMarker)) continue;
+    if (step.startsWith(baseMarker) || step.includes(`LABEL ${renewalLabel}=`)) continue;
     const isWorkdirLayer = step.trimEnd().endsWith(` in ${workdirDestination}`);
     const written = isWorkdirLayer ? (history.pop()?.created_by ?? "") : asWritten(step);
     const ownComment = comment.replace(/FROM \S*[0-9a-f]{12}\S*$/, "");
@@ -59,7 +68,9 @@ export function resultConfig(configText: string, diffIds: readonly string[]): st
   const mayHaveWorkdir = document.history?.some(
     ({ created_by: step = "" }) => step.startsWith(baseMarker) || /WORKDIR/i.test(step),
   );
-  const config = { ...document.config, ExposedPorts, ...(!mayHaveWorkdir && { WorkingDir: "" }) };
+  const WorkingDir = mayHaveWorkdir ? document.config?.WorkingDir?.replace(/(?<=.)\/+$/, "") : "";
+  const { [renewalLabel]: renewal, ...Labels } = document.config?.Labels ?? {};
+  const config = { ...document.config, ExposedPorts, WorkingDir, ...(renewal && { Labels }) };
   // The parent is an image that only buildah has.
   return JSON.stringify({ ...document, parent: undefined, config, history, rootfs });
 }

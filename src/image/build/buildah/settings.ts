@@ -1,9 +1,13 @@
 import { mkdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
+/** Only these of the daemon's variables are passed on, for ADD. Many others change what buildah does, or make it fail. */
+const inherited = /^(PATH|HOME|SSL_CERT_(FILE|DIR)|(HTTPS?|NO)_PROXY)$/i;
+
 /** The environment in which buildah keeps everything in `folder`, and ignores the host's settings for Podman. */
-export function settingsEnv(folder: string): NodeJS.ProcessEnv {
+export function settingsEnv(folder: string, env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return {
+    ...Object.fromEntries(Object.entries(env).filter(([name]) => inherited.test(name))),
     CONTAINERS_CONF: join(folder, "containers.conf"),
     CONTAINERS_STORAGE_CONF: join(folder, "storage.conf"),
     TMPDIR: join(folder, "tmp"),

@@ -4,7 +4,6 @@ import { join } from "node:path";
 import { assert, must } from "../../../base/assert.ts";
 import type { Image } from "../../image.ts";
 import { type Descriptor, parseManifest } from "../../manifest.ts";
-import { parseImageConfig } from "../../parse-image-config.ts";
 import type { Exchange, GivenImage } from "./give-image.ts";
 import { type ResultSettings, resultConfig, withSettings } from "./image-configs.ts";
 
@@ -18,7 +17,9 @@ export async function takeImage(
   const { images, buildah, cwd, signal } = exchange;
   const inspected = await buildah.run(["inspect", "--type=image", id], exchange);
   const built = (JSON.parse(inspected) as { Config: string }).Config;
-  const { diffIds } = parseImageConfig(JSON.parse(built));
+  // Buildah leaves out the list if it is empty.
+  const diffIds =
+    (JSON.parse(built) as { rootfs?: { diff_ids?: string[] } }).rootfs?.diff_ids ?? [];
   return await images.withContent(async ({ content, layers }) => {
     const stored = images.storedImages().flatMap((image) => image.layers);
     const known = new Map([

@@ -7,6 +7,8 @@ export const argumentKeyPattern = /\$\{skep_arguments_[0-9a-f]{64}\}/;
 
 /** The instructions that replace variables, and that buildah finds in its cache by their text alone. */
 const cachedByText = ["ENV", "LABEL", "USER", "WORKDIR", "EXPOSE", "VOLUME", "STOPSIGNAL"];
+/** Of these, buildah compares the files, and the destination as it is written. */
+const cachedByFiles = ["COPY", "ADD"];
 
 /**
  * Pure: a key for each such step that may use a build argument. It changes with the arguments that are declared before
@@ -31,7 +33,7 @@ export function argumentKeys(
         const inherited = namesOf(step).some((name) => globalNames.has(name)) ? ofGlobals : "";
         const text = JSON.stringify([key, described(step), inherited]);
         key = createHash("sha256").update(text).digest("hex");
-      } else if (key !== "" && cachedByText.includes(step.keyword) && step.operands.includes("$")) {
+      } else if (key !== "" && needsKey(step)) {
         keys.set(step, key);
       }
     }
@@ -43,6 +45,10 @@ export function argumentKeys(
 export function withArgumentKey(operands: string, key: string): string {
   const end = /^\[.*(?="\s*\]$)/.exec(operands)?.[0].length ?? operands.length;
   return `${operands.slice(0, end)}\${skep_arguments_${key}}${operands.slice(end)}`;
+}
+
+function needsKey({ keyword, operands }: Step): boolean {
+  return [...cachedByText, ...cachedByFiles].includes(keyword) && operands.includes("$");
 }
 
 function namesOf({ operands }: Instruction): string[] {

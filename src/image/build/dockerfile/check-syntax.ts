@@ -1,7 +1,10 @@
 import { type Instruction, parseError, splitWords } from "./instructions.ts";
 
 const always = "1.0";
-const heredocVersion = "1.33";
+/** Buildah 1.33 has heredocs, but not as Ubuntu 24.04 builds it. */
+const heredocVersion = "1.35";
+/** Earlier versions download the web page of the repository. */
+const gitSource = /^(\[\s*")?(git@|git:\/\/|https?:\/\/\S+\.git([#"\s]))/;
 const copyFlags = { chown: always, chmod: always, link: always, exclude: "1.38" };
 const withoutFlags =
   "ARG CMD ENTRYPOINT ENV EXPOSE LABEL MAINTAINER ONBUILD SHELL STOPSIGNAL USER VOLUME WORKDIR";
@@ -35,6 +38,7 @@ export function checkSyntax(instruction: Instruction, version: string): void {
     throw parseError(line, `${feature} needs buildah ${first} or later; this node has ${version}`);
   };
   if (heredocs.length > 0) need("a heredoc", heredocVersion);
+  if (keyword === "ADD" && gitSource.test(instruction.operands)) need("ADD from Git", "1.38");
   for (const flag of flags) {
     const [name = ""] = flag.slice(2).split("=");
     if (!Object.hasOwn(known, name)) throw parseError(line, `unknown flag: --${name}`);

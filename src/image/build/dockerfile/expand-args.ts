@@ -2,7 +2,7 @@ import { parseError } from "./instructions.ts";
 
 /** Stops arguments that double each other from filling the memory. */
 const expandedLengthMax = 65_536;
-const token = /'([^']*)'|"|\\(.)|\$(\w+)|\$\{(\w+)((?:[^{}]|\{[^{}]*\})*)\}/g;
+const token = /"|'|\\(.)|\$(\w+)|\$\{(\w+)((?:[^{}]|\{[^{}]*\})*)\}|[^"'\\$]+|./gs;
 
 /**
  * Pure: removes the quotes of a word and replaces its variables, including the shell's forms with "-", "+" and "?".
@@ -10,19 +10,24 @@ const token = /'([^']*)'|"|\\(.)|\$(\w+)|\$\{(\w+)((?:[^{}]|\{[^{}]*\})*)\}/g;
  */
 export function expandArgs(word: string, args: ReadonlyMap<string, string>, line: number): string {
   let expanded = "";
-  let end = 0;
-  for (const match of word.matchAll(token)) {
-    const [whole, literal, escaped, bare, braced, modifier = ""] = match;
+  let isQuoted = false;
+  const tokens = new RegExp(token);
+  for (let match = tokens.exec(word); match !== null; match = tokens.exec(word)) {
+    const [whole, escaped, bare, braced, modifier = ""] = match;
+    const at = match.index;
     const name = bare ?? braced;
-    expanded += word.slice(end, match.index);
-    expanded +=
-      name === undefined ? (literal ?? escaped ?? "") : variable(name, modifier, args, line);
-    end = match.index + whole.length;
+    const literalEnd = whole === "'" && !isQuoted ? word.indexOf("'", at + 1) : -1;
+    if (literalEnd >= 0) expanded += word.slice(at + 1, literalEnd);
+    else if (whole === '"') isQuoted = !isQuoted;
+    else if (name !== undefined) expanded += variable(name, modifier, args, line);
+    else if (escaped !== undefined && (!isQuoted || '"$\\'.includes(escaped))) expanded += escaped;
+    else expanded += whole;
+    if (literalEnd >= 0) tokens.lastIndex = literalEnd + 1;
     if (expanded.length > expandedLengthMax) {
       throw parseError(line, `a value is longer than ${expandedLengthMax} characters`);
     }
   }
-  return expanded + word.slice(end);
+  return expanded;
 }
 
 function variable(

@@ -2,10 +2,13 @@ import { posix } from "node:path";
 import { must } from "../../../base/assert.ts";
 import { argumentKeyPattern, withArgumentKey } from "./argument-keys.ts";
 import { instructionText } from "./instructions.ts";
+import { variableSuffix } from "./mounts.ts";
 import { type BuildPlan, type Source, type Stage, type Step, sourceFlag } from "./plan-stages.ts";
 
 /** Buildah deletes the target of a mount after the step, so it gets one below this folder. runc gets the real one. */
 export const mountPrefix = "/.skep-mount";
+/** The same for a writable bind mount, of which the step gets a copy. */
+export const copiedMountPrefix = "/.skep-copy";
 
 export interface Rewriting {
   readonly escapeCharacter: string;
@@ -13,8 +16,8 @@ export interface Rewriting {
   readonly imageIds: ReadonlyMap<Source, string>;
   /** The working directory of each of these images. */
   readonly workingDirs: ReadonlyMap<Source, string>;
-  /** For steps that mount files: a digest that changes with these files. */
-  readonly mountDigests: ReadonlyMap<Step, string>;
+  /** For RUN: a digest of what the step reads and buildah does not compare. */
+  readonly inputDigests: ReadonlyMap<Step, string>;
   /** For steps that may use build arguments: a key that changes with them. */
   readonly argumentKeys: ReadonlyMap<Step, string>;
 }
@@ -41,8 +44,9 @@ export function rewriteDockerfile(plan: BuildPlan, rewriting: Rewriting): string
 /** Pure: removes from a text of buildah what `rewriteDockerfile` has added to mounts and operands. */
 export function asWritten(text: string): string {
   return text
+    .replace(/(?<=\/bin\/sh -c |RUN )(?:--mount=(?:"[^"]*"|\S)+ )+/, "")
     .replaceAll(`${mountPrefix}/`, "")
-    .replace(/ --mount=type=secret,id=context-[0-9a-f]{64}/, "")
+    .replace(variableSuffix, "")
     .replace(argumentKeyPattern, "");
 }
 
@@ -50,7 +54,7 @@ function rewriteStep(
   step: Step,
   stage: Stage,
   workingDir: string,
-  { imageIds, mountDigests, argumentKeys }: Rewriting,
+  { imageIds, inputDigests, argumentKeys }: Rewriting,
 ): string {
   if (step.isAdded) return instructionText(step);
   const resolve = (written: string): string => {
@@ -67,10 +71,9 @@ function rewriteStep(
     .map((flag) =>
       flag.replace(sourceFlag, (_, head: string, name: string) => head + resolve(name)),
     )
-    .map((flag) => withMountDefaults(flag, workingDir));
-  // Buildah 1.28 takes a step from its cache although mounted files have changed. A secret that does not exist mounts
-  // nothing, but its id is a part of the cache key.
-  const digest = mountDigests.get(step);
+    .map((flag) => withPrefixedTarget(flag, workingDir));
+  // A secret that does not exist mounts nothing, but its id is a part of the cache key.
+  const digest = inputDigests.get(step);
   if (digest !== undefined) flags.push(`--mount=type=secret,id=context-${digest}`);
   // Buildah 1.28 takes `ENV A=$B` from its cache although the argument B has changed.
   const key = argumentKeys.get(step);
@@ -78,18 +81,14 @@ function rewriteStep(
   return instructionText({ ...step, flags, operands });
 }
 
-// Buildah 1.28 needs the type as the first option, and an absolute target.
-function withMountDefaults(flag: string, workingDir: string): string {
+// Buildah 1.28 needs an absolute target.
+function withPrefixedTarget(flag: string, workingDir: string): string {
   if (!flag.startsWith("--mount=")) return flag;
-  const options = flag
-    .replace(
-      /(?<=[=,](?:target|dst|destination)=)[^,]+/,
-      (path) => `${mountPrefix}/${absolutePath(workingDir, path)}`,
-    )
-    .slice("--mount=".length)
-    .split(",");
-  const type = options.find((option) => option.startsWith("type=")) ?? "type=bind";
-  return `--mount=${[type, ...options.filter((option) => option !== type)].join(",")}`;
+  const prefix = /^--mount=type=bind,.*,rw$/.test(flag) ? copiedMountPrefix : mountPrefix;
+  return flag.replace(
+    /(?<=,target=)[^,]+/,
+    (path) => `${prefix}/${absolutePath(workingDir, path)}`,
+  );
 }
 
 // Buildah replaces variables later. A path that begins with one is taken to be absolute.

@@ -6,7 +6,7 @@ import { ok, type Reply, stream } from "../../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../../http/request.ts";
 import { writeChunk } from "../../http/write-reply.ts";
 import { jsonLine } from "../../streams.ts";
-import { readBuildRequest } from "../../translate/images/build-request.ts";
+import { readBuildRequest, readBuildSource } from "../../translate/images/build-request.ts";
 import { withTag } from "../../translate/images/image-name.ts";
 import type { BuildLineJson } from "../../wire/build.ts";
 
@@ -26,6 +26,7 @@ async function build(request: RestRequest, { backend }: RestContext): Promise<Re
   signal.addEventListener("abort", () => lines.destroy(), { once: true });
   // The client may disconnect before the builder reads the archive. The builder's first read then fails.
   const archive = detachedBody(request).on("error", () => {});
+  const source = readBuildSource(request.headers, archive);
   let begin = (): void => {};
   const begun = new Promise<void>((resolve) => {
     begin = resolve;
@@ -35,7 +36,7 @@ async function build(request: RestRequest, { backend }: RestContext): Promise<Re
     if (!isQuiet && text !== "") await writeChunk(lines, jsonLine({ stream: text }));
   };
   const built = backend.node.builder
-    .build(settings, archive, { onOutput, signal })
+    .build(settings, source, { onOutput, signal })
     .finally(() => archive.destroy());
   await Promise.race([begun, built]);
   void built

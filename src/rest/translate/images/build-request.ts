@@ -1,5 +1,10 @@
 import { isIP } from "node:net";
-import type { BuildLimits, BuildRequest } from "../../../model/images/build-request.ts";
+import type { Readable } from "node:stream";
+import type {
+  BuildLimits,
+  BuildRequest,
+  BuildSource,
+} from "../../../model/images/build-request.ts";
 import type { RegistryAuth } from "../../../model/images/registry-auth.ts";
 import { badRequest, HttpError, notImplemented } from "../../http/http-error.ts";
 import { queryFlag, queryInteger } from "../../http/query.ts";
@@ -8,8 +13,7 @@ import { buildSecretsHeader, secretIdPattern, sentDockerfile } from "../../wire/
 import { JsonObject } from "../fields/json-object.ts";
 
 /** Reads the settings of POST /build. Throws status 400 for invalid ones, and 501 for those that Skep lacks. */
-export function readBuildRequest(request: Pick<RestRequest, "query" | "headers">): BuildRequest {
-  const { query, headers } = request;
+export function readBuildRequest({ query }: Pick<RestRequest, "query">): BuildRequest {
   refuseUnsupported(query);
   return {
     dockerfile: query.get("dockerfile") ?? "",
@@ -20,18 +24,39 @@ export function readBuildRequest(request: Pick<RestRequest, "query" | "headers">
     buildArgs: readTexts("buildargs", query.get("buildargs")),
     labels: readTexts("labels", query.get("labels")),
     noCache: queryFlag(query, "nocache"),
+    noCacheStages: [],
     pull: queryFlag(query, "pull"),
     networkMode: query.get("networkmode") ?? "",
     extraHosts: query.getAll("extrahosts").map(checkedHost),
     limits: readLimits(query),
-    logins: readLogins(headers["x-registry-config"] ?? ""),
-    secrets: readSecrets(headers[buildSecretsHeader]),
   };
+}
+
+/** The context, logins and secrets of POST /build, which are all in the request. Throws status 400. */
+export function readBuildSource(headers: RestRequest["headers"], archive: Readable): BuildSource {
+  const logins = readLogins(headers["x-registry-config"] ?? "");
+  const secrets = readSecrets(headers[buildSecretsHeader]);
+  return {
+    dockerfile: undefined,
+    archive: async () => archive,
+    secret: async (id) => secrets.get(id),
+    login: async (registry) => logins.find((login) => registryOf(login) === registry),
+    hasSshAgent: async () => false,
+  };
+}
+
+// Clients name a registry by its host or by a URL.
+function registryOf({ serverAddress }: RegistryAuth): string | undefined {
+  const [host] = serverAddress.replace(/^https?:\/\//, "").split("/");
+  return host === "index.docker.io" ? "docker.io" : host;
 }
 
 function refuseUnsupported(query: URLSearchParams): void {
   if (query.get("version") === "2") {
-    throw new HttpError(501, "this daemon has no BuildKit; build with DOCKER_BUILDKIT=0");
+    throw new HttpError(
+      501,
+      "this daemon serves BuildKit only to buildx; install that plugin, or build with DOCKER_BUILDKIT=0",
+    );
   }
   if (query.get("remote")) {
     throw new HttpError(501, "this daemon does not fetch build contexts; build from a directory");
@@ -78,9 +103,12 @@ function readLogins(header: string): RegistryAuth[] {
       username: login.text("username"),
       password: login.text("password"),
       identityToken: login.text("identitytoken"),
+      registryToken: login.text("registrytoken"),
     };
   });
-  return logins.filter(({ username, identityToken }) => username !== "" || identityToken !== "");
+  return logins.filter(
+    (login) => login.username + login.identityToken + login.registryToken !== "",
+  );
 }
 
 function readSecrets(header: string | undefined): Map<string, Uint8Array> {

@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
-import { loginFor } from "../../../../src/image/build/base-images.ts";
 import { BuildOutput } from "../../../../src/image/build/buildah/build-output.ts";
 import { checkSyntax } from "../../../../src/image/build/dockerfile/check-syntax.ts";
+import { contextPaths } from "../../../../src/image/build/dockerfile/context-paths.ts";
 import { parseDockerfile } from "../../../../src/image/build/dockerfile/instructions.ts";
+import { withPlainSteps } from "../../../../src/image/build/dockerfile/plain-steps.ts";
 import { planStages } from "../../../../src/image/build/dockerfile/plan-stages.ts";
 import { rewriteDockerfile } from "../../../../src/image/build/dockerfile/rewrite.ts";
 
@@ -10,7 +11,8 @@ function plan(text: string, version = "1.39.3", target = "") {
   const { instructions } = parseDockerfile(text);
   for (const instruction of instructions) checkSyntax(instruction, version);
   const predefined = { TARGETARCH: "arm64" };
-  return planStages(instructions, { target, buildArgs: { GIVEN: "2" }, predefined });
+  const options = { target, buildArgs: { GIVEN: "2" }, predefined };
+  return withPlainSteps(planStages(instructions, options), options, new Map());
 }
 
 describe("the Dockerfile that buildah gets", () => {
@@ -28,7 +30,7 @@ describe("the Dockerfile that buildah gets", () => {
     {
       name: "has the images that the arguments name",
       given: `ARG GIVEN=1 B="a:$GIVEN"\nFROM $B-\${NONE:-\${TARGETARCH}}\${B:+-slim} AS x`,
-      want: 'ARG GIVEN=1 B="a:$GIVEN"\nFROM <a:2-arm64-slim> AS x',
+      want: 'ARG GIVEN=1\nARG B="a:$GIVEN"\nFROM <a:2-arm64-slim> AS x',
     },
     {
       name: "has only the stages that the target needs",
@@ -47,6 +49,17 @@ describe("the Dockerfile that buildah gets", () => {
       want: "FROM <a> AS w\nWORKDIR /p\nFROM w AS x\nWORKDIR q\nRUN --mount=type=bind,target=/.skep-mount//p/q ls",
     },
     {
+      name: "repeats the arguments of a stage in the stages that are based on it",
+      given: `ARG G=g\nFROM a AS w\nARG G GIVEN A="it's $G\\n" N\nFROM w AS x`,
+      want: `ARG G=g\nFROM <a> AS w\nARG G\nARG GIVEN\nARG A="it's $G\\n"\nARG N\nFROM w AS x\nARG G='g'\nARG GIVEN\nARG A='it'"'"'s g\\n'\nARG N`,
+    },
+    {
+      name: "has mounts without variables, and with switches that mean what they say",
+      given:
+        "FROM a AS x\nENV D /a b\nARG D=no\nRUN --mount=src=$D,dst=/../c,rw=false --mount=dst=/d,ro=false --mount=type=tmpfs,dst=/e,size=9 ls",
+      want: 'FROM <a> AS x\nENV D /a b\nARG D=no\nRUN --mount=type=bind,source="/a b",target=/.skep-mount//c --mount=type=bind,target=/.skep-copy//d,rw --mount=type=tmpfs,target=/.skep-mount//e,tmpfs-size=9 ls',
+    },
+    {
       name: "keeps heredocs as they are",
       given: "FROM a AS x\nRUN cat <<-'E'\nFROM b \\\n# kept\n\tE\nRUN echo 'a <<E'",
       want: "FROM <a> AS x\nRUN cat <<-'E'\nFROM b \\\n# kept\n\tE\nRUN echo 'a <<E'",
@@ -62,7 +75,7 @@ describe("the Dockerfile that buildah gets", () => {
         escapeCharacter: "\\",
         imageIds,
         workingDirs: new Map(),
-        mountDigests: new Map(),
+        inputDigests: new Map(),
         argumentKeys: new Map(),
       };
       assert.equal(rewriteDockerfile(planned, rewriting), `# escape=\\\n${want}\n`);
@@ -83,8 +96,10 @@ describe("a broken Dockerfile", () => {
     ["FROM a\nCOPY --from=0 x y", /line 2: invalid from flag value 0/],
     ["FROM a\nENV A=1 B", /line 2: Syntax error - can't find = in "B"/],
     ["FROM a\nRUN <<E\ntrue", /line 2: unterminated heredoc E/],
-    ["FROM a\nRUN <<E\nE", /line 2: a heredoc needs buildah 1.33 or later; this node has 1.28.2/],
+    ["FROM a\nRUN <<E\nE", /line 2: a heredoc needs buildah 1.35 or later; this node has 1.28.2/],
     ["FROM a\nCOPY --exclude=x . .", /line 2: COPY --exclude needs buildah 1.38/],
+    ["FROM a\nADD https://git.example/r.git#v1 /", /line 2: ADD from Git needs buildah 1.38/],
+    ["FROM a\nARG A=x,rw\nRUN --mount=dst=$A ls", /line 3: cannot use "x,rw" as the target/],
     [`FROM a\nRUN ${"x".repeat(65_000)}`, /line 2: the instruction is longer than/],
     [`ARG A=x\n${"ARG A=$A$A\n".repeat(40)}`, /line 18: a value is longer than/],
     ["FROM a\n".repeat(1001), /line 1001: .* at most 1000 stages/],
@@ -110,15 +125,16 @@ describe("the output of a build", () => {
   });
 });
 
-describe("the credentials for a base image", () => {
-  it("are only those of its own registry", () => {
-    const logins = ["https://index.docker.io/v1/", "r.example:5000"].map((serverAddress) => ({
-      ...{ serverAddress, username: "u", password: "p", identityToken: "" },
-    }));
-    const images = ["me/app", "r.example:5000/app", "r.example/app"];
-    assert.deepEqual(
-      images.map((image) => loginFor(image, logins)),
-      [...logins, undefined],
-    );
-  });
+describe("the paths that a build reads from its context", () => {
+  for (const [given, want] of [
+    ["COPY --from=b x y\nADD https://h/x /\nCOPY <<E /x\nE\nRUN --mount=type=cache,dst=/c ls", []],
+    ['COPY ./a ../b/ *.json /\nADD ["c d", "/"]', ["a", "b", "*.json", "c d"]],
+    ["COPY apps/$APP/src lib/[id].js /\nRUN --mount=src=m,dst=/m ls", ["apps", "lib", "m"]],
+    ["COPY a $ANY /", ["."]],
+    ["COPY a /\nRUN --mount=target=/all ls", ["."]],
+  ] as const) {
+    it(`are [${want}] for ${JSON.stringify(given)}`, () => {
+      assert.deepEqual(contextPaths(plan(`FROM a\n${given}`).stages[0]?.steps ?? []), want);
+    });
+  }
 });

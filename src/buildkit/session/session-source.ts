@@ -1,0 +1,103 @@
+import { posix } from "node:path";
+import { Readable } from "node:stream";
+import { ignorePatterns } from "../../base/dockerignore.ts";
+import { ClusterError } from "../../base/errors.ts";
+import { type BuildSource, buildTextBytesMax } from "../../model/images/build-request.ts";
+import type { RegistryAuth } from "../../model/images/registry-auth.ts";
+import { messages } from "../messages.ts";
+import { ClientFolder, type Entry, type Selection } from "./client-folder.ts";
+import { folderArchive } from "./folder-archive.ts";
+import type { Session } from "./session.ts";
+
+/** Where the files of a build are. */
+export interface Inputs {
+  readonly dockerfile: string;
+  /** Whether the Dockerfile is in a folder of its own, although the context is an archive. */
+  readonly isDockerfileApart: boolean;
+  /** The path under which the client offers an archive from its standard input; "" if the context is a folder. */
+  readonly upload: string;
+}
+
+const linksMax = 40;
+
+/** Reads the Dockerfile of a client, and returns what the builder needs to fetch the rest. */
+export async function sessionSource(session: Session, inputs: Inputs): Promise<BuildSource> {
+  const { dockerfile: name, upload, isDockerfileApart } = inputs;
+  const read = (folder: Selection["folder"], path: string) => readFile(session, folder, path);
+  const dockerfile =
+    upload !== "" && !isDockerfileApart ? undefined : await read("dockerfile", name);
+  if (dockerfile === undefined && upload === "") {
+    throw new ClusterError("INVALID_ARGUMENT", `Cannot locate specified Dockerfile: ${name}`);
+  }
+  const archive = async (paths: readonly string[]): Promise<Readable> => {
+    if (upload !== "") return Readable.from(uploaded(session, upload), { objectMode: false });
+    if (paths.length === 0) return Readable.from([Buffer.alloc(1024)]);
+    const rules =
+      (await read("dockerfile", `${name}.dockerignore`)) ??
+      (await read("context", ".dockerignore"));
+    const excluded = ignorePatterns(rules?.toString() ?? "");
+    return folderArchive(new ClientFolder(session, { folder: "context", paths, excluded }));
+  };
+  return {
+    dockerfile: dockerfile?.toString(),
+    archive,
+    secret: async (id) => {
+      const answer = await session.ask("/moby.buildkit.secrets.v1.Secrets/GetSecret", id);
+      return answer && messages.bytes.decode(answer).data;
+    },
+    login: (registry) => askLogin(session, registry),
+    // A client without this agent answers with an error.
+    hasSshAgent: (id) =>
+      session.ask("/moby.sshforward.v1.SSH/CheckAgent", id).then(
+        (answer) => answer !== undefined,
+        () => false,
+      ),
+  };
+}
+
+async function askLogin(session: Session, registry: string): Promise<RegistryAuth | undefined> {
+  const host = registry === "docker.io" ? "registry-1.docker.io" : registry;
+  const answer = await session.ask("/moby.filesync.v1.Auth/Credentials", host);
+  const { username = "", secret = "" } = answer === undefined ? {} : messages.login.decode(answer);
+  if (secret === "") return undefined;
+  const [password, identityToken] = username === "" ? ["", secret] : [secret, ""];
+  return { serverAddress: registry, username, password, identityToken };
+}
+
+/** A small file of the client; undefined if there is none. */
+async function readFile(
+  session: Session,
+  name: Selection["folder"],
+  path: string,
+): Promise<Buffer | undefined> {
+  const folder = new ClientFolder(session, { folder: name, paths: [path], excluded: [] });
+  try {
+    const file = followLinks(await folder.list(), path);
+    if (file?.type !== "file") return undefined;
+    if (file.size <= buildTextBytesMax) return (await folder.readWhole([file])).get(file.index);
+    throw new ClusterError("INVALID_ARGUMENT", `${path} is larger than ${buildTextBytesMax} bytes`);
+  } finally {
+    folder.close();
+  }
+}
+
+function followLinks(entries: readonly Entry[], path: string): Entry | undefined {
+  let wanted = path;
+  for (let count = 0; count < linksMax; count += 1) {
+    const entry = entries.find(({ name }) => name === wanted);
+    if (entry?.type !== "symlink") return entry;
+    wanted = posix.resolve("/", posix.dirname(wanted), entry.linkname).slice(1);
+  }
+  return undefined;
+}
+
+async function* uploaded(session: Session, urlpath: string): AsyncGenerator<Buffer> {
+  const call = session.call("/moby.upload.v1.Upload/Pull", { urlpath });
+  try {
+    for (let part = await session.receive(call); part; part = await session.receive(call)) {
+      yield messages.bytes.decode(part).data;
+    }
+  } finally {
+    call.close();
+  }
+}

@@ -1,0 +1,41 @@
+import { badRequest } from "../../http/http-error.ts";
+import type { Reply, UpgradeReply } from "../../http/reply.ts";
+import type { RestContext, RestRequest, Route } from "../../http/request.ts";
+
+/** The connections of BuildKit's clients, such as buildx and Compose. Both are upgraded to HTTP/2. */
+export const buildKitRoutes: readonly Route[] = [
+  { method: "POST", pattern: "/grpc", handler: control },
+  { method: "POST", pattern: "/session", handler: session },
+];
+
+async function control(request: RestRequest, { backend }: RestContext): Promise<Reply> {
+  return upgraded(request, (socket) =>
+    backend.node.buildKit.serveControl(socket, (call, tags) => {
+      request.onAction?.(
+        new URLSearchParams([["call", call], ...tags.map((tag): [string, string] => ["t", tag])]),
+      );
+    }),
+  );
+}
+
+async function session(request: RestRequest, { backend }: RestContext): Promise<Reply> {
+  const id = request.headers["x-docker-expose-session-uuid"] ?? "";
+  return upgraded(request, backend.node.buildKit.acceptSession(id));
+}
+
+function upgraded({ path, headers }: RestRequest, serve: UpgradeReply["serve"]): Reply {
+  const protocol = "h2c";
+  if (headers["upgrade"] !== protocol || !/upgrade/i.test(headers["connection"] ?? "")) {
+    throw badRequest(`${path} needs the headers "Connection: Upgrade" and "Upgrade: ${protocol}"`);
+  }
+  return {
+    kind: "upgrade",
+    protocol,
+    contentType: "application/grpc",
+    serve: async (socket, signal) => {
+      // Node aborts the process if HTTP/2 takes over a socket whose last write, the response, is not yet complete.
+      await new Promise((resolve) => socket.write("", resolve));
+      await serve(socket, signal);
+    },
+  };
+}

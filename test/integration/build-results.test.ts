@@ -1,0 +1,165 @@
+import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { Readable } from "node:stream";
+import { must } from "../../src/base/assert.ts";
+import { type BuildCall, postBuild, postContext } from "../support/build-client.ts";
+import { docker, getJson, TestCluster } from "../support/test-cluster.ts";
+import type { TestDaemon } from "../support/test-daemon.ts";
+import { packTar } from "../support/test-image.ts";
+
+const from = "FROM base:1";
+
+describe("builds in which buildah alone would give a wrong result", function () {
+  this.timeout(120_000);
+  let cluster: TestCluster;
+  let daemon: TestDaemon;
+
+  before(async () => {
+    cluster = await TestCluster.create({ managers: 0, spares: 1, images: [{ tag: "base:1" }] });
+    daemon = must(cluster.spares[0], "the daemon");
+  });
+  after(async () => await cluster?.destroy());
+
+  async function built(lines: readonly string[], call?: BuildCall) {
+    const outcome = await postBuild(daemon, lines, call);
+    assert.equal(outcome.error, "", outcome.output);
+    return outcome;
+  }
+
+  /** What the steps have printed after "=". */
+  async function printed(lines: readonly string[], call?: BuildCall): Promise<string[]> {
+    return (await built(lines, call)).output.match(/(?<=^= ).*/gm) ?? [];
+  }
+
+  const inImage = async (id: string, script: string): Promise<string> =>
+    (await docker(daemon, "run", "--rm", "--user=0", id, "sh", "-c", script)).trim();
+
+  for (const { name, lines, script, want } of [
+    {
+      name: "the destination, owner and mode of COPY",
+      lines: [from, "ARG V", "COPY f /d/$V/", "COPY --chown=$V --chmod=6$V f /o"],
+      script: "echo /d/* $(stat -c '%u %a' /o)",
+      want: "/d/V V 6V",
+    },
+    {
+      name: "a WORKDIR, and a global argument",
+      lines: ["ARG V", from, "ARG V", "WORKDIR /w/$V"],
+      script: "pwd; ls /w",
+      want: "/w/V\nV",
+    },
+    {
+      name: "a trigger",
+      lines: [`${from} AS a`, "ONBUILD ARG V", "ONBUILD ENV E=$V", "FROM a"],
+      script: "echo $E",
+      want: "V",
+    },
+  ]) {
+    it(`gives a changed argument to ${name}`, async () => {
+      for (const V of ["11", "22"]) {
+        const query = { buildargs: JSON.stringify({ V }) };
+        const { id } = await built(lines, { query, files: { f: "" } });
+        assert.equal(await inImage(id, script), want.replaceAll("V", V));
+      }
+    });
+  }
+
+  it("gives each argument the value that it has in Docker", async () => {
+    const lines = [
+      ...["ARG G=global H=global", `${from} AS parent`, `ARG P="it's" G=own`, "ARG H Q=$G-$H"],
+      ...["ARG BUILDOS TARGETOS", "RUN echo = $P $G $H $Q $BUILDOS $TARGETOS"],
+      ...["FROM parent", "RUN echo = $P $G $H $Q"],
+    ];
+    const want = "it's own global own-global";
+    assert.deepEqual(await printed(lines), [`${want} linux linux`, want]);
+  });
+
+  it("goes on with the layers of the latest build without the cache", async () => {
+    const lines = [from, "RUN cat /proc/sys/kernel/random/uuid > /fetched"];
+    const old = await built(lines);
+    const { id } = await built(lines, { query: { nocache: "1" } });
+    assert.notEqual(id, old.id);
+    assert.equal((await built(lines)).id, id);
+    const shown =
+      (await docker(daemon, "inspect", id)) + (await docker(daemon, "history", "--no-trunc", id));
+    assert.doesNotMatch(shown, /renewal/);
+  });
+
+  it("keeps what a step writes to a VOLUME, and not what it writes to a bind mount", async () => {
+    const lines = [
+      ...[from, "VOLUME /data", "RUN --mount=target=/c,rw echo new | tee /c/f > /data/f"],
+      ...["COPY f /dir/.", "RUN echo = $(cat /data/f /dir/f)"],
+    ];
+    assert.deepEqual(await printed(lines, { files: { f: "old" } }), ["new old"]);
+  });
+
+  it("keeps caches apart by their owners, and in its own folder", async () => {
+    const cache = "--mount=type=cache,id=$ID,target=/c,sharing=locked";
+    const second = "--mount=type=cache,target=/second,sharing=private";
+    const show = "echo = $(stat -c %u /c)";
+    const lines = [
+      from,
+      "ARG ID=../../../../left",
+      `RUN ${cache} ${second} ${show}`,
+      `RUN ${cache},uid=7 ${second} ${show}`,
+    ];
+    assert.deepEqual(await printed(lines), ["0", "7"]);
+    assert.equal(existsSync(join(daemon.host.stateDir, "d/left")), false);
+  });
+
+  it("does not mount a folder of the host through a link", async () => {
+    const content = `${from}\nRUN --mount=source=link,target=/m ls /m`;
+    const link = { name: "link", type: "symlink", linkname: daemon.host.stateDir } as const;
+    const archive = await packTar([{ name: "Dockerfile", content }, link]);
+    const { output, error } = await postContext(daemon, Readable.from([archive]));
+    assert.notEqual(error, "");
+    assert.doesNotMatch(output, /^d$/m);
+    const lines = [
+      from,
+      `RUN ln -s ${daemon.host.stateDir} /link`,
+      from,
+      "RUN --mount=from=0,source=link,target=/m ls /m",
+    ];
+    assert.doesNotMatch((await postBuild(daemon, lines)).output, /^d$/m);
+  });
+
+  it("copies all files that it is sent, with their names and modes", async () => {
+    const content = `${from}\nCOPY . /all\nCOPY pages /some/\nRUN echo = /all/*.log /some/* $(stat -c %a /all/tmp)`;
+    const archive = await packTar([
+      { name: "Dockerfile", content },
+      { name: ".dockerignore", content: "*.log" },
+      { name: "sent.log" },
+      { name: "pages/[id].js" },
+      { name: "pages/i.js" },
+      { name: "tmp", type: "directory", mode: 0o1777 },
+    ]);
+    const { output, error } = await postContext(daemon, Readable.from([archive]));
+    assert.equal(error, "");
+    assert.match(output, /^= \/all\/sent.log \/some\/\[id\].js \/some\/i.js 1777$/m);
+  });
+
+  it("does not silently leave out a name with brackets that a wildcard matches", async () => {
+    const files = { "pages/[id].js": "", "pages/i.js": "" };
+    const { output, error } = await postBuild(
+      daemon,
+      [from, "COPY p*/*.js /p/", "RUN echo = /p/*"],
+      { files },
+    );
+    assert.match(
+      error || output,
+      /line 2: .*pages\/\[id\].js.* needs buildah 1.38|^= \/p\/\[id\].js/m,
+    );
+  });
+
+  it("builds images without a layer, and builds on them", async () => {
+    await built(["FROM scratch"]);
+    await built(["FROM scratch", "LABEL a=b"], { query: { t: "empty" } });
+    await built(["FROM scratch AS a", "ENV A=1", "FROM a", "ENV B=$A"]);
+    const { id } = await built(["FROM empty", "COPY Dockerfile /"]);
+    const { Config, RootFS } = await getJson<{
+      Config: { Labels: object };
+      RootFS: { Layers: string[] };
+    }>(daemon, `/images/${id}/json`);
+    assert.deepEqual([Config.Labels, RootFS.Layers.length], [{ a: "b" }, 1]);
+  });
+});
