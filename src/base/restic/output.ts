@@ -1,4 +1,5 @@
 import { StringDecoder } from "node:string_decoder";
+import { ClusterError } from "../errors.ts";
 
 /** A snapshot in the repository. */
 export interface Snapshot {
@@ -31,9 +32,16 @@ interface ListedSnapshot {
 /** The start of a longer line is dropped. */
 const lineLengthMax = 1024 * 1024;
 
-/** Pure: parses the output of `restic snapshots --json`, oldest first. */
+/**
+ * Pure: parses the output of `restic snapshots --json`, oldest first. Throws INTERNAL unless each has its id and time,
+ * because the list decides which backups expire.
+ */
 export function parseSnapshots(json: string): Snapshot[] {
-  const listed = (JSON.parse(json) ?? []) as ListedSnapshot[];
+  const listed = listIn<ListedSnapshot>(
+    "snapshots",
+    json,
+    ({ time }) => !Number.isNaN(Date.parse(time)),
+  );
   return listed
     .map(({ id, time, hostname = "", tags = [], paths = [] }) => {
       return { id, timeMs: Date.parse(time), host: hostname, tags, paths };
@@ -43,7 +51,7 @@ export function parseSnapshots(json: string): Snapshot[] {
 
 /** Pure: the key in use, from the output of `restic key list --json`. */
 export function currentKeyId(json: string): string {
-  const keys = JSON.parse(json) as { readonly id: string; readonly current: boolean }[];
+  const keys = listIn<{ readonly id: string; readonly current: boolean }>("key list", json);
   return keys.find(({ current }) => current)?.id ?? "";
 }
 
@@ -56,6 +64,23 @@ export function messageReader(onMessage: (message: Message) => void): (chunk: Bu
     rest = (lines.pop() ?? "").slice(-lineLengthMax);
     for (const message of lines.map(parseMessage)) if (message !== undefined) onMessage(message);
   };
+}
+
+function listIn<T extends { readonly id: string }>(
+  command: string,
+  json: string,
+  isWhole: (item: T) => boolean = () => true,
+): readonly T[] {
+  try {
+    const items = (JSON.parse(json) ?? []) as readonly T[];
+    if (items.every((item) => typeof item.id === "string" && isWhole(item))) return items;
+  } catch {
+    // It is no JSON, or no list of objects.
+  }
+  throw new ClusterError(
+    "INTERNAL",
+    `the output of "restic ${command} --json" cannot be read, so try another version of restic: ${JSON.stringify(json.slice(0, 200))}`,
+  );
 }
 
 function parseMessage(line: string): Message | undefined {

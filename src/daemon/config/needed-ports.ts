@@ -45,9 +45,11 @@ async function refuseVxlanPort(wanted: number, remedy: string): Promise<void> {
   );
 }
 
+// The listing only names the owner of a port, so a failure of `ss` counts as an empty one.
 async function socketsAt(protocol: "tcp" | "udp", port: number): Promise<string> {
   const kind = protocol === "tcp" ? "-Hltnp" : "-Hlunp";
-  return (await tryCommand("ss", [kind, `sport = :${port}`], { timeoutMs })).stdout;
+  const listed = tryCommand("ss", [kind, `sport = :${port}`], { timeoutMs });
+  return (await listed.catch(() => undefined))?.stdout ?? "";
 }
 
 /** Pure: the first program in a listing of `ss -p`, such as "dockerd (process 123)". */
