@@ -61,8 +61,12 @@ export function nodeInfo(input: {
     liveRestore: true,
     initBinary: "tini",
     swapLimit: host.swapLimit,
+    lackingControllers: host.lackingControllers,
     remapsUsers: config.usernsRemap !== "",
-    warnings: input.warnings,
+    warnings: [
+      ...host.lackingControllers.map((name) => `WARNING: No ${name} limit support`),
+      ...input.warnings,
+    ],
     genericResources: config.genericResources.flatMap(
       ({ named, discrete }) => named ?? discrete ?? [],
     ),

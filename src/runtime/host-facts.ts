@@ -1,5 +1,6 @@
 import { access, readdir, readFile } from "node:fs/promises";
 import { release } from "node:os";
+import { type LimitController, limitControllers } from "../model/cgroup-controllers.ts";
 import { capabilitiesOfMask } from "./oci/capabilities.ts";
 
 /** `hybrid` means that v1 controllers and a v2 hierarchy are mounted. Limits are then set in v1. */
@@ -16,6 +17,8 @@ export interface HostFacts {
   /** Hard limits of this process by "RLIMIT_NOFILE"; -1 is unlimited. */
   readonly hardLimits: Readonly<Record<string, number>>;
   readonly cgroupVersion: CgroupVersion;
+  /** The limits of these are discarded, because runc would not start the container. */
+  readonly lackingControllers: readonly LimitController[];
   /** Whether the kernel can limit swap. If not, a memory limit does not include swap. */
   readonly swapLimit: boolean;
   /** Path of a statically linked init program on the host; absent when none is installed. */
@@ -60,6 +63,7 @@ export async function readHostFacts(): Promise<HostFacts> {
     oomScoreAdj: Number(await readFile("/proc/self/oom_score_adj", "utf8")),
     hardLimits: parseLimits(await readFile("/proc/self/limits", "utf8")),
     cgroupVersion,
+    lackingControllers: await findLackingControllers(cgroupVersion, "/sys/fs/cgroup"),
     swapLimit: await hasSwapLimit(cgroupVersion, "/sys/fs/cgroup"),
     ...(initPath === undefined ? {} : { initPath }),
   };
@@ -74,6 +78,23 @@ export function parseLimits(text: string): Record<string, number> {
     if (name !== undefined) limits[name] = match?.[3] === "unlimited" ? -1 : Number(match?.[3]);
   }
   return limits;
+}
+
+/** The controllers that the cgroups at `root` do not have, such as "memory" on Raspberry Pi OS. */
+export async function findLackingControllers(
+  version: CgroupVersion,
+  root: string,
+): Promise<LimitController[]> {
+  const present: string[] = [];
+  if (version === "v2") {
+    present.push(...(await readFile(`${root}/cgroup.controllers`, "utf8")).split(/\s+/));
+  } else {
+    // A folder such as "cpu,cpuacct" is empty unless its hierarchy is mounted.
+    for (const name of await readdir(root).catch(() => [])) {
+      if (await firstExisting([`${root}/${name}/cgroup.procs`])) present.push(...name.split(","));
+    }
+  }
+  return limitControllers.filter((name) => !present.includes(name));
 }
 
 /** Whether the cgroups that are mounted at `root` account for swap. If not, runc fails to set a limit for it. */

@@ -14,6 +14,7 @@ export interface NodeDescriptionOptions {
   readonly wireguardPort?: number;
   /** Whether the machine is shutting down. */
   readonly isShuttingDown?: boolean;
+  readonly lackingControllers?: readonly string[];
   readonly volumeDrivers?: readonly string[];
   /** The generic resources that the daemon was started with. */
   readonly genericResources: readonly GenericResource[];
@@ -27,6 +28,7 @@ export interface NodeDescriptionOptions {
 
 /** Describes this node to the cluster: its platform, resources and drivers. */
 export function describeNode(options: NodeDescriptionOptions): NodeDescription {
+  const names = [...(options.lackingControllers ?? [])];
   return {
     hostname: options.hostname === "" ? hostname() : options.hostname,
     platform: { architecture: machineArchitecture(), os: "linux" },
@@ -55,6 +57,7 @@ export function describeNode(options: NodeDescriptionOptions): NodeDescription {
     features: [...featureNames],
     heldPorts: [], // The worker adds them.
     shuttingDown: options.isShuttingDown === true,
+    ...(names.length > 0 && { lackingControllers: { names } }),
   };
 }
 

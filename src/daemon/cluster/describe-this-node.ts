@@ -13,6 +13,7 @@ export function describeThisNode(node: {
   readonly identity: Pick<TlsIdentity, "certificatePem" | "rootCaPem">;
   readonly dataPathAddress: string;
   readonly isShuttingDown: boolean;
+  readonly lackingControllers: readonly string[];
 }): NodeDescription {
   const { config, identity, dataPathAddress, isShuttingDown } = node;
   const { rootCaPem, certificatePem } = identity;
@@ -23,6 +24,7 @@ export function describeThisNode(node: {
     wireguardPort: config.wireguardPort,
     dataPathAddress,
     isShuttingDown,
+    lackingControllers: node.lackingControllers,
     genericResources: config.genericResources,
     volumeDrivers: volumeDriverNames(config.execRoot),
     trust: { rootPem: rootCaPem, ...issuerInfo(issuer) },

@@ -252,6 +252,7 @@ export class NodeRunner {
             identity: this.#identity.current(),
             dataPathAddress: this.state.dataPathAddress,
             isShuttingDown: this.#isShuttingDown,
+            lackingControllers: host.runtime.host.lackingControllers,
           }),
         onSession: (message) => this.#onSession(message),
         onAssignments: () => this.#followFeatures(),

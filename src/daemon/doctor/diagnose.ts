@@ -33,8 +33,8 @@ export interface HostState {
   readonly nowMs: number;
   /** The validity period of the node's certificate; undefined while it is in no swarm. */
   readonly certificate: { readonly fromMs: number; readonly toMs: number } | undefined;
-  /** The cgroup controllers that are available for containers. */
-  readonly controllers: readonly string[];
+  /** The cgroup controllers that containers cannot have. */
+  readonly lackingControllers: readonly string[];
   /** Routes to other managers whose path MTU is smaller than the MTU of this node's link. */
   readonly narrowPaths: readonly NarrowPath[];
 }
@@ -144,13 +144,13 @@ const checks: Readonly<Record<string, (host: HostState) => readonly Problem[]>> 
             remedy: "timedatectl set-ntp true",
           },
         ],
-  cgroups: ({ controllers }) =>
+  cgroups: ({ lackingControllers }) =>
     Object.entries(controllersNeeded)
-      .filter(([name]) => !controllers.includes(name))
+      .filter(([name]) => lackingControllers.includes(name))
       .map(([name, effect]) => ({
         problem: `the kernel's cgroup controller "${name}" is off`,
         effect,
-        remedy: `add cgroup_enable=${name} to GRUB_CMDLINE_LINUX in /etc/default/grub, then: update-grub && reboot`,
+        remedy: `add cgroup_enable=${name} to GRUB_CMDLINE_LINUX in /etc/default/grub, then: update-grub && reboot (on a Raspberry Pi, add it to /boot/firmware/cmdline.txt and reboot)`,
       })),
   mtu: ({ narrowPaths }) =>
     narrowPaths.map(({ to, link, linkMtu, pathMtu }) => ({

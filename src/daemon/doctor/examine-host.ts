@@ -57,7 +57,7 @@ export async function examineHost(deps: ExamineHostDeps): Promise<HostReportData
     disk: await diskState(dataRoot),
     nowMs: clock.now(),
     certificate: await certificateDates(certificateFile),
-    controllers: await cgroupControllers(host.runtime.host.cgroupVersion === "v2"),
+    lackingControllers: host.runtime.host.lackingControllers,
     narrowPaths: await narrowPaths(swarm.remoteManagers.map(({ address }) => address)),
   });
 }
@@ -101,26 +101,15 @@ async function certificateDates(
   return { fromMs: Date.parse(validFrom), toMs: Date.parse(validTo) };
 }
 
-async function cgroupControllers(isV2: boolean): Promise<string[]> {
-  if (isV2) {
-    return (await readFile("/sys/fs/cgroup/cgroup.controllers", "utf8")).trim().split(" ");
-  }
-  const lines = (await readFile("/proc/cgroups", "utf8")).split("\n");
-  return lines.flatMap((line) => {
-    const [name = "", , , enabled] = line.split("\t");
-    return enabled === "1" ? name : [];
-  });
-}
-
 /** Finds routes to other managers for which the kernel has learnt a path MTU below the link's. */
 async function narrowPaths(addresses: readonly string[]): Promise<NarrowPath[]> {
   const paths: NarrowPath[] = [];
   for (const address of addresses) {
     const to = address.replace(/:\d+$/, "").replace(/^\[|\]$/g, "");
-    const [route] = await routesTo(to);
+    const [route] = await askIp<RouteTo>("route", "get", to);
     const pathMtu = route?.metrics?.[0]?.mtu;
     if (route === undefined || pathMtu === undefined) continue;
-    const [link] = await listJson<{ mtu?: number }>(undefined, "ip", ["link", "show", route.dev]);
+    const [link] = await askIp<{ mtu?: number }>("link", "show", route.dev);
     const linkMtu = link?.mtu ?? 0;
     if (pathMtu < linkMtu) paths.push({ to, link: route.dev, linkMtu, pathMtu });
   }
@@ -132,6 +121,7 @@ interface RouteTo {
   readonly metrics?: readonly { readonly mtu?: number }[];
 }
 
-async function routesTo(address: string): Promise<readonly RouteTo[]> {
-  return listJson<RouteTo>(undefined, "ip", ["route", "get", address]).catch(() => []);
+// An answer that cannot be read costs this one check, not the report.
+function askIp<T>(...args: string[]): Promise<readonly T[]> {
+  return listJson<T>(undefined, "ip", args).catch(() => []);
 }

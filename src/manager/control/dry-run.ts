@@ -21,6 +21,7 @@ import { nodesOf } from "../orchestrator/service-reconciler.ts";
 import { dirtyTest } from "../orchestrator/updates/dirty.ts";
 import { pinForPreview, previewNotes, previewService } from "../volumes/preview.ts";
 import { volumeWarnings } from "../volumes/spec-warnings.ts";
+import { limitWarnings } from "./limit-warnings.ts";
 import { checkPublishedPorts } from "./published-ports.ts";
 import { withFreedName } from "./removed-name.ts";
 
@@ -103,7 +104,10 @@ function previewOf(view: StoreView, requested: ServiceSpec, context: DecisionCon
   const tasks = existing === undefined ? [] : view.tasksOfService(existing.id);
   const live = tasks.filter(({ desiredState }) => !atLeast(desiredState, "SHUTDOWN"));
   const changed = serviceOf(spec, existing, context);
-  const warnings = volumeWarnings(view, changed, existing?.spec ?? null);
+  const warnings = [
+    ...volumeWarnings(view, changed, existing?.spec ?? null),
+    ...limitWarnings(view, spec),
+  ];
   const facts = { name, refusal, service: changed, warnings };
   const isDirty = dirtyTest(changed, nodes);
   if (existing !== undefined && !live.some(isDirty)) {

@@ -18,6 +18,7 @@ import { tagWarnings } from "../images/tag-warnings.ts";
 import { unmountedVolumeWarnings } from "../images/unmounted-volumes.ts";
 import { volumeWarnings } from "../volumes/spec-warnings.ts";
 import { matchesService } from "./filters.ts";
+import { limitWarnings } from "./limit-warnings.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 import { checkPublishedPorts } from "./published-ports.ts";
 import { withFreedName } from "./removed-name.ts";
@@ -76,7 +77,7 @@ export function serviceMethods(deps: ControlDeps): ServiceMethods {
         const jobStatus = jobStatusOf(resolved, undefined, clock.now());
         const ofVolumes = volumeWarnings(tx, { id, spec: resolved }, null);
         tx.create("service", { id, spec: resolved, specVersion: null, jobStatus });
-        return [...warnings, ...ofVolumes];
+        return [...warnings, ...ofVolumes, ...limitWarnings(tx, resolved)];
       });
       return written(id, warnings);
     },
@@ -92,7 +93,8 @@ export function serviceMethods(deps: ControlDeps): ServiceMethods {
             : changed(tx, service, wanted, request, clock.now());
         const ofVolumes = volumeWarnings(tx, updated, service.spec);
         tx.update("service", updated);
-        return { id: service.id, warnings: [...warnings, ...ofVolumes] };
+        const ofLimits = limitWarnings(tx, updated.spec);
+        return { id: service.id, warnings: [...warnings, ...ofVolumes, ...ofLimits] };
       });
       return written(id, warnings);
     },

@@ -46,6 +46,8 @@ export interface NodeInfoData {
   readonly liveRestore: boolean;
   readonly initBinary: string;
   readonly swapLimit?: boolean;
+  /** The cgroup controllers that the host does not have, such as "memory". */
+  readonly lackingControllers?: readonly string[];
   readonly remapsUsers?: boolean;
   readonly warnings: readonly string[];
   readonly genericResources: readonly { readonly kind: string; readonly value: string | number }[];

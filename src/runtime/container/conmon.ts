@@ -123,9 +123,16 @@ export function parseSyncMessage(text: string): { pid: number; message: string }
   return { pid: -1, message: `conmon answered "${text.slice(0, 200)}"` };
 }
 
-/** Extracts the message from a log line of runc such as `time=… level=error msg="…"`. */
+/**
+ * The reason in the output of runc, whose lines are such as `time=… level=error msg="…"`, or plain text. Warnings come
+ * before the error, and only count when there is nothing else.
+ */
 export function runtimeReason(text: string): string {
-  const match = /msg="((?:[^"\\]|\\.)*)"/.exec(text);
-  const reason = (match?.[1] ?? text).replaceAll('\\"', '"').trim();
+  const lines = text.split("\n").filter((line) => line.trim() !== "");
+  const errors = lines.filter((line) => !/^(time="[^"]*" )?level=(warning|info|debug) /.test(line));
+  const messages = (errors.length > 0 ? errors : lines).map((line) =>
+    (/msg="((?:[^"\\]|\\.)*)"/.exec(line)?.[1] ?? line).replaceAll('\\"', '"').trim(),
+  );
+  const reason = [...new Set(messages)].join("; ");
   return reason === "" ? "the container runtime gave no reason" : reason;
 }

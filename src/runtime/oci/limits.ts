@@ -1,3 +1,4 @@
+import type { LimitController } from "../../model/cgroup-controllers.ts";
 import type { ContainerResources, UlimitSpec } from "../container-spec.ts";
 import type { HostFacts } from "../host-facts.ts";
 import type { OciProcess, OciResources, OciSpec } from "./oci-types.ts";
@@ -8,6 +9,8 @@ const cpuQuotaMinUs = 1000;
 /** The number that is nearest to RLIM_INFINITY, which is 2^64 - 1. `ociJson` writes the exact value. */
 const unlimited = 2 ** 64;
 
+type LimitingHost = Pick<HostFacts, "swapLimit" | "lackingControllers">;
+
 /** Serializes config.json, or the process of an exec. */
 export function ociJson(value: OciSpec | OciProcess): string {
   const limit = new RegExp(`("hard":|"soft":)${unlimited}`, "g");
@@ -17,39 +20,41 @@ export function ociJson(value: OciSpec | OciProcess): string {
 /** Converts a container's limits for `runc update`, which keeps a quota unless it is set to -1. */
 export function buildLimitsUpdate(
   limits: ContainerResources,
-  host: Pick<HostFacts, "swapLimit">,
+  host: LimitingHost,
 ): Omit<OciResources, "devices"> {
   const built = buildLimits(limits, host);
+  if (host.lackingControllers.includes("cpu")) return built;
   return {
     ...built,
     cpu: { quota: -1, period: limits.cpuPeriodUs ?? defaultCpuPeriodUs, ...built.cpu },
   };
 }
 
-/** Converts a container's limits for config.json. */
+/** Converts a container's limits for config.json, without those that the host cannot apply. */
 export function buildLimits(
   limits: ContainerResources,
-  host: Pick<HostFacts, "swapLimit">,
+  host: LimitingHost,
 ): Omit<OciResources, "devices"> {
   const { memoryBytes = 0, nanoCpus = 0, pids = 0, cpuPeriodUs = defaultCpuPeriodUs } = limits;
   const { memoryReservationBytes: reservation = 0, memorySwapBytes = 2 * memoryBytes } = limits;
   const { cpuShares: shares = 0, cpusetCpus: cpus = "", cpusetMems: mems = "" } = limits;
   const quota = Math.max(cpuQuotaMinUs, Math.round((nanoCpus / 1e9) * cpuPeriodUs));
+  const has = (name: LimitController): boolean => !host.lackingControllers.includes(name);
   const memory = {
     ...(memoryBytes > 0 ? { limit: memoryBytes } : {}),
     ...(memoryBytes > 0 && host.swapLimit ? { swap: memorySwapBytes } : {}),
     ...(reservation > 0 ? { reservation } : {}),
   };
   const cpu = {
-    ...(nanoCpus > 0 ? { quota, period: cpuPeriodUs } : {}),
-    ...(shares > 0 ? { shares } : {}),
-    ...(cpus === "" ? {} : { cpus }),
-    ...(mems === "" ? {} : { mems }),
+    ...(nanoCpus > 0 && has("cpu") ? { quota, period: cpuPeriodUs } : {}),
+    ...(shares > 0 && has("cpu") ? { shares } : {}),
+    ...(cpus !== "" && has("cpuset") ? { cpus } : {}),
+    ...(mems !== "" && has("cpuset") ? { mems } : {}),
   };
   return {
-    ...(Object.keys(memory).length > 0 ? { memory } : {}),
+    ...(Object.keys(memory).length > 0 && has("memory") ? { memory } : {}),
     ...(Object.keys(cpu).length > 0 ? { cpu } : {}),
-    pids: { limit: pids > 0 ? pids : -1 },
+    ...(has("pids") ? { pids: { limit: pids > 0 ? pids : -1 } } : {}),
   };
 }
 

@@ -224,7 +224,9 @@ function buildResources({ spec, host, devices = [], blockIo }: OciSpecInput): Oc
         ? allowAll
         : [{ allow: false, access: "rwm" }, ...allowSome, ...allowByRule],
     ...limits,
-    ...(swappiness === undefined || host.cgroupVersion === "v2"
+    ...(swappiness === undefined ||
+    host.cgroupVersion === "v2" ||
+    host.lackingControllers.includes("memory")
       ? {}
       : { memory: { ...limits.memory, swappiness } }),
     ...(blockIo === undefined ? {} : { blockIO: blockIo }),

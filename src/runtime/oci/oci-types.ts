@@ -77,7 +77,7 @@ export interface OciResources {
   memory?: { limit?: number; swap?: number; reservation?: number; swappiness?: number };
   cpu?: { quota?: number; period?: number; shares?: number; cpus?: string; mems?: string };
   blockIO?: OciBlockIo;
-  pids: { limit: number };
+  pids?: { limit: number };
 }
 
 export interface OciNamespace {

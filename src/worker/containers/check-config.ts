@@ -82,15 +82,24 @@ export function checkLimits(limits: ContainerLimits, cpuCount: number): void {
 /** Pure: Docker's warnings about limits that this host cannot apply. The container runs without them. */
 export function discardedLimits(
   { limits, hostOptions }: ContainerConfig,
-  host: Pick<HostFacts, "swapLimit" | "cgroupVersion">,
+  host: Pick<HostFacts, "swapLimit" | "cgroupVersion" | "lackingControllers">,
 ): string[] {
   const lacks = (feature: string) =>
     `Your kernel does not support ${feature} capabilities or the cgroup is not mounted.`;
-  const warnings: string[] = [];
-  if (limits.memoryBytes > 0 && limits.memorySwapBytes !== -1 && !host.swapLimit) {
+  const isAskedFor = {
+    memory: limits.memoryBytes > 0 || limits.memoryReservationBytes > 0,
+    cpu: limits.nanoCpus > 0 || limits.cpuQuotaUs > 0 || limits.cpuShares > 0,
+    cpuset: limits.cpusetCpus !== "" || limits.cpusetMems !== "",
+    pids: limits.pids > 0,
+  };
+  const warnings = host.lackingControllers
+    .filter((name) => isAskedFor[name])
+    .map((name) => `${lacks(`${name} limit`)} Limitation discarded.`);
+  const hasMemory = !host.lackingControllers.includes("memory");
+  if (hasMemory && limits.memoryBytes > 0 && limits.memorySwapBytes !== -1 && !host.swapLimit) {
     warnings.push(`${lacks("swap limit")} Memory limited without swap.`);
   }
-  if (hostOptions?.swappiness !== undefined && host.cgroupVersion === "v2") {
+  if (hostOptions?.swappiness !== undefined && (host.cgroupVersion === "v2" || !hasMemory)) {
     warnings.push(`${lacks("memory swappiness")} Memory swappiness discarded.`);
   }
   return warnings;

@@ -17,7 +17,7 @@ const healthy: HostState = {
   disk: { ...disk, totalFiles: 1000, freeFiles: 900 },
   nowMs,
   certificate: { fromMs: nowMs - 1000, toMs: nowMs + 1000 },
-  controllers: ["cpu", "memory", "pids", "io"],
+  lackingControllers: [],
   narrowPaths: [],
 };
 
@@ -85,7 +85,7 @@ describe("diagnose", () => {
     },
     {
       name: "a disabled memory controller",
-      given: { controllers: ["cpu", "pids"] },
+      given: { lackingControllers: ["memory"] },
       problem: /^cgroups: .*"memory" is off$/,
       remedy: /cgroup_enable=memory/,
     },

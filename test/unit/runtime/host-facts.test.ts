@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { hasSwapLimit } from "../../../src/runtime/host-facts.ts";
+import { findLackingControllers, hasSwapLimit } from "../../../src/runtime/host-facts.ts";
+import { buildLimits, buildLimitsUpdate } from "../../../src/runtime/oci/limits.ts";
 
 describe("swap accounting", () => {
   for (const { version, file, want } of [
@@ -23,4 +24,47 @@ describe("swap accounting", () => {
       }
     });
   }
+});
+
+describe("lacking cgroup controllers", () => {
+  for (const { version, files, want } of [
+    { version: "v2", files: { "cgroup.controllers": "cpuset cpu io memory pids\n" }, want: [] },
+    { version: "v2", files: { "cgroup.controllers": "cpuset cpu io pids\n" }, want: ["memory"] },
+    {
+      version: "v1",
+      files: { "cpu,cpuacct/cgroup.procs": "", "pids/cgroup.procs": "", "memory/unmounted": "" },
+      want: ["memory", "cpuset"],
+    },
+  ] as const) {
+    it(`are [${want}] in ${version} cgroups`, async () => {
+      const root = mkdtempSync(join(tmpdir(), "skep-cgroups-"));
+      try {
+        for (const [file, text] of Object.entries(files)) {
+          mkdirSync(dirname(join(root, file)), { recursive: true });
+          writeFileSync(join(root, file), text);
+        }
+        assert.deepEqual(await findLackingControllers(version, root), want);
+      } finally {
+        rmSync(root, { recursive: true });
+      }
+    });
+  }
+
+  it("take their limits with them, and no others", () => {
+    const limits = { memoryBytes: 2 ** 25, nanoCpus: 1e9, cpuShares: 2, cpusetCpus: "0", pids: 9 };
+    assert.deepEqual(
+      buildLimits(limits, { swapLimit: false, lackingControllers: ["memory", "cpuset"] }),
+      {
+        cpu: { quota: 100_000, period: 100_000, shares: 2 },
+        pids: { limit: 9 },
+      },
+    );
+    assert.deepEqual(
+      buildLimitsUpdate(limits, { swapLimit: false, lackingControllers: ["cpu", "pids"] }),
+      {
+        memory: { limit: 2 ** 25 },
+        cpu: { cpus: "0" },
+      },
+    );
+  });
 });

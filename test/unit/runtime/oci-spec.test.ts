@@ -18,6 +18,7 @@ const host: HostFacts = {
   hardLimits: { RLIMIT_NOFILE: 4096 },
   cgroupVersion: "hybrid",
   swapLimit: true,
+  lackingControllers: [],
 };
 const user = { uid: 0, gid: 0, additionalGids: [], home: "/root" };
 const base: ContainerSpec = {

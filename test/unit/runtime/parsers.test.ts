@@ -79,6 +79,25 @@ describe("the output of conmon and the kernel", () => {
     assert.equal(parseSyncMessage("junk").pid, -1);
   });
 
+  const warning =
+    'time="x" level=warning msg="unable to get oom kill count" error="no directory"\n';
+  for (const { name, given, want } of [
+    {
+      name: "an error after a warning",
+      given: `${warning}time="x" level=error msg="no \\"y\\""\n`,
+      want: 'no "y"',
+    },
+    {
+      name: "plain text after a warning",
+      given: `${warning}runc create failed: y\n`,
+      want: "runc create failed: y",
+    },
+    { name: "an error before a warning", given: `level=error msg="y"\n${warning}`, want: "y" },
+    { name: "only a warning", given: warning, want: "unable to get oom kill count" },
+  ]) {
+    it(`finds runc's reason in ${name}`, () => assert.equal(runtimeReason(given), want));
+  }
+
   it("passes the paths of a container to conmon", () => {
     const folders = new FolderLayout("/d", "/e").container("c1");
     const args = conmonArgs({

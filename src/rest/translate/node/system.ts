@@ -97,13 +97,13 @@ export function infoJson(parts: InfoParts): InfoJson {
       Authorization: null,
       Log: [...logDrivers.keys()],
     },
-    MemoryLimit: true,
+    MemoryLimit: hasController(data, "memory"),
     SwapLimit: data.swapLimit === true,
-    CpuCfsPeriod: true,
-    CpuCfsQuota: true,
-    CPUShares: true,
-    CPUSet: true,
-    PidsLimit: true,
+    CpuCfsPeriod: hasController(data, "cpu"),
+    CpuCfsQuota: hasController(data, "cpu"),
+    CPUShares: hasController(data, "cpu"),
+    CPUSet: hasController(data, "cpuset"),
+    PidsLimit: hasController(data, "pids"),
     OomKillDisable: false,
     IPv4Forwarding: true,
     Debug: data.debug,
@@ -195,4 +195,8 @@ function registryConfig(data: NodeInfoData): object {
     ]),
     Mirrors: data.registryMirrors.length === 0 ? null : data.registryMirrors,
   };
+}
+
+function hasController({ lackingControllers = [] }: NodeInfoData, name: string): boolean {
+  return !lackingControllers.includes(name);
 }
