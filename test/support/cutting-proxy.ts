@@ -9,8 +9,6 @@ export class CuttingProxy {
   connections = 0;
   /** Number of bytes that were sent to the target. */
   forwardedBytes = 0;
-  /** Number of TLS records with data from the target. Each of its writes is one record. */
-  recordsBack = 0;
 
   private constructor(targetPort: number, cuts: readonly number[]) {
     this.#cuts = [...cuts];
@@ -52,9 +50,6 @@ export class CuttingProxy {
         other.destroy();
       });
     }
-    countRecords(target, () => {
-      this.recordsBack += 1;
-    });
     target.pipe(client);
     client.on("data", (bytes) => {
       left -= bytes.length;
@@ -63,16 +58,4 @@ export class CuttingProxy {
       else target.write(bytes);
     });
   }
-}
-
-// A TLS record (RFC 8446 §5.1) has a type (u8), a version (u16), a length (u16) and its content.
-function countRecords(source: Socket, onData: () => void): void {
-  let rest: Buffer = Buffer.alloc(0);
-  source.on("data", (bytes: Buffer) => {
-    rest = Buffer.concat([rest, bytes]);
-    while (rest.length >= 5 && rest.length >= 5 + rest.readUInt16BE(3)) {
-      if (rest[0] === 23) onData();
-      rest = rest.subarray(5 + rest.readUInt16BE(3));
-    }
-  });
 }

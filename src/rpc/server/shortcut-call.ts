@@ -3,8 +3,6 @@ import { Duplex } from "node:stream";
 import { ServerInterceptingCall, type ServerInterceptor } from "@grpc/grpc-js";
 import { assert } from "../../base/assert.ts";
 import { canonicalIp, formatHostPort } from "../../base/ip.ts";
-import { sendFewHeaders } from "./brief-headers.ts";
-import { sendTrailersAtOnce } from "./prompt-trailers.ts";
 
 type NextCall = Parameters<ServerInterceptor>[1];
 export type AuthContext = ReturnType<ServerInterceptingCall["getAuthContext"]>;
@@ -16,8 +14,7 @@ export type RequestBytesMax = (path: string, caller: AuthContext) => number;
 
 /**
  * Makes calls cheaper than grpc-js does. The certificate of a connection is read once, and not for each call.
- * The status of a unary call is sent in the same write as its response, instead of in two more writes.
- * `bytesMax` gives each call its own size limit.
+ * `bytesMax` gives each call its own size limit. Decision 0023 lists the private fields that this needs.
  */
 export function shortcutInterceptor(bytesMax?: RequestBytesMax): ServerInterceptor {
   const authContexts = new WeakMap<object, AuthContext>();
@@ -49,7 +46,6 @@ class ShortcutCall extends ServerInterceptingCall {
 
   constructor(next: NextCall, isStream: boolean, authContexts: WeakMap<object, AuthContext>) {
     super(next);
-    streamOf(next)?.once("close", dropListeners);
     this.#next = next;
     this.#isStream = isStream;
     this.#authContexts = authContexts;
@@ -86,39 +82,18 @@ class ShortcutCall extends ServerInterceptingCall {
       this.#next.sendMessage(message, callback);
       return;
     }
-    const stream = streamOf(this.#next);
-    if (stream !== undefined) sendFewHeaders(stream);
     // Does not wait for the write: an error ends the stream, and the status is then dropped.
     this.#next.sendMessage(message, nothing);
     callback();
   }
 
   override sendStatus(status: Parameters<NextCall["sendStatus"]>[0]): void {
-    const stream = this.#isStream ? undefined : streamOf(this.#next);
-    if (stream !== undefined) sendTrailersAtOnce(stream);
     this.#next.sendStatus(status);
-    // Ends the stream now. Node would wait until the response is written, and then need another write for the
-    // trailers.
-    if (stream !== undefined && !stream.destroyed) stream._final(nothing);
   }
 }
 
-/**
- * The listeners reference all objects of a call. Node keeps a stream whose data and end were sent in one
- * write until the next full garbage collection. Without this, each call would leave about 4 KB in the old
- * generation, and collecting the young one would take three times as long.
- */
-function dropListeners(this: ServerHttp2Stream): void {
-  this.removeAllListeners();
-}
-
-/** The HTTP/2 session of a call's connection. */
+/** The HTTP/2 session of a call's connection. grpc-js has the call's stream in a private field. */
 function sessionOf(call: NextCall): object | undefined {
-  return streamOf(call)?.session;
-}
-
-/** The HTTP/2 stream of a call, which grpc-js has in a private field. */
-function streamOf(call: NextCall): ServerHttp2Stream | undefined {
   const stream: unknown = Reflect.get(call, "stream");
-  return stream instanceof Duplex ? (stream as ServerHttp2Stream) : undefined;
+  return stream instanceof Duplex ? (stream as ServerHttp2Stream).session : undefined;
 }
