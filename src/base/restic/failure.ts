@@ -107,7 +107,7 @@ export function explainExit(
 ): ClusterError {
   const lines = exit.errors.split("\n").filter((line) => line.trim() !== "");
   for (const [reason, { sign }] of Object.entries(kinds)) {
-    const line = lines.findLast((one) => sign?.test(one));
+    const line = lines.findLast((one) => sign?.test(withoutPaths(one, location)));
     if (line !== undefined) return resticError(reason as Reason, location, line);
   }
   const said = lines.find((line) => line.includes("Fatal:")) ?? lines[0];
@@ -130,4 +130,11 @@ export function resticError(reason: Reason, location: string, said = ""): Cluste
 /** Whether restic has failed for one of these reasons. */
 export function failedFor(error: unknown, ...reasons: Reason[]): error is ClusterError {
   return isClusterError(error) && reasons.some((reason) => reason === error.details["restic"]);
+}
+
+// Users name the repository and the files of their volumes, so a file "wrong password.txt" must not count as a sign.
+function withoutPaths(line: string, location: string): string {
+  const path = location.replace(/^[^/]*(\/\/[^/]*)?/, "");
+  const rest = path.length > "/o".length ? line.replaceAll(path, "") : line;
+  return rest.replaceAll(/_data\/.*?(?=: |"|$)/g, "");
 }

@@ -29,12 +29,26 @@ describe("restic's failures", () => {
     ["damaged", "ignoring error for /file: ciphertext verification failed"],
     ["damaged", "Load(<data/0123>, 9, 0) returned error: open 0123: no such file or directory"],
     ["unknown", "Fatal: something new"],
+    ["damaged", "ignoring error for /_data/wrong password.txt: ciphertext verification failed"],
+    ["full", "ignoring error for /_data/a: write /v/_data/empty password: no space left on device"],
+    ["unknown", '{"error":{"message":"read _data/AccessDenied: bad"},"item":"/_data/invalid id"}'],
   ];
   for (const [reason, errors] of cases) {
     it(`finds "${reason}" in ${JSON.stringify(errors.slice(0, 80))}`, () => {
       assert.equal(explain(errors).details["restic"], reason);
     });
   }
+
+  it("takes no part of the location for a sign", () => {
+    for (const location of [
+      "/access denied",
+      "sftp:a@b:/access denied",
+      "s3:https://h/access denied",
+    ]) {
+      const errors = `${config} stat /access denied/config: no such file or directory`;
+      assert.equal(explain(errors, location).details["restic"], "missing", location);
+    }
+  });
 
   it("names the programs that the location needs", () => {
     const errors = "exec: restic: not found";
