@@ -78,6 +78,7 @@ function makeLocalNode(deps: BackendDeps): LocalNode {
     images: host.images,
     networks: host.localNetworks,
     standalone: deps.standalone,
+    copies: host.volumes.copies,
     worker: () => swarm.member()?.worker(),
     events,
     clock,

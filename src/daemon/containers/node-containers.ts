@@ -15,12 +15,15 @@ import type {
   StdioSession,
 } from "../../rest/backend/containers.ts";
 import { ContainerFiles } from "../../worker/containers/container-files.ts";
+import type { Copies } from "../../worker/volumes/copies/copies.ts";
+import { whileUnsealed } from "../../worker/volumes/copies/while-unsealed.ts";
 import type { ContainerAdapter } from "./container-adapter.ts";
 import { statsData } from "./container-stats.ts";
 import { type TopTable, topTable } from "./container-top.ts";
 import { StandaloneAdapter, type StandaloneAdapterDeps } from "./standalone-adapter.ts";
 import { TaskAdapter, type TaskAdapterDeps } from "./task-adapter.ts";
 
+type Deps = StandaloneAdapterDeps & TaskAdapterDeps & { readonly copies: Copies };
 type StopOptions = Parameters<ContainerAdapter["stop"]>[1];
 type WaitCondition = Parameters<ContainerAdapter["wait"]>[1];
 
@@ -29,12 +32,12 @@ type WaitCondition = Parameters<ContainerAdapter["wait"]>[1];
  * is done here.
  */
 export class NodeContainers implements LocalContainers {
-  readonly #deps: StandaloneAdapterDeps & TaskAdapterDeps;
+  readonly #deps: Deps;
   readonly #standalone: StandaloneAdapter;
   readonly #tasks: TaskAdapter;
   readonly #files: ContainerFiles;
 
-  constructor(deps: StandaloneAdapterDeps & TaskAdapterDeps) {
+  constructor(deps: Deps) {
     this.#deps = deps;
     this.#standalone = new StandaloneAdapter(deps);
     this.#tasks = new TaskAdapter(deps);
@@ -206,7 +209,15 @@ export class NodeContainers implements LocalContainers {
     archive: Readable,
     options: { readonly noOverwriteDirNonDir: boolean },
   ): Promise<void> {
-    await this.#files.write(id, path, archive, options);
+    const { runtime, copies } = this.#deps;
+    // Links in the container can lead from any path into any of its volumes.
+    const names = runtime
+      .spec(id)
+      .mounts.flatMap((one) => (one.readOnly ? [] : (one.volume ?? [])));
+    await whileUnsealed(copies, names, {
+      write: () => this.#files.write(id, path, archive, options),
+      interrupt: () => archive.destroy(),
+    });
   }
 
   #adapter(id: string): ContainerAdapter {

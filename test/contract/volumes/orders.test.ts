@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { mount, unmount } from "../../../src/base/kernel/linux.ts";
+import { whileUnsealed } from "../../../src/worker/volumes/copies/while-unsealed.ts";
 import { until } from "../../support/until.ts";
 import { anOrder, aVolumeTask, VolumeNode } from "../../support/volume-node.ts";
 
@@ -45,6 +46,23 @@ describe("a node that follows orders for volumes", function () {
     await node.untilReported(`data ${old} COPY_ACTIVE`);
     await node.runStandalone("shell");
     assert.equal(node.rowsIn("data"), "old");
+  });
+
+  it("interrupts an upload for the last pass, which waits for it, and refuses the next", async () => {
+    let [isInterrupted, end] = [false, () => {}];
+    const upload = () =>
+      whileUnsealed(node.agent.copies, ["other", "data"], {
+        write: () => new Promise((resolve) => (end = resolve)),
+        interrupt: () => (isInterrupted = true),
+      });
+    const begun = upload();
+    node.agent.follow([sendOld()]);
+    await until("the interruption", 20_000, () => isInterrupted);
+    assert.equal(node.agent.isQuiet(old), false);
+    end();
+    await assert.rejects(begun, /volume data is being moved or replaced/);
+    assert.equal(node.agent.isQuiet(old), true);
+    await assert.rejects(upload(), /volume data is being moved or replaced/);
   });
 
   it("discards copies, but not while a transfer or backup holds them", async () => {

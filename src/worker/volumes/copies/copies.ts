@@ -30,7 +30,7 @@ export class Copies {
   readonly #byName = new Map<string, readonly Copy[]>();
   readonly #byId = new Map<string, Copy>();
   readonly #unreadable = new Map<string, string>();
-  readonly #holds = new Set<{ readonly id: string }>();
+  readonly #holds = new Set<{ readonly id: string; readonly writes: boolean }>();
   readonly #listeners = new Set<() => void>();
 
   constructor(root: string, deps: CopiesDeps) {
@@ -87,9 +87,14 @@ export class Copies {
     return [...this.#holds].some((hold) => hold.id === id);
   }
 
+  /** Whether the daemon itself is writing to the copy. */
+  isWritten(id: string): boolean {
+    return [...this.#holds].some((hold) => hold.id === id && hold.writes);
+  }
+
   /** Keeps orders from moving or deleting a copy, until the returned function is called. */
-  hold(id: string): () => void {
-    const hold = { id };
+  hold(id: string, { writes } = { writes: false }): () => void {
+    const hold = { id, writes };
     this.#holds.add(hold);
     return () => {
       if (this.#holds.delete(hold)) this.notify();

@@ -118,10 +118,12 @@ export class VolumeAgent {
     }
   }
 
-  /** Whether nothing can write to the copy: its seal is on disk, and no container runs with it. */
+  /** Whether nothing can write to the copy: its seal is on disk, no container runs with it, and no upload. */
   isQuiet(copyId: string): boolean {
     const isSealed = this.copies.find(copyId)?.isSealed === true;
-    return isSealed && this.copies.runningWith(copyId).length === 0;
+    return (
+      isSealed && !this.copies.isWritten(copyId) && this.copies.runningWith(copyId).length === 0
+    );
   }
 
   async #lookRegularly(): Promise<void> {

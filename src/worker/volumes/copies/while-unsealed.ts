@@ -1,0 +1,39 @@
+import { ClusterError } from "../../../base/errors.ts";
+import type { Copies } from "./copies.ts";
+
+/**
+ * Runs a write of the daemon to these volumes, as `docker cp` asks for. The last pass of a move waits for its end, and
+ * `interrupt` must bring that about. Throws FAILED_PRECONDITION if a volume is or becomes sealed, because the data would
+ * stay behind in the old copy.
+ */
+export async function whileUnsealed(
+  copies: Pick<Copies, "underName" | "hold" | "onChange">,
+  names: readonly string[],
+  { write, interrupt }: { readonly write: () => Promise<void>; readonly interrupt: () => void },
+): Promise<void> {
+  const findSealed = () => names.find((name) => copies.underName(name)?.isSealed);
+  let sealed = findSealed();
+  if (sealed !== undefined) throw refusal(sealed);
+  const ids = names.flatMap((name) => copies.underName(name)?.id ?? []);
+  const unwatch = copies.onChange(() => {
+    sealed ??= findSealed();
+    if (sealed !== undefined) interrupt();
+  });
+  const releases = ids.map((id) => copies.hold(id, { writes: true }));
+  try {
+    await write();
+  } catch (error) {
+    if (sealed === undefined) throw error;
+  } finally {
+    unwatch();
+    for (const release of releases) release();
+  }
+  if (sealed !== undefined) throw refusal(sealed);
+}
+
+function refusal(name: string): ClusterError {
+  return new ClusterError(
+    "FAILED_PRECONDITION",
+    `volume ${name} is being moved or replaced: copy the files again when "skep volume ls --cluster" shows it as ready`,
+  );
+}
