@@ -41,6 +41,7 @@ import { Limiter } from "./limiter.ts";
 import { ContainerLogs } from "./logs/container-logs.ts";
 import type { LogEntry } from "./logs/log-parser.ts";
 import { type LogOptions, readLog } from "./logs/log-reader.ts";
+import { readLines } from "./logs/whole-lines.ts";
 import { prepareHost, type RuntimeHostOptions } from "./prepare-host.ts";
 import { ReusableContainers } from "./reusable-containers.ts";
 import type { UserRemap } from "./userns/user-remap.ts";
@@ -230,6 +231,11 @@ export class ContainerRuntime {
     until?: Promise<unknown>,
   ): AsyncGenerator<LogEntry, void, void> {
     return readLog(this.containerLogs.source(this.#get(id), until), options);
+  }
+
+  /** Like `logs`, but in whole lines, for readers that put a time or a name before each. */
+  logLines(id: string, options: LogOptions): AsyncGenerator<LogEntry, void, void> {
+    return readLines(this.containerLogs.source(this.#get(id)), options);
   }
 
   /** The container's standard input. Its output is read with `logs`. Throws FAILED_PRECONDITION without `openStdin`. */

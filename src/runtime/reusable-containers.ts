@@ -99,11 +99,15 @@ export class ReusableContainers {
 
   /** Freezes all processes of a running container. */
   async pause(id: string): Promise<void> {
-    await this.#parts.freezer.betweenPauses(this.#running(id).spec, () => this.#runc("pause", id));
+    await this.#whileRunning(id, ({ spec }) =>
+      this.#parts.freezer.betweenPauses(spec, () => this.#runc("pause", id)),
+    );
   }
 
   async unpause(id: string): Promise<void> {
-    await this.#parts.freezer.betweenPauses(this.#running(id).spec, () => this.#runc("resume", id));
+    await this.#whileRunning(id, ({ spec }) =>
+      this.#parts.freezer.betweenPauses(spec, () => this.#runc("resume", id)),
+    );
   }
 
   /** Reads the state from the kernel, so that it is right after a restart of the daemon, too. */
@@ -116,10 +120,9 @@ export class ReusableContainers {
   /** Changes the limits of a running container. Absent limits of processor time and processes are lifted. */
   async limit(id: string, limits: ContainerResources): Promise<void> {
     const { runcPath, layout, host } = this.#parts;
-    this.#running(id); // throws if the container does not run
-    await runCommand(runcPath, ["--root", layout.runcRoot, "update", "--resources", "-", id], {
-      input: JSON.stringify(buildLimitsUpdate(limits, host)),
-    });
+    const args = ["--root", layout.runcRoot, "update", "--resources", "-", id];
+    const input = JSON.stringify(buildLimitsUpdate(limits, host));
+    await this.#whileRunning(id, () => runCommand(runcPath, args, { input }));
   }
 
   /**
@@ -213,9 +216,26 @@ export class ReusableContainers {
     return container;
   }
 
+  // The exit of a program is recorded a moment later. Meanwhile runc refuses, with words that differ by its version.
+  async #whileRunning(id: string, work: (container: Container) => Promise<unknown>): Promise<void> {
+    const container = this.#running(id);
+    try {
+      await work(container);
+    } catch (cause) {
+      if (await isStillRunning(container)) throw cause;
+      throw new ClusterError("FAILED_PRECONDITION", `container ${id} is not running`, { cause });
+    }
+  }
+
   async #runc(...args: string[]): Promise<void> {
     await runCommand(this.#parts.runcPath, ["--root", this.#parts.layout.runcRoot, ...args]);
   }
+}
+
+// A process loses its root folder early in its exit, and may take long to end the others in its namespace.
+async function isStillRunning({ record }: Container): Promise<boolean> {
+  if (record.exit !== undefined) return false;
+  return await exists(`/proc/${record.process.pid}/root`);
 }
 
 function withoutFiles(spec: ContainerSpec): Omit<ContainerSpec, "files"> {

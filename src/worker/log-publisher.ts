@@ -14,7 +14,6 @@ import { containerIdOf } from "../model/task-name.ts";
 import { timestampMs } from "../model/time.ts";
 import type { ChannelPool, UploadCall } from "../rpc/channel-pool.ts";
 import type { ContainerRuntime } from "../runtime/container-runtime.ts";
-import { wholeLines } from "../runtime/logs/whole-lines.ts";
 
 const retryMs = 500;
 const newTaskPollMs = 250;
@@ -136,7 +135,7 @@ export class LogPublisher {
     signal: AbortSignal,
   ): Promise<void> {
     const streams = options?.streams ?? [];
-    const entries = this.#deps.runtime.logs(containerIdOf(task.id), {
+    const entries = this.#deps.runtime.logLines(containerIdOf(task.id), {
       follow: options?.follow ?? false,
       ...(options !== null && options.tail >= 0 ? { tail: options.tail } : {}),
       ...(options?.since ? { sinceMs: timestampMs(options.since) } : {}),
@@ -152,8 +151,7 @@ export class LogPublisher {
       batch = [];
       if (messages.length > 0) await upload.write({ subscriptionId: id, messages });
     };
-    // Clients put the task's name before each message.
-    for await (const { atMs, nanos, stream, data } of wholeLines(entries)) {
+    for await (const { atMs, nanos, stream, data } of entries) {
       batch.push({
         context,
         timestamp: { seconds: Math.floor(atMs / 1000), nanos },

@@ -24,7 +24,7 @@ import { AttachmentTasks, type RequestAttachment } from "./executor/attachment-t
 import { ContainerTasks } from "./executor/container-task.ts";
 import { Controllers } from "./executor/controllers.ts";
 import { Executor } from "./executor/executor.ts";
-import type { HealthState } from "./executor/health-check.ts";
+import type { HealthView } from "./executor/health-watch.ts";
 import { shutDownTasks } from "./executor/shut-down-tasks.ts";
 import { TaskNetworking } from "./executor/task-networking.ts";
 import { ImageSharing } from "./images/image-sharing.ts";
@@ -219,7 +219,7 @@ export class Worker implements SessionListener {
     await this.#store.close();
   }
 
-  healthOf(containerId: string): HealthState | undefined {
+  healthOf(containerId: string): HealthView | undefined {
     return this.#controller.healthOf(containerId);
   }
 

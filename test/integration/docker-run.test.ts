@@ -1,9 +1,12 @@
 import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";
-import { readlinkSync } from "node:fs";
+import { once } from "node:events";
+import { readdirSync, readlinkSync, statSync } from "node:fs";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { type IncomingMessage, request } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { text as readText } from "node:stream/consumers";
 import type { CommandResult } from "../../src/base/command.ts";
 import { binaries, TestDaemon } from "../support/test-daemon.ts";
 import { createHosts, type TestNetwork } from "../support/test-hosts.ts";
@@ -60,6 +63,21 @@ describe(`standalone containers, by the docker CLI${title}`, function () {
       .filter((name) => name !== "")
       .sort();
   };
+
+  async function post(path: string, body: object): Promise<{ status: number; text: string }> {
+    const headers = { "content-type": "application/json" };
+    const sent = request({
+      socketPath: daemon.socket,
+      method: "POST",
+      path,
+      headers,
+      agent: false,
+    });
+    const [response] = (await once(sent.end(JSON.stringify(body)), "response")) as [
+      IncomingMessage,
+    ];
+    return { status: response.statusCode ?? 0, text: await readText(response) };
+  }
 
   /** Runs a docker command with input. */
   function typed(input: string, ...args: string[]): Promise<{ code: number | null; out: string }> {
@@ -343,6 +361,80 @@ describe(`standalone containers, by the docker CLI${title}`, function () {
     assert.equal(await run("volume", "ls", "-q"), "vol1");
   });
 
+  it("copies the root folder, and the content of a folder", async () => {
+    const script =
+      "mkdir /d; touch /d/f; ln /d/f /d/g; ln -s ./f /d/link; touch /ready; exec sleep 600";
+    await run("run", "-d", "--name", "whole", "--network", "none", image, "sh", "-c", script);
+    await run("exec", "whole", "sh", "-c", "until test -e /ready; do sleep 0.1; done");
+    const out = await mkdtemp(join(folder, "cp-"));
+    await run("cp", "whole:/", join(out, "new"));
+    await run("cp", "whole:/.", join(out, "dot"));
+    await run("cp", "whole:/d/.", out);
+    assert.deepEqual(readdirSync(out).sort(), ["dot", "f", "g", "link", "new"]);
+    await run("cp", "whole:/", out);
+    for (const root of [join(out, "new"), join(out, "dot"), out]) {
+      assert.equal(statSync(join(root, "d/g")).nlink, 2);
+      assert.equal(readlinkSync(join(root, "d/link")), "./f");
+      assert.deepEqual(readdirSync(join(root, "proc")), []);
+    }
+    await run("rm", "-f", "whole");
+  });
+
+  it("takes new aliases for a network of a container that does not run", async () => {
+    await run("network", "create", "net2");
+    await run("create", "--name", "late", "--network", "net2", image, "sleep", "600");
+    await run("network", "connect", "--alias", "other", "net2", "late");
+    await run("start", "late");
+    await run("exec", "late", "ping", "-c", "1", "other");
+    assert.match((await failing("network", "connect", "net2", "late")).stderr, /already exists/);
+    await run("rm", "-f", "late");
+  });
+
+  it("runs a command once that is started twice, and refuses only a detached start", async () => {
+    await run("run", "-d", "--name", "twice", "--network", "none", image, "sleep", "600");
+    const Cmd = ["sh", "-c", "echo ran >> /runs; exit 3"];
+    const { Id } = JSON.parse((await post("/containers/twice/exec", { Cmd })).text);
+    const both = await Promise.all([1, 2].map(() => post(`/exec/${Id}/start`, {})));
+    assert.deepEqual(
+      both.map(({ status }) => status),
+      [200, 200],
+    );
+    assert.match(both.map(({ text }) => text).join(), /has been started already/);
+    assert.equal((await post(`/exec/${Id}/start`, { Detach: true })).status, 409);
+    assert.equal(await run("exec", "twice", "cat", "/runs"), "ran");
+    await run("rm", "-f", "twice");
+  });
+
+  it("commits and updates a container that is just exiting", async () => {
+    await run("create", "--name", "brief", "--network", "none", image, "sleep", "600");
+    for (const path of ["/commit?container=brief", "/containers/brief/update"]) {
+      await run("start", "brief");
+      const pid = Number(await run("inspect", "-f", "{{.State.Pid}}", "brief"));
+      // The daemon learns of the exit from conmon, which is held back.
+      const conmon = Number(
+        /^PPid:\s*(\d+)/m.exec(await readFile(`/proc/${pid}/status`, "utf8"))?.[1],
+      );
+      process.kill(conmon, "SIGSTOP");
+      process.kill(pid, "SIGKILL");
+      const { status, text } = await post(path, { CpuShares: 512 }).finally(() =>
+        process.kill(conmon, "SIGCONT"),
+      );
+      assert.ok(status < 300, `${path}: ${text}`);
+      await run("wait", "brief");
+    }
+    await run("rm", "brief");
+    await run("image", "prune", "-f");
+  });
+
+  it("counts the files of containers, and no shared layer as freed", async () => {
+    const script = "head -c 3000000 /dev/zero > /big";
+    await run("run", "--name", "big", "--network", "none", image, "sh", "-c", script);
+    await run("commit", "big");
+    assert.match(await run("system", "df"), /^Containers .* 3(\.\d+)?MB /m);
+    assert.match(await run("image", "prune", "-f"), /^Total reclaimed space: 3MB$/m);
+    await run("rm", "big");
+  });
+
   it("keeps containers when the daemon is killed, and applies restart policies", async () => {
     const sleeper = ["sh", "-c", "echo up; sleep 1000"];
     await run("run", "-d", "--name", "on", "--network", "net1", image, ...sleeper);
@@ -425,6 +517,52 @@ describe(`standalone containers, by the docker CLI${title}`, function () {
       );
     });
     assert.equal(await run("attach", "--no-stdin", id), "last");
+  });
+
+  it("shows the settings and the health of a task's container, and its events", async () => {
+    const flags = [
+      "-d -q --no-resolve-image --restart-condition none --name shown --limit-memory 16m",
+      "--sysctl net.core.somaxconn=77 --ulimit nofile=100:200 --host db:10.1.2.3 --dns-search a.test",
+      "--health-cmd date --health-interval 1s",
+    ].flatMap((line) => line.split(" "));
+    const script = "until test -e /go; do sleep 0.1; done; x=x; while true; do x=$x$x; done";
+    await run("service", "create", ...flags, image, "sh", "-c", script);
+    const label = "label=com.docker.swarm.service.name=shown";
+    const id = await until("a healthy task", 30_000, async () => {
+      return (await run("ps", "-q", "--filter", label, "--filter", "health=healthy")) || undefined;
+    });
+    const [{ HostConfig, Config, State }] = JSON.parse(await run("inspect", id));
+    const { Sysctls, Ulimits, Init, ExtraHosts, DnsSearch } = HostConfig;
+    assert.deepEqual(
+      { Sysctls, Ulimits, Init, ExtraHosts, DnsSearch },
+      {
+        Sysctls: { "net.core.somaxconn": "77" },
+        Ulimits: [{ Name: "nofile", Soft: 100, Hard: 200 }],
+        Init: false,
+        ExtraHosts: ["db:10.1.2.3"],
+        DnsSearch: ["a.test"],
+      },
+    );
+    assert.deepEqual(Config.Healthcheck, { Test: ["CMD-SHELL", "date"], Interval: 1e9 });
+    assert.match(State.Health.Log.at(-1).Output, /\d:\d\d/);
+    await run("exec", "-d", id, "touch", "/go");
+    await run("wait", id);
+    await run("service", "rm", "shown");
+    const actions = await until("the container's removal", 30_000, async () => {
+      const range = ["--since", "1", "--until", "0s", "--filter", label];
+      const lines = (await run("events", ...range, "--format", "{{.Action}}")).split("\n");
+      return lines.includes("destroy")
+        ? lines.filter((line) => !line.startsWith("exec_"))
+        : undefined;
+    });
+    assert.deepEqual(actions, [
+      "create",
+      "start",
+      "health_status: healthy",
+      "oom",
+      "die",
+      "destroy",
+    ]);
     await run("swarm", "leave", "--force");
   });
 });

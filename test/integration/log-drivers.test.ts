@@ -130,6 +130,31 @@ describe("log drivers", function () {
     });
   }
 
+  it("shows the tail of a log whose only line has no end", async () => {
+    await run("--name endless", "printf a; printf b");
+    assert.equal(await docker(daemon, "logs", "--tail", "1", "endless"), "ab");
+  });
+
+  it("joins the parts of a line for logs and syslog, also across restarts", async () => {
+    const { stateDir } = daemon.host;
+    const received = await serve("tcp", "602");
+    const messages = (): string[] => received().match(/(?<=\]: ).*/g) ?? [];
+    const flags = `-d --name parts -v ${stateDir}/parts:/s --log-driver syslog --log-opt syslog-address=tcp://127.0.0.1:602`;
+    await run(
+      flags,
+      "printf a; sleep 0.2; echo x >&2; until test -e /s/go; do sleep 0.1; done; echo b; printf end",
+    );
+    await until("the other stream's line", timeoutMs, () => messages().length > 0);
+    await daemon.stop();
+    writeFileSync(join(stateDir, "parts/go"), "");
+    await daemon.start();
+    await until("the unfinished line", timeoutMs, () => messages().includes("end"));
+    assert.match(await docker(daemon, "logs", "-t", "parts"), /^\S+Z ab\n\S+Z end$/);
+    await docker(daemon, "start", "-a", "parts");
+    await until("the second run", timeoutMs, () => messages().length >= 6);
+    assert.deepEqual(messages().sort(), ["ab", "ab", "end", "end", "x", "x"]);
+  });
+
   it("sends syslog each line once, although first the server and then the daemon is down", async () => {
     const { stateDir } = daemon.host;
     const flags = `-d --name late -v ${stateDir}/signals:/s --log-driver syslog --log-opt syslog-address=tcp://127.0.0.1:601`;

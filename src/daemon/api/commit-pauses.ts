@@ -51,8 +51,9 @@ export class CommitPauses {
     await containers
       .unpause(id)
       .finally(() => rm(join(this.#folder, id), { force: true }))
-      .catch((err: unknown) =>
-        log.warn({ containerId: id, err }, "could not unpause a container after a commit"),
-      );
+      .catch((err: unknown) => {
+        if (isClusterError(err, "FAILED_PRECONDITION")) return; // It has exited, or a user has unpaused it.
+        log.warn({ containerId: id, err }, "could not unpause a container after a commit");
+      });
   }
 }

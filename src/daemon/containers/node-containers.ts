@@ -130,7 +130,7 @@ export class NodeContainers implements LocalContainers {
       throw new ClusterError("UNIMPLEMENTED", "configured logging driver does not support reading");
     }
     const { tail, sinceMs, untilMs, ...rest } = options;
-    return this.#deps.runtime.logs(id, {
+    return this.#deps.runtime.logLines(id, {
       ...rest,
       ...(tail < 0 ? {} : { tail }),
       ...(sinceMs === undefined ? {} : { sinceMs }),

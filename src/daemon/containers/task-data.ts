@@ -6,6 +6,7 @@ import { durationMs } from "../../model/time.ts";
 import type { ContainerData, ContainerNetworkData } from "../../rest/backend/containers.ts";
 import type { ContainerInfo, ContainerSpec, MountSpec } from "../../runtime/container-spec.ts";
 import type { ContainerNetworks, Endpoint } from "../../worker/containers/container-networks.ts";
+import { mergedHealthcheck } from "../../worker/executor/health-check.ts";
 import type { Worker } from "../../worker/worker.ts";
 
 /** How long a container may take to stop when its service does not say. */
@@ -58,7 +59,8 @@ export function taskContainerData(
     oomKilled: info.exit?.oomKilled ?? false,
     error: info.exit?.reason ?? "",
     restartCount: 0,
-    ...(health === undefined ? {} : { health: { ...health, log: [] } }),
+    health,
+    healthcheck: mergedHealthcheck(container?.healthcheck ?? null, image?.config.healthcheck),
     mounts: spec.mounts.map((mount) => ({
       type: mount.volume === undefined ? mount.type : ("volume" as const),
       name: mount.volume ?? "",
@@ -78,6 +80,17 @@ export function taskContainerData(
     capabilityAdd: spec.capabilities.add,
     capabilityDrop: spec.capabilities.drop,
     isTask: info.labels["com.docker.swarm.task.id"] !== undefined,
+    taskSettings: {
+      sysctls: spec.sysctls,
+      ulimits: spec.ulimits,
+      groupAdd: spec.groups,
+      oomScoreAdj: spec.oomScoreAdj ?? 0,
+      dns: container?.dns?.nameservers ?? [],
+      dnsSearch: container?.dns?.search ?? [],
+      dnsOptions: container?.dns?.options ?? [],
+      extraHosts: (container?.hosts ?? []).flatMap(extraHostsOf),
+      mounts: container?.mounts ?? [],
+    },
   };
 }
 
@@ -112,6 +125,12 @@ function networksOf(
       aliases,
     };
   });
+}
+
+// A service has lines of /etc/hosts, and a container "name:address".
+function extraHostsOf(line: string): string[] {
+  const [address, ...names] = line.trim().split(/\s+/);
+  return names.map((name) => `${name}:${address}`);
 }
 
 function exposedPort(text: string): ContainerData["ports"][number] {

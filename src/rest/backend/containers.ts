@@ -121,7 +121,22 @@ export interface ContainerData {
   readonly isTask: boolean;
   /** The settings of a standalone container, with the defaults of its image. Absent for containers of tasks. */
   readonly settings?: ContainerConfig | undefined;
+  /** The further settings of a task's container. */
+  readonly taskSettings?: TaskSettings | undefined;
 }
+
+export type TaskSettings = Pick<
+  ContainerConfig,
+  | "sysctls"
+  | "ulimits"
+  | "groupAdd"
+  | "oomScoreAdj"
+  | "dns"
+  | "dnsSearch"
+  | "dnsOptions"
+  | "extraHosts"
+  | "mounts"
+>;
 
 /** A piece of a container's output. */
 export interface ContainerLogEntry {

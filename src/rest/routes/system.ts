@@ -1,4 +1,6 @@
+import { defined } from "../../base/defined.ts";
 import { isClusterError } from "../../base/errors.ts";
+import type { ContainerData } from "../backend/containers.ts";
 import type { VolumeData } from "../backend/volumes.ts";
 import type { LocalNode } from "../backend.ts";
 import { apiVersionMax, apiVersionMin, apiVersionText } from "../http/api-version.ts";
@@ -13,6 +15,7 @@ import { imageSummaryJson } from "../translate/images/image.ts";
 import { layersSize, sharedSizes } from "../translate/images/image-sizes.ts";
 import { type InfoParts, infoJson, swarmHeader, versionJson } from "../translate/node/system.ts";
 import { volumeJson } from "../translate/node/volume.ts";
+import { containerSizes } from "./containers/container-sizes.ts";
 
 /** /_ping, /version, /info, /auth and /system/df, and an empty result for /plugins */
 export const systemRoutes: readonly Route[] = [
@@ -98,14 +101,15 @@ async function auth(request: RestRequest, { backend }: RestContext): Promise<Rep
     username: object.text("username"),
     password: object.text("password"),
     identityToken: object.text("identitytoken"),
+    ...defined({ registryToken: object.text("registrytoken") || undefined }),
     serverAddress: object.text("serveraddress", "docker.io"),
   };
   await backend.node.images.login(credentials, request.signal);
   return ok({ Status: "Login Succeeded", IdentityToken: "" });
 }
 
-async function diskUsage(_: RestRequest, { backend, clock }: RestContext): Promise<Reply> {
-  const { node } = backend;
+async function diskUsage(_: RestRequest, context: RestContext): Promise<Reply> {
+  const { node } = context.backend;
   const [images, containers, volumes, cache] = await Promise.all([
     node.images.list(),
     node.containers.list(),
@@ -119,15 +123,26 @@ async function diskUsage(_: RestRequest, { backend, clock }: RestContext): Promi
       ...imageSummaryJson(image, containers.filter(({ imageId }) => imageId === image.id).length),
       SharedSize: shared.get(image.id) ?? 0,
     })),
-    Containers: containers.map((container) => ({
-      ...containerSummaryJson(container, clock.now()),
-      SizeRw: 0,
-      SizeRootFs: 0,
-    })),
+    Containers: await measureContainers(containers, context),
     Volumes: volumes.map((volume) => volumeJson(volume, true)),
     BuildCache: cache.bytes === 0 ? [] : [buildCacheJson(cache)],
     BuilderSize: cache.bytes,
   });
+}
+
+async function measureContainers(
+  containers: readonly ContainerData[],
+  context: RestContext,
+): Promise<object[]> {
+  const sizeOf = await containerSizes(context);
+  const rows: object[] = [];
+  for (const container of containers) {
+    rows.push({
+      ...containerSummaryJson(container, context.clock.now()),
+      ...(await sizeOf(container)),
+    });
+  }
+  return rows;
 }
 
 async function measureVolumes({ volumes }: LocalNode): Promise<VolumeData[]> {

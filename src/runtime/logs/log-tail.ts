@@ -33,8 +33,8 @@ export async function findTail(
       if (found === count) break;
       found += 1;
     }
-    // An entry without a newline belongs to the line that a later entry completes.
-    if (found > 0) start = { file, offset };
+    // An entry without a newline belongs to the line that a later entry completes, or will complete.
+    start = { file, offset };
   }
   return start ?? end ?? { file: 0, offset: 0 };
 }

@@ -1,26 +1,48 @@
 import type { LogEntry } from "./log-parser.ts";
+import { type LogOptions, type LogSource, readLog } from "./log-reader.ts";
 
-/** As in Docker, a longer line is passed on in parts. */
+/** As in Docker, a longer line is passed on in parts of this size. */
 const lineBytesMax = 16 * 1024;
 const newline = 0x0a;
 
 /**
  * Joins the parts of each line, under the time of the first. conmon makes an entry of each write, and programs such as
- * Python without buffering write a line in several. Lines that are unfinished at the end come last.
+ * Python without buffering write a line in several.
  */
-export async function* wholeLines(
-  entries: AsyncIterable<LogEntry>,
-): AsyncGenerator<LogEntry, void, void> {
-  const begun = new Map<LogEntry["stream"], LogEntry>();
-  for await (const entry of entries) {
-    const start = begun.get(entry.stream);
-    const line = start ? { ...start, data: Buffer.concat([start.data, entry.data]) } : entry;
-    if (line.data.at(-1) === newline || line.data.length >= lineBytesMax) {
-      begun.delete(entry.stream);
-      yield line;
-    } else {
-      begun.set(entry.stream, line);
+export class LineJoiner {
+  readonly #begun = new Map<LogEntry["stream"], LogEntry>();
+
+  /** Returns the lines that `entry` completes. */
+  push(entry: LogEntry): LogEntry[] {
+    const start = this.#begun.get(entry.stream);
+    this.#begun.delete(entry.stream);
+    const first = start ?? entry;
+    let data = start ? Buffer.concat([start.data, entry.data]) : entry.data;
+    const isEnded = data.at(-1) === newline;
+    const lines: LogEntry[] = [];
+    for (; data.length > lineBytesMax + (isEnded ? 1 : 0); data = data.subarray(lineBytesMax)) {
+      lines.push({ ...first, data: data.subarray(0, lineBytesMax) });
     }
+    if (isEnded) lines.push({ ...first, data });
+    else if (data.length > 0) this.#begun.set(entry.stream, { ...first, data });
+    return lines;
   }
-  yield* begun.values();
+
+  /** The lines that have no end yet. */
+  unfinished(): LogEntry[] {
+    return [...this.#begun.values()];
+  }
+}
+
+/** Like `readLog`, but with whole lines. Those that are unfinished at the end come last. */
+export async function* readLines(
+  source: LogSource,
+  // Applied to lines, because it could cut one in two.
+  { sinceMs = Number.NEGATIVE_INFINITY, ...options }: LogOptions,
+): AsyncGenerator<LogEntry, void, void> {
+  const joiner = new LineJoiner();
+  for await (const entry of readLog(source, options)) {
+    for (const line of joiner.push(entry)) if (line.atMs >= sinceMs) yield line;
+  }
+  yield* joiner.unfinished().filter(({ atMs }) => atMs >= sinceMs);
 }

@@ -29,13 +29,23 @@ export function readArchive(
   const isFolder = fstatSync(fd).isDirectory();
   const from = isFolder ? fd : open(posix.dirname(path), 0);
   const base = posix.basename(path);
-  const name = posix.basename(posix.resolve("/", requestedPath)) || ".";
+  const name = firstComponent(requestedPath);
+  // The files of the kernel are no part of a container, and some have no end.
+  const skipped = mounts && posix.resolve("/", requestedPath) === "/" ? ["proc", "sys", "dev"] : [];
   // Docker exports "etc/passwd", and `tar -x etc/passwd` would not find "./etc/passwd".
   const transform = mounts ? renaming(isFolder ? "." : base, name) : renaming("./", "");
   const args = [
     ...(mounts ? [] : ["--one-file-system"]),
+    ...["--absolute-names", "--anchored", ...skipped.map((folder) => `--exclude=./${folder}/*`)],
     ...["--numeric-owner", "-C", "/proc/self/fd/3"],
-    ...["--transform", transform, "-cf", "-", "--"],
+    ...[
+      "--transform",
+      transform,
+      ...(mounts && name === "" ? ["--transform", "s,^$,/,"] : []),
+      "-cf",
+      "-",
+      "--",
+    ],
     isFolder ? "." : base,
   ];
   // In the container's user namespace, tar sees the owners that the container sees.
@@ -43,6 +53,13 @@ export function readArchive(
   return packed([...enter, "tar", ...args], { folder: from, signal }, () => {
     for (const each of new Set([fd, from])) closeSync(each);
   });
+}
+
+// Clients replace this start of each name by their target. It is "." for "folder/.", which means the folder's content,
+// and empty for the root, whose entries begin with a slash.
+function firstComponent(requestedPath: string): string {
+  if (posix.basename(requestedPath) === ".") return ".";
+  return posix.basename(posix.resolve("/", requestedPath));
 }
 
 /**

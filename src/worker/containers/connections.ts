@@ -13,8 +13,9 @@ interface Deps {
 }
 
 /**
- * Connects a container to another network: immediately if it runs, and at each start. Throws ALREADY_EXISTS when it is
- * connected, FAILED_PRECONDITION when it uses the network of the host or of another container.
+ * Connects a container to another network: immediately if it runs, and at each start. One that does not run gets new
+ * settings for a network that it has. Throws ALREADY_EXISTS when it runs on the network, FAILED_PRECONDITION when it
+ * uses the network of the host or of another container.
  */
 export async function connectContainer(
   container: StandaloneContainer,
@@ -31,7 +32,8 @@ export async function connectContainer(
         `container ${record.name} has network mode ${record.config.networkMode} and cannot be connected to other networks`,
       );
     }
-    if (record.endpoints.some((endpoint) => isIn(endpoint, network.id, networks))) {
+    const index = record.endpoints.findIndex((endpoint) => isIn(endpoint, network.id, networks));
+    if (isRunning && index >= 0) {
       throw new ClusterError(
         "ALREADY_EXISTS",
         `endpoint with name ${record.name} already exists in network ${network.name}`,
@@ -40,9 +42,9 @@ export async function connectContainer(
     if (isRunning) {
       await networks.connect(record.id, { ...config, network: network.id });
     }
-    await container.change({
-      endpoints: [...record.endpoints, { ...config, network: network.name }],
-    });
+    const endpoints = [...record.endpoints];
+    endpoints[index >= 0 ? index : endpoints.length] = { ...config, network: network.name };
+    await container.change({ endpoints });
     if (isRunning) await renewNames(container, deps);
   });
 }

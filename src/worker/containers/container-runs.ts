@@ -2,7 +2,8 @@ import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
 import type { ExitStatus } from "../../runtime/container-spec.ts";
 import { launchExitCode } from "../../runtime/exec/launch-exit-code.ts";
-import { ContainerHealth } from "./container-health.ts";
+import { planHealthCheck } from "../executor/health-check.ts";
+import { type HealthView, HealthWatch } from "../executor/health-watch.ts";
 import { ExitWaiters } from "./exit-waiters.ts";
 import { networkKind, openNetwork } from "./launch-network.ts";
 import { missedExit } from "./missed-exit.ts";
@@ -14,6 +15,8 @@ import type { RunState, StandaloneRecord } from "./standalone-record.ts";
 
 /** The number of clients that may attach before the container starts. */
 const earlyClientsMax = 100;
+/** A short command, as in `docker run --rm`, ends before this and is not slowed down by its image's health check. */
+const firstProbeMs = 500;
 
 /**
  * The state of a standalone container, and what changes it without a user: exits, restarts and `--rm`. Its protected
@@ -27,7 +30,7 @@ export class ContainerRuns {
   readonly waiters = new ExitWaiters();
   #record: StandaloneRecord;
   protected paused = false;
-  #health: ContainerHealth | undefined;
+  #health: HealthWatch | undefined;
   protected readonly restarts: RestartTimer;
   /** Resolves when the current run has ended and its exit has been handled. */
   protected exitHandled: Promise<void> = Promise.resolve();
@@ -59,7 +62,7 @@ export class ContainerRuns {
     return this.restarts.isPending;
   }
 
-  get health(): ContainerHealth["view"] | undefined {
+  get health(): HealthView | undefined {
     return this.#health?.view;
   }
 
@@ -175,11 +178,14 @@ export class ContainerRuns {
   #watch(): void {
     const { runtime, clock, log } = this.deps;
     const { id, config } = this.#record;
-    this.#health = ContainerHealth.start(id, config.healthcheck, {
-      runtime,
-      clock,
-      onChange: (status) => this.emit(`health_status: ${status}`),
-    });
+    const check = planHealthCheck(null, config.healthcheck);
+    this.#health =
+      check &&
+      new HealthWatch(id, check, firstProbeMs, {
+        runtime,
+        clock,
+        onChange: (status) => this.emit(`health_status: ${status}`),
+      });
     this.exitHandled = runtime.wait(id).then(async (exit) => {
       if (!this.#isClosed) await this.exclusively(() => this.#onExit(exit));
     });

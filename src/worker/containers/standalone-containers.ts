@@ -3,7 +3,7 @@ import type { Readable } from "node:stream";
 import { untilAborted } from "../../base/async/deadline.ts";
 import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
 import type { Clock } from "../../base/clock.ts";
-import { ClusterError, errorMessage } from "../../base/errors.ts";
+import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts";
 import { newContainerId } from "../../base/ids.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Random } from "../../base/random.ts";
@@ -197,7 +197,12 @@ export class StandaloneContainers {
       checkRestartPolicy(changed.restart);
       checkLimits(changed.limits, cpus().length);
       if (container.isRunning && Object.keys(limits).length > 0) {
-        await this.#deps.runtime.reusable.limit(id, planLimits(changed.limits));
+        await this.#deps.runtime.reusable
+          .limit(id, planLimits(changed.limits))
+          .catch((error: unknown) => {
+            // A container that is just exiting gets the limits at its next start.
+            if (!isClusterError(error, "FAILED_PRECONDITION")) throw error;
+          });
       }
       await container.change({ config: changed });
       this.#deps.onEvent("update", container.record);

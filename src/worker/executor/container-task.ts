@@ -11,21 +11,27 @@ import { taskHostname } from "../../model/networks/task-hostname.ts";
 import { containerIdOf } from "../../model/task-name.ts";
 import { durationMs } from "../../model/time.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
+import type { ExitStatus } from "../../runtime/container-spec.ts";
 import type { AssignmentSet } from "../agent/assignment-set.ts";
 import type { TaskImages } from "../images/task-images.ts";
 import type { TaskVolumes } from "../volumes/task-volumes.ts";
-import { type HealthCheck, type HealthState, planHealthCheck } from "./health-check.ts";
-import { HealthWatch } from "./health-watch.ts";
+import { type HealthCheck, type HealthStatus, planHealthCheck } from "./health-check.ts";
+import { type HealthView, HealthWatch } from "./health-watch.ts";
 import { readHostNames } from "./name-files.ts";
 import { planContainer, taskMounts } from "./plan-container.ts";
-import { probeExitCode } from "./probe-exit.ts";
 import type { TaskNetworking } from "./task-networking.ts";
 import type { TaskController, TaskExit } from "./task-runner.ts";
 
 const defaultGraceMs = 10_000;
 
 /** The container events of the Docker API. */
-export type ContainerAction = "create" | "start" | "die" | "destroy";
+export type ContainerAction =
+  | "create"
+  | "start"
+  | "oom"
+  | "die"
+  | "destroy"
+  | `health_status: ${HealthStatus}`;
 
 /** Receives the events of tasks' containers. `attributes` has the container's labels and, for some events, more. */
 export type OnContainer = (
@@ -80,11 +86,12 @@ export class ContainerTasks implements TaskController {
     if (check === undefined) return;
     const watch = this.#watchHealth(id, check, 0);
     const first = await Promise.race([watch.settled, runtime.wait(id, signal)]);
-    if ("exitCode" in first) {
+    if (typeof first !== "string") {
       if (first.exitCode === 0) return; // finished before the first health check
-      throw new ClusterError("INTERNAL", `task: non-zero exit (${first.exitCode})`);
+      this.#emitExit(id, first);
+      throw new ClusterError("INTERNAL", failureOf(first));
     }
-    if (first.status === "unhealthy") {
+    if (first === "unhealthy") {
       throw new ClusterError("INTERNAL", "task: unhealthy container");
     }
   }
@@ -108,11 +115,10 @@ export class ContainerTasks implements TaskController {
         error: `task: non-zero exit (${exit.exitCode}): dockerexec: unhealthy container`,
       };
     }
-    this.#emit("die", id, { exitCode: String(ended.exitCode) });
+    this.#emitExit(id, ended);
     await this.#release(id);
     if (ended.exitCode === 0) return { exitCode: 0, error: "" };
-    const reason = ended.oomKilled ? ": out of memory" : ended.reason ? `: ${ended.reason}` : "";
-    return { exitCode: ended.exitCode, error: `task: non-zero exit (${ended.exitCode})${reason}` };
+    return { exitCode: ended.exitCode, error: failureOf(ended) };
   }
 
   async drain(task: Task, signal: AbortSignal): Promise<void> {
@@ -138,8 +144,9 @@ export class ContainerTasks implements TaskController {
     if (info !== undefined && info.state !== "exited") {
       const graceMs = durationMs(task.spec?.container?.stopGracePeriod ?? null, defaultGraceMs);
       const signal = task.spec?.container?.stopSignal ?? "";
-      ({ exitCode } = await runtime.stop(id, { ...(signal === "" ? {} : { signal }), graceMs }));
-      this.#emit("die", id, { exitCode: String(exitCode) });
+      const exit = await runtime.stop(id, { ...(signal === "" ? {} : { signal }), graceMs });
+      this.#emitExit(id, exit);
+      exitCode = exit.exitCode;
     }
     await this.#release(id);
     return { exitCode, error: "" };
@@ -156,8 +163,8 @@ export class ContainerTasks implements TaskController {
   }
 
   /** The health of a running task's container. Undefined without a health check. */
-  healthOf(containerId: string): HealthState | undefined {
-    return this.#health.get(containerId)?.state;
+  healthOf(containerId: string): HealthView | undefined {
+    return this.#health.get(containerId)?.view;
   }
 
   async #create(id: string, task: Task, signal: AbortSignal): Promise<void> {
@@ -219,14 +226,29 @@ export class ContainerTasks implements TaskController {
     this.#stopHealth(id);
     const { runtime, networking, volumes } = this.#deps;
     await volumes.abandon(id);
-    if (runtime.find(id) !== undefined) await runtime.remove(id, { force: true });
+    if (runtime.find(id) !== undefined) {
+      const attributes = this.#attributes(id);
+      await runtime.remove(id, { force: true });
+      this.#deps.onContainer("destroy", id, attributes);
+    }
     await volumes.release(id);
     await networking.detach(id);
   }
 
   #emit(action: ContainerAction, id: string, more: Readonly<Record<string, string>> = {}): void {
-    const info = this.#deps.runtime.find(id);
-    this.#deps.onContainer(action, id, { ...info?.labels, name: info?.name ?? "", ...more });
+    this.#deps.onContainer(action, id, { ...this.#attributes(id), ...more });
+  }
+
+  #emitExit(id: string, { exitCode, oomKilled }: ExitStatus): void {
+    if (oomKilled) this.#emit("oom", id);
+    this.#emit("die", id, { exitCode: String(exitCode) });
+  }
+
+  #attributes(id: string): Record<string, string> {
+    const { runtime } = this.#deps;
+    if (runtime.find(id) === undefined) return { name: "" };
+    const { labels, name, log } = runtime.spec(id);
+    return { ...labels, name, image: log?.image ?? "" };
   }
 
   // Releases the addresses, names and mounts of an exited container. Its logs are kept.
@@ -245,39 +267,20 @@ export class ContainerTasks implements TaskController {
   #watchHealth(id: string, check: HealthCheck, firstProbeMs: number): HealthWatch {
     const existing = this.#health.get(id);
     if (existing !== undefined) return existing;
-    const watch = new HealthWatch({
-      check,
-      firstProbeMs,
-      clock: this.#deps.clock,
-      pausedMs: () => this.#deps.runtime.freezer.pausedMs(id),
-      probe: (args, timeoutMs) => this.#probe(id, args, timeoutMs),
-    });
+    const { runtime, clock } = this.#deps;
+    const onChange = (status: HealthStatus) => this.#emit(`health_status: ${status}`, id);
+    const watch = new HealthWatch(id, check, firstProbeMs, { runtime, clock, onChange });
     this.#health.set(id, watch);
     return watch;
-  }
-
-  async #probe(id: string, args: readonly string[], timeoutMs: number): Promise<number> {
-    const { runtime, clock } = this.#deps;
-    const session = await runtime.exec(id, {
-      args,
-      env: [],
-      cwd: "",
-      user: "",
-      tty: false,
-      openStdin: false,
-    });
-    session.stdout.resume();
-    session.stderr.resume();
-    try {
-      return await probeExitCode(session, timeoutMs, clock);
-    } catch (error) {
-      await session.kill("SIGKILL");
-      throw error;
-    }
   }
 
   #stopHealth(id: string): void {
     this.#health.get(id)?.stop();
     this.#health.delete(id);
   }
+}
+
+function failureOf({ exitCode, oomKilled, reason }: ExitStatus): string {
+  const cause = oomKilled ? "out of memory" : reason;
+  return `task: non-zero exit (${exitCode})${cause ? `: ${cause}` : ""}`;
 }

@@ -22,18 +22,34 @@ export function planHealthCheck(
   requested: HealthConfig | null,
   image: HealthcheckConfig | undefined,
 ): HealthCheck | undefined {
-  const test =
-    requested !== null && requested.test.length > 0 ? requested.test : (image?.test ?? []);
-  const [kind, ...rest] = test;
-  if (kind === undefined || kind === "NONE" || rest.length === 0) return undefined;
+  const given = mergedHealthcheck(requested, image);
+  const [kind, ...rest] = given?.test ?? [];
+  if (given === undefined || kind === "NONE" || rest.length === 0) return undefined;
   return {
     args: kind === "CMD-SHELL" ? ["/bin/sh", "-c", rest.join(" ")] : rest,
-    intervalMs: durationMs(requested?.interval ?? null, 0) || image?.intervalMs || 30_000,
-    timeoutMs: durationMs(requested?.timeout ?? null, 0) || image?.timeoutMs || 30_000,
-    retries: requested?.retries || image?.retries || 3,
+    intervalMs: given.intervalMs || 30_000,
+    timeoutMs: given.timeoutMs || 30_000,
+    retries: given.retries || 3,
+    startPeriodMs: given.startPeriodMs,
+    startIntervalMs: given.startIntervalMs || 5_000,
+  };
+}
+
+/** Pure: takes each field from the service, else from the image, else 0. Undefined when neither has a command. */
+export function mergedHealthcheck(
+  requested: HealthConfig | null,
+  image: HealthcheckConfig | undefined,
+): HealthcheckConfig | undefined {
+  const test =
+    requested !== null && requested.test.length > 0 ? requested.test : (image?.test ?? []);
+  if (test.length === 0) return undefined;
+  return {
+    test,
+    intervalMs: durationMs(requested?.interval ?? null, 0) || image?.intervalMs || 0,
+    timeoutMs: durationMs(requested?.timeout ?? null, 0) || image?.timeoutMs || 0,
+    retries: requested?.retries || image?.retries || 0,
     startPeriodMs: durationMs(requested?.startPeriod ?? null, 0) || image?.startPeriodMs || 0,
-    startIntervalMs:
-      durationMs(requested?.startInterval ?? null, 0) || image?.startIntervalMs || 5_000,
+    startIntervalMs: durationMs(requested?.startInterval ?? null, 0) || image?.startIntervalMs || 0,
   };
 }
 

@@ -1,21 +1,53 @@
-import {
-  type HealthMonitorOptions,
-  type HealthState,
-  initialHealth,
-  monitorHealth,
-} from "./health-check.ts";
+import type { Clock } from "../../base/clock.ts";
+import { errorMessage } from "../../base/errors.ts";
+import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
+import { type HealthCheck, type HealthStatus, monitorHealth } from "./health-check.ts";
+import { probeExitCode } from "./probe-exit.ts";
 
-/** Watches the health of one running container until it is stopped. */
+/** How many results `docker inspect` shows, as in Docker. */
+const resultsMax = 5;
+/** Longer output of a check is cut off, as in Docker. */
+const outputMax = 4096;
+
+/** The result of one health check. */
+export interface HealthProbe {
+  readonly startMs: number;
+  readonly endMs: number;
+  readonly exitCode: number;
+  readonly output: string;
+}
+
+/** The health of a container as `docker inspect` shows it. */
+export interface HealthView {
+  readonly status: HealthStatus;
+  readonly failingStreak: number;
+  readonly log: readonly HealthProbe[];
+}
+
+export interface HealthWatchDeps {
+  readonly runtime: Pick<ContainerRuntime, "exec"> & {
+    readonly freezer: Pick<ContainerRuntime["freezer"], "pausedMs">;
+  };
+  readonly clock: Clock;
+  readonly onChange: (status: HealthStatus) => void;
+}
+
+/** Runs a container's health checks from its start until `stop`, and keeps the latest results. */
 export class HealthWatch {
   readonly #stop = new AbortController();
-  #state: HealthState = initialHealth;
+  readonly #deps: HealthWatchDeps;
+  readonly #log: HealthProbe[] = [];
+  #status: HealthStatus = "starting";
+  #streak = 0;
   /** Resolves when the container is first healthy or unhealthy. */
-  readonly settled: Promise<HealthState>;
-  /** Resolves when the container is unhealthy; never rejects. */
+  readonly settled: Promise<HealthStatus>;
+  /** Resolves when the container is unhealthy. */
   readonly unhealthy: Promise<void>;
 
-  constructor(options: Omit<HealthMonitorOptions, "signal" | "onChange">) {
-    let settle: (state: HealthState) => void = () => {};
+  /** `firstProbeMs` is the time of the first extra probe. */
+  constructor(id: string, check: HealthCheck, firstProbeMs: number, deps: HealthWatchDeps) {
+    this.#deps = deps;
+    let settle: (status: HealthStatus) => void = () => {};
     let reportUnhealthy: () => void = () => {};
     this.settled = new Promise((resolve) => {
       settle = resolve;
@@ -24,21 +56,72 @@ export class HealthWatch {
       reportUnhealthy = resolve;
     });
     void monitorHealth({
-      ...options,
+      check,
+      firstProbeMs,
+      clock: deps.clock,
       signal: this.#stop.signal,
-      onChange: (state) => {
-        this.#state = state;
-        if (state.status !== "starting") settle(state);
-        if (state.status === "unhealthy") reportUnhealthy();
+      pausedMs: () => deps.runtime.freezer.pausedMs(id),
+      probe: (args, timeoutMs) => this.#probe(id, args, timeoutMs),
+      onChange: ({ status, failingStreak }) => {
+        this.#streak = failingStreak;
+        if (status === this.#status) return;
+        this.#status = status;
+        deps.onChange(status);
+        settle(status);
+        if (status === "unhealthy") reportUnhealthy();
       },
     });
   }
 
-  get state(): HealthState {
-    return this.#state;
+  get view(): HealthView {
+    return { status: this.#status, failingStreak: this.#streak, log: [...this.#log] };
   }
 
   stop(): void {
     this.#stop.abort();
+  }
+
+  async #probe(id: string, args: readonly string[], timeoutMs: number): Promise<number> {
+    const startMs = this.#deps.clock.now();
+    const { exitCode, output } = await this.#exec(id, args, timeoutMs);
+    this.#log.push({ startMs, endMs: this.#deps.clock.now(), exitCode, output });
+    if (this.#log.length > resultsMax) this.#log.shift();
+    return exitCode;
+  }
+
+  async #exec(
+    id: string,
+    args: readonly string[],
+    timeoutMs: number,
+  ): Promise<{ exitCode: number; output: string }> {
+    const { runtime, clock } = this.#deps;
+    try {
+      const session = await runtime.exec(id, {
+        args,
+        env: [],
+        cwd: "",
+        user: "",
+        tty: false,
+        openStdin: false,
+      });
+      let output = "";
+      for (const stream of [session.stdout, session.stderr]) {
+        stream.on("data", (chunk: Buffer) => {
+          if (output.length < outputMax) output += chunk.toString();
+        });
+      }
+      try {
+        const exitCode = await probeExitCode(session, timeoutMs, clock);
+        return { exitCode, output: output.slice(0, outputMax) };
+      } catch {
+        await session.kill("SIGKILL");
+        return {
+          exitCode: -1,
+          output: `Health check exceeded timeout (${timeoutMs / 1000}s): ${output}`,
+        };
+      }
+    } catch (error) {
+      return { exitCode: -1, output: errorMessage(error) };
+    }
   }
 }

@@ -62,7 +62,7 @@ describe("rest node routes", () => {
     assert.ok(text.includes("ran echo hi\n") && text.includes("to stderr\n"));
     const done = (await inspect()) as { Running: boolean; ExitCode: number };
     assert.deepEqual([done.Running, done.ExitCode], [false, 3]);
-    assert.equal((await request("POST", `/exec/${Id}/start`, {})).status, 409);
+    assert.equal((await request("POST", `/exec/${Id}/start`, { Detach: true })).status, 409);
     assert.equal((await request("GET", "/exec/x/json")).status, 404);
     assert.equal((await request("POST", "/containers/web.1.abc/exec", { Cmd: [] })).status, 400);
   });

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
-import { Readable } from "node:stream";
-import { wholeLines } from "../../../src/runtime/logs/whole-lines.ts";
+import { LineJoiner } from "../../../src/runtime/logs/whole-lines.ts";
 
 const long = "x".repeat(16 * 1024);
 
@@ -9,21 +8,24 @@ describe("the whole lines of a log", () => {
     { name: "join writes", given: ["1a", "1 b", "1\n", "1c\n"], want: ["0: a b\n", "3: c\n"] },
     { name: "keep streams apart", given: ["1a", "2b\n", "1c\n"], want: ["1: b\n", "0: ac\n"] },
     { name: "end with what is unfinished", given: ["1a", "1b"], want: ["0: ab"] },
-    { name: "have a limit", given: [`1${long}`, "1a\n"], want: [`0: ${long}`, "1: a\n"] },
+    { name: "have a limit", given: [`1${long}`, "1a\n"], want: [`0: ${long}`, "0: a\n"] },
+    { name: "reach it exactly", given: ["1a", `1${long}`], want: [`0: a${long.slice(1)}`, "0: x"] },
+    { name: "do not count the line break", given: [`1${long}`, "1\n"], want: [`0: ${long}\n`] },
   ]) {
-    it(name, async () => {
+    it(name, () => {
       // The first character is the number of the stream.
       const entries = given.map((text, atMs) => ({
         atMs,
         nanos: 0,
-        stream: text.startsWith("1") ? "stdout" : "stderr",
+        stream: text.startsWith("1") ? ("stdout" as const) : ("stderr" as const),
         data: Buffer.from(text.slice(1)),
       }));
-      const lines: string[] = [];
-      for await (const { atMs, data } of wholeLines(Readable.from(entries))) {
-        lines.push(`${atMs}: ${Buffer.from(data).toString()}`);
-      }
-      assert.deepEqual(lines, want);
+      const joiner = new LineJoiner();
+      const lines = [...entries.flatMap((entry) => joiner.push(entry)), ...joiner.unfinished()];
+      assert.deepEqual(
+        lines.map(({ atMs, data }) => `${atMs}: ${Buffer.from(data)}`),
+        want,
+      );
     });
   }
 });

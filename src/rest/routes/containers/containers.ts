@@ -30,6 +30,7 @@ import {
   matchesContainer,
 } from "./container-filters.ts";
 import { findReferenced, removeLink, withContainerIds } from "./container-references.ts";
+import { containerSizes } from "./container-sizes.ts";
 import { attach, logs, resize, stats, wait } from "./container-streams.ts";
 import { findContainer } from "./find-container.ts";
 
@@ -85,18 +86,6 @@ async function list(request: RestRequest, context: RestContext): Promise<Reply> 
       })),
     ),
   );
-}
-
-// Returns a function for the sizes of a container: its writable layer, and this layer with the image.
-async function containerSizes({
-  backend,
-}: RestContext): Promise<(container: ContainerData) => Promise<object>> {
-  const { images, containers } = backend.node;
-  const bytes = new Map((await images.list()).map(({ id, sizeBytes }) => [id, sizeBytes]));
-  return async ({ id, imageId }) => {
-    const written = await containers.writtenBytes(id);
-    return { SizeRw: written, SizeRootFs: written + (bytes.get(imageId) ?? 0) };
-  };
 }
 
 async function create(request: RestRequest, context: RestContext): Promise<Reply> {

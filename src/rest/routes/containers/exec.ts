@@ -84,8 +84,8 @@ function newRecord(object: JsonObject, containerId: string, context: RestContext
 async function start(request: RestRequest, context: RestContext): Promise<Reply> {
   const record = getExec(request, context);
   const object = new JsonObject((await readOptionalJson(request)) ?? {});
-  if (record.started) throw new HttpError(409, `exec ${record.id} has been started already`);
   const { run, emit } = await targetOf(record, context);
+  if (record.started) return startedTwice(request, record, object);
   const options = {
     ...record.options,
     consoleSize: readConsoleSize(object) ?? record.options.consoleSize,
@@ -109,6 +109,24 @@ async function start(request: RestRequest, context: RestContext): Promise<Reply>
     onDetach: () => emit("exec_detach"),
     open: (stdin) => startExec(record, emit, () => run({ ...options, stdin })),
     ended: () => record.ended,
+  });
+}
+
+// Compose's `watch` attaches to a command and then starts it again. Docker puts the error into the output, which Compose
+// does not read, unless the client has asked for none.
+function startedTwice(request: RestRequest, record: ExecRecord, object: JsonObject): Reply {
+  const text = `exec ${record.id} has been started already`;
+  if (object.flag("Detach")) throw new HttpError(409, text);
+  const tty = record.options.tty && object.flag("Tty");
+  return serveStdio({
+    contentType: outputType(request, tty),
+    tty,
+    stdin: false,
+    stdout: true,
+    stderr: true,
+    detachKeys: undefined,
+    onDetach() {},
+    open: () => Promise.reject(new Error(text)),
   });
 }
 

@@ -11,7 +11,7 @@ import { param, type RestContext, type RestRequest, type Route } from "../../htt
 import { untilFilterMs } from "../../http/until-filter.ts";
 import { historyJson, imageInspectJson, imageSummaryJson } from "../../translate/images/image.ts";
 import { withTag } from "../../translate/images/image-name.ts";
-import { sharedSizes } from "../../translate/images/image-sizes.ts";
+import { layersSize, sharedSizes } from "../../translate/images/image-sizes.ts";
 import { imageConflict } from "./image-conflict.ts";
 import { createdAtMs, type ImageAge, matchesImage } from "./image-filters.ts";
 import { loadLines, pullLines, startStream } from "./image-progress.ts";
@@ -180,7 +180,7 @@ async function prune(request: RestRequest, { backend, clock }: RestContext): Pro
     return (await containers.list()).some(({ imageId }) => imageId === id);
   };
   const rows: object[] = [];
-  let reclaimed = 0;
+  const removed: ImageData[] = [];
   for (const image of await images.list()) {
     // Removals take time, so each image is checked again: it may have a new container or name.
     if (!matchesImage(image, filters, age) || (await mustKeep(image.id))) continue;
@@ -191,8 +191,11 @@ async function prune(request: RestRequest, { backend, clock }: RestContext): Pro
     const { untagged, deleted } = await images.remove(image.id, { force: true });
     rows.push(...untagged.map((reference) => ({ Untagged: reference })));
     rows.push(...deleted.map((id) => ({ Deleted: id })));
-    reclaimed += image.sizeBytes;
+    removed.push(image);
   }
+  // A layer that another image has stays on the disk.
+  const kept = await images.list();
+  const reclaimed = layersSize([...kept, ...removed]) - layersSize(kept);
   return ok({ ImagesDeleted: rows.length === 0 ? null : rows, SpaceReclaimed: reclaimed });
 }
 

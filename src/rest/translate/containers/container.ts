@@ -5,7 +5,11 @@ import { millisJson } from "../fields/time.ts";
 import { emptyObjects, healthcheckJson, orNull } from "../images/image.ts";
 import { endpointJson } from "../networks/endpoint.ts";
 import { containerStatusText } from "./container-status.ts";
-import { standaloneConfigJson, standaloneHostConfigJson } from "./standalone-config.ts";
+import {
+  commonHostConfigJson,
+  standaloneConfigJson,
+  standaloneHostConfigJson,
+} from "./standalone-config.ts";
 
 /** A row of GET /containers/json. */
 export function containerSummaryJson(
@@ -147,7 +151,8 @@ function hostConfigJson(container: ContainerData): object {
     CapDrop: orNull(container.capabilityDrop),
     Privileged: false,
     ReadonlyRootfs: container.readOnly,
-    ...omitUndefined({ Init: container.init ? true : undefined }),
+    Init: container.init,
+    ...(container.taskSettings && commonHostConfigJson(container.taskSettings)),
     Memory: container.memoryBytes,
     NanoCpus: container.nanoCpus,
     PidsLimit: container.pidsLimit === 0 ? null : container.pidsLimit,

@@ -1,4 +1,5 @@
 import type { ContainerConfig } from "../../../model/containers/container-config.ts";
+import type { TaskSettings } from "../../backend/containers.ts";
 import { omitEmpty, omitUndefined } from "../fields/omit-empty.ts";
 import { emptyObjects, healthcheckJson, orNull } from "../images/image.ts";
 import { mountJson } from "../services/mount.ts";
@@ -54,20 +55,15 @@ export function standaloneHostConfigJson(settings: ContainerConfig, name: string
     ConsoleSize: [0, 0],
     CapAdd: orNull(settings.capabilityAdd),
     CapDrop: orNull(settings.capabilityDrop),
-    Dns: settings.dns,
-    DnsOptions: settings.dnsOptions,
-    DnsSearch: settings.dnsSearch,
-    ExtraHosts: orNull(settings.extraHosts),
-    GroupAdd: orNull(settings.groupAdd),
+    ...commonHostConfigJson({ ...settings, mounts: mountFlags }),
     Cgroup: "",
     Links: orNull((settings.links ?? []).map((link) => `/${link.name}:/${name}/${link.alias}`)),
-    OomScoreAdj: settings.oomScoreAdj,
     PidMode: namespaceMode("pid"),
     Privileged: settings.privileged === true,
     PublishAllPorts: settings.publishAllPorts,
     ReadonlyRootfs: settings.readOnly,
     ...hostOptionsJson(settings),
-    ...omitEmpty({ Tmpfs: settings.tmpfs, Sysctls: settings.sysctls }),
+    ...omitEmpty({ Tmpfs: settings.tmpfs }),
     UTSMode: namespaceMode("uts"),
     ShmSize: settings.shmBytes || 64 * 1024 * 1024,
     Runtime: "runc",
@@ -91,12 +87,24 @@ export function standaloneHostConfigJson(settings: ContainerConfig, name: string
     OomKillDisable: null,
     ...omitUndefined({ Init: settings.init }),
     PidsLimit: limits.pids === 0 ? null : limits.pids,
+  };
+}
+
+/** The fields of `HostConfig` that come from the same settings for the containers of tasks. */
+export function commonHostConfigJson(settings: TaskSettings): object {
+  return {
+    Dns: settings.dns,
+    DnsOptions: settings.dnsOptions,
+    DnsSearch: settings.dnsSearch,
+    ExtraHosts: orNull(settings.extraHosts),
+    GroupAdd: orNull(settings.groupAdd),
+    OomScoreAdj: settings.oomScoreAdj,
     Ulimits: settings.ulimits.map(({ name, soft, hard }) => ({
       Name: name,
       Soft: soft,
       Hard: hard,
     })),
-    ...omitEmpty({ Mounts: mountFlags.map(mountJson) }),
+    ...omitEmpty({ Sysctls: settings.sysctls, Mounts: settings.mounts.map(mountJson) }),
   };
 }
 

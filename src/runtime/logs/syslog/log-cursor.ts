@@ -13,13 +13,16 @@ export class LogCursor {
   readonly #path: string;
   /** Undefined once the reader has come past it. */
   #stored: Position | undefined;
-  #position: Position = { atMs: 0, nanos: 0, count: 0 };
+  #position = positionOf([]);
+  /** Where the container last exited. Up to there, the lines without an end have been forwarded, too. */
+  #flushed: Position | undefined;
 
   constructor(path: string) {
     this.#path = path;
     try {
-      const [atMs = 0, nanos = 0, count = 0] = readFileSync(path, "utf8").split(" ").map(Number);
-      this.#stored = { atMs, nanos, count };
+      const numbers = readFileSync(path, "utf8").split(" ").map(Number);
+      this.#stored = positionOf(numbers);
+      this.#flushed = numbers.length > 3 ? positionOf(numbers.slice(3)) : undefined;
     } catch {
       // Nothing has been forwarded yet.
     }
@@ -27,9 +30,18 @@ export class LogCursor {
 
   /** Whether the next entry of the log was forwarded before this cursor was opened. */
   wasForwarded(entry: LogEntry): boolean {
-    const [next, stored] = [this.#after(entry), this.#stored];
-    if (stored === undefined) return false;
-    return (next.atMs - stored.atMs || next.nanos - stored.nanos || next.count - stored.count) <= 0;
+    return isUpTo(this.#after(entry), this.#stored);
+  }
+
+  /** Whether the next entry lies before a `flush` of an earlier cursor. */
+  wasFlushed(entry: LogEntry): boolean {
+    return this.wasForwarded(entry) && isUpTo(this.#after(entry), this.#flushed);
+  }
+
+  /** Notes that no part of a line waits to be forwarded. */
+  flush(): void {
+    this.#flushed = this.#position;
+    this.#stored = undefined;
   }
 
   /** Must be called for every entry, from the beginning of the log. */
@@ -40,9 +52,11 @@ export class LogCursor {
 
   save(): void {
     if (this.#stored !== undefined) return;
-    const { atMs, nanos, count } = this.#position;
+    const text = [this.#position, this.#flushed]
+      .flatMap((one) => (one ? [one.atMs, one.nanos, one.count] : []))
+      .join(" ");
     try {
-      writeFileSync(`${this.#path}.tmp`, `${atMs} ${nanos} ${count}`, { mode: 0o600 });
+      writeFileSync(`${this.#path}.tmp`, text, { mode: 0o600 });
       renameSync(`${this.#path}.tmp`, this.#path);
     } catch {
       // With an older position, some lines are sent twice after a restart.
@@ -53,4 +67,13 @@ export class LogCursor {
     const last = this.#position;
     return { atMs, nanos, count: atMs === last.atMs && nanos === last.nanos ? last.count + 1 : 1 };
   }
+}
+
+function positionOf([atMs = 0, nanos = 0, count = 0]: readonly number[]): Position {
+  return { atMs, nanos, count };
+}
+
+function isUpTo(one: Position, limit: Position | undefined): boolean {
+  if (limit === undefined) return false;
+  return (one.atMs - limit.atMs || one.nanos - limit.nanos || one.count - limit.count) <= 0;
 }

@@ -4,7 +4,9 @@ import { sleep, type Timer } from "../../../base/clock.ts";
 import { errorMessage } from "../../../base/errors.ts";
 import type { Logger } from "../../../base/log.ts";
 import type { SyslogSettings } from "../../../model/containers/syslog-settings.ts";
+import type { LogEntry } from "../log-parser.ts";
 import { type LogSource, readLog } from "../log-reader.ts";
+import { LineJoiner } from "../whole-lines.ts";
 import { LogCursor } from "./log-cursor.ts";
 import { connectSyslog } from "./syslog-connection.ts";
 import { type SyslogSender, syslogMessage } from "./syslog-message.ts";
@@ -53,14 +55,21 @@ export class SyslogForwarder {
 
   async #run(sender: SyslogSender): Promise<void> {
     const { signal } = this.#stopping;
+    const joiner = new LineJoiner();
+    const deliver = async (lines: readonly LogEntry[]): Promise<void> => {
+      for (const line of lines) await this.#deliver(syslogMessage(line, this.#settings, sender));
+    };
     try {
       for await (const entry of readLog(this.#source, { follow: true, signal })) {
-        if (!this.#cursor.wasForwarded(entry)) {
-          await this.#deliver(syslogMessage(entry, this.#settings, sender));
-        }
+        // A line counts as forwarded with its last part, so the earlier parts are needed again after a restart.
+        const lines = this.#cursor.wasFlushed(entry) ? [] : joiner.push(entry);
+        if (!this.#cursor.wasForwarded(entry)) await deliver(lines);
         this.#cursor.advance(entry);
         this.#saveTimer ??= this.#source.clock.setTimer(saveMs, () => this.#save());
       }
+      signal.throwIfAborted();
+      await deliver(joiner.unfinished());
+      this.#cursor.flush();
     } catch (error) {
       const fields = { path: this.#source.path, err: errorMessage(error) };
       if (!signal.aborted) this.#log.warn(fields, "could not forward a log");
