@@ -6,6 +6,7 @@ import {
   type TLSSocket,
 } from "node:tls";
 import { ChannelCredentials } from "@grpc/grpc-js";
+import { dialOptions } from "../base/dial-options.ts";
 import { splitHostPort } from "../base/ip.ts";
 import { type NodeRoleName, parsePeerSubject } from "./roles.ts";
 
@@ -65,6 +66,7 @@ export function channelCredentials(
  */
 export function dialManager(address: string, protocol: string, identity: TlsIdentity): TLSSocket {
   return connect({
+    ...dialOptions,
     ...splitHostPort(address, 0),
     ...contextOptions(identity),
     ALPNProtocols: [protocol],

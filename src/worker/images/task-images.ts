@@ -11,6 +11,7 @@ import type { VerifiedOffer } from "../../image/peers/image-offer.ts";
 import { IncomingImage } from "../../image/peers/incoming-image.ts";
 import { originOf } from "../../image/peers/tag-origin.ts";
 import { familiarDigest, parseReference } from "../../image/reference.ts";
+import { transferPatienceMs } from "../../image/registry/patience.ts";
 import { SharedWork } from "../../image/shared-work.ts";
 import { imageKey } from "../../model/images/image-key.ts";
 import type { UnaryApi } from "../../rpc/api.ts";
@@ -73,7 +74,7 @@ export class TaskImages {
     const { reference, auth, signal } = wanted;
     let located = await this.#locate(reference, "");
     if (located?.digest === "" && located.holders.length > 0) {
-      const { digest } = await images.resolveDigest(reference, auth, signal);
+      const { digest } = await images.resolveDigest(reference, auth, signal, transferPatienceMs);
       located = await this.#locate(reference, digest);
     }
     if (!located?.digest) return await images.pull(reference, { auth, signal });
