@@ -152,7 +152,8 @@ describe("log drivers", function () {
     assert.match(await docker(daemon, "logs", "-t", "parts"), /^\S+Z ab\n\S+Z end$/);
     await docker(daemon, "start", "-a", "parts");
     await until("the second run", timeoutMs, () => messages().length >= 6);
-    assert.deepEqual(messages().sort(), ["ab", "ab", "end", "end", "x", "x"]);
+    const sorted = messages().sort((a, b) => a.localeCompare(b));
+    assert.deepEqual(sorted, ["ab", "ab", "end", "end", "x", "x"]);
   });
 
   it("sends syslog each line once, although first the server and then the daemon is down", async () => {
