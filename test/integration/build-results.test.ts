@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
-import { existsSync } from "node:fs";
+import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { must } from "../../src/base/assert.ts";
+import { mount, unmount } from "../../src/base/kernel/linux.ts";
 import { type BuildCall, postBuild, postContext } from "../support/build-client.ts";
 import { docker, getJson, TestCluster } from "../support/test-cluster.ts";
 import type { TestDaemon } from "../support/test-daemon.ts";
@@ -16,7 +17,14 @@ describe("builds in which buildah alone would give a wrong result", function () 
   let daemon: TestDaemon;
 
   before(async () => {
-    cluster = await TestCluster.create({ managers: 0, spares: 1, images: [{ tag: "base:1" }] });
+    // Buildah does not start if it sees this variable, and the folder has no config.json.
+    const usual = process.env;
+    process.env = { ...usual, DOCKER_CONFIG: "/nonexistent" };
+    try {
+      cluster = await TestCluster.create({ managers: 0, spares: 1, images: [{ tag: "base:1" }] });
+    } finally {
+      process.env = usual;
+    }
     daemon = must(cluster.spares[0], "the daemon");
   });
   after(async () => await cluster?.destroy());
@@ -107,6 +115,13 @@ describe("builds in which buildah alone would give a wrong result", function () 
     assert.equal(existsSync(join(daemon.host.stateDir, "d/left")), false);
   });
 
+  it("mounts images, and follows a link that stays in its stage", async () => {
+    const mounts =
+      "--mount=from=base:1,source=/etc,target=/i --mount=from=0,source=/link,target=/s";
+    const lines = [from, "RUN ln -s etc /link", from, `RUN ${mounts} echo = /i/pass* /s/pass*`];
+    assert.deepEqual(await printed(lines), ["/i/passwd /s/passwd"]);
+  });
+
   it("does not mount a folder of the host through a link", async () => {
     const content = `${from}\nRUN --mount=source=link,target=/m ls /m`;
     const link = { name: "link", type: "symlink", linkname: daemon.host.stateDir } as const;
@@ -149,6 +164,18 @@ describe("builds in which buildah alone would give a wrong result", function () 
       error || output,
       /line 2: .*pages\/\[id\].js.* needs buildah 1.38|^= \/p\/\[id\].js/m,
     );
+  });
+
+  it("runs steps although /run forbids programs", async () => {
+    const folder = join(daemon.host.stateDir, "x/build");
+    const noexec = 8;
+    mkdirSync(folder, { recursive: true });
+    mount("tmpfs", folder, "tmpfs", noexec, "");
+    try {
+      assert.deepEqual(await printed([from, "RUN echo = runs"]), ["runs"]);
+    } finally {
+      unmount(folder);
+    }
   });
 
   it("builds images without a layer, and builds on them", async () => {

@@ -118,6 +118,8 @@ const isInstalled = shells[2] !== undefined && shells[5] !== undefined;
         ),
         "größe kept.log large link many run same /other/a.txt /other/t 750 0 text /etc/passwd",
       );
+      const sum = "cd src; md5sum large many/* | awk '{ print $1 }' | md5sum";
+      assert.equal(await inImage("files", sum), (await run(folder, `LC_ALL=C; ${sum}`)).trim());
     });
 
     it("builds from a Dockerfile or an archive on the standard input", async () => {
