@@ -10,11 +10,12 @@ import { buildTestImage } from "../../test/support/test-image.ts";
 import { installPeer, said } from "../install-peer.ts";
 import { clientEnv } from "./clients.ts";
 import { toolchainArchive, toolchains } from "./debian-parts.ts";
-import { differences, imageFacts } from "./image-facts.ts";
-import { type Project, readProjects, writeProject } from "./projects.ts";
+import { differences, type ImageFacts, imageFacts } from "./image-facts.ts";
+import { changed, type Project, readProjects, writeProject } from "./projects.ts";
 
-// Builds each project with dockerd, and with skepd through four clients, and compares the images. An argument is a
-// regular expression that selects projects by name.
+// Builds each project with dockerd, and with skepd through five clients, and compares the images. It does so again
+// after one input has changed, with the caches of the first builds. An argument is a regular expression that selects
+// projects by name.
 
 const projects = readProjects().filter(([name]) => new RegExp(process.argv[2] ?? "").test(name));
 const missing = await installPeer();
@@ -29,7 +30,9 @@ try {
   let sameCount = 0;
   let refusedCount = 0;
   for (const [name, project] of projects) {
-    const problems = await compare(name, project).catch((error: unknown) => [errorMessage(error)]);
+    const problems = await compareTwice(name, project).catch((error: unknown) => [
+      errorMessage(error),
+    ]);
     const refusal = /line \d+: .* needs buildah .*/.exec(problems[0] ?? "")?.[0];
     if (refusal !== undefined && project.forDockerd !== undefined) {
       refusedCount += 1;
@@ -61,8 +64,19 @@ async function loadBaseImages(): Promise<void> {
   }
 }
 
-/** The differences of the images that any client gets from skepd to the one of dockerd. */
-async function compare(name: string, project: Project): Promise<string[]> {
+async function compareTwice(name: string, project: Project): Promise<string[]> {
+  const first = await compare(name, project);
+  const second = await compare(name, changed(project));
+  const isChanged = differences(first.wanted, second.wanted).length > 0;
+  const later = isChanged ? second.problems : ["the change does not change dockerd's image"];
+  return [...first.problems, ...later.map((problem) => `second build: ${problem}`)];
+}
+
+/** The image of dockerd, and how those that any client gets from skepd differ from it. */
+async function compare(
+  name: string,
+  project: Project,
+): Promise<{ wanted: ImageFacts; problems: string[] }> {
   const { args = {}, target = "", forDockerd, needsBuildKit = false } = project;
   const cwd = join(ours.host.stateDir, name);
   await writeProject(project, cwd);
@@ -70,9 +84,14 @@ async function compare(name: string, project: Project): Promise<string[]> {
     ...["build", `--tag=${name}`, `--target=${target}`, "context"],
     ...Object.entries(args).map(([key, value]) => `--build-arg=${key}=${value}`),
   ];
-  const run = async (daemon: TestDaemon, [program = "", ...words]: readonly string[]) => {
-    const DOCKER_BUILDKIT = daemon === theirs && needsBuildKit ? "1" : "0";
-    const env = { ...(await clientEnv(daemon)), DOCKER_BUILDKIT, TAG: name };
+  const run = async (
+    daemon: TestDaemon,
+    [program = "", ...words]: readonly string[],
+    isClassic: boolean,
+  ) => {
+    // Debian 12's CLI has to be told to use dockerd's BuildKit. With skepd, the plugins need no variable.
+    const choice = isClassic ? "0" : daemon === theirs ? "1" : undefined;
+    const env = { ...(await clientEnv(daemon)), DOCKER_BUILDKIT: choice, TAG: name };
     const host = program === "docker" ? ["-H", `unix://${daemon.socket}`] : [];
     const options = { cwd, env, input: forDockerd ?? "", timeoutMs: 600_000 };
     await runCommand(program, [...host, ...words], options);
@@ -80,15 +99,20 @@ async function compare(name: string, project: Project): Promise<string[]> {
     await daemon.api("DELETE", `/images/${name}`);
     return facts;
   };
-  const wanted = await run(theirs, ["docker", ...build, ...(forDockerd ? ["--file=-"] : [])]);
+  const wanted = await run(
+    theirs,
+    ["docker", ...build, ...(forDockerd ? ["--file=-"] : [])],
+    !needsBuildKit,
+  );
   const found: string[] = [];
-  for (const command of [
-    ["docker", ...build],
-    ["docker-compose", "build"],
-    ["docker", "compose", "build"],
-    [binaries.skep, ...build],
-  ]) {
-    found.push(...differences(await run(ours, command), wanted));
+  for (const [command, isClassic] of [
+    [["docker", "buildx", ...build], false],
+    [["docker", "compose", "build"], false],
+    [["docker", ...build], true],
+    [["docker-compose", "build"], true],
+    [[binaries.skep, ...build], true],
+  ] as const) {
+    found.push(...differences(await run(ours, command, isClassic), wanted));
   }
-  return [...new Set(found)];
+  return { wanted, problems: [...new Set(found)] };
 }

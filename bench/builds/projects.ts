@@ -1,7 +1,9 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { parse } from "yaml";
+import { must } from "../../src/base/assert.ts";
 import { runCommand } from "../../src/base/command.ts";
+import { defined } from "../../src/base/defined.ts";
 import { projectRoot } from "../../test/support/test-daemon.ts";
 
 export interface Project {
@@ -15,12 +17,30 @@ export interface Project {
   readonly prepare?: string;
   readonly args?: Readonly<Record<string, string>>;
   readonly target?: string;
+  /** The one input that differs in the second build: an argument, a file, or a text of the Dockerfile and its successor. */
+  readonly change?: Pick<Project, "args" | "files"> & { readonly text?: readonly [string, string] };
 }
 
 /** The projects of projects.yml with their names. */
 export function readProjects(): [string, Project][] {
   const text = readFileSync(join(projectRoot, "bench/builds/projects.yml"), "utf8");
   return Object.entries(parse(text) as Record<string, Project>);
+}
+
+/** A project after its change. */
+export function changed(project: Project): Project {
+  const {
+    args,
+    files,
+    text: [old, next] = ["", ""],
+  } = must(project.change, "the change of a project");
+  return {
+    ...project,
+    args: { ...project.args, ...args },
+    files: { ...project.files, ...files },
+    dockerfile: project.dockerfile.replaceAll(old, next),
+    ...defined({ forDockerd: project.forDockerd?.replaceAll(old, next) }),
+  };
 }
 
 /** Writes a project to `folder/context`, and a compose file that builds the image $TAG from it. */

@@ -1,5 +1,6 @@
 # The projects of `make bench-builds`. The fields are described in projects.ts.
 node-app:
+  change: { files: { server.js: console.log(2) } }
   dockerfile: |
     FROM bench-node
     ENV NODE_ENV=production
@@ -16,6 +17,7 @@ node-app:
     node_modules/stale/index.js: stale
     .dockerignore: node_modules
 node-site:
+  change: { files: { server.js: console.log(2) } }
   dockerfile: |
     FROM bench-node AS Build
     WORKDIR /app
@@ -27,6 +29,7 @@ node-site:
     CMD httpd -f -h /www
   files: *node
 node-mounts:
+  change: { files: { package.json: '{"name":"app","version":"2.0.0"}' } }
   needsBuildKit: true
   dockerfile: |
     FROM bench-node AS deps
@@ -39,6 +42,7 @@ node-mounts:
     COPY --from=deps /app /app
   files: *node
 python-app:
+  change: { files: { app/__main__.py: print(2) } }
   dockerfile: |
     FROM bench-python
     ENV PYTHONDONTWRITEBYTECODE=1 \
@@ -54,6 +58,7 @@ python-app:
     app/__pycache__/old.pyc: stale
     .dockerignore: "**/__pycache__"
 python-venv:
+  change: { text: [/opt/venv, /srv/venv] }
   dockerfile: |
     FROM bench-python AS base
     ENV VIRTUAL_ENV=/opt/venv
@@ -65,6 +70,7 @@ python-venv:
     COPY app /app
   files: *python
 go-scratch:
+  change: { files: { main.go: "package main\nfunc main() {}\n" } }
   dockerfile: |
     FROM bench-go
     WORKDIR /src
@@ -78,6 +84,7 @@ go-scratch:
     go.mod: "module server\ngo 1.19\n"
     main.go: "package main\nfunc main() { println(\"hello\") }\n"
 go-mounts:
+  change: { files: { main.go: "package main\nfunc main() {}\n" } }
   needsBuildKit: true
   dockerfile: |
     FROM --platform=$BUILDPLATFORM bench-go AS build
@@ -89,6 +96,7 @@ go-mounts:
     COPY --from=build --chmod=750 /out/ /usr/local/bin/
   files: *go
 java-jar:
+  change: { files: { src/Main.java: 'class Main {}' } }
   dockerfile: |
     FROM bench-java AS build
     COPY src /build/src
@@ -103,6 +111,7 @@ java-jar:
   files:
     src/Main.java: 'class Main { public static void main(String[] args) { System.out.println("hello"); } }'
 static-site:
+  change: { files: { .dockerignore: "README.md\nDockerfile\n.dockerignore" } }
   dockerfile: |
     FROM bench-busybox
     LABEL org.opencontainers.image.title="A site" version=1
@@ -117,6 +126,7 @@ static-site:
     NOTES.md: ignored
     .dockerignore: "*.md\n!README.md\nDockerfile\n.dockerignore"
 arguments:
+  change: { args: { CHANNEL: edge } }
   args: { VERSION: "2 beta", BASE: busybox }
   dockerfile: |
     ARG BASE=missing
@@ -127,6 +137,7 @@ arguments:
     ENV RELEASE=${VERSION}-${CHANNEL} FALLBACK=${BASE:-unset}
     RUN echo "$VERSION $CHANNEL $BASE" > /release
 target:
+  change: { text: [touch /base, touch /other] }
   target: development
   dockerfile: |
     FROM bench-busybox AS base
@@ -136,6 +147,7 @@ target:
     FROM base AS production
     RUN false
 users:
+  change: { text: [--chown=app:app, --chown=web:app] }
   dockerfile: |
     FROM bench-busybox
     RUN echo app:x:1200:1200::/srv:/bin/sh >> /etc/passwd && echo app:x:1200: >> /etc/group
@@ -145,6 +157,7 @@ users:
     RUN echo $(id -u) $HOME > /tmp/id
   files: { settings: text }
 removals:
+  change: { files: { settings: other } }
   dockerfile: |
     FROM bench-busybox
     RUN mkdir -p /opt/a/b && touch /opt/a/b/old /opt/file
@@ -153,6 +166,7 @@ removals:
     COPY settings /link/
   files: { settings: text }
 archive:
+  change: { files: { release/read me: other } }
   prepare: tar -czf release.tar.gz release
   dockerfile: |
     FROM bench-busybox
@@ -161,6 +175,7 @@ archive:
     COPY release.tar.gz /packed/
   files: { release/read me: text }
 entrypoint-script:
+  change: { text: [/bin/ash, /bin/sh] }
   dockerfile: |
     from bench-busybox
     maintainer The team
@@ -172,6 +187,7 @@ entrypoint-script:
     cmd ["serve"]
   files: { entrypoint.sh: "#!/bin/sh\nexec \"$@\"\n" }
 triggers:
+  change: { files: { settings: longer text } }
   dockerfile: |
     FROM bench-busybox AS template
     ONBUILD COPY settings /etc/
@@ -180,6 +196,7 @@ triggers:
     ONBUILD RUN true
   files: { settings: text }
 database:
+  change: { text: [/var/lib/data, /var/lib/other] }
   dockerfile: |
     FROM bench-busybox
     ENV DATA /var/lib/data
@@ -192,12 +209,14 @@ database:
     WORKDIR lib
     RUN pwd > here
 tool-from-image:
+  change: { text: [hello, bye] }
   dockerfile: |
     FROM scratch
     COPY --from=bench-busybox:latest /bin/busybox /bin/sh
     RUN echo hello > /greeting
     CMD ["/bin/sh"]
 other-mounts:
+  change: { text: [echo text, echo other] }
   needsBuildKit: true
   dockerfile: |
     FROM bench-busybox AS assets
@@ -207,6 +226,7 @@ other-mounts:
         --mount=type=tmpfs,target=/scratch --mount=type=secret,id=optional \
         cp /assets/page /scratch/ && cp /scratch/page /page
 package-caches:
+  change: { files: { settings: other } }
   needsBuildKit: true
   dockerfile: |
     FROM bench-busybox
@@ -219,6 +239,7 @@ package-caches:
         touch /var/lib/apt/index /tmp/download && cp settings /installed
   files: { settings: text }
 folders:
+  change: { args: { HOME_DIR: /srv/other } }
   dockerfile: |
     FROM bench-busybox
     ARG HOME_DIR=/srv/app
@@ -233,6 +254,7 @@ folders:
     CMD ["sh"]
   files: { conf/sub/settings: text }
 heredocs:
+  change: { text: [echo one, echo uno] }
   dockerfile: |
     # syntax=docker/dockerfile:1
     FROM bench-busybox
