@@ -18,19 +18,19 @@ const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 const tree = join(root, `dist/package-${process.pid}`);
 const program = join(tree, "usr/lib/skep");
 
-// The version that the tests run on.
-const nodeVersion = "20.20.2";
+// The source also runs on Node 20, which gets no more security fixes.
+const nodeVersion = "24.24.0";
 /** By Debian's name of an architecture: Node's name of it, and the SHA-512 of npm's package with the Node binary. */
 const platforms = {
   amd64: {
     cpu: "x64",
     nodeIntegrity:
-      "PeHQM8wAdmHtZA1mBocygZxs5LiUWtsJezQTkBd0iY987KpGrD1O2tVEydvMZiuXceRanxt7rjTnDEBwOPujoQ==",
+      "xYN4A7XAcYxmqIBttSk7fqc+bJzsZoID7vOkRt0Q15P21Sjc9NdoOQWk94YYs8LQNaCUhN7P0Kz0quC7Q6+/TA==",
   },
   arm64: {
     cpu: "arm64",
     nodeIntegrity:
-      "LCXJnNTFiyGuYBw2gZSI5OBFMbkjAPt8sqD/NKrWoE2QmDgSubTqFng6GaNJ9EJ8HpxBMGcWWpbbcs4Vo+CnGg==",
+      "pxQg6NSyNSbDkc/kp1M+AiVWL5piml+GwA7qVlho/cwdJ/7EHbxWGlyM4rnaDtsSN6opRIRQb3mt0tzoslDotQ==",
   },
 };
 const architecture =

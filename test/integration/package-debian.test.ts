@@ -48,6 +48,14 @@ describe("the Debian package", function () {
     assert.match(stdout, /^Recommends:.*\brestic\b.*\brsync\b/m);
   });
 
+  it("has Node 24, on which the CLI runs without a warning", async () => {
+    const node = join(unpacked, "usr/lib/skep/node");
+    assert.match((await runCommand(node, ["--version"])).stdout, /^v24\./);
+    const cli = await runCommand(node, [join(unpacked, "usr/lib/skep/bin/skep.cjs"), "--help"]);
+    assert.match(cli.stdout, /Manage services/);
+    assert.equal(cli.stderr, "");
+  });
+
   it("can be installed beside Docker's containerd.io, which conflicts with runc", async () => {
     const depends = (await runCommand("dpkg-deb", ["-f", file, "Depends"])).stdout.split(",");
     const installed = (name: string, more = "") =>
