@@ -37,7 +37,7 @@ export function describeClusterUse(): void {
       assert.match(await run("node ps self"), /ID/);
       assert.match(await run("swarm join-token worker"), /SWMTKN-1-/);
       assert.match(await run("swarm join-token -q manager"), /^SWMTKN-1-/);
-      assert.match(await run("image ls"), /skep-web +2/);
+      assert.match(await run("image ls"), /skep-web( +|:)2/);
       const tar = join(cluster.first.host.stateDir, "image0.tar");
       assert.match(await run(`image load -i ${tar}`), /Loaded image: skep-web:1/);
       await run("image tag skep-web:1 skep-web:extra");

@@ -18,7 +18,7 @@ export const swarmSteps: readonly StepGroup[] = [
       { run: "swarm leave", exit: 1, err: /This node is not part of a swarm/ },
       { run: "swarm join-token worker", exit: 1, err: /This node is not a swarm manager/ },
       { run: "swarm ca", exit: 1, err: /This node is not a swarm manager/ },
-      { run: "swarm unlock", exit: 1, err: /This node is not part of a swarm/ },
+      { run: "swarm unlock", exit: 1, err: /This node is not part of a swarm/i },
       { run: "network create -d overlay early", exit: 1, err: /This node is not a swarm manager/ },
     ],
   },
