@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { dirname } from "node:path";
 import { runCommand } from "../../../src/base/command.ts";
 import { condaProgram } from "../../support/conda-program.ts";
-import { withoutCurrentDocker } from "../../support/current-docker.ts";
+import { currentDockerPackage, withoutCurrentDocker } from "../../support/current-docker.ts";
 import { describeClusterUse } from "./cluster-suite.ts";
 import { describeCommands } from "./commands-suite.ts";
 
-const program = await condaProgram("docker-cli=29.5.2", "docker");
+const program = await condaProgram(currentDockerPackage, "docker");
 
 describe(`Docker CLI 29${program === undefined ? ` (${withoutCurrentDocker})` : ""}`, () => {
   const path = process.env["PATH"];
