@@ -90,6 +90,7 @@ export const slowFiles = [
   "consensus-disk",
   "consensus-clock",
   "docker-cli/compatibility",
+  "docker-cli/current-cli",
   "docker-api/docker-compose",
   "docker-api/ansible",
   "mixed-versions",
