@@ -1,6 +1,8 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { runCommand } from "../../src/base/command.ts";
+import { errorMessage } from "../../src/base/errors.ts";
+import { backupLabels } from "../../src/model/backups/backup-labels.ts";
 import { nodeIdOf } from "../../test/support/test-cluster.ts";
 import { type BenchHosts, createVolume, secondsOf, withHosts } from "./hosts.ts";
 
@@ -32,11 +34,23 @@ await withHosts(async (hosts) => {
     const arrived = Number((await runCommand("sh", count, { timeoutMs: 600_000 })).stdout);
     if (arrived !== made) process.exitCode = 1;
     process.stdout.write(`move of ${made} files, ${arrived} arrived: ${move}\n`);
-    process.stdout.write(
-      `backup of ${made} files: ${await sampled(hosts, () => skep("volume", "backup", "data"))}\n`,
-    );
+    process.stdout.write(`backup of ${made} files: ${await sampled(hosts, () => backUp(hosts))}\n`);
   }
 });
+
+// On a busy machine so many files need more than the default pause. This takes the way out that the error names.
+async function backUp({ skep }: BenchHosts): Promise<void> {
+  try {
+    process.stdout.write(await skep("volume", "backup", "data"));
+  } catch (error) {
+    const label = backupLabels.maxPause;
+    if (!errorMessage(error).includes(label)) throw error;
+    process.stdout.write(`with the default settings: ${errorMessage(error)}\n`);
+    const mount = `--mount=src=data,dst=/data,volume-label=${label}=1h`;
+    await skep("service", "create", "-d", "--replicas=0", "--no-resolve-image", mount, "none");
+    process.stdout.write(await skep("volume", "backup", "data"));
+  }
+}
 
 /** Runs `work`, and describes its time and the most memory that one process of each program had. */
 async function sampled(
