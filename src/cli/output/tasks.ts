@@ -1,4 +1,5 @@
 import { elapsedInWords } from "../../base/elapsed.ts";
+import { mentionsVolume } from "../../base/volume-note.ts";
 import type { NodeJson } from "../../rest/wire/node.ts";
 import type { ServiceJson } from "../../rest/wire/service.ts";
 import type { TaskJson } from "../../rest/wire/task.ts";
@@ -67,7 +68,7 @@ function errorOf(task: TaskJson): string {
 }
 
 function hasVolumeNote(task: TaskJson): boolean {
-  return /\bvolumes? \S/.test(errorOf(task));
+  return mentionsVolume(errorOf(task));
 }
 
 /** The names of services and nodes by ID. */

@@ -1,3 +1,4 @@
+import { isVolumeNote } from "../../base/volume-note.ts";
 import type { NodeJson } from "../../rest/wire/node.ts";
 import type { ServiceJson } from "../../rest/wire/service.ts";
 import type { TaskJson, TaskStateJson } from "../../rest/wire/task.ts";
@@ -151,6 +152,6 @@ function slotsOf(
 
 // A note about a volume ends with the ways out, so it stays whole.
 function shortened(text: string): string {
-  if (text.startsWith("volume ")) return text;
+  if (isVolumeNote(text)) return text;
   return text.length > errorLengthMax ? `${text.slice(0, errorLengthMax - 1)}…` : text;
 }

@@ -24,7 +24,8 @@ export function backupObstacle(view: StoreView, volume: Volume): BackupObstacle 
     return switching;
   }
   if (home === null) {
-    const isUndecided = choiceOf(view, volume, null).kind === "undecided";
+    const choice = choiceOf(view, volume, null);
+    const isUndecided = choice.kind === "undecided" && choice.copies.length > 0;
     return isUndecided ? fails('choose its valid copy with "skep volume use" first') : noData;
   }
   const state = homeStateOf(view, name, home);

@@ -57,10 +57,14 @@ export function takeOver(tx: Transaction, survivor: Survivor): void {
   } else tx.update("node", { ...asManager(survivingNode), managerStatus });
 }
 
-// The restored cluster has no backup under its new id yet, so it shall make one at once.
+// The restored cluster has no backup under its new id yet, so it shall make one at once. The old one may have gone on to
+// fill volumes that were still without data.
 function recordRestore(tx: Transaction, id: string): void {
   const cluster = tx.cluster();
   if (cluster === undefined) return;
+  for (const volume of [...tx.all("volume")]) {
+    if (volume.home === null) tx.update("volume", { ...volume, mayHaveBackup: true });
+  }
   const { repository } = cluster;
   const status = repository?.status && { ...repository.status, backupAt: null };
   tx.update("cluster", {

@@ -1,4 +1,5 @@
 import { formatBytes } from "../../base/size.ts";
+import { noteOn } from "../../base/volume-note.ts";
 import type { TransferInfo } from "../../gen/skep/TransferInfo.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import { hostnameOf } from "../../model/volumes/copies.ts";
@@ -31,10 +32,10 @@ export function conditionOf(view: StoreView, volume: Volume): Condition {
     const choice = choiceOf(view, volume, consumer?.next.spec ?? null);
     const note = undecidedNote(volume, choice);
     if (note !== undefined) return { state: "undecided", note };
-    if (consumer !== undefined) return { state: "new", note: `volume ${id} has no data yet` };
+    if (consumer !== undefined) return { state: "new", note: `${noteOn(id)} has no data yet` };
     return volume.discardedCopyIds.length > 0
-      ? { state: "removing", note: `volume ${id} is removed as soon as its nodes are reached` }
-      : { state: "lost", note: `volume ${id} was removed, and only old copies are left` };
+      ? { state: "removing", note: `${noteOn(id)} is removed as soon as its nodes are reached` }
+      : { state: "lost", note: `${noteOn(id)} was removed, and only old copies are left` };
   }
   switch (homeStateOf(view, name, home).kind) {
     case "unreachable":
@@ -42,7 +43,7 @@ export function conditionOf(view: StoreView, volume: Volume): Condition {
     case "lost":
       return { state: "lost", note: lostNote(volume) };
     case "activating":
-      return { state: "switching", note: `volume ${id} is arriving on node ${home.hostname}` };
+      return { state: "switching", note: `${noteOn(id)} is arriving on node ${home.hostname}` };
     case "ready": {
       const start = `${whereIs(volume)} and must move`;
       if (obstacle !== "") return { state: "blocked", note: `${start}, but ${obstacle}` };
@@ -79,7 +80,7 @@ function transferCondition(view: StoreView, volume: Volume, transfer: TransferIn
     : kind === "TRANSFER_RESTORE"
       ? ["restoring", "is being restored on"]
       : ["switching", "is switching to a copy on"];
-  const start = `volume ${volume.id} ${verb} node ${toHostname}`;
+  const start = `${noteOn(volume.id)} ${verb} node ${toHostname}`;
   if (stage === "STAGE_FINAL") {
     return { state, note: `${start}: its tasks stop${isMove ? ", and the rest is copied" : ""}` };
   }

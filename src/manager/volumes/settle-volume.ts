@@ -27,7 +27,8 @@ export function settleVolume(view: StoreView, stored: Volume, nowMs: number): Vo
     volume.transfer !== null ||
     volume.users.some(({ isCurrent }) => isCurrent) ||
     volume.replaced.length + volume.discardedCopyIds.length > 0 ||
-    (volume.hadHome && choiceOf(view, volume, null).kind === "undecided");
+    (volume.hadHome &&
+      choiceOf(view, { ...volume, mayHaveBackup: false }, null).kind === "undecided");
   return isNeeded ? volume : undefined;
 }
 
@@ -55,6 +56,7 @@ function withLabels(view: StoreView, volume: Volume): Volume {
 function withHome(view: StoreView, volume: Volume): Volume {
   const { home } = volume;
   if (home === null) return { ...volume, home: adoptedHome(view, volume) };
+  if (volume.mayHaveBackup) return { ...volume, mayHaveBackup: false };
   if (home.copyId === "") return { ...volume, home: firstHome(view, volume, home) };
   const node = view.get("node", home.nodeId);
   const held = copiesOf(view.all("node"), volume.name).find(({ copy }) => copy.id === home.copyId);

@@ -25,7 +25,7 @@ export type Choice =
   /** A node has yet to get rid of a copy. */
   | { readonly kind: "clearing" }
   | { readonly kind: "only"; readonly held: HeldCopy }
-  /** Only the user can know which copy is the right one. */
+  /** Only the user can know which copy is the right one, or without any, whether a backup has the data. */
   | { readonly kind: "undecided"; readonly copies: readonly HeldCopy[] }
   /** The data may be on one of these nodes, whose version reports no volumes. */
   | { readonly kind: "unknown"; readonly nodes: readonly Node[] };
@@ -67,6 +67,7 @@ export function choiceOf(view: VolumeView, volume: Volume, spec: TaskSpec | null
   const isPinned = allowed.length === 1 && filled.some(isAllowed);
   const copies = isPinned || volume.id !== volume.name ? filled.filter(isAllowed) : filled;
   const [held] = copies;
+  if (held === undefined && volume.mayHaveBackup) return { kind: "undecided", copies };
   if (held === undefined) return { kind: "free", empty: staying.filter(isAllowed) };
   return copies.length === 1 && !volume.hadHome
     ? { kind: "only", held }

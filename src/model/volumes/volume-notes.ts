@@ -1,3 +1,4 @@
+import { noteOn } from "../../base/volume-note.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import { hostnameOf } from "./copies.ts";
@@ -17,7 +18,7 @@ export function unreachableNote(view: VolumeView, volume: Volume): string {
 
 /** For a home whose node no longer has the copy. */
 export function lostNote(volume: Volume): string {
-  const start = `volume ${volume.id} is missing on node ${volume.home?.hostname}`;
+  const start = `${noteOn(volume.id)} is missing on node ${volume.home?.hostname}`;
   return `${start}: check the node's disk, ${otherCopyWays(volume)}`;
 }
 
@@ -25,12 +26,15 @@ export function lostNote(volume: Volume): string {
 export function undecidedNote({ id }: Volume, choice: Choice): string | undefined {
   const ways = `choose with "skep volume use ${id} NODE", or add --empty for a new one`;
   if (choice.kind === "unknown") {
-    return `volume ${id} may be on ${listOf(choice.nodes)}, where Skep is too old to tell: upgrade it there, ${ways}`;
+    return `${noteOn(id)} may be on ${listOf(choice.nodes)}, where Skep is too old to tell: upgrade it there, ${ways}`;
   }
   if (choice.kind !== "undecided") return undefined;
   const { copies } = choice;
+  if (copies.length === 0) {
+    return `${noteOn(id)} may have got data after the swarm's backup was made: restore it with "skep volume restore ${id}", or begin without data with "skep volume use ${id} NODE --empty"`;
+  }
   const what = copies.length === 1 ? "was removed, but an older copy is" : "has different copies";
-  return `volume ${id} ${what} on ${listOf(copies.map(({ node }) => node))}: ${ways}`;
+  return `${noteOn(id)} ${what} on ${listOf(copies.map(({ node }) => node))}: ${ways}`;
 }
 
 /** The names of some of the nodes. */
@@ -41,7 +45,7 @@ export function listOf(nodes: readonly Node[]): string {
 
 /** The start of a sentence about a volume with a home. */
 export function whereIs({ id, home }: Volume): string {
-  return `volume ${id} is on node ${home?.hostname}`;
+  return `${noteOn(id)} is on node ${home?.hostname}`;
 }
 
 function otherCopyWays({ id }: Volume): string {

@@ -1,3 +1,4 @@
+import { isVolumeNote } from "../../../base/volume-note.ts";
 import type { NodeJson } from "../../../rest/wire/node.ts";
 import type { ServiceJson } from "../../../rest/wire/service.ts";
 import type { TaskJson } from "../../../rest/wire/task.ts";
@@ -56,7 +57,7 @@ async function volumeNotesOf(session: Session, id: string): Promise<string[]> {
   const filters = filterQuery([], { service: [id], "desired-state": ["running", "ready"] });
   const tasks = await session.client.get<TaskJson[]>("/tasks", { filters });
   const errors = new Set(tasks.map(({ Status }) => Status.Err ?? ""));
-  return [...errors].filter((text) => text.startsWith("volume "));
+  return [...errors].filter(isVolumeNote);
 }
 
 /** Asks the daemon whether a service fulfils a condition. */

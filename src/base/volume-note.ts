@@ -1,0 +1,18 @@
+// Docker's API has only a task's error text for what the leader says about a volume. Its beginning marks it for the CLI.
+
+const start = "volume ";
+
+/** The beginning of every note about a volume. */
+export function noteOn(volumeId: string): string {
+  return `${start}${volumeId}`;
+}
+
+/** Whether a task's error is such a note. */
+export function isVolumeNote(text: string): boolean {
+  return text.startsWith(start);
+}
+
+/** Whether a task's error has a note anywhere, or names several volumes. */
+export function mentionsVolume(text: string): boolean {
+  return new RegExp(`\\b${start.trim()}s? \\S`).test(text);
+}
