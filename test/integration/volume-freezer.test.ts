@@ -60,7 +60,7 @@ for (const hierarchy of freezerHierarchies) {
     it("stops all writers and no reader, and counts the pause", async () => {
       const one = freezer();
       const db = must(writers.get("db"), "db");
-      const pauseMs = await one.whileFrozen("data", options, async () => {
+      const pauseMs = await one.whileFrozen(["data"], options, async () => {
         const before = await db.written();
         await writesOn("reader");
         assert.equal(await db.written(), before);
@@ -75,7 +75,7 @@ for (const hierarchy of freezerHierarchies) {
 
     it("leaves a container paused that the user has paused", async () => {
       await freezeCgroup(files.other, systemClock, options.signal);
-      await freezer().whileFrozen("data", options, async () => {});
+      await freezer().whileFrozen(["data"], options, async () => {});
       await writesOn("db");
       assert.equal(await hasStopped(files.other), true);
     });
@@ -86,7 +86,7 @@ for (const hierarchy of freezerHierarchies) {
       const start = (id: string) =>
         one.betweenPauses(mounting(id), () => writesOn("reader").then(() => order.push(id)));
       const starts = [start("early")];
-      await one.whileFrozen("data", options, async () => {
+      await one.whileFrozen(["data"], options, async () => {
         starts.push(start("late"));
         await start("reader");
         await writesOn("reader");
@@ -97,7 +97,7 @@ for (const hierarchy of freezerHierarchies) {
     });
 
     it("thaws at the limit, also while the work goes on", async () => {
-      const slow = freezer().whileFrozen("data", { ...options, limitMs: 300 }, () =>
+      const slow = freezer().whileFrozen(["data"], { ...options, limitMs: 300 }, () =>
         writesOn("db"),
       );
       await assert.rejects(slow, { code: "DEADLINE_EXCEEDED" });

@@ -31,6 +31,7 @@ export function addBackupCommands(volume: Command, open: OpenSession): void {
     .description("Return a volume to a backup and restart its tasks; the present data is kept")
     .argument("[volume]")
     .option("--all", "restore every volume whose node or data is gone")
+    .option("--alone", "leave the other volumes that its task writes as they are")
     .option("--at <time|id>", "a backup's ID, or the last one up to a time, a date or an age")
     .option(
       "--node <node>",

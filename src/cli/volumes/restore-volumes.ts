@@ -10,6 +10,7 @@ import { waitForTransfer } from "./wait-for-transfer.ts";
 
 export interface RestoreOptions {
   readonly all?: boolean;
+  readonly alone?: boolean;
   readonly at?: string;
   readonly node?: string;
   readonly detach?: boolean;
@@ -28,7 +29,7 @@ export async function restoreVolumes(
   const at = options.at === undefined ? undefined : parseBackupChoice(options.at, session.now());
   if (options.node === "") throw invalid("--node", "", "a node's hostname or ID");
   const query = { at, node: options.node && (await nodeRefOf(session, options.node)) };
-  if (name !== undefined) return await restore(session, name, query, options);
+  if (name !== undefined) return await restore(session, name, query, options, new Set());
   if (at !== undefined && !at.includes(":")) {
     throw invalid("--at", at, "a time, because an ID names the backup of only one volume");
   }
@@ -38,31 +39,45 @@ export async function restoreVolumes(
     session.print("no volume needs a restore: none is unreachable or lost");
   }
   const problems: string[] = [];
+  const begun = new Set<string>();
   // One after the other, so that each node is chosen with the space that the others have taken.
   for (const { ID } of gone) {
+    if (begun.has(ID)) continue;
     if (session.interrupted.aborted) problems.push(`volume ${ID} was not restored`);
-    else await restore(session, ID, query, options).catch((e) => problems.push(problemText(e)));
+    else
+      await restore(session, ID, query, options, begun).catch((e) => problems.push(problemText(e)));
   }
   if (problems.length > 0) throw new Error(problems.join("\n"));
 }
 
-// A volume that a user has removed has no node any more.
-function hasLostItsData({ State, Policy, NodeID }: ClusterVolumeJson): boolean {
-  return ["follow", "stay"].includes(Policy) && ["unreachable", "lost"].includes(State) && !!NodeID;
+// A volume that a user has removed has no node any more. One without a copy to choose from waits for its backup.
+function hasLostItsData({ State, Policy, NodeID, StaleCopies }: ClusterVolumeJson): boolean {
+  if (!["follow", "stay"].includes(Policy)) return false;
+  if (State === "undecided") return StaleCopies.length === 0;
+  return ["unreachable", "lost"].includes(State) && NodeID !== "";
 }
 
+// `begun` collects the volumes whose restore has begun.
 async function restore(
   session: Session,
   name: string,
   query: { readonly at: string | undefined; readonly node: string | undefined },
   options: RestoreOptions,
+  begun: Set<string>,
 ): Promise<void> {
+  const alone = options.alone === true ? "1" : undefined;
   const started = await knowingVolumes(
-    session.client.post<RestoreStartedJson>(`${volumePath(name)}/restore`, { query }),
+    session.client.post<RestoreStartedJson>(`${volumePath(name)}/restore`, {
+      query: { ...query, alone },
+    }),
   );
   const { ID, Time } = started.Backup;
+  for (const id of started.Volumes) begun.add(id);
   if (options.quiet !== true) {
     session.print(`volume ${name}: restoring backup ${ID.slice(0, 8)} of ${timeText(Time)}`);
+    for (const id of started.Volumes.filter((one) => one !== name)) {
+      session.print(`volume ${id}: restoring the same instant, because a task writes both`);
+    }
   }
   if (options.detach !== true) await waitForTransfer(session, started, options);
 }

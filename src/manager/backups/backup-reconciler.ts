@@ -1,8 +1,9 @@
 import type { Volume } from "../../gen/skep/Volume.ts";
 import { hasBackupSchedule } from "../../model/backups/backup-labels.ts";
 import type { Reconciler } from "../../store/reconcile-loop.ts";
-import type { StoreView } from "../../store/store-view.ts";
-import { dueMsOf, planBackup } from "./plan-backup.ts";
+import type { StoreView, Transaction } from "../../store/store-view.ts";
+import { dueMsOf } from "./plan-backup.ts";
+import { planGroup } from "./plan-group.ts";
 
 /** A longer timer would be wrong after a change of the system time. */
 const longestWaitMs = 3_600_000;
@@ -11,7 +12,12 @@ const longestWaitMs = 3_600_000;
 export const backupReconciler: Reconciler = {
   name: "backups",
   keysOf(event, view) {
-    if (event.table === "volume") return [event.object.id];
+    if (event.table === "volume") {
+      // The other volumes of its task may be waiting for it.
+      const nodeIds = [event.object, event.previous].map((one) => one?.home?.nodeId);
+      return [event.object.id, ...keysOf(view, ({ home }) => nodeIds.includes(home?.nodeId))];
+    }
+    if (event.table === "service") return keysOf(view, () => true);
     if (event.table === "cluster") return keysOf(view, () => true);
     if (event.table !== "node") return [];
     const { id } = event.object;
@@ -21,16 +27,19 @@ export const backupReconciler: Reconciler = {
   reconcile(view, key, context) {
     const volume = view.get("volume", key);
     if (volume === undefined) return { changes: [] };
-    const backups = planBackup(view, volume, context);
-    if (backups !== undefined) {
-      return { changes: [(tx) => tx.update("volume", { ...volume, backups })] };
-    }
+    const changed = planGroup(view, volume, context);
+    if (changed.length > 0) return { changes: [(tx) => write(tx, changed)] };
     // A backup that is due and waits begins after the event that clears its way.
     const dueMs = dueMsOf(volume) ?? 0;
     if (dueMs <= context.nowMs) return { changes: [] };
     return { changes: [], wakeAtMs: Math.min(dueMs, context.nowMs + longestWaitMs) };
   },
 };
+
+// One change, so that a group is never split between two commits.
+function write(tx: Transaction, volumes: readonly Volume[]): void {
+  for (const volume of volumes) tx.update("volume", volume);
+}
 
 function keysOf(view: StoreView, fits: (volume: Volume) => boolean): string[] {
   const isActive = ({ labels, backups }: Volume) =>

@@ -2,7 +2,10 @@ import { ClusterError } from "../../base/errors.ts";
 import type { GetBackupStatusResponse } from "../../gen/skep/GetBackupStatusResponse.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { RestoreVolumeRequest } from "../../gen/skep/RestoreVolumeRequest.ts";
+import type { SavedVolume } from "../../gen/skep/SavedVolume.ts";
+import type { TransferResponse } from "../../gen/skep/TransferResponse.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
+import { refusesBackups } from "../../model/backups/backup-labels.ts";
 import { toTimestamp } from "../../model/time.ts";
 import { hostnameOf } from "../../model/volumes/copies.ts";
 import { completeObject } from "../../store/object-codecs.ts";
@@ -11,7 +14,9 @@ import { noRepositoryText } from "../repository/no-repository.ts";
 import { listVolumes } from "../volumes/list-volumes.ts";
 import { noSuchVolume } from "../volumes/remove-volumes.ts";
 import { checkIdle, startTransfer, type TransferContext } from "../volumes/start-transfer.ts";
+import { consumersOf } from "../volumes/volume-tasks.ts";
 import { backupObstacle } from "./backup-obstacle.ts";
+import { companionsOf } from "./companions.ts";
 import { dueMsOf, noBackups, reportOf } from "./plan-backup.ts";
 import { restoreTarget } from "./restore-target.ts";
 
@@ -46,23 +51,48 @@ export function backupStatus(view: StoreView, ref: string): GetBackupStatusRespo
   };
 }
 
-/** Begins a restore, and returns the id of its transfer. */
+/** Begins the restore of a volume, and of those companions that tasks still write together with it. */
 export function requestRestore(
   tx: Transaction,
-  { ref, snapshotId, diskBytes }: Omit<RestoreVolumeRequest, "node">,
+  request: Omit<RestoreVolumeRequest, "node">,
   wanted: Node | undefined,
   context: TransferContext,
-): string {
-  if (!volumeIdForm.test(ref) || !/^[\da-f]{64}$/.test(snapshotId)) {
+): TransferResponse {
+  for (const { ref, snapshotId } of [request, ...request.companions]) {
+    if (volumeIdForm.test(ref) && /^[\da-f]{64}$/.test(snapshotId)) continue;
     const text = `volume ${JSON.stringify(ref.slice(0, 300))}: the name or the backup's id is not valid`;
     throw new ClusterError("INVALID_ARGUMENT", text);
   }
   if (!tx.cluster()?.repository) throw refusal(noRepositoryText);
-  const [name = ""] = ref.split("@");
-  const volume = tx.get("volume", ref) ?? completeObject("volume", { id: ref, name });
+  const [name = ""] = request.ref.split("@");
+  const volume =
+    tx.get("volume", request.ref) ?? completeObject("volume", { id: request.ref, name });
   checkIdle(tx, volume);
+  const all = [request, ...(request.alone ? [] : restoredWith(tx, volume, request.companions))];
+  const diskBytes = all.reduce((sum, one) => sum + one.diskBytes, 0);
   const node = restoreTarget(tx, volume, diskBytes, wanted);
-  return startTransfer(tx, ref, { kind: "TRANSFER_RESTORE", node, snapshotId }, context);
+  const transferId = context.newId();
+  for (const { ref, snapshotId } of all) {
+    startTransfer(tx, ref, { kind: "TRANSFER_RESTORE", node, snapshotId }, context, transferId);
+  }
+  return { transferId, volumeIds: all.map(({ ref }) => ref) };
+}
+
+function restoredWith(
+  view: StoreView,
+  volume: Volume,
+  saved: readonly SavedVolume[],
+): SavedVolume[] {
+  const isUnused = (one: Volume | undefined) => !one || consumersOf(view, one).length === 0;
+  // Users often remove a stack before they restore its data.
+  if (isUnused(volume)) return saved.filter(({ ref }) => isUnused(view.get("volume", ref)));
+  return companionsOf(view, volume, "written").flatMap(({ id, home, labels }) => {
+    const found = saved.find(({ ref }) => ref === id);
+    if (found !== undefined || !home?.copyId || refusesBackups(labels)) return found ?? [];
+    throw refusal(
+      `a task writes volume ${volume.id} together with volume ${id}, which this backup does not have: choose another, or add --alone to restore only this volume`,
+    );
+  });
 }
 
 function trackedVolume(view: StoreView, ref: string): Volume {

@@ -89,7 +89,8 @@ function follow(
     : failed(ended, "its data was replaced or removed before it was copied", nowMs);
 }
 
-function failed(backups: VolumeBackups, reason: string, nowMs: number): VolumeBackups {
+/** Pure: the state after a backup that has failed. */
+export function failed(backups: VolumeBackups, reason: string, nowMs: number): VolumeBackups {
   const error = reason.slice(0, errorLengthMax);
   return { ...backups, error, failures: backups.failures + 1, failedAt: toTimestamp(nowMs) };
 }

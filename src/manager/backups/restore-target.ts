@@ -3,11 +3,9 @@ import { formatBytes } from "../../base/size.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import { hostnameOf, inventoryOf, isDown } from "../../model/volumes/copies.ts";
-import { namedVolumesOf } from "../../model/volumes/task-volumes.ts";
-import { volumeOfUser } from "../../model/volumes/tracking.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { replacementObstacle } from "../volumes/start-transfer.ts";
-import { consumersOf } from "../volumes/volume-tasks.ts";
+import { companionsOf } from "./companions.ts";
 
 /** An error names the obstacles of so many nodes. */
 const reasonsMax = 5;
@@ -22,7 +20,8 @@ export function restoreTarget(
   diskBytes: number,
   wanted: Node | undefined,
 ): Node {
-  const bound = wanted ?? [volume, ...companionsOf(view, volume)].flatMap(liveNodeOf(view))[0];
+  const bound =
+    wanted ?? [volume, ...companionsOf(view, volume, "mounted")].flatMap(liveNodeOf(view))[0];
   const nodes = bound ? [bound] : bestFirst(view);
   const reasons: string[] = [];
   for (const node of nodes) {
@@ -40,20 +39,6 @@ export function restoreTarget(
     "FAILED_PRECONDITION",
     `volume ${volume.id} cannot be restored: ${reasons.slice(0, reasonsMax).join("; ") || "all nodes are down"}${wayOut}`,
   );
-}
-
-// The volumes that must be on one node with this one, with or without a home.
-function companionsOf(view: StoreView, first: Volume): Volume[] {
-  const found = new Map([[first.id, first]]);
-  for (const volume of found.values()) {
-    for (const { next, user } of consumersOf(view, volume)) {
-      for (const { name } of namedVolumesOf(next)) {
-        const other = volumeOfUser(view, user.service, name);
-        if (other !== undefined && !found.has(other.id)) found.set(other.id, other);
-      }
-    }
-  }
-  return [...found.values()].slice(1);
 }
 
 function liveNodeOf(view: StoreView): (volume: Volume) => Node[] {

@@ -29,8 +29,7 @@ export function backupMethods({ store, readBarrier, clock, random }: ControlDeps
       return await store.update((tx) => {
         requireFeature(tx, "backups", `volume ${request.ref}`);
         const node = request.node === "" ? undefined : resolve(tx, "node", request.node);
-        const transferId = requestRestore(tx, request, node, { nowMs: clock.now(), newId: nextId });
-        return { transferId, volumeIds: [request.ref] };
+        return requestRestore(tx, request, node, { nowMs: clock.now(), newId: nextId });
       });
     },
   };

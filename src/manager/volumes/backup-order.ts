@@ -17,7 +17,13 @@ export function backupOrderFor(
   const needsKeys = run !== null || restore?.toNodeId === nodeId;
   const repository = needsKeys ? repositoryAccess(view) : undefined;
   return {
-    backup: run && { id: run.id, copyId: run.copyId, maxPauseMs: maxPauseMsOf(labels), keep },
+    backup: run && {
+      id: run.id,
+      copyId: run.copyId,
+      maxPauseMs: maxPauseMsOf(labels),
+      keep,
+      ...(run.group && { group: run.group }),
+    },
     ...(repository && { repository }),
   };
 }

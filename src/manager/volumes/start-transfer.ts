@@ -41,13 +41,15 @@ export function withTransfer(volume: Volume, plan: TransferPlan, context: Transf
 
 /**
  * Begins to replace a volume's home by a restored, an existing or an empty copy, and returns the transfer's id. A volume
- * without a record gets one. Throws FAILED_PRECONDITION if the node cannot take it.
+ * without a record gets one. Volumes with the same `id` switch together. Throws FAILED_PRECONDITION if the node cannot
+ * take it.
  */
 export function startTransfer(
   tx: Transaction,
   volumeId: string,
   plan: Omit<TransferPlan, "id" | "isRequested">,
   context: TransferContext,
+  id = context.newId(),
 ): string {
   const stored = tx.get("volume", volumeId);
   const [name = ""] = volumeId.split("@");
@@ -58,7 +60,6 @@ export function startTransfer(
     const text = `volume ${volumeId} cannot go to node ${hostnameOf(plan.node)}: ${obstacle}`;
     throw new ClusterError("FAILED_PRECONDITION", text);
   }
-  const id = context.newId();
   const started = withTransfer(volume, { ...plan, id, isRequested: true }, context);
   if (stored === undefined) tx.create("volume", started);
   else tx.update("volume", started);

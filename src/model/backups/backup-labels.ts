@@ -64,6 +64,11 @@ export function hasBackupSchedule(labels: Labels): boolean {
   return (labels[backupLabels.schedule] ?? off) !== off;
 }
 
+/** Whether the user keeps the volume out of the backups of the other volumes of its task. */
+export function refusesBackups(labels: Labels): boolean {
+  return labels[backupLabels.schedule] === off;
+}
+
 /** Pure: the first scheduled time after `afterMs`; undefined without a valid schedule. */
 export function nextBackupMs(labels: Labels, afterMs: number): number | undefined {
   const { [backupLabels.schedule]: cron = off, [backupLabels.timezone]: zone = "UTC" } = labels;

@@ -5,7 +5,7 @@ import { expired, type Retention } from "./retention.ts";
 
 // restic also saves a snapshot when it could not read some files, and cannot change a snapshot's tags while other
 // backups run. So a backup is two snapshots with the same tag "pair=": the data, and a tiny receipt that is written once
-// restic has reported success. Data without a receipt is no backup.
+// restic has reported success. Data without a receipt is no backup. Volumes that were saved at one instant share the pair.
 
 const volumeTag = "skep-volume";
 const receiptTag = "receipt";
@@ -18,6 +18,7 @@ export interface VolumeBackup extends BackupFacts {
   /** restic's id of the snapshot with the data. */
   readonly id: string;
   readonly volumeId: string;
+  readonly pair: string;
   /** The instant that it shows, in whole seconds. */
   readonly timeMs: number;
   /** Another swarm has made it, and not one from which this swarm was restored later. */
@@ -30,6 +31,8 @@ export interface BackupFacts {
   /** The length of all files, with their holes. */
   readonly sizeBytes: number;
   readonly diskBytes: number;
+  /** The ids of the other volumes that were saved at the same instant. */
+  readonly companions: readonly string[];
 }
 
 /** Which backup a user wants. Without either field it is the latest. */
@@ -55,7 +58,8 @@ export function dataTags(volumeId: string, pair: string): string[] {
 export function receiptTags(volumeId: string, pair: string, facts: BackupFacts): string[] {
   const node = facts.hostname.replaceAll(/[^\w.-]/g, "_");
   const sizes = [`size=${facts.sizeBytes}`, `disk=${facts.diskBytes}`];
-  return [...dataTags(volumeId, pair), receiptTag, `node=${node}`, ...sizes];
+  const companions = facts.companions.map((id) => `with=${id}`);
+  return [...dataTags(volumeId, pair), receiptTag, `node=${node}`, ...sizes, ...companions];
 }
 
 /** Pure: the complete backups among snapshots, in their order. */
@@ -77,6 +81,8 @@ export function backupsAmong(snapshots: readonly Snapshot[], hosts: Hosts): Volu
       volumeId,
       timeMs,
       isForeign: host !== hosts.host && !isInherited,
+      pair: tagOf(data, "pair"),
+      companions: tagsOf(receipt, "with"),
       hostname: tagOf(receipt, "node"),
       sizeBytes: Number(tagOf(receipt, "size")) || 0,
       diskBytes: Number(tagOf(receipt, "disk")) || 0,
@@ -144,9 +150,10 @@ export function chooseBackup(
 }
 
 function pairsOf(snapshots: readonly Snapshot[]): { data: Snapshot; receipt: Snapshot }[] {
-  const receipts = new Map(snapshots.filter(isReceipt).map((one) => [tagOf(one, "pair"), one]));
+  const keyOf = (one: Snapshot) => `${tagOf(one, "pair")} ${tagOf(one, "volume")}`;
+  const receipts = new Map(snapshots.filter(isReceipt).map((one) => [keyOf(one), one]));
   return snapshots.flatMap((data) => {
-    const receipt = isReceipt(data) ? undefined : receipts.get(tagOf(data, "pair"));
+    const receipt = isReceipt(data) ? undefined : receipts.get(keyOf(data));
     return receipt === undefined ? [] : { data, receipt };
   });
 }
@@ -155,6 +162,10 @@ function isReceipt({ tags }: Snapshot): boolean {
   return tags.includes(receiptTag);
 }
 
-function tagOf({ tags }: Snapshot, key: string): string {
-  return tags.find((tag) => tag.startsWith(`${key}=`))?.slice(key.length + 1) ?? "";
+function tagOf(snapshot: Snapshot, key: string): string {
+  return tagsOf(snapshot, key)[0] ?? "";
+}
+
+function tagsOf({ tags }: Snapshot, key: string): string[] {
+  return tags.flatMap((tag) => (tag.startsWith(`${key}=`) ? tag.slice(key.length + 1) : []));
 }

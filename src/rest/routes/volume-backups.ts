@@ -1,4 +1,10 @@
-import { type BackupChoice, chooseBackup } from "../../model/backups/backup-series.ts";
+import type { SavedVolume } from "../../gen/skep/SavedVolume.ts";
+import {
+  type BackupChoice,
+  chooseBackup,
+  type VolumeBackup,
+} from "../../model/backups/backup-series.ts";
+import { chooseBackupSet } from "../../model/backups/backup-set.ts";
 import { badRequest } from "../http/http-error.ts";
 import { queryFlag } from "../http/query.ts";
 import { ok, type Reply } from "../http/reply.ts";
@@ -42,12 +48,29 @@ async function restore(request: RestRequest, { backend }: RestContext): Promise<
   const choice = choiceOf(request.query);
   const node = request.query.get("node");
   if (node === "") throw badRequest("the parameter node is empty: give a node's hostname or ID");
-  const listed = backend.node.repository.volumeBackups(ref, request.signal);
-  const backup = await volumeCall(listed.then((all) => chooseBackup(ref, all, choice)));
-  const { id: snapshotId, diskBytes } = backup;
-  const call = backend.cluster.restoreVolume({ ref, snapshotId, diskBytes, node: node ?? "" });
+  const isAlone = queryFlag(request.query, "alone");
+  const listed = (id: string) =>
+    volumeCall(backend.node.repository.volumeBackups(id, request.signal));
+  const all = [...(await listed(ref))];
+  for (const id of new Set(isAlone ? [] : all.flatMap(({ companions }) => companions))) {
+    all.push(...(await listed(id)));
+  }
+  const choose = async () =>
+    isAlone ? ([chooseBackup(ref, all, choice)] as const) : chooseBackupSet(ref, all, choice);
+  const [backup, ...others] = await volumeCall(choose());
+  const companions = others.map(savedVolume);
+  const call = backend.cluster.restoreVolume({
+    ...savedVolume(backup),
+    companions,
+    alone: isAlone,
+    node: node ?? "",
+  });
   const started = transferStartedJson(await volumeCall(call));
   return ok({ ...started, Backup: volumeBackupJson(backup) } satisfies RestoreStartedJson);
+}
+
+function savedVolume({ volumeId, id, diskBytes }: VolumeBackup): SavedVolume {
+  return { ref: volumeId, snapshotId: id, diskBytes };
 }
 
 // The name becomes a tag of restic, in which a comma would mean "and".

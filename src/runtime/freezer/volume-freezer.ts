@@ -28,7 +28,7 @@ export class VolumeFreezer {
   readonly #mutex = new KeyedMutex();
   readonly #changes = new Map<Promise<unknown>, Mounting>();
   readonly #pausedMs = new Map<string, number>();
-  #hold: { readonly volume: string; readonly ended: Promise<void> } | undefined;
+  #hold: { readonly volumes: readonly string[]; readonly ended: Promise<void> } | undefined;
   #frozen: { readonly ids: readonly string[]; readonly sinceMs: number } | undefined;
 
   constructor(deps: VolumeFreezerDeps) {
@@ -41,21 +41,21 @@ export class VolumeFreezer {
   }
 
   /**
-   * Runs `work` while no container can write the volume, and resolves with the length of the pause. Containers that the
+   * Runs `work` while no container can write the volumes, and resolves with the length of the pause. Containers that the
    * user has paused stay so. After `limitMs` all are thawed, `work` is aborted, and DEADLINE_EXCEEDED is thrown.
    */
   async whileFrozen(
-    volume: string,
+    volumes: readonly string[],
     { limitMs, signal }: { readonly limitMs: number; readonly signal: AbortSignal },
     work: (signal: AbortSignal) => Promise<void>,
   ): Promise<number> {
     return await this.#mutex.run("", async () => {
       let end = () => {};
-      this.#hold = { volume, ended: new Promise((resolve) => (end = resolve)) };
+      this.#hold = { volumes, ended: new Promise((resolve) => (end = resolve)) };
       try {
-        const begun = [...this.#changes].filter(([, container]) => writes(container, volume));
+        const begun = [...this.#changes].filter(([, container]) => writes(container, volumes));
         await untilAborted(Promise.allSettled(begun.map(([change]) => change)), signal);
-        return await this.#pause(volume, limitMs, signal, work);
+        return await this.#pause(volumes, limitMs, signal, work);
       } finally {
         this.#hold = undefined;
         end();
@@ -70,7 +70,8 @@ export class VolumeFreezer {
 
   /** Runs something that starts or pauses a container: before a pause of its volumes, or after it. */
   async betweenPauses<T>(container: Mounting, change: () => Promise<T>): Promise<T> {
-    while (this.#hold !== undefined && writes(container, this.#hold.volume)) await this.#hold.ended;
+    while (this.#hold !== undefined && writes(container, this.#hold.volumes))
+      await this.#hold.ended;
     const result = change();
     this.#changes.set(result, container);
     try {
@@ -87,19 +88,19 @@ export class VolumeFreezer {
     return (this.#pausedMs.get(id) ?? 0) + current;
   }
 
-  #writers(volume: string): string[] {
-    return this.#deps.running().flatMap((one) => (writes(one, volume) ? [one.id] : []));
+  #writers(volumes: readonly string[]): string[] {
+    return this.#deps.running().flatMap((one) => (writes(one, volumes) ? [one.id] : []));
   }
 
   async #pause(
-    volume: string,
+    volumes: readonly string[],
     limitMs: number,
     outer: AbortSignal,
     work: (signal: AbortSignal) => Promise<void>,
   ): Promise<number> {
     const { clock, freezerFileOf, record } = this.#deps;
     const ids: string[] = [];
-    for (const id of this.#writers(volume)) {
+    for (const id of this.#writers(volumes)) {
       if (!(await isFreezing(freezerFileOf(id)))) ids.push(id);
     }
     const files = ids.map(freezerFileOf);
@@ -137,6 +138,6 @@ export class VolumeFreezer {
   }
 }
 
-function writes({ mounts }: Mounting, volume: string): boolean {
-  return mounts.some((mount) => mount.volume === volume && !mount.readOnly);
+function writes({ mounts }: Mounting, volumes: readonly string[]): boolean {
+  return mounts.some((mount) => volumes.includes(mount.volume ?? "") && !mount.readOnly);
 }

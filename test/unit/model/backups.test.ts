@@ -10,13 +10,14 @@ import {
   forgettable,
   receiptTags,
 } from "../../../src/model/backups/backup-series.ts";
+import { chooseBackupSet } from "../../../src/model/backups/backup-set.ts";
 import { expired, parseRetention } from "../../../src/model/backups/retention.ts";
 
 const hosts = { host: "us", earlierHosts: ["parent"] };
 const rules = (text: string) => must(parseRetention(text), text);
 
 function backup(id: string, timeMs: number, host = "us"): [data: Snapshot, receipt: Snapshot] {
-  const facts = { hostname: "n1", sizeBytes: 2, diskBytes: 1 };
+  const facts = { hostname: "n1", sizeBytes: 2, diskBytes: 1, companions: [] };
   return [
     { id, timeMs, host, paths: [], tags: dataTags("data", id) },
     { id: `${id}-receipt`, timeMs, host, paths: [], tags: receiptTags("data", id, facts) },
@@ -132,4 +133,38 @@ describe("the choice of a backup", () => {
       assert.throws(() => read(text), /--at/, text);
     }
   });
+});
+
+describe("the backups of one instant", () => {
+  const half = (volume: string, other: string, pair: string, timeMs: number): Snapshot[] => {
+    const facts = { hostname: "n1", sizeBytes: 2, diskBytes: 1, companions: [other] };
+    const common = { timeMs, host: "us", paths: [] };
+    return [
+      { id: `${pair}-${volume}`, ...common, tags: dataTags(volume, pair) },
+      { id: "receipt", ...common, tags: receiptTags(volume, pair, facts) },
+    ];
+  };
+  const snapshots = [
+    ...half("data", "wal", "expired", 10),
+    ...half("data", "wal", "whole", 20),
+    ...half("wal", "data", "whole", 20),
+    ...half("data", "wal", "broken", 30),
+    ...half("wal", "data", "broken", 30).slice(0, 1),
+  ];
+  const cases: [name: string, choice: { id?: string; atMs?: number }, want: RegExp][] = [
+    ["are the latest of which none is missing", {}, /^whole-data,whole-wal$/],
+    ["are found by the id of one", { id: "whole" }, /^whole-data,whole-wal$/],
+    ["are refused by id if one lacks its receipt", { id: "broken" }, /volume wal.*--alone/],
+    ["are refused by time if one has expired", { atMs: 15 }, /volume wal.*--alone/],
+  ];
+  for (const [name, choice, want] of cases) {
+    it(name, async () => {
+      const all = backupsAmong(snapshots, hosts);
+      const choose = async () =>
+        chooseBackupSet("data", all, choice)
+          .map(({ id }) => id)
+          .join();
+      assert.match(await choose().catch(String), want);
+    });
+  }
 });

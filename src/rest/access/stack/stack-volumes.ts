@@ -30,8 +30,11 @@ export function stackVolumes(cluster: ClusterApi, deployer: Deployer): Partial<C
       cluster.backUpVolume({ ref: await ownVolume(cluster, deployer, ref) }),
     getBackupStatus: async ({ ref }) =>
       cluster.getBackupStatus({ ref: await ownVolume(cluster, deployer, ref) }),
-    restoreVolume: async (request) =>
-      cluster.restoreVolume({ ...request, ref: await ownVolume(cluster, deployer, request.ref) }),
+    async restoreVolume(request) {
+      for (const { ref } of [request, ...(request.companions ?? [])])
+        await ownVolume(cluster, deployer, ref);
+      return await cluster.restoreVolume(request);
+    },
     removeVolume: async (request) =>
       cluster.removeVolume({ ...request, ref: await ownVolume(cluster, deployer, request.ref) }),
   };

@@ -36,39 +36,43 @@ export interface BackUpDeps {
   readonly random: Random;
 }
 
-export interface BackupJob {
+/** A volume of a job. */
+export interface BackupMember {
   readonly volume: { readonly id: string; readonly name: string };
-  readonly access: RepositoryAccess;
   /** The order as it is now. */
   readonly order: () => BackupOrder;
+}
+
+/** The backups of volumes that shall show the same instant. */
+export interface BackupJob {
+  readonly members: readonly BackupMember[];
+  readonly access: RepositoryAccess;
   readonly onProgress: (phase: BackupPhase, doneBytes?: number, totalBytes?: number) => void;
   readonly signal: AbortSignal;
 }
 
-/** Makes one backup, and removes those that have expired. Only one may run at a time. */
-export async function backUp(job: BackupJob, deps: BackUpDeps): Promise<BackupResult> {
+interface Saved extends BackupMember {
+  readonly result: BackupResult;
+}
+
+/** Makes a backup of each member, and removes those that have expired. Only one job may run at a time. */
+export async function backUp(job: BackupJob, deps: BackUpDeps): Promise<BackupResult[]> {
   const { access, signal } = job;
   const pair = newId(deps.random);
   job.onProgress("BACKUP_COPYING");
   await deps.restic.identify(access, { signal }); // No task is paused for a backup that cannot be stored.
   await removeScratch(deps.copies);
-  let result: BackupResult;
+  let saved: Saved[];
   try {
-    result = await save(job, pair, deps);
+    saved = await save(job, pair, deps);
   } finally {
     await removeScratch(deps.copies);
   }
-  const retention = parseRetention(job.order().keep);
-  if (retention === undefined) return result;
-  job.onProgress("BACKUP_EXPIRING");
-  try {
-    const snapshots = await deps.restic.snapshots(access, seriesTags(job.volume.id), { signal });
-    const ids = job.order().keep === "" ? [] : forgettable(snapshots, access, pair, retention);
-    await deps.restic.forget(access, ids, { signal, lockWaitMs: forgetWaitMs });
-    return result;
-  } catch (error) {
-    return { ...result, warning: `old backups stay until the next one: ${errorMessage(error)}` };
+  const results: BackupResult[] = [];
+  for (const member of saved) {
+    results.push({ ...member.result, warning: await expire(job, member, pair, deps) });
   }
+  return results;
 }
 
 /** Removes the copy that a backup has made beside its volume. `rm` keeps a large tree out of this process. */
@@ -80,51 +84,90 @@ function scratchOf({ root }: Pick<Copies, "root">): string {
   return join(root, ".backup");
 }
 
-async function save(job: BackupJob, pair: string, deps: BackUpDeps): Promise<BackupResult> {
-  const { volume, access, signal } = job;
-  const folder = scratchOf(deps.copies);
-  const { atMs, pauseMs } = await copyVolume(job, folder, deps);
-  job.onProgress("BACKUP_UPLOADING");
-  const call = { signal, onLocked: () => job.onProgress("BACKUP_LOCKED") };
-  const { snapshotId } = await deps.restic.backup(
-    access,
-    {
-      source: { folder, entries: [dataEntry] },
-      tags: dataTags(volume.id, pair),
-      timeMs: atMs,
-      rereadsAll: true,
-      onProgress: (done, total) => job.onProgress("BACKUP_UPLOADING", done, total),
-    },
-    call,
-  );
-  const data = join(folder, dataEntry);
-  const { stdout } = await runCommand("du", ["-sb", "--", data], { timeoutMs: treeTimeoutMs });
-  const sizes = { sizeBytes: Number.parseInt(stdout, 10), diskBytes: await diskUsage(data) };
-  async function* content(): AsyncGenerator<Uint8Array> {
-    yield Buffer.from(`The backup of volume ${volume.id} with the tag pair=${pair} is complete.\n`);
+// Resolves with a warning, or "".
+async function expire(
+  { access, signal, onProgress }: BackupJob,
+  { volume, order }: BackupMember,
+  pair: string,
+  { restic }: BackUpDeps,
+): Promise<string> {
+  const retention = parseRetention(order().keep);
+  if (retention === undefined) return "";
+  onProgress("BACKUP_EXPIRING");
+  try {
+    const snapshots = await restic.snapshots(access, seriesTags(volume.id), { signal });
+    const ids = order().keep === "" ? [] : forgettable(snapshots, access, pair, retention);
+    await restic.forget(access, ids, { signal, lockWaitMs: forgetWaitMs });
+    return "";
+  } catch (error) {
+    return `old backups stay until the next one: ${errorMessage(error)}`;
   }
-  const tags = receiptTags(volume.id, pair, { ...sizes, hostname: hostname() });
-  const receipt = { source: { file: "receipt", content }, tags, timeMs: atMs };
-  await deps.restic.backup(access, receipt, call);
-  return { snapshotId, at: toTimestamp(atMs), pauseMs: Math.round(pauseMs), warning: "" };
 }
 
-async function copyVolume(job: BackupJob, folder: string, deps: BackUpDeps) {
-  const { copyId, maxPauseMs } = job.order();
-  const validCopy = () => {
-    const copy = deps.copies.underName(job.volume.name);
-    if (copy?.id === copyId) return copy;
-    throw new ClusterError("ABORTED", "the volume's data was replaced or removed meanwhile");
-  };
-  const release = deps.copies.hold(copyId);
+async function save(job: BackupJob, pair: string, deps: BackUpDeps): Promise<Saved[]> {
+  const { members, access, signal } = job;
+  const folderOf = (index: number) => join(scratchOf(deps.copies), String(index));
+  const { atMs, pauseMs } = await copyVolumes(job, folderOf, deps);
+  job.onProgress("BACKUP_UPLOADING");
+  const call = { signal, onLocked: () => job.onProgress("BACKUP_LOCKED") };
+  const saved: Saved[] = [];
+  for (const [index, member] of members.entries()) {
+    const { id } = member.volume;
+    const folder = folderOf(index);
+    const { snapshotId } = await deps.restic.backup(
+      access,
+      {
+        source: { folder, entries: [dataEntry] },
+        tags: dataTags(id, pair),
+        timeMs: atMs,
+        rereadsAll: true,
+        onProgress: (done, total) => job.onProgress("BACKUP_UPLOADING", done, total),
+      },
+      call,
+    );
+    const companions = members.flatMap(({ volume }) => (volume.id === id ? [] : volume.id));
+    const facts = { ...(await sizesOf(join(folder, dataEntry))), companions, hostname: hostname() };
+    async function* content(): AsyncGenerator<Uint8Array> {
+      yield Buffer.from(`The backup of volume ${id} with the tag pair=${pair} is complete.\n`);
+    }
+    const tags = receiptTags(id, pair, facts);
+    await deps.restic.backup(
+      access,
+      { source: { file: "receipt", content }, tags, timeMs: atMs },
+      call,
+    );
+    const result = { snapshotId, at: toTimestamp(atMs), pauseMs: Math.round(pauseMs), warning: "" };
+    saved.push({ ...member, result });
+  }
+  return saved;
+}
+
+async function sizesOf(data: string): Promise<{ sizeBytes: number; diskBytes: number }> {
+  const { stdout } = await runCommand("du", ["-sb", "--", data], { timeoutMs: treeTimeoutMs });
+  return { sizeBytes: Number.parseInt(stdout, 10), diskBytes: await diskUsage(data) };
+}
+
+async function copyVolumes(job: BackupJob, folderOf: (index: number) => string, deps: BackUpDeps) {
+  const { members, signal } = job;
+  const validParts = () =>
+    members.map(({ volume, order }, index) => {
+      const copy = deps.copies.underName(volume.name);
+      if (copy?.id === order().copyId) return { copy, folder: folderOf(index) };
+      const text = `the data of volume ${volume.id} was replaced or removed meanwhile`;
+      throw new ClusterError("ABORTED", text);
+    });
+  const releases = members.map(({ order }) => deps.copies.hold(order().copyId));
   try {
     const onProgress = (done: number, total: number) =>
       job.onProgress("BACKUP_COPYING", done, total);
-    const request = { copy: validCopy(), folder, maxPauseMs, onProgress, signal: job.signal };
-    const instant = await makeInstantCopy(request, deps);
-    validCopy();
+    const maxPauseMs = Math.max(...members.map(({ order }) => order().maxPauseMs));
+    const instant = await makeInstantCopy(
+      { parts: validParts(), maxPauseMs, onProgress, signal },
+      deps,
+    );
+    validParts();
     return instant;
   } finally {
-    release();
+    for (const release of releases) release();
   }
 }

@@ -9,60 +9,66 @@ import { dataEntry } from "../../../model/backups/backup-series.ts";
 import type { VolumeFreezer } from "../../../runtime/freezer/volume-freezer.ts";
 import type { Copy } from "../copies/copy.ts";
 import { diskUsage } from "../copies/copy-sizes.ts";
-import { runPass } from "../transfer/rsync/pass.ts";
+import { type PassOptions, runPass } from "../transfer/rsync/pass.ts";
+import { roomOf } from "../transfer/rsync/room.ts";
 import { folderSender } from "../transfer/rsync/sender.ts";
 
 /** Live passes go on while they get shorter by this factor, and take longer than `shortMs`. */
 const passes = { max: 6, gain: 0.7, shortMs: 1_000 };
 const cloneTimeoutMs = 3_600_000;
 
-export interface InstantCopyRequest {
+/** One volume of an instant. */
+export interface InstantPart {
   readonly copy: Pick<Copy, "name" | "dataPath">;
   /** A new folder on the volume's file system. The copy is its entry `dataEntry`. */
   readonly folder: string;
+}
+
+export interface InstantCopyRequest {
+  readonly parts: readonly InstantPart[];
   readonly maxPauseMs: number;
   readonly onProgress: (doneBytes: number, totalBytes: number) => void;
   readonly signal: AbortSignal;
 }
 
-/** Copies a volume that is in use, so that the copy shows one instant. Resolves with that, and with the pause. */
+/** Copies volumes that are in use, so that all copies show one instant. Resolves with that, and with the pause. */
 export async function makeInstantCopy(
-  { copy, folder, maxPauseMs, onProgress, signal }: InstantCopyRequest,
+  { parts, maxPauseMs, onProgress, signal }: InstantCopyRequest,
   { freezer, clock }: { freezer: Pick<VolumeFreezer, "whileFrozen">; clock: Clock },
 ): Promise<{ atMs: number; pauseMs: number }> {
-  const [to, workFolder] = [join(folder, dataEntry), join(folder, "passes")];
-  const pass = { from: folderSender(copy.dataPath, clock), to, workFolder, clock };
-  await mkdir(folder, { recursive: true, mode: 0o700 });
-  if (await hasReflinks(folder)) await clone(copy.dataPath, to);
-  else await checkSpace(copy.dataPath, folder);
-  try {
-    let beforeMs = Infinity;
-    for (let count = 0; count < passes.max; count += 1) {
-      const startMs = clock.monotonic();
-      await runPass({ ...pass, isLive: true, signal, ...(count === 0 ? { onProgress } : {}) });
-      const tookMs = clock.monotonic() - startMs;
-      if (tookMs < passes.shortMs || tookMs > passes.gain * beforeMs) break;
-      beforeMs = tookMs;
+  const passOverAll = async (options: Pick<PassOptions, "isLive" | "signal" | "onProgress">) => {
+    for (const { copy, folder } of parts) {
+      const [to, workFolder] = [join(folder, dataEntry), join(folder, "passes")];
+      const from = folderSender(copy.dataPath, clock);
+      await runPass({ from, to, workFolder, clock, ...options }).catch((error: unknown) => {
+        signal.throwIfAborted();
+        throw copyFailure(error);
+      });
     }
-  } catch (error) {
-    signal.throwIfAborted();
-    throw copyFailure(error);
+  };
+  await makeRoom(parts);
+  let beforeMs = Infinity;
+  for (let count = 0; count < passes.max; count += 1) {
+    const startMs = clock.monotonic();
+    await passOverAll({ isLive: true, signal, ...(count === 0 ? { onProgress } : {}) });
+    const tookMs = clock.monotonic() - startMs;
+    if (tookMs < passes.shortMs || tookMs > passes.gain * beforeMs) break;
+    beforeMs = tookMs;
   }
   let atMs = 0;
   const lastPass = async (frozen: AbortSignal) => {
     atMs = clock.now();
-    await runPass({ ...pass, isLive: false, signal: frozen }).catch((error: unknown) => {
-      throw copyFailure(error);
-    });
+    await passOverAll({ isLive: false, signal: frozen });
   };
   try {
-    const pauseMs = await freezer.whileFrozen(copy.name, { limitMs: maxPauseMs, signal }, lastPass);
+    const names = parts.map(({ copy }) => copy.name);
+    const pauseMs = await freezer.whileFrozen(names, { limitMs: maxPauseMs, signal }, lastPass);
     return { atMs, pauseMs };
   } catch (error) {
     if (!isClusterError(error, "DEADLINE_EXCEEDED")) throw error;
     throw new ClusterError(
       "DEADLINE_EXCEEDED",
-      `the last changes could not be copied in a pause of ${maxPauseMs / 1000} s: allow more with the label ${backupLabels.maxPause}, or back up when less is written`,
+      `the last changes could not be copied in a pause of ${maxPauseMs / 1000} s, because the volume has too many files or too much is written: allow more with the label ${backupLabels.maxPause} on the service's mount, such as ${backupLabels.maxPause}=${Math.min(Math.ceil(maxPauseMs / 6_000), 60)}m`,
     );
   }
 }
@@ -72,14 +78,23 @@ function copyFailure(cause: unknown): ClusterError {
   return new ClusterError("FAILED_PRECONDITION", text, { cause });
 }
 
-async function checkSpace(dataPath: string, folder: string): Promise<void> {
-  const needed = await diskUsage(dataPath);
-  const { bavail, bsize } = await statfs(folder);
-  if (!(needed > bavail * bsize)) return;
-  throw new ClusterError(
-    "RESOURCE_EXHAUSTED",
-    `the backup needs ${formatBytes(needed)} for a copy beside the volume, but only ${formatBytes(bavail * bsize)} are free: make room, or keep volumes on XFS or Btrfs, where the copy shares their space`,
-  );
+// Clones the volumes where that takes no space, and checks that the others fit.
+async function makeRoom(parts: readonly InstantPart[]): Promise<void> {
+  let needed = 0;
+  for (const { copy, folder } of parts) {
+    await mkdir(folder, { recursive: true, mode: 0o700 });
+    if (await hasReflinks(folder)) {
+      await clone(copy.dataPath, join(folder, dataEntry));
+      continue;
+    }
+    needed += (await diskUsage(copy.dataPath)) || 0;
+    const room = Math.max(0, roomOf(await statfs(folder)));
+    if (needed <= room) continue;
+    throw new ClusterError(
+      "RESOURCE_EXHAUSTED",
+      `the backup needs ${formatBytes(needed)} for a copy beside the volume, but only ${formatBytes(room)} are free: make room, or keep volumes on XFS or Btrfs, where the copy shares their space`,
+    );
+  }
 }
 
 async function hasReflinks(folder: string): Promise<boolean> {

@@ -14,6 +14,7 @@ import {
 } from "../../../model/backups/backup-series.ts";
 import { diskUsage } from "../copies/copy-sizes.ts";
 import type { SnapshotRequest } from "../transfer/fill-from-snapshot.ts";
+import { roomOf } from "../transfer/rsync/room.ts";
 
 const measureEveryMs = 2_000;
 const digTimeoutMs = 3_600_000;
@@ -38,12 +39,12 @@ export async function restoreSnapshot(
   const writesZeros = !(await restic.restoresHoles(access, { signal }));
   const needed = writesZeros ? Math.max(backup.sizeBytes, backup.diskBytes) : backup.diskBytes;
   const hasHoles = needed > backup.diskBytes + holeBytesMin;
-  const { bavail, bsize } = await statfs(workFolder);
-  if (needed > bavail * bsize) {
+  const room = Math.max(0, roomOf(await statfs(workFolder)));
+  if (needed > room) {
     const why = hasHoles ? ", because restic 0.14 fills the holes of sparse files" : "";
     throw new ClusterError(
       "RESOURCE_EXHAUSTED",
-      `the restore needs ${formatBytes(needed)}${why}, but only ${formatBytes(bavail * bsize)} are free: make room, or choose another node`,
+      `the restore needs ${formatBytes(needed)}${why}, but only ${formatBytes(room)} are free: make room, or choose another node`,
     );
   }
   const ended = new AbortController();

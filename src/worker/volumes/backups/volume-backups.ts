@@ -1,13 +1,13 @@
+import { must } from "../../../base/assert.ts";
 import { errorMessage } from "../../../base/errors.ts";
 import type { Logger } from "../../../base/log.ts";
-import type { BackupOrder } from "../../../gen/skep/BackupOrder.ts";
 import type { BackupPhase } from "../../../gen/skep/BackupPhase.ts";
 import type { BackupReport } from "../../../gen/skep/BackupReport.ts";
-import type { RepositoryAccess } from "../../../gen/skep/RepositoryAccess.ts";
 import type { VolumeOrder } from "../../../gen/skep/VolumeOrder.ts";
 import { findProgram } from "../../../runtime/find-program.ts";
 import type { PartReport, VolumePart } from "../orders/volume-part.ts";
 import { type BackUpDeps, backUp, removeScratch } from "./back-up.ts";
+import { type OrderWithBackup, orderedGroups } from "./ordered-groups.ts";
 
 /** Each report is a write to Raft. */
 const progressEveryMs = 2_000;
@@ -20,12 +20,14 @@ export interface VolumeBackupsDeps extends BackUpDeps {
 
 interface Job {
   readonly stop: AbortController;
-  order: BackupOrder;
-  report: BackupReport;
+  /** By the id of the volume. */
+  readonly orders: Map<string, OrderWithBackup>;
+  /** They are the same, but for their results. */
+  reports: readonly BackupReport[];
   reportedAtMs: number;
 }
 
-/** Carries out this node's BackupOrders, one at a time, so that there is at most one copy beside the volumes. */
+/** Carries out this node's BackupOrders, one group at a time, so that only its copies lie beside the volumes. */
 export class VolumeBackups implements VolumePart {
   readonly #deps: VolumeBackupsDeps;
   readonly #jobs = new Map<string, Job>();
@@ -44,30 +46,21 @@ export class VolumeBackups implements VolumePart {
   }
 
   follow(orders: readonly VolumeOrder[]): void {
-    const wanted = new Set(orders.map(({ backup }) => backup?.id));
-    for (const [id, job] of this.#jobs) {
-      if (wanted.has(id)) continue;
+    const groups = orderedGroups(orders);
+    for (const [key, job] of this.#jobs) {
+      if (groups.has(key)) continue;
       job.stop.abort();
-      this.#jobs.delete(id);
+      this.#jobs.delete(key);
     }
-    for (const { id, name, backup: order, repository } of orders) {
-      if (!order || !repository) continue;
-      const known = this.#jobs.get(order.id);
-      if (known !== undefined) {
-        known.order = order;
-        continue;
-      }
-      const begun = { phase: "BACKUP_QUEUED", doneBytes: 0, totalBytes: 0 } as const;
-      const report = { id: order.id, ...begun, result: null, failure: "" };
-      const job: Job = { stop: new AbortController(), order, report, reportedAtMs: 0 };
-      this.#jobs.set(order.id, job);
-      this.#queue = this.#queue.then(() => this.#run(job, { id, name }, repository));
+    for (const [key, group] of groups) {
+      const job = this.#jobs.get(key) ?? this.#enqueue(key, group);
+      for (const order of group) job.orders.set(order.id, order);
     }
   }
 
   report(): PartReport {
     void this.#lookForRestic();
-    const backups = [...this.#jobs.values()].map(({ report }) => report);
+    const backups = [...this.#jobs.values()].flatMap(({ reports }) => reports);
     return { backups, missingPrograms: this.#hasRestic ? [] : ["restic"] };
   }
 
@@ -76,32 +69,52 @@ export class VolumeBackups implements VolumePart {
     await this.#queue;
   }
 
-  async #run(job: Job, volume: { id: string; name: string }, access: RepositoryAccess) {
+  #enqueue(key: string, group: readonly OrderWithBackup[]): Job {
+    const begun = {
+      phase: "BACKUP_QUEUED",
+      doneBytes: 0,
+      totalBytes: 0,
+      result: null,
+      failure: "",
+    } as const;
+    const reports = group.map(({ backup }) => ({ id: backup.id, ...begun }));
+    const job: Job = { stop: new AbortController(), orders: new Map(), reports, reportedAtMs: 0 };
+    this.#jobs.set(key, job);
+    this.#queue = this.#queue.then(() => this.#run(job, group));
+    return job;
+  }
+
+  async #run(job: Job, group: readonly OrderWithBackup[]): Promise<void> {
     const { log, reportNow } = this.#deps;
     const { signal } = job.stop;
     if (signal.aborted) return;
     const onProgress = (phase: BackupPhase, done = 0, total = 0) =>
       this.#progress(job, phase, done, total);
+    const members = group.map((first) => ({
+      volume: first,
+      order: () => (job.orders.get(first.id) ?? first).backup,
+    }));
+    const volume = group.map(({ id }) => id).join();
     try {
-      const request = { volume, access, order: () => job.order, onProgress, signal };
-      const result = await backUp(request, this.#deps);
-      job.report = { ...job.report, result };
-      const { snapshotId, pauseMs } = result;
-      log.info({ volume: volume.id, snapshotId, pauseMs }, "backed up a volume");
+      const access = must(group[0]?.repository, "the repository of a backup");
+      const results = await backUp({ members, access, onProgress, signal }, this.#deps);
+      job.reports = job.reports.map((one, index) => ({ ...one, result: results[index] ?? null }));
+      const snapshotId = results.map((result) => result.snapshotId).join();
+      log.info({ volume, snapshotId, pauseMs: results[0]?.pauseMs }, "backed up a volume");
     } catch (error) {
       if (signal.aborted) return;
       const failure = errorMessage(error).slice(0, failureLengthMax) || "it failed";
-      job.report = { ...job.report, failure };
-      log.warn({ volume: volume.id, err: failure }, "could not back up a volume");
+      job.reports = job.reports.map((one) => ({ ...one, failure }));
+      log.warn({ volume, err: failure }, "could not back up a volume");
     }
     reportNow();
   }
 
   #progress(job: Job, phase: BackupPhase, doneBytes: number, totalBytes: number): void {
     const nowMs = this.#deps.clock.monotonic();
-    if (phase === job.report.phase && nowMs - job.reportedAtMs < progressEveryMs) return;
+    if (phase === job.reports[0]?.phase && nowMs - job.reportedAtMs < progressEveryMs) return;
     job.reportedAtMs = nowMs;
-    job.report = { ...job.report, phase, doneBytes, totalBytes };
+    job.reports = job.reports.map((one) => ({ ...one, phase, doneBytes, totalBytes }));
     this.#deps.reportNow();
   }
 

@@ -1,0 +1,22 @@
+import type { Volume } from "../../gen/skep/Volume.ts";
+import { namedVolumesOf } from "../../model/volumes/task-volumes.ts";
+import { volumeOfUser } from "../../model/volumes/tracking.ts";
+import type { StoreView } from "../../store/store-view.ts";
+import { consumersOf } from "../volumes/volume-tasks.ts";
+
+/** Pure: the other volumes that tasks mount or write together with this one, or with one of those. They may have no home. */
+export function companionsOf(view: StoreView, first: Volume, use: "mounted" | "written"): Volume[] {
+  const found = new Map([[first.id, first]]);
+  for (const volume of found.values()) {
+    for (const { next, user } of consumersOf(view, volume)) {
+      const names = namedVolumesOf(next).flatMap(({ name, isWritable }) =>
+        isWritable || use === "mounted" ? name : [],
+      );
+      for (const name of names.includes(volume.name) ? names : []) {
+        const other = volumeOfUser(view, user.service, name);
+        if (other !== undefined && !found.has(other.id)) found.set(other.id, other);
+      }
+    }
+  }
+  return [...found.values()].slice(1);
+}
