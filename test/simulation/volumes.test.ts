@@ -1,5 +1,6 @@
 import { strict as assert } from "node:assert";
 import { runClusterSim } from "../support/cluster-sim.ts";
+import { backupSteps } from "../support/cluster-sim-backups.ts";
 import { runSeeds } from "../support/cluster-sim-runs.ts";
 import { aimedFaults } from "../support/cluster-sim-volumes.ts";
 
@@ -8,6 +9,7 @@ const steps = 10_000;
 
 /** Each of these must have been followed by a fault, because otherwise the guarantees were not tested there. */
 const moveSteps = ["first pass", "seal", "last pass", "end of the last pass", "activate"];
+const repositorySteps = [...backupSteps, "download", "end of the download"];
 
 describe("the volumes of a simulated cluster", function () {
   this.timeout(0); // The number of steps limits a run, which may have to wait long for a processor.
@@ -16,7 +18,14 @@ describe("the volumes of a simulated cluster", function () {
     const run = await runSeeds({ from: 1, seeds, steps, heaviest: false, volumes: true });
     assert.deepEqual(run.failures, []);
     const events = [...run.counts.keys()];
-    for (const part of [...aimedFaults, ...moveSteps.map((step) => `at: ${step}`)]) {
+    const faulted = [...moveSteps, ...repositorySteps].map((step) => `at: ${step}`);
+    for (const part of [
+      ...aimedFaults,
+      ...faulted,
+      "volumes saved together",
+      "restore switched",
+      "backup failed",
+    ]) {
       assert.ok(
         events.some((event) => event.includes(part)),
         `no ${part}`,
@@ -24,11 +33,21 @@ describe("the volumes of a simulated cluster", function () {
     }
   });
 
-  it("show a last pass that begins while a task still writes", async () => {
-    await assert.rejects(async () => {
-      for (let seed = 1; seed <= seeds; seed += 1) {
-        await runClusterSim({ seed, steps, volumes: true, mistake: "early last pass" });
-      }
-    }, /which has \d+ of the \d+ writes/);
-  });
+  const mistakes = [
+    [
+      "a last pass that begins while a task still writes",
+      "early last pass",
+      /which has \d+ of the/,
+    ],
+    ["a backup that does not freeze its tasks", "no pause", /a backup on \w+ saves/],
+  ] as const;
+  for (const [name, mistake, want] of mistakes) {
+    it(`show ${name}`, async () => {
+      await assert.rejects(async () => {
+        for (let seed = 1; seed <= seeds; seed += 1) {
+          await runClusterSim({ seed, steps, volumes: true, mistake });
+        }
+      }, want);
+    });
+  }
 });

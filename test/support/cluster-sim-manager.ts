@@ -31,7 +31,9 @@ export type Mistake =
   /** A leader uses its own wall clock instead of the cluster's. */
   | "own time"
   /** The last pass of a move begins while a task still writes to the source. */
-  | "early last pass";
+  | "early last pass"
+  /** The tasks go on writing during the last pass of a backup. */
+  | "no pause";
 
 export interface ManagerSurroundings {
   readonly timeline: Timeline;

@@ -3,7 +3,8 @@ import type { ReceiveOrder } from "../../src/gen/skep/ReceiveOrder.ts";
 import type { TransferReport } from "../../src/gen/skep/TransferReport.ts";
 import type { VolumeOrder } from "../../src/gen/skep/VolumeOrder.ts";
 import type { Mistake } from "./cluster-sim-manager.ts";
-import type { SimCopy } from "./cluster-sim-volume-oracle.ts";
+import { reachesRepository, repositoryHost, type SimRepository } from "./cluster-sim-repository.ts";
+import type { SimCopy, VolumeOracle } from "./cluster-sim-volume-oracle.ts";
 import type { SimNetwork } from "./sim-network.ts";
 import type { Timeline } from "./sim-timeline.ts";
 
@@ -23,11 +24,15 @@ export interface TransferSurroundings<N extends TransferNode = TransferNode> {
   readonly network: SimNetwork;
   readonly random: Random;
   readonly nodes: ReadonlyMap<string, N>;
+  readonly oracle: VolumeOracle;
+  readonly repository: SimRepository;
   readonly mistake: Mistake | undefined;
-  /** Is called at each step of a move. A node that is not known is "". */
+  /** Is called at each step of a move, a backup and a restore. A node that is not known is "". */
   reached(step: string, source: string, target: string): void;
   count(event: string): void;
 }
+
+type Source = Pick<SimCopy, "rows" | "origin"> & { readonly isReady: boolean };
 
 interface Receiving {
   report: TransferReport;
@@ -39,7 +44,7 @@ interface Receiving {
 /** A target gives up after this time without its source. */
 const silenceMaxMs = 20_000;
 
-/** The moves that one process of a simulated daemon receives. A pass brings only what the source had at its beginning. */
+/** The moves and restores that one process of a simulated daemon receives. A pass brings only what the source had at its beginning. */
 export class SimTransfers {
   readonly #node: TransferNode;
   readonly #world: TransferSurroundings;
@@ -77,13 +82,22 @@ export class SimTransfers {
   #receive(name: string, order: ReceiveOrder, receiving: Receiving): Partial<TransferReport> {
     const { timeline, random, reached, mistake } = this.#world;
     const node = this.#node;
-    const { copyId: id, stage, fromNodeId } = order;
-    const pass = stage === "STAGE_FINAL" ? "last pass" : "first pass";
-    const copy = node.find(id) ?? { id, name, state: "COPY_INCOMING", isSealed: false, rows: 0 };
+    const { copyId: id, stage } = order;
+    const fromNodeId = order.fromNodeId || repositoryHost;
+    const movePass = stage === "STAGE_FINAL" ? "last pass" : "first pass";
+    const copy = node.find(id) ?? {
+      id,
+      name,
+      state: "COPY_INCOMING",
+      isSealed: false,
+      rows: 0,
+      origin: "",
+    };
     if (copy.state === "COPY_ASIDE") return { isDone: true };
     if (node.isFull) return { failure: "no space left on device" };
     node.copies.add(copy);
-    const source = this.#source(name, order);
+    const isRestore = order.kind === "TRANSFER_RESTORE";
+    const source = isRestore ? this.#snapshot(order) : this.#source(name, order);
     if (source === undefined) {
       receiving.passRows = undefined;
       const isOver = timeline.nowMs - receiving.lastContactMs > silenceMaxMs;
@@ -91,6 +105,7 @@ export class SimTransfers {
     }
     receiving.lastContactMs = timeline.nowMs;
     if (!source.isReady && mistake !== "early last pass") return {};
+    const pass = isRestore ? "download" : movePass;
     if (receiving.passRows === undefined) {
       receiving.passRows = source.rows;
       reached(pass, fromNodeId, node.name);
@@ -98,12 +113,20 @@ export class SimTransfers {
     }
     if (random.float() < 0.6) return {};
     copy.rows = receiving.passRows;
-    if (stage === "STAGE_FINAL") copy.state = "COPY_ASIDE";
+    copy.origin = source.origin;
+    if (stage === "STAGE_FINAL" || isRestore) copy.state = "COPY_ASIDE";
     reached(`end of the ${pass}`, fromNodeId, node.name);
     return { isDone: true };
   }
 
-  #source(name: string, order: ReceiveOrder): { rows: number; isReady: boolean } | undefined {
+  #snapshot({ snapshotId, copyId }: ReceiveOrder): Source | undefined {
+    const { network, repository } = this.#world;
+    const rows = repository.rowsOf(snapshotId);
+    if (rows === undefined || !reachesRepository(network, this.#node.name)) return undefined;
+    return { rows, origin: copyId, isReady: true };
+  }
+
+  #source(name: string, order: ReceiveOrder): Source | undefined {
     const { network, nodes } = this.#world;
     const [from, to] = [order.fromNodeId, this.#node.name];
     const source = nodes.get(from);
@@ -112,6 +135,10 @@ export class SimTransfers {
     if (!network.works(from, to) || !network.works(to, from)) return undefined;
     if (!source || !copy || send?.transferId !== order.transferId) return undefined;
     const isFinal = send.stage === "STAGE_FINAL" && source.isQuiet(copy);
-    return { rows: copy.rows, isReady: order.stage === "STAGE_COPYING" || isFinal };
+    return {
+      rows: copy.rows,
+      origin: copy.origin,
+      isReady: order.stage === "STAGE_COPYING" || isFinal,
+    };
   }
 }

@@ -5,22 +5,26 @@ import type { MountInput } from "../../src/gen/skep/Mount.ts";
 import type { ServiceSpec } from "../../src/gen/skep/ServiceSpec.ts";
 import type { ControlMethods } from "../../src/manager/control/methods.ts";
 import { toDuration } from "../../src/model/time.ts";
-import { aServiceSpec, aTaskSpec } from "./builders.ts";
+import type { Store } from "../../src/store/store.ts";
+import { aCluster, aServiceSpec, aTaskSpec } from "./builders.ts";
 import type { SimManager } from "./cluster-sim-manager.ts";
-import { startFirstImage } from "./cluster-sim-volume-oracle.ts";
+import type { SimRepository } from "./cluster-sim-repository.ts";
+import { startFirstImage, type VolumeOracle } from "./cluster-sim-volume-oracle.ts";
 import type { SimNetwork } from "./sim-network.ts";
 import type { SimProcess } from "./sim-timeline.ts";
 
 export interface VolumeClientSurroundings {
   readonly network: SimNetwork;
   readonly random: Random;
+  readonly oracle: VolumeOracle;
+  readonly repository: SimRepository;
   readonly workers: readonly string[];
   leader(): SimManager | undefined;
   count(event: string): void;
   report(violation: string): void;
 }
 
-type Request = (control: ControlMethods) => Promise<unknown>;
+type Request = (control: ControlMethods, store: Store) => Promise<unknown>;
 
 const mount = (source: string, readOnly = false): MountInput => {
   return { type: "VOLUME", source, target: `/${source.slice(0, 4)}`, readOnly };
@@ -37,7 +41,7 @@ type ServiceName = keyof typeof services;
 const serviceNames: readonly ServiceName[] = ["db", "reader", "pair", "shards"];
 const volumeNames = ["data", "left", "right", "part-1", "part-2"];
 
-/** A user who deploys services with volumes, moves them and drains nodes, but never asks to give up data. */
+/** A user who deploys services with volumes, moves, saves and restores them, and drains nodes. */
 export class VolumeClient {
   readonly process: SimProcess = { name: "operator", isAlive: true, pausedUntilMs: 0 };
   isStopping = false;
@@ -51,7 +55,7 @@ export class VolumeClient {
   async run(clock: Clock): Promise<void> {
     for (const name of serviceNames) await this.#ask("deploy", this.#deploy(name, false));
     while (!this.isStopping) {
-      await sleep(clock, randomInteger(this.#world.random, 0, 5_000));
+      await sleep(clock, randomInteger(this.#world.random, 0, 3_000));
       await this.#ask(...this.#nextRequest());
     }
   }
@@ -69,13 +73,29 @@ export class VolumeClient {
   #nextRequest(): [string, Request] {
     const [service, ref] = [this.#pick(serviceNames), this.#pick(volumeNames)];
     const node = this.#pick(this.#world.workers);
-    const dice = this.#world.random.float();
+    const { random, oracle } = this.#world;
+    const kind = random.float();
+    if (kind < 0.28) return ["backup", backUp(ref)];
+    const restore = kind < 0.42 ? this.#restore(random.float() < 0.5 ? node : "") : undefined;
+    if (restore !== undefined) return ["restore", restore];
+    const dice = random.float();
     if (dice < 0.3) return ["move", (control) => control.moveVolume({ ref, node })];
     if (dice < 0.4) return ["drain", setAvailability(node, "DRAIN")];
     if (dice < 0.6) return ["end of a drain", setAvailability(node, "ACTIVE")];
     if (dice < 0.65) return ["removal", (control) => control.removeService({ ref: service })];
-    if (dice < 0.7) return ["prune", (c) => c.pruneVolumes({ all: false, dryRun: false })];
+    if (dice < 0.7) return ["prune", prune(oracle)];
     return ["deploy", this.#deploy(service, true)];
+  }
+
+  // A backup of half the pair was made while its service was removed, and would part the two.
+  #restore(node: string): Request | undefined {
+    const sets = this.#world.repository.sets.filter(
+      (set) => set.length > 1 || !set.some(({ ref }) => ["left", "right"].includes(ref)),
+    );
+    const [first, ...companions] = sets.length === 0 ? [] : this.#pick(sets);
+    return (
+      first && ((control) => control.restoreVolume({ ...first, companions, node, alone: false }))
+    );
   }
 
   #deploy(name: ServiceName, varies: boolean): Request {
@@ -119,10 +139,10 @@ export class VolumeClient {
 
   async #ask(what: string, request: Request): Promise<boolean> {
     const { network, leader, count, report } = this.#world;
-    const { process, control } = leader() ?? {};
-    if (process === undefined || control === undefined) return false;
+    const { process, control, store } = leader() ?? {};
+    if (process === undefined || control === undefined || store === undefined) return false;
     try {
-      await network.call(this.process, process, 8_000, () => request(control));
+      await network.call(this.process, process, 8_000, () => request(control, store));
       count(`${what} accepted`);
       return true;
     } catch (error) {
@@ -136,6 +156,28 @@ export class VolumeClient {
   #pick<T>(items: readonly T[]): T {
     return items[Math.floor(this.#world.random.float() * items.length)] as T;
   }
+}
+
+// The API sets a repository only after restic has opened it.
+function backUp(ref: string): Request {
+  const { repository } = aCluster({ repository: { id: "r", spec: { location: "/backups" } } });
+  return async (control, store) => {
+    await store.update((tx) => {
+      const cluster = tx.cluster();
+      if (cluster && repository && !cluster.repository)
+        tx.update("cluster", { ...cluster, repository });
+    });
+    return await control.backUpVolume({ ref });
+  };
+}
+
+function prune(oracle: VolumeOracle): Request {
+  return async (control) => {
+    oracle.pruning();
+    return await control
+      .pruneVolumes({ all: false, dryRun: false })
+      .finally(() => oracle.pruning());
+  };
 }
 
 function setAvailability(ref: string, availability: "ACTIVE" | "DRAIN"): Request {

@@ -1,5 +1,5 @@
 import type { Clock } from "../../src/base/clock.ts";
-import { type Random, randomInteger } from "../../src/base/random.ts";
+import { randomInteger } from "../../src/base/random.ts";
 import type { Task } from "../../src/gen/skep/Task.ts";
 import type { VolumeInventory } from "../../src/gen/skep/VolumeInventory.ts";
 import type { VolumeOrder } from "../../src/gen/skep/VolumeOrder.ts";
@@ -7,15 +7,11 @@ import { namedVolumesOf } from "../../src/model/volumes/task-volumes.ts";
 import { describeCopy } from "../../src/worker/volumes/orders/inventory.ts";
 import { judgeUse } from "../../src/worker/volumes/orders/judge-use.ts";
 import { nextCopyStep } from "../../src/worker/volumes/orders/next-copy-step.ts";
+import { SimBackups } from "./cluster-sim-backups.ts";
 import { SimTransfers, type TransferSurroundings } from "./cluster-sim-transfers.ts";
-import type { SimContainer, SimCopy, VolumeOracle } from "./cluster-sim-volume-oracle.ts";
-import type { Timeline } from "./sim-timeline.ts";
+import type { SimContainer, SimCopy } from "./cluster-sim-volume-oracle.ts";
 
-export interface VolumeSurroundings extends TransferSurroundings<SimVolumeNode> {
-  readonly timeline: Timeline;
-  readonly random: Random;
-  readonly oracle: VolumeOracle;
-}
+type VolumeSurroundings = TransferSurroundings<SimVolumeNode>;
 
 const stepEveryMs = 300;
 const patienceMs = 10_000;
@@ -35,6 +31,7 @@ export class SimVolumeNode {
   readonly #refusedSinceMs = new Map<string, number>();
   #orders: Map<string, VolumeOrder> | undefined;
   #transfers: SimTransfers | undefined;
+  #backups: SimBackups | undefined;
   #made = 0;
 
   constructor(name: string, world: VolumeSurroundings) {
@@ -46,20 +43,24 @@ export class SimVolumeNode {
   /** `clock` is that of the daemon's new process. */
   daemonStarted(clock: Clock): void {
     const transfers = new SimTransfers(this, this.#world);
+    const backups = new SimBackups(this, this.#world);
     this.#transfers = transfers;
+    this.#backups = backups;
     const step = (): void => {
       clock.setTimer(randomInteger(this.#world.random, 10, stepEveryMs), step);
       if (this.#orders === undefined) return;
       transfers.step([...this.#orders.values()]);
+      backups.step([...this.#orders.values()]);
       this.#followOrders();
     };
     step();
   }
 
-  /** With `power`, the containers end too, and what was not synced is lost. */
+  /** The guard thaws the containers. With `power` they end too, and what was not synced is lost. */
   daemonEnded(power: boolean): void {
     this.#orders = undefined;
     this.#transfers = undefined;
+    this.#backups = undefined;
     if (!power) return;
     this.containers.clear();
     for (const copy of this.copies) if (copy.state === "COPY_INCOMING") copy.rows = 0;
@@ -86,6 +87,10 @@ export class SimVolumeNode {
     return copy.isSealed && !this.#containersWith(copy).some(({ isRunning }) => isRunning);
   }
 
+  isFrozen({ mounts }: SimContainer): boolean {
+    return mounts.some((one) => one.isWritable && this.#backups?.has(one.copy, "frozen pass"));
+  }
+
   inventory(): VolumeInventory {
     const copies = [...this.copies].map((copy) => {
       const more = { dataPath: "", labels: {}, isEmpty: copy.rows === 0, sinceMs: 0 };
@@ -98,7 +103,7 @@ export class SimVolumeNode {
       address: `${this.name}:2378`,
       missingPrograms: [],
       transfers: this.#transfers?.reports() ?? [],
-      backups: [],
+      backups: this.#backups?.reports() ?? [],
     };
   }
 
@@ -138,13 +143,14 @@ export class SimVolumeNode {
       isRunning &&
       isStopping &&
       mounts.some((one) => one.isWritable && written.some(({ copy }) => copy === one.copy));
-    if ([...this.containers.values()].some(isWaitedFor)) return "wait";
+    if ([...this.containers.values()].some(isWaitedFor) || this.isFrozen(container)) return "wait";
     const { oracle, timeline, random, count } = this.#world;
     oracle.starting(this, container);
     container.isRunning = true;
     const write = (): void => {
       if (this.containers.get(container.task.id) !== container) return;
-      for (const { copy } of written) oracle.write(copy);
+      const isPaused = this.isFrozen(container) && this.#world.mistake !== "no pause";
+      for (const { copy } of isPaused ? [] : written) oracle.write(copy);
       count("write to a volume");
       timeline.plan(800 * random.float(), undefined, "write", write);
     };
@@ -163,7 +169,9 @@ export class SimVolumeNode {
   #followOrders(): void {
     for (const name of new Set([...this.copies].map((copy) => copy.name))) {
       const copies = [...this.copies].filter((copy) => copy.name === name);
-      const isBusy = (copy: SimCopy): boolean => this.#containersWith(copy).length > 0;
+      const isBusy = (copy: SimCopy): boolean =>
+        this.#containersWith(copy).length > 0 ||
+        this.#backups?.has(copy, "live pass", "frozen pass") === true;
       const orders = this.ordersOf(name);
       const step = orders && nextCopyStep(orders, copies, isBusy);
       if (step === undefined) continue;
@@ -188,7 +196,7 @@ export class SimVolumeNode {
   #create(name: string): SimCopy {
     this.#made += 1;
     const id = `${this.name}c${this.#made}`;
-    const copy: SimCopy = { id, name, state: "COPY_ACTIVE", isSealed: false, rows: 0 };
+    const copy: SimCopy = { id, name, state: "COPY_ACTIVE", isSealed: false, rows: 0, origin: "" };
     this.copies.add(copy);
     return copy;
   }

@@ -3,6 +3,7 @@ import { observedState, shouldRun } from "../../src/manager/orchestrator/task-fa
 import type { StoreView } from "../../src/store/store-view.ts";
 import type { SimAgent } from "./cluster-sim-agent.ts";
 import type { Mistake, SimManager } from "./cluster-sim-manager.ts";
+import { repositoryHost, SimRepository } from "./cluster-sim-repository.ts";
 import { VolumeClient } from "./cluster-sim-volume-client.ts";
 import { SimVolumeNode } from "./cluster-sim-volume-node.ts";
 import { VolumeOracle } from "./cluster-sim-volume-oracle.ts";
@@ -22,7 +23,7 @@ export interface VolumesSurroundings {
   report(violation: string): void;
 }
 
-/** The faults that are aimed at the steps of moves. */
+/** The faults that are aimed at the steps of moves, backups and restores. The node of the latter two is their target. */
 export const aimedFaults = [
   "source killed",
   "source lost power",
@@ -38,28 +39,39 @@ export const aimedFaults = [
 /** The share of steps after which one of them follows. */
 const faultShare = 0.12;
 
-/** The volumes of a simulated cluster: the workers' disks, their user, the faults aimed at moves, and the checks. */
+/** The volumes of a simulated cluster: the workers' disks, their user, the aimed faults, and the checks. */
 export class SimVolumes {
   readonly oracle: VolumeOracle;
   readonly #world: VolumesSurroundings;
   readonly #nodes = new Map<string, SimVolumeNode>();
+  readonly #repository = new SimRepository();
   #client: VolumeClient | undefined;
 
   constructor(world: VolumesSurroundings) {
     this.#world = world;
-    this.oracle = new VolumeOracle(world.report);
+    this.oracle = new VolumeOracle(world.report, world.count);
   }
 
   addNode(name: string): SimVolumeNode {
-    const more = { oracle: this.oracle, nodes: this.#nodes, reached: this.#reached };
+    const more = {
+      oracle: this.oracle,
+      repository: this.#repository,
+      nodes: this.#nodes,
+      reached: this.#reached,
+    };
     const node = new SimVolumeNode(name, { ...this.#world, ...more });
     this.#nodes.set(name, node);
     return node;
   }
 
-  /** Returns the user of a round. Faults are aimed at moves until it stops. */
+  /** Returns the user of a round. Faults are aimed until it stops. */
   newClient(): VolumeClient {
-    this.#client = new VolumeClient({ ...this.#world, workers: [...this.#nodes.keys()] });
+    this.#client = new VolumeClient({
+      ...this.#world,
+      oracle: this.oracle,
+      repository: this.#repository,
+      workers: [...this.#nodes.keys()],
+    });
     return this.#client;
   }
 
@@ -81,7 +93,10 @@ export class SimVolumes {
     const { timeline, random, count } = this.#world;
     count(`volume step: ${step}`);
     if (this.#client?.isStopping !== false || random.float() >= faultShare) return;
-    const fault = aimedFaults[Math.floor(random.float() * aimedFaults.length)] ?? "link cut";
+    const fitting = aimedFaults.filter(
+      (one) => source !== repositoryHost || !one.startsWith("source"),
+    );
+    const fault = fitting[Math.floor(random.float() * fitting.length)] ?? "link cut";
     // The fault comes before the step is reported, or just after that.
     timeline.plan(random.float() < 0.5 ? 0 : 400 * random.float(), undefined, fault, () => {
       const mend = this.#inject(fault, source, target);
