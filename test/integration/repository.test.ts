@@ -154,6 +154,25 @@ describe("the repository of a swarm", function () {
     assert.match(await plainRestic(server.folder, at("restic.txt"), "snapshots"), /skep-cluster/);
   });
 
+  it("saves a volume to S3, and restores it", async function () {
+    if (!(await shown()).Spec.Location.startsWith("s3:")) return this.skip();
+    const file = join(follower.host.stateDir, "d/volumes/data/_data/rows");
+    await skep(follower, "volume", "create", "data");
+    writeFileSync(file, "saved");
+    await until(
+      "the swarm knows the volume",
+      60_000,
+      async () => {
+        return (await follower.skep("volume", "move", "data", "self")).exitCode === 0;
+      },
+      300,
+    );
+    await skep(follower, "volume", "backup", "data");
+    writeFileSync(file, "later");
+    await skep(follower, "volume", "restore", "data");
+    assert.equal(readFileSync(file, "utf8"), "saved");
+  });
+
   it("changes single settings, and frees the secrets when it is unset", async () => {
     const before = await shown();
     await accepted("--swarm-interval=5m", "--swarm-keep-days=3");

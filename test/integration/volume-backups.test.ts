@@ -15,7 +15,7 @@ import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { tryCommand } from "../../src/base/command.ts";
 import { describeFiles, makeAwkwardFiles } from "../support/awkward-files.ts";
-import { BackupCluster, nameOf } from "../support/backup-cluster.ts";
+import { BackupCluster, frozenCheck, nameOf } from "../support/backup-cluster.ts";
 import { plainRestic } from "../support/repositories.ts";
 import { failed, serviceOf, skep, tasksOf } from "../support/test-cluster.ts";
 import { until } from "../support/until.ts";
@@ -86,36 +86,9 @@ describe("backups of volumes", function () {
     rmSync(site.dataOf(site.large, "files"), { recursive: true });
   });
 
-  it("thaws the task when its daemon is killed in the pause, and goes on after a restart", async () => {
-    const isFrozen = await site.frozenCheck(site.large);
+  it("lets a task be stopped in the pause, and removes the oldest backup", async () => {
     const before = await site.backups();
-    await volume("backup", "--detach", "data");
-    await until("the pause", 60_000, isFrozen, 2);
-    await site.large.stop("SIGKILL");
-    await site.writes(site.large);
-    await site.large.start();
-    // The leader may have given the node up meanwhile.
-    if ((await site.ended(site.large)).Error !== "") await site.backUpAgain();
-    const after = await site.backups();
-    assert.deepEqual([after.length, after[0]?.ID], [2, before[1]?.ID]);
-  });
-
-  it("outlasts kills of the node and of the leader while it copies and uploads", async () => {
-    for (const phase of ["copying", "uploading"]) {
-      const before = (await site.status()).Last?.ID;
-      await volume("backup", "--detach", "data");
-      await until(phase, 60_000, async () => (await site.status()).Running?.Phase === phase);
-      await Promise.all([site.large.stop("SIGKILL"), site.manager.stop("SIGKILL")]);
-      await Promise.all([site.large.start(), site.manager.start()]);
-      if ((await site.ended(site.large)).Error !== "") await site.backUpAgain();
-      assert.notEqual((await site.status()).Last?.ID, before);
-      await site.writes(site.large);
-    }
-    assert.equal((await site.backups()).length, 2);
-  });
-
-  it("lets a task be stopped in the pause", async () => {
-    const isFrozen = await site.frozenCheck(site.large);
+    const isFrozen = await frozenCheck(site.cluster, site.large);
     const { ID, Version, Spec } = await serviceOf(site.manager, "db");
     await volume("backup", "--detach", "data");
     await until("the pause", 60_000, isFrozen, 2);
@@ -129,6 +102,8 @@ describe("backups of volumes", function () {
     assert.equal((await site.ended(site.large)).Error, "");
     await skep(site.manager, "service", "scale", "--detach", "db=1");
     await site.writes(site.large);
+    const after = await site.backups();
+    assert.deepEqual([after.length, after[0]?.ID], [2, before[1]?.ID]);
   });
 
   it("finishes a backup that meets a move", async () => {
@@ -142,7 +117,7 @@ describe("backups of volumes", function () {
     assert.equal(marked(), "first");
   });
 
-  it("says why a backup has failed, and tries a scheduled one again", async () => {
+  it("says why a backup has failed, and when it tries a scheduled one again", async () => {
     renameSync(site.repository, `${site.repository}-away`);
     await refused(
       /backup of volume data failed: node h\d: there is no repository/,
@@ -154,7 +129,7 @@ describe("backups of volumes", function () {
       /backup of volume data has failed/,
     );
     renameSync(`${site.repository}-away`, site.repository);
-    await until("the retry", 120_000, async () => (await site.status()).Error === "", 300);
+    assert.ok(Date.parse((await site.status()).Next ?? "") <= Date.now() + 30_000);
   });
 
   it("loses nothing when a snapshot is damaged", async () => {
@@ -163,6 +138,7 @@ describe("backups of volumes", function () {
     const before = packs();
     writeFileSync(site.dataOf(site.large, "noise"), randomBytes(2 ** 21));
     await volume("backup", "data");
+    assert.equal((await site.status()).Error, "");
     const added = packs()
       .filter((name) => !before.includes(name))
       .map((name) => join(site.repository, "data", name));

@@ -92,13 +92,6 @@ export class BackupCluster {
     await until(`the task on ${nameOf(node)} writes`, 90_000, () => lines() > before);
   }
 
-  /** Returns a check of whether the present container of "db" is frozen. */
-  async frozenCheck(node: TestDaemon): Promise<() => boolean> {
-    const [container] = await this.cluster.containersOf("db", [node]);
-    const file = freezerFile(cgroupVersion, `${node.host.cgroup}/${container?.id}`);
-    return () => isFrozenText(readFileSync(file, "utf8"));
-  }
-
   async volume(): Promise<ClusterVolumeJson> {
     const [volume] = await getJson<ClusterVolumeJson[]>(this.manager, "/swarm/volumes/data");
     return must(volume, "the volume");
@@ -112,21 +105,34 @@ export class BackupCluster {
     return getJson(this.manager, "/swarm/volumes/data/backups");
   }
 
-  /** Makes a backup as soon as the volume's node is back. */
-  async backUpAgain(): Promise<void> {
-    await until("the node is back", 60_000, async () => (await this.volume()).State === "ready");
-    await skep(this.manager, "volume", "backup", "data");
+  ended(node: TestDaemon): Promise<BackupStatusJson> {
+    return backupEnded(this.manager, node);
   }
+}
 
-  /** Waits until no backup is pending and no copy of one is left. */
-  async ended(node: TestDaemon): Promise<BackupStatusJson> {
-    const scratch = join(this.volumesOf(node), ".backup");
-    const check = async () => {
-      const status = await this.status().catch(() => undefined);
-      return status?.Pending.length === 0 && !existsSync(scratch) && status;
-    };
-    return await until("the backup has ended", 120_000, check, 200);
-  }
+/** Returns a check of whether the node's present container of "db" is frozen. */
+export async function frozenCheck(cluster: TestCluster, node: TestDaemon): Promise<() => boolean> {
+  const [container] = await cluster.containersOf("db", [node]);
+  const file = freezerFile(cgroupVersion, `${node.host.cgroup}/${container?.id}`);
+  return () => isFrozenText(readFileSync(file, "utf8"));
+}
+
+/** Undefined while there is no leader. */
+export function backupStatusOf(manager: TestDaemon): Promise<BackupStatusJson | undefined> {
+  return getJson<BackupStatusJson>(manager, "/swarm/volumes/data/backup").catch(() => undefined);
+}
+
+/** Waits until no backup of "data" is pending, and the node has no copy of one left. */
+export async function backupEnded(
+  manager: TestDaemon,
+  node: TestDaemon,
+): Promise<BackupStatusJson> {
+  const scratch = join(node.host.stateDir, "d/volumes/.backup");
+  const check = async () => {
+    const status = await backupStatusOf(manager);
+    return status?.Pending.length === 0 && !existsSync(scratch) && status;
+  };
+  return await until("the backup has ended", 120_000, check, 200);
 }
 
 /** The hostname of a daemon's node. */

@@ -13,17 +13,20 @@ import { until } from "./until.ts";
 // starts on an older copy, would acknowledge a number twice. While the file "hold" exists, the task does not end.
 const writer = `trap 'stopping=1' TERM; touch /data/rows; n=$(wc -l < /data/rows)
 while [ -z "$stopping" ] || [ -e /shared/hold ]; do
-  n=$((n + 1)); echo $n >> /data/rows; echo $n >> /shared/acknowledged; usleep 100000
+  n=$((n + 1)); echo $n >> /data/rows; echo $n >> /extra/rows; echo $n >> /shared/acknowledged; usleep 100000
 done`;
 
-/** The service "db" on the two workers of a cluster. It writes numbered rows to the volume "data", and also has "extra". */
+/** The service "db" on the two workers of a cluster. It writes numbered rows to the volume "data", and then to "extra". */
 export class MovingService {
   readonly #cluster: TestCluster;
   /** The folder that the task sees as /shared. */
   readonly shared: string;
+  /** The manager that is asked. */
+  manager: TestDaemon;
 
   constructor(cluster: TestCluster) {
     this.#cluster = cluster;
+    this.manager = cluster.first;
     this.shared = cluster.first.host.stateDir;
   }
 
@@ -48,7 +51,7 @@ export class MovingService {
   /** Undefined while there is no leader. */
   volume(name = "data"): Promise<ClusterVolumeJson | undefined> {
     const path = `/swarm/volumes/${name}`;
-    return getJson<ClusterVolumeJson[]>(this.#cluster.first, path).then(
+    return getJson<ClusterVolumeJson[]>(this.manager, path).then(
       ([volume]) => volume,
       () => undefined,
     );
@@ -71,19 +74,9 @@ export class MovingService {
       async () => (await isReady("data")) && isReady("extra"),
       200,
     );
-    await this.#cluster.converged("db", 1, { timeoutMs: 90_000 });
-    const path = join(this.shared, "acknowledged");
-    const before = rowsOf(path).length;
-    await until("new rows", 60_000, () => rowsOf(path).length > before);
+    await this.#cluster.converged("db", 1, { timeoutMs: 90_000, by: this.manager });
     const { source: home, target: other } = await this.ends();
-    const acknowledged = rowsOf(path);
-    assert.deepEqual(
-      acknowledged,
-      acknowledged.map((_, index) => index + 1),
-    );
-    const stored = rowsOf(join(dataOf(home, "data"), "rows"));
-    assert.deepEqual(stored.slice(0, acknowledged.length), acknowledged);
-    assert.ok(existsSync(dataOf(home, "extra")));
+    await this.writesOn(home);
     await until("no other copy that is active or unfinished", 60_000, () => {
       const copies = join(volumesOf(other), ".copies");
       const isIncoming = (id: string) => existsSync(join(copies, id, "incoming"));
@@ -91,6 +84,22 @@ export class MovingService {
       return !["data", "extra"].some(isActive) && !readdirSync(copies).some(isIncoming);
     });
     return home;
+  }
+
+  /** Waits for new rows, and asserts that this node's volumes have all that were acknowledged. */
+  async writesOn(home: TestDaemon): Promise<void> {
+    const path = join(this.shared, "acknowledged");
+    const before = rowsOf(path).length;
+    await until("new rows", 60_000, () => rowsOf(path).length > before);
+    const acknowledged = rowsOf(path);
+    assert.deepEqual(
+      acknowledged,
+      acknowledged.map((_, index) => index + 1),
+    );
+    for (const name of ["data", "extra"]) {
+      const stored = rowsOf(join(dataOf(home, name), "rows"));
+      assert.deepEqual(stored.slice(0, acknowledged.length), acknowledged);
+    }
   }
 }
 
@@ -104,6 +113,7 @@ export function dataOf(node: TestDaemon, name: string): string {
   return join(volumesOf(node), name, "_data");
 }
 
-function rowsOf(path: string): number[] {
+/** The numbers in a file of rows. */
+export function rowsOf(path: string): number[] {
   return existsSync(path) ? readFileSync(path, "utf8").split("\n").slice(0, -1).map(Number) : [];
 }
