@@ -81,7 +81,7 @@ export const mainAbilities = [
 /** Files of test/integration that take much longer than their size suggests. They start first, so that none ends alone. */
 export const slowFiles = [
   "volume-backups",
-  "volume-move-faults",
+  "volume-faults",
   "package-npm",
   "recovery",
   "rolling-update",
