@@ -159,7 +159,8 @@ describe("backups of volumes", function () {
     await site.cluster.heartbeatEvery("1s");
     const before = await site.backups();
     await site.large.host.partition();
-    await volume("backup", "--detach", "data");
+    // On a busy machine the node would be down before the CLI has started.
+    await site.manager.api("POST", "/swarm/volumes/data/backup");
     assert.match((await site.ended(site.large)).Error, /went down/);
     await volume("restore", "--all");
     assert.equal((await site.volume()).Hostname, nameOf(site.small));
