@@ -12,6 +12,7 @@ import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import type { RepositoryJson } from "../../src/rest/wire/swarm-repository.ts";
 import { plainRestic, startS3, startSftp } from "../support/repositories.ts";
+import { scriptImage } from "../support/script-service.ts";
 import { docker, failed, getJson, skep, TestCluster } from "../support/test-cluster.ts";
 import type { TestDaemon } from "../support/test-daemon.ts";
 import { until } from "../support/until.ts";
@@ -40,7 +41,7 @@ describe("the repository of a swarm", function () {
     await skep(follower, "swarm", "repository", "set", ...args);
 
   before(async () => {
-    cluster = await TestCluster.create({ managers: 3 });
+    cluster = await TestCluster.create({ managers: 3, images: [scriptImage] });
     follower = must(cluster.managers[1], "a second manager");
     await secret("restic", `\ufeff${password}\r\n`);
     await secret("wrong", "another one\n");
@@ -156,17 +157,15 @@ describe("the repository of a swarm", function () {
 
   it("saves a volume to S3, and restores it", async function () {
     if (!(await shown()).Spec.Location.startsWith("s3:")) return this.skip();
-    const file = join(follower.host.stateDir, "d/volumes/data/_data/rows");
-    await skep(follower, "volume", "create", "data");
+    const service = ["--name=db", "--mount=src=data,dst=/data", "--stop-signal=KILL"];
+    await skep(follower, "service", "create", "-d", ...service, scriptImage.tag, "sleep", "1000");
+    await cluster.converged("db", 1, { timeoutMs: 60_000, by: follower });
+    const { daemon } = must((await cluster.containersOf("db"))[0], "its container");
+    const file = join(daemon.host.stateDir, "d/volumes/data/_data/rows");
     writeFileSync(file, "saved");
-    await until(
-      "the swarm knows the volume",
-      60_000,
-      async () => {
-        return (await follower.skep("volume", "move", "data", "self")).exitCode === 0;
-      },
-      300,
-    );
+    const isKnown = async () =>
+      (await skep(follower, "volume", "ls", "--cluster", "--format={{.State}}")) === "ready\n";
+    await until("the swarm knows the volume", 60_000, isKnown, 300);
     await skep(follower, "volume", "backup", "data");
     writeFileSync(file, "later");
     await skep(follower, "volume", "restore", "data");

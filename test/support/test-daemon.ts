@@ -51,12 +51,13 @@ export class TestDaemon {
     return this.#process?.pid;
   }
 
-  /** Starts the daemon and waits until its API answers. */
-  async start(): Promise<void> {
+  /** Starts the daemon and waits until its API answers. `prefix` is a command that runs the daemon's. */
+  async start(prefix: readonly string[] = []): Promise<void> {
     mkdirSync(this.host.stateDir, { recursive: true });
     const log = openSync(this.logFile, "a");
     const { file, args } = this.kind === "skepd" ? this.#skepd() : this.#dockerd();
-    const child = this.host.spawn(file, args, {
+    const [program = file, ...rest] = [...prefix, file, ...args];
+    const child = this.host.spawn(program, rest, {
       stdio: ["ignore", log, log],
       detached: true,
     });
