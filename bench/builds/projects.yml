@@ -96,7 +96,7 @@ go-mounts:
     COPY --from=build --chmod=750 /out/ /usr/local/bin/
   files: *go
 java-jar:
-  change: { files: { src/Main.java: 'class Main {}' } }
+  change: { files: { src/Main.java: "class Main {}" } }
   dockerfile: |
     FROM bench-java AS build
     COPY src /build/src
