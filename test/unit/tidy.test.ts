@@ -77,6 +77,15 @@ const innerLayers: Readonly<Record<string, readonly (readonly string[])[]>> = {
     ["backups", "dispatcher", "images"],
     ["control"],
   ],
+  network: [["names.ts"], ["kernel"], ["firewall", "ports"]],
+  overlay: [
+    ["state"],
+    ["fast-path", "probes", "tunnel"],
+    ["networks"],
+    ["sandboxes"],
+    ["flows"],
+    ["host"],
+  ],
 };
 
 const banned = [
