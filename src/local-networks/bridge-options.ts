@@ -1,4 +1,6 @@
 import { ClusterError } from "../base/errors.ts";
+import { loweredMtu, usualMtu } from "../network/kernel/outward-mtu.ts";
+import type { LocalNetwork } from "./local-state.ts";
 
 /** The driver options of a bridge network. */
 export interface BridgeOptions {
@@ -13,13 +15,23 @@ export interface BridgeOptions {
 }
 
 const prefix = "com.docker.network.";
-const mtuDefault = 1500;
+
+/** Pure: a bridge network whose options name no MTU gets that of the host's default route, if it is below 1500. */
+export function withOutwardMtu(
+  network: LocalNetwork,
+  outwardMtu: number | undefined,
+): LocalNetwork {
+  if (outwardMtu === undefined || network.bridge === "") return network;
+  const mtu = String(loweredMtu(usualMtu, outwardMtu, network.ipv6 === true));
+  // Of two options for the MTU, the later one counts.
+  return { ...network, options: { [`${prefix}driver.mtu`]: mtu, ...network.options } };
+}
 
 /** Reads Docker's options of the bridge driver. Throws INVALID_ARGUMENT for an unsupported option or a wrong value. */
 export function readBridgeOptions(options: Readonly<Record<string, string>>): BridgeOptions {
   const read = {
     name: "",
-    mtu: mtuDefault,
+    mtu: usualMtu,
     interContainerTraffic: true,
     masquerade: true,
     hostAddress: "0.0.0.0",

@@ -3,20 +3,29 @@ import { join } from "node:path";
 import { CoalescedRun } from "../base/async/coalesced-run.ts";
 import { KeyedMutex } from "../base/async/keyed-mutex.ts";
 import { parseSubnet } from "../base/ip.ts";
-import { ipBatch, listLinks, setSysctls, tryIn } from "../network/kernel/commands.ts";
+import { ipBatch, setSysctls, tryIn } from "../network/kernel/commands.ts";
 import { addGatewayAddress } from "../network/kernel/ipv6-links.ts";
+import { listLinks } from "../network/kernel/list-links.ts";
 import {
   makeSandboxNamespace,
   namespaceExists,
   removeNamespaceFile,
 } from "../network/kernel/namespace-file.ts";
+import { narrowOutwardMtu } from "../network/kernel/outward-mtu.ts";
 import { RuleTable } from "../network/kernel/rule-table.ts";
 import type { HostNames } from "../network/names.ts";
+import { HairpinPorts } from "../network/ports/hairpin-ports.ts";
 import type { Ipv6Options } from "../network/ports/ipv6-options.ts";
 import { PortRelays } from "../network/ports/port-relays.ts";
 import { UdpSenders } from "../network/ports/udp-senders.ts";
+import { withOutwardMtu } from "./bridge-options.ts";
 import { addLinks, createHostLinks, removeLinks, setDefaultRoutes } from "./endpoint-links.ts";
-import { planLocalRules, planRelayedPorts, planUdpReceivers } from "./local-rules.ts";
+import {
+  planHairpinPorts,
+  planLocalRules,
+  planRelayedPorts,
+  planUdpReceivers,
+} from "./local-rules.ts";
 import {
   interfaceAddress,
   type LocalEndpoint,
@@ -50,14 +59,17 @@ export class LocalKernel {
   /** Undefined while no network has IPv6. */
   #table6: RuleTable | undefined;
   readonly #relays: PortRelays;
+  readonly #hairpins: HairpinPorts;
   readonly #senders = new UdpSenders();
   readonly #bridges = new Set<string>();
   /** Whether the next run compares the kernel's rules with the expected ones. */
   #verify = false;
+  #outwardMtu: number | undefined;
 
   constructor(options: LocalKernelOptions) {
     this.#options = options;
     this.#relays = new PortRelays(options);
+    this.#hairpins = new HairpinPorts(options.names.localTable, options.log);
     this.#table = new RuleTable(undefined, options.names.localTable);
   }
 
@@ -93,6 +105,7 @@ export class LocalKernel {
   ensureBridge(network: LocalNetwork): Promise<void> {
     return this.#mutex.run(network.bridge, async () => {
       if (this.#bridges.has(network.bridge)) return;
+      this.#outwardMtu = await narrowOutwardMtu();
       await this.#makeBridge(network, (await this.#linkNames()).has(network.bridge));
       await this.#rules.request();
     });
@@ -157,6 +170,7 @@ export class LocalKernel {
   async repair(bridges: readonly LocalNetwork[]): Promise<ReadonlyMap<string, string>> {
     const links = await this.#linkNames();
     await this.#removeLeftovers(links);
+    if (bridges.length > 0) this.#outwardMtu = await narrowOutwardMtu();
     for (const network of bridges) {
       await this.#mutex.run(network.bridge, () =>
         this.#makeBridge(network, links.has(network.bridge)),
@@ -184,6 +198,7 @@ export class LocalKernel {
         return network === undefined ? [] : planEndpoint(endpoint, network, path).portLines;
       });
     await ipBatch(undefined, again);
+    if (sandbox.ports.length > 0) await this.#rules.request();
     return missing.length > 0;
   }
 
@@ -204,7 +219,7 @@ export class LocalKernel {
   }
 
   async #makeBridge(network: LocalNetwork, exists: boolean): Promise<void> {
-    await ipBatch(undefined, planBridge(network, exists));
+    await ipBatch(undefined, planBridge(withOutwardMtu(network, this.#outwardMtu), exists));
     setSysctls(undefined, { [`ipv4/conf/${network.bridge}/route_localnet`]: "1" });
     const [subnet6] = subnetsOf(network, 6);
     if (subnet6 !== undefined) {
@@ -256,6 +271,8 @@ export class LocalKernel {
       await this.#table6?.remove();
       this.#table6 = undefined;
     }
+    // A link may have been made again since the last run, so each one verifies.
+    await this.#hairpins.show(planHairpinPorts(bridged, sandboxes()), true);
     await this.#senders
       .follow(undefined, planUdpReceivers(bridged, sandboxes()))
       .catch((err: unknown) => {
@@ -265,7 +282,11 @@ export class LocalKernel {
   }
 
   #networks(): ReadonlyMap<string, LocalNetwork> {
-    return new Map(this.#options.networks().map((network) => [network.id, network]));
+    return new Map(
+      this.#options
+        .networks()
+        .map((network) => [network.id, withOutwardMtu(network, this.#outwardMtu)]),
+    );
   }
 
   /** The links of the host's namespace, and the bridge of each. */

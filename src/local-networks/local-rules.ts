@@ -1,6 +1,7 @@
 import { familyOf, type IpFamily } from "../base/cidr.ts";
 import { formatHostPort } from "../base/ip.ts";
 import type { Chain } from "../network/kernel/plan-table.ts";
+import type { HairpinPort } from "../network/ports/hairpin-ports.ts";
 import {
   forwardRules,
   hairpinRule,
@@ -67,6 +68,25 @@ export function planLocalRules(
     ],
     source: bridges.flatMap((network) => sourceRules(network, family)),
   });
+}
+
+/** Pure: the links of containers with published ports on networks with `enable_icc=false`. */
+export function planHairpinPorts(
+  networks: readonly LocalNetwork[],
+  sandboxes: readonly LocalSandbox[],
+): HairpinPort[] {
+  const isolating = new Set(
+    networks
+      .filter(({ options }) => !readBridgeOptions(options).interContainerTraffic)
+      .map(({ id }) => id),
+  );
+  return sandboxes
+    .filter(({ ports }) => ports.length > 0)
+    .flatMap(({ containerId, endpoints }) =>
+      endpoints
+        .filter(({ networkId }) => isolating.has(networkId))
+        .map(({ port }) => ({ link: port, containerId })),
+    );
 }
 
 /** Pure: the containers behind each published UDP port. */

@@ -1,6 +1,6 @@
 import { KeyedMutex } from "../base/async/keyed-mutex.ts";
 import type { EndpointOptions } from "../model/networks/endpoint-options.ts";
-import { listLinks } from "../network/kernel/commands.ts";
+import { listLinks } from "../network/kernel/list-links.ts";
 import { namespaceExists } from "../network/kernel/namespace-file.ts";
 import type { LocalNetworkRequest, LocalSandbox } from "./local-state.ts";
 import type { NetworkRegistry } from "./network-registry.ts";

@@ -62,6 +62,7 @@ export function createParts(options: OverlayOptions, hooks: OverlayHooks): Overl
     recordsFolder: join(execRoot, "sandboxes"),
     names,
     bridgeSubnet: () => bridge.subnet,
+    outwardMtu: () => bridge.outwardMtu,
     networks,
     virtualIps: hooks.virtualIps,
     reconcile: hooks.reconcile,

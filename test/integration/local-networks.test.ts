@@ -182,6 +182,38 @@ describe("local networks", function () {
     );
   });
 
+  it("publish ports to the neighbours on a network that isolates them", async () => {
+    const options = { "com.docker.network.bridge.enable_icc": "false" };
+    const { id } = await node.call("create", { ...request, name: "apart", options });
+    const port: PortBinding = { containerPort: 80, protocol: "tcp", hostIp: "", hostPort: 8090 };
+    const server = await open("server", [endpointOf("apart")], [port]);
+    const neighbour = await open("neighbour", [endpointOf("apart")]);
+    await serve(server.netnsPath, "server", 80);
+    assert.match(await ask(neighbour.netnsPath, host.ip, 8090), /^server /);
+    assert.match(await ask(server.netnsPath, host.ip, 8090), /^server /);
+    assert.equal(await ask(neighbour.netnsPath, addressIn(server), 80), "");
+    for (const name of ["server", "neighbour"]) await node.call("close", idOf(name));
+    await node.call("remove", id);
+  });
+
+  it("take the MTU of the default route, unless an option names one", async () => {
+    await host.exec(["ip", "link", "set", "eth0", "mtu", "1400"]);
+    await host.exec(["ip", "route", "replace", "default", "via", outside.ip]);
+    for (const [options, mtu] of [
+      [{}, 1400],
+      [{ mtu: "1500" }, 1500],
+      [{ "com.docker.network.driver.mtu": "1300" }, 1300],
+    ] as const) {
+      const { id } = await node.call("create", { ...request, name: "cloud", options });
+      const { netnsPath } = await open("narrow", [endpointOf("cloud")]);
+      const { stdout } = await tryCommand("nsenter", [`--net=${netnsPath}`, "ip", "link"]);
+      assert.match(stdout, new RegExp(`eth0@.* mtu ${mtu} `));
+      await node.call("close", idOf("narrow"));
+      await node.call("remove", id);
+    }
+    await host.exec(["ip", "link", "set", "eth0", "mtu", "1500"]);
+  });
+
   it("refuse ports and addresses in use", async () => {
     const endpoints = [endpointOf("app")];
     const port: PortBinding = { containerPort: 80, protocol: "tcp", hostIp: "", hostPort: 8080 };

@@ -74,6 +74,15 @@ describe("skep network check", function () {
     assert.match(await problemsOf("back"), /more than 1400 bytes .* MTU is 1500.*LINK mtu 1400/);
   });
 
+  it("finds that TCP fails where echo requests pass, as with wrong checksums", async () => {
+    // The protocol of the inner packet is 39 bytes behind the start of the UDP header.
+    await drop("udp dport 4789 @th,312,8 6");
+    assert.match(
+      await problemsOf("back"),
+      /^On overlay networks, echo requests pass between h1 and h2, but TCP does not.*ethtool -K[^\n]*$/,
+    );
+  });
+
   it("measures loss", async () => {
     await drop("udp dport 4789 numgen inc mod 5 0");
     assert.match(

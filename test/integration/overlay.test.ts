@@ -7,6 +7,7 @@ import { tryCommand } from "../../src/base/command.ts";
 import { setSysctls } from "../../src/network/kernel/commands.ts";
 import type { NetworkState, OverlayEndpoint } from "../../src/overlay/state/network-state.ts";
 import { OverlayHost } from "../support/overlay-host.ts";
+import { standIn } from "../support/stand-in.ts";
 import { createHosts, type TestNetwork } from "../support/test-hosts.ts";
 import { until } from "../support/until.ts";
 
@@ -29,15 +30,27 @@ const tasks = [
   { name: "c", node: 1, byte: 12 },
 ];
 
+/**
+ * Under Linux 6.14, the `ip` of Ubuntu 24.04 breaks its JSON in the details of a VXLAN link. This stand-in does that
+ * too, and breaks the listing of neighbours where there is a link named "garbled".
+ */
+const ubuntuIp = `case " $* " in
+*" -j -d "*) "$real" "$@" | sed 's/"info_kind":"vxlan"/&fan-map /';;
+*" -j neigh "*) "$real" "$@"; ! "$real" link show garbled >/dev/null 2>&1 || echo garbled;;
+*) exec "$real" "$@";;
+esac`;
+
 describe("overlay networks on two hosts", function () {
   this.timeout(30_000);
   let made: TestNetwork;
   let nodes: Node[] = [];
+  let endStandIn: (() => void) | undefined;
   const paths = new Map<string, string>();
   const children: ChildProcess[] = [];
 
   before(async () => {
     made = await createHosts(2);
+    endStandIn = standIn("ip", ubuntuIp);
     for (const [index, host] of made.hosts.entries()) {
       const execRoot = join(host.stateDir, "overlay");
       const overlay = new OverlayHost(host);
@@ -57,6 +70,7 @@ describe("overlay networks on two hosts", function () {
       await overlay.kill();
     }
     nodes = [];
+    endStandIn?.();
     await made?.destroy();
   });
 
@@ -404,6 +418,21 @@ describe("overlay networks on two hosts", function () {
     ] as const) {
       assert.deepEqual(await ask(hostPath(from), to ?? "", 7070, 1), ["d"]);
     }
+    const { host } = at(0).overlay;
+    const sandboxes = await at(0).overlay.call("sandboxes");
+    const bridgeAddressOf = (name: string) =>
+      (sandboxes.find(({ id }) => id === name) as { bridgeAddress?: string }).bridgeAddress ?? "";
+    for (const value of [0, 1]) {
+      await host.exec(["sysctl", `net.bridge.bridge-nf-call-iptables=${value}`]);
+      for (const from of ["client", "d"]) {
+        assert.deepEqual(await ask(pathOf(from), host.ip, 7070, 1), ["d"], `${from}, ${value}`);
+      }
+      const pings = [
+        ping(pathOf("client"), bridgeAddressOf("d")),
+        ping(pathOf("d"), bridgeAddressOf("client")),
+      ];
+      assert.deepEqual(await Promise.all(pings), [false, false], "the tasks stay isolated");
+    }
     await assert.rejects(
       at(0).overlay.call("createSandbox", {
         id: "e",
@@ -435,6 +464,30 @@ describe("overlay networks on two hosts", function () {
     assert.deepEqual([...new Set(answers)].toSorted(byText), ["a", "b", "c"]);
     const published = await ask(hostPath(0), "127.0.0.1", 9080, 3);
     assert.deepEqual(published.toSorted(byText), ["a", "b", "c"]);
+  });
+
+  it("take new tasks after a repair that could not read a listing", async () => {
+    const inNetwork = (line: string) =>
+      tryCommand("nsenter", [`--net=${at(0).execRoot}/netns/net-web`, ...line.split(" ")]);
+    assert.equal((await inNetwork("ip link add garbled type bridge")).exitCode, 0);
+    await at(0).overlay.call("repair");
+    await createTask("next", 0, 22);
+    assert.ok(await ping(pathOf("next"), "10.5.0.10"));
+    assert.ok(await ping(pathOf("client"), "10.5.0.11"));
+    await at(0).overlay.call("removeSandbox", "next");
+    await inNetwork("ip link del garbled");
+  });
+
+  it("give a task's way out the MTU of the default route", async () => {
+    const { overlay } = at(0);
+    await overlay.host.exec(
+      `ip route add 203.0.113.0/24 via ${at(1).overlay.host.ip} mtu 1400`.split(" "),
+    );
+    await overlay.call("repair");
+    await createTask("narrow", 0, 23);
+    const { stdout } = await tryCommand("nsenter", [`--net=${pathOf("narrow")}`, "ip", "link"]);
+    assert.match(stdout, /eth2@.* mtu 1400 /);
+    await overlay.call("removeSandbox", "narrow");
   });
 
   it("work while the daemon is down, and are adopted by the next one", async () => {

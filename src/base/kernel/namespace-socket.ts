@@ -10,6 +10,7 @@ import { setSocketOption } from "./socket-options.ts";
 const afInet = 2;
 const afInet6 = 10;
 const afNetlink = 16;
+const netlinkRoute = 0;
 const netlinkNetfilter = 12;
 const sockStream = 1;
 const sockDatagram = 2;
@@ -58,6 +59,11 @@ export function netfilterSocketIn(path: string): number {
   return openSocket(path, afNetlink, sockDatagram, netlinkNetfilter);
 }
 
+/** Creates a blocking netlink socket for the links and routes of the network namespace at `path`. The caller closes it. */
+export function routingSocketIn(path: string): number {
+  return openSocket(path, afNetlink, sockDatagram, netlinkRoute, sockCloexec);
+}
+
 /** The port of a socket that is bound to this IPv4 address; 0 for any other file. */
 export function boundPort(fd: number, ip: string): number {
   const address = Buffer.alloc(16);
@@ -66,9 +72,15 @@ export function boundPort(fd: number, ip: string): number {
   return address.equals(socketAddress(ip, port)) ? port : 0;
 }
 
-function openSocket(path: string, domain: number, type: number, protocol: number): number {
+function openSocket(
+  path: string,
+  domain: number,
+  type: number,
+  protocol: number,
+  flags = sockNonblock | sockCloexec,
+): number {
   return inNetworkNamespace(path, () => {
-    const fd: number = sysSocket(domain, type | sockNonblock | sockCloexec, protocol);
+    const fd: number = sysSocket(domain, type | flags, protocol);
     if (fd < 0) throw socketError(`make a socket in ${path}`);
     return fd;
   });

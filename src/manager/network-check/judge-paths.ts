@@ -18,6 +18,7 @@ export function judgePaths(paths: readonly Path[], vxlanPort: number): NetworkPr
   const hostMtuProblems = hosts === undefined ? [] : mtuProblems(hosts);
   return [
     ...hostMtuProblems,
+    ...tcpProblems(overlays, vxlanPort),
     ...(overlays.length > 0 ? overlays : paths).flatMap((path) => [
       ...reachabilityProblems(path, paths, vxlanPort),
       ...(hostMtuProblems.length > 0 ? [] : mtuProblems(path, hosts)),
@@ -105,6 +106,24 @@ function mtuProblems(path: Path, hosts?: Path): NetworkProblem[] {
       remedy: isHostMtu
         ? `Run "ip link set LINK mtu ${pathMtu + headerBytes}" on both hosts and restart skepd and their containers, or raise the MTU of the network between them.`
         : `Create the network again with --opt com.docker.network.driver.mtu=${pathMtu}, or give the hosts' links the MTU of the network between them.`,
+    },
+  ];
+}
+
+/** A container's own firewall may drop the TCP probe, so one probe that passes between the nodes acquits them. */
+function tcpProblems(overlays: readonly Path[], vxlanPort: number): NetworkProblem[] {
+  const plain = overlays.filter(({ network }) => !isEncrypted(network));
+  const [path] = plain;
+  const answered = plain
+    .flatMap(({ outcomes }) => outcomes)
+    .filter(({ sent, received }) => sent > 0 && received === sent);
+  if (path === undefined || path.nodes[0].id === path.nodes[1].id) return [];
+  if (answered.length === 0 || !answered.every(({ tcpFails }) => tcpFails)) return [];
+  return [
+    {
+      kind: "tcp",
+      problem: `On overlay networks, echo requests pass ${between(path)}, but TCP does not. The usual cause is a network card that gives VXLAN packets wrong checksums, as VMware's vmxnet3 does.`,
+      remedy: `Run "ethtool -K LINK tx-checksum-ip-generic off" on both hosts, and repeat it at each boot. If VMware NSX uses the port ${vxlanPort}/udp itself, create the swarm with another --data-path-port.`,
     },
   ];
 }

@@ -2,8 +2,9 @@ import { CoalescedRun } from "../../base/async/coalesced-run.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
 import { NftablesEvents } from "../../base/kernel/nftables-events.ts";
 import type { Logger } from "../../base/log.ts";
-import { listJson, listLinks } from "../kernel/commands.ts";
+import { listJson } from "../kernel/commands.ts";
 import type { AddressedLink } from "../kernel/link-info.ts";
+import { listLinks } from "../kernel/list-links.ts";
 import type { TableFamily } from "../kernel/plan-table.ts";
 import { type HostNames, hostNames, hostTables } from "../names.ts";
 import { describeRefusal, type HostProblem } from "./describe-refusal.ts";
@@ -114,7 +115,12 @@ export class HostFirewall {
     this.#checkedAtMs = this.#options.clock.monotonic();
     const { linkPrefix } = this.#names;
     const named = this.#namedBridges();
-    const links = await listJson<AddressedLink>(undefined, "ip", ["-d", "addr", "show"]);
+    const details = new Map((await listLinks(undefined)).map((link) => [link.ifname, link]));
+    const addressed = await listJson<AddressedLink>(undefined, "ip", ["addr", "show"]);
+    // A link that is in only one of the two listings is just coming or going.
+    const links = addressed.flatMap((link) =>
+      details.has(link.ifname) ? { ...details.get(link.ifname), ...link } : [],
+    );
     const isOwn = (name: string) => name.startsWith(linkPrefix) || named.includes(name);
     await this.#forwarding.ensure(links);
     await this.#ipv6.ensure(links, isOwn);

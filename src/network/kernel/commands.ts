@@ -2,7 +2,6 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { type CommandResult, runCommand, tryCommand } from "../../base/command.ts";
 import { ClusterError, errnoCode } from "../../base/errors.ts";
 import { inNetworkNamespace } from "../../base/kernel/linux.ts";
-import type { LinkInfo } from "./link-info.ts";
 import type { TableFamily } from "./plan-table.ts";
 
 const timeoutMs = 15_000;
@@ -64,19 +63,20 @@ export async function nftTable(
   return exitCode === 0 ? stdout : undefined;
 }
 
-/** The parsed output of `ip -j …` or `bridge -j …`. */
+/** The parsed output of `ip -j …` or `bridge -j …`. Throws INTERNAL if the program fails or prints no JSON. */
 export async function listJson<T>(
   namespace: Namespace,
   file: "ip" | "bridge",
   args: readonly string[],
 ): Promise<readonly T[]> {
   const { stdout } = await runIn(namespace, file, ["-j", ...args]);
-  return stdout.trim() === "" ? [] : (JSON.parse(stdout) as readonly T[]);
-}
-
-/** All links of a namespace. */
-export function listLinks(namespace: Namespace): Promise<readonly LinkInfo[]> {
-  return listJson<LinkInfo>(namespace, "ip", ["-d", "link", "show"]);
+  try {
+    return stdout.trim() === "" ? [] : (JSON.parse(stdout) as readonly T[]);
+  } catch (cause) {
+    throw new ClusterError("INTERNAL", `cannot read the output of "${file} -j ${args.join(" ")}"`, {
+      cause,
+    });
+  }
 }
 
 /**

@@ -1,4 +1,4 @@
-/** The parts of `ip -j -d link show` that are read. */
+/** A network interface, in the terms of `ip -j link show`. Only `listLinks` gives `linkinfo`. */
 export interface LinkInfo {
   readonly ifname: string;
   /** MAC address. */

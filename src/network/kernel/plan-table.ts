@@ -9,8 +9,8 @@ export interface Chain {
   readonly rules: readonly string[];
 }
 
-/** The packets that a table sees, by the names of nftables: IPv4 or IPv6. */
-export type TableFamily = "ip" | "ip6";
+/** The packets that a table sees, by the names of nftables: IPv4, IPv6, or the frames of bridges. */
+export type TableFamily = "ip" | "ip6" | "bridge";
 
 /** Pure: the transaction that replaces the whole table, whether it exists or not. */
 export function planNewTable(

@@ -7,6 +7,7 @@ import type { Logger } from "../../base/log.ts";
 import { ipBatch, listJson, setSysctls } from "../../network/kernel/commands.ts";
 import { hostRoutes, overlappingRoute } from "../../network/kernel/host-routes.ts";
 import { type AddressedLink, addressesOf } from "../../network/kernel/link-info.ts";
+import { narrowOutwardMtu } from "../../network/kernel/outward-mtu.ts";
 import type { HostNames } from "../../network/names.ts";
 import { bridgeGateway } from "../state/bridge-addresses.ts";
 import { chooseEgressSubnet, overlapWarning } from "./egress-subnet.ts";
@@ -27,6 +28,7 @@ export class EgressBridge {
   readonly #options: EgressBridgeOptions;
   #subnet = "";
   #warning = "";
+  #outwardMtu: number | undefined;
 
   constructor(options: EgressBridgeOptions) {
     this.#options = options;
@@ -37,6 +39,11 @@ export class EgressBridge {
    */
   get subnet(): string {
     return this.#subnet;
+  }
+
+  /** See `narrowOutwardMtu`; as of the last review. */
+  get outwardMtu(): number | undefined {
+    return this.#outwardMtu;
   }
 
   /** A problem that an administrator should solve, or "". */
@@ -67,6 +74,7 @@ export class EgressBridge {
    */
   async review(): Promise<void> {
     const { configuredSubnet, isUsed, log } = this.#options;
+    this.#outwardMtu = await narrowOutwardMtu();
     const routes = await this.#routes();
     const hidden = overlappingRoute(this.#subnet, routes);
     const next = configuredSubnet === "" ? chooseEgressSubnet(this.#subnet, routes) : "";

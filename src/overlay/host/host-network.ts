@@ -3,6 +3,8 @@ import { listJson, nftTable, tryIn } from "../../network/kernel/commands.ts";
 import { hostRoutes } from "../../network/kernel/host-routes.ts";
 import { type AddressedLink, addressesOf } from "../../network/kernel/link-info.ts";
 import { RuleTable } from "../../network/kernel/rule-table.ts";
+import { egressPort } from "../../network/names.ts";
+import { HairpinPorts } from "../../network/ports/hairpin-ports.ts";
 import type { Listener } from "../../network/ports/listeners.ts";
 import type { FastPathOptions } from "../fast-path/loaded-programs.ts";
 import { PortFlows } from "../flows/port-flows.ts";
@@ -27,6 +29,7 @@ export class HostNetwork {
   readonly #gateway: IngressGateway;
   readonly #rules: RuleTable;
   readonly #held: HeldPorts;
+  readonly #hairpins: HairpinPorts;
   readonly #flows = new PortFlows();
   #adopted = false;
   /** Whether the daemon started with the link of version 0.1.0 into the ingress network, and has not replaced it yet. */
@@ -36,6 +39,7 @@ export class HostNetwork {
     this.#options = options;
     this.ipv6 = new HostIpv6(options);
     this.#held = new HeldPorts(options.log);
+    this.#hairpins = new HairpinPorts(options.names.table, options.log);
     this.#gateway = new IngressGateway(options.names, options);
     this.#rules = new RuleTable(undefined, options.names.table);
   }
@@ -97,6 +101,14 @@ export class HostNetwork {
       ));
     await showRules();
     const { holders } = this.#held;
+    const hairpins = this.#options
+      .records()
+      .filter(({ hostPorts, bridgeAddress }) => hostPorts.length > 0 && bridgeAddress !== "")
+      .map(({ containerId, bridgeAddress }) => ({
+        containerId,
+        link: egressPort(names, bridgeAddress),
+      }));
+    await this.#hairpins.show(hairpins, verify);
     this.#adopted = false;
     if (ingress === undefined) await this.#gateway.remove();
     await this.#flows.follow(ports, holders, ingress).catch((err: unknown) => {
@@ -120,6 +132,7 @@ export class HostNetwork {
     const { names } = this.#options;
     await this.#held.review([], false);
     await this.#rules.remove();
+    await this.#hairpins.show([], false);
     await this.ipv6.remove();
     await this.#gateway.remove();
     for (const { ifname } of await this.#links()) {

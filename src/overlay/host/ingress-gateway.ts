@@ -61,8 +61,8 @@ export class IngressGateway {
 
   async #connect(link: IngressLink): Promise<void> {
     const path = link.namespacePath;
-    this.#link = undefined;
     const links = await listJson<AddressedLink>(path, "ip", ["addr", "show"]);
+    this.#link = undefined;
     const plan = planIngressLink(this.#names, link, links);
     // There may be a link to a former ingress network, or one with another address.
     if (plan.isNew) await tryIn(undefined, "ip", ["link", "del", this.#names.ingress]);

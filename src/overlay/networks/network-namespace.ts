@@ -4,11 +4,11 @@ import {
   bridgeBatch,
   ipBatch,
   listJson,
-  listLinks,
   type Namespace,
   tryIn,
 } from "../../network/kernel/commands.ts";
 import { allowIpv6Neighbours, canCarryIpv6 } from "../../network/kernel/ipv6-links.ts";
+import { listLinks } from "../../network/kernel/list-links.ts";
 import {
   makeNamespace,
   namespaceExists,
@@ -189,9 +189,18 @@ export class NetworkNamespace {
   async #observe(): Promise<ObservedNetwork> {
     const [links, forwarding, neighbours] = await Promise.all([
       listLinks(this.path),
-      listJson<ForwardingEntry>(this.path, "bridge", ["fdb", "show"]),
-      listJson<NeighbourEntry>(this.path, "ip", ["neigh", "show", "nud", "permanent"]),
+      this.#entries<ForwardingEntry>("bridge", ["fdb", "show"]),
+      this.#entries<NeighbourEntry>("ip", ["neigh", "show", "nud", "permanent"]),
     ]);
     return observedNetwork(links, forwarding, neighbours);
+  }
+
+  /** A listing that cannot be read counts as empty: all wanted entries are written again, and stale ones stay. */
+  #entries<T>(file: "ip" | "bridge", args: readonly string[]): Promise<readonly T[]> {
+    return listJson<T>(this.path, file, args).catch((err: unknown) => {
+      const { networkId, log } = this.#options;
+      log.warn({ err, networkId }, "cannot read the entries of a network: writing them again");
+      return [];
+    });
   }
 }

@@ -8,6 +8,7 @@ import type { AddressedLink } from "../../network/kernel/link-info.ts";
 import { UnderlayFinder } from "../state/underlay.ts";
 import { type Echo, measurePath, type PathMeasurement, smallBytes } from "./measure-path.ts";
 import { Pinger } from "./pinger.ts";
+import { answersTcp } from "./probe-tcp.ts";
 
 /** The targets of a source begin this far apart, so that their requests do not leave in bursts. */
 const staggerMs = 7;
@@ -19,6 +20,8 @@ export interface TargetResult extends PathMeasurement {
   readonly mtu: number;
   /** For a silent target whose route does not use the source's link: the link that it uses, or "none". */
   readonly wrongRoute: string;
+  /** Whether the target answered every echo request, but no TCP segment. */
+  readonly tcpFails: boolean;
 }
 
 /** Measures the paths from the address `source` in a namespace to each target, which gets `setupMs` to come up. */
@@ -47,9 +50,14 @@ export async function probeTargets(
     while (clock.monotonic() < readyAtMs && (await echo(smallBytes, retryMs)) === undefined) {
       await sleep(clock, staggerMs);
     }
-    const measured = await measurePath(echo, mtu, clock);
+    const [measured, hasTcp] = await Promise.all([
+      measurePath(echo, mtu, clock),
+      // Firewalls of hosts usually drop segments for closed ports.
+      namespace === undefined || !isIPv4(target) || answersTcp(namespace, target, clock),
+    ]);
+    const tcpFails = !hasTcp && measured.received === measured.sent;
     const wrongRoute = measured.received > 0 ? "" : await wrongRouteTo(target, namespace, link);
-    return { ...measured, mtu, wrongRoute };
+    return { ...measured, mtu, wrongRoute, tcpFails };
   });
   await Promise.allSettled(results);
   socket.close();

@@ -9,6 +9,7 @@ import {
   namespaceExists,
   removeNamespaceFile,
 } from "../../network/kernel/namespace-file.ts";
+import { loweredMtu } from "../../network/kernel/outward-mtu.ts";
 import { type HostNames, networkPort } from "../../network/names.ts";
 import { hostListeners } from "../../network/ports/listeners.ts";
 import { portIsTaken } from "../../network/ports/port-check.ts";
@@ -33,6 +34,8 @@ export interface SandboxSetOptions {
   readonly names: HostNames;
   /** Subnet of the egress bridge; read at each use. */
   readonly bridgeSubnet: () => string;
+  /** See `narrowOutwardMtu`; read at each use. */
+  readonly outwardMtu: () => number | undefined;
   readonly networks: NetworkSet;
   readonly virtualIps: () => VirtualIps;
   /** Requests a run over all networks of the node, for a change of host ports or of unused networks. */
@@ -147,6 +150,8 @@ export class SandboxSet {
   async #link(sandbox: Sandbox): Promise<void> {
     const { networks, names, bridgeSubnet, reconcile } = this.#options;
     const { record, path } = sandbox;
+    // The bridge has the lowest MTU of its ports, and would lose its IPv6 address with one that is too low.
+    const mtu = loweredMtu(networks.underlay.mtu, this.#options.outwardMtu(), true);
     const links = planSandboxLinks(
       record,
       path,
@@ -161,7 +166,7 @@ export class SandboxSet {
           ];
         }),
       ),
-      { names, subnet: bridgeSubnet(), mtu: networks.underlay.mtu },
+      { names, subnet: bridgeSubnet(), mtu },
     );
     await ipBatch(undefined, links.hostLines);
     await ipBatch(path, links.lines);

@@ -2,6 +2,7 @@ import { isIPv4 } from "node:net";
 import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
 import { canonicalIp, isLoopback } from "../../base/ip.ts";
 import { tryIn } from "../../network/kernel/commands.ts";
+import { usualMtu } from "../../network/kernel/outward-mtu.ts";
 
 /** The host's side of VXLAN traffic. The underlay is the network that carries the VXLAN packets. */
 export interface Underlay {
@@ -16,7 +17,6 @@ export interface Underlay {
   readonly mtu: number;
 }
 
-const usualMtu = 1500;
 /** Size of the headers that VXLAN adds: the inner frame's Ethernet header, VXLAN, UDP and IP. */
 const headerBytes = { ipv4: 50, ipv6: 70 } as const;
 

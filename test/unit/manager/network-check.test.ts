@@ -15,6 +15,7 @@ const sound: ProbeResult = {
   mtu: 1450,
   pathMtu: 1450,
   wrongRoute: "",
+  tcpFails: false,
   error: "",
 };
 const silent = { received: 0, pathMtu: 0 };
@@ -38,6 +39,16 @@ describe("a check of the networks", () => {
     {
       name: "nothing when only hosts ignore echoes",
       given: { hosts: silent, back: {} },
+      want: /^$/,
+    },
+    {
+      name: "wrong checksums, once",
+      given: { hosts: {}, front: { tcpFails: true }, back: { tcpFails: true }, secure: {} },
+      want: /^tcp: .*tx-checksum-ip-generic off.*$/,
+    },
+    {
+      name: "nothing when only some containers drop TCP",
+      given: { hosts: {}, front: {}, back: { tcpFails: true } },
       want: /^$/,
     },
     {

@@ -1,0 +1,71 @@
+import type { Logger } from "../../base/log.ts";
+import { tryIn } from "../kernel/commands.ts";
+import type { Chain } from "../kernel/plan-table.ts";
+import { RuleTable } from "../kernel/rule-table.ts";
+
+/** The host's end of the link to a container that publishes ports over a bridge which isolates its containers. */
+export interface HairpinPort {
+  readonly link: string;
+  /** A link's name may return with another container. */
+  readonly containerId: string;
+}
+
+/**
+ * Lets containers reach the published ports of their neighbours on an isolating bridge, and their own.
+ *
+ * While `bridge-nf-call-iptables` is 1, the kernel bridges such a packet after translating its destination, instead of
+ * routing it, and an isolated port refuses it. These ports are therefore isolated by rules, which tell the two kinds
+ * of frames apart (decision 0056). Calls must not overlap.
+ */
+export class HairpinPorts {
+  readonly #table: RuleTable;
+  readonly #log: Logger;
+  /** The links that may have lost the kernel's isolation. */
+  #opened: readonly string[] = [];
+  /** The ports of the last call that succeeded, as JSON. */
+  #shown = "";
+  #hasWarned = false;
+
+  constructor(table: string, log: Logger) {
+    this.#table = new RuleTable(undefined, table, "bridge");
+    this.#log = log;
+  }
+
+  /** Opens exactly these ports. `verify` also repairs them. On a kernel without rules for bridges they stay isolated. */
+  async show(ports: readonly HairpinPort[], verify: boolean): Promise<void> {
+    const key = JSON.stringify(ports);
+    if (key === this.#shown && !verify) return;
+    const links = ports.map(({ link }) => link);
+    await configure(
+      this.#opened.filter((link) => !links.includes(link)),
+      "isolated on",
+    );
+    this.#opened = links;
+    try {
+      if (verify) await this.#table.check();
+      await (links.length === 0 ? this.#table.remove() : this.#table.show(planHairpinRules(links)));
+    } catch (err) {
+      if (!this.#hasWarned)
+        this.#log.warn({ err }, "containers may not reach the ports that their neighbours publish");
+      this.#hasWarned = true;
+      await configure(links, "isolated on");
+      this.#shown = key;
+      return;
+    }
+    this.#shown = (await configure(links, "hairpin on isolated off")) ? key : "";
+  }
+}
+
+/** Pure: only frames that a container has sent to the host itself may be bridged from or to these links. */
+export function planHairpinRules(links: readonly string[]): Chain[] {
+  const set = `{ ${links.map((link) => `"${link}"`).join(", ")} }`;
+  const rules = ["iifname", "oifname"].map((side) => `${side} ${set} meta pkttype != host drop`);
+  return [{ name: "isolate", hook: "type filter hook forward priority -200", rules }];
+}
+
+/** Resolves with whether all the links exist. */
+async function configure(links: readonly string[], flags: string): Promise<boolean> {
+  if (links.length === 0) return true;
+  const lines = links.map((link) => `link set ${link} type bridge_slave ${flags}\n`);
+  return (await tryIn(undefined, "ip", ["-force", "-batch", "-"], lines.join(""))).exitCode === 0;
+}

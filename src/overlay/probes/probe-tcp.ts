@@ -1,0 +1,26 @@
+import { Socket } from "node:net";
+import type { Clock } from "../../base/clock.ts";
+import { errnoCode } from "../../base/errors.ts";
+import { socketInNamespace } from "../../base/kernel/namespace-socket.ts";
+
+/** Hardly any program listens here, so the target's kernel answers, with a reset. */
+const discardPort = 9;
+/** Time for three tries of the first segment. */
+const timeoutMs = 3_500;
+
+/** Whether an IPv4 address answers a TCP segment from the namespace at `path`, by accepting or refusing it. */
+export function answersTcp(path: string, ip: string, clock: Clock): Promise<boolean> {
+  // Without `manualStart`, which Node's types lack, it would read from the socket before that is connected.
+  const options = { fd: socketInNamespace(path, "tcp", 4), manualStart: true };
+  const socket = new Socket(options);
+  return new Promise((resolve) => {
+    const end = (hasAnswered: boolean): void => {
+      timer.cancel();
+      socket.destroy();
+      resolve(hasAnswered);
+    };
+    const timer = clock.setTimer(timeoutMs, () => end(false));
+    socket.on("error", (error) => end(errnoCode(error) === "ECONNREFUSED"));
+    socket.connect(discardPort, ip, () => end(true));
+  });
+}
