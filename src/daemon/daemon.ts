@@ -1,21 +1,22 @@
-import { chownSync, readFileSync, rmSync } from "node:fs";
+import { readFileSync, rmSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { hostname } from "node:os";
 import { writeFileAtomic } from "../base/atomic-file.ts";
 import { systemClock } from "../base/clock.ts";
 import { ClusterError, errorMessage } from "../base/errors.ts";
 import { newId } from "../base/ids.ts";
-import { splitHostPort } from "../base/ip.ts";
 import { holdAlone } from "../base/kernel/linux.ts";
 import type { Logger } from "../base/log.ts";
 import { systemRandom } from "../base/random.ts";
 import { RestApp } from "../rest/app.ts";
-import { type ListenAddress, RestServer } from "../rest/server.ts";
+import { RestServer } from "../rest/server.ts";
 import { stopAll } from "../runtime/stop-all.ts";
 import type { StandaloneContainers } from "../worker/containers/standalone-containers.ts";
 import { openAccess } from "./access/access-options.ts";
+import { openApiSockets, serveApi, socketPathsOf } from "./api/api-sockets.ts";
 import { makeBackend } from "./api/backend.ts";
 import { LocalEvents } from "./api/local-events.ts";
+import { renewMountedSockets } from "./api/mounted-sockets.ts";
 import { ClusterMembership } from "./cluster/cluster-membership.ts";
 import { SwarmView } from "./cluster/swarm-view.ts";
 import type { DaemonConfig } from "./config/config.ts";
@@ -61,6 +62,7 @@ export class Daemon {
     await stateDir.prepare();
     await claimFolders([config.dataRoot, config.execRoot]);
     if (config.pidFile !== "") await claimPidFile(config.pidFile);
+    const sockets = await openApiSockets(config);
     const engineId = await stateDir.engineId(() => newId(random));
     const member = await stateDir.readMember().catch(() => undefined); // `resume` reports the error
     const view = new SwarmView(member !== undefined);
@@ -75,6 +77,8 @@ export class Daemon {
       },
       { clock, random, log },
     );
+    // This takes a process for each such container, so the start goes on meanwhile.
+    void renewMountedSockets(socketPathsOf(config), host.runtime, log);
     const metrics = new DaemonMetrics({
       version: versionData().version,
       nodeId: () => (view.member?.isLocked === false ? view.member.state.nodeId : ""),
@@ -130,7 +134,7 @@ export class Daemon {
     const daemon = new Daemon(config, host, swarm, rest, standalone, log);
     await swarm.resume();
     host.dns.resume();
-    for (const text of config.hosts) await daemon.#listen(text);
+    await serveApi(rest, sockets);
     if (config.metricsAddress !== "") {
       daemon.#closeMetrics = await serveMetrics(config.metricsAddress, metrics);
     }
@@ -165,27 +169,10 @@ export class Daemon {
     if (this.#config.pidFile !== "") rmSync(this.#config.pidFile, { force: true });
     this.#log.info({}, "stopped");
   }
-
-  async #listen(host: string): Promise<void> {
-    const address = listenAddress(host, this.#config);
-    await this.#rest.listen(address).catch((error: unknown) => {
-      const text = `option --host: cannot listen at ${host}: ${errorMessage(error)}`;
-      throw new ClusterError("FAILED_PRECONDITION", text, { cause: error });
-    });
-    if (address.kind === "unix" && this.#config.socketGroup !== "") {
-      chownSync(address.path, 0, groupId(this.#config.socketGroup));
-    }
-  }
 }
 
 function isRejected(result: PromiseSettledResult<void>): result is PromiseRejectedResult {
   return result.status === "rejected";
-}
-
-function listenAddress(text: string, { tls }: DaemonConfig): ListenAddress {
-  if (text.startsWith("unix://")) return { kind: "unix", path: text.slice("unix://".length) };
-  const { host, port } = splitHostPort(text.replace(/^tcp:\/\//, ""), 2375);
-  return { kind: "tcp", host, port, tls };
 }
 
 // Comes first, because a second daemon would remove the containers of the first one as leftovers.
@@ -212,20 +199,6 @@ async function claimPidFile(path: string): Promise<void> {
     const text = `option --pidfile: cannot write ${path}: ${errorMessage(error)}`;
     throw new ClusterError("FAILED_PRECONDITION", text, { cause: error });
   });
-}
-
-function groupId(name: string): number {
-  const line = readText("/etc/group")
-    .split("\n")
-    .find((entry) => entry.startsWith(`${name}:`));
-  const id = Number(line?.split(":")[2] ?? name);
-  if (!Number.isInteger(id)) {
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
-      `option --group: there is no group ${name}; create it with groupadd, or name another`,
-    );
-  }
-  return id;
 }
 
 function readText(path: string): string {

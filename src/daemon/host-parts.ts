@@ -16,6 +16,7 @@ import { readHostFile } from "../worker/executor/name-files.ts";
 import { pluginFolders } from "../worker/volumes/plugins/plugin-files.ts";
 import type { VolumeUser } from "../worker/volumes/volume-users.ts";
 import { Volumes } from "../worker/volumes/volumes.ts";
+import { socketPathsOf } from "./api/api-sockets.ts";
 import type { LocalEvents } from "./api/local-events.ts";
 import { clusterTraffic } from "./cluster/cluster-traffic.ts";
 import type { SwarmView } from "./cluster/swarm-view.ts";
@@ -142,6 +143,7 @@ export async function openHostParts(
       root: state.volumes,
       execRoot: join(config.execRoot, "v"),
       pluginFolders: pluginFolders(config.execRoot),
+      apiSocket: socketPathsOf(config)[0],
     },
     {
       users: () => volumeUsers(runtime),

@@ -3,12 +3,14 @@ import { pino } from "pino";
 import { errorMessage, isClusterError } from "../base/errors.ts";
 import { returnFreedMemory } from "../base/freed-memory.ts";
 import { limitMajorCollections, shortenMinorCollections } from "../base/heap.ts";
+import { remountArgument, remountSocket } from "./api/mounted-sockets.ts";
 import { remapStep, remapStepArgument } from "./builds/remap-step.ts";
 import { type DaemonConfig, readConfig } from "./config/config.ts";
 import { refusalOfUser } from "./config/option-checks.ts";
 import { Daemon } from "./daemon.ts";
 import { isMachineShuttingDown } from "./machine-shutdown.ts";
 
+if (process.argv[2] === remountArgument) remountSocket();
 await (process.argv[2] === remapStepArgument ? remapStep() : main());
 
 async function main(): Promise<void> {

@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { chmodSync, existsSync, unlinkSync } from "node:fs";
+import { rmSync } from "node:fs";
 import {
   createServer,
   type IncomingMessage,
@@ -7,11 +7,12 @@ import {
   type ServerResponse,
   STATUS_CODES,
 } from "node:http";
-import { type AddressInfo, connect } from "node:net";
+import type { AddressInfo } from "node:net";
 import { type Duplex, Readable } from "node:stream";
 import { anySignal } from "../base/async/any-signal.ts";
 import type { Clock } from "../base/clock.ts";
 import { ClusterError, isClusterError } from "../base/errors.ts";
+import { listenAt } from "../base/kernel/unix-listener.ts";
 import type { Logger } from "../base/log.ts";
 import type { Audit } from "./access/audit.ts";
 import { Callers } from "./access/caller.ts";
@@ -21,7 +22,12 @@ import { type ApiTls, createTlsServer } from "./tls-server.ts";
 
 /** An address that the server listens on. */
 export type ListenAddress =
-  | { readonly kind: "unix"; readonly path: string; readonly mode?: number }
+  | {
+      readonly kind: "unix";
+      readonly path: string;
+      /** From `listenAt`, if the socket exists already. */
+      readonly fd?: number | undefined;
+    }
   | {
       readonly kind: "tcp";
       readonly host: string;
@@ -40,6 +46,7 @@ export interface RestServerDeps {
 export class RestServer {
   readonly #deps: RestServerDeps;
   readonly #servers: Server[] = [];
+  readonly #socketFiles: string[] = [];
   /** Connections that the HTTP servers may not know: upgraded ones, and those of TLS, during the handshake. */
   readonly #rawSockets = new Set<Duplex>();
   readonly #callers = new Callers();
@@ -63,14 +70,13 @@ export class RestServer {
     server.headersTimeout = 30_000;
     // Like dockerd. With a timeout, a client could reuse a connection at the moment the server closes it.
     server.keepAliveTimeout = 0;
-    if (address.kind === "unix") await removeStaleSocket(address.path);
-    const listening = once(server, "listening");
-    if (address.kind === "unix") server.listen(address.path);
+    if (address.kind === "unix")
+      server.listen({ fd: address.fd ?? (await listenAt(address.path)) });
     else server.listen(address.port, address.host);
-    await listening;
+    await once(server, "listening");
     this.#servers.push(server);
     if (address.kind === "unix") {
-      chmodSync(address.path, address.mode ?? 0o660);
+      this.#socketFiles.push(address.path);
       return 0;
     }
     return (server.address() as AddressInfo).port;
@@ -79,6 +85,7 @@ export class RestServer {
   /** Refuses new connections, ends streams, and closes the remaining connections after `graceMs`. */
   async stop(graceMs = 2000): Promise<void> {
     this.#stopping.abort(new ClusterError("CANCELLED", "the daemon is stopping"));
+    for (const path of this.#socketFiles.splice(0)) rmSync(path, { force: true });
     const closed = this.#servers.map(
       (server) => new Promise<void>((resolve) => server.close(() => resolve())),
     );
@@ -258,23 +265,4 @@ async function writePlain(
     "Connection: close",
   ];
   socket.end(`${lines.join("\r\n")}\r\n\r\n${text}`);
-}
-
-async function removeStaleSocket(path: string): Promise<void> {
-  if (!existsSync(path)) return;
-  const alive = await new Promise<boolean>((resolve) => {
-    const probe = connect(path);
-    probe.once("connect", () => {
-      probe.destroy();
-      resolve(true);
-    });
-    probe.once("error", () => resolve(false));
-  });
-  if (alive) {
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
-      `socket ${path} is in use by a running daemon; stop it or choose another socket`,
-    );
-  }
-  unlinkSync(path);
 }

@@ -1,7 +1,17 @@
 import { mkdir, realpath, stat } from "node:fs/promises";
+import { normalize } from "node:path";
 import { ClusterError, errnoCode } from "../../base/errors.ts";
 import { mountOf, readMountTable } from "../../base/kernel/mount-table.ts";
 import type { PlannedBind } from "./plan-mounts.ts";
+
+const dockerSockets = ["/var/run/docker.sock", "/run/docker.sock"];
+
+/** The path to mount for this source. Stack files name Docker's socket; on a host without one they get the API's. */
+export async function bindSourceOf(source: string, apiSocket: string | undefined): Promise<string> {
+  if (apiSocket === undefined || !dockerSockets.includes(normalize(source))) return source;
+  const file = await stat(source).catch(() => undefined);
+  return file?.isSocket() ? source : apiSocket;
+}
 
 /**
  * Checks the source of a bind mount on the host, and creates it if the mount requests that. Throws INVALID_ARGUMENT

@@ -3,7 +3,7 @@ import { defined } from "../../base/defined.ts";
 import type { Mount } from "../../gen/skep/Mount.ts";
 import { checkPolicy } from "../../model/volumes/volume-policy.ts";
 import type { MountSpec } from "../../runtime/container-spec.ts";
-import { checkBindSource } from "./bind-source.ts";
+import { bindSourceOf, checkBindSource } from "./bind-source.ts";
 import type { Copies } from "./copies/copies.ts";
 import { checkStandaloneUse } from "./guards.ts";
 import type { PlannedMount, PlannedVolume } from "./plan-mounts.ts";
@@ -43,6 +43,7 @@ export interface MountPreparerDeps {
   /** Returns a volume, and creates it if it does not exist. */
   readonly ensure: (name: string, request: NewVolume) => Promise<Volume>;
   readonly execRoot: string;
+  readonly apiSocket: string | undefined;
   readonly onVolume: OnVolume;
 }
 
@@ -58,9 +59,11 @@ export class MountPreparer {
   async prepare(request: PrepareMounts, mount: PlannedMount, index: number): Promise<MountSpec> {
     const { target, readOnly } = mount;
     switch (mount.kind) {
-      case "bind":
-        await checkBindSource(mount);
-        return { type: "bind", source: mount.source, target, readOnly, options: mount.options };
+      case "bind": {
+        const source = await bindSourceOf(mount.source, this.#deps.apiSocket);
+        await checkBindSource({ ...mount, source });
+        return { type: "bind", source, target, readOnly, options: mount.options };
+      }
       case "tmpfs":
         return { type: "tmpfs", source: "", target, readOnly, options: mount.options };
       case "volume": {

@@ -27,6 +27,8 @@ export interface VolumesOptions {
   readonly execRoot: string;
   /** The folders with the sockets and spec files of plugins. */
   readonly pluginFolders?: readonly string[];
+  /** The path of the API's socket, which stands in for Docker's. */
+  readonly apiSocket?: string | undefined;
 }
 
 export interface VolumesDeps {
@@ -63,6 +65,7 @@ export class Volumes {
       drivers: this.#drivers,
       ensure: (name, request) => this.#ensure(name, request),
       execRoot: options.execRoot,
+      apiSocket: options.apiSocket,
       onVolume: deps.onVolume,
     });
     this.#execRoot = options.execRoot;

@@ -1,0 +1,63 @@
+import { chmodSync, closeSync, existsSync, unlinkSync } from "node:fs";
+import { connect } from "node:net";
+import koffi from "koffi";
+import { ClusterError } from "../errors.ts";
+import { systemError } from "./linux.ts";
+
+const afUnix = 1;
+/** SOCK_STREAM, SOCK_NONBLOCK and SOCK_CLOEXEC */
+const socketType = 1 | 0o4000 | 0o2000000;
+const pathBytesMax = 107;
+const backlog = 511;
+
+const libc = koffi.load(null);
+const sysSocket = libc.func("int socket(int domain, int type, int protocol)");
+const sysBind = libc.func("int bind(int fd, const uint8_t *address, uint32_t length)");
+const sysListen = libc.func("int listen(int fd, int backlog)");
+
+/**
+ * Creates a listening unix socket for its owner and group, and resolves with its file descriptor. Clients wait until a
+ * server takes that over. It replaces a stale socket file; FAILED_PRECONDITION when another process listens there.
+ */
+export async function listenAt(path: string): Promise<number> {
+  if (Buffer.byteLength(path) > pathBytesMax) {
+    throw new ClusterError(
+      "INVALID_ARGUMENT",
+      `the path of a socket has at most ${pathBytesMax} bytes`,
+    );
+  }
+  await removeStaleSocket(path);
+  const address = Buffer.concat([Buffer.alloc(2), Buffer.from(`${path}\0`)]);
+  address.writeUInt16LE(afUnix);
+  const fd: number = sysSocket(afUnix, socketType, 0);
+  if (fd < 0) throw systemError("make a socket", koffi.errno());
+  try {
+    if (sysBind(fd, address, address.length) !== 0)
+      throw systemError(`create ${path}`, koffi.errno());
+    chmodSync(path, 0o660);
+    if (sysListen(fd, backlog) !== 0) throw systemError(`listen at ${path}`, koffi.errno());
+    return fd;
+  } catch (error) {
+    closeSync(fd);
+    throw error;
+  }
+}
+
+async function removeStaleSocket(path: string): Promise<void> {
+  if (!existsSync(path)) return;
+  const alive = await new Promise<boolean>((resolve) => {
+    const probe = connect(path);
+    probe.once("connect", () => {
+      probe.destroy();
+      resolve(true);
+    });
+    probe.once("error", () => resolve(false));
+  });
+  if (alive) {
+    throw new ClusterError(
+      "FAILED_PRECONDITION",
+      `socket ${path} is in use by a running daemon; stop it or choose another socket`,
+    );
+  }
+  unlinkSync(path);
+}

@@ -1,0 +1,65 @@
+import { chownSync, existsSync, readFileSync } from "node:fs";
+import { ClusterError, errorMessage } from "../../base/errors.ts";
+import { splitHostPort } from "../../base/ip.ts";
+import { listenAt } from "../../base/kernel/unix-listener.ts";
+import type { ListenAddress, RestServer } from "../../rest/server.ts";
+import type { DaemonConfig } from "../config/config.ts";
+
+/** A value of --host, and what the server needs for it. */
+export interface ApiSocket {
+  readonly host: string;
+  readonly address: ListenAddress;
+}
+
+/** The paths of the API's unix sockets. */
+export function socketPathsOf({ hosts }: Pick<DaemonConfig, "hosts">): string[] {
+  return hosts
+    .filter((host) => host.startsWith("unix://"))
+    .map((host) => host.slice("unix://".length));
+}
+
+/** Creates the unix sockets. That comes before any container starts, because it may mount one. */
+export async function openApiSockets({
+  hosts,
+  tls,
+  socketGroup,
+}: DaemonConfig): Promise<ApiSocket[]> {
+  const sockets: ApiSocket[] = [];
+  for (const host of hosts) {
+    const [path] = socketPathsOf({ hosts: [host] });
+    if (path === undefined) {
+      const endpoint = splitHostPort(host.replace(/^tcp:\/\//, ""), 2375);
+      sockets.push({ host, address: { kind: "tcp", ...endpoint, tls } });
+      continue;
+    }
+    const fd = await listenAt(path).catch((error: unknown) => refuse(host, error));
+    if (socketGroup !== "") chownSync(path, 0, groupId(socketGroup));
+    sockets.push({ host, address: { kind: "unix", path, fd } });
+  }
+  return sockets;
+}
+
+/** Lets the server answer at all sockets, also the clients that have connected meanwhile. */
+export async function serveApi(server: RestServer, sockets: readonly ApiSocket[]): Promise<void> {
+  for (const { host, address } of sockets) {
+    await server.listen(address).catch((error: unknown) => refuse(host, error));
+  }
+}
+
+function refuse(host: string, cause: unknown): never {
+  const text = `option --host: cannot listen at ${host}: ${errorMessage(cause)}`;
+  throw new ClusterError("FAILED_PRECONDITION", text, { cause });
+}
+
+function groupId(name: string): number {
+  const groups = existsSync("/etc/group") ? readFileSync("/etc/group", "utf8") : "";
+  const line = groups.split("\n").find((entry) => entry.startsWith(`${name}:`));
+  const id = Number(line?.split(":")[2] ?? name);
+  if (!Number.isInteger(id)) {
+    throw new ClusterError(
+      "INVALID_ARGUMENT",
+      `option --group: there is no group ${name}; create it with groupadd, or name another`,
+    );
+  }
+  return id;
+}
