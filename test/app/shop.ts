@@ -59,8 +59,13 @@ export class Shop {
   }
 
   /** Runs `skep stack deploy`, waits for the services, and resolves with all that the command has printed. */
-  async deploy({ version = 1, by = this.cluster.first } = {}): Promise<string> {
-    const args = ["stack", "deploy", "--detach=false", "-c", "compose.yaml", "shop"];
+  async deploy({
+    version = 1,
+    by = this.cluster.first,
+    overrides = [] as string[],
+  } = {}): Promise<string> {
+    const files = ["compose.yaml", ...overrides].flatMap((file) => ["-c", file]);
+    const args = ["stack", "deploy", "--detach=false", ...files, "shop"];
     const { stdout, stderr } = await runCommand(
       binaries.skep,
       ["-H", `unix://${by.socket}`, ...args],

@@ -12,6 +12,7 @@ export interface SkepFlags {
   readonly scheduleTimezone?: string;
   readonly scheduleOverlap?: string;
   readonly rebalance?: string;
+  readonly stopDelay?: string;
   readonly stopDrainPeriod?: string;
 }
 
@@ -29,6 +30,10 @@ export const skepFlags: readonly (readonly [flags: string, help: string])[] = [
   ],
   ["--rebalance <word>", "auto moves tasks when nodes join; manual (default) does not"],
   [
+    "--stop-delay <duration>",
+    "least time for proxies to notice that a task stops, before its stop signal (default 25s with Traefik's labels, else 0s)",
+  ],
+  [
     "--stop-drain-period <duration>",
     "time for busy connections to end before the stop signal (default 5s)",
   ],
@@ -40,6 +45,7 @@ const names = {
   scheduleTimezone: "skep.schedule.timezone",
   scheduleOverlap: "skep.schedule.overlap",
   rebalance: "skep.rebalance",
+  stopDelay: "skep.stop-delay",
   stopDrainPeriod: "skep.stop-drain-period",
 } as const;
 
@@ -57,12 +63,14 @@ export function withSkepLabels(
     flags.scheduleOverlap === undefined
       ? undefined
       : parseChoice("--schedule-overlap", flags.scheduleOverlap, ["skip", "queue", "replace"]);
-  const { stopDrainPeriod } = flags;
+  const { stopDelay, stopDrainPeriod } = flags;
+  if (stopDelay) parseDuration("--stop-delay", stopDelay);
   if (stopDrainPeriod !== undefined) parseDuration("--stop-drain-period", stopDrainPeriod);
   const autoscale = flags.autoscale === "off" ? "" : flags.autoscale;
   if (autoscale) checkPolicy(autoscale);
   const values = {
     autoscale,
+    stopDelay,
     stopDrainPeriod,
     schedule: flags.schedule,
     scheduleTimezone: flags.scheduleTimezone,

@@ -13,7 +13,11 @@ import type { Task } from "../../gen/skep/Task.ts";
 import { defaultVxlanPort } from "../../model/defaults.ts";
 import { needsOfNetwork } from "../../model/features/uses.ts";
 import { mayStillRun } from "../../model/may-still-run.ts";
-import { drainPeriodMs, keepSourcePorts } from "../../model/networks/balancer-labels.ts";
+import {
+  drainPeriodMs,
+  keepSourcePorts,
+  stopDelayOf,
+} from "../../model/networks/balancer-labels.ts";
 import { isServing } from "../../model/networks/endpoint-assignments.ts";
 import { isOverlay } from "../../model/networks/network-drivers.ts";
 import { taskHostname } from "../../model/networks/task-hostname.ts";
@@ -145,6 +149,7 @@ export function endpointsOfNode(node: Node): EndpointAssignment[] {
 /** The data of a service that load balancers and DNS need. */
 export function serviceItem(service: Service): ServiceAssignment {
   const attachments = service.spec?.task?.networks ?? [];
+  const stopDelay = stopDelayOf(service.spec?.annotations?.labels);
   return {
     id: service.id,
     name: service.spec?.annotations?.name ?? "",
@@ -153,6 +158,8 @@ export function serviceItem(service: Service): ServiceAssignment {
     virtualIps: service.endpoint?.virtualIps ?? [],
     ports: service.endpoint?.ports ?? [],
     keepSourcePorts: keepSourcePorts(service.spec?.annotations?.labels),
+    stopDelay: toDuration(stopDelay.ms),
+    stopDelayIsAutomatic: stopDelay.isAutomatic,
     drainPeriod: toDuration(drainPeriodMs(service.spec?.annotations?.labels)),
     aliases: attachments
       .filter(({ aliases }) => aliases.length > 0)

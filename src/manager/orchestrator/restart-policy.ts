@@ -5,7 +5,7 @@ import {
   stopGracePeriodMs,
 } from "../../model/defaults.ts";
 import { mayStillRun } from "../../model/may-still-run.ts";
-import { drainPeriodMs } from "../../model/networks/balancer-labels.ts";
+import { beforeStopSignalMs } from "../../model/networks/balancer-labels.ts";
 import {
   createdAtMs,
   endedByItself,
@@ -95,7 +95,7 @@ function surelyGoneMs(task: Task): number {
   if (!hasEnded(task) || !mayStillRun(task)) return 0;
   const graceMs = stopGracePeriodMs(task.spec?.container ?? null);
   return (
-    observedAtMs(task) + drainPeriodMs(task.serviceAnnotations?.labels) + graceMs + stopSlackMs
+    observedAtMs(task) + beforeStopSignalMs(task.serviceAnnotations?.labels) + graceMs + stopSlackMs
   );
 }
 

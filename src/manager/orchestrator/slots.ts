@@ -14,6 +14,7 @@ import {
   specVersionOf,
 } from "./task-facts.ts";
 import { dirtyTest } from "./updates/dirty.ts";
+import { awaitsReplacement } from "./updates/drain-handover.ts";
 
 /**
  * A slot of a service holds one task at a time, or two during a start-first update. It is a number in a replicated
@@ -102,7 +103,8 @@ function describeSlot(
   const dirty: Task[] = [];
   for (const task of tasks) {
     if (!shouldRun(task)) continue;
-    if (hasEnded(task) || isOnLostNode(task, nodes)) lost.push(task);
+    if (awaitsReplacement(service, task, tasks, nodes)) dirty.push({ ...task, moving: true });
+    else if (hasEnded(task) || isOnLostNode(task, nodes)) lost.push(task);
     else if (task.moving || isDirty(task)) dirty.push(task);
     else clean.push(task);
   }

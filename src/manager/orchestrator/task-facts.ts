@@ -62,6 +62,15 @@ export function isOnLostNode(task: Task, nodes: NodeLookup): boolean {
   return isGone || nodes.hasVolumeOf?.(task) !== true;
 }
 
+/** Whether the task must leave its node only because that is drained. */
+export function isOnDrainedNode(task: Task, nodes: NodeLookup): boolean {
+  return (
+    isOnLostNode(task, nodes) &&
+    !isOnDownNode(task, nodes) &&
+    !isShuttingDown(nodes.get(task.nodeId))
+  );
+}
+
 function isShuttingDown(node: Node | undefined): boolean {
   return node?.description?.shuttingDown === true;
 }

@@ -5,7 +5,7 @@ import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
 import { policyTextOf, prometheusUrlOf } from "../autoscale.ts";
-import { hasBalancerLabels } from "../networks/balancer-labels.ts";
+import { hasBalancerLabels, hasStopDelayLabel } from "../networks/balancer-labels.ts";
 import { isEncrypted } from "../networks/encrypted-network.ts";
 import { usesHostNetwork } from "../networks/host-network.ts";
 import { isOverlay } from "../networks/network-drivers.ts";
@@ -74,6 +74,11 @@ const rows = {
         .flatMap((labels) => Object.keys(labels))
         .some((key) => key.startsWith("skep.backup")),
     cluster: ({ repository }) => Boolean(repository),
+  },
+  "stop-delay": {
+    title: "--stop-delay",
+    since: "0.3.0",
+    task: (_, labels) => hasStopDelayLabel(labels),
   },
 } satisfies Record<string, FeatureRow>;
 

@@ -3,10 +3,13 @@ import { invalid } from "../validate/common-checks.ts";
 
 // These settings of a service are labels, because Docker's clients drop unknown fields when they update a service.
 const drainLabel = "skep.stop-drain-period";
+const delayLabel = "skep.stop-delay";
 const keepSourceLabel = "skep.keep-source";
 
 export const defaultDrainMs = 5_000;
-const drainMaxMs = 3_600_000;
+/** Traefik polls every 15 s, and may hold a change back for 2 s. On a busy manager, a poll itself takes seconds. */
+const traefikDelayMs = 25_000;
+const periodMaxMs = 3_600_000;
 
 type Labels = Readonly<Record<string, string>>;
 
@@ -16,7 +19,29 @@ export function hasBalancerLabels(labels: Labels): boolean {
 
 /** How long a task's busy connections may delay its stop signal. */
 export function drainPeriodMs(labels: Labels = {}): number {
-  return readDrainMs(labels[drainLabel] ?? "") ?? defaultDrainMs;
+  return readPeriodMs(labels[drainLabel] ?? "") ?? defaultDrainMs;
+}
+
+/** The least time between a task's leaving the list of running tasks and its stop signal. */
+export interface StopDelay {
+  readonly ms: number;
+  /** Whether it follows from Traefik's labels. It then applies only while the proxy has another task to turn to. */
+  readonly isAutomatic: boolean;
+}
+
+export function hasStopDelayLabel(labels: Labels): boolean {
+  return labels[delayLabel] !== undefined;
+}
+
+export function stopDelayOf(labels: Labels = {}): StopDelay {
+  const ms = readPeriodMs(labels[delayLabel] ?? "");
+  if (ms !== undefined) return { ms, isAutomatic: false };
+  return { ms: traefikSendsToTasks(labels) ? traefikDelayMs : 0, isAutomatic: true };
+}
+
+/** The longest time that a task with these service labels may wait for its stop signal. */
+export function beforeStopSignalMs(labels: Labels = {}): number {
+  return stopDelayOf(labels).ms + drainPeriodMs(labels);
 }
 
 /** The published ports whose tasks see the client's address, such as "443/tcp". */
@@ -29,10 +54,11 @@ export function keepSourcePorts(labels: Labels = {}): string[] {
  * `--publish-rm` leaves the label as it is.
  */
 export function checkBalancerLabels(labels: Labels = {}): void {
-  const period = labels[drainLabel];
-  if (period !== undefined && readDrainMs(period) === undefined) {
+  for (const label of [drainLabel, delayLabel]) {
+    const period = labels[label];
+    if (period === undefined || readPeriodMs(period) !== undefined) continue;
     throw invalid(
-      `stop-drain-period "${period}" (label ${drainLabel})`,
+      `${label.slice("skep.".length)} "${period}" (label ${label})`,
       "use a duration from 0s to 1h, such as 30s",
     );
   }
@@ -47,9 +73,18 @@ export function checkBalancerLabels(labels: Labels = {}): void {
   }
 }
 
-function readDrainMs(text: string): number | undefined {
+// With `lbswarm`, Traefik sends to the virtual IP. It ignores the case of labels, and reads truth values as Go does.
+function traefikSendsToTasks(labels: Labels): boolean {
+  const own = Object.entries(labels)
+    .map(([key, value]) => `${key}=${value}`)
+    .filter((label) => /^traefik\./i.test(label));
+  const optsOut = /^traefik\.(enable=(false|f|0)|(swarm|docker)\.lbswarm=(true|t|1))$/i;
+  return own.length > 0 && !own.some((label) => optsOut.test(label));
+}
+
+function readPeriodMs(text: string): number | undefined {
   const nanos = readDurationNanos(text);
-  return nanos === undefined || nanos / 1e6 > drainMaxMs ? undefined : nanos / 1e6;
+  return nanos === undefined || nanos / 1e6 > periodMaxMs ? undefined : nanos / 1e6;
 }
 
 function readPort(text: string): string | undefined {

@@ -4,7 +4,7 @@ import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
 import { stopGracePeriodMs } from "../../model/defaults.ts";
 import { isAttachment } from "../../model/networks/attachment.ts";
-import { drainPeriodMs } from "../../model/networks/balancer-labels.ts";
+import { beforeStopSignalMs } from "../../model/networks/balancer-labels.ts";
 import { isTerminal, taskStateOrder } from "../../model/task-state.ts";
 import { nextShutdownStep, type StoppingTask } from "./next-shutdown-step.ts";
 
@@ -57,7 +57,7 @@ export async function shutDownTasks(
 }
 
 function describe({ task, status }: { task: Task; status: TaskStatus }): StoppingTask {
-  const drainMs = task.networks.length === 0 ? 0 : drainPeriodMs(task.serviceAnnotations?.labels);
+  const drainMs = beforeStopSignalMs(task.serviceAnnotations?.labels);
   return {
     id: task.id,
     isToldToStop: taskStateOrder(task.desiredState) >= taskStateOrder("SHUTDOWN"),

@@ -18,6 +18,7 @@ import type { AssignmentSet } from "../agent/assignment-set.ts";
 import { emptyAssignmentSet } from "../agent/assignment-set.ts";
 import { planHostPorts, planNetworkState } from "./network-state.ts";
 import { planTaskLinks } from "./plan-task-links.ts";
+import { stopDelayMs } from "./stop-delay.ts";
 
 const networkTimeoutMs = 30_000;
 const pollMs = 50;
@@ -91,8 +92,13 @@ export class TaskNetworking {
     await this.#serveNames(task, containerId, namespacePath);
   }
 
-  /** Waits for the busy connections of a task that has left the load balancers. A task without networks is in none. */
+  /**
+   * Waits for the stop delay, and then for the busy connections of a task that has left the load balancers. A task
+   * without networks is in none.
+   */
   async drain(task: Task, containerId: string, signal: AbortSignal): Promise<void> {
+    const delayMs = stopDelayMs(task, this.#set);
+    if (delayMs > 0) await sleep(this.#deps.clock, delayMs, signal);
     if (task.networks.length === 0) return;
     const sandbox = this.#deps.overlay.sandboxes().find(({ id }) => id === containerId);
     if (sandbox === undefined) return;

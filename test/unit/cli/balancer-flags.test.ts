@@ -5,6 +5,7 @@ import {
   checkBalancerLabels,
   drainPeriodMs,
   keepSourcePorts,
+  stopDelayOf,
 } from "../../../src/model/networks/balancer-labels.ts";
 
 describe("the load balancer's settings of a service", () => {
@@ -32,6 +33,15 @@ describe("the load balancer's settings of a service", () => {
     assert.deepEqual(labels.map(drainPeriodMs), [90_000, 5_000, 0]);
   });
 
+  it("include a stop delay, which an empty value gives back to the default", () => {
+    const set = specOfFlags("web", [], { stopDelay: "45s" });
+    const labels = [set.Labels, updatedSpec(set, { stopDelay: "" }).Labels];
+    assert.deepEqual(labels.map(stopDelayOf), [
+      { ms: 45_000, isAutomatic: false },
+      { ms: 0, isAutomatic: true },
+    ]);
+  });
+
   for (const [given, want] of [
     ["published=80,target=80,source=yes", /keep, hide/],
     ["target=80,source=keep", /a published port/],
@@ -43,6 +53,7 @@ describe("the load balancer's settings of a service", () => {
 
   for (const [label, values] of Object.entries({
     "skep.stop-drain-period": ["", "5", "-1s", "2h"],
+    "skep.stop-delay": ["", "5", "-1s", "2h"],
     "skep.keep-source": ["", "true", "0", "70000", "80,", "80/icmp"],
   })) {
     it(`refuse a malformed label ${label}`, () => {

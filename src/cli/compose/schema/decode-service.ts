@@ -217,6 +217,7 @@ export const service = record(
     ports: list(port),
     restart: text,
     secrets: list(fileReference),
+    stop_delay: duration,
     stop_drain_period: duration,
     sysctls: mapOf(anyText, ""),
     tmpfs: list(tmpfs),

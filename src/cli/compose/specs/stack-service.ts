@@ -50,7 +50,14 @@ export function serviceSpecOf(
   const spec: ServiceSpecJson = {
     Name: scopedName(stack, service.name),
     Labels: withKeepSource(
-      withSkepLabels(labels, defined({ autoscale, stopDrainPeriod: fields.stop_drain_period })),
+      withSkepLabels(
+        labels,
+        defined({
+          autoscale,
+          stopDelay: fields.stop_delay,
+          stopDrainPeriod: fields.stop_drain_period,
+        }),
+      ),
       ports,
     ),
     TaskTemplate: taskOf(stack, service, model, ids),

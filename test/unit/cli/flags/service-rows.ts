@@ -128,6 +128,7 @@ const common: BadFlagTable = {
     },
   ],
   "--schedule-overlap": [bad("--schedule-overlap", "never", "skip, queue, replace")],
+  "--stop-delay": [bad("--stop-delay", "soon", "a duration")],
   "--stop-drain-period": [bad("--stop-drain-period", "soon", "a duration")],
   "--autoscale": [bad("--autoscale", "min=20,max=2,cpu=70", "min=20 is greater than max=2")],
   "--rebalance": [bad("--rebalance", "often", "auto, manual")],

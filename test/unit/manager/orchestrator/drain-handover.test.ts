@@ -1,0 +1,71 @@
+import assert from "node:assert/strict";
+import type { NodeInput } from "../../../../src/gen/skep/Node.ts";
+import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
+import type { TaskInput } from "../../../../src/gen/skep/Task.ts";
+import { reconcileService } from "../../../../src/manager/orchestrator/reconcile-service.ts";
+import { aNode, aService, aServiceSpec, aTask } from "../../../support/builders.ts";
+
+interface Given {
+  readonly spec?: ServiceSpecInput;
+  readonly node?: NodeInput;
+  readonly next?: TaskInput;
+}
+
+describe("the only task of a service behind a proxy, on a drained node", () => {
+  const cases: { name: string; given: Given; want: string[] }[] = [
+    { name: "gets a replacement first", given: {}, want: ["create RUNNING"] },
+    {
+      name: "runs on while that starts",
+      given: { next: { status: { state: "STARTING" } } },
+      want: [],
+    },
+    { name: "stops once that runs", given: { next: {} }, want: ["task1 SHUTDOWN"] },
+    {
+      name: "stops if that fits nowhere",
+      given: { next: { nodeId: "", status: { state: "PENDING", err: "no suitable node" } } },
+      want: ["task1 SHUTDOWN"],
+    },
+    {
+      name: "stops if that has failed",
+      given: { next: { status: { state: "FAILED" } } },
+      want: ["task1 SHUTDOWN", "task2 SHUTDOWN", "create READY"],
+    },
+    ...Object.entries<Given>({
+      "with stop-first": { spec: { update: { order: "STOP_FIRST" } } },
+      "without a stop delay": { spec: { annotations: { name: "web" } } },
+      "if the node is down": { node: { status: { state: "DOWN" } } },
+    }).map(([when, given]) => ({
+      name: `stops at once ${when}`,
+      given,
+      want: ["task1 SHUTDOWN", "create READY"],
+    })),
+  ];
+  for (const { name, given, want } of cases) {
+    it(name, () => {
+      const spec = aServiceSpec({
+        annotations: { name: "web", labels: { "traefik.enable": "true" } },
+        update: { order: "START_FIRST", parallelism: 1 },
+        ...given.spec,
+      });
+      const nodes = [
+        aNode({ spec: { availability: "DRAIN" }, ...given.node }),
+        aNode({ id: "node2" }),
+      ];
+      const tasks = [
+        aTask(),
+        ...(given.next ? [aTask({ id: "task2", nodeId: "node2", ...given.next })] : []),
+      ];
+      const actions = reconcileService(
+        aService({ spec }),
+        tasks,
+        { get: (id) => nodes.find((node) => node.id === id), all: () => nodes },
+        { nowMs: 1_800_000_000_000, newId: () => "new" },
+      );
+      const described = actions.flatMap((action) => {
+        if (action.kind === "createTask") return `create ${action.task.desiredState}`;
+        return action.kind === "setDesired" ? `${action.taskId} ${action.desired}` : [];
+      });
+      assert.deepEqual(described, want);
+    });
+  }
+});
