@@ -23,10 +23,6 @@ test: deps-test compile
 test-full: deps-test-full compile
 	@node scripts/run-tests.mjs test-full
 
-## Runs `test` and `test-full` together, with one count at the end.
-test-all: deps-test-full compile
-	@node scripts/run-tests.mjs test test-full
-
 ## Runs the linter.
 lint: deps-npm
 	@npm run --silent generate

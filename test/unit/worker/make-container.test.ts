@@ -104,6 +104,7 @@ describe("the creation of a container", () => {
         find: () => undefined,
         reusable: { define: make },
         containerLogs: { withDefaults: withLogDefaults },
+        host: { lackingControllers: [] },
       },
       images,
       volumes,
