@@ -1,17 +1,15 @@
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { tryCommand } from "../../src/base/command.ts";
 import type { NetworkJson } from "../../src/rest/wire/network.ts";
+import { dockerNote, hasDocker } from "../support/docker-on-path.ts";
 import { TestCluster } from "../support/test-cluster.ts";
 import type { TestDaemon } from "../support/test-daemon.ts";
 import { until } from "../support/until.ts";
 import { webImage } from "../support/web-image.ts";
 
-const hasDocker = spawnSync("docker", ["--version"]).status === 0;
-const title = hasDocker ? "" : " (skipped: no docker binary on this machine)";
 const image = "skep-web:1";
 const project = `
 version: "3.7"
@@ -28,7 +26,7 @@ networks:
   front: { driver: overlay, attachable: true }
 `;
 
-describe(`standalone containers on overlay networks, by the docker CLI${title}`, function () {
+describe(`standalone containers on overlay networks, by the docker CLI${dockerNote}`, function () {
   this.timeout(60_000);
   let cluster: TestCluster;
   let manager: TestDaemon;

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { tryCommand } from "../../src/base/command.ts";
+import { hasDocker } from "../support/docker-on-path.ts";
 import {
   docker,
   failed,
@@ -26,7 +26,6 @@ const lockedText =
   'Swarm is encrypted and needs to be unlocked before it can be used. Please use "docker swarm unlock" to unlock it.';
 const secret = "wholly-unusual-secret-value";
 /** Uses the docker CLI if it is installed, to test its messages and calls. */
-const hasDocker = spawnSync("docker", ["--version"]).status === 0;
 const cli = hasDocker ? docker : skep;
 
 describe(`autolock${hasDocker ? "" : " (without the stock docker CLI: there is none here)"}`, function () {

@@ -1,15 +1,12 @@
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
 import { must } from "../../src/base/assert.ts";
 import type { NodeJson } from "../../src/rest/wire/node.ts";
 import type { SwarmJson } from "../../src/rest/wire/swarm.ts";
 import { wordsOf } from "../support/command-steps.ts";
+import { dockerNote, hasDocker } from "../support/docker-on-path.ts";
 import { docker, getJson, TestCluster } from "../support/test-cluster.ts";
 import type { TestDaemon } from "../support/test-daemon.ts";
 import { webImage } from "../support/web-image.ts";
-
-const hasDocker = spawnSync("docker", ["--version"]).status === 0;
-const title = hasDocker ? "" : " (skipped: no docker binary on this machine)";
 
 type Case = readonly [flags: string, want: RegExp];
 
@@ -127,7 +124,7 @@ const swarmCases: readonly Case[] = [
   ["swarm unlock", /is not (part of a swarm|locked)/],
 ];
 
-describe(`wrong values that only the daemon can refuse${title}`, function () {
+describe(`wrong values that only the daemon can refuse${dockerNote}`, function () {
   this.timeout(40_000);
   let cluster: TestCluster;
   let nodeId = "";

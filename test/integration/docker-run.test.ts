@@ -8,16 +8,15 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text as readText } from "node:stream/consumers";
 import type { CommandResult } from "../../src/base/command.ts";
+import { dockerNote, hasDocker } from "../support/docker-on-path.ts";
 import { binaries, TestDaemon } from "../support/test-daemon.ts";
 import { createHosts, type TestNetwork } from "../support/test-hosts.ts";
 import { buildTestImage } from "../support/test-image.ts";
 import { until } from "../support/until.ts";
 
-const hasDocker = spawnSync("docker", ["--version"]).status === 0;
-const title = hasDocker ? "" : " (skipped: no docker binary on this machine)";
 const image = "skep-test";
 
-describe(`standalone containers, by the docker CLI${title}`, function () {
+describe(`standalone containers, by the docker CLI${dockerNote}`, function () {
   this.timeout(60_000);
   let network: TestNetwork;
   let daemon: TestDaemon;

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
+import { dockerNote, hasDocker } from "../support/docker-on-path.ts";
 import {
   docker,
   getJson,
@@ -266,9 +267,7 @@ describe("options of services", function () {
     await remove("direct");
   });
 
-  const hasDocker = existsSync("/usr/local/bin/docker") || existsSync("/usr/bin/docker");
-  const title = hasDocker ? "" : " (skipped: no docker binary on this machine)";
-  it(`apply to a stack of the docker CLI${title}`, async function () {
+  it(`apply to a stack of the docker CLI${dockerNote}`, async function () {
     if (!hasDocker) this.skip();
     const file = join(cluster.first.host.stateDir, "stack.yml");
     writeFileSync(

@@ -1,21 +1,19 @@
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { tryCommand } from "../../src/base/command.ts";
 import type { HostReportJson } from "../../src/rest/wire/host-report.ts";
+import { dockerNote, hasDocker } from "../support/docker-on-path.ts";
 import { TestDaemon } from "../support/test-daemon.ts";
 import { createHosts, type TestHost, type TestNetwork } from "../support/test-hosts.ts";
 import { buildTestImage } from "../support/test-image.ts";
 import { until } from "../support/until.ts";
 import { webImage } from "../support/web-image.ts";
 
-const hasDocker = spawnSync("docker", ["--version"]).status === 0;
-const title = hasDocker ? "" : " (skipped: no docker binary on this machine)";
 const outsidePort = 7000;
 
-describe(`a host with a firewall and two network cards${title}`, function () {
+describe(`a host with a firewall and two network cards${dockerNote}`, function () {
   this.timeout(60_000);
   let network: TestNetwork;
   let node: TestHost;

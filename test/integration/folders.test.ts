@@ -1,17 +1,16 @@
 import assert from "node:assert/strict";
-import { spawn, spawnSync } from "node:child_process";
+import { spawn } from "node:child_process";
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { tryCommand } from "../../src/base/command.ts";
+import { dockerNote, hasDocker } from "../support/docker-on-path.ts";
 import { docker, skep } from "../support/test-cluster.ts";
 import { TestDaemon } from "../support/test-daemon.ts";
 import { createHosts, type TestHost, type TestNetwork } from "../support/test-hosts.ts";
 import { buildTestImage } from "../support/test-image.ts";
 import { until } from "../support/until.ts";
 
-const hasDocker = spawnSync("docker", ["--version"]).status === 0;
-const title = hasDocker ? "" : " (skipped: no docker binary on this machine)";
 const image = "skep-test";
 
 const cases: { name: string; folderOf: (host: TestHost) => string }[] = [
@@ -31,7 +30,7 @@ const cases: { name: string; folderOf: (host: TestHost) => string }[] = [
 ];
 
 for (const { name, folderOf } of cases) {
-  describe(`a daemon with its folders ${name}${title}`, function () {
+  describe(`a daemon with its folders ${name}${dockerNote}`, function () {
     this.timeout(60_000);
     let network: TestNetwork;
     let daemon: TestDaemon;

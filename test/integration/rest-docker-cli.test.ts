@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { Agent, request as httpRequest } from "node:http";
 import { connect } from "node:net";
@@ -12,12 +11,10 @@ import { systemRandom } from "../../src/base/random.ts";
 import { RestApp } from "../../src/rest/app.ts";
 import { RestServer } from "../../src/rest/server.ts";
 import { pause } from "../support/consensus-scenario.ts";
+import { dockerNote, hasDocker } from "../support/docker-on-path.ts";
 import { FakeBackend } from "../support/fake-backend.ts";
 
-const hasDocker = spawnSync("docker", ["--version"]).status === 0;
-const title = hasDocker ? "" : " (skipped: no docker binary on this machine)";
-
-describe(`the docker CLI with the REST server${title}`, function () {
+describe(`the docker CLI with the REST server${dockerNote}`, function () {
   this.timeout(60_000);
   let folder: string;
   let socket: string;

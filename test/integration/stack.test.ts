@@ -5,13 +5,11 @@ import { join } from "node:path";
 import { parse } from "yaml";
 import type { CommandResult } from "../../src/base/command.ts";
 import { composeFolder } from "../support/compose-files.ts";
+import { hasDocker, hasNewDocker, newDockerNote } from "../support/docker-on-path.ts";
 import { docker, failed, skep, sorted, TestCluster, tasksOf } from "../support/test-cluster.ts";
 import { binaries } from "../support/test-daemon.ts";
 import { until } from "../support/until.ts";
 import { webImage } from "../support/web-image.ts";
-
-const hasDocker = spawnSync("docker", ["--version"]).status === 0;
-const dockerTitle = hasDocker ? "" : " (skipped: no docker binary on this machine)";
 
 const first = `
 services:
@@ -146,7 +144,7 @@ describe("skep stack on a real cluster", function () {
     const run = cluster.first.skep("stack", "diff", ...files("other.yml"), "theirs");
     assert.deepEqual(await code(run), [0, "no changes\n"]);
     await stack("rm", "theirs");
-    assert.match(await docker(cluster.first, "stack", "ls"), /^NAME +SERVICES\s+shop +3/);
+    assert.match(await docker(cluster.first, "stack", "ls"), /^NAME +SERVICES.*\nshop +3/);
   });
 
   it("updates changed services and prunes removed ones", async () => {
@@ -253,7 +251,7 @@ services:
   });
 });
 
-describe(`skep stack config and docker stack config${dockerTitle}`, () => {
+describe(`skep stack config and docker stack config${newDockerNote}`, () => {
   const cases: { name: string; files: string[]; env?: Record<string, string> }[] = [
     { name: "web, database and cache", files: ["web/compose.yml"], env: { WEB_TAG: "2" } },
     { name: "voting", files: ["voting/compose.yml"] },
@@ -263,7 +261,7 @@ describe(`skep stack config and docker stack config${dockerTitle}`, () => {
   ];
   for (const { name, files, env } of cases) {
     it(`have the same output for ${name}`, function () {
-      if (!hasDocker) this.skip();
+      if (!hasNewDocker) this.skip();
       const args = files.flatMap((file) => ["-c", join(composeFolder, file)]);
       const ours = run("skep", [...args], env);
       const theirs = run("docker", [...args], env);

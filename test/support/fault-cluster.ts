@@ -36,7 +36,7 @@ export class FaultCluster {
 
   constructor(cluster: TestCluster) {
     this.cluster = cluster;
-    this.db = new MovingService(cluster);
+    this.db = new MovingService(cluster, ["data", "extra"]);
     this.repositoryDisk = join(cluster.first.host.stateDir, "disk");
     this.#leader = cluster.first;
   }

@@ -11,20 +11,26 @@ import { until } from "./until.ts";
 
 // A row is written to the volume first, and then acknowledged in a file that all hosts share. Two writers, or one that
 // starts on an older copy, would acknowledge a number twice. While the file "hold" exists, the task does not end.
-const writer = `trap 'stopping=1' TERM; touch /data/rows; n=$(wc -l < /data/rows)
+const writerOf = (
+  written: readonly string[],
+) => `trap 'stopping=1' TERM; touch /data/rows; n=$(wc -l < /data/rows)
 while [ -z "$stopping" ] || [ -e /shared/hold ]; do
-  n=$((n + 1)); echo $n >> /data/rows; echo $n >> /extra/rows; echo $n >> /shared/acknowledged; usleep 100000
+  n=$((n + 1)); for v in ${written.join(" ")}; do echo $n >> /$v/rows; done
+  echo $n >> /shared/acknowledged; usleep 100000
 done`;
 
-/** The service "db" on the two workers of a cluster. It writes numbered rows to the volume "data", and then to "extra". */
+/** The service "db" on the two workers of a cluster. It has the volumes "data" and "extra", and writes numbered rows. */
 export class MovingService {
   readonly #cluster: TestCluster;
+  readonly #written: readonly string[];
   /** The folder that the task sees as /shared. */
   readonly shared: string;
   /** The manager that is asked. */
   manager: TestDaemon;
 
-  constructor(cluster: TestCluster) {
+  /** `written` are the volumes that get each row, in this order. */
+  constructor(cluster: TestCluster, written: readonly string[] = ["data"]) {
+    this.#written = written;
     this.#cluster = cluster;
     this.manager = cluster.first;
     this.shared = cluster.first.host.stateDir;
@@ -33,7 +39,7 @@ export class MovingService {
   async create(): Promise<void> {
     const ContainerSpec: ContainerSpecJson = {
       Image: "skep-script:1",
-      Command: ["sh", "-c", writer],
+      Command: ["sh", "-c", writerOf(this.#written)],
       StopGracePeriod: 600e9,
       Mounts: [
         { Type: "volume", Source: "data", Target: "/data", VolumeOptions: { Labels: { a: "b" } } },
@@ -96,7 +102,8 @@ export class MovingService {
       acknowledged,
       acknowledged.map((_, index) => index + 1),
     );
-    for (const name of ["data", "extra"]) {
+    assert.ok(existsSync(dataOf(home, "extra")));
+    for (const name of this.#written) {
       const stored = rowsOf(join(dataOf(home, name), "rows"));
       assert.deepEqual(stored.slice(0, acknowledged.length), acknowledged);
     }

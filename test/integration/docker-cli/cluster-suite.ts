@@ -1,17 +1,14 @@
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
+import { dockerNote, hasDocker } from "../../support/docker-on-path.ts";
 import { docker, failed, nodeIdOf, TestCluster } from "../../support/test-cluster.ts";
 import { until } from "../../support/until.ts";
 import { webImage } from "../../support/web-image.ts";
 
-const hasDocker = spawnSync("docker", ["--version"]).status === 0;
-const title = hasDocker ? "" : " (skipped: no docker binary on this machine)";
-
 /** Declares the tests in which the `docker` on the PATH follows a service through its life. */
 export function describeClusterUse(): void {
-  describe(`the stock docker CLI drives a real cluster${title}`, function () {
+  describe(`the stock docker CLI drives a real cluster${dockerNote}`, function () {
     this.timeout(60_000);
     let cluster: TestCluster;
 

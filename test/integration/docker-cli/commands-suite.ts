@@ -1,4 +1,3 @@
-import { spawnSync } from "node:child_process";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
@@ -14,8 +13,6 @@ import { serviceSteps } from "./service-steps.ts";
 import { stackSteps } from "./stack-steps.ts";
 import { leaveSteps, swarmSteps } from "./swarm-steps.ts";
 
-const hasDocker = spawnSync("docker", ["--version"]).status === 0;
-const title = hasDocker ? "" : " (skipped: no docker binary on this machine)";
 const groups: readonly StepGroup[] = [
   ...swarmSteps,
   ...objectSteps,
@@ -27,15 +24,15 @@ const groups: readonly StepGroup[] = [
   ...leaveSteps,
 ];
 
-/** Declares a test for each command of the `docker` on the PATH. */
-export function describeCommands(): void {
-  describe(`commands of the docker CLI${title}`, function () {
+/** Declares a test for each command of the `docker` on the PATH. With a `skipNote`, they are skipped. */
+export function describeCommands(skipNote = ""): void {
+  describe(`commands of the docker CLI${skipNote}`, function () {
     this.timeout(120_000);
     let cluster: TestCluster;
     let runner: StepRunner;
 
     before(async function () {
-      if (!hasDocker) this.skip();
+      if (skipNote !== "") this.skip();
       const images = [webImage("1"), webImage("2")];
       cluster = await TestCluster.create({ managers: 0, spares: 2, images });
       const [first, second] = cluster.spares.map(({ socket, host }) => {

@@ -1,3 +1,4 @@
+import { newDockerNote } from "../../support/docker-on-path.ts";
 import { describeCommands } from "./commands-suite.ts";
 
-describeCommands();
+describeCommands(newDockerNote);

@@ -1,0 +1,22 @@
+import { spawnSync } from "node:child_process";
+
+// Debian 12 has Docker's CLI 20. It lacks some commands and flags of later versions, and words many messages differently.
+
+const major = dockerMajor();
+
+/** Whether the command `docker` is there. */
+export const hasDocker = major > 0;
+
+/** For the title of a test that is skipped without `hasDocker`. */
+export const dockerNote = hasDocker ? "" : " (skipped: no docker binary on this machine)";
+
+/** Whether the command `docker` has version 28 or later. */
+export const hasNewDocker = major >= 28;
+
+/** For the title of a test that is skipped without `hasNewDocker`. */
+export const newDockerNote = hasNewDocker ? "" : " (skipped: it needs Docker CLI 28 or later)";
+
+function dockerMajor(): number {
+  const { stdout } = spawnSync("docker", ["--version"], { encoding: "utf8" });
+  return Number(/version (\d+)/.exec(stdout ?? "")?.[1] ?? 0);
+}
