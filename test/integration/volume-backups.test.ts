@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import {
   existsSync,
@@ -128,7 +129,8 @@ describe("backups of volumes", function () {
       (await site.manager.skep("service", "ls")).stderr,
       /backup of volume data has failed/,
     );
-    renameSync(`${site.repository}-away`, site.repository);
+    // If the swarm's own backup was being written just then, restic has made the folder again.
+    execFileSync("cp", ["-a", `${site.repository}-away/.`, site.repository]);
     assert.ok(Date.parse((await site.status()).Next ?? "") <= Date.now() + 30_000);
   });
 
