@@ -78,7 +78,7 @@ export class Daemon {
       { clock, random, log },
     );
     // This takes a process for each such container, so the start goes on meanwhile.
-    void renewMountedSockets(socketPathsOf(config), host.runtime, log);
+    const remounted = renewMountedSockets(socketPathsOf(config), host.runtime, log);
     const metrics = new DaemonMetrics({
       version: versionData().version,
       nodeId: () => (view.member?.isLocked === false ? view.member.state.nodeId : ""),
@@ -134,6 +134,7 @@ export class Daemon {
     const daemon = new Daemon(config, host, swarm, rest, standalone, log);
     await swarm.resume();
     host.dns.resume();
+    await remounted; // A proxy must be able to see each change that the API accepts.
     await serveApi(rest, sockets);
     if (config.metricsAddress !== "") {
       daemon.#closeMetrics = await serveMetrics(config.metricsAddress, metrics);
@@ -146,6 +147,7 @@ export class Daemon {
   async shutDown(): Promise<void> {
     const log = this.#log;
     log.info({}, "the machine is going down: stopping all containers");
+    await this.#rest.betweenPolls();
     const steps = [
       this.#rest.stop(), // so that no client starts another container
       this.#standalone.shutDown(),
@@ -162,6 +164,7 @@ export class Daemon {
   /** Stops the daemon. Containers and their networks keep running. */
   async stop(): Promise<void> {
     await this.#closeMetrics();
+    await this.#rest.betweenPolls();
     await this.#rest.stop();
     await this.#swarm.stop();
     this.#standalone.close();

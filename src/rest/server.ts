@@ -18,6 +18,7 @@ import type { Audit } from "./access/audit.ts";
 import { Callers } from "./access/caller.ts";
 import { commonHeaders, type RestApp } from "./app.ts";
 import { writeReply, writeUpgrade } from "./http/write-reply.ts";
+import { ProxyPolls } from "./proxy-polls.ts";
 import { type ApiTls, createTlsServer } from "./tls-server.ts";
 
 /** An address that the server listens on. */
@@ -50,10 +51,12 @@ export class RestServer {
   /** Connections that the HTTP servers may not know: upgraded ones, and those of TLS, during the handshake. */
   readonly #rawSockets = new Set<Duplex>();
   readonly #callers = new Callers();
+  readonly #polls: ProxyPolls;
   readonly #stopping = new AbortController();
 
   constructor(deps: RestServerDeps) {
     this.#deps = deps;
+    this.#polls = new ProxyPolls(deps.clock);
   }
 
   /**
@@ -80,6 +83,11 @@ export class RestServer {
       return 0;
     }
     return (server.address() as AddressInfo).port;
+  }
+
+  /** Resolves at a moment when `stop` would cut no proxy's poll in two. */
+  betweenPolls(): Promise<void> {
+    return this.#polls.betweenPolls();
   }
 
   /** Refuses new connections, ends streams, and closes the remaining connections after `graceMs`. */
@@ -110,6 +118,7 @@ export class RestServer {
   }
 
   async #onRequest(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    this.#polls.note(request, response);
     const disconnected = new AbortController();
     const onEnd = (): void => disconnected.abort(clientDisconnected());
     response.on("close", onEnd).on("error", onEnd);

@@ -3,7 +3,7 @@ import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { condaProgram } from "../support/conda-program.ts";
-import { getJson, httpGet, skep, TestCluster } from "../support/test-cluster.ts";
+import { getJson, skep, TestCluster } from "../support/test-cluster.ts";
 import { until } from "../support/until.ts";
 import { webImage } from "../support/web-image.ts";
 import { hostnameOf } from "./host-faults.ts";
@@ -152,22 +152,10 @@ describe("the shop behind Traefik", function () {
     });
   });
 
-  it("loses none in a deploy after a restart of the daemon", async () => {
+  it("loses none in a deploy right after a restart of the daemon", async () => {
     const [proxy] = await cluster.containersOf("shop_proxy");
     await assertNothingLost(2, async () => {
       await cluster.first.restartAs(cluster.first.build);
-      await cluster.leader();
-      // On a busy machine the restart takes long enough for Traefik to pause its polls for longer than the stop delay.
-      await run(
-        "service update -d --label-add traefik.http.routers.again.rule=Path(`/host`) shop_single",
-      );
-      const url = `http://${cluster.first.host.ip}/host`;
-      await until(
-        "a poll of the proxy",
-        waitMs,
-        () => httpGet(shop.outside, url).catch(() => ""),
-        500,
-      );
       await deploy(2, "start-first");
     });
     assert.equal((await cluster.containersOf("shop_proxy"))[0]?.pid, proxy?.pid);

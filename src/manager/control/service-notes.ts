@@ -1,5 +1,6 @@
 import type { Service } from "../../gen/skep/Service.ts";
 import { idleSettingWarnings } from "../../model/idle-settings.ts";
+import { proxyGapWarnings } from "../../model/networks/proxy-gap.ts";
 import { rollbackWarnings } from "../../model/rollback-settings.ts";
 import { withJobFailure } from "../orchestrator/modes/job-failure.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
@@ -29,9 +30,8 @@ export function withServiceNotes<M extends NotedMethods>(methods: M, { store }: 
 
 function warned<A extends { service: Service | null; warnings: string[] }>(answer: A): A {
   const { spec = null, previousSpec = null } = answer.service ?? {};
-  const more =
-    spec === null
-      ? []
-      : [...rollbackWarnings(spec, previousSpec), ...idleSettingWarnings(spec, previousSpec)];
+  const more = [rollbackWarnings, idleSettingWarnings, proxyGapWarnings].flatMap((warningsOf) =>
+    spec === null ? [] : warningsOf(spec, previousSpec),
+  );
   return { ...answer, warnings: [...answer.warnings, ...more] };
 }

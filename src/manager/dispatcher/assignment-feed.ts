@@ -11,6 +11,7 @@ import type { Store } from "../../store/store.ts";
 import { AssignmentIndex, type DirtyItem } from "./assignment-index.ts";
 import { partsOf } from "./message-parts.ts";
 import { NodeAssignments } from "./node-assignments.ts";
+import { ProxyHolds } from "./proxy-holds.ts";
 import { goesOutOfService, isStopping, StopHolds } from "./stop-holds.ts";
 import { Wakeup } from "./wakeup.ts";
 
@@ -28,6 +29,7 @@ export class AssignmentFeed {
   readonly #clock: Clock;
   readonly #index = new AssignmentIndex();
   readonly #holds: StopHolds;
+  readonly #proxyHolds: ProxyHolds;
   readonly #subscribers = new Map<string, Subscriber>();
   #outOfRotation: ReadonlyMap<string, Task> = new Map();
   #unsubscribe: (() => void)[] = [];
@@ -35,16 +37,15 @@ export class AssignmentFeed {
   constructor(deps: { readonly store: Store; readonly clock: Clock; readonly log: Logger }) {
     this.#store = deps.store;
     this.#clock = deps.clock;
-    this.#holds = new StopHolds({
-      clock: deps.clock,
-      log: deps.log,
-      onRelease: (task) => this.#markTaskDirty(task.nodeId, `task/${task.id}`),
-    });
+    const onRelease = (task: Task) => this.#markTaskDirty(task.nodeId, `task/${task.id}`);
+    this.#holds = new StopHolds({ clock: deps.clock, log: deps.log, onRelease });
+    this.#proxyHolds = new ProxyHolds(deps.clock, onRelease);
   }
 
   start(): void {
     const view = this.#store.view();
     this.#index.reset(view);
+    this.#proxyHolds.managerReturned();
     // The previous leader may have held these tasks, and not every node may have received the changes yet.
     this.#hold([...view.all("task")].filter(isStopping));
     this.#unsubscribe = [this.#store.subscribe((events) => this.#apply(events))];
@@ -53,6 +54,7 @@ export class AssignmentFeed {
   stop(): void {
     for (const unsubscribe of this.#unsubscribe) unsubscribe();
     this.#holds.stop();
+    this.#proxyHolds.stop();
   }
 
   /**
@@ -67,6 +69,8 @@ export class AssignmentFeed {
   ): Promise<void> {
     const subscriber = { assignments: new NodeAssignments(nodeId), wakeup: new Wakeup() };
     this.#holds.resubscribed(nodeId);
+    if (this.#store.view().get("node", nodeId)?.role === "MANAGER")
+      this.#proxyHolds.managerReturned();
     this.#subscribers.set(nodeId, subscriber);
     try {
       for (let isFirst = true; !signal.aborted; isFirst = false) {
@@ -107,7 +111,7 @@ export class AssignmentFeed {
     const source = {
       view: this.#store.view(),
       index: this.#index,
-      held: this.#holds,
+      held: { has: (id: string) => this.#holds.has(id) || this.#proxyHolds.has(id) },
       outOfRotation: this.#outOfRotation,
     };
     const changes = assignments.collect(source);
@@ -164,6 +168,7 @@ export class AssignmentFeed {
       if (isConcerned) waitingFor.set(id, (assignments?.sequence ?? 0) + 1);
     }
     this.#holds.hold(tasks, waitingFor);
+    this.#proxyHolds.hold(tasks, this.#store.view());
     // Every node must either get a message, or find that it has no changes.
     for (const { wakeup } of this.#subscribers.values()) wakeup.wake();
   }

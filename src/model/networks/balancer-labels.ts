@@ -73,8 +73,8 @@ export function checkBalancerLabels(labels: Labels = {}): void {
   }
 }
 
-// With `lbswarm`, Traefik sends to the virtual IP. It ignores the case of labels, and reads truth values as Go does.
-function traefikSendsToTasks(labels: Labels): boolean {
+/** With `lbswarm`, Traefik sends to the virtual IP. It ignores the case of labels, and reads truth values as Go does. */
+export function traefikSendsToTasks(labels: Labels): boolean {
   const own = Object.entries(labels)
     .map(([key, value]) => `${key}=${value}`)
     .filter((label) => /^traefik\./i.test(label));

@@ -1,0 +1,24 @@
+import { isDeepStrictEqual } from "node:util";
+import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
+import { updateConfigOf } from "../defaults.ts";
+import { desiredReplicas, isJob } from "../service-mode.ts";
+import { traefikSendsToTasks } from "./balancer-labels.ts";
+
+/**
+ * Warns of a service that Traefik will find without tasks during an update. It does so when the spec begins to have
+ * that gap, and at each update that replaces the tasks.
+ */
+export function proxyGapWarnings(spec: ServiceSpec, before: ServiceSpec | null): string[] {
+  const isKnown = before !== null && hasGap(before) && isDeepStrictEqual(before.task, spec.task);
+  if (!hasGap(spec) || isKnown) return [];
+  return [
+    `service ${spec.annotations?.name} has Traefik's labels, and an update stops all its tasks before new ones run, so requests fail until Traefik's next poll, up to 15 s after that; use the update order start-first, or more replicas than an update replaces at a time`,
+  ];
+}
+
+function hasGap(spec: ServiceSpec): boolean {
+  if (isJob({ spec }) || !traefikSendsToTasks(spec.annotations?.labels ?? {})) return false;
+  const { order, parallelism } = updateConfigOf({ spec });
+  const tasks = spec.global ? Number.POSITIVE_INFINITY : desiredReplicas({ spec });
+  return order === "STOP_FIRST" && tasks > 0 && (parallelism === 0 || parallelism >= tasks);
+}
