@@ -2,6 +2,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { writeFileAtomic } from "../../base/atomic-file.ts";
+import { defaultSocket } from "../../base/default-socket.ts";
 import { ClusterError, errnoCode, errorMessage } from "../../base/errors.ts";
 import { chooseTls, type Endpoint, parseAddress, type TlsFlags } from "./endpoint.ts";
 
@@ -130,9 +131,7 @@ export function chooseEndpoint(
   return { host: (isNamed ? undefined : env["DOCKER_HOST"]) || defaultHost(), tls };
 }
 
-/** The socket of this machine's skepd, or of its dockerd when only that is there. */
+/** The address of this machine's daemon. */
 export function defaultHost(): string {
-  const skep = "/var/run/skep.sock";
-  const docker = "/var/run/docker.sock";
-  return `unix://${existsSync(skep) || !existsSync(docker) ? skep : docker}`;
+  return `unix://${defaultSocket(existsSync)}`;
 }

@@ -1,4 +1,5 @@
-import { chownSync, existsSync, readFileSync } from "node:fs";
+import { chownSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { dockerSocket, skepSocket, skepSocketMark } from "../../base/default-socket.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
 import { splitHostPort } from "../../base/ip.ts";
 import { listenAt } from "../../base/kernel/unix-listener.ts";
@@ -36,6 +37,7 @@ export async function openApiSockets({
     if (socketGroup !== "") chownSync(path, 0, groupId(socketGroup));
     sockets.push({ host, address: { kind: "unix", path, fd } });
   }
+  markDefaultSocket(socketPathsOf({ hosts }));
   return sockets;
 }
 
@@ -44,6 +46,13 @@ export async function serveApi(server: RestServer, sockets: readonly ApiSocket[]
   for (const { host, address } of sockets) {
     await server.listen(address).catch((error: unknown) => refuse(host, error));
   }
+}
+
+function markDefaultSocket(paths: readonly string[]): void {
+  const listensAt = (path: string) =>
+    paths.includes(path) || paths.includes(path.replace(/^\/var/, ""));
+  if (listensAt(skepSocket)) writeFileSync(skepSocketMark, "");
+  else if (listensAt(dockerSocket)) rmSync(skepSocketMark, { force: true });
 }
 
 function refuse(host: string, cause: unknown): never {
