@@ -307,7 +307,7 @@ function stopping(): ClusterError {
 }
 
 /** The target name of grpc-js for "host:port". IP addresses need no resolver. */
-function targetOf(address: string): string {
+export function targetOf(address: string): string {
   const { host, port } = splitHostPort(address, 0);
   if (port === 0) throw new ClusterError("INVALID_ARGUMENT", `address ${address} has no port`);
   if (isIPv4(host)) return `ipv4:${host}:${port}`;

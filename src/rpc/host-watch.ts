@@ -1,5 +1,6 @@
 import { connect, type Socket } from "node:net";
 import type { Clock } from "../base/clock.ts";
+import { dialOptions } from "../base/dial-options.ts";
 import { errnoCode } from "../base/errors.ts";
 import { splitHostPort } from "../base/ip.ts";
 import {
@@ -77,7 +78,7 @@ function watchConnection(socket: Socket): HostWatch {
 
 function watchNewConnection(address: string, clock: Clock): HostWatch {
   const startMs = clock.monotonic();
-  const socket = connect(splitHostPort(address, 0), () => socket.destroy());
+  const socket = connect({ ...dialOptions, ...splitHostPort(address, 0) }, () => socket.destroy());
   socket.on("error", () => {}); // The socket keeps the error.
   return {
     state() {

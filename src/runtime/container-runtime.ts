@@ -189,6 +189,11 @@ export class ContainerRuntime {
     return await (signal === undefined ? exited : untilAborted(exited, signal));
   }
 
+  /** Sets who is told when the OOM killer ends a process of this run: within 2 s, and before the container's exit. */
+  onOom(id: string, listener: () => void): void {
+    this.#containers.get(id)?.onOom(listener);
+  }
+
   /** Sends a signal to the container's first process. Throws FAILED_PRECONDITION when it has exited. */
   async kill(id: string, signal: string): Promise<void> {
     await signalContainer(this.#get(id), signal, this.freezer);

@@ -524,7 +524,8 @@ describe(`standalone containers, by the docker CLI${dockerNote}`, function () {
       "--sysctl net.core.somaxconn=77 --ulimit nofile=100:200 --host db:10.1.2.3 --dns-search a.test",
       "--health-cmd date --health-interval 1s",
     ].flatMap((line) => line.split(" "));
-    const script = "until test -e /go; do sleep 0.1; done; x=x; while true; do x=$x$x; done";
+    const grow = "x=x; while true; do x=$x$x; done";
+    const script = `until test -e /go; do sleep 0.1; done; ${grow}`;
     await run("service", "create", ...flags, image, "sh", "-c", script);
     const label = "label=com.docker.swarm.service.name=shown";
     const id = await until("a healthy task", 30_000, async () => {
@@ -544,6 +545,14 @@ describe(`standalone containers, by the docker CLI${dockerNote}`, function () {
     );
     assert.deepEqual(Config.Healthcheck, { Test: ["CMD-SHELL", "date"], Interval: 1e9 });
     assert.match(State.Health.Log.at(-1).Output, /\d:\d\d/);
+    await run("run", "-d", "--name", "hungry", "-m", "16m", image, "sleep", "600");
+    for (const survivor of [id, "hungry"]) {
+      await daemon.docker("exec", survivor, "sh", "-c", grow);
+      const filters = ["--filter", `container=${survivor}`, "--filter", "event=oom"];
+      const events = () => run("events", "--since", "1", "--until", "0s", ...filters);
+      await until(`the event oom of ${survivor}`, 30_000, async () => (await events()) !== "", 500);
+    }
+    await run("rm", "-f", "hungry");
     await run("exec", "-d", id, "touch", "/go");
     await run("wait", id);
     await run("service", "rm", "shown");
@@ -558,6 +567,7 @@ describe(`standalone containers, by the docker CLI${dockerNote}`, function () {
       "create",
       "start",
       "health_status: healthy",
+      "oom",
       "oom",
       "die",
       "destroy",

@@ -3,7 +3,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { readHostFacts } from "../../src/runtime/host-facts.ts";
-import { skep } from "../support/test-cluster.ts";
+import { docker, skep } from "../support/test-cluster.ts";
 import { TestDaemon } from "../support/test-daemon.ts";
 import { createHosts, type TestHost, type TestNetwork } from "../support/test-hosts.ts";
 import { buildTestImage } from "../support/test-image.ts";
@@ -44,6 +44,15 @@ describe(`a host without a memory cgroup${title}`, function () {
     assert.match(stderr, /does not support memory limit .* Limitation discarded/);
     const info = await daemon.docker("info", "-f", "{{.MemoryLimit}} {{.Warnings}}");
     assert.match(info.stdout, /^false .*No memory limit support/);
+  });
+
+  it("warns of a limit that an update discards", async () => {
+    await docker(daemon, ..."run -d --network none --name idle skep-web:1".split(" "));
+    const { status, body } = await daemon.api("POST", "/containers/idle/update", {
+      Memory: 2 ** 25,
+    });
+    assert.equal(status, 200);
+    assert.match(JSON.stringify(body), /"Warnings":\["[^"]*memory limit .* Limitation discarded/);
   });
 
   it("runs a task without its limit, and warns whoever creates the service", async () => {

@@ -48,7 +48,10 @@ export function fakeContainers(
     pause: async (id) => change(id, { state: "paused" }),
     unpause: async (id) => change(id, { state: "running" }),
     rename: async (id, name) => change(id, { name }),
-    update: async (id, { limits }) => change(id, { memoryBytes: limits.memoryBytes ?? 0 }),
+    update: async (id, { limits }) => {
+      change(id, { memoryBytes: limits.memoryBytes ?? 0 });
+      return [];
+    },
     connect: async (id, { network }) => void calls.push(`connect ${id} ${network}`),
     disconnect: async (id, network) => void calls.push(`disconnect ${id} ${network}`),
     wait: async () => ({ exitCode: 7, error: "" }),

@@ -166,6 +166,8 @@ export class FakeStandaloneRuntime implements StandaloneRuntime {
     return this.#spec;
   }
 
+  onOom(): void {}
+
   wait(): Promise<ExitStatus> {
     return this.#ended;
   }

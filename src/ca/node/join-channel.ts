@@ -1,6 +1,7 @@
 import { createSecureContext } from "node:tls";
 import { ChannelCredentials, Client, Metadata, type ServiceError } from "@grpc/grpc-js";
 import { must } from "../../base/assert.ts";
+import { targetOf } from "../../rpc/channel-pool.ts";
 import { callerOptions } from "../../rpc/limits.ts";
 import { serviceDefinition } from "../../rpc/load-proto.ts";
 import { parsePeerSubject } from "../../rpc/roles.ts";
@@ -25,7 +26,7 @@ export async function callNodeCa<Request, Response>(
   deadlineMs: number,
 ): Promise<Response> {
   const definition = must(serviceDefinition("NodeCa")[method], `NodeCa.${method}`);
-  const client = new Client(address, credentialsOf(trust), {
+  const client = new Client(targetOf(address), credentialsOf(trust), {
     ...callerOptions,
     "grpc.enable_http_proxy": 0,
     "grpc.service_config_disable_resolution": 1,

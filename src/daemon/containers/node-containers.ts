@@ -98,8 +98,8 @@ export class NodeContainers implements LocalContainers {
     await this.#adapter(id).rename(id, name);
   }
 
-  async update(id: string, options: ContainerUpdateOptions): Promise<void> {
-    await this.#adapter(id).update(id, options);
+  async update(id: string, options: ContainerUpdateOptions): Promise<string[]> {
+    return await this.#adapter(id).update(id, options);
   }
 
   async connect(id: string, endpoint: Parameters<ContainerAdapter["connect"]>[1]): Promise<void> {

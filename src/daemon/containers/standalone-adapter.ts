@@ -90,9 +90,10 @@ export class StandaloneAdapter implements ContainerAdapter {
     await this.#deps.standalone.rename(id, name, (wanted) => this.#ownerOf(wanted));
   }
 
-  async update(id: string, { restart, limits, links }: ContainerUpdateOptions): Promise<void> {
-    await this.#deps.standalone.update(id, restart, limits);
+  async update(id: string, { restart, limits, links }: ContainerUpdateOptions): Promise<string[]> {
+    const warnings = await this.#deps.standalone.update(id, restart, limits);
     if (links !== undefined) await replaceLinks(this.#deps.standalone.get(id), links, this.#deps);
+    return warnings;
   }
 
   async connect(id: string, endpoint: Parameters<ContainerAdapter["connect"]>[1]): Promise<void> {

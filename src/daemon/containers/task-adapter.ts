@@ -102,7 +102,7 @@ export class TaskAdapter implements ContainerAdapter {
     throw refusal("rename", id);
   }
 
-  async update(id: string): Promise<void> {
+  async update(id: string): Promise<string[]> {
     throw refusal("update", id);
   }
 

@@ -321,7 +321,8 @@ export interface LocalContainers {
   /** Throws FAILED_PRECONDITION when the container does not run or is paused already. */
   pause(id: string): Promise<void>;
   unpause(id: string): Promise<void>;
-  update(id: string, options: ContainerUpdateOptions): Promise<void>;
+  /** Returns warnings. */
+  update(id: string, options: ContainerUpdateOptions): Promise<string[]>;
   /** The paths that differ from the image. */
   changes(id: string): Promise<readonly ChangedPathData[]>;
   /** The size of the container's writable layer. */

@@ -69,6 +69,17 @@ export function counterReader(
   };
 }
 
+/** How many processes of the cgroup the kernel has killed for lack of memory; 0 when the cgroup is gone. */
+export function readOomKills(
+  version: CgroupVersion,
+  cgroupsPath: string,
+  read: (path: string) => string = readIfPresent,
+): number {
+  const file = version === "v2" ? "memory.events" : "memory.oom_control";
+  const text = read(`${cgroupFolder(version, "memory", cgroupsPath)}/${file}`);
+  return numberIn(text, /^oom_kill (\d+)/m) || 0;
+}
+
 function numberIn(text: string, pattern: RegExp): number {
   return Number(pattern.exec(text)?.[1]);
 }

@@ -19,7 +19,6 @@ export interface ContainerStats {
   readonly blockWriteBytes: number;
   readonly throttledPeriods: number;
   readonly throttledNanos: number;
-  readonly oomKills: number;
   readonly networks: Readonly<Record<string, NetworkStats>>;
 }
 
@@ -110,20 +109,17 @@ export async function readStats(
 type CgroupStats = Omit<ContainerStats, "readAtMs" | "networks">;
 
 async function readV1(read: CgroupReader): Promise<CgroupStats> {
-  const [usage, stat, limit, events, cpu, cpuStat, throttle, pids, pidsMax, io] = await Promise.all(
-    [
-      read("memory", "memory.usage_in_bytes"),
-      read("memory", "memory.stat"),
-      read("memory", "memory.limit_in_bytes"),
-      read("memory", "memory.oom_control"),
-      read("cpuacct", "cpuacct.usage"),
-      read("cpuacct", "cpuacct.stat"),
-      read("cpu", "cpu.stat"),
-      read("pids", "pids.current"),
-      read("pids", "pids.max"),
-      read("blkio", "blkio.throttle.io_service_bytes"),
-    ],
-  );
+  const [usage, stat, limit, cpu, cpuStat, throttle, pids, pidsMax, io] = await Promise.all([
+    read("memory", "memory.usage_in_bytes"),
+    read("memory", "memory.stat"),
+    read("memory", "memory.limit_in_bytes"),
+    read("cpuacct", "cpuacct.usage"),
+    read("cpuacct", "cpuacct.stat"),
+    read("cpu", "cpu.stat"),
+    read("pids", "pids.current"),
+    read("pids", "pids.max"),
+    read("blkio", "blkio.throttle.io_service_bytes"),
+  ]);
   const memory = parseFlatKeyed(stat);
   const ticks = parseFlatKeyed(cpuStat);
   const throttling = parseFlatKeyed(throttle);
@@ -143,16 +139,14 @@ async function readV1(read: CgroupReader): Promise<CgroupStats> {
     blockWriteBytes: block.write,
     throttledPeriods: throttling["nr_throttled"] ?? 0,
     throttledNanos: throttling["throttled_time"] ?? 0,
-    oomKills: parseFlatKeyed(events)["oom_kill"] ?? 0,
   };
 }
 
 async function readV2(read: CgroupReader): Promise<CgroupStats> {
-  const [usage, stat, limit, events, cpu, pids, pidsMax, io] = await Promise.all([
+  const [usage, stat, limit, cpu, pids, pidsMax, io] = await Promise.all([
     read("memory", "memory.current"),
     read("memory", "memory.stat"),
     read("memory", "memory.max"),
-    read("memory", "memory.events"),
     read("cpu", "cpu.stat"),
     read("pids", "pids.current"),
     read("pids", "pids.max"),
@@ -174,6 +168,5 @@ async function readV2(read: CgroupReader): Promise<CgroupStats> {
     blockWriteBytes: block.write,
     throttledPeriods: time["nr_throttled"] ?? 0,
     throttledNanos: (time["throttled_usec"] ?? 0) * 1000,
-    oomKills: parseFlatKeyed(events)["oom_kill"] ?? 0,
   };
 }

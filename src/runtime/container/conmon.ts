@@ -18,15 +18,13 @@ export interface ConmonOptions {
   readonly openStdin: boolean;
   readonly keepStdinOpen: boolean;
   readonly logMaxBytes: number;
-  /** If set, the output also goes to the journal, under this name. */
-  readonly journalTag?: string;
   /** A socket that conmon keeps open until the container ends. The container does not get it. */
   readonly keptSocket?: number | undefined;
 }
 
 /** The arguments of conmon for one container. */
 export function conmonArgs(options: ConmonOptions): string[] {
-  const { folders, journalTag } = options;
+  const { folders } = options;
   return [
     ...["--api-version", "1", "--cid", options.id, "--cuuid", options.id, "--name", options.name],
     ...["--runtime", options.runcPath],
@@ -35,7 +33,6 @@ export function conmonArgs(options: ConmonOptions): string[] {
     ...["--conmon-pidfile", folders.conmonPidFile],
     ...["--exit-dir", options.exitsFolder, "--persist-dir", folders.persist],
     ...["--log-path", `k8s-file:${folders.log}`, "--log-size-max", String(options.logMaxBytes)],
-    ...(journalTag === undefined ? [] : ["--log-path", "journald:", `--log-tag=${journalTag}`]),
     ...["--log-level", "error", "--full-attach", "--no-sync-log"],
     ...(options.tty ? ["--terminal"] : []),
     ...(options.openStdin ? ["--stdin"] : []),

@@ -15,6 +15,8 @@ export interface ContainerRecord {
   /** 0 until the container is started. */
   readonly startedAtMs: number;
   readonly exit: ExitStatus | undefined;
+  /** How many kills by the OOM killer have been reported; absent before the first. */
+  readonly oomKills?: number;
   /** Absent for a process in the host's user namespace. */
   readonly idMaps?: IdMaps;
 }

@@ -11,6 +11,8 @@ export class Container {
   /** Set while its folders are being removed, so that a late exit file does not create them again. */
   removing = false;
   #resolveExited: (exit: ExitStatus) => void = () => {};
+  #onOom: (() => void) | undefined;
+  #hasUnheardOom = false;
   #saved: Promise<void> = Promise.resolve();
 
   constructor(spec: StoredSpec, folders: ContainerPaths, record: ContainerRecord) {
@@ -29,6 +31,23 @@ export class Container {
     this.record = { ...this.record, exit };
     this.#resolveExited(exit);
     return true;
+  }
+
+  /** Sets the number of kills by the OOM killer, and tells the listener of new ones. Returns whether there are any. */
+  setOomKills(oomKills: number): boolean {
+    if (this.record.exit !== undefined || oomKills <= (this.record.oomKills ?? 0)) return false;
+    this.record = { ...this.record, oomKills };
+    if (this.#onOom === undefined) this.#hasUnheardOom = true;
+    else this.#onOom();
+    return true;
+  }
+
+  /** Replaces the listener. It is called immediately if there were kills before the first listener. */
+  onOom(listener: () => void): void {
+    this.#onOom = listener;
+    if (!this.#hasUnheardOom) return;
+    this.#hasUnheardOom = false;
+    listener();
   }
 
   /** Writes the record to disk. Concurrent calls, as for a start and an exit, write one after the other. */

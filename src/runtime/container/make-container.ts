@@ -100,7 +100,7 @@ async function launchProcess(
       tty: spec.tty,
       openStdin: spec.openStdin,
       keepStdinOpen: spec.keepStdinOpen === true,
-      ...prepareLog(spec, folders.log),
+      logMaxBytes: prepareLog(spec, folders.log, deps.clock.now()),
     },
     { clock: deps.clock, timeoutMs: createTimeoutMs },
   );

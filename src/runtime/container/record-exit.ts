@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { cgroupReader, readStats } from "../cgroups/stats.ts";
+import { readOomKills } from "../cgroups/counters.ts";
 import type { ExitStatus } from "../container-spec.ts";
 import type { CgroupVersion } from "../host-facts.ts";
 import { exists } from "./adopt-containers.ts";
@@ -16,20 +16,23 @@ export interface RecordExitDeps {
 }
 
 /**
- * Records the container's exit status if it has exited. The exit code is unknown if conmon died before it wrote the
- * exit file.
+ * Records new kills by the OOM killer, and the container's exit status if it has exited. The exit code is unknown if
+ * conmon died before it wrote the exit file.
  */
 export async function recordExit(container: Container, deps: RecordExitDeps): Promise<void> {
   if (container.record.exit !== undefined) return;
   // Checked before the exit file is read, because conmon writes that file before it exits.
   const isRunning = await isConmonOrProcessAlive(container.record);
   const written = await readExitFile(container.folders.exitFile);
-  if (written === undefined && isRunning) return;
-  const exit =
+  const reportedKills = written !== undefined && (await wasOomKilled(container.folders)) ? 1 : 0;
+  const countedKills = readOomKills(deps.cgroupVersion, deps.cgroupOf(container.spec.id));
+  const oomKills = Math.max(reportedKills, countedKills);
+  const hasNewKills = container.setOomKills(oomKills);
+  const isRecorded =
     written === undefined
-      ? unknownExit(deps.now())
-      : { ...written, oomKilled: await isOomKilled(container, deps) };
-  if (container.setExit(exit) && !container.removing) await container.save();
+      ? !isRunning && container.setExit(unknownExit(deps.now()))
+      : container.setExit({ ...written, oomKilled: oomKills > 0 });
+  if ((hasNewKills || isRecorded) && !container.removing) await container.save();
 }
 
 /** The exit status of a container whose exit code is lost, because the host restarted or conmon was killed. */
@@ -44,16 +47,6 @@ export function unknownExit(nowMs: number): ExitStatus {
 
 async function isConmonOrProcessAlive({ conmon, process }: ContainerRecord): Promise<boolean> {
   return (conmon !== undefined && (await isAlive(conmon))) || (await isAlive(process));
-}
-
-async function isOomKilled(
-  { folders, spec }: Container,
-  { cgroupVersion, cgroupOf }: RecordExitDeps,
-): Promise<boolean> {
-  if (await wasOomKilled(folders)) return true;
-  const read = cgroupReader(cgroupVersion, cgroupOf(spec.id));
-  const stats = await readStats(cgroupVersion, read, 0, 0);
-  return stats.oomKills > 0;
 }
 
 /** Whether conmon has reported that the kernel's OOM killer killed a process of the container. */

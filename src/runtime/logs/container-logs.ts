@@ -1,27 +1,22 @@
-import { hostname } from "node:os";
 import { join } from "node:path";
 import type { Clock } from "../../base/clock.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
-import {
-  type LogConfig,
-  logLimits,
-  logTag,
-  withLogDefaults,
-} from "../../model/containers/log-config.ts";
-import { syslogSettings } from "../../model/containers/syslog-settings.ts";
+import { type LogConfig, logLimits, withLogDefaults } from "../../model/containers/log-config.ts";
 import type { Container } from "../container/container.ts";
+import { hasCursor } from "./forward/log-cursor.ts";
+import { LogForwarder } from "./forward/log-forwarder.ts";
+import { logTargetOf } from "./forward/log-target.ts";
 import type { LogSource } from "./log-reader.ts";
 import { LogRotator } from "./log-rotator.ts";
-import { SyslogForwarder } from "./syslog/syslog-forwarder.ts";
 
-/** Rotates the logs of all containers, and forwards those that have the driver syslog. */
+/** Rotates the logs of all containers, and forwards those that have the driver syslog or journald. */
 export class ContainerLogs {
   readonly #clock: Clock;
   readonly #log: Logger;
   readonly #defaults: LogConfig | undefined;
   readonly #rotators = new Map<string, LogRotator>();
-  readonly #forwarders = new Map<string, SyslogForwarder>();
+  readonly #forwarders = new Map<string, LogForwarder>();
 
   constructor(clock: Clock, log: Logger, defaults: LogConfig | undefined) {
     this.#defaults = defaults;
@@ -46,19 +41,18 @@ export class ContainerLogs {
 
   /** Takes care of the log until the container has exited. Call it for each run. */
   async watch(container: Container): Promise<void> {
-    const { id, name, log: config } = container.spec;
+    const { id, log: config } = container.spec;
     await Promise.all([this.#rotators.get(id)?.stop(), this.#forwarders.get(id)?.stop()]);
     // The settings of a container that has never run may be wrong.
     if (config === undefined || container.record.process.pid === 0) return;
     const log = this.#log;
-    if (config.driver === "syslog") {
-      const sender = {
-        tag: logTag(config, { id, name, image: config.image }),
-        hostname: hostname(),
-        pid: container.record.process.pid,
-      };
-      const settings = syslogSettings(config.options);
-      this.#forwarders.set(id, new SyslogForwarder(this.source(container), settings, sender, log));
+    const target = logTargetOf(container.spec, container.record.process.pid);
+    // Without a cursor, an older daemon has started this run, and conmon writes to the journal itself.
+    if (
+      target !== undefined &&
+      (config.driver !== "journald" || hasCursor(container.folders.log))
+    ) {
+      this.#forwarders.set(id, new LogForwarder(this.source(container), target, log));
     }
     const limits = logLimits(config);
     if (limits.files === 1) return;
@@ -75,7 +69,7 @@ export class ContainerLogs {
     void container.exited.then(() => rotator.finish());
   }
 
-  /** Resolves when the container's folder can be removed. Output that syslog does not have yet is still sent. */
+  /** Resolves when the container's folder can be removed. Output that is not forwarded yet is still sent. */
   async forget(id: string): Promise<void> {
     this.#forwarders.get(id)?.detach();
     this.#forwarders.delete(id);

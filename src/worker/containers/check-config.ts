@@ -81,7 +81,7 @@ export function checkLimits(limits: ContainerLimits, cpuCount: number): void {
 
 /** Pure: Docker's warnings about limits that this host cannot apply. The container runs without them. */
 export function discardedLimits(
-  { limits, hostOptions }: ContainerConfig,
+  { limits, hostOptions }: Pick<ContainerConfig, "limits" | "hostOptions">,
   host: Pick<HostFacts, "swapLimit" | "cgroupVersion" | "lackingControllers">,
 ): string[] {
   const lacks = (feature: string) =>

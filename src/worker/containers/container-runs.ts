@@ -98,6 +98,7 @@ export class ContainerRuns {
       await this.exclusively(() => this.#takeOverRunning());
     } else if (run.phase === "running") {
       const exit = missedExit(info, run, clock.now());
+      runtime.onOom(id, () => this.emit("oom"));
       await this.exclusively(() => this.#onExit(exit));
     } else if (run.phase === "exited" && this.#record.config.autoRemove) {
       // The daemon died between the exit and the removal.
@@ -154,8 +155,8 @@ export class ContainerRuns {
       this.waiters.notifyExit(this.#record.run);
       throw error;
     }
-    this.#watch();
     this.emit("start");
+    this.#watch();
     for (const fn of this.#onStarted.splice(0)) fn();
   }
 
@@ -186,6 +187,7 @@ export class ContainerRuns {
         clock,
         onChange: (status) => this.emit(`health_status: ${status}`),
       });
+    runtime.onOom(id, () => this.emit("oom"));
     this.exitHandled = runtime.wait(id).then(async (exit) => {
       if (!this.#isClosed) await this.exclusively(() => this.#onExit(exit));
     });
@@ -207,7 +209,6 @@ export class ContainerRuns {
     this.restarts.isExpected = delayMs !== undefined;
     const error = exit.reason ?? "";
     await this.saveRun({ phase: "exited", exitCode, oomKilled, finishedAtMs, error });
-    if (oomKilled) this.emit("oom");
     this.emit("die", {
       exitCode: String(exitCode),
       execDuration: String(Math.round(ranMs / 1000)),

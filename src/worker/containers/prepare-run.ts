@@ -12,7 +12,7 @@ import type { StandaloneRecord } from "./standalone-record.ts";
 /** The parts of the runtime that one container needs. */
 export type StandaloneRuntime = Pick<
   ContainerRuntime,
-  "find" | "info" | "spec" | "wait" | "stop" | "kill" | "remove" | "exec"
+  "find" | "info" | "spec" | "wait" | "onOom" | "stop" | "kill" | "remove" | "exec"
 > & {
   readonly freezer: Pick<ContainerRuntime["freezer"], "pausedMs">;
   readonly reusable: Pick<

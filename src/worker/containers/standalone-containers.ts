@@ -174,14 +174,18 @@ export class StandaloneContainers {
     });
   }
 
-  /** Changes the restart policy and the limits. Those that are undefined stay as they are. Throws INVALID_ARGUMENT. */
+  /**
+   * Changes the restart policy and the limits. Those that are undefined stay as they are. Returns warnings, and throws
+   * INVALID_ARGUMENT.
+   */
   async update(
     id: string,
     restart: ContainerConfig["restart"] | undefined,
     limits: Partial<ContainerConfig["limits"]>,
-  ): Promise<void> {
+  ): Promise<string[]> {
     const container = this.get(id);
-    await container.exclusively(async () => {
+    const changesLimits = Object.keys(limits).length > 0;
+    return await container.exclusively(async () => {
       const { config } = container.record;
       if (restart !== undefined && restart.name !== "no" && config.autoRemove) {
         throw new ClusterError(
@@ -196,7 +200,7 @@ export class StandaloneContainers {
       };
       checkRestartPolicy(changed.restart);
       checkLimits(changed.limits, cpus().length);
-      if (container.isRunning && Object.keys(limits).length > 0) {
+      if (container.isRunning && changesLimits) {
         await this.#deps.runtime.reusable
           .limit(id, planLimits(changed.limits))
           .catch((error: unknown) => {
@@ -206,6 +210,9 @@ export class StandaloneContainers {
       }
       await container.change({ config: changed });
       this.#deps.onEvent("update", container.record);
+      return changesLimits
+        ? discardedLimits({ limits: changed.limits }, this.#deps.runtime.host)
+        : [];
     });
   }
 

@@ -82,6 +82,7 @@ export class ContainerTasks implements TaskController {
       await runtime.start(id);
       this.#emit("start", id);
     }
+    this.#watchOom(id);
     const check = this.#healthCheck(task);
     if (check === undefined) return;
     const watch = this.#watchHealth(id, check, 0);
@@ -98,6 +99,7 @@ export class ContainerTasks implements TaskController {
 
   async wait(task: Task, signal: AbortSignal): Promise<TaskExit> {
     const id = containerIdOf(task.id);
+    this.#watchOom(id);
     const check = this.#healthCheck(task);
     // Only a task from before a restart of the daemon has no watch yet. It is serving, so its first probe can wait.
     const unhealthy =
@@ -239,8 +241,12 @@ export class ContainerTasks implements TaskController {
     this.#deps.onContainer(action, id, { ...this.#attributes(id), ...more });
   }
 
-  #emitExit(id: string, { exitCode, oomKilled }: ExitStatus): void {
-    if (oomKilled) this.#emit("oom", id);
+  #watchOom(id: string): void {
+    this.#deps.runtime.onOom(id, () => this.#emit("oom", id));
+  }
+
+  #emitExit(id: string, { exitCode }: ExitStatus): void {
+    this.#watchOom(id); // A task that is stopped right after a restart of the daemon has had no listener.
     this.#emit("die", id, { exitCode: String(exitCode) });
   }
 

@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
-import { counterReader } from "../../../src/runtime/cgroups/counters.ts";
+import { counterReader, readOomKills } from "../../../src/runtime/cgroups/counters.ts";
 
 const files: Readonly<Record<string, string>> = {
   "/sys/fs/cgroup/cpuacct/v1/cpuacct.usage": "7000\n",
   "/sys/fs/cgroup/memory/v1/memory.usage_in_bytes": "900\n",
   "/sys/fs/cgroup/memory/v1/memory.stat": "inactive_file 1\ntotal_inactive_file 100\n",
+  "/sys/fs/cgroup/memory/v1/memory.oom_control": "oom_kill_disable 0\nunder_oom 0\noom_kill 2\n",
+  "/sys/fs/cgroup/v2/memory.events": "low 0\nhigh 0\nmax 9\noom 3\noom_kill 2\noom_group_kill 0\n",
   "/sys/fs/cgroup/v2/cpu.stat": "usage_usec 7\nuser_usec 5\nsystem_usec 2\n",
   "/sys/fs/cgroup/v2/memory.current": "900\n",
   "/sys/fs/cgroup/v2/memory.stat": "inactive_anon 1\ninactive_file 100\nactive_file 2\n",
@@ -33,6 +35,11 @@ describe("the counters of a container", () => {
       };
       assert.deepEqual(counterReader(version, `/${version}`, 9, read)(), want);
       assert.equal(counterReader(version, "/gone", 9, read)(), undefined);
+    });
+
+    it(`include the kills of the OOM killer in cgroup ${version}`, () => {
+      assert.equal(readOomKills(version, `/${version}`, read), 2);
+      assert.equal(readOomKills(version, "/gone", read), 0);
     });
   }
 

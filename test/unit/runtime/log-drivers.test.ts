@@ -5,8 +5,8 @@ import {
   withLogDefaults,
 } from "../../../src/model/containers/log-config.ts";
 import { syslogSettings } from "../../../src/model/containers/syslog-settings.ts";
+import { syslogMessage } from "../../../src/runtime/logs/forward/syslog-message.ts";
 import { planPrune } from "../../../src/runtime/logs/kept-files.ts";
-import { syslogMessage } from "../../../src/runtime/logs/syslog/syslog-message.ts";
 
 describe("log settings", () => {
   const mebibyte = 2 ** 20;

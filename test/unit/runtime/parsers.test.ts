@@ -168,7 +168,6 @@ describe("statistics", () => {
       "memory/memory.usage_in_bytes": "5000\n",
       "memory/memory.stat": "cache 7\ntotal_cache 900\ntotal_inactive_file 1000\n",
       "memory/memory.limit_in_bytes": "9223372036854771712\n",
-      "memory/memory.oom_control": "oom_kill_disable 0\nunder_oom 0\noom_kill 2\n",
       "cpuacct/cpuacct.usage": "123456\n",
       "cpuacct/cpuacct.stat": "user 3\nsystem 4\n",
       "cpu/cpu.stat": "nr_periods 5\nnr_throttled 2\nthrottled_time 99\n",
@@ -193,7 +192,6 @@ describe("statistics", () => {
       blockWriteBytes: 20,
       throttledPeriods: 2,
       throttledNanos: 99,
-      oomKills: 2,
     });
   });
 
@@ -202,7 +200,6 @@ describe("statistics", () => {
       "memory/memory.current": "5000\n",
       "memory/memory.stat": "anon 1\nfile 900\ninactive_file 1000\n",
       "memory/memory.max": "6000\n",
-      "memory/memory.events": "low 0\noom 1\noom_kill 1\n",
       "cpu/cpu.stat":
         "usage_usec 5\nuser_usec 3\nsystem_usec 2\nnr_throttled 1\nthrottled_usec 4\n",
       "pids/pids.current": "3\n",
@@ -216,11 +213,10 @@ describe("statistics", () => {
         got.memoryLimitBytes,
         got.cpuNanos,
         got.throttledNanos,
-        got.oomKills,
         got.pidsLimit,
         got.blockWriteBytes,
       ],
-      [4000, 6000, 5000, 4000, 1, 10, 20],
+      [4000, 6000, 5000, 4000, 10, 20],
     );
   });
 

@@ -239,8 +239,8 @@ async function update(request: RestRequest, context: RestContext): Promise<Reply
   checkSupported(new JsonObject({}), body);
   checkNoHostOptions(body);
   const options = { restart, limits: readLimits(body) };
-  await context.backend.node.containers.update(container.id, options);
-  return ok({ Warnings: null });
+  const warnings = await context.backend.node.containers.update(container.id, options);
+  return ok({ Warnings: warnings.length === 0 ? null : warnings });
 }
 
 async function changes(request: RestRequest, context: RestContext): Promise<Reply> {

@@ -1,4 +1,4 @@
-import { readFileSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import type { LogEntry } from "../log-parser.ts";
 
 /** A time of the log, and a number of entries with that time. conmon gives all lines of one read the same time. */
@@ -6,6 +6,17 @@ interface Position {
   readonly atMs: number;
   readonly nanos: number;
   readonly count: number;
+}
+
+/** Whether the log at this path has a cursor. */
+export function hasCursor(logPath: string): boolean {
+  return existsSync(cursorPath(logPath));
+}
+
+/** Gives a log a cursor unless it has one. The entries before `atMs` count as forwarded. */
+export function beginCursor(logPath: string, atMs: number): void {
+  if (hasCursor(logPath)) return;
+  writeFileSync(cursorPath(logPath), `${atMs} 0 0 ${atMs} 0 0`, { mode: 0o600 });
 }
 
 /** Remembers in a file how far a log has been forwarded. Unlike an offset, its position survives rotations. */
@@ -17,10 +28,10 @@ export class LogCursor {
   /** Where the container last exited. Up to there, the lines without an end have been forwarded, too. */
   #flushed: Position | undefined;
 
-  constructor(path: string) {
-    this.#path = path;
+  constructor(logPath: string) {
+    this.#path = cursorPath(logPath);
     try {
-      const numbers = readFileSync(path, "utf8").split(" ").map(Number);
+      const numbers = readFileSync(this.#path, "utf8").split(" ").map(Number);
       this.#stored = positionOf(numbers);
       this.#flushed = numbers.length > 3 ? positionOf(numbers.slice(3)) : undefined;
     } catch {
@@ -67,6 +78,10 @@ export class LogCursor {
     const last = this.#position;
     return { atMs, nanos, count: atMs === last.atMs && nanos === last.nanos ? last.count + 1 : 1 };
   }
+}
+
+function cursorPath(logPath: string): string {
+  return `${logPath}.sent`;
 }
 
 function positionOf([atMs = 0, nanos = 0, count = 0]: readonly number[]): Position {

@@ -3,13 +3,11 @@ import { untilAborted, withDeadline } from "../../../base/async/deadline.ts";
 import { sleep, type Timer } from "../../../base/clock.ts";
 import { errorMessage } from "../../../base/errors.ts";
 import type { Logger } from "../../../base/log.ts";
-import type { SyslogSettings } from "../../../model/containers/syslog-settings.ts";
 import type { LogEntry } from "../log-parser.ts";
 import { type LogSource, readLog } from "../log-reader.ts";
 import { LineJoiner } from "../whole-lines.ts";
 import { LogCursor } from "./log-cursor.ts";
-import { connectSyslog } from "./syslog-connection.ts";
-import { type SyslogSender, syslogMessage } from "./syslog-message.ts";
+import type { LogTarget } from "./log-target.ts";
 
 const sendTimeoutMs = 30_000;
 const retryMs = 1_000;
@@ -19,12 +17,12 @@ const saveMs = 1_000;
 const lingerMs = 60_000;
 
 /**
- * Sends a log to a syslog server until its container exits. The log is the queue: the container never waits, and output
- * from a time without server or daemon is sent later.
+ * Sends a log to syslog or the journal until its container exits. The log is the queue: the container never waits, and
+ * output from a time without server or daemon is sent later.
  */
-export class SyslogForwarder {
+export class LogForwarder {
   readonly #source: LogSource;
-  readonly #settings: SyslogSettings;
+  readonly #target: LogTarget;
   readonly #log: Logger;
   readonly #cursor: LogCursor;
   readonly #stopping = new AbortController();
@@ -34,12 +32,12 @@ export class SyslogForwarder {
   #isDetached = false;
   #hasWarned = false;
 
-  constructor(source: LogSource, settings: SyslogSettings, sender: SyslogSender, log: Logger) {
+  constructor(source: LogSource, target: LogTarget, log: Logger) {
     this.#source = source;
-    this.#settings = settings;
+    this.#target = target;
     this.#log = log;
-    this.#cursor = new LogCursor(`${source.path}.sent`);
-    this.#done = this.#run(sender);
+    this.#cursor = new LogCursor(source.path);
+    this.#done = this.#run();
   }
 
   /** Writes nothing more to the container's folder. The log's open files can still be read after its removal. */
@@ -53,11 +51,11 @@ export class SyslogForwarder {
     await this.#done;
   }
 
-  async #run(sender: SyslogSender): Promise<void> {
+  async #run(): Promise<void> {
     const { signal } = this.#stopping;
     const joiner = new LineJoiner();
     const deliver = async (lines: readonly LogEntry[]): Promise<void> => {
-      for (const line of lines) await this.#deliver(syslogMessage(line, this.#settings, sender));
+      for (const line of lines) await this.#deliver(this.#target.message(line));
     };
     try {
       for await (const entry of readLog(this.#source, { follow: true, signal })) {
@@ -89,8 +87,11 @@ export class SyslogForwarder {
       } catch (error) {
         this.#connection?.destroy();
         signal.throwIfAborted();
-        const fields = { ...this.#settings.address, err: errorMessage(error) };
-        this.#log[this.#hasWarned ? "debug" : "warn"](fields, "cannot reach syslog; will retry");
+        const fields = { ...this.#target.address, err: errorMessage(error) };
+        this.#log[this.#hasWarned ? "debug" : "warn"](
+          fields,
+          "cannot reach the server of a log driver; will retry",
+        );
         this.#hasWarned = true;
         await sleep(clock, retryMs, signal);
       }
@@ -100,7 +101,7 @@ export class SyslogForwarder {
   async #send(message: Buffer): Promise<void> {
     if (!this.#connection?.writable) {
       // Errors are reported by the write that they affect.
-      this.#connection = connectSyslog(this.#settings, this.#source.clock).on("error", () => {});
+      this.#connection = this.#target.connect(this.#source.clock).on("error", () => {});
     }
     const connection = this.#connection;
     await new Promise<void>((resolve, reject) => {

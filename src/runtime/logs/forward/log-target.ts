@@ -1,0 +1,51 @@
+import { hostname } from "node:os";
+import type { Writable } from "node:stream";
+import type { Clock } from "../../../base/clock.ts";
+import { logTag } from "../../../model/containers/log-config.ts";
+import { type SyslogSettings, syslogSettings } from "../../../model/containers/syslog-settings.ts";
+import { openPacketSocket } from "../../container/packet-socket.ts";
+import type { ContainerSpec } from "../../container-spec.ts";
+import type { LogEntry } from "../log-parser.ts";
+import { journalMessage } from "./journal-message.ts";
+import { connectSyslog } from "./syslog-connection.ts";
+import { syslogMessage } from "./syslog-message.ts";
+
+const journalSocket = "/run/systemd/journal/socket";
+
+/** Where a log driver sends a container's output. */
+export interface LogTarget {
+  readonly address: SyslogSettings["address"];
+  /** Each write is one message, and fails if the connection does. */
+  connect(clock: Clock): Writable;
+  message(line: LogEntry): Buffer;
+}
+
+/** Undefined for drivers that only keep files. Throws INVALID_ARGUMENT for wrong options. */
+export function logTargetOf(
+  { id, name, log }: Pick<ContainerSpec, "id" | "name" | "log">,
+  pid: number,
+): LogTarget | undefined {
+  if (log?.driver !== "journald" && log?.driver !== "syslog") return undefined;
+  const container = { id, name, image: log.image };
+  const tag = logTag(log, container);
+  if (log.driver === "journald") {
+    return {
+      address: { protocol: "unix", path: journalSocket },
+      connect: connectJournal,
+      message: (line) => journalMessage(line, { ...container, tag }),
+    };
+  }
+  const settings = syslogSettings(log.options);
+  const sender = { tag, hostname: hostname(), pid };
+  return {
+    address: settings.address,
+    connect: (clock) => connectSyslog(settings, clock),
+    message: (line) => syslogMessage(line, settings, sender),
+  };
+}
+
+function connectJournal(clock: Clock): Writable {
+  const socket = openPacketSocket(journalSocket, "datagram", clock);
+  if (socket === undefined) throw new Error("journald does not listen");
+  return socket;
+}
