@@ -41,6 +41,16 @@ export function fillPlaceholders(
   }
 }
 
+/** Fills in the placeholders of NAME=VALUE. A name that is no valid template stays as it is, as every name does in Docker. */
+export function fillVariable(text: string, context: PlaceholderContext): string {
+  try {
+    return fillPlaceholders(text, context);
+  } catch {
+    const valueStart = text.includes("=") ? text.indexOf("=") + 1 : text.length;
+    return text.slice(0, valueStart) + fillPlaceholders(text.slice(valueStart), context);
+  }
+}
+
 /** A context for the validation of placeholders before there is a task. Its texts are long enough for `index`. */
 export function probeContext(labels: Readonly<Record<string, string>>): PlaceholderContext {
   const any = "x".repeat(64);

@@ -49,7 +49,7 @@ const serviceCases: readonly Case[] = [
   ["--limit-pids -5", /limit-pids: -5 is not a whole number from 0/],
   ["--reserve-cpu 0.0001", /reserve-cpu: 0\.0001 is too little/],
   ["--reserve-memory 1k", /reserve-memory: 1024 bytes is too little/],
-  ["--generic-resource gpu=0", /generic-resource "gpu": 0 is not a whole number from 1/],
+  ["--generic-resource g/pu=1", /generic-resource "g\/pu": use letters/],
   ["--restart-condition maybe", /--restart-condition .*: "maybe" is not one of .*on-failure/],
   ["--restart-delay -1s", /--restart-delay .*: -1s is negative/],
   ["--restart-window -1s", /--restart-window .*: -1s is negative/],

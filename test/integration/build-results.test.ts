@@ -153,6 +153,25 @@ describe("builds in which buildah alone would give a wrong result", function () 
     assert.match(output, /^= \/all\/sent.log \/some\/\[id\].js \/some\/i.js 1777$/m);
   });
 
+  it("keeps setuid and setgid in a COPY, also when only they have changed", async () => {
+    const stat = "RUN echo = $(stat -c '%a:%u' /f /all/d /all/d/f /owned /plain)";
+    const copies = ["d/f /f", ". /all/", "--chown=7 d/* /owned", "--chmod=700 d/f /plain"];
+    const content = [from, ...copies.map((rest) => `COPY ${rest}`), stat].join("\n");
+    for (const [mode, want] of [
+      [0o4755, "4755:0 2755:0 4755:0 4755:7 700:0"],
+      [0o755, "755:0 2755:0 755:0 755:7 700:0"],
+    ] as const) {
+      const archive = await packTar([
+        { name: "Dockerfile", content },
+        { name: "d", type: "directory", mode: 0o2755, uid: 5 },
+        { name: "d/f", content: "x", mode, uid: 5 },
+      ]);
+      const { output, error } = await postContext(daemon, Readable.from([archive]));
+      assert.equal(error, "");
+      assert.equal(/^= (.*)/m.exec(output)?.[1], want);
+    }
+  });
+
   it("does not silently leave out a name with brackets that a wildcard matches", async () => {
     const files = { "pages/[id].js": "", "pages/i.js": "" };
     const { output, error } = await postBuild(

@@ -174,13 +174,13 @@ describe("images that travel between nodes", function () {
     writeFileSync(files, await testImageLayer());
     await docker(maker, "import", files, "imported");
     const deploy = { placement: { constraints: ["node.role==manager"] } };
-    for (const [image, cli] of [
-      ["committed", docker],
-      ["imported", skep],
+    for (const [image, cli, flags] of [
+      ["committed", docker, []],
+      ["imported", skep, ["--detach"]],
     ] as const) {
       const services = { app: { image, command: "sleep 1000", deploy } };
       writeFileSync(stack, JSON.stringify({ version: "3.8", services }));
-      await cli(manager, "stack", "deploy", "--detach", "-c", stack, image);
+      await cli(manager, "stack", "deploy", ...flags, "-c", stack, image);
       assert.equal((await imageOf(`${image}_app`))?.split("@")[1], await idOf(maker, image));
       await running(`${image}_app`);
     }

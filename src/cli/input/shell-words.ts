@@ -1,8 +1,14 @@
 /**
  * Splits a command line like a shell, with single quotes, double quotes and backslashes. In double quotes, a backslash
  * escapes only $ ` " \ and newline. Variables are not replaced. Undefined when a quote is not closed.
+ *
+ * A word such as #fff is an argument. Only if that leaves a quote open, it begins a comment, as it always does in Docker.
  */
 export function shellWords(text: string): string[] | undefined {
+  return split(text, false) ?? split(text, true);
+}
+
+function split(text: string, hasComments: boolean): string[] | undefined {
   const words: string[] = [];
   let word: string | undefined;
   let quote = "";
@@ -15,6 +21,9 @@ export function shellWords(text: string): string[] | undefined {
     } else if (char === "\\" && next !== "" && (quote === "" || '$`"\\\n'.includes(next))) {
       word = (word ?? "") + (next === "\n" ? "" : next);
       index += 1;
+    } else if (hasComments && char === "#" && word === undefined) {
+      const end = text.indexOf("\n", index);
+      index = end < 0 ? text.length : end;
     } else if (char === quote) {
       quote = "";
     } else if (quote === "" && (char === '"' || char === "'")) {

@@ -21,9 +21,17 @@ export function parseBytes(flag: string, text: string): number {
 
 /** Parses a number of CPUs such as "0.5" as billionths. */
 export function parseCpus(flag: string, text: string): number {
-  if (!/^(\d+(\.\d*)?|\.\d+)$/.test(text))
-    throw invalid(flag, text, "a number of CPUs such as 0.5");
-  return Math.round(Number(text) * 1e9);
+  const nanoCpus = readNanoCpus(text);
+  if (nanoCpus === undefined) throw invalid(flag, text, "a number of CPUs such as 0.5");
+  return nanoCpus;
+}
+
+/** Reads "0.5", "5e-1" or "1/2" as billionths. Undefined for other texts. */
+export function readNanoCpus(text: string): number | undefined {
+  if (!/^\+?(\d+\/\d+|(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?)$/i.test(text)) return undefined;
+  const [dividend, divisor = 1] = text.split("/");
+  const nanoCpus = Math.round((Number(dividend) / Number(divisor)) * 1e9);
+  return Number.isFinite(nanoCpus) ? nanoCpus : undefined;
 }
 
 /** Parses a whole number of at least 0. */

@@ -3,10 +3,13 @@ import { createReadStream } from "node:fs";
 import { lstat, mkdir, readdir, readFile, readlink, realpath } from "node:fs/promises";
 import { join } from "node:path";
 import type { Readable } from "node:stream";
+import { runCommand } from "../../base/command.ts";
 import { ClusterError, isClusterError } from "../../base/errors.ts";
 import { buildTextBytesMax } from "../../model/images/build-request.ts";
 import { decompress } from "../layers/decompress.ts";
 import { unpackLayer } from "../layers/unpack.ts";
+
+const searchTimeoutMs = 600_000;
 
 /** The files that a client has sent for a build, unpacked in a folder. */
 export class BuildContext {
@@ -46,6 +49,12 @@ export class BuildContext {
     if (!found.isFile()) return undefined;
     if (found.size <= buildTextBytesMax) return await readFile(file, "utf8");
     throw new ClusterError("INVALID_ARGUMENT", `${path} is larger than ${buildTextBytesMax} bytes`);
+  }
+
+  /** Whether any file or folder has the bit setuid or setgid. */
+  async hasSetId(): Promise<boolean> {
+    const args = [this.folder, "-mindepth", "1", "-perm", "/6000", "-print", "-quit"];
+    return (await runCommand("find", args, { timeoutMs: searchTimeoutMs })).stdout !== "";
   }
 
   /** A digest of the names, modes and content of everything at and below these paths. */

@@ -19,7 +19,7 @@ import { contextPaths } from "./dockerfile/context-paths.ts";
 import { parseDockerfile } from "./dockerfile/instructions.ts";
 import { withPlainSteps } from "./dockerfile/plain-steps.ts";
 import { planStages, type Source } from "./dockerfile/plan-stages.ts";
-import { rewriteDockerfile } from "./dockerfile/rewrite.ts";
+import { ownContext, rewriteDockerfile } from "./dockerfile/rewrite.ts";
 import { defeatsCache, triggersOf } from "./dockerfile/triggers.ts";
 import { emptyContext, withWorkdirSteps } from "./dockerfile/workdir-steps.ts";
 import { digestInputs } from "./input-digests.ts";
@@ -86,6 +86,7 @@ export async function buildImage(
       JSON.stringify([plan, [...imageIds.values()], values]),
     ),
     argumentKeys: argumentKeys(plan, values),
+    hasSetId: await context.hasSetId(),
   });
   await writeRunFolder(dockerfile, version, deps);
 
@@ -93,8 +94,9 @@ export async function buildImage(
   const noCache = request.noCache || triggers.some(defeatsCache);
   const target =
     request.platform === "" ? [] : [`--platform=${options.predefined["TARGETPLATFORM"]}`];
+  const contexts = [`--build-context=${ownContext}=${context.folder}`, context.folder];
   const exitCode = await buildah.stream(
-    ["build", ...buildFlags({ ...request, noCache }, secretIds, deps), ...target, context.folder],
+    ["build", ...buildFlags({ ...request, noCache }, secretIds, deps), ...target, ...contexts],
     { ...deps, script: join(runFolder, "runtime") },
     (part) => onOutput(output.translate(part)),
   );

@@ -6,7 +6,7 @@ import type { FileTarget } from "../../gen/skep/FileTarget.ts";
 import type { HealthConfig } from "../../gen/skep/HealthConfig.ts";
 import type { SecretReference } from "../../gen/skep/SecretReference.ts";
 import { hostGateway } from "../networks/host-network.ts";
-import { fillPlaceholders, probeContext } from "../placeholder.ts";
+import { fillPlaceholders, fillVariable, probeContext } from "../placeholder.ts";
 import { durationMs } from "../time.ts";
 import { checkDuration, checkInteger, firstDuplicate, invalid } from "./common-checks.ts";
 import { checkImageReference } from "./image-reference.ts";
@@ -35,7 +35,8 @@ function checkPlaceholders(
   labels: Readonly<Record<string, string>>,
 ): void {
   const context = probeContext(labels);
-  for (const text of [hostname, ...env, ...mounts.map(({ source }) => source)]) {
+  for (const text of env) fillVariable(text, context);
+  for (const text of [hostname, ...mounts.map(({ source }) => source)]) {
     fillPlaceholders(text, context);
   }
 }

@@ -25,7 +25,7 @@ export function checkResources(requirements: ResourceRequirements | null): void 
       kinds.push(`${kind}=${named.value}`);
       continue;
     }
-    checkInteger(`generic-resource "${kind}"`, discrete?.value ?? 0, 1, Number.MAX_SAFE_INTEGER);
+    checkInteger(`generic-resource "${kind}"`, discrete?.value ?? 0, 0, Number.MAX_SAFE_INTEGER);
     kinds.push(kind);
   }
   const duplicate = firstDuplicate(kinds);

@@ -10,7 +10,11 @@ import type { Task } from "../../gen/skep/Task.ts";
 import { stopGracePeriodMs } from "../../model/defaults.ts";
 import type { ImageConfig } from "../../model/images/image-config.ts";
 import { usesHostNetwork } from "../../model/networks/host-network.ts";
-import { fillPlaceholders, type PlaceholderContext } from "../../model/placeholder.ts";
+import {
+  fillPlaceholders,
+  fillVariable,
+  type PlaceholderContext,
+} from "../../model/placeholder.ts";
 import { placeholderContext } from "../../model/placeholder-context.ts";
 import { containerIdOf, taskName } from "../../model/task-name.ts";
 import type { ContainerSpec, MountSpec } from "../../runtime/container-spec.ts";
@@ -133,7 +137,7 @@ function environmentOf(
     ["HOSTNAME", hostname],
     ...(spec.tty ? ([["TERM", "xterm"]] as const) : []),
   ]);
-  const taskVariables = spec.env.map((text) => fillPlaceholders(text, context));
+  const taskVariables = spec.env.map((text) => fillVariable(text, context));
   for (const text of [...image.env, ...taskVariables]) {
     const index = text.indexOf("=");
     if (index > 0) variables.set(text.slice(0, index), text.slice(index + 1));

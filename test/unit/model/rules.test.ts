@@ -200,5 +200,6 @@ describe("generic resources", () => {
     assert.equal(claimGeneric(wanted, offered, first ?? []), undefined);
     assert.deepEqual(claimGeneric(new Map([["GPU", 1]]), offered, first ?? []), [named("b")]);
     assert.equal(claimGeneric(new Map([["FPGA", 1]]), offered, []), undefined);
+    assert.deepEqual(claimGeneric(new Map([["FPGA", 0]]), offered, []), []);
   });
 });

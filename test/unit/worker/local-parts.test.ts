@@ -11,7 +11,7 @@ import type {
   NodeDescription,
   NodeDescriptionInput,
 } from "../../../src/gen/skep/NodeDescription.ts";
-import { fillPlaceholders } from "../../../src/model/placeholder.ts";
+import { fillPlaceholders, fillVariable } from "../../../src/model/placeholder.ts";
 import { placeholderContext } from "../../../src/model/placeholder-context.ts";
 import { messageCodec } from "../../../src/rpc/load-proto.ts";
 import { applyAssignments, emptyAssignmentSet } from "../../../src/worker/agent/assignment-set.ts";
@@ -59,6 +59,17 @@ describe("templates", () => {
       fillPlaceholders("{{.Task.Slot}}", placeholderContext(global, "node9", node)),
       "node9",
     );
+  });
+
+  it("leaves a variable's name alone if it is no template", () => {
+    const context = placeholderContext(aTask({ slot: 4 }), "node1", node);
+    assert.deepEqual(
+      ["A{{B={{.Task.Slot}}", "{{.Nope}}=a=b", "A{{", "A{{.Task.Slot}}=b"].map((text) =>
+        fillVariable(text, context),
+      ),
+      ["A{{B=4", "{{.Nope}}=a=b", "A{{", "A4=b"],
+    );
+    assert.throws(() => fillVariable("A{{={{.Nope}}", context), /placeholders in "{{.Nope}}"/);
   });
 
   it("refuses unknown placeholders", () => {

@@ -1,6 +1,7 @@
 import { posix } from "node:path";
 import { must } from "../../../base/assert.ts";
 import { argumentKeyPattern, withArgumentKey } from "./argument-keys.ts";
+import { copiedPaths } from "./context-paths.ts";
 import { instructionText } from "./instructions.ts";
 import { variableSuffix } from "./mounts.ts";
 import { type BuildPlan, type Source, type Stage, type Step, sourceFlag } from "./plan-stages.ts";
@@ -9,6 +10,8 @@ import { type BuildPlan, type Source, type Stage, type Step, sourceFlag } from "
 export const mountPrefix = "/.skep-mount";
 /** The same for a writable bind mount, of which the step gets a copy. */
 export const copiedMountPrefix = "/.skep-copy";
+/** The name under which buildah gets the context a second time. From such a context, it copies setuid and setgid. */
+export const ownContext = "skep-context";
 
 export interface Rewriting {
   readonly escapeCharacter: string;
@@ -20,6 +23,8 @@ export interface Rewriting {
   readonly inputDigests: ReadonlyMap<Step, string>;
   /** For steps that may use build arguments: a key that changes with them. */
   readonly argumentKeys: ReadonlyMap<Step, string>;
+  /** Whether anything in the context has the bit setuid or setgid. */
+  readonly hasSetId: boolean;
 }
 
 /**
@@ -54,7 +59,7 @@ function rewriteStep(
   step: Step,
   stage: Stage,
   workingDir: string,
-  { imageIds, inputDigests, argumentKeys }: Rewriting,
+  { imageIds, inputDigests, argumentKeys, hasSetId }: Rewriting,
 ): string {
   if (step.isAdded) return instructionText(step);
   const resolve = (written: string): string => {
@@ -72,6 +77,16 @@ function rewriteStep(
       flag.replace(sourceFlag, (_, head: string, name: string) => head + resolve(name)),
     )
     .map((flag) => withPrefixedTarget(flag, workingDir));
+  if (
+    hasSetId &&
+    step.keyword === "COPY" &&
+    step.heredocs.length === 0 &&
+    copiedPaths(step).length > 0
+  ) {
+    flags.push(`--from=${ownContext}`);
+    // With --from, the files would keep their owners.
+    if (!flags.some((flag) => flag.startsWith("--chown="))) flags.push("--chown=0:0");
+  }
   // A secret that does not exist mounts nothing, but its id is a part of the cache key.
   const digest = inputDigests.get(step);
   if (digest !== undefined) flags.push(`--mount=type=secret,id=context-${digest}`);

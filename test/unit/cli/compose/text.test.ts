@@ -197,6 +197,9 @@ describe("shell words", () => {
     { given: `--a="b c"`, want: ["--a=b c"] },
     { given: `"open`, want: undefined },
     { given: `it's`, want: undefined },
+    { given: "paint #fff", want: ["paint", "#fff"] },
+    { given: `a # it's old\nb '#c' d#e #f`, want: ["a", "b", "#c", "d#e"] },
+    { given: `# fine\n"open`, want: undefined },
   ];
   for (const { given, want } of table) {
     it(JSON.stringify(given), () => assert.deepEqual(shellWords(given), want));

@@ -77,6 +77,7 @@ describe("the Dockerfile that buildah gets", () => {
         workingDirs: new Map(),
         inputDigests: new Map(),
         argumentKeys: new Map(),
+        hasSetId: false,
       };
       assert.equal(rewriteDockerfile(planned, rewriting), `# escape=\\\n${want}\n`);
     });
