@@ -7,64 +7,68 @@ import {
 } from "../../src/cli/compose/schema/decode-objects.ts";
 import { service } from "../../src/cli/compose/schema/decode-service.ts";
 import type { Shape } from "../../src/cli/compose/schema/shape.ts";
+import { composeKeys } from "../../src/fields/compose-keys.ts";
+import { type Row, rowsOf, type Treatment } from "../../src/fields/field.ts";
+import { byPath, noteOf } from "./fields-reference.ts";
 import { code, literal, page, table } from "./markdown.ts";
 
-/** A key below an object, such as "ports[].target". */
-export interface Key {
-  readonly path: string;
-  readonly treatment: "read" | "ignored" | "refused";
-  /** The value of a key that is read, or else the advice that users get. */
-  readonly text: string;
-}
-
 const sections = [
-  ["The file", top.shape],
-  ["A service", service.shape],
-  ["A network", network.shape],
-  ["A volume", volume.shape],
-  ["A secret", secret.shape],
-  ["A config", config.shape],
+  ["The file", "", top.shape],
+  ["A service", "services.NAME.", service.shape],
+  ["A network", "networks.NAME.", network.shape],
+  ["A volume", "volumes.NAME.", volume.shape],
+  ["A secret", "secrets.NAME.", secret.shape],
+  ["A config", "configs.NAME.", config.shape],
 ] as const;
 
 const introduction = `These are the keys that \`skep stack\` knows, in their long syntax. They mean what the Compose specification says, and
 its short syntax works too. [stacks.md](../stacks.md#compose-files) has the differences, and describes variables.
 
-\`[]\` stands for each item of a list, and \`NAME\` for a key of your choice. \`include\` in a file and \`extends\` in a service
-are resolved before the keys are read. Other keys that begin with \`x-\` are skipped, and any further key is an error.`;
+\`[]\` stands for each item of a list, and \`NAME\` for a key of your choice. A warning or a refusal of a key holds for
+all keys below it. Other keys that begin with \`x-\` are skipped, and any further key is an error. [fields.md](fields.md)
+lists the fields of the API in the same way.`;
 
 /** Pure: the page with all keys of compose files. */
 export function composeReference(): string {
+  const all = rowsOf(composeKeys).sort(byPath);
   return page([
     "# Keys of compose files",
     introduction,
-    ...sections.flatMap(([title, shape]) => {
-      const keys = keysOf(shape, "").sort((a, b) => (a.path < b.path ? -1 : 1));
-      const rows = (wanted: Key["treatment"]): string[][] =>
-        keys
-          .filter(({ treatment }) => treatment === wanted)
-          .map(({ path, text }) => [code(path), literal(text)]);
+    ...sections.flatMap(([title, prefix, shape]) => {
+      const values = valuesOf(shape, "");
+      const rows = (wanted: Treatment): [string, Row][] =>
+        all.flatMap(([path, row]): [string, Row][] => {
+          const isHere = prefix === "" ? !path.includes(".") : path.startsWith(prefix);
+          return isHere && row.treatment === wanted ? [[path.slice(prefix.length), row]] : [];
+        });
+      const notes = (wanted: Treatment) =>
+        rows(wanted).map(([path, row]) => [code(path), noteOf(row)]);
+      const applied = rows("applied").map(([path, row]) => {
+        const found = values.find(([key]) => withoutItems(key) === path);
+        return [code(found?.[0] ?? path), literal(found?.[1] ?? ""), noteOf(row)];
+      });
       return [
         `## ${title}`,
-        table(["key", "value"], rows("read")),
-        table(["ignored with a warning", "note"], rows("ignored")),
-        table(["refused", "note"], rows("refused")),
+        table(["applied", "value", "note"], applied),
+        table(["ignored with a warning", "note"], notes("warned")),
+        table(["refused", "note"], notes("refused")),
       ];
     }),
   ]);
 }
 
-/** Pure: all keys at and below `path`, whose value has this shape. */
-export function keysOf(shape: Shape, path: string): Key[] {
-  if (typeof shape === "string") return [{ path, treatment: "read", text: shape }];
+/** Pure: the keys that a decoder reads, such as "ports[].target" and "dns[]", each with the values that it accepts. */
+export function valuesOf(shape: Shape, path: string): [path: string, value: string][] {
+  if (typeof shape === "string") return [[path, shape]];
   if (shape.kind !== "record") {
-    return keysOf(shape.item, shape.kind === "list" ? `${path}[]` : `${path}.NAME`);
+    return valuesOf(shape.item, shape.kind === "list" ? `${path}[]` : `${path}.NAME`);
   }
-  const below = (key: string): string => (path === "" ? key : `${path}.${key}`);
-  const unread = (treatment: "ignored" | "refused"): Key[] =>
-    Object.entries(shape[treatment]).map(([key, text]) => ({ path: below(key), treatment, text }));
-  return [
-    ...Object.entries(shape.fields).flatMap(([key, field]) => keysOf(field.shape, below(key))),
-    ...unread("ignored"),
-    ...unread("refused"),
-  ];
+  return Object.entries(shape.fields).flatMap(([key, field]) =>
+    valuesOf(field.shape, path === "" ? key : `${path}.${key}`),
+  );
+}
+
+/** Pure: the path of a list or map of plain values, as the table has it: "dns" for "dns[]". */
+export function withoutItems(path: string): string {
+  return path.replace(/(\[\]|\.NAME)+$/, "");
 }

@@ -9,6 +9,7 @@ import { fileURLToPath } from "node:url";
  */
 const mayImport: Readonly<Record<string, readonly string[]>> = {
   base: ["gen/version.ts"],
+  fields: [],
   model: ["base", "gen"],
   rpc: ["base", "model", "gen"],
   raft: ["base"],
@@ -37,13 +38,13 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     "dns",
   ],
   buildkit: ["base", "model", "gen", "rpc/load-proto.ts", "rpc/status.ts"],
-  rest: ["base", "model", "gen"],
-  cli: ["base", "rest/wire"],
+  rest: ["base", "fields", "model", "gen"],
+  cli: ["base", "fields", "rest/wire"],
   dashboard: ["base", "rest/wire", "cli/output/units.ts", "cli/volumes/volume-texts.ts"],
   daemon: [
     ...["base", "model", "gen", "rpc", "ca", "raft", "store", "scheduler", "manager"],
     ...["image", "runtime", "network", "overlay", "local-networks", "dns", "worker", "rest"],
-    "buildkit",
+    ...["buildkit", "fields"],
   ],
 };
 

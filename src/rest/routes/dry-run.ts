@@ -1,8 +1,10 @@
+import { serviceFields } from "../../fields/service-fields.ts";
 import type { DryRunService } from "../../gen/skep/DryRunService.ts";
 import { readJson } from "../http/body.ts";
 import { ok, type Reply } from "../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../http/request.ts";
 import { readSecretSpec } from "../translate/cluster/secret.ts";
+import { admitFields } from "../translate/fields/admit-fields.ts";
 import { JsonObject } from "../translate/fields/json-object.ts";
 import { readServiceSpec } from "../translate/services/service-spec.ts";
 import type { DryRunResponseJson, DryRunServiceJson } from "../wire/dry-run.ts";
@@ -14,19 +16,24 @@ export const dryRunRoutes: readonly Route[] = [
 
 async function dryRun(request: RestRequest, { backend }: RestContext): Promise<Reply> {
   const body = new JsonObject(await readJson(request));
+  const wanted = body.list("Services", (json) => ({
+    ignored: admitFields(serviceFields, json),
+    spec: readServiceSpec(json),
+  }));
   const { services, changedSecrets } = await backend.cluster.dryRun({
-    services: body.list("Services", readServiceSpec),
+    services: wanted.map(({ spec }) => spec),
     removedServiceIds: body.texts("RemovedServices"),
     secrets: body.list("Secrets", readSecretSpec),
   });
+  const ignored = new Map(wanted.map((one) => [one.spec.annotations?.name, one.ignored]));
   const answer: DryRunResponseJson = {
-    Services: services.map(serviceJson),
+    Services: services.map((service) => serviceJson(service, ignored.get(service.name) ?? [])),
     ChangedSecrets: changedSecrets,
   };
   return ok(answer);
 }
 
-function serviceJson(service: DryRunService): DryRunServiceJson {
+function serviceJson(service: DryRunService, ignored: readonly string[]): DryRunServiceJson {
   const { name, tasks, unplaced, refusal, warnings, volumeNotes } = service;
   return {
     Name: name,
@@ -41,7 +48,7 @@ function serviceJson(service: DryRunService): DryRunServiceJson {
       Explanation: explanation,
     })),
     Refusal: refusal,
-    Warnings: warnings,
+    Warnings: [...ignored, ...warnings],
     VolumeNotes: volumeNotes,
   };
 }

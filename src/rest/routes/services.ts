@@ -1,4 +1,5 @@
 import { must } from "../../base/assert.ts";
+import { serviceFields } from "../../fields/service-fields.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceCounts } from "../../gen/skep/ServiceCounts.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
@@ -15,6 +16,7 @@ import {
   excludesContainers,
   serviceFilters,
 } from "../translate/cluster/list-filters.ts";
+import { admitFields } from "../translate/fields/admit-fields.ts";
 import { serviceJson } from "../translate/services/service.ts";
 import { withDefaults } from "../translate/services/service-defaults.ts";
 import { readServiceSpec } from "../translate/services/service-spec.ts";
@@ -56,7 +58,9 @@ async function list(request: RestRequest, { backend }: RestContext): Promise<Rep
 }
 
 async function create(request: RestRequest, { backend, random }: RestContext): Promise<Reply> {
-  const requested = withRegistryAuth(request, await readSpec(request, backend));
+  const body = await readJson(request);
+  const ignored = admitFields(serviceFields, body);
+  const requested = withRegistryAuth(request, await readSpec(body, backend));
   const spec = requested.annotations?.name
     ? requested
     : {
@@ -67,7 +71,7 @@ async function create(request: RestRequest, { backend, random }: RestContext): P
   const { service, warnings } = await backend.cluster.createService({ spec });
   return created({
     ID: must(service, "the created service").id,
-    Warnings: warningsJson(warnings, await held),
+    Warnings: warningsJson([...ignored, ...warnings], await held),
   });
 }
 
@@ -96,7 +100,9 @@ async function update(request: RestRequest, context: RestContext): Promise<Reply
   if (!["", "spec", "previous-spec"].includes(registryAuthFrom)) {
     throw badRequest("invalid registryAuthFrom: use spec or previous-spec");
   }
-  const body = await readSpec(request, context.backend);
+  const json = await readJson(request);
+  const ignored = admitFields(serviceFields, json, query);
+  const body = await readSpec(json, context.backend);
   const service = await getService(context, param(request, "id"));
   const before = new Set(service.endpoint?.ports.map(({ publishedPort }) => publishedPort));
   const added = body.endpoint?.ports.filter(({ publishedPort }) => !before.has(publishedPort));
@@ -108,7 +114,7 @@ async function update(request: RestRequest, context: RestContext): Promise<Reply
     rollback: rollback === "previous",
     registryAuthFrom: registryAuthFrom === "" ? "spec" : registryAuthFrom,
   });
-  return ok({ Warnings: warningsJson(warnings, await held) });
+  return ok({ Warnings: warningsJson([...ignored, ...warnings], await held) });
 }
 
 // This route is not part of Docker's API.
@@ -142,11 +148,8 @@ async function getService({ backend }: RestContext, ref: string): Promise<Servic
 }
 
 // Clients that choose from the list of networks send this node's ID of the host's network, which no other node knows.
-async function readSpec(
-  request: RestRequest,
-  { node }: RestContext["backend"],
-): Promise<ServiceSpec> {
-  const spec = readServiceSpec(await readJson(request));
+async function readSpec(body: unknown, { node }: RestContext["backend"]): Promise<ServiceSpec> {
+  const spec = readServiceSpec(body);
   if (!spec.task?.networks.length) return spec;
   const local = (await node.networks.list()).find(({ name }) => name === hostNetwork);
   const networks = spec.task.networks.map((one) =>

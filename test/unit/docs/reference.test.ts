@@ -2,11 +2,9 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { readCommands } from "../../../scripts/manual/commands.ts";
-import { keysOf } from "../../../scripts/manual/compose-reference.ts";
 import { manPages } from "../../../scripts/manual/man-pages.ts";
 import { literal, table } from "../../../scripts/manual/markdown.ts";
 import { referencePages } from "../../../scripts/manual/reference.ts";
-import { flag, list, mapOf, record } from "../../../src/cli/compose/schema/decode.ts";
 import { allCommands } from "../../support/cli-commands.ts";
 import { releasedFolder } from "../../support/testdata.ts";
 
@@ -40,16 +38,6 @@ describe("the generated reference", function () {
         assert.deepEqual(missing, [], path);
       }
     }
-  });
-
-  it("lists the keys below lists and maps, and those that are ignored or refused", () => {
-    const inner = record({ on: flag }, { old: "drop it" }, { bad: "use on" });
-    assert.deepEqual(keysOf(record({ a: list(inner), b: mapOf(flag) }).shape, ""), [
-      { path: "a[].on", treatment: "read", text: "true or false" },
-      { path: "a[].old", treatment: "ignored", text: "drop it" },
-      { path: "a[].bad", treatment: "refused", text: "use on" },
-      { path: "b.NAME", treatment: "read", text: "true or false" },
-    ]);
   });
 
   it("keeps help texts from being read as Markdown", () => {

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { containerFields } from "../../../src/fields/container-fields.ts";
 import { HttpError } from "../../../src/rest/http/http-error.ts";
 import { readContainerCreate } from "../../../src/rest/translate/containers/container-create.ts";
 import { readBind } from "../../../src/rest/translate/containers/container-mounts.ts";
@@ -7,9 +8,13 @@ import {
   standaloneConfigJson,
   standaloneHostConfigJson,
 } from "../../../src/rest/translate/containers/standalone-config.ts";
+import { admitFields } from "../../../src/rest/translate/fields/admit-fields.ts";
 
-const read = (config: object, host: object = {}) =>
-  readContainerCreate({ Image: "busybox", ...config, HostConfig: host });
+function read(config: object, host: object = {}) {
+  const body = { Image: "busybox", ...config, HostConfig: host };
+  admitFields(containerFields, body);
+  return readContainerCreate(body);
+}
 
 describe("POST /containers/create", () => {
   it("reads the request of docker run", () => {
@@ -134,7 +139,7 @@ describe("POST /containers/create", () => {
         name: "another's processes",
         host: { PidMode: "container:x" },
         status: 501,
-        want: /--pid container:x/,
+        want: /^--pid \(HostConfig.PidMode\) "container:x" is not supported .*: use private or host$/,
       },
       {
         name: "an unknown IPC mode",

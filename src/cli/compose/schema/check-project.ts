@@ -66,10 +66,6 @@ class ServiceCheck {
     if (image === undefined && (build === undefined || purpose === "deploy")) {
       this.#error(["image"], `${this.#path} needs an image, because stacks do not build images`);
     }
-    if (build !== undefined) {
-      const hint = "build the image on any node of the swarm first";
-      this.#warn(["build"], `${this.#path}.build is ignored: ${hint}`);
-    }
     if (healthcheck?.disable === true && healthcheck.test !== undefined) {
       this.#error(
         ["healthcheck"],

@@ -1,3 +1,4 @@
+import { deployKeys, reservationKeys } from "../../../fields/compose-service-keys.ts";
 import { decodersOf } from "../../fields/field-keys.ts";
 import {
   healthFields,
@@ -44,7 +45,7 @@ export const deploy = record(
             }),
           ),
         },
-        { devices: "reserve a generic resource that the nodes offer (generic_resources)" },
+        reservationKeys,
       ),
     }),
     restart_policy: record(decodersOf(restartFields)),
@@ -54,7 +55,7 @@ export const deploy = record(
       ...decodersOf(placementFields),
     }),
   },
-  { job: "" },
+  deployKeys,
 );
 
 /** Decodes `healthcheck` of a service. */

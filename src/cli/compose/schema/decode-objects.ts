@@ -1,4 +1,11 @@
 import {
+  composeKeys,
+  ipamKeys,
+  networkKeys,
+  secretKeys,
+  subnetKeys,
+} from "../../../fields/compose-keys.ts";
+import {
   anyText,
   type Decode,
   type Decoded,
@@ -29,14 +36,14 @@ export const network = record(
         config: list(
           record(
             { subnet: nonEmptyText, gateway: nonEmptyText, ip_range: nonEmptyText },
-            { aux_addresses: "" },
+            subnetKeys,
           ),
         ),
       },
-      { options: "" },
+      ipamKeys,
     ),
   },
-  { enable_ipv4: "networks always have IPv4" },
+  networkKeys,
 );
 
 /** Decodes a top-level volume. */
@@ -45,7 +52,7 @@ export const volume = record({ ...common, driver: optionalText, driver_opts: map
 /** Decodes a top-level secret. */
 export const secret = record(
   { ...common, file: nonEmptyText, environment: nonEmptyText, template_driver: optionalText },
-  { driver: "secrets are kept by the cluster", driver_opts: "" },
+  secretKeys,
 );
 
 /** Decodes a top-level config. */
@@ -63,21 +70,24 @@ const section: Decode<Record<string, never>> = decoder("a map", (tree, path, pro
   return {};
 });
 
-export const top = record({
-  version: decoder("3 to 3.13", (tree, path, problems) => {
-    const value = anyText(tree, path, problems);
-    if (value === "") return undefined;
-    if (value === undefined || /^3(\.\d+)?$/.test(value)) return value;
-    problems.error(tree.location, `version ${value} is not supported: use 3 to 3.13, or omit it`);
-    return undefined;
-  }),
-  name: nonEmptyText,
-  services: section,
-  networks: section,
-  volumes: section,
-  secrets: section,
-  configs: section,
-});
+export const top = record(
+  {
+    version: decoder("3 to 3.13", (tree, path, problems) => {
+      const value = anyText(tree, path, problems);
+      if (value === "") return undefined;
+      if (value === undefined || /^3(\.\d+)?$/.test(value)) return value;
+      problems.error(tree.location, `version ${value} is not supported: use 3 to 3.13, or omit it`);
+      return undefined;
+    }),
+    name: nonEmptyText,
+    services: section,
+    networks: section,
+    volumes: section,
+    secrets: section,
+    configs: section,
+  },
+  composeKeys,
+);
 
 export type NetworkFields = Decoded<typeof network>;
 export type StackVolumeFields = Decoded<typeof volume>;

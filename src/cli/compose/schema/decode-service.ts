@@ -1,3 +1,11 @@
+import {
+  attachmentKeys,
+  bindKeys,
+  dependencyKeys,
+  mountKeys,
+  portKeys,
+  serviceKeys,
+} from "../../../fields/compose-service-keys.ts";
 import { decodersOf } from "../../fields/field-keys.ts";
 import { containerFields } from "../../fields/service-fields.ts";
 import {
@@ -39,10 +47,7 @@ const port = record(
     protocol: choice("tcp", "udp", "sctp"),
     name: text,
   },
-  {
-    host_ip: "published ports listen on all addresses of a node",
-    app_protocol: "",
-  },
+  portKeys,
 );
 
 const volume = record(
@@ -56,12 +61,12 @@ const volume = record(
         propagation: choice("shared", "slave", "private", "rshared", "rslave", "rprivate"),
         create_host_path: flag,
       },
-      { selinux: "", recursive: "" },
+      bindKeys,
     ),
     volume: record({ nocopy: flag, subpath: text, labels: mapOf(anyText, "") }),
     tmpfs: record({ size: bytes, mode: fileMode }),
   },
-  { consistency: "" },
+  mountKeys,
 );
 
 const fileReference = record({
@@ -109,69 +114,6 @@ const limit: Decode<number | { soft?: number; hard?: number }> = decoder(
       : integer(-1)(tree, path, problems),
 );
 
-const notForServices = "services do not support it";
-const useLimits = "set deploy.resources instead";
-
-/** Fields of the Compose specification that have no meaning in a swarm, with what to do instead. */
-const ignored: Readonly<Record<string, string>> = {
-  annotations: "",
-  attach: "",
-  blkio_config: notForServices,
-  cgroup: notForServices,
-  cgroup_parent: notForServices,
-  cgroupns_mode: notForServices,
-  container_name: "tasks are named after their service",
-  credential_spec: "",
-  device_cgroup_rules: notForServices,
-  devices: notForServices,
-  develop: "",
-  domainname: "include it in hostname",
-  expose: "services on the same network can reach all ports of each other",
-  external_links: "services on the same network find each other by name",
-  gpus: "reserve a generic resource instead",
-  ipc: notForServices,
-  label_file: "",
-  links:
-    "services on the same network find each other by name; use networks.NAME.aliases for other names",
-  mac_address: notForServices,
-  mem_swappiness: notForServices,
-  memswap_limit: notForServices,
-  network_mode: "use networks; the host network is an external network named host",
-  oom_kill_disable: notForServices,
-  pid: notForServices,
-  platform: "place it with deploy.placement.constraints: node.platform.arch==…",
-  privileged: notForServices,
-  profiles: "every service of a stack is deployed",
-  provider: "",
-  pull_policy: "nodes pull missing images",
-  runtime: notForServices,
-  security_opt: notForServices,
-  shm_size: "mount a tmpfs at /dev/shm",
-  storage_opt: notForServices,
-  use_api_socket: "",
-  userns_mode: notForServices,
-  uts: notForServices,
-  cpu_count: useLimits,
-  cpu_percent: useLimits,
-  cpu_period: useLimits,
-  cpu_rt_period: useLimits,
-  cpu_rt_runtime: useLimits,
-  scale: "set deploy.replicas instead",
-};
-
-/** Fields that are refused, like in Docker, because ignoring them would change what the service does. */
-const refused: Readonly<Record<string, string>> = {
-  volume_driver: "set the driver of a volume under the top-level volumes",
-  volumes_from: "name a volume and mount it in both services",
-  cpu_quota: useLimits,
-  cpu_shares: useLimits,
-  cpuset: useLimits,
-  cpus: "set deploy.resources.limits.cpus instead",
-  mem_limit: "set deploy.resources.limits.memory instead",
-  mem_reservation: "set deploy.resources.reservations.memory instead",
-  pids_limit: "set deploy.resources.limits.pids instead",
-};
-
 /** Decodes a service in long syntax. */
 export const service = record(
   {
@@ -181,11 +123,14 @@ export const service = record(
     cap_drop: list(nonEmptyText),
     configs: list(fileReference),
     depends_on: mapOf(
-      record({
-        condition: choice("service_started", "service_healthy", "service_completed_successfully"),
-        required: flag,
-        restart: flag,
-      }),
+      record(
+        {
+          condition: choice("service_started", "service_healthy", "service_completed_successfully"),
+          required: flag,
+          restart: flag,
+        },
+        dependencyKeys,
+      ),
     ),
     deploy,
     dns: list(optionalText),
@@ -200,18 +145,7 @@ export const service = record(
     labels: mapOf(anyText, ""),
     logging: record({ driver: optionalText, options: mapOf(anyText, "") }),
     networks: mapOf(
-      record(
-        { aliases: list(optionalText), driver_opts: mapOf(anyText, "") },
-        {
-          ipv4_address: "the swarm assigns the addresses",
-          ipv6_address: "the swarm assigns the addresses",
-          interface_name: "",
-          link_local_ips: "",
-          mac_address: "",
-          gw_priority: "",
-          priority: "",
-        },
-      ),
+      record({ aliases: list(optionalText), driver_opts: mapOf(anyText, "") }, attachmentKeys),
       null,
     ),
     ports: list(port),
@@ -225,8 +159,7 @@ export const service = record(
     volumes: list(volume),
     "x-autoscale": autoscale,
   },
-  ignored,
-  refused,
+  serviceKeys,
 );
 
 export type ServiceFields = Decoded<typeof service>;

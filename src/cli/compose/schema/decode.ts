@@ -1,7 +1,8 @@
 import { errorMessage } from "../../../base/errors.ts";
+import { isRow, noteSuffix, type Row, type Table, treatmentOf } from "../../../fields/field.ts";
 import { shellWords } from "../../input/shell-words.ts";
 import { parseDuration } from "../../input/values.ts";
-import { kindName, type ScalarTree, type Tree } from "../files/tree.ts";
+import { type Entry, kindName, type ScalarTree, type Tree } from "../files/tree.ts";
 import type { Problems } from "../problems.ts";
 import type { Shape } from "./shape.ts";
 import { formatDuration } from "./units.ts";
@@ -207,38 +208,40 @@ export function mapOf<T, N = never>(item: Decode<T>, whenNull?: N): Decode<Recor
   });
 }
 
-/** Decodes a map with known keys. It skips `x-…` keys and keys without a value, and warns of `ignored` keys. */
-export function record<F extends Fields>(
-  fields: F,
-  ignored: Readonly<Record<string, string>> = {},
-  refused: Readonly<Record<string, string>> = {},
-): Decode<RecordOf<F>> {
-  const keys = [...Object.keys(fields), ...Object.keys(ignored)];
-  return decoder({ kind: "record", fields, ignored, refused }, (tree, path, problems) => {
+/**
+ * Decodes a map with known keys. It skips `x-…` keys and keys without a value. It reports the keys that `table` warns of
+ * or refuses, so a map whose keys are all applied needs none.
+ */
+export function record<F extends Fields>(fields: F, table?: Table): Decode<RecordOf<F>> {
+  const rows = table?.fields ?? {};
+  const keys = Object.keys({ ...fields, ...rows });
+  return decoder({ kind: "record", fields, table }, (tree, path, problems) => {
     if (tree.kind !== "map") return reportWrongType(tree, path, "a map", problems);
     const values: Record<string, unknown> = {};
-    for (const [key, { keyLocation, value }] of tree.entries) {
-      const decode = Object.hasOwn(fields, key) ? fields[key] : undefined;
-      const childPath = path === "" ? key : `${path}.${key}`;
-      if (decode === undefined) {
-        if (key.startsWith("x-")) continue;
-        if (Object.hasOwn(ignored, key)) {
-          problems.warn(keyLocation, `${childPath} is ignored${reasonSuffix(ignored[key])}`);
-        } else if (Object.hasOwn(refused, key)) {
-          problems.error(keyLocation, `${childPath} is not supported${reasonSuffix(refused[key])}`);
-        } else problems.error(keyLocation, unknownKey(key, path, keys));
+    for (const [key, entry] of tree.entries) {
+      const { keyLocation, value } = entry;
+      if (!keys.includes(key)) {
+        if (!key.startsWith("x-")) problems.error(keyLocation, unknownKey(key, path, keys));
         continue;
       }
       if (value.kind === "scalar" && value.value === null) continue;
-      const decoded = decode(value, childPath, problems);
+      const childPath = path === "" ? key : `${path}.${key}`;
+      const row = rows[key];
+      if (row !== undefined && isRow(row)) reportUnapplied(row, entry, childPath, problems);
+      const decoded = fields[key]?.(value, childPath, problems);
       if (decoded !== undefined) values[key] = decoded;
     }
     return values as RecordOf<F>;
   });
 }
 
-function reasonSuffix(text: string | undefined): string {
-  return text === undefined || text === "" ? "" : `: ${text}`;
+function reportUnapplied(row: Row, entry: Entry, path: string, problems: Problems): void {
+  const { keyLocation, value } = entry;
+  const treatment = treatmentOf(row, value.kind === "scalar" ? value.value : value);
+  if (treatment === "warned") problems.warn(keyLocation, `${path} is ignored${noteSuffix(row)}`);
+  if (treatment === "refused") {
+    problems.error(keyLocation, `${path} is not supported${noteSuffix(row)}`);
+  }
 }
 
 function unknownKey(key: string, path: string, keys: readonly string[]): string {

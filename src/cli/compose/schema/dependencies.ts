@@ -41,7 +41,7 @@ export function checkDependencies(project: Project, problems: Problems): void {
   const services = new Map(project.services.map((service) => [service.name, service]));
   for (const service of project.services) {
     const path = `services.${service.name}.depends_on`;
-    for (const [name, { condition, required = true, restart }] of Object.entries(
+    for (const [name, { condition, required = true }] of Object.entries(
       service.fields.depends_on ?? {},
     )) {
       const location = locationOf(service, "depends_on", name);
@@ -61,7 +61,6 @@ export function checkDependencies(project: Project, problems: Problems): void {
           `${path}.${name}: service ${name} never completes; make it a job (deploy.mode: replicated-job)`,
         );
       }
-      if (restart === true) problems.warn(location, `${path}.${name}.restart is ignored`);
     }
     // A circle does harm only if a service waits in it. Otherwise any order will do.
     const awaited = dependenciesOf(service, project).filter(({ condition }) => condition);

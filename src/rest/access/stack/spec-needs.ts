@@ -1,5 +1,8 @@
 import { autoscaleLabel } from "../../../base/autoscale/policy.ts";
 import { capabilityName } from "../../../base/kernel/capability-names.ts";
+import type { Table } from "../../../fields/field.ts";
+import { serviceFields } from "../../../fields/service-fields.ts";
+import { setFields } from "../../../fields/set-fields.ts";
 import type { Mount } from "../../../gen/skep/Mount.ts";
 import type { NetworkSpecInput } from "../../../gen/skep/NetworkSpec.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
@@ -8,6 +11,7 @@ import { defaultVxlanPort, workerImagePort } from "../../../model/defaults.ts";
 import { defaultWireguardPort } from "../../../model/networks/encrypted-network.ts";
 import { hostNetwork } from "../../../model/networks/host-network.ts";
 import { stackLabel } from "../../../model/validate/annotations.ts";
+import { serviceSpecJson } from "../../translate/services/service-spec.ts";
 import type { Need } from "../refusal.ts";
 import { stackOf } from "./deployer.ts";
 import type { StackNames } from "./stack-names.ts";
@@ -22,6 +26,20 @@ const daemonPorts = [2375, 2376, 2377, defaultVxlanPort, workerImagePort, defaul
 
 /** Pure: the rights that a service needs for all that reaches beyond its stack, except for objects of the cluster. */
 export function* serviceNeeds(spec: ServiceSpec, names: StackNames): Iterable<Need> {
+  yield* valueNeeds(spec, names);
+  yield* fieldNeeds(serviceFields, serviceSpecJson(spec));
+}
+
+/** Pure: each field needs `admin` unless its row opens it to deployers. */
+export function* fieldNeeds(table: Table, json: unknown): Iterable<Need> {
+  for (const { path, value, row } of setFields(table, json)) {
+    if (row?.deployers === undefined && value !== false && value !== "")
+      yield admin(`set the field ${path}`);
+  }
+}
+
+// The conditions under which rows of the table open their fields.
+function* valueNeeds(spec: ServiceSpec, names: StackNames): Iterable<Need> {
   const { task } = spec;
   for (const [key, value] of Object.entries(spec.annotations?.labels ?? {})) {
     if (key.startsWith("skep.") && !harmlessSetting.test(key)) yield admin(`set the label ${key}`);

@@ -1,3 +1,4 @@
+import { containerFields, containerUpdateFields } from "../../../fields/container-fields.ts";
 import { signalNumber } from "../../../model/containers/signal.ts";
 import type { ContainerData } from "../../backend/containers.ts";
 import { readJson } from "../../http/body.ts";
@@ -17,9 +18,8 @@ import {
   readLimits,
   readRestartPolicy,
 } from "../../translate/containers/container-create.ts";
-import { checkNoHostOptions } from "../../translate/containers/host-options.ts";
-import { checkSupported } from "../../translate/containers/unsupported-settings.ts";
 import { readVolumesFrom, withVolumesFrom } from "../../translate/containers/volumes-from.ts";
+import { admitFields } from "../../translate/fields/admit-fields.ts";
 import { JsonObject } from "../../translate/fields/json-object.ts";
 import { orNull } from "../../translate/images/image.ts";
 import { ifUnused } from "../if-unused.ts";
@@ -93,6 +93,7 @@ async function create(request: RestRequest, context: RestContext): Promise<Reply
   const { containers } = context.backend.node;
   const name = request.query.get("name") ?? "";
   if (name !== "") checkName(name);
+  const ignored = admitFields(containerFields, body, request.query);
   const settings = await withContainerIds(readContainerCreate(body), context);
   const sources = (settings.volumesFrom ?? []).map(async (text) => {
     const { ref, readOnly } = readVolumesFrom(text);
@@ -102,7 +103,7 @@ async function create(request: RestRequest, context: RestContext): Promise<Reply
   const platform = request.query.get("platform") ?? "";
   const mismatches = await checkImagePlatform(context.backend.node, settings.image, platform);
   const { id, warnings } = await containers.create(name.replace(/^\//, ""), options);
-  return created({ Id: id, Warnings: [...mismatches, ...warnings] });
+  return created({ Id: id, Warnings: [...ignored, ...mismatches, ...warnings] });
 }
 
 async function inspect(request: RestRequest, context: RestContext): Promise<Reply> {
@@ -232,15 +233,15 @@ async function unpause(request: RestRequest, context: RestContext): Promise<Repl
 
 async function update(request: RestRequest, context: RestContext): Promise<Reply> {
   const container = await findContainer(context, param(request, "id"));
-  const body = new JsonObject(await readJson(request));
+  const json = await readJson(request);
+  const ignored = admitFields(containerUpdateFields, json);
+  const body = new JsonObject(json);
   const policy = body.object("RestartPolicy");
   const restart =
     policy === undefined || policy.text("Name") === "" ? undefined : readRestartPolicy(policy);
-  checkSupported(new JsonObject({}), body);
-  checkNoHostOptions(body);
   const options = { restart, limits: readLimits(body) };
   const warnings = await context.backend.node.containers.update(container.id, options);
-  return ok({ Warnings: warnings.length === 0 ? null : warnings });
+  return ok({ Warnings: orNull([...ignored, ...warnings]) });
 }
 
 async function changes(request: RestRequest, context: RestContext): Promise<Reply> {

@@ -13,7 +13,6 @@ import { readEndpoint } from "../networks/endpoint.ts";
 import { readContainerMounts } from "./container-mounts.ts";
 import { readPortBindings } from "./container-ports.ts";
 import { readHostOptions } from "./host-options.ts";
-import { checkSupported } from "./unsupported-settings.ts";
 
 const policyNames = {
   no: "no",
@@ -22,14 +21,10 @@ const policyNames = {
   "on-failure": "on-failure",
 } as const;
 
-/**
- * Reads the body of POST /containers/create. Throws status 400 for invalid values; 501 for settings that this daemon
- * does not support.
- */
+/** Reads the applied fields of POST /containers/create. Throws status 400 for invalid values. */
 export function readContainerCreate(body: unknown): ContainerConfig {
   const config = new JsonObject(body);
   const host = config.object("HostConfig") ?? new JsonObject({}, "HostConfig");
-  checkSupported(config, host);
   const image = config.text("Image");
   if (image === "") throw badRequest("no image is given: set Image");
   checkWords(config, host);

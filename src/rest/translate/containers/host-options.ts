@@ -64,15 +64,6 @@ export function hostOptionsJson(settings: ContainerConfig): object {
   };
 }
 
-/** Throws status 400 if an update of a container has options that only its creation can set. */
-export function checkNoHostOptions(update: JsonObject): void {
-  const { swappiness, deviceRules, throttles } = readHostOptions(update).hostOptions ?? {};
-  if ((swappiness ?? deviceRules ?? throttles) === undefined) return;
-  throw badRequest(
-    "swappiness, device rules and device rates cannot be updated: create the container again",
-  );
-}
-
 function readIpcMode(mode: string): Pick<HostOptions, "ipc" | "ipcOwner"> {
   if (mode === "none" || mode === "shareable") return { ipc: mode };
   if (["", "private", "host"].includes(mode)) return {};

@@ -2,7 +2,6 @@ import { oomScoreRange } from "../../../base/kernel/oom-score.ts";
 import type { ContainerSpec } from "../../../gen/skep/ContainerSpec.ts";
 import type { DnsConfig } from "../../../gen/skep/DnsConfig.ts";
 import type { HealthConfig } from "../../../gen/skep/HealthConfig.ts";
-import { notImplemented } from "../../http/http-error.ts";
 import type { ContainerSpecJson, HealthcheckJson } from "../../wire/service.ts";
 import type { JsonObject } from "../fields/json-object.ts";
 import { omitEmpty, omitUndefined } from "../fields/omit-empty.ts";
@@ -52,12 +51,8 @@ export function containerSpecJson(spec: ContainerSpec): ContainerSpecJson {
   };
 }
 
-/**
- * Reads the container spec of a service. Throws status 400 for invalid values; 501 for unsupported settings. Registry
- * credentials are in a header.
- */
+/** Reads the container spec of a service. Throws status 400 for invalid values. Registry credentials are in a header. */
 export function readContainerSpec(object: JsonObject): ContainerSpec {
-  checkPrivileges(object.object("Privileges"));
   const init = object.optionalFlag("Init");
   return {
     image: object.text("Image"),
@@ -133,14 +128,4 @@ function readDns(object: JsonObject | undefined): DnsConfig | null {
     search: object.texts("Search"),
     options: object.texts("Options"),
   };
-}
-
-function checkPrivileges(privileges: JsonObject | undefined): void {
-  if (privileges === undefined) return;
-  for (const name of ["CredentialSpec", "SELinuxContext", "Seccomp", "AppArmor"]) {
-    if (privileges.has(name)) throw notImplemented(`Privileges.${name} of a service`);
-  }
-  if (privileges.flag("NoNewPrivileges")) {
-    throw notImplemented("Privileges.NoNewPrivileges of a service");
-  }
 }

@@ -2,7 +2,6 @@ import type { BindOptions } from "../../../gen/skep/BindOptions.ts";
 import type { Mount } from "../../../gen/skep/Mount.ts";
 import type { TmpfsOptions } from "../../../gen/skep/TmpfsOptions.ts";
 import type { VolumeOptions } from "../../../gen/skep/VolumeOptions.ts";
-import { notImplemented } from "../../http/http-error.ts";
 import type { MountJson } from "../../wire/service.ts";
 import { mountTypeNames, nameFor } from "../fields/enum-names.ts";
 import type { JsonObject } from "../fields/json-object.ts";
@@ -33,14 +32,7 @@ export function mountJson(mount: Mount): MountJson {
   };
 }
 
-/** Reads a mount. Throws status 501 for unsupported options. */
 export function readMount(object: JsonObject): Mount {
-  if (object.object("ClusterOptions") !== undefined) {
-    throw notImplemented("ClusterOptions of a mount");
-  }
-  if ((object.object("ImageOptions")?.text("Subpath") ?? "") !== "") {
-    throw notImplemented("ImageOptions.Subpath of a mount");
-  }
   return {
     type: object.enumValue("Type", mountTypeNames, "BIND"),
     source: object.text("Source"),
@@ -72,9 +64,6 @@ function volumeJson(volume: VolumeOptions): NonNullable<MountJson["VolumeOptions
 
 function readBind(object: JsonObject | undefined): BindOptions | null {
   if (object === undefined) return null;
-  for (const name of ["ReadOnlyNonRecursive", "ReadOnlyForceRecursive"]) {
-    if (object.flag(name)) throw notImplemented(`BindOptions.${name} of a mount`);
-  }
   return {
     propagation: object.text("Propagation"),
     nonRecursive: object.flag("NonRecursive"),
@@ -96,9 +85,6 @@ function readVolume(object: JsonObject | undefined): VolumeOptions | null {
 
 function readTmpfs(object: JsonObject | undefined): TmpfsOptions | null {
   if (object === undefined) return null;
-  if (object.list("Options", (value) => value).length > 0) {
-    throw notImplemented("TmpfsOptions.Options of a mount");
-  }
   return {
     sizeBytes: object.integer("SizeBytes"),
     mode: object.integer("Mode", { max: 0xffffffff }),

@@ -25,7 +25,7 @@ export function serviceSpecJson(spec: ServiceSpec): ServiceSpecJson {
   };
 }
 
-/** Reads a service spec. Throws status 400 with the name of an invalid field; 501 for unsupported settings. */
+/** Reads the applied fields of a service spec. Throws status 400 with the name of an invalid one. */
 export function readServiceSpec(body: unknown): ServiceSpec {
   const object = new JsonObject(body);
   const task = readTaskSpec(object.object("TaskTemplate") ?? new JsonObject({}));

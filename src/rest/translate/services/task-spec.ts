@@ -4,7 +4,6 @@ import type { ResourceRequirements } from "../../../gen/skep/ResourceRequirement
 import type { Resources } from "../../../gen/skep/Resources.ts";
 import type { RestartPolicy } from "../../../gen/skep/RestartPolicy.ts";
 import type { TaskSpec } from "../../../gen/skep/TaskSpec.ts";
-import { HttpError } from "../../http/http-error.ts";
 import type {
   NetworkAttachmentConfigJson,
   PlacementJson,
@@ -43,12 +42,8 @@ export function taskSpecJson(spec: TaskSpec): TaskSpecJson {
   };
 }
 
-/** Reads a task spec. Throws status 400 for invalid values; 501 for plugins. */
+/** Reads a task spec. Throws status 400 for invalid values. */
 export function readTaskSpec(object: JsonObject): TaskSpec {
-  const runtime = object.text("Runtime", "container");
-  if ((runtime !== "container" && runtime !== "") || object.has("PluginSpec")) {
-    throw new HttpError(501, `service runtime ${runtime} is not supported: use container`);
-  }
   const container = object.object("ContainerSpec");
   return {
     container: container === undefined ? null : readContainerSpec(container),

@@ -1,0 +1,64 @@
+import { containerFields, containerUpdateFields } from "../../src/fields/container-fields.ts";
+import { type Row, rowsOf, type Table } from "../../src/fields/field.ts";
+import { serviceFields } from "../../src/fields/service-fields.ts";
+import { code, literal, page, table } from "./markdown.ts";
+
+const introduction = `Whatever Skep accepts, it does. Each field is *applied*, *warned of* because it has no effect, or *refused* with status
+501. A field that is not listed here gets a warning too. Empty values, such as 0 and false, count as not set.
+
+\`[]\` stands for each item of a list, and \`NAME\` for a key of your choice. A row holds for all parts of its field.
+[compose.md](compose.md) lists the keys of compose files in the same way.`;
+
+const treatmentNames = { applied: "applied", warned: "warned of", refused: "refused" };
+
+/** Pure: the page with the table of `src/fields`. */
+export function fieldsReference(): string {
+  return page([
+    "# What Skep applies, warns of and refuses",
+    introduction,
+    "## A service",
+    "The last column says what a user with only `deploy=STACK` may set ([access.md](../access.md#roles)).",
+    table(
+      ["field", "treatment", "note", "deployers"],
+      rowsOf(serviceFields)
+        .sort(byPath)
+        .map(([path, row]) => [...cells(path, row), deployersText(row)]),
+    ),
+    "## A container",
+    rowsTable("field", containerFields),
+    "## An update of a container",
+    rowsTable("field", containerUpdateFields),
+  ]);
+}
+
+/** Pure: the note of a row, with the values that it treats differently. */
+export function noteOf({ note, only, except = [] }: Row): string {
+  const harmless = except.filter((value) => value !== "").join(" or ");
+  const parts = [
+    literal(note),
+    only === undefined ? "" : `only ${only.join(" or ")}`,
+    harmless === "" ? "" : `${harmless} is accepted`,
+  ];
+  return parts.filter((part) => part !== "").join("; ");
+}
+
+export function byPath([a]: readonly [string, Row], [b]: readonly [string, Row]): number {
+  return a < b ? -1 : 1;
+}
+
+function rowsTable(noun: string, fields: Table): string {
+  const rows = rowsOf(fields).sort(byPath);
+  return table(
+    [noun, "treatment", "note"],
+    rows.map(([path, row]) => cells(path, row)),
+  );
+}
+
+function cells(path: string, row: Row): string[] {
+  return [code(path), treatmentNames[row.treatment], noteOf(row)];
+}
+
+function deployersText({ treatment, deployers }: Row): string {
+  if (treatment !== "applied") return "";
+  return deployers === true ? "yes" : literal(deployers ?? "no");
+}

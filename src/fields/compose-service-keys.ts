@@ -1,0 +1,149 @@
+import { applied, each, refused, table, warned } from "./field.ts";
+
+const notForServices = warned("services do not support it");
+const useLimits = "set deploy.resources instead";
+const findByName = "services on the same network find each other by name";
+
+export const portKeys = table(
+  {
+    ...each("name mode target published protocol source", applied()),
+    host_ip: warned("published ports listen on all addresses of a node"),
+    app_protocol: warned("ports are forwarded whatever their protocol is"),
+  },
+  "list",
+);
+
+export const bindKeys = table({
+  ...each("propagation create_host_path", applied()),
+  recursive: warned(""),
+  selinux: warned("containers get no SELinux labels"),
+});
+
+export const mountKeys = table(
+  {
+    ...each("type source target read_only", applied()),
+    bind: bindKeys,
+    volume: table(each("nocopy subpath labels", applied())),
+    tmpfs: table(each("size mode", applied())),
+    consistency: warned("on Linux, host and container always see the same files"),
+    image: refused("copy the files into the service's image, or into a volume"),
+  },
+  "list",
+);
+
+export const attachmentKeys = table(
+  {
+    ...each("aliases driver_opts", applied()),
+    ...each("ipv4_address ipv6_address", warned("the swarm assigns the addresses")),
+    ...each("link_local_ips mac_address gw_priority priority", notForServices),
+    interface_name: warned("set com.docker.network.endpoint.ifname in driver_opts"),
+  },
+  "map",
+);
+
+export const dependencyKeys = table(
+  {
+    ...each("condition required", applied()),
+    restart: warned("a service is only updated when it has changed", { except: [false] }),
+  },
+  "map",
+);
+
+export const reservationKeys = table({
+  ...each("cpus memory", applied()),
+  generic_resources: table(
+    {
+      discrete_resource_spec: table(each("kind value", applied())),
+      named_resource_spec: table(each("kind value", applied())),
+    },
+    "list",
+  ),
+  devices: warned("reserve a generic resource that the nodes offer (generic_resources)"),
+});
+
+const updateKeys = table(
+  each("parallelism delay failure_action monitor max_failure_ratio order", applied()),
+);
+
+export const deployKeys = table({
+  ...each("mode endpoint_mode replicas labels x-autoscale", applied()),
+  update_config: updateKeys,
+  rollback_config: updateKeys,
+  resources: table({
+    limits: table(each("cpus memory pids", applied())),
+    reservations: reservationKeys,
+  }),
+  restart_policy: table(each("condition delay max_attempts window", applied())),
+  placement: table({
+    ...each("constraints max_replicas_per_node", applied()),
+    preferences: table({ spread: applied() }, "list"),
+  }),
+  job: warned("set deploy.mode to replicated-job or global-job"),
+});
+
+const fileKeys = table(each("source target uid gid mode", applied()), "list");
+
+/** The keys of each service in a compose file, in their long syntax. */
+export const serviceKeys = table(
+  {
+    ...each("image entrypoint command environment working_dir user group_add labels", applied()),
+    ...each("hostname dns dns_opt dns_search extra_hosts tty stdin_open init", applied()),
+    ...each("read_only tmpfs cap_add cap_drop sysctls oom_score_adj", applied()),
+    ...each("stop_signal stop_grace_period stop_delay stop_drain_period x-autoscale", applied()),
+    restart: applied("a warning says if it is `no`, or stands beside deploy.restart_policy"),
+    ulimits: applied("each a number, or a map with soft and hard"),
+    extends: applied("a name, or a map with service and file"),
+    env_file: table(each("path required format", applied()), "list"),
+    healthcheck: table(
+      each("test disable interval timeout retries start_period start_interval", applied()),
+    ),
+    logging: table(each("driver options", applied())),
+    configs: fileKeys,
+    secrets: fileKeys,
+    depends_on: dependencyKeys,
+    deploy: deployKeys,
+    networks: attachmentKeys,
+    ports: portKeys,
+    volumes: mountKeys,
+
+    devices: notForServices,
+    pid: notForServices,
+    privileged: notForServices,
+    security_opt: notForServices,
+    shm_size: warned("mount a tmpfs at /dev/shm"),
+    gpus: warned("reserve a generic resource instead"),
+
+    ...each("annotations blkio_config cgroup cgroup_parent cgroupns_mode", notForServices),
+    ...each("device_cgroup_rules ipc mac_address mem_swappiness memswap_limit", notForServices),
+    ...each("oom_kill_disable runtime storage_opt userns_mode uts", notForServices),
+    ...each("cpu_count cpu_percent cpu_period cpu_rt_period cpu_rt_runtime", warned(useLimits)),
+    ...each("attach develop provider", warned("only docker compose uses it")),
+    ...each("pull_policy pull_refresh_after", warned("nodes pull missing images")),
+    build: warned("build the image on any node of the swarm first"),
+    container_name: warned("tasks are named after their service"),
+    credential_spec: warned("it is for Windows"),
+    domainname: warned("include it in hostname"),
+    expose: warned("services on the same network can reach all ports of each other"),
+    external_links: warned(findByName),
+    label_file: warned("list the labels under labels"),
+    links: warned(`${findByName}; use networks.NAME.aliases for other names`),
+    network_mode: warned("use networks; the host network is an external network named host"),
+    platform: warned("place it with deploy.placement.constraints: node.platform.arch==…"),
+    profiles: warned("every service of a stack is deployed"),
+    scale: warned("set deploy.replicas instead"),
+    use_api_socket: warned("mount /var/run/docker.sock instead"),
+
+    // Without these, the service would do something else than its author expects.
+    ...each("cpu_quota cpu_shares cpuset", refused(useLimits)),
+    ...each("post_start pre_stop", refused("run the command from the entrypoint")),
+    cpus: refused("set deploy.resources.limits.cpus instead"),
+    isolation: refused("it is for Windows", { except: ["", "default"] }),
+    mem_limit: refused("set deploy.resources.limits.memory instead"),
+    mem_reservation: refused("set deploy.resources.reservations.memory instead"),
+    models: refused("run the model's server as a service"),
+    pids_limit: refused("set deploy.resources.limits.pids instead"),
+    volume_driver: refused("set the driver of a volume under the top-level volumes"),
+    volumes_from: refused("name a volume and mount it in both services"),
+  },
+  "map",
+);

@@ -1,0 +1,90 @@
+import { applied, each, type Fields, refused, table, warned } from "./field.ts";
+import { healthFields, mountFields } from "./shared-fields.ts";
+
+const forWindows = "it is for Windows";
+const rateNames = "BlkioDeviceReadBps BlkioDeviceWriteBps BlkioDeviceReadIOps BlkioDeviceWriteIOps";
+const rateFields = table(each("Path Rate", applied()), "list");
+
+/** What both the creation and an update of a container take. */
+const changeableFields: Fields = {
+  ...each("Memory MemoryReservation MemorySwap PidsLimit", applied()),
+  ...each("NanoCpus CpuShares CpuPeriod CpuQuota CpusetCpus CpusetMems", applied()),
+  RestartPolicy: table(each("Name MaximumRetryCount", applied())),
+  ...each("BlkioWeight BlkioWeightDevice", refused("limit the rates of a device instead")),
+  ...each("CpuRealtimePeriod CpuRealtimeRuntime", refused("", { except: [-1] })),
+  ...each(
+    "KernelMemory KernelMemoryTCP",
+    refused("the memory limit includes the kernel's memory", { except: [-1] }),
+  ),
+  OomKillDisable: refused("lower the OOM score instead"),
+  DeviceRequests: refused("name the devices instead"),
+  // Buildx asks for this parent unless it is told another one. Its container gets the daemon's parent instead.
+  CgroupParent: refused("the daemon's option of that name holds for all containers", {
+    except: ["/docker/buildx"],
+  }),
+  ...each("CpuCount CpuPercent IOMaximumIOps IOMaximumBandwidth", warned(forWindows)),
+  DiskQuota: warned("the size of a container's files has no limit"),
+};
+
+const hostFields = table({
+  ...changeableFields,
+  ...Object.fromEntries(rateNames.split(" ").map((name) => [name, rateFields])),
+  ...each("MemorySwappiness OomScoreAdj ShmSize Sysctls Init AutoRemove GroupAdd", applied()),
+  ...each("Privileged CapAdd CapDrop SecurityOpt MaskedPaths ReadonlyPaths", applied()),
+  ...each("ReadonlyRootfs Binds Tmpfs VolumeDriver VolumesFrom DeviceCgroupRules", applied()),
+  ...each("NetworkMode PublishAllPorts Links Dns DnsOptions DnsSearch ExtraHosts", applied()),
+  ...each("IpcMode ConsoleSize Annotations", applied()),
+  ...each("PidMode UTSMode CgroupnsMode", applied("", { only: ["private", "host"] })),
+  UsernsMode: applied("", { only: ["host"] }),
+  ContainerIDFile: applied("the client writes this file"),
+  Devices: table(each("PathOnHost PathInContainer CgroupPermissions", applied()), "list"),
+  Ulimits: table(each("Name Soft Hard", applied()), "list"),
+  LogConfig: table(each("Type Config", applied())),
+  PortBindings: applied("with HostIp and HostPort"),
+  Mounts: mountFields,
+  Cgroup: refused("containers cannot share a cgroup"),
+  StorageOpt: refused("the size of a container's files has no limit"),
+  Runtime: refused("all containers run with runc", { except: ["runc"] }),
+  Isolation: refused(forWindows, { except: ["default"] }),
+});
+
+const reported = "the daemon chooses it";
+
+const endpointFields = table(
+  {
+    IPAMConfig: table(each("IPv4Address IPv6Address LinkLocalIPs", applied())),
+    ...each("Links MacAddress Aliases DriverOpts GwPriority", applied()),
+    // Compose puts the addresses of IPAMConfig here too.
+    ...each(
+      "IPAddress GlobalIPv6Address IPv6Gateway",
+      warned(`${reported}; IPAMConfig asks for an address`, { repeats: "IPAMConfig" }),
+    ),
+    ...each("NetworkID EndpointID Gateway IPPrefixLen GlobalIPv6PrefixLen", warned(reported)),
+    DNSNames: warned(`${reported}; Aliases adds names`),
+  },
+  "map",
+);
+
+/** The body of POST /containers/create. */
+export const containerFields = table({
+  ...each("Image Entrypoint Cmd Env WorkingDir User Labels Hostname Domainname", applied()),
+  ...each("Tty OpenStdin StdinOnce StopSignal StopTimeout", applied()),
+  ...each("AttachStdin AttachStdout AttachStderr", applied("clients attach to these streams")),
+  ...each("Volumes ExposedPorts NetworkDisabled MacAddress", applied()),
+  Healthcheck: healthFields,
+  OnBuild: refused("it is only valid in images"),
+  Shell: warned("health checks run with /bin/sh; use the form CMD for another shell"),
+  ArgsEscaped: warned(forWindows),
+  HostConfig: hostFields,
+  NetworkingConfig: table({ EndpointsConfig: endpointFields }),
+});
+
+const createAgain = "an update cannot change it, so create the container again";
+
+/** The body of POST /containers/{id}/update. */
+export const containerUpdateFields = table({
+  ...changeableFields,
+  ...each(`${rateNames} DeviceCgroupRules`, refused(createAgain)),
+  MemorySwappiness: refused(createAgain, { evenEmpty: true, except: [-1] }),
+  ...each("Devices Ulimits Init", warned(createAgain)),
+});

@@ -1,0 +1,131 @@
+import { applied, each, refused, table, warned } from "./field.ts";
+import { free, healthFields, mountFields } from "./shared-fields.ts";
+
+const fileFields = table(each("Name UID GID Mode", free));
+
+const privilegeFields = table({
+  CredentialSpec: refused("it is for Windows"),
+  SELinuxContext: refused("containers get no SELinux labels"),
+  ...each("Seccomp AppArmor NoNewPrivileges", refused("")),
+});
+
+const containerSpecFields = table({
+  ...each("Image Command Args Hostname Env Dir User Groups Init TTY OpenStdin ReadOnly", free),
+  ...each("StopSignal StopGracePeriod Hosts Sysctls CapabilityDrop", free),
+  Labels: applied("", { deployers: "except `io.skep.*`, and the name of another stack" }),
+  CapabilityAdd: applied("", { deployers: "the default capabilities" }),
+  OomScoreAdj: applied("", { deployers: "from 0" }),
+  Isolation: refused("it is for Windows", { except: ["default"], deployers: true }),
+  Privileges: privilegeFields,
+  Mounts: mountFields,
+  Healthcheck: healthFields,
+  DNSConfig: table(each("Nameservers Search Options", free)),
+  Ulimits: table(
+    { Name: applied("", { deployers: "except rtprio and nice" }), ...each("Soft Hard", free) },
+    "list",
+  ),
+  Secrets: table(
+    {
+      SecretID: applied("", { deployers: "the stack's secrets; others with `secret=NAME`" }),
+      SecretName: free,
+      File: fileFields,
+    },
+    "list",
+  ),
+  Configs: table(
+    {
+      ConfigID: applied("", { deployers: "the stack's configs; others with `config=NAME`" }),
+      ConfigName: free,
+      File: fileFields,
+      Runtime: warned("only Windows has configs without a file", {
+        evenEmpty: true,
+        deployers: true,
+      }),
+    },
+    "list",
+  ),
+});
+
+const resourceFields = table({
+  Limits: table({
+    ...each("NanoCPUs MemoryBytes Pids", free),
+    GenericResources: refused("generic resources can only be reserved"),
+  }),
+  Reservations: table({
+    ...each("NanoCPUs MemoryBytes", free),
+    Pids: warned("processes can only be limited", { deployers: true }),
+    GenericResources: table(
+      {
+        NamedResourceSpec: table(each("Kind Value", free)),
+        DiscreteResourceSpec: table(each("Kind Value", free)),
+      },
+      "list",
+    ),
+  }),
+  SwapBytes: warned("a task may swap as much as its memory limit", { evenEmpty: true }),
+  MemorySwappiness: warned("tasks have the swappiness of their node", {
+    evenEmpty: true,
+    except: [-1],
+  }),
+});
+
+const networkFields = table(
+  {
+    Target: applied("", { deployers: "the stack's networks; others with `network=NAME`" }),
+    Aliases: applied("", { deployers: "except another stack's service on a shared network" }),
+    DriverOpts: free,
+  },
+  "list",
+);
+
+const taskFields = table({
+  ContainerSpec: containerSpecFields,
+  Resources: resourceFields,
+  RestartPolicy: table(each("Condition Delay MaxAttempts Window", free)),
+  Placement: table({
+    ...each("Constraints MaxReplicas", free),
+    Preferences: table({ Spread: table({ SpreadDescriptor: free }) }, "list"),
+    Platforms: table(each("Architecture OS", free), "list"),
+  }),
+  Networks: networkFields,
+  LogDriver: table({
+    Name: applied("", { deployers: "json-file, local and none" }),
+    Options: applied("", { deployers: "except `syslog-*`" }),
+  }),
+  ForceUpdate: free,
+  Runtime: refused("use container", { except: ["container"], deployers: true }),
+  PluginSpec: refused("run the plugin on each node", { evenEmpty: true }),
+  NetworkAttachmentSpec: warned("only the cluster sets it, for standalone containers"),
+});
+
+const updateFields = table(
+  each("Parallelism Delay FailureAction Monitor MaxFailureRatio Order", free),
+);
+
+const portFields = table(
+  {
+    ...each("Name Protocol TargetPort PublishMode", free),
+    PublishedPort: applied("", {
+      deployers: "80, 443, and from 1024 except the daemon's; others with `port=NUMBER`",
+    }),
+  },
+  "list",
+);
+
+/** The body of POST /services/create and /services/{id}/update. */
+export const serviceFields = table({
+  Name: applied("", { deployers: "names that begin with the stack's" }),
+  Labels: applied("", { deployers: "except the settings `skep.*` that reach beyond the service" }),
+  TaskTemplate: taskFields,
+  Mode: table({
+    Replicated: table({ Replicas: free }),
+    ReplicatedJob: table(each("MaxConcurrent TotalCompletions", free)),
+    ...each("Global GlobalJob", free),
+  }),
+  UpdateConfig: updateFields,
+  RollbackConfig: updateFields,
+  Networks: applied("the old place of TaskTemplate.Networks, with Target, Aliases and DriverOpts", {
+    deployers: true,
+  }),
+  EndpointSpec: table({ Mode: free, Ports: portFields }),
+});

@@ -1,0 +1,33 @@
+import { applied, each, refused, table } from "./field.ts";
+
+/** An applied field that reaches nothing outside the service's stack. */
+export const free = applied("", { deployers: true });
+
+export const healthFields = table(
+  each("Test Interval Timeout Retries StartPeriod StartInterval", free),
+);
+
+/** The mounts of a service or a container. */
+export const mountFields = table(
+  {
+    Type: applied("bind, volume or tmpfs", { deployers: "volume and tmpfs" }),
+    Source: applied("", { deployers: "the stack's volumes; others with `volume=NAME`" }),
+    ...each("Target ReadOnly", free),
+    Consistency: applied("on Linux, host and container always see the same files", {
+      deployers: true,
+    }),
+    BindOptions: table({
+      ...each("Propagation NonRecursive CreateMountpoint", applied()),
+      ...each("ReadOnlyNonRecursive ReadOnlyForceRecursive", refused("")),
+    }),
+    VolumeOptions: table({
+      ...each("NoCopy Subpath", free),
+      Labels: applied("", { deployers: "except those that claim or set another stack's volume" }),
+      DriverConfig: table({ Name: applied("", { deployers: "local" }), Options: applied() }),
+    }),
+    TmpfsOptions: table({ ...each("SizeBytes Mode", free), Options: refused("") }),
+    ImageOptions: refused("copy the files into the container's image, or into a volume"),
+    ClusterOptions: refused("use a local volume or a volume plugin", { evenEmpty: true }),
+  },
+  "list",
+);
