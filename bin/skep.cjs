@@ -8,21 +8,11 @@
 // bundle may be outdated, so the separate modules run instead.
 require("./check-node.cjs");
 
-const { existsSync, readFileSync } = require("node:fs");
-const { dirname, join } = require("node:path");
+const { existsSync } = require("node:fs");
+const { join } = require("node:path");
 
 const dist = join(__dirname, "../dist");
 const bundle = join(dist, "skep/skep.cjs");
 
-if (existsSync(bundle) && !existsSync(join(dist, ".tsbuildinfo"))) runBundle();
+if (existsSync(bundle) && !existsSync(join(dist, ".tsbuildinfo"))) require("./run-bundle.cjs")(bundle);
 else import("../dist/src/cli/main.js");
-
-function runBundle() {
-  const { wrap } = require("node:module");
-  const { Script } = require("node:vm");
-  const code = `${bundle}.code`;
-  // V8 ignores a code cache from another version of Node, and compiles the source instead.
-  const cachedData = existsSync(code) ? readFileSync(code) : undefined;
-  const script = new Script(wrap(readFileSync(bundle, "utf8")), { filename: bundle, cachedData });
-  script.runInThisContext()(exports, require, module, bundle, dirname(bundle));
-}

@@ -1,7 +1,8 @@
-// Creates dist/skep/skepd.mjs from the built daemon, which starts faster than its 900 modules
+// Creates dist/skep/skepd.cjs and its code cache from the built daemon, which start faster than its modules
 // (docs/decisions/0019-one-file-for-the-cli.md), and copies the native code that it loads, so that dist/skep needs no
 // node_modules. If the bundle is missing or older than the build, bin/skepd runs the modules.
-import { readFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
@@ -9,24 +10,34 @@ import { writeLicences } from "./licences.mjs";
 import { copyNativeParts, loaders } from "./native-parts.mjs";
 
 const dist = join(dirname(dirname(fileURLToPath(import.meta.url))), "dist");
+const bundle = join(dist, "skep/skepd.cjs");
 
-const { metafile } = await build({
+rmSync(`${bundle}.code`, { force: true });
+const { metafile, outputFiles } = await build({
   entryPoints: [join(dist, "src/daemon/main.js")],
-  outfile: join(dist, "skep/skepd.mjs"),
+  write: false,
   bundle: true,
   platform: "node",
   target: "node20",
-  format: "esm",
+  format: "cjs",
+  define: { "import.meta.url": "bundleUrl", "import.meta.dirname": "__dirname" },
+  // A script from the code cache cannot use `import()`.
+  supported: { "dynamic-import": false },
   plugins: [{ name: "native-code-beside", setup: loadNativeCodeBeside }],
-  // CommonJS packages need `require`.
-  banner: {
-    js: 'import { createRequire as requireFor } from "node:module"; const require = requireFor(import.meta.url);',
-  },
+  banner: { js: '"use strict"; const bundleUrl = require("node:url").pathToFileURL(__filename).href;' },
   metafile: true,
   logLevel: "warning",
 });
-writeLicences(metafile, join(dist, "skep/skepd.mjs.licences"));
 copyNativeParts(process.arch, join(dist, "skep/native"));
+writeFileSync(bundle, inAscii(outputFiles[0].text));
+writeLicences(metafile, `${bundle}.licences`);
+execFileSync(process.execPath, [fileURLToPath(new URL("cache-daemon-code.mjs", import.meta.url)), bundle]);
+
+// esbuild leaves comments and regular expressions as they are. One wide character makes V8 keep the whole source with
+// two bytes for each.
+function inAscii(source) {
+  return source.replace(/[^\0-\x7f]/g, (wide) => `\\u${wide.charCodeAt(0).toString(16).padStart(4, "0")}`);
+}
 
 function loadNativeCodeBeside({ onLoad, onEnd }) {
   const replaced = new Set();

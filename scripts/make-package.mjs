@@ -54,9 +54,11 @@ console.log(file);
 function copyProgram() {
   for (const path of [
     "bin/skep.cjs",
+    "bin/skepd.cjs",
     "bin/check-node.cjs",
+    "bin/run-bundle.cjs",
     "dist/skep/skep.cjs",
-    "dist/skep/skepd.mjs",
+    "dist/skep/skepd.cjs",
     "dist/skep/console",
     "proto",
     "package.json",
@@ -72,16 +74,12 @@ function copyProgram() {
   chmodSync(join(program, "node"), 0o755);
   // V8's code cache is valid for one version of Node only, and cannot be created for another processor.
   if (platform.cpu === process.arch) {
-    execFileSync(
-      join(program, "node"),
-      [
-        join(root, "scripts/bundle-cli.mjs"),
-        join(root, "dist"),
-        join(program, "dist/skep/skep.cjs"),
-        "--run",
-      ],
-      { stdio: ["ignore", "ignore", "inherit"] },
-    );
+    const run = (script, ...args) =>
+      execFileSync(join(program, "node"), [join(root, "scripts", script), ...args], {
+        stdio: ["ignore", "ignore", "inherit"],
+      });
+    run("bundle-cli.mjs", join(root, "dist"), join(program, "dist/skep/skep.cjs"), "--run");
+    run("cache-daemon-code.mjs", join(program, "dist/skep/skepd.cjs"));
   }
   for (const name of ["skep", "skepd"])
     put(`usr/bin/${name}`, readFileSync(join(root, "packaging/debian", name)), 0o755);
@@ -89,7 +87,7 @@ function copyProgram() {
   put("usr/lib/systemd/system/skepd.service", readFileSync(join(root, "packaging/skepd.service")));
   put("usr/share/doc/skep/copyright", readFileSync(join(root, "LICENSE")));
   put("usr/share/doc/skep/licences/node", readFileSync(join(node, "../../LICENSE")));
-  for (const bundle of ["skep.cjs", "skepd.mjs", "console"])
+  for (const bundle of ["skep.cjs", "skepd.cjs", "console"])
     put(`usr/share/doc/skep/licences/${bundle}`, readFileSync(join(root, `dist/skep/${bundle}.licences`)));
   mkdirSync(join(tree, "etc/skep"), { recursive: true });
 }

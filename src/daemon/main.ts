@@ -11,7 +11,8 @@ import { Daemon } from "./daemon.ts";
 import { isMachineShuttingDown } from "./machine-shutdown.ts";
 
 if (process.argv[2] === remountArgument) remountSocket();
-await (process.argv[2] === remapStepArgument ? remapStep() : main());
+// The bundle is a script, which cannot await here. A rejection ends the process all the same.
+void (process.argv[2] === remapStepArgument ? remapStep() : main());
 
 async function main(): Promise<void> {
   shortenMinorCollections();
