@@ -31,7 +31,7 @@ for (const size of [3, 5]) {
       await startWorkload(cluster, size);
       containers = pidsOf(await cluster.containersOf("web"));
       for (const daemon of cluster.managers) {
-        disks.set(daemon, await onSmallDisk(daemon, 32));
+        disks.set(daemon, await onSmallDisk(daemon, 64));
         await allReachable(cluster);
       }
     });
@@ -42,7 +42,7 @@ for (const size of [3, 5]) {
     });
 
     for (const who of ["leader", "follower"] as const) {
-      it(`stops a ${who} immediately with the reason, while the others continue, and recovers when there is space`, async () => {
+      it(`stops a ${who} with the reason once its reserve is used up, while the others continue, and recovers when there is space`, async () => {
         await runScenario(cluster, async (load) => {
           const leader = await cluster.leader();
           const victim =
@@ -55,7 +55,11 @@ for (const size of [3, 5]) {
           const rest = cluster.managers.filter((daemon) => daemon !== victim);
           const disk = must(disks.get(victim), "its disk");
           await disk.fill();
-          // The log first uses its preallocated space of up to 1 MiB, which takes long on a busy machine.
+          await progressOn(load, [victim]);
+          const Data = Buffer.alloc(256 * 1024).toString("base64");
+          for (let count = 0; count < 24 && victim.pid !== undefined; count += 1) {
+            await rest[0]?.api("POST", "/configs/create", { Name: `${who}${count}`, Data });
+          }
           await until("the end of the daemon", 60_000, () => victim.pid === undefined);
           const log = readFileSync(victim.logFile, "utf8")
             .trimEnd()

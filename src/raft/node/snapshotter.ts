@@ -1,5 +1,5 @@
 import type { Clock } from "../../base/clock.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, errorMessage, isShortage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Message } from "../core/types.ts";
 import type { MemoryStorage } from "../storage/memory-storage.ts";
@@ -47,6 +47,8 @@ const intervals = 5;
 const pauseWhileCopying = 3;
 /** While a member without a vote restores a snapshot, so that clients of the others are not slowed down. */
 const pauseWhileRestoring = 1;
+/** After a snapshot for which the disk had no room. */
+const retryMs = 30_000;
 
 /** Makes a snapshot when the log has grown enough, and sends snapshots to members that need them. */
 export class Snapshotter {
@@ -57,6 +59,7 @@ export class Snapshotter {
   /** Bytes of entries applied since the last snapshot. */
   #bytes = 0;
   #working: Promise<void> | undefined;
+  #retryAtMs: number | undefined;
   readonly #stopping = new AbortController();
 
   constructor(options: SnapshotterOptions, deps: SnapshotterDeps, booted?: StoredSnapshot) {
@@ -77,11 +80,14 @@ export class Snapshotter {
     this.#bytes += bytes;
     const isDue =
       index - this.#lastIndex >= this.#share * snapshotEntries() || this.#bytes >= this.#bytesMax;
-    if (!isDue) return;
+    if (this.#retryAtMs === undefined ? !isDue : this.#deps.clock.monotonic() < this.#retryAtMs) {
+      return;
+    }
     if (index === this.#lastIndex || this.#working !== undefined) return;
     // The state machine must be read before it applies more entries.
     const chunks = this.#deps.stateMachine.snapshot();
     this.#bytes = 0;
+    this.#retryAtMs = undefined;
     this.#working = this.#make(info(), this.#throttled(chunks)).finally(() => {
       this.#working = undefined;
     });
@@ -166,7 +172,10 @@ export class Snapshotter {
       await snapshots.prune(snapshot.index, count);
       log.info({ index: snapshot.index, sizeBytes: snapshot.sizeBytes }, "made a raft snapshot");
     } catch (error) {
-      onFailure(error);
+      if (!isShortage(error)) return onFailure(error);
+      // The log still has all entries, so Raft can go on.
+      this.#retryAtMs = this.#deps.clock.monotonic() + retryMs;
+      log.warn({ err: errorMessage(error) }, "no room for a raft snapshot; will retry");
     }
   }
 

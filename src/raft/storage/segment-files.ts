@@ -3,7 +3,9 @@ import { readFile } from "node:fs/promises";
 import { promisify } from "node:util";
 import { syncFolder } from "../../base/atomic-file.ts";
 import { systemClock } from "../../base/clock.ts";
+import { type DiskRoom, diskRoomAt } from "../../base/disk-room.ts";
 import { errnoCode } from "../../base/errors.ts";
+import { reserveBlocks } from "../../base/kernel/reserve-blocks.ts";
 
 /** An open file. */
 export interface SegmentHandle {
@@ -14,6 +16,8 @@ export interface SegmentHandle {
   write(bytes: Buffer, position: number, inline?: boolean): Promise<number>;
   sync(): Promise<void>;
   truncate(length: number): Promise<void>;
+  /** See `reserveBlocks`. */
+  reserve?(position: number, bytes: number): Promise<boolean>;
   close(): Promise<void>;
 }
 
@@ -25,6 +29,8 @@ export interface SegmentFiles {
   read(path: string): Promise<Buffer | undefined>;
   /** Makes new files in the folder durable. */
   syncFolder(path: string): Promise<void>;
+  /** Without this method, the disk counts as never full. */
+  roomAt?(path: string): Promise<DiskRoom>;
 }
 
 /** Creates or truncates the file. */
@@ -40,6 +46,7 @@ export const systemFiles: SegmentFiles = {
       write: (bytes, position, inline = false) => writeAll(fd, bytes, position, inline),
       sync: () => promisify(fsync)(fd),
       truncate: (length) => promisify(ftruncate)(fd, length),
+      reserve: (position, bytes) => reserveBlocks(fd, position, bytes),
       close: () => promisify(close)(fd),
     };
   },
@@ -52,6 +59,7 @@ export const systemFiles: SegmentFiles = {
     }
   },
   syncFolder,
+  roomAt: diskRoomAt,
 };
 
 // Callbacks are used because a promise of `node:fs/promises` costs more than the rest of a short write. setImmediate

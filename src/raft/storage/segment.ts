@@ -1,4 +1,5 @@
 import { dirname, join } from "node:path";
+import type { DiskRoom } from "../../base/disk-room.ts";
 import {
   createFlags,
   durableFlags,
@@ -7,6 +8,7 @@ import {
 } from "./segment-files.ts";
 
 const chunkBytes = 1024 * 1024;
+const reserveBytesMax = 16 * 1024 * 1024;
 
 /** The paths of the two segments. Either may contain the newest records. */
 export function segmentPaths(folder: string): readonly [string, string] {
@@ -16,14 +18,22 @@ export function segmentPaths(folder: string): readonly [string, string] {
 /**
  * A file of fixed size to which records are appended. It is filled with zeros in advance, so that a write changes
  * neither its size nor its block map. That takes 40 % less time than extending the file. When a segment is reused, old
- * records are recognized by their numbers.
+ * records are recognized by their numbers. Beyond its end, the file holds a reserve of disk blocks, into which it can
+ * grow while the disk is full.
  */
 export class Segment {
   readonly #handle: SegmentHandle;
   readonly #capacity: number;
+  readonly #room: () => Promise<DiskRoom | undefined>;
+  #reserveBytes = 0;
   #end = 0;
 
-  private constructor(handle: SegmentHandle, capacity: number) {
+  private constructor(
+    handle: SegmentHandle,
+    capacity: number,
+    room: () => Promise<DiskRoom | undefined>,
+  ) {
+    this.#room = room;
     this.#handle = handle;
     this.#capacity = capacity;
   }
@@ -41,12 +51,20 @@ export class Segment {
       await file.close();
     }
     await files.syncFolder(dirname(path));
-    return new Segment(await files.open(path, durableFlags), capacity);
+    const room = async () => await files.roomAt?.(dirname(path)).catch(() => undefined);
+    const segment = new Segment(await files.open(path, durableFlags), capacity, room);
+    await segment.#reserve();
+    return segment;
   }
 
   /** Whether a record fits. A record that is larger than a segment extends an empty one. */
   hasRoomFor(length: number): boolean {
     return this.#end === 0 || this.#end + length <= this.#capacity;
+  }
+
+  /** Whether a record fits with the reserve. */
+  hasReserveFor(length: number): boolean {
+    return this.#reserveBytes > 0 && this.#end + length <= this.#capacity + this.#reserveBytes;
   }
 
   /**
@@ -61,11 +79,26 @@ export class Segment {
 
   /** Makes the segment empty, once its records are not needed any more. */
   async recycle(): Promise<void> {
-    if (this.#end > this.#capacity) await this.#handle.truncate(this.#capacity);
+    if (this.#end > this.#capacity) {
+      await this.#handle.truncate(this.#capacity);
+      this.#reserveBytes = 0;
+    }
     this.#end = 0;
+    await this.#reserve();
   }
 
   async close(): Promise<void> {
     await this.#handle.close();
+  }
+
+  // A small or nearly full disk gets a smaller reserve.
+  async #reserve(): Promise<void> {
+    if (this.#reserveBytes === reserveBytesMax) return;
+    const room = await this.#room();
+    if (room === undefined) return;
+    const bytes = Math.floor(Math.min(reserveBytesMax, room.totalBytes / 100, room.freeBytes / 4));
+    if (bytes > this.#reserveBytes && (await this.#handle.reserve?.(this.#capacity, bytes))) {
+      this.#reserveBytes = bytes;
+    }
   }
 }

@@ -1,3 +1,4 @@
+import type { DiskRoom } from "../../base/disk-room.ts";
 import { CompactMemory } from "./compact-memory.ts";
 import { databaseBatches } from "./database-batches.ts";
 import { InlineWritePolicy } from "./inline-write-policy.ts";
@@ -21,12 +22,11 @@ export interface WriteAheadOptions {
 }
 
 const segmentBytesDefault = 2 * 1024 * 1024;
-/**
- * Limits after which the writes are copied to the database. Each copy syncs the database and so delays the next writes;
- * but a full disk should be noticed soon.
- */
+/** Limits after which the writes are copied to the database. Each copy syncs the database and so delays the next writes. */
 const newRecordsMax = 480;
 const newBytesMax = 1024 * 1024;
+/** The free space that the database needs beside a copy, for merging its files while others go on filling the disk. */
+const databaseRoomBytes = 64 * 1024 * 1024;
 
 /**
  * A write-ahead log in front of the log's database. Each write becomes durable as one record in a preallocated segment.
@@ -34,10 +34,14 @@ const newBytesMax = 1024 * 1024;
  *
  * There are two segments. When one is full, the other is used, which is free once the database contains all of its
  * writes. At startup, `catchUp` completes the database before the segments are cleared.
+ *
+ * The database does not survive a full disk. While the disk is nearly full it gets nothing, and the writes go on into
+ * the current segment's reserve until that is used up (decision 0073).
  */
 export class WriteAhead {
   readonly #db: WriteAheadDatabase;
   readonly #batchMax: number | undefined;
+  readonly #room: (() => Promise<DiskRoom>) | undefined;
   readonly #inlinePolicy = new InlineWritePolicy();
   readonly #memory = new CompactMemory();
   /**
@@ -58,7 +62,9 @@ export class WriteAhead {
     current: Segment,
     spare: Promise<Segment>,
     batchMax: number | undefined,
+    room: (() => Promise<DiskRoom>) | undefined,
   ) {
+    this.#room = room;
     this.#db = db;
     this.#batchMax = batchMax;
     this.#current = current;
@@ -73,7 +79,8 @@ export class WriteAhead {
   ): Promise<WriteAhead> {
     const [first, second] = segmentPaths(folder);
     const current = await Segment.create(first, segmentBytes, files);
-    return new WriteAhead(db, current, Segment.create(second, segmentBytes, files), batchMax);
+    const spare = Segment.create(second, segmentBytes, files);
+    return new WriteAhead(db, current, spare, batchMax, files.roomAt?.bind(files, folder));
   }
 
   /**
@@ -84,14 +91,17 @@ export class WriteAhead {
   async batch(operations: readonly Operation[], sequence: number): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure;
     const record = encodeRecord({ sequence, operations });
-    if (!this.#current.hasRoomFor(record.length)) await this.#switch();
+    if (!this.#current.hasRoomFor(record.length)) {
+      const usesReserve = this.#current.hasReserveFor(record.length) && (await this.#isDiskFull());
+      if (!usesReserve) await this.#switch();
+    }
     const inline = this.#inlinePolicy.isInline(record.length);
     this.#inlinePolicy.record(await this.#current.append(record, inline), inline);
     this.#newRecords.push(this.#memory.copy(record));
     this.#newBytes += record.length;
     if (this.#isCopying) return;
     if (this.#newRecords.length >= newRecordsMax || this.#newBytes >= newBytesMax) {
-      void this.#watched(this.#copyToDatabase());
+      void this.#watched(this.#copyToDatabase({ unlessFull: true }));
     }
   }
 
@@ -100,11 +110,11 @@ export class WriteAhead {
     await this.#watched(this.#copyToDatabase());
   }
 
-  /** Copies the remaining writes to the database and closes it. */
+  /** Copies the remaining writes to the database, if the disk has room for that, and closes it. */
   async close(): Promise<void> {
     const spare = await this.#spare.catch(() => undefined);
     try {
-      if (this.#failure === undefined) await this.#copyToDatabase();
+      if (this.#failure === undefined) await this.#copyToDatabase({ unlessFull: true });
     } finally {
       await this.#copying.catch(() => {});
       await this.#db.close();
@@ -126,9 +136,13 @@ export class WriteAhead {
   }
 
   // Waits for the copies in progress, so that the database receives the writes in order.
-  #copyToDatabase(): Promise<void> {
+  #copyToDatabase({ unlessFull } = { unlessFull: false }): Promise<void> {
     this.#isCopying = true;
     this.#copying = this.#copying.then(async () => {
+      if (unlessFull && this.#room !== undefined && (await this.#isDiskFull())) {
+        this.#isCopying = false;
+        return;
+      }
       const writes = this.#newRecords.map(operationsOf);
       this.#newRecords = [];
       this.#newBytes = 0;
@@ -139,6 +153,12 @@ export class WriteAhead {
       this.#isCopying = false;
     });
     return this.#copying;
+  }
+
+  async #isDiskFull(): Promise<boolean> {
+    const room = await this.#room?.().catch(() => undefined);
+    if (room === undefined) return false;
+    return room.freeBytes < 2 * this.#newBytes + Math.min(databaseRoomBytes, room.totalBytes / 4);
   }
 
   /** Makes the next write fail if `work` fails. */
