@@ -18,6 +18,7 @@ import { makeBackend } from "./api/backend.ts";
 import { LocalEvents } from "./api/local-events.ts";
 import { renewMountedSockets } from "./api/mounted-sockets.ts";
 import { ClusterMembership } from "./cluster/cluster-membership.ts";
+import { spendStartReserve } from "./cluster/start-reserve.ts";
 import { SwarmView } from "./cluster/swarm-view.ts";
 import type { DaemonConfig } from "./config/config.ts";
 import { instanceOf } from "./config/instance.ts";
@@ -61,6 +62,7 @@ export class Daemon {
     const stateDir = new StateDir(config.dataRoot);
     await stateDir.prepare();
     await claimFolders([config.dataRoot, config.execRoot]);
+    await spendStartReserve(stateDir.reserve);
     if (config.pidFile !== "") await claimPidFile(config.pidFile);
     const sockets = await openApiSockets(config);
     const engineId = await stateDir.engineId(() => newId(random));
@@ -126,7 +128,14 @@ export class Daemon {
     });
     const access = openAccess(config.access, { clock, log: log.child({ module: "access" }) });
     const rest = new RestServer({
-      app: new RestApp({ ...access, backend, clock, random, log: log.child({ module: "rest" }) }),
+      app: new RestApp({
+        ...access,
+        backend,
+        explainFault: (error) => host.pressure.explain(error),
+        clock,
+        random,
+        log: log.child({ module: "rest" }),
+      }),
       audit: access.audit,
       clock,
       log: log.child({ module: "rest" }),

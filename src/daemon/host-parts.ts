@@ -13,6 +13,8 @@ import { Overlay } from "../overlay/overlay.ts";
 import { copyKeptSocket } from "../runtime/container/kept-socket.ts";
 import { ContainerRuntime } from "../runtime/container-runtime.ts";
 import { readHostFile } from "../worker/executor/name-files.ts";
+import { PressureWatch } from "../worker/pressure/pressure-watch.ts";
+import { readResources } from "../worker/pressure/read-resources.ts";
 import { pluginFolders } from "../worker/volumes/plugins/plugin-files.ts";
 import type { VolumeUser } from "../worker/volumes/volume-users.ts";
 import { Volumes } from "../worker/volumes/volumes.ts";
@@ -34,6 +36,7 @@ export interface HostParts {
   readonly localNetworks: NodeNetworks;
   readonly dns: DnsServer;
   readonly volumes: Volumes;
+  readonly pressure: PressureWatch;
   /** Stops the parts. Containers and their networks keep running. */
   close(): Promise<void>;
 }
@@ -155,6 +158,17 @@ export async function openHostParts(
   await volumes.sweep();
   // A node that cannot read its membership may still be a member.
   if ((await state.readMember().catch(() => null)) === undefined) await volumes.forgetOrders();
+  const pressure = new PressureWatch({
+    read: () =>
+      readResources({
+        folders: [state.root, state.images, state.containers, config.execRoot],
+        cgroupVersion: runtime.host.cgroupVersion,
+        cgroupParent: config.cgroupParent,
+      }),
+    clock,
+    log: log.child({ module: "pressure" }),
+  });
+  await pressure.start();
   return {
     images,
     runtime,
@@ -163,7 +177,9 @@ export async function openHostParts(
     localNetworks,
     dns,
     volumes,
+    pressure,
     async close() {
+      pressure.stop();
       await dns.stop();
       await local?.stop();
       await overlay.stop();

@@ -34,6 +34,8 @@ export interface AppDeps {
   /** Turns roles on. */
   readonly readPolicy?: ReadPolicy | undefined;
   readonly audit?: Audit | undefined;
+  /** Returns the text for an error that is this node's fault, such as a full disk, and undefined for others. */
+  readonly explainFault?: ((error: unknown) => Promise<string | undefined>) | undefined;
 }
 
 /** Headers of every response. */
@@ -50,8 +52,10 @@ export class RestApp {
   readonly #router = new Router(allRoutes);
   readonly #gate: Gate;
   readonly #audit: Audit | undefined;
+  readonly #explainFault: AppDeps["explainFault"];
 
-  constructor({ readPolicy, audit, ...deps }: AppDeps) {
+  constructor({ readPolicy, audit, explainFault, ...deps }: AppDeps) {
+    this.#explainFault = explainFault;
     this.#gate = new Gate(readPolicy, deps.clock);
     this.#audit = audit;
     this.#context = { ...deps, execs: new ExecRegistry() };
@@ -62,7 +66,10 @@ export class RestApp {
     try {
       return await this.#dispatch(request);
     } catch (error) {
-      return this.#errorReply(request, fromLocal(error), error);
+      const shown = fromLocal(error);
+      const isUnexpected = shown.status === 500 && shown !== error;
+      const fault = isUnexpected ? await this.#explainFault?.(error) : undefined;
+      return this.#errorReply(request, fault ? new HttpError(500, fault) : shown, error);
     }
   }
 

@@ -4,7 +4,7 @@ import { availableParallelism } from "node:os";
 import type { Writable } from "node:stream";
 import { untilAborted } from "../base/async/deadline.ts";
 import { KeyedMutex } from "../base/async/keyed-mutex.ts";
-import { ClusterError } from "../base/errors.ts";
+import { ClusterError, isShortage } from "../base/errors.ts";
 import { newId } from "../base/ids.ts";
 import { unmount } from "../base/kernel/linux.ts";
 import type { Logger } from "../base/log.ts";
@@ -347,7 +347,9 @@ export class ContainerRuntime {
     }
     for (const container of containers) {
       this.#containers.set(container.spec.id, container);
-      await container.save();
+      await container.save().catch((error: unknown) => {
+        if (!isShortage(error)) throw error; // The container may be what has filled the disk.
+      });
       await this.containerLogs.watch(container);
     }
   }

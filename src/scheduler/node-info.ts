@@ -2,6 +2,7 @@ import type { GenericResource } from "../gen/skep/GenericResource.ts";
 import type { Node } from "../gen/skep/Node.ts";
 import type { Task } from "../gen/skep/Task.ts";
 import { hasClaim } from "../model/claim.ts";
+import { isNodeFault } from "../model/pressure.ts";
 import { type ResourceAmounts, reservationsOf } from "../model/resources.ts";
 import { atLeast, isTerminal } from "../model/task-state.ts";
 import { timestampMs } from "../model/time.ts";
@@ -24,6 +25,8 @@ export interface NodeInfo {
   readonly hostPorts: ReadonlySet<string>;
   /** Times of task failures on the node, by `groupKeyOf`, in milliseconds of the wall clock. */
   readonly failureTimes: ReadonlyMap<string, readonly number[]>;
+  /** When the node last rejected a task of a group for a fault of its own. */
+  readonly faultTimes: ReadonlyMap<string, number>;
 }
 
 /** Identifies a group of tasks with equal specs, which can be placed in the same way. */
@@ -57,13 +60,16 @@ export function nodeInfoOf(node: Node, tasks: Iterable<Task>): NodeInfo {
   const holders: Task[] = [];
   const sum = new NodeSum(node, holders);
   const failureTimes = new Map<string, number[]>();
+  const faultTimes = new Map<string, number>();
   for (const task of tasks) {
     const state = task.status?.state ?? "NEW";
     if (state === "FAILED" || state === "REJECTED") {
       const key = groupKeyOf(task);
       const times = failureTimes.get(key) ?? [];
-      times.push(timestampMs(task.status?.appliedAt ?? task.status?.timestamp));
+      const atMs = timestampMs(task.status?.appliedAt ?? task.status?.timestamp);
+      times.push(atMs);
       failureTimes.set(key, times);
+      if (isNodeFault(task)) faultTimes.set(key, Math.max(atMs, faultTimes.get(key) ?? 0));
     }
     if ((atLeast(state, "ASSIGNED") && !isTerminal(state)) || hasClaim(task)) {
       holders.push(task);
@@ -72,6 +78,7 @@ export function nodeInfoOf(node: Node, tasks: Iterable<Task>): NodeInfo {
     }
   }
   if (failureTimes.size > 0) sum.failureTimes = failureTimes;
+  if (faultTimes.size > 0) sum.faultTimes = faultTimes;
   return sum;
 }
 
@@ -85,6 +92,7 @@ abstract class NodeUsage implements NodeInfo {
   takenGeneric: readonly GenericResource[];
   hostPorts: ReadonlySet<string>;
   failureTimes: ReadonlyMap<string, readonly number[]>;
+  faultTimes: ReadonlyMap<string, number>;
 
   constructor(info: Omit<NodeInfo, "countOf">) {
     this.node = info.node;
@@ -95,6 +103,7 @@ abstract class NodeUsage implements NodeInfo {
     this.takenGeneric = info.takenGeneric;
     this.hostPorts = info.hostPorts;
     this.failureTimes = info.failureTimes;
+    this.faultTimes = info.faultTimes;
   }
 
   abstract countOf(serviceId: string): number;
@@ -111,7 +120,7 @@ abstract class NodeUsage implements NodeInfo {
 
 // Shared by all nodes without ports or failures.
 const noPorts: ReadonlySet<string> = new Set();
-const noFailures: ReadonlyMap<string, readonly number[]> = new Map();
+const noFailures: ReadonlyMap<string, never> = new Map<string, never>();
 
 /** Adds up the tasks of a node. */
 class NodeSum extends NodeUsage {
@@ -127,6 +136,7 @@ class NodeSum extends NodeUsage {
       takenGeneric: [],
       hostPorts: noPorts,
       failureTimes: noFailures,
+      faultTimes: noFailures,
     });
   }
 

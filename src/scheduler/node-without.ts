@@ -27,5 +27,6 @@ export function nodeWithout(info: NodeInfo, isGone: (holder: Task) => boolean): 
     // A claim and its predecessor hold the same port, which is free only when both are gone.
     hostPorts: new Set([...otherPorts, ...holders.flatMap(hostPortsOf)]),
     failureTimes: info.failureTimes,
+    faultTimes: info.faultTimes,
   };
 }

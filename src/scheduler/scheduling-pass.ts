@@ -3,6 +3,7 @@ import type { Task } from "../gen/skep/Task.ts";
 import { needsOfTask } from "../model/features/uses.ts";
 import { isAttachment } from "../model/networks/attachment.ts";
 import { claimReserved } from "../model/resources.ts";
+import { AvoidingSpread, avoidanceOf } from "./avoidance.ts";
 import { hasNode, pinOf } from "./filters/pin.ts";
 import {
   groupKeyOf,
@@ -184,6 +185,7 @@ export class SchedulingPass {
     const suits = (load: NodeLoad) =>
       load.countOf(first.serviceId) === 0 &&
       hasRoom(load) &&
+      avoidanceOf(load, groupKey, this.nowMs) === 0 &&
       !keepsFailing(load, groupKey, this.nowMs);
     let shared = this.#sharesOrder(group, first, set) ? set.order() : undefined;
     let spread: Spread | undefined;
@@ -208,7 +210,12 @@ export class SchedulingPass {
   *#spreadSteps(first: Task, set: CandidateSet): Generator<void, Spread> {
     const groupKey = groupKeyOf(first);
     if (this.#spread?.groupKey === groupKey) return this.#spread.spread;
-    const spread = yield* spreadOver(yield* set.partition(first), first, this.nowMs);
+    const partition = yield* set.partition(first);
+    const spread = new AvoidingSpread(
+      yield* spreadOver(partition, first, this.nowMs),
+      () => resultOf(spreadOver(partition, first, this.nowMs)),
+      (load) => avoidanceOf(load, groupKey, this.nowMs),
+    );
     this.#spread = { groupKey, spread };
     return spread;
   }

@@ -2,7 +2,8 @@ import { isDeepStrictEqual } from "node:util";
 import type { Task } from "../gen/skep/Task.ts";
 import { hasClaim } from "../model/claim.ts";
 import { atLeast } from "../model/task-state.ts";
-import { type NodeInfo, type NodeLoad, usageOf } from "./node-info.ts";
+import { avoidanceOf } from "./avoidance.ts";
+import { groupKeyOf, type NodeInfo, type NodeLoad, usageOf } from "./node-info.ts";
 import { nodeWithout } from "./node-without.ts";
 import { Pipeline } from "./pipeline.ts";
 import { placeBatch } from "./schedule.ts";
@@ -60,8 +61,15 @@ export class Successors {
     this.#pass.recount(old.nodeId, old.serviceId, -1);
     const hasLimit = Boolean(task.spec?.placement?.maxReplicasPerNode);
     if (!hasLimit && !mayAttachOnce(old)) return undefined;
-    const placed = this.#pass.placePreassigned({ ...task, nodeId: old.nodeId });
-    if (placed.assignments.length > 0) return placed;
+    const load = this.#pass.loadOf(old.nodeId);
+    const isAvoided =
+      load !== undefined &&
+      !mayAttachOnce(old) &&
+      avoidanceOf(load, groupKeyOf(task), this.#pass.nowMs) > 0;
+    if (!isAvoided) {
+      const placed = this.#pass.placePreassigned({ ...task, nodeId: old.nodeId });
+      if (placed.assignments.length > 0) return placed;
+    }
     if (hasLimit) this.#pass.recount(old.nodeId, old.serviceId, 1);
     return undefined;
   }

@@ -2,6 +2,7 @@ import { arch, cpus, hostname, totalmem } from "node:os";
 import { engineVersion } from "../base/version.ts";
 import type { GenericResource } from "../gen/skep/GenericResource.ts";
 import type { NodeDescription } from "../gen/skep/NodeDescription.ts";
+import type { Shortage } from "../gen/skep/Shortage.ts";
 import { logDrivers } from "../model/containers/log-config.ts";
 import { featureNames } from "../model/features/features.ts";
 import { defaultWireguardPort } from "../model/networks/encrypted-network.ts";
@@ -15,6 +16,7 @@ export interface NodeDescriptionOptions {
   /** Whether the machine is shutting down. */
   readonly isShuttingDown?: boolean;
   readonly lackingControllers?: readonly string[];
+  readonly shortages?: readonly Shortage[];
   readonly volumeDrivers?: readonly string[];
   /** The generic resources that the daemon was started with. */
   readonly genericResources: readonly GenericResource[];
@@ -29,6 +31,7 @@ export interface NodeDescriptionOptions {
 /** Describes this node to the cluster: its platform, resources and drivers. */
 export function describeNode(options: NodeDescriptionOptions): NodeDescription {
   const names = [...(options.lackingControllers ?? [])];
+  const shortages = [...(options.shortages ?? [])];
   return {
     hostname: options.hostname === "" ? hostname() : options.hostname,
     platform: { architecture: machineArchitecture(), os: "linux" },
@@ -58,6 +61,7 @@ export function describeNode(options: NodeDescriptionOptions): NodeDescription {
     heldPorts: [], // The worker adds them.
     shuttingDown: options.isShuttingDown === true,
     ...(names.length > 0 && { lackingControllers: { names } }),
+    ...(shortages.length > 0 && { pressure: { shortages } }),
   };
 }
 

@@ -12,6 +12,7 @@ import type { ContainerRuntime } from "../runtime/container-runtime.ts";
 import type { SwarmAttachments } from "./executor/attachment-tasks.ts";
 import type { OnContainer } from "./executor/container-task.ts";
 import type { ImageSharingDeps } from "./images/image-sharing.ts";
+import type { PressureWatch } from "./pressure/pressure-watch.ts";
 import type { Volumes } from "./volumes/volumes.ts";
 
 export interface WorkerOptions {
@@ -36,6 +37,7 @@ export interface WorkerDeps extends Pick<ImageSharingDeps, "identity" | "address
   readonly overlay: Overlay;
   readonly dns: DnsServer;
   readonly volumes: Volumes;
+  readonly pressure: Pick<PressureWatch, "explain">;
   readonly swarmAttachments: SwarmAttachments;
   readonly taskLinks: TaskLinks;
   readonly onContainer: OnContainer;

@@ -108,6 +108,7 @@ export class Worker implements SessionListener {
       controller: new Controllers(this.#controller, this.attachments),
       clock,
       log: deps.log.child({ module: "executor" }),
+      explainFault: (error) => deps.pressure.explain(error),
       onStatus: (taskId, status) => this.#statusChanged(taskId, status),
       onRemoved: (taskId) => this.#logFailure(store.removeStatus(taskId)),
     });

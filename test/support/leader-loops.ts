@@ -13,6 +13,7 @@ import {
   observedState,
   shouldRun,
 } from "../../src/manager/orchestrator/task-facts.ts";
+import { nodeFaultMessage } from "../../src/model/pressure.ts";
 import { toTimestamp } from "../../src/model/time.ts";
 import { SchedulerLoop } from "../../src/scheduler/scheduler-loop.ts";
 import { aCluster, aNode, aService, aServiceSpec } from "./builders.ts";
@@ -24,6 +25,8 @@ export class LeaderLoops {
   readonly memory = createMemoryStore();
   /** What the tasks of an image do instead of running. One that hangs is never prepared. */
   readonly behaviours = new Map<string, "fails" | "is-refused" | "hangs">();
+  /** The nodes that reject each new task for a fault of their own. */
+  readonly faultyNodes = new Set<string>();
   #loops: { stop(): Promise<void> }[] = [];
 
   constructor(nodeCount: number) {
@@ -103,6 +106,10 @@ export class LeaderLoops {
     if (isUnassigned(task)) {
       const { id: trialId = "", nodeId = "" } = task.trial ?? {};
       return afterTrial(task, { trialId, nodeId, status: report(prepared) }, writer);
+    }
+    if (this.faultyNodes.has(task.nodeId) && observedState(task) === "ASSIGNED") {
+      const fault = { ...report("REJECTED"), message: nodeFaultMessage };
+      return { ...task, status: nextStatus(task, task.nodeId, fault, writer) ?? null };
     }
     let state: TaskState = "SHUTDOWN";
     if (shouldRun(task)) {

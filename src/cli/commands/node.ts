@@ -40,6 +40,7 @@ const columns = [
   ["MANAGER STATUS", "ManagerStatus"],
   ["ENGINE VERSION", "EngineVersion"],
   ["TLS STATUS", "TLSStatus", "hidden"],
+  ["PRESSURE", "Pressure", "hidden"],
   ["SELF", "Self", "flag"],
 ] as const;
 
@@ -149,7 +150,9 @@ async function list(session: Session, options: ListOptions): Promise<void> {
   const rows = nodes.map((node) => [
     marked && node.ID === self ? `${node.ID} *` : node.ID,
     hostname(node),
-    capital(node.Status.State ?? "unknown"),
+    // A format has the state alone, which scripts compare.
+    capital(node.Status.State ?? "unknown") +
+      (marked && pressureOf(node) !== "" ? ` (${pressureOf(node)})` : ""),
     capital(node.Spec.Availability ?? "active"),
     node.ManagerStatus === undefined
       ? ""
@@ -158,9 +161,16 @@ async function list(session: Session, options: ListOptions): Promise<void> {
         : capital(node.ManagerStatus.Reachability ?? "unknown"),
     node.Description.Engine.EngineVersion ?? "",
     tlsStatus(node),
+    pressureOf(node),
     String(node.ID === self),
   ]);
   printList(session, columns, rows, options);
+}
+
+/** Such as "out of disk, low memory". */
+function pressureOf({ Description }: NodeJson): string {
+  const shortages = Description.Pressure ?? [];
+  return shortages.map((one) => `${one.UsedUp ? "out of" : "low"} ${one.Resource}`).join(", ");
 }
 
 async function getNode(session: Session, name: string): Promise<NodeJson> {

@@ -20,7 +20,7 @@ import type { ClusterMembership } from "../cluster/cluster-membership.ts";
 import type { DaemonConfig } from "../config/config.ts";
 import { StateDir } from "../config/state-dir.ts";
 import { NodeContainers } from "../containers/node-containers.ts";
-import { warningText } from "../doctor/diagnose.ts";
+import { pressureProblem, warningText } from "../doctor/diagnose.ts";
 import { examineHost } from "../doctor/examine-host.ts";
 import type { HostParts } from "../host-parts.ts";
 import { assignedNetwork } from "../networks/assigned-networks.ts";
@@ -99,6 +99,7 @@ function makeLocalNode(deps: BackendDeps): LocalNode {
         host: host.runtime.host,
         warnings: [
           ...host.firewall.problems().map(warningText),
+          ...host.pressure.shortages.map(pressureProblem).map(warningText),
           ...host.overlay.warnings(),
           ...repository.warnings().map((text) => `WARNING: ${text}`),
         ],

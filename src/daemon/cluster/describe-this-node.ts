@@ -2,6 +2,7 @@ import { hostname } from "node:os";
 import { readCertificate } from "../../ca/x509/certificate.ts";
 import { issuerInfo, issuerOf } from "../../ca/x509/trust.ts";
 import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
+import type { Shortage } from "../../gen/skep/Shortage.ts";
 import type { TlsIdentity } from "../../rpc/credentials.ts";
 import { describeNode } from "../../worker/node-description.ts";
 import { volumeDriverNames } from "../../worker/volumes/plugins/plugin-files.ts";
@@ -14,6 +15,7 @@ export function describeThisNode(node: {
   readonly dataPathAddress: string;
   readonly isShuttingDown: boolean;
   readonly lackingControllers: readonly string[];
+  readonly shortages: readonly Shortage[];
 }): NodeDescription {
   const { config, identity, dataPathAddress, isShuttingDown } = node;
   const { rootCaPem, certificatePem } = identity;
@@ -25,6 +27,7 @@ export function describeThisNode(node: {
     dataPathAddress,
     isShuttingDown,
     lackingControllers: node.lackingControllers,
+    shortages: node.shortages,
     genericResources: config.genericResources,
     volumeDrivers: volumeDriverNames(config.execRoot),
     trust: { rootPem: rootCaPem, ...issuerInfo(issuer) },

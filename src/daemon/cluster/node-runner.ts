@@ -16,6 +16,7 @@ import { ManagerRole } from "./manager-role.ts";
 import type { MemberState } from "./member-file.ts";
 import { MemberRecord } from "./member-record.ts";
 import type { NodeRunnerDeps } from "./node-runner-deps.ts";
+import { keepStartReserve } from "./start-reserve.ts";
 import { hasOtherRole, isRenewalDue } from "./wanted-role.ts";
 
 /** Runs this node in its swarm: always as a worker, and as a manager too when its certificate has that role. */
@@ -32,6 +33,7 @@ export class NodeRunner {
   readonly #stopping = new AbortController();
   #refusal = "";
   #isShuttingDown = false;
+  #reserving: Promise<void> = Promise.resolve();
 
   private constructor(state: MemberState, identity: TlsIdentity, deps: NodeRunnerDeps) {
     const { clock, random, log } = deps;
@@ -105,6 +107,7 @@ export class NodeRunner {
       });
       throw error;
     }
+    member.#followPressure();
     return member;
   }
 
@@ -199,6 +202,7 @@ export class NodeRunner {
   async stop(): Promise<void> {
     this.#stopping.abort();
     await runAll([
+      () => this.#reserving,
       () => this.#renewer.stop(),
       () => this.#worker?.stop(),
       () => this.#role.host?.stop(),
@@ -209,6 +213,7 @@ export class NodeRunner {
   /** For a node that leaves its swarm: stops its tasks and removes their containers and networks. */
   async leave(): Promise<void> {
     this.#stopping.abort();
+    await this.#reserving;
     // Comes first, because a renewal would make a manager that has left the Raft group join it again.
     await this.#renewer.stop();
     // Telling the other managers is optional: without it they notice later that this one is gone.
@@ -253,6 +258,7 @@ export class NodeRunner {
             dataPathAddress: this.state.dataPathAddress,
             isShuttingDown: this.#isShuttingDown,
             lackingControllers: host.runtime.host.lackingControllers,
+            shortages: host.pressure.shortages,
           }),
         onSession: (message) => this.#onSession(message),
         onAssignments: () => this.#followFeatures(),
@@ -264,6 +270,7 @@ export class NodeRunner {
         overlay: host.overlay,
         dns: host.dns,
         volumes: host.volumes,
+        pressure: host.pressure,
         swarmAttachments: host.localNetworks.swarm,
         taskLinks: host.localNetworks.taskLinks,
         onContainer: (action, id, attributes) => events.emit("container", action, id, attributes),
@@ -272,6 +279,16 @@ export class NodeRunner {
         log,
       },
     );
+  }
+
+  #followPressure(): void {
+    const { host, stateDir } = this.#deps;
+    const follow = (): void => {
+      this.#worker?.describeAgain();
+      this.#reserving = this.#reserving.then(() => keepStartReserve(stateDir.reserve));
+    };
+    this.#stopping.signal.addEventListener("abort", host.pressure.onChange(follow));
+    follow();
   }
 
   #onSession(message: SessionMessage): void {

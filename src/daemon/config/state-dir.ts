@@ -42,6 +42,11 @@ export class StateDir {
     return join(this.swarm, "worker");
   }
 
+  /** Holds room on the disk for a start in the swarm. */
+  get reserve(): string {
+    return join(this.root, "reserve");
+  }
+
   get images(): string {
     return join(this.root, "image");
   }
@@ -123,6 +128,7 @@ export class StateDir {
       const path = join(this.swarm, name);
       if (path !== this.#leaving) await remove(path);
     }
+    await remove(this.reserve);
     await rm(this.#leaving, { force: true });
   }
 

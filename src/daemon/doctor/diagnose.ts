@@ -1,3 +1,4 @@
+import type { Shortage } from "../../gen/skep/Shortage.ts";
 import { workerImagePort } from "../../model/defaults.ts";
 import type { HostProblemData, HostReportData } from "../../rest/backend/host-report.ts";
 
@@ -29,7 +30,7 @@ export interface HostState {
   readonly heldPorts: readonly string[];
   /** The port on which this worker serves images; 0 or absent on other nodes. */
   readonly imagePort?: number;
-  readonly disk: DiskState;
+  readonly shortages: readonly Shortage[];
   readonly nowMs: number;
   /** The validity period of the node's certificate; undefined while it is in no swarm. */
   readonly certificate: { readonly fromMs: number; readonly toMs: number } | undefined;
@@ -37,15 +38,6 @@ export interface HostState {
   readonly lackingControllers: readonly string[];
   /** Routes to other managers whose path MTU is smaller than the MTU of this node's link. */
   readonly narrowPaths: readonly NarrowPath[];
-}
-
-export interface DiskState {
-  readonly path: string;
-  readonly totalBytes: number;
-  readonly freeBytes: number;
-  /** 0 when the file system does not report it. */
-  readonly totalFiles: number;
-  readonly freeFiles: number;
 }
 
 export interface NarrowPath {
@@ -97,13 +89,19 @@ const controllersNeeded: Readonly<Record<string, string>> = {
   cpu: "CPU limits of containers have no effect.",
   pids: "Containers may start any number of processes.",
 };
-const giB = 1024 ** 3;
-const freeShareMin = 0.05;
-const freeBytesMin = giB;
+const diskRemedy =
+  'find what fills the disk with "skep system df -v" and remove it, or run "skep system prune"';
+const shortageRemedies: Readonly<Record<string, string>> = {
+  disk: diskRemedy,
+  inodes: diskRemedy,
+  memory: 'find the service with "skep top", then: skep service update --limit-memory SIZE SERVICE',
+  pids: 'find the container with "docker stats", then: skep service update --limit-pids N SERVICE',
+};
 
 const checks: Readonly<Record<string, (host: HostState) => readonly Problem[]>> = {
-  kernel: ({ kernelFaults }) =>
-    kernelFaults.map(({ feature, error }) => ({
+  // The trials themselves need room, so their failure on a full node says nothing about the kernel.
+  kernel: ({ kernelFaults, shortages }) =>
+    (shortages.some(({ isUsedUp }) => isUsedUp) ? [] : kernelFaults).map(({ feature, error }) => ({
       problem: `the kernel does not support ${feature}: ${error}`,
       effect: "Networks or containers that need it do not start.",
       remedy:
@@ -133,7 +131,9 @@ const checks: Readonly<Record<string, (host: HostState) => readonly Problem[]>> 
         : "skep swarm init --data-path-port 4790",
     })),
   ],
-  disk: ({ disk }) => diskProblems(disk),
+  disk: ({ shortages }) => shortageProblems(shortages, "disk", "inodes"),
+  memory: ({ shortages }) => shortageProblems(shortages, "memory"),
+  pids: ({ shortages }) => shortageProblems(shortages, "pids"),
   clock: ({ certificate, nowMs }) =>
     certificate === undefined || (nowMs >= certificate.fromMs && nowMs <= certificate.toMs)
       ? []
@@ -175,6 +175,18 @@ export function warningText({ problem, effect, remedy }: Problem): string {
   return `WARNING: ${problem}. ${effect} To fix it: ${remedy}`;
 }
 
+/** Pure: a shortage with its effect and remedy. */
+export function pressureProblem({ resource, isUsedUp, message }: Shortage): Problem {
+  const effect = isUsedUp
+    ? "Containers fail to start here, and tasks go to other nodes if they can."
+    : "Tasks go to other nodes if they can.";
+  return { problem: message, effect, remedy: shortageRemedies[resource] ?? "" };
+}
+
+function shortageProblems(shortages: readonly Shortage[], ...resources: string[]): Problem[] {
+  return shortages.filter(({ resource }) => resources.includes(resource)).map(pressureProblem);
+}
+
 function programProblem({ name, version }: ProgramFact): readonly Problem[] {
   const needed = neededPrograms.find((program) => program.name === name);
   if (needed === undefined) return [];
@@ -196,21 +208,6 @@ function imagePortProblems(port: number): readonly Problem[] {
       remedy: "stop that program, then: systemctl restart skepd",
     },
   ];
-}
-
-function diskProblems(disk: DiskState): readonly Problem[] {
-  const { path, totalBytes, freeBytes, totalFiles, freeFiles } = disk;
-  const effect =
-    "Images cannot be pulled, and a manager that cannot write its log stops until there is room.";
-  const remedy = "docker image prune --all";
-  const isFull = freeBytes < Math.min(freeBytesMin, totalBytes * freeShareMin);
-  if (isFull) {
-    const text = `${(freeBytes / giB).toFixed(1)} of ${(totalBytes / giB).toFixed(1)} GiB`;
-    return [{ problem: `only ${text} are free at ${path}`, effect, remedy }];
-  }
-  if (totalFiles === 0 || freeFiles >= totalFiles * freeShareMin) return [];
-  const problem = `only ${freeFiles} of ${totalFiles} files can still be made at ${path}`;
-  return [{ problem, effect, remedy }];
 }
 
 function isOlder(version: string, min: string): boolean {

@@ -1,5 +1,5 @@
 import { X509Certificate } from "node:crypto";
-import { readFile, statfs } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Clock } from "../../base/clock.ts";
 import { tryCommand } from "../../base/command.ts";
@@ -11,17 +11,11 @@ import { bindFailure } from "../../network/ports/port-check.ts";
 import type { HostReportData } from "../../rest/backend/host-report.ts";
 import type { SwarmStateData } from "../../rest/backend/node-info.ts";
 import type { HostParts } from "../host-parts.ts";
-import {
-  type DiskState,
-  diagnose,
-  type NarrowPath,
-  neededPrograms,
-  type ProgramFact,
-} from "./diagnose.ts";
+import { diagnose, type NarrowPath, neededPrograms, type ProgramFact } from "./diagnose.ts";
 import { tryKernel } from "./try-kernel.ts";
 
 export interface ExamineHostDeps {
-  readonly host: Pick<HostParts, "firewall" | "overlay" | "runtime">;
+  readonly host: Pick<HostParts, "firewall" | "overlay" | "pressure" | "runtime">;
   readonly dataRoot: string;
   readonly execRoot: string;
   readonly certificateFile: string;
@@ -54,7 +48,7 @@ export async function examineHost(deps: ExamineHostDeps): Promise<HostReportData
     tunnelProblem: host.overlay.tunnel.problem,
     heldPorts: swarm.state === "inactive" ? await heldPorts() : [],
     imagePort: deps.imagePort,
-    disk: await diskState(dataRoot),
+    shortages: await host.pressure.check(),
     nowMs: clock.now(),
     certificate: await certificateDates(certificateFile),
     lackingControllers: host.runtime.host.lackingControllers,
@@ -79,17 +73,6 @@ async function heldPorts(): Promise<string[]> {
     if (failure === "EADDRINUSE") usedPorts.push(`${port}/${protocol}`);
   }
   return usedPorts;
-}
-
-async function diskState(path: string): Promise<DiskState> {
-  const { blocks, bavail, bsize, files, ffree } = await statfs(path);
-  return {
-    path,
-    totalBytes: blocks * bsize,
-    freeBytes: bavail * bsize,
-    totalFiles: files,
-    freeFiles: ffree,
-  };
 }
 
 async function certificateDates(

@@ -1,7 +1,9 @@
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { restartPolicyOf } from "../../model/defaults.ts";
+import { isNodeFault } from "../../model/pressure.ts";
 import type { Action } from "./actions.ts";
+import { lastNodeFaults } from "./node-faults.ts";
 import { type Slot, slotKeysOf, slotsOf } from "./slots.ts";
 import {
   hasEnded,
@@ -50,8 +52,22 @@ function surplusHistory(service: Service, slot: Slot, nodes: NodeLookup, limit: 
   const keep = nodeIsGone ? 0 : historyKept(service, slot, limit);
   const surplus = dead.slice(0, Math.max(0, dead.length - keep));
   if (surplus.length === 0) return surplus;
-  const needed = [firstOfUpdate(service, slot), ...(nodeIsGone ? [] : ofFallback(service, slot))];
+  const needed = [
+    firstOfUpdate(service, slot),
+    ...(nodeIsGone ? [] : [...ofFallback(service, slot), ...ofNodeFaults(service, slot, keep)]),
+  ];
   return surplus.filter((task) => !needed.includes(task));
+}
+
+/** The faults of nodes that time the next attempt, and the tasks that they would push out of the restart policy's count. */
+function ofNodeFaults(service: Service, slot: Slot, keep: number): Task[] {
+  if (!slot.tasks.some(isNodeFault)) return [];
+  const others = slot.tasks.filter((task) => hasEnded(task) && !isNodeFault(task));
+  const isOver = slot.clean.some((task) => observedState(task) === "RUNNING");
+  return [
+    ...others.slice(Math.max(0, others.length - keep)),
+    ...(isOver ? [] : lastNodeFaults(slot.tasks, specVersionOf(service))),
+  ];
 }
 
 /** The tasks from which the old spec of a slot is restarted, however often its successors fail. */
@@ -81,5 +97,7 @@ function historyKept(service: Service, slot: Slot, limit: number): number {
 function firstOfUpdate(service: Service, slot: Slot): Task | undefined {
   const state = service.updateStatus?.state;
   if (state !== "UPDATING" && state !== "ROLLBACK_STARTED") return undefined;
-  return slot.tasks.find((task) => specVersionOf(task) === specVersionOf(service));
+  return slot.tasks.find(
+    (task) => specVersionOf(task) === specVersionOf(service) && !isNodeFault(task),
+  );
 }

@@ -6,6 +6,8 @@ import {
 } from "../../model/defaults.ts";
 import { mayStillRun } from "../../model/may-still-run.ts";
 import { beforeStopSignalMs } from "../../model/networks/balancer-labels.ts";
+import { isNodeFault } from "../../model/pressure.ts";
+import { afterNodeFaultsMs } from "./node-faults.ts";
 import {
   createdAtMs,
   endedByItself,
@@ -36,12 +38,13 @@ export function mayRestart(ended: Task, tasksOfSlot: readonly Task[]): boolean {
   const succeeded = observedState(ended) === "COMPLETE";
   // A task that was stopped to go to another node has not failed, so the policy does not apply.
   if (ended.moving && !endedByItself(ended) && !shouldRun(ended)) return true;
+  if (isNodeFault(ended)) return true;
   if (policy.condition === "RESTART_NONE") return false;
   if (succeeded && (isJob || policy.condition === "RESTART_ON_FAILURE")) return false;
   if (policy.maxAttempts === 0) return true;
   // The first task of a version does not count as a restart.
   const restarts = tasksOfSlot
-    .filter((task) => specVersionOf(task) === specVersionOf(ended))
+    .filter((task) => specVersionOf(task) === specVersionOf(ended) && !isNodeFault(task))
     .slice(1);
   return attemptsOf(restarts, observedAtMs(ended), policy) < policy.maxAttempts;
 }
@@ -80,7 +83,7 @@ export function promotionTimeMs(
   const reachable = before.filter((task) => !isOnDownNode(task, nodes));
   if (reachable.some((task) => !isStopped(task))) return undefined;
   const startMs = Math.max(createdAtMs(waiting), ...reachable.map(surelyGoneMs));
-  const last = before.at(-1);
+  const last = before.findLast((task) => !isNodeFault(task));
   const isRestart =
     last !== undefined &&
     endedByItself(last) &&
@@ -100,12 +103,14 @@ function surelyGoneMs(task: Task): number {
 }
 
 /**
- * When an empty slot may get a replacement for `last`, its newest task. Normally that is immediate. But if a task of
+ * When an empty slot may get a replacement for its newest task. Normally that is immediate. But if a task of
  * the same version was rejected before it ran, its replacement would probably fail as quickly, so the restart delay
  * applies before it is created.
  */
-export function replacementTimeMs(last: Task | undefined, specVersion: number): number {
+export function replacementTimeMs(tasksOfSlot: readonly Task[], specVersion: number): number {
+  const last = tasksOfSlot.at(-1);
   if (last === undefined || specVersionOf(last) !== specVersion) return 0;
+  if (isNodeFault(last)) return afterNodeFaultsMs(tasksOfSlot, specVersion);
   if (observedState(last) !== "REJECTED" || last.status?.runningAt) return 0;
   return observedAtMs(last) + restartPolicyOf(last.spec).delayMs;
 }

@@ -34,7 +34,7 @@ export function superviseSlot(
   actions.push(...(standIn ?? []));
   if (!isOccupied(slot)) {
     if (standIn !== undefined || slot.finished || !rules.mayCreate(slot)) return actions;
-    const atMs = replacementTimeMs(slot.tasks.at(-1), service.specVersion?.index ?? 0);
+    const atMs = replacementTimeMs(slot.tasks, service.specVersion?.index ?? 0);
     if (atMs > context.nowMs) actions.push({ kind: "wakeAt", atMs });
     else actions.push(createTask(service, slot.key, "READY", context));
     return actions;

@@ -28,6 +28,8 @@ export interface NodeJson extends ObjectJson {
       Plugins?: { Type?: string; Name?: string }[];
     };
     TLSInfo: TlsInfoJson;
+    /** What the node is short of. Docker does not have this. */
+    Pressure?: { Resource: string; UsedUp: boolean; Message: string }[];
   };
   Status: {
     State?: "unknown" | "down" | "ready" | "disconnected";

@@ -8,6 +8,8 @@ export interface ExecutorDeps {
   readonly controller: TaskController;
   readonly clock: Clock;
   readonly log: Logger;
+  /** Returns the text for an error that is this node's fault, and undefined for others. */
+  readonly explainFault?: (error: unknown) => Promise<string | undefined>;
   readonly onStatus: (taskId: string, status: TaskStatus) => void;
   /** Called when a task and everything that belongs to it have been removed. */
   readonly onRemoved: (taskId: string) => void;

@@ -6,6 +6,7 @@ import type { ContainerStatus } from "../../gen/skep/ContainerStatus.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskState } from "../../gen/skep/TaskState.ts";
 import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
+import { nodeFaultMessage } from "../../model/pressure.ts";
 import { taskStateOrder } from "../../model/task-state.ts";
 import { toTimestamp } from "../../model/time.ts";
 import { nextTaskStep, type TaskStep } from "./next-task-step.ts";
@@ -42,6 +43,8 @@ export interface TaskRunnerDeps {
   readonly controller: TaskController;
   readonly clock: Clock;
   readonly log: Logger;
+  /** Returns the text for an error that is this node's fault, and undefined for others. */
+  readonly explainFault?: (error: unknown) => Promise<string | undefined>;
   /** Called for each new status, in order. */
   readonly onStatus: (taskId: string, status: TaskStatus) => void;
 }
@@ -177,9 +180,11 @@ export class TaskRunner {
       await sleep(this.#deps.clock, retryMs, signal).catch(() => {});
       return;
     }
-    if (!(await this.#stopFailed(signal))) return;
     const early = state === "ACCEPTED" || state === "PREPARING" || state === "READY";
-    this.#setStatus(early ? "REJECTED" : "FAILED", early ? "preparing" : "starting", message);
+    const fault = early ? await this.#deps.explainFault?.(error) : undefined;
+    if (!(await this.#stopFailed(signal))) return;
+    if (fault !== undefined) this.#setStatus("REJECTED", nodeFaultMessage, fault);
+    else this.#setStatus(early ? "REJECTED" : "FAILED", early ? "preparing" : "starting", message);
   }
 
   /**

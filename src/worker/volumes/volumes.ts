@@ -2,7 +2,7 @@ import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { Clock } from "../../base/clock.ts";
 import { defined } from "../../base/defined.ts";
-import { ClusterError, errorMessage } from "../../base/errors.ts";
+import { ClusterError, errorMessage, isShortage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import type { MountSpec } from "../../runtime/container-spec.ts";
 import { Copies } from "./copies/copies.ts";
@@ -44,6 +44,8 @@ export class Volumes {
   readonly copies: Copies;
   readonly homes: KnownHomes;
   readonly users = new VolumeUsers();
+  /** The volumes that are marked for removal although a full disk did not take the mark. */
+  readonly #unmarked = new Set<string>();
   readonly #trash: Trash;
   readonly #records: VolumeRecords;
   readonly #drivers: VolumeDrivers;
@@ -228,7 +230,10 @@ export class Volumes {
       const volume = await this.#records.find(name);
       if (volume?.madeFor !== containerId) return;
       this.users.hold(containerId, name);
-      await this.#records.write({ ...volume, isAbandoned: true });
+      await this.#records.write({ ...volume, isAbandoned: true }).catch((error: unknown) => {
+        if (!isShortage(error)) throw error;
+        this.#unmarked.add(name);
+      });
     });
   }
 
@@ -240,7 +245,8 @@ export class Volumes {
         const volume = await this.#records.find(name);
         if (volume === undefined) return;
         const users = this.users.of(name);
-        if (volume.isAbandoned === true && users.length === 0) await this.#remove(volume);
+        const isAbandoned = volume.isAbandoned === true || this.#unmarked.has(name);
+        if (isAbandoned && users.length === 0) await this.#remove(volume);
         else if (needsMount(volume) && !users.some(({ isActive }) => isActive)) {
           await this.#drivers.unmount(volume);
         }
@@ -255,6 +261,7 @@ export class Volumes {
 
   async #remove(volume: Volume, force = false): Promise<void> {
     await this.#drivers.remove(volume, force);
+    this.#unmarked.delete(volume.name);
     this.#deps.onVolume("destroy", volume.name, { driver: driverOf(volume) });
   }
 }

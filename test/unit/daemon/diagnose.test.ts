@@ -1,9 +1,7 @@
 import assert from "node:assert/strict";
 import { diagnose, type HostState } from "../../../src/daemon/doctor/diagnose.ts";
 
-const giB = 1024 ** 3;
 const nowMs = Date.UTC(2026, 0, 10);
-const disk = { path: "/var/lib/skep", totalBytes: 100 * giB, freeBytes: 50 * giB };
 const healthy: HostState = {
   kernelFaults: [],
   programs: [
@@ -14,7 +12,7 @@ const healthy: HostState = {
   isForwarding: true,
   refusals: [],
   heldPorts: [],
-  disk: { ...disk, totalFiles: 1000, freeFiles: 900 },
+  shortages: [],
   nowMs,
   certificate: { fromMs: nowMs - 1000, toMs: nowMs + 1000 },
   lackingControllers: [],
@@ -66,15 +64,18 @@ describe("diagnose", () => {
       remedy: /--data-path-port/,
     },
     {
-      name: "a full disk",
-      given: { disk: { ...healthy.disk, freeBytes: 0.2 * giB } },
-      problem: /^disk: only 0\.2 of 100\.0 GiB are free at \/var\/lib\/skep$/,
-      remedy: /prune/,
+      name: "little memory",
+      given: { shortages: [{ resource: "memory", isUsedUp: false, message: "low on memory" }] },
+      problem: /^memory: low on memory$/,
+      remedy: /--limit-memory/,
     },
     {
-      name: "a disk without free inodes",
-      given: { disk: { ...healthy.disk, freeFiles: 3 } },
-      problem: /^disk: only 3 of 1000 files/,
+      name: "a disk without free inodes, for which it does not blame the kernel",
+      given: {
+        shortages: [{ resource: "inodes", isUsedUp: true, message: "out of inodes" }],
+        kernelFaults: [{ feature: "overlayfs", error: "ENOENT" }],
+      },
+      problem: /^disk: out of inodes$/,
       remedy: /prune/,
     },
     {
@@ -110,8 +111,5 @@ describe("diagnose", () => {
     assert.deepEqual(problems, []);
     assert.deepEqual(checks.slice(0, 4), ["kernel", "programs", "forwarding", "firewall"]);
     assert.deepEqual(diagnose({ ...healthy, certificate: undefined }).problems, []);
-    // A small disk is full at 5 %, not at 1 GiB.
-    const small = { ...healthy.disk, totalBytes: 3 * giB, freeBytes: 0.5 * giB };
-    assert.deepEqual(diagnose({ ...healthy, disk: small }).problems, []);
   });
 });

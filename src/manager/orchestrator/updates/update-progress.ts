@@ -1,5 +1,6 @@
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
+import { isNodeFault } from "../../../model/pressure.ts";
 import type { Slot } from "../slots.ts";
 import {
   endedByItself,
@@ -82,9 +83,11 @@ export function needsUpdate(progress: SlotProgress): boolean {
 }
 
 /**
- * Whether the task was stopped, or lost with its node, before it ran. Such a task says nothing about the new version.
+ * Whether the task was stopped, lost with its node, or rejected for a fault of its node, before it ran. Such a task
+ * says nothing about the new version.
  */
 function wasStoppedEarly(task: Task): boolean {
+  if (isNodeFault(task)) return true;
   if (endedByItself(task) || runningAtMs(task) !== undefined) return false;
   return !shouldRun(task) || hasEnded(task) || observedState(task) === "ORPHANED";
 }

@@ -1,8 +1,10 @@
 import type { Service } from "../../../gen/skep/Service.ts";
 import { restartPolicyOf, updateConfigOf, updateValues } from "../../../model/defaults.ts";
+import { isNodeFault } from "../../../model/pressure.ts";
 import { rollbackSettings } from "../../../model/rollback-settings.ts";
 import type { Action } from "../actions.ts";
 import { createTask, type DecisionContext } from "../new-task.ts";
+import { afterNodeFaultsMs } from "../node-faults.ts";
 import { mayRestart } from "../restart-policy.ts";
 import { isRunning, type Slot } from "../slots.ts";
 import { endedByItself, observedAtMs, specVersionOf } from "../task-facts.ts";
@@ -102,7 +104,14 @@ function updateSlots(
       actions.push({ kind: "wakeAt", atMs: progress.atMs + config.delayMs });
     }
   }
-  const order = [...waiting].sort(
+  // A slot whose nodes keep rejecting its task does not hold up the others.
+  const order: TrackedSlot[] = [];
+  for (const one of waiting) {
+    const atMs = afterNodeFaultsMs(one.slot.tasks, specVersionOf(service));
+    if (atMs > context.nowMs) actions.push({ kind: "wakeAt", atMs });
+    else order.push(one);
+  }
+  order.sort(
     (a, b) =>
       Number(isRunning(a.slot)) - Number(isRunning(b.slot)) || a.slot.key.slot - b.slot.key.slot,
   );
@@ -149,6 +158,7 @@ function replaceRunning(
 function retryTimeMs(service: Service, slot: Slot): number | undefined {
   const last = slot.tasks.findLast((task) => specVersionOf(task) === specVersionOf(service));
   if (last === undefined || !endedByItself(last)) return 0;
+  if (isNodeFault(last)) return afterNodeFaultsMs(slot.tasks, specVersionOf(service));
   if (observedAtMs(last) < startedAtMs(service)) return 0;
   if (!mayRestart(last, slot.tasks)) return undefined;
   return observedAtMs(last) + restartPolicyOf(last.spec).delayMs;

@@ -2,6 +2,8 @@ import type { Node } from "../../../gen/skep/Node.ts";
 import type { NodeDescription } from "../../../gen/skep/NodeDescription.ts";
 import type { NodeSpec } from "../../../gen/skep/NodeSpec.ts";
 import type { NodeTlsInfo } from "../../../gen/skep/NodeTlsInfo.ts";
+import type { Shortage } from "../../../gen/skep/Shortage.ts";
+import { shortagesOf } from "../../../model/pressure.ts";
 import type { NodeJson, NodeSpecJson, TlsInfoJson } from "../../wire/node.ts";
 import { objectJson, readAnnotations } from "../fields/common.ts";
 import {
@@ -18,13 +20,16 @@ import { resourcesJson } from "../services/task-spec.ts";
 /** Docker's JSON of a node. */
 export function nodeJson(node: Node): NodeJson {
   const { status, managerStatus } = node;
+  // A node that is down cannot take its report back.
+  const shortages = status?.state === "READY_NODE" ? shortagesOf(node) : [];
+  const message = status?.message || shortages.map((one) => one.message).join("; ");
   return {
     ...objectJson(node.id, node.meta),
     Spec: nodeSpecJson(node.spec),
-    Description: descriptionJson(node.description),
+    Description: descriptionJson(node.description, shortages),
     Status: {
       State: nameFor(nodeStateNames, status?.state ?? "UNKNOWN"),
-      ...omitEmpty({ Message: status?.message ?? "", Addr: status?.addr ?? "" }),
+      ...omitEmpty({ Message: message, Addr: status?.addr ?? "" }),
     },
     ...omitUndefined({
       ManagerStatus:
@@ -69,7 +74,10 @@ export function tlsInfoJson(info: NodeTlsInfo | null): TlsInfoJson {
   });
 }
 
-function descriptionJson(description: NodeDescription | null): NodeJson["Description"] {
+function descriptionJson(
+  description: NodeDescription | null,
+  shortages: readonly Shortage[],
+): NodeJson["Description"] {
   const engine = description?.engine;
   return {
     ...omitEmpty({ Hostname: description?.hostname ?? "" }),
@@ -84,5 +92,12 @@ function descriptionJson(description: NodeDescription | null): NodeJson["Descrip
       Plugins: (engine?.plugins ?? []).map(({ type, name }) => ({ Type: type, Name: name })),
     }),
     TLSInfo: tlsInfoJson(description?.tlsInfo ?? null),
+    ...omitEmpty<Pick<NodeJson["Description"], "Pressure">>({
+      Pressure: shortages.map(({ resource, isUsedUp, message }) => ({
+        Resource: resource,
+        UsedUp: isUsedUp,
+        Message: message,
+      })),
+    }),
   };
 }

@@ -213,6 +213,6 @@ describe("replacementTimeMs", () => {
     },
   ];
   for (const { name, last, version, wantMs } of cases) {
-    it(name, () => assert.equal(replacementTimeMs(last, version), wantMs));
+    it(name, () => assert.equal(replacementTimeMs(last ? [last] : [], version), wantMs));
   }
 });

@@ -1,0 +1,84 @@
+import { readFile } from "node:fs/promises";
+import { freemem, totalmem } from "node:os";
+import { dirname, join } from "node:path";
+import type { CgroupVersion } from "../host-facts.ts";
+import { cgroupFolder } from "./cgroup-paths.ts";
+
+/** What containers share with the daemon, and can use up. Threads count as pids. */
+export type SharedResource = "memory" | "pids";
+
+/** How much of a resource there is, in bytes or pids. The page cache counts as free. */
+export interface Supply {
+  /** The cgroup whose limit this is; "" for the machine. */
+  readonly cgroup: string;
+  readonly total: number;
+  readonly free: number;
+}
+
+/** The supply of the machine, and that of each cgroup with a limit from `cgroup` upwards. */
+export async function readSupplies(
+  resource: SharedResource,
+  version: CgroupVersion,
+  cgroup: string,
+): Promise<Supply[]> {
+  const supplies = [await machineSupply(resource)];
+  // The root has a limit only if the host is a container itself.
+  for (let path = cgroup; ; path = dirname(path)) {
+    const folder = cgroupFolder(version, resource, path);
+    const total = await readLimit(limitFile(resource, version, folder));
+    if (Number.isFinite(total)) {
+      const used = await readUse(resource, version, folder);
+      supplies.push({ cgroup: path, total, free: Math.max(0, total - used) });
+    }
+    if (path === "/") return supplies;
+  }
+}
+
+/** The file with the limit of the cgroup at `folder`. */
+export function limitFile(
+  resource: SharedResource,
+  version: CgroupVersion,
+  folder: string,
+): string {
+  if (resource === "pids") return join(folder, "pids.max");
+  return join(folder, version === "v2" ? "memory.max" : "memory.limit_in_bytes");
+}
+
+/** Infinity without a limit, for which cgroup v1 has a number near 2^63. */
+export async function readLimit(file: string): Promise<number> {
+  const limit = Number.parseInt(await readText(file), 10);
+  return Number.isSafeInteger(limit) ? limit : Number.POSITIVE_INFINITY;
+}
+
+/** What the cgroup at `folder` uses and the kernel cannot take back. */
+export async function readUse(
+  resource: SharedResource,
+  version: CgroupVersion,
+  folder: string,
+): Promise<number> {
+  const read = (name: string) => readText(join(folder, name));
+  if (resource === "pids") return Number(await read("pids.current"));
+  const used = Number(await read(version === "v2" ? "memory.current" : "memory.usage_in_bytes"));
+  const cache =
+    version === "v2"
+      ? /^(?:(?:in)?active_file|slab_reclaimable) (\d+)$/gm
+      : /^total_(?:in)?active_file (\d+)$/gm;
+  const parts = [...(await read("memory.stat")).matchAll(cache)];
+  return parts.reduce((rest, [, bytes]) => rest - Number(bytes), used);
+}
+
+async function machineSupply(resource: SharedResource): Promise<Supply> {
+  // On Linux, `freemem` is MemAvailable.
+  if (resource === "memory") return { cgroup: "", total: totalmem(), free: freemem() };
+  const total = Math.min(
+    await readLimit("/proc/sys/kernel/pid_max"),
+    await readLimit("/proc/sys/kernel/threads-max"),
+  );
+  const threads = Number(/\/(\d+)/.exec(await readText("/proc/loadavg"))?.[1] ?? 0);
+  return { cgroup: "", total, free: Math.max(0, total - threads) };
+}
+
+// A cgroup may not exist yet, or lack the controller.
+function readText(path: string): Promise<string> {
+  return readFile(path, "utf8").catch(() => "");
+}

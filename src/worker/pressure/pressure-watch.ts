@@ -1,0 +1,67 @@
+import { isDeepStrictEqual } from "node:util";
+import type { Clock, Timer } from "../../base/clock.ts";
+import type { Logger } from "../../base/log.ts";
+import type { Shortage } from "../../gen/skep/Shortage.ts";
+import { judgePressure, type Reading } from "./judge-pressure.ts";
+import { explainNodeFault } from "./node-fault.ts";
+
+const checkEveryMs = 5_000;
+
+export interface PressureWatchDeps {
+  /** Never rejects. */
+  readonly read: () => Promise<readonly Reading[]>;
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+/** Knows what this node is short of. */
+export class PressureWatch {
+  readonly #deps: PressureWatchDeps;
+  readonly #listeners = new Set<() => void>();
+  #shortages: readonly Shortage[] = [];
+  #timer: Timer | undefined;
+  #isStopped = false;
+
+  constructor(deps: PressureWatchDeps) {
+    this.#deps = deps;
+  }
+
+  get shortages(): readonly Shortage[] {
+    return this.#shortages;
+  }
+
+  /** Checks now, and then regularly. */
+  async start(): Promise<void> {
+    await this.check();
+    if (this.#isStopped) return;
+    this.#timer = this.#deps.clock.setTimer(checkEveryMs, () => void this.start());
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+  }
+
+  /** `listener` is called when `shortages` has changed. Returns a function that ends this. */
+  onChange(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  /** Reads the resources now. */
+  async check(): Promise<readonly Shortage[]> {
+    const { read, log } = this.#deps;
+    const shortages = judgePressure(await read(), this.#shortages);
+    if (isDeepStrictEqual(shortages, this.#shortages)) return shortages;
+    this.#shortages = shortages;
+    if (shortages.length === 0) log.info({}, "the node is no longer under pressure");
+    else log.warn({ shortages }, "the node is under pressure");
+    for (const listener of this.#listeners) listener();
+    return shortages;
+  }
+
+  /** See `explainNodeFault`. */
+  async explain(error: unknown): Promise<string | undefined> {
+    return explainNodeFault(error, await this.check());
+  }
+}

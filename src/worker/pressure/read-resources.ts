@@ -1,0 +1,33 @@
+import { statfs } from "node:fs/promises";
+import { readSupplies } from "../../runtime/cgroups/supply.ts";
+import type { CgroupVersion } from "../../runtime/host-facts.ts";
+import type { Reading } from "./judge-pressure.ts";
+
+export interface ResourcePlaces {
+  /** The folders that every container needs room in. Of those on one disk, messages name the first. */
+  readonly folders: readonly string[];
+  readonly cgroupVersion: CgroupVersion;
+  readonly cgroupParent: string;
+}
+
+/** Reads how much is left of everything that a new container needs. */
+export async function readResources(places: ResourcePlaces): Promise<Reading[]> {
+  const readings: Reading[] = [];
+  for (const folder of places.folders) {
+    const disk = await statfs(folder).catch(() => undefined);
+    if (disk === undefined) continue;
+    const place = `at ${folder}`;
+    readings.push(
+      { resource: "disk", place, total: disk.blocks * disk.bsize, free: disk.bavail * disk.bsize },
+      { resource: "inodes", place, total: disk.files, free: disk.ffree },
+    );
+  }
+  for (const resource of ["memory", "pids"] as const) {
+    const supplies = await readSupplies(resource, places.cgroupVersion, places.cgroupParent);
+    for (const { cgroup, total, free } of supplies) {
+      const place = cgroup === "" ? "on its machine" : `in the cgroup ${cgroup}`;
+      readings.push({ resource, place, total, free });
+    }
+  }
+  return readings;
+}
