@@ -45,8 +45,9 @@ export function fillPlaceholders(
 export function fillVariable(text: string, context: PlaceholderContext): string {
   try {
     return fillPlaceholders(text, context);
-  } catch {
+  } catch (error) {
     const valueStart = text.includes("=") ? text.indexOf("=") + 1 : text.length;
+    if (!text.slice(0, valueStart).includes("{{")) throw error;
     return text.slice(0, valueStart) + fillPlaceholders(text.slice(valueStart), context);
   }
 }

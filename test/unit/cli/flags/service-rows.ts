@@ -169,11 +169,7 @@ function lists(suffix: "" | "-add"): BadFlagTable {
       ["a".repeat(254), "longer than 253", "daemon"],
     ),
     ...row("env", ["=x", "write it as NAME=value", "daemon"]),
-    ...row(
-      "generic-resource",
-      ["gpu", "KIND=n"],
-      ["gpu=0", "is not a whole number from 1", "daemon"],
-    ),
+    ...row("generic-resource", ["gpu", "KIND=n"], ["g/pu=1", "use letters", "daemon"]),
     ...row("group", ["two words", "give a name or number", "daemon"]),
     ...row("host", ["db", "name:ip"], ["db:nowhere", "name:ip"]),
     ...row("label", ["=x", "key=value"]),
