@@ -99,7 +99,7 @@ export async function openHostParts(
     fastPath: config.fastPath,
     forwardIpv6: () => firewall.check(),
     bridgeSubnetFile: join(state.networks, "egress-subnet"),
-    isPortHeld: (protocol, port) => local?.sandboxes.hasPort(protocol, port) ?? false,
+    isPortHeld: (...port) => local?.sandboxes.hasPort(...port) ?? false,
     clock,
     log: log.child({ module: "overlay" }),
   });
@@ -122,7 +122,7 @@ export async function openHostParts(
     userlandProxy: config.userlandProxy,
     forwardIpv6: () => firewall.check(),
     avoided: () => [overlay.bridgeSubnet, ...swarmSubnets(swarmAddresses(swarm.member))],
-    isPublished: (protocol, port) => overlay.isPublished(protocol, port),
+    isPublished: (...port) => overlay.isPublished(...port),
     clock,
     random,
     log: networkLog,

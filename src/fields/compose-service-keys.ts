@@ -6,8 +6,7 @@ const findByName = "services on the same network find each other by name";
 
 export const portKeys = table(
   {
-    ...each("name mode target published protocol source", applied()),
-    host_ip: warned("published ports listen on all addresses of a node"),
+    ...each("name mode host_ip target published protocol source", applied()),
     app_protocol: warned("ports are forwarded whatever their protocol is"),
   },
   "list",

@@ -105,6 +105,9 @@ const updateFields = table(
 const portFields = table(
   {
     ...each("Name Protocol TargetPort PublishMode", free),
+    HostIP: applied("added by Skep: the address or subnet of the nodes that has the port", {
+      deployers: true,
+    }),
     PublishedPort: applied("", {
       deployers: "80, 443, and from 1024 except the daemon's; others with `port=NUMBER`",
     }),

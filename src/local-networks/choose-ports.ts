@@ -1,5 +1,5 @@
-import { familyOf } from "../base/cidr.ts";
 import { formatHostPort } from "../base/ip.ts";
+import { addressesOverlap } from "../base/port-addresses/port-address.ts";
 import { type BoundPort, bindingsOf } from "./local-state.ts";
 
 /** A port to publish; a free host port is chosen if `hostPort` is absent or 0. */
@@ -17,13 +17,8 @@ export const ephemeralPorts = { first: 32_768, last: 60_999 } as const;
 export function portsClash(a: BoundPort, b: BoundPort): boolean {
   if (a.protocol !== b.protocol || a.hostPort !== b.hostPort) return false;
   return bindingsOf(a).some(({ hostIp }) =>
-    bindingsOf(b).some((other) => addressesClash(hostIp, other.hostIp)),
+    bindingsOf(b).some((other) => addressesOverlap(hostIp, other.hostIp)),
   );
-}
-
-/** Whether this host address stands for all addresses of its family. */
-export function isEveryAddress(hostIp: string): boolean {
-  return hostIp === "0.0.0.0" || hostIp === "::";
 }
 
 /** Pure: all ephemeral ports, beginning after the last one that was assigned. */
@@ -46,8 +41,4 @@ export function bindFailureText(
 ): string {
   const why = errno === "EADDRINUSE" ? "address already in use" : "cannot assign requested address";
   return `failed to bind host port for ${formatHostPort(hostIp, hostPort)}/${protocol}: ${why}`;
-}
-
-function addressesClash(a: string, b: string): boolean {
-  return familyOf(a) === familyOf(b) && (a === b || isEveryAddress(a) || isEveryAddress(b));
 }

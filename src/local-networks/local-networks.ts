@@ -23,7 +23,7 @@ export interface LocalNetworksOptions extends Ipv6Options {
   /** Subnets (CIDR) of the swarm; read at each use. */
   readonly avoided: () => readonly string[];
   /** Whether the swarm has published the port on this node; read at each use. */
-  readonly isPublished: (protocol: "tcp" | "udp", port: number) => boolean;
+  readonly isPublished: (protocol: "tcp" | "udp", port: number, hostIp: string) => boolean;
   readonly random: Random;
 }
 

@@ -1,5 +1,6 @@
 import { familyOf, type IpFamily } from "../base/cidr.ts";
 import { formatHostPort } from "../base/ip.ts";
+import { isEveryAddress } from "../base/port-addresses/port-address.ts";
 import type { Chain } from "../network/kernel/plan-table.ts";
 import type { HairpinPort } from "../network/ports/hairpin-ports.ts";
 import {
@@ -13,7 +14,6 @@ import {
 import type { RelayedPort } from "../network/ports/relay.ts";
 import type { Receivers } from "../network/ports/udp-senders.ts";
 import { readBridgeOptions } from "./bridge-options.ts";
-import { isEveryAddress } from "./choose-ports.ts";
 import {
   type BoundPort,
   bindingsOf,

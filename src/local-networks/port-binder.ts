@@ -13,7 +13,7 @@ import type { BoundPort, LocalSandbox } from "./local-state.ts";
 
 export interface PortBinderDeps {
   /** Whether a service or task publishes the port on this node. */
-  readonly isPublished: (protocol: "tcp" | "udp", port: number) => boolean;
+  readonly isPublished: (protocol: "tcp" | "udp", port: number, hostIp: string) => boolean;
   readonly sandboxes: () => readonly LocalSandbox[];
   /** Replaces the check of the host's ports in tests. */
   readonly bindFailure?: typeof bindFailure;
@@ -99,7 +99,7 @@ export class PortBinder {
     return (
       bound.some((other) => portsClash(port, other)) ||
       sandboxes().some(({ ports }) => ports.some((other) => portsClash(port, other))) ||
-      isPublished(port.protocol, port.hostPort)
+      isPublished(port.protocol, port.hostPort, port.hostIp)
     );
   }
 

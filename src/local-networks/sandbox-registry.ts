@@ -3,12 +3,18 @@ import { KeyedMutex } from "../base/async/keyed-mutex.ts";
 import { ClusterError, errorMessage, isClusterError } from "../base/errors.ts";
 import { newContainerId } from "../base/ids.ts";
 import type { Logger } from "../base/log.ts";
+import { portsOverlap } from "../base/port-addresses/port-uses.ts";
 import type { Random } from "../base/random.ts";
 import type { HostNames } from "../network/names.ts";
 import { readBridgeOptions } from "./bridge-options.ts";
 import type { PortRequest } from "./choose-ports.ts";
 import type { LocalKernel } from "./local-kernel.ts";
-import { type LocalEndpoint, type LocalSandbox, publishingEndpoint } from "./local-state.ts";
+import {
+  bindingsOf,
+  type LocalEndpoint,
+  type LocalSandbox,
+  publishingEndpoint,
+} from "./local-state.ts";
 import type { LocalStore } from "./local-store.ts";
 import type { NetworkRegistry } from "./network-registry.ts";
 import { type LocalEndpointRequest, planNewEndpoint } from "./plan-new-endpoint.ts";
@@ -27,7 +33,7 @@ export interface LocalSandboxRequest {
 export interface SandboxRegistryDeps {
   readonly names: HostNames;
   /** Whether a service or task publishes the port on this node; read at each use. */
-  readonly isPublished: (protocol: "tcp" | "udp", port: number) => boolean;
+  readonly isPublished: (protocol: "tcp" | "udp", port: number, hostIp: string) => boolean;
   readonly networks: () => NetworkRegistry;
   /** Whether IPv6 clients can reach the ports of containers without an IPv6 address. */
   readonly userlandProxy: boolean;
@@ -73,9 +79,13 @@ export class SandboxRegistry {
   }
 
   /** Whether a container publishes this port of the node, on any address. */
-  hasPort(protocol: string, port: number): boolean {
+  hasPort(protocol: string, published: number, hostIp?: string): boolean {
     return this.all().some(({ ports }) =>
-      ports.some((bound) => bound.protocol === protocol && bound.hostPort === port),
+      ports
+        .flatMap(bindingsOf)
+        .some((bound) =>
+          portsOverlap({ ...bound, published: bound.hostPort }, { protocol, published, hostIp }),
+        ),
     );
   }
 

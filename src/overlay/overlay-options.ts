@@ -14,7 +14,9 @@ export interface OverlayOptions extends Ipv6Options, FastPathOptions {
   /** The address to which other nodes send VXLAN traffic for this node; read at each use, "" while unknown. */
   readonly dataPathAddress: () => string;
   /** Whether a standalone container has published this port of the node; read at each use. */
-  readonly isPortHeld?: (protocol: PortProtocol, port: number) => boolean;
+  readonly isPortHeld?: (protocol: PortProtocol, port: number, hostIp?: string) => boolean;
+  /** The address of ports that name none; all addresses if absent. */
+  readonly defaultHostIp?: string | undefined;
   /** Path of the user namespace that owns the sandboxes; the host's when absent. */
   readonly userNamespace?: string | undefined;
 }

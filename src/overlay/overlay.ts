@@ -1,5 +1,6 @@
 import { mkdirSync, readdirSync } from "node:fs";
 import { throwCombined } from "../base/async/for-each-limited.ts";
+import { portsOverlap } from "../base/port-addresses/port-uses.ts";
 import type { Listener } from "../network/ports/listeners.ts";
 import type { PortProtocol } from "../network/ports/port-protocol.ts";
 import { RepairTimer } from "../network/repair-timer.ts";
@@ -24,6 +25,7 @@ export class Overlay {
   readonly #parts: OverlayParts;
   readonly #reconciler: Reconciler;
   readonly #timer: RepairTimer;
+  readonly #defaultHostIp: string | undefined;
   /** Settles with all calls of `apply` so far. */
   #applied: Promise<unknown> = Promise.resolve();
   #started: Promise<void> | undefined;
@@ -34,6 +36,7 @@ export class Overlay {
       reconcile: () => this.#reconciler.run(),
       isPublished: (protocol, port) => this.isPublished(protocol, port),
     });
+    this.#defaultHostIp = options.defaultHostIp;
     this.#reconciler = new Reconciler(options, this.#parts);
     this.#timer = new RepairTimer(options.clock, () =>
       this.repair().catch((err: unknown) =>
@@ -143,12 +146,13 @@ export class Overlay {
     }));
   }
 
-  /** Whether a service or a task publishes this port of the node. */
-  isPublished(protocol: PortProtocol, port: number): boolean {
+  /** Whether a service or a task publishes this port of the node, on `hostIp` if that is given. */
+  isPublished(protocol: PortProtocol, published: number, hostIp?: string): boolean {
     return planPublishedPorts(
       this.#reconciler.wanted,
       this.#parts.sandboxes.all().map(({ record }) => record),
-    ).some((other) => other.protocol === protocol && other.published === port);
+      this.#defaultHostIp,
+    ).some((other) => portsOverlap(other, { protocol, published, hostIp }));
   }
 
   /** The egress bridge's subnet in CIDR notation. */

@@ -158,6 +158,7 @@ export class Reconciler {
     const ports = planPublishedPorts(
       this.#parts.networks.state,
       linkedSandboxes(this.#parts).map(({ record }) => record),
+      this.#options.defaultHostIp,
     );
     return this.#parts.host.publish(
       ports,

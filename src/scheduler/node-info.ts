@@ -1,7 +1,9 @@
+import { portName } from "../base/port-addresses/port-uses.ts";
 import type { GenericResource } from "../gen/skep/GenericResource.ts";
 import type { Node } from "../gen/skep/Node.ts";
 import type { Task } from "../gen/skep/Task.ts";
 import { hasClaim } from "../model/claim.ts";
+import { portUseOf } from "../model/networks/service-ports.ts";
 import { isNodeFault } from "../model/pressure.ts";
 import { type ResourceAmounts, reservationsOf } from "../model/resources.ts";
 import { atLeast, isTerminal } from "../model/task-state.ts";
@@ -21,7 +23,7 @@ export interface NodeInfo {
   readonly freeNanoCpus: number;
   readonly freeMemoryBytes: number;
   readonly takenGeneric: readonly GenericResource[];
-  /** Host-mode ports in use, such as "tcp/80". */
+  /** Host-mode ports in use, such as "80/tcp" or "127.0.0.1:80/tcp". */
   readonly hostPorts: ReadonlySet<string>;
   /** Times of task failures on the node, by `groupKeyOf`, in milliseconds of the wall clock. */
   readonly failureTimes: ReadonlyMap<string, readonly number[]>;
@@ -42,7 +44,7 @@ export function hostPortsOf(task: Pick<Task, "endpoint">): readonly string[] {
   const ports = endpoint.ports.length > 0 ? endpoint.ports : (endpoint.spec?.ports ?? []);
   return ports
     .filter((port) => port.publishMode === "HOST" && port.publishedPort > 0)
-    .map((port) => `${port.protocol.toLowerCase()}/${port.publishedPort}`);
+    .map((port) => portName(portUseOf(port)));
 }
 
 /** The resources that a task uses on its node. They are the same for all tasks of a group. */

@@ -2,7 +2,7 @@ import type { Task } from "../gen/skep/Task.ts";
 import { constraintsFilter } from "./filters/constraints.ts";
 import { featuresFilter } from "./filters/features.ts";
 import type { Filter } from "./filters/filter.ts";
-import { hostPortsFilter } from "./filters/host-ports.ts";
+import { hostAddressFilter, hostPortsFilter } from "./filters/host-ports.ts";
 import { maxReplicasFilter } from "./filters/max-replicas.ts";
 import { pinFilter } from "./filters/pin.ts";
 import { platformFilter } from "./filters/platform.ts";
@@ -21,6 +21,7 @@ const filters: readonly Filter[] = [
   featuresFilter,
   constraintsFilter,
   platformFilter,
+  hostAddressFilter,
   hostPortsFilter,
   maxReplicasFilter,
 ];

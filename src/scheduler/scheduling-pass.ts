@@ -4,6 +4,7 @@ import { needsOfTask } from "../model/features/uses.ts";
 import { isAttachment } from "../model/networks/attachment.ts";
 import { claimReserved } from "../model/resources.ts";
 import { AvoidingSpread, avoidanceOf } from "./avoidance.ts";
+import { neededAddresses } from "./filters/host-ports.ts";
 import { hasNode, pinOf } from "./filters/pin.ts";
 import {
   groupKeyOf,
@@ -310,6 +311,7 @@ function candidatesKeyOf(task: Task): string {
     drivers,
     task.spec?.logDriver?.name,
     needsOfTask(task),
+    neededAddresses(task),
   ]);
 }
 

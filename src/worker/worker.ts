@@ -15,7 +15,7 @@ import {
 import { AssignmentStore } from "./agent/assignment-store.ts";
 import { DispatcherClient, type SessionListener } from "./agent/dispatcher-client.ts";
 import { ExecRunner } from "./agent/exec-runner.ts";
-import { describeHeldPorts } from "./agent/held-ports.ts";
+import { describeAddresses, describeHeldPorts } from "./agent/held-ports.ts";
 import { Prober } from "./agent/prober.ts";
 import { Reporter } from "./agent/reporter.ts";
 import { UsageMeter } from "./agent/usage-meter.ts";
@@ -120,6 +120,7 @@ export class Worker implements SessionListener {
         images: this.sharing.inventory(),
         volumes: this.#volumes.inventory(),
         heldPorts: describeHeldPorts(deps.overlay.portHolders()),
+        addresses: describeAddresses(),
       }),
       listener: this,
       meter: new UsageMeter({

@@ -20,6 +20,7 @@ import { until } from "../support/until.ts";
 const networkId = "mesh";
 const addresses = { client: "10.6.0.20", task: "10.6.0.10" };
 const port = { protocol: "tcp", published: 9080, target: 80, mode: "ingress" } as const;
+const boundPort = { ...port, published: 9081, hostIp: "127.0.0.1" } as const;
 const large = 16 * 2 ** 20;
 /** The hosts: the node that clients ask, the node of the task, and one outside the cluster. */
 const [front, back, outside] = [0, 1, 2];
@@ -62,6 +63,12 @@ describe("the fast path", function () {
     await assertBypassesRules(throughMesh());
     await assertBypassesRules(open(hostPath(front), host(front).ip, port.published));
     await assertBypassesRules(open(hostPath(front), "127.0.0.1", port.published));
+  });
+
+  it("carries those of a bound port too, which stays closed on other addresses", async () => {
+    await assertBypassesRules(open(hostPath(front), boundPort.hostIp, boundPort.published));
+    const refused = open(hostPath(outside), host(front).ip, boundPort.published);
+    await assert.rejects(once(refused, "connect"), { code: "ECONNREFUSED" });
   });
 
   it("leaves small connections to conntrack", async () => {
@@ -183,7 +190,7 @@ describe("the fast path", function () {
         serving: ip === addresses.task,
         local: place === index,
       })),
-      services: [{ id: "echo", name: "echo", virtualIps: [], ports: [port] }],
+      services: [{ id: "echo", name: "echo", virtualIps: [], ports: [port, boundPort] }],
     });
   }
 

@@ -1,8 +1,10 @@
+import { splitAddress, withAddress } from "../../base/port-addresses/address-text.ts";
+import { portAddressShape, readPortAddress } from "../../base/port-addresses/port-address.ts";
 import type { PortJson } from "../../rest/wire/service.ts";
 import { invalid, parseChoice, parseEntries } from "./values.ts";
 
 const wanted =
-  "[published:]target[/protocol] or published=8080,target=80[,protocol=tcp][,mode=ingress]";
+  "[[ip:]published:]target[/protocol] or published=8080,target=80[,protocol=tcp][,mode=ingress][,host_ip=127.0.0.1]";
 
 /** A port to publish, and whether its tasks shall see the client's address. */
 export interface PortRequest {
@@ -39,6 +41,10 @@ function parseLong(text: string, flag: string): PortRequest {
       case "mode":
         port.PublishMode = parseChoice(`${flag} mode`, value, ["ingress", "host"]);
         break;
+      case "host_ip":
+      case "host-ip":
+        port.HostIP = portAddress(value, text, flag);
+        break;
       case "source":
         source = parseChoice(`${flag} source`, value, ["keep", "hide"] as const);
         break;
@@ -57,8 +63,13 @@ function parseLong(text: string, flag: string): PortRequest {
 }
 
 function parseShort(text: string, flag: string): PortJson[] {
-  const match = /^(?:(\d+)(?:-(\d+))?:)?(\d+)(?:-(\d+))?(?:\/(\w+))?$/.exec(text);
-  if (match === null) throw invalid(flag, text, wanted);
+  const { hostIp, rest } = splitAddress(text);
+  // After an address, the published port may be empty, but its colon must be there.
+  const ports = hostIp === undefined ? rest : rest.replace(/^:(?=[^:]*$)/, "");
+  const match = /^(?:(\d+)(?:-(\d+))?:)?(\d+)(?:-(\d+))?(?:\/(\w+))?$/.exec(ports);
+  if (match === null || (hostIp !== undefined && !rest.includes(":")))
+    throw invalid(flag, text, wanted);
+  const address = hostIp === undefined ? {} : { HostIP: portAddress(hostIp, text, flag) };
   const [, published, publishedEnd, target = "", targetEnd, protocol = "tcp"] = match;
   const first = portNumber(target, text, flag);
   const count = (targetEnd === undefined ? first : portNumber(targetEnd, text, flag)) - first + 1;
@@ -73,7 +84,14 @@ function parseShort(text: string, flag: string): PortJson[] {
     TargetPort: first + index,
     ...(published === undefined ? {} : { PublishedPort: from + index }),
     PublishMode: "ingress" as const,
+    ...address,
   }));
+}
+
+function portAddress(text: string, whole: string, flag: string): string {
+  const address = readPortAddress(text);
+  if (address === undefined) throw invalid(flag, whole, `a port with ${portAddressShape}`);
+  return address;
 }
 
 function portNumber(text: string, whole: string, flag: string): number {
@@ -82,8 +100,10 @@ function portNumber(text: string, whole: string, flag: string): number {
   return value;
 }
 
-/** Formats a port for `service ls` and `service ps`: "*:8080->80/tcp". */
+/** Formats a port for `service ls` and `service ps`: "*:8080->80/tcp", or "127.0.0.1:8080->80/tcp". */
 export function formatPort(port: PortJson): string {
   const target = `${port.TargetPort}/${port.Protocol ?? "tcp"}`;
-  return port.PublishedPort ? `*:${port.PublishedPort}->${target}` : target;
+  return port.PublishedPort
+    ? withAddress(port.HostIP || "*", `${port.PublishedPort}->${target}`)
+    : target;
 }

@@ -56,7 +56,10 @@ const lists = {
   },
   publish: {
     short: "p",
-    add: ["port", "port to publish: 8080:80 or published=8080,target=80[,mode=host][,source=keep]"],
+    add: [
+      "port",
+      "port to publish: [127.0.0.1:]8080:80 or published=8080,target=80[,host_ip=10.0.0.0/24][,mode=host][,source=keep]",
+    ],
     remove: ["target-port", "published port"],
   },
   secret: {

@@ -148,13 +148,14 @@ export function unusedRemovals(before: ServiceSpecJson, flags: ServiceFlags): st
 
 /**
  * Whether `--publish-rm` matches a port. Only the target port counts: "80" and "8080:80" match port 80 of any protocol,
- * "80/udp" only UDP.
+ * "80/udp" only UDP. With an address, only the port on that address matches.
  */
 export function isRemovedPort(port: PortJson, texts: readonly string[]): boolean {
   return texts.some((text) =>
     parsePublish(text, "--publish-rm").some(
-      ({ TargetPort, Protocol }) =>
+      ({ TargetPort, Protocol, HostIP = port.HostIP }) =>
         TargetPort === port.TargetPort &&
+        HostIP === port.HostIP &&
         (!/\/|protocol=/.test(text) || Protocol === (port.Protocol ?? "tcp")),
     ),
   );

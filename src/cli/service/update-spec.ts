@@ -1,6 +1,7 @@
 import type { ContainerSpecJson, ServiceSpecJson, TaskSpecJson } from "../../rest/wire/service.ts";
 import { parsePortRequests } from "../input/ports.ts";
 import { parseChoice, parseCommandLine, parseCount } from "../input/values.ts";
+import { isSameNumber, withAddedPorts } from "./bound-ports.ts";
 import { applyContainerFlags } from "./container-flags.ts";
 import { type FileReferences, noFiles } from "./file-references.ts";
 import type { ServiceFlags } from "./flags.ts";
@@ -14,7 +15,7 @@ import {
   resourceKind,
 } from "./items.ts";
 import { withKeepSource } from "./keep-source.ts";
-import { changedLabels, changedList, changedOptional } from "./lists.ts";
+import { changedLabels, changedOptional } from "./lists.ts";
 import { setMaxConcurrent, setReplicas } from "./mode.ts";
 import { checkRemovals, hostNameOf, isRemovedPort } from "./removals.ts";
 import { withSkepLabels } from "./skep-labels.ts";
@@ -63,12 +64,13 @@ function changeEndpoint(spec: ServiceSpecJson, flags: ServiceFlags): void {
   const added = (flags.publishAdd ?? []).flatMap((text) =>
     parsePortRequests(text, "--publish-add"),
   );
-  spec.Labels = withKeepSource(spec.Labels ?? {}, added, removed);
-  const ports = changedList(
-    before.filter((port) => !removed.includes(port)),
+  const remaining = before.filter((port) => !removed.includes(port));
+  // A port may remain on another address.
+  const gone = removed.filter((port) => !remaining.some((other) => isSameNumber(port, other)));
+  spec.Labels = withKeepSource(spec.Labels ?? {}, added, gone);
+  const ports = withAddedPorts(
+    remaining,
     added.map(({ port }) => port),
-    [],
-    (port) => `${port.TargetPort}/${port.Protocol ?? "tcp"}/${port.PublishedPort ?? 0}`,
   );
   spec.EndpointSpec = { ...spec.EndpointSpec, Ports: ports };
   if (flags.endpointMode !== undefined) {

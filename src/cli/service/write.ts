@@ -13,6 +13,7 @@ import { registryAuthHeaders } from "../connection/registry-auth.ts";
 import { readFlagFile } from "../input/flag-file.ts";
 import { invalid, parseCount } from "../input/values.ts";
 import type { Session } from "../session.ts";
+import { requirePortAddresses, withNamedAddresses } from "./bound-ports.ts";
 import { specOfFlags } from "./create-spec.ts";
 import {
   configReference,
@@ -44,6 +45,7 @@ export async function createService(
   const files = await resolveFiles(session, "", flags.secret, flags.config);
   const auth = await registryAuthHeaders(image);
   const spec = specOfFlags(image, args, complete, files);
+  await requirePortAddresses(session.client, [spec]);
   const { ID, Warnings } = await session.client.post<ServiceCreateResponseJson>(
     "/services/create",
     {
@@ -156,7 +158,8 @@ async function putSpec(
   change: (spec: ServiceSpecJson) => ServiceSpecJson,
 ): Promise<ServiceJson> {
   const service = await getService(session, name);
-  const changed = change(service.Spec);
+  const changed = withNamedAddresses(change(service.Spec), service.Spec);
+  await requirePortAddresses(session.client, [changed]);
   const image = changed.TaskTemplate.ContainerSpec?.Image ?? "";
   const auth = await registryAuthHeaders(image);
   const pins = flags.image !== undefined && flags.resolveImage !== false;

@@ -6,8 +6,10 @@ import type { Random } from "../../base/random.ts";
 import { Restic } from "../../base/restic/restic.ts";
 import { BuildKitApi } from "../../buildkit/buildkit-api.ts";
 import type { LogMessage } from "../../gen/skep/LogMessage.ts";
+import type { ServiceSpecInput } from "../../gen/skep/ServiceSpec.ts";
 import { goArchitecture } from "../../image/parse-image-config.ts";
 import { subnetsOf } from "../../local-networks/local-state.ts";
+import { requireFeature } from "../../model/features/availability.ts";
 import { toTimestamp } from "../../model/time.ts";
 import type { ClusterApi } from "../../rest/backend/cluster-api.ts";
 import type { NetworkBackend } from "../../rest/backend/networks.ts";
@@ -67,7 +69,24 @@ function clusterApi(swarm: ClusterMembership): ClusterApi {
     return [key, call];
   });
   const unary = Object.fromEntries(methods) as Omit<ClusterApi, "watch">;
-  return { ...unary, watch: (signal, sinceMs) => managerOf(swarm).control.watch(signal, sinceMs) };
+  // An older leader cannot refuse the addresses of ports: it drops them, and opens the ports to everybody.
+  const admit = (spec: ServiceSpecInput | null | undefined): void => {
+    if (!spec?.endpoint?.ports?.some(({ hostIp }) => hostIp)) return;
+    const subject = `service ${spec.annotations?.name}`;
+    requireFeature(managerOf(swarm).store.view(), "port-addresses", subject);
+  };
+  return {
+    ...unary,
+    async createService(request) {
+      admit(request.spec);
+      return await unary.createService(request);
+    },
+    async updateService(request) {
+      admit(request.spec);
+      return await unary.updateService(request);
+    },
+    watch: (signal, sinceMs) => managerOf(swarm).control.watch(signal, sinceMs),
+  };
 }
 
 function makeLocalNode(deps: BackendDeps): LocalNode {

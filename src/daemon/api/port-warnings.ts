@@ -1,6 +1,8 @@
 import { hostname } from "node:os";
+import { portName } from "../../base/port-addresses/port-uses.ts";
 import type { PortConfig } from "../../gen/skep/PortConfig.ts";
 import { heldPortNote } from "../../model/held-port-note.ts";
+import { portUseOf } from "../../model/networks/service-ports.ts";
 import type { Backend } from "../../rest/backend.ts";
 import { findHeldPorts } from "../../worker/agent/held-ports.ts";
 
@@ -14,7 +16,7 @@ export async function portWarnings(
 ): Promise<string[]> {
   const ports = configs
     .filter(({ publishMode, publishedPort }) => publishMode === "INGRESS" && publishedPort !== 0)
-    .map(({ publishedPort, protocol }) => `${publishedPort}/${protocol.toLowerCase()}`);
+    .map((port) => portName(portUseOf(port)));
   if (ports.length === 0) return [];
   // This host is also examined directly, because the leader may be busy with another check.
   const [survey, own] = await Promise.all([

@@ -7,6 +7,7 @@ import {
   isLoopback,
   splitHostPort,
 } from "../../base/ip.ts";
+import { isForContainers } from "../../network/ports/own-addresses.ts";
 
 /** The result of os.networkInterfaces(). */
 export type Interfaces = Readonly<Record<string, readonly NetworkInterfaceInfo[] | undefined>>;
@@ -136,11 +137,6 @@ function ownAddresses(interfaces: Interfaces): { name: string; address: string }
   );
   const ofIpv4 = found.filter(({ address }) => !address.includes(":"));
   return ofIpv4.length > 0 ? ofIpv4 : found;
-}
-
-/** Whether a program created the interface for containers or virtual machines. */
-function isForContainers(name: string): boolean {
-  return /^(sk|docker|br-[0-9a-f]{12}$|veth|virbr|lxcbr|lxdbr|podman|cni|flannel|cali)/.test(name);
 }
 
 function hasAddress(interfaces: Interfaces, ip: string): boolean {

@@ -1,3 +1,4 @@
+import { withAddress } from "../../base/port-addresses/address-text.ts";
 import { formatMemory } from "../../base/size.ts";
 import type { UsageJson } from "../../rest/wire/metrics.ts";
 import type { PortJson, ServiceJson } from "../../rest/wire/service.ts";
@@ -82,6 +83,6 @@ function imageOf({ Spec }: ServiceJson): string | undefined {
   return Spec.TaskTemplate.ContainerSpec?.Image?.replace(/@sha256:.*/, "");
 }
 
-function portText({ PublishedPort, TargetPort, Protocol = "tcp" }: PortJson): string {
-  return `${PublishedPort ?? "any"} → ${TargetPort}${Protocol === "tcp" ? "" : `/${Protocol}`}`;
+function portText({ PublishedPort, TargetPort, Protocol = "tcp", HostIP }: PortJson): string {
+  return `${withAddress(HostIP, `${PublishedPort ?? "any"}`)} → ${TargetPort}${Protocol === "tcp" ? "" : `/${Protocol}`}`;
 }

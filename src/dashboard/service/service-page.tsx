@@ -1,3 +1,4 @@
+import { withAddress } from "../../base/port-addresses/address-text.ts";
 import "./service.css";
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { ServiceJson } from "../../rest/wire/service.ts";
@@ -103,7 +104,8 @@ function Summary({ service }: Pick<Props, "service">) {
   const schedule = Spec.Labels["skep.schedule"];
   const stack = stackOf(service);
   const ports = Endpoint.Ports?.map(
-    (port) => `${port.PublishedPort ?? "*"} → ${port.TargetPort}/${port.Protocol}`,
+    (port) =>
+      `${withAddress(port.HostIP, `${port.PublishedPort ?? "*"}`)} → ${port.TargetPort}/${port.Protocol}`,
   );
   return (
     <>

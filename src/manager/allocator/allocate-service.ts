@@ -1,4 +1,5 @@
 import { familyOf, type IpFamily } from "../../base/cidr.ts";
+import { portName } from "../../base/port-addresses/port-uses.ts";
 import type { Endpoint } from "../../gen/skep/Endpoint.ts";
 import type { Network } from "../../gen/skep/Network.ts";
 import type { PortConfig } from "../../gen/skep/PortConfig.ts";
@@ -6,8 +7,10 @@ import type { Service } from "../../gen/skep/Service.ts";
 import type { VirtualIp } from "../../gen/skep/VirtualIp.ts";
 import { fullSubnetsReason } from "../../model/networks/full-subnets.ts";
 import { hostNetwork } from "../../model/networks/host-network.ts";
+import { portUseOf } from "../../model/networks/service-ports.ts";
 import type { Outcome } from "./allocate-network.ts";
-import { dynamicPorts, type Ledger } from "./ledger.ts";
+import type { Ledger } from "./ledger.ts";
+import { dynamicPorts } from "./port-ledger.ts";
 
 /** The networks during an allocation pass, including what the pass has already allocated. */
 export interface NetworkDirectory {
@@ -106,9 +109,8 @@ function allocatePorts(service: Service, ledger: Ledger): Outcome<PortConfig[]> 
   const wanted = service.spec?.endpoint?.ports ?? [];
   for (const port of wanted) {
     if (port.publishMode !== "INGRESS" || port.publishedPort === 0) continue;
-    if (!ledger.holdPort(port.protocol, port.publishedPort, service.id)) {
-      const name = `${port.publishedPort}/${port.protocol.toLowerCase()}`;
-      return { refused: `port ${name} is in use by another service` };
+    if (!ledger.holdPort(port, service.id)) {
+      return { refused: `port ${portName(portUseOf(port))} is in use by another service` };
     }
   }
   const allocated: PortConfig[] = [];
@@ -117,9 +119,10 @@ function allocatePorts(service: Service, ledger: Ledger): Outcome<PortConfig[]> 
       allocated.push(port);
       continue;
     }
-    const publishedPort =
-      previousPort(service, port, [...wanted, ...allocated]) ??
-      ledger.takePort(port.protocol, service.id);
+    const previous = previousPort(service, port, [...wanted, ...allocated]);
+    const isKept =
+      previous !== undefined && ledger.holdPort({ ...port, publishedPort: previous }, service.id);
+    const publishedPort = isKept ? previous : ledger.takePort(port, service.id);
     if (publishedPort === undefined) {
       const range = `${dynamicPorts.first}-${dynamicPorts.last}`;
       return { refused: `all ports of ${range} are in use: choose a published port yourself` };

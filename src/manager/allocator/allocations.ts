@@ -10,7 +10,12 @@ import { type AddressValue, addressValue } from "./network-pools.ts";
 /** An address or port that is allocated to an object. */
 export type Allocation =
   | { readonly kind: "address"; readonly networkId: string; readonly value: AddressValue }
-  | { readonly kind: "port"; readonly protocol: PortProtocol; readonly value: number };
+  | {
+      readonly kind: "port";
+      readonly protocol: PortProtocol;
+      readonly value: number;
+      readonly hostIp: string | undefined;
+    };
 
 /** The virtual addresses and ingress ports of a service. */
 export function allocationsOfService(service: Service): Allocation[] {
@@ -18,9 +23,9 @@ export function allocationsOfService(service: Service): Allocation[] {
   for (const { networkId, address } of service.endpoint?.virtualIps ?? []) {
     allocations.push({ kind: "address", networkId, value: addressValue(address) });
   }
-  for (const port of service.endpoint?.ports ?? []) {
-    if (port.publishMode === "INGRESS" && port.publishedPort !== 0) {
-      allocations.push({ kind: "port", protocol: port.protocol, value: port.publishedPort });
+  for (const { publishMode, publishedPort, protocol, hostIp } of service.endpoint?.ports ?? []) {
+    if (publishMode === "INGRESS" && publishedPort !== 0) {
+      allocations.push({ kind: "port", protocol, value: publishedPort, hostIp });
     }
   }
   return allocations;

@@ -2,13 +2,13 @@ import { crc32 } from "node:zlib";
 import { BigMap } from "../../base/big-map.ts";
 import type { IpFamily } from "../../base/cidr.ts";
 import type { Network } from "../../gen/skep/Network.ts";
+import type { PortConfig } from "../../gen/skep/PortConfig.ts";
 import type { PortProtocol } from "../../gen/skep/PortProtocol.ts";
 import type { Allocation } from "./allocations.ts";
 import { addressValue, NetworkPools } from "./network-pools.ts";
 import { NumberPool } from "./number-pool.ts";
+import { PortLedger } from "./port-ledger.ts";
 
-/** The range of ports for services that do not choose one, as in Docker. */
-export const dynamicPorts = { first: 30_000, last: 32_767 } as const;
 /**
  * The range of VXLAN identifiers. A Docker Engine on the same host counts up from 4096, and the kernel rejects two
  * devices with the same identifier and UDP port. So Skep uses the upper half.
@@ -22,10 +22,10 @@ export const vnis = { first: 2 ** 23, last: 2 ** 24 - 1 } as const;
  */
 export class Ledger {
   readonly #pools = new Map<string, NetworkPools>();
-  readonly #ports: Readonly<Record<PortProtocol, NumberPool>> = {
-    TCP: new NumberPool(dynamicPorts.first, dynamicPorts.last),
-    UDP: new NumberPool(dynamicPorts.first, dynamicPorts.last),
-    SCTP: new NumberPool(dynamicPorts.first, dynamicPorts.last),
+  readonly #ports: Readonly<Record<PortProtocol, PortLedger>> = {
+    TCP: new PortLedger(),
+    UDP: new PortLedger(),
+    SCTP: new PortLedger(),
   };
   readonly #vnis = new NumberPool(vnis.first, vnis.last);
   readonly #allocations = new BigMap<string, Allocation[]>();
@@ -92,16 +92,16 @@ export class Ledger {
   }
 
   /** Allocates a port. Returns false when another service has it. */
-  holdPort(protocol: PortProtocol, value: number, owner: string): boolean {
-    if (this.#ports[protocol].ownerOf(value) === owner) return true;
-    if (!this.#ports[protocol].hold(value, owner)) return false;
-    this.#add(owner, { kind: "port", protocol, value });
+  holdPort({ protocol, publishedPort: value, hostIp }: PortConfig, owner: string): boolean {
+    if (this.#ports[protocol].has(value, { owner, hostIp })) return true;
+    if (!this.#ports[protocol].hold(value, { owner, hostIp })) return false;
+    this.#add(owner, { kind: "port", protocol, value, hostIp });
     return true;
   }
 
-  takePort(protocol: PortProtocol, owner: string): number | undefined {
-    const value = this.#ports[protocol].take(owner);
-    if (value !== undefined) this.#add(owner, { kind: "port", protocol, value });
+  takePort({ protocol, hostIp }: PortConfig, owner: string): number | undefined {
+    const value = this.#ports[protocol].take({ owner, hostIp });
+    if (value !== undefined) this.#add(owner, { kind: "port", protocol, value, hostIp });
     return value;
   }
 
@@ -127,7 +127,8 @@ export class Ledger {
   }
 
   #hold(allocation: Allocation, owner: string): void {
-    if (allocation.kind === "port") this.#ports[allocation.protocol].hold(allocation.value, owner);
+    if (allocation.kind === "port")
+      this.#ports[allocation.protocol].hold(allocation.value, { owner, hostIp: allocation.hostIp });
     else
       this.#pools
         .get(allocation.networkId)
@@ -137,7 +138,10 @@ export class Ledger {
 
   #release(allocation: Allocation, owner: string): void {
     if (allocation.kind === "port")
-      this.#ports[allocation.protocol].release(allocation.value, owner);
+      this.#ports[allocation.protocol].release(allocation.value, {
+        owner,
+        hostIp: allocation.hostIp,
+      });
     else
       this.#pools
         .get(allocation.networkId)
@@ -148,7 +152,8 @@ export class Ledger {
 
 function isSame(a: Allocation, b: Allocation): boolean {
   if (a.value !== b.value) return false;
-  if (a.kind === "port") return b.kind === "port" && a.protocol === b.protocol;
+  if (a.kind === "port")
+    return b.kind === "port" && a.protocol === b.protocol && a.hostIp === b.hostIp;
   return b.kind === "address" && a.networkId === b.networkId;
 }
 

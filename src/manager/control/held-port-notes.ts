@@ -1,3 +1,4 @@
+import { addressesOverlap, readPortAddress } from "../../base/port-addresses/port-address.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { heldPortNote, type NodeHeldPort } from "../../model/held-port-note.ts";
@@ -21,8 +22,12 @@ export function withHeldPortNotes(tasks: readonly Task[], nodes: Iterable<Node>)
       return task;
     const found = (task.endpoint?.ports ?? [])
       .filter(({ publishMode }) => publishMode === "INGRESS")
-      .flatMap((port) => byPort.get(`${port.publishedPort}/${port.protocol.toLowerCase()}`) ?? []);
+      .flatMap(({ publishedPort, protocol, hostIp }) =>
+        (byPort.get(`${publishedPort}/${protocol.toLowerCase()}`) ?? []).filter(({ address }) =>
+          addressesOverlap(readPortAddress(address), hostIp),
+        ),
+      );
     if (found.length === 0) return task;
-    return { ...task, status: { ...task.status, err: heldPortNote(found) } };
+    return { ...task, status: { ...task.status, err: heldPortNote([...new Set(found)]) } };
   });
 }

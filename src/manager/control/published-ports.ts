@@ -1,7 +1,12 @@
 import { ClusterError } from "../../base/errors.ts";
+import { withAddress } from "../../base/port-addresses/address-text.ts";
+import { addressesOverlap } from "../../base/port-addresses/port-address.ts";
+import { portName } from "../../base/port-addresses/port-uses.ts";
 import type { PortConfig } from "../../gen/skep/PortConfig.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
+import { hasFeature } from "../../model/features/features.ts";
+import { hasAddressFor, isBound, portUseOf } from "../../model/networks/service-ports.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { isPendingDelete } from "../common/resolve.ts";
 
@@ -21,6 +26,27 @@ export function checkPublishedPorts(view: StoreView, spec: ServiceSpec, ownId: s
   }
 }
 
+/** Pure: warnings if the service has a bound port that no node serves, or that old nodes do not. */
+export function boundPortWarnings(view: StoreView, spec: ServiceSpec | null): string[] {
+  const bound = spec?.endpoint?.ports.filter(isBound) ?? [];
+  if (bound.length === 0) return [];
+  const nodes = [...view.all("node")];
+  const unserved = bound.find(({ hostIp }) => !nodes.some((node) => hasAddressFor(node, hostIp)));
+  const old = nodes.flatMap(({ description }) =>
+    description === null || hasFeature(description, "port-addresses") ? [] : description.hostname,
+  );
+  const warnings: string[] = [];
+  if (unserved !== undefined) {
+    const name = portName(portUseOf(unserved));
+    warnings.push(`no node has reported the address of port ${name}: it is served once one has it`);
+  }
+  if (old.length > 0) {
+    const names = old.sort().join(", ");
+    warnings.push(`ports with an address stay closed on ${names} until you upgrade Skep there`);
+  }
+  return warnings;
+}
+
 function portsOf(service: Service): readonly PortConfig[] {
   return [...(service.spec?.endpoint?.ports ?? []), ...(service.endpoint?.ports ?? [])];
 }
@@ -29,15 +55,17 @@ function clashes(a: PortConfig, b: PortConfig): boolean {
   return (
     a.publishedPort === b.publishedPort &&
     a.protocol === b.protocol &&
+    addressesOverlap(a.hostIp, b.hostIp) &&
     (a.publishMode === "INGRESS" || b.publishMode === "INGRESS")
   );
 }
 
 function inUse(port: PortConfig, service: Service, taken: PortConfig): ClusterError {
   const as = taken.publishMode === "INGRESS" ? "an ingress port" : "a host-published port";
+  const where = isBound(taken) ? ` on ${taken.hostIp}` : "";
   const name = service.spec?.annotations?.name ?? "";
   return new ClusterError(
     "INVALID_ARGUMENT",
-    `port '${port.publishedPort}' is already in use by service '${name}' (${service.id}) as ${as}`,
+    `port '${withAddress(port.hostIp, String(port.publishedPort))}' is already in use by service '${name}' (${service.id}) as ${as}${where}`,
   );
 }

@@ -20,7 +20,7 @@ import { volumeWarnings } from "../volumes/spec-warnings.ts";
 import { matchesService } from "./filters.ts";
 import { limitWarnings } from "./limit-warnings.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
-import { checkPublishedPorts } from "./published-ports.ts";
+import { boundPortWarnings, checkPublishedPorts } from "./published-ports.ts";
 import { withFreedName } from "./removed-name.ts";
 import { countTasks } from "./service-counts.ts";
 import { resolveReferences } from "./service-references.ts";
@@ -51,7 +51,8 @@ export function serviceMethods(deps: ControlDeps): ServiceMethods {
       ...(isNew ? tagWarnings(context, image) : []),
       ...(service === null ? [] : unmountedVolumeWarnings(context, service)),
     ];
-    return { service, warnings: [...specWarnings, ...imageWarnings] };
+    const portWarnings = boundPortWarnings(view, service?.spec ?? null);
+    return { service, warnings: [...specWarnings, ...imageWarnings, ...portWarnings] };
   }
   return {
     async getService({ ref }) {

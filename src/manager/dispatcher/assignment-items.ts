@@ -20,6 +20,7 @@ import {
 } from "../../model/networks/balancer-labels.ts";
 import { isServing } from "../../model/networks/endpoint-assignments.ts";
 import { isOverlay } from "../../model/networks/network-drivers.ts";
+import { isBound } from "../../model/networks/service-ports.ts";
 import { taskHostname } from "../../model/networks/task-hostname.ts";
 import { taskName } from "../../model/task-name.ts";
 import { atLeast } from "../../model/task-state.ts";
@@ -149,6 +150,7 @@ export function endpointsOfNode(node: Node): EndpointAssignment[] {
 /** The data of a service that load balancers and DNS need. */
 export function serviceItem(service: Service): ServiceAssignment {
   const attachments = service.spec?.task?.networks ?? [];
+  const ports = service.endpoint?.ports ?? [];
   const stopDelay = stopDelayOf(service.spec?.annotations?.labels);
   return {
     id: service.id,
@@ -156,7 +158,8 @@ export function serviceItem(service: Service): ServiceAssignment {
     stack: service.spec?.annotations?.labels[stackLabel] ?? "",
     mode: service.spec?.endpoint?.mode ?? "VIP",
     virtualIps: service.endpoint?.virtualIps ?? [],
-    ports: service.endpoint?.ports ?? [],
+    ports: ports.filter((port) => !isBound(port)),
+    boundPorts: ports.filter(isBound),
     keepSourcePorts: keepSourcePorts(service.spec?.annotations?.labels),
     stopDelay: toDuration(stopDelay.ms),
     stopDelayIsAutomatic: stopDelay.isAutomatic,

@@ -2,6 +2,7 @@ import { ClusterError } from "../../base/errors.ts";
 import { canonicalIp, isHostAddress } from "../../base/ip.ts";
 import type { NodeDescription, NodeDescriptionInput } from "../../gen/skep/NodeDescription.ts";
 import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
+import { hostAddressesMax } from "../../model/networks/service-ports.ts";
 import { messageCodec } from "../../rpc/load-proto.ts";
 
 /** Linux allows 64 bytes. */
@@ -30,6 +31,10 @@ export function checkDescription(nodeId: string, description: NodeDescription | 
   if (dataPathAddress !== "" && (ip === undefined || !isHostAddress(ip))) {
     const text = JSON.stringify(dataPathAddress.slice(0, 64));
     refuse(`the data path address ${text} must be the IP address of one host`);
+  }
+  const ips = description.addresses?.ips ?? [];
+  if (ips.length > hostAddressesMax || ips.some((text) => canonicalIp(text) !== text)) {
+    refuse(`the host's addresses must be at most ${hostAddressesMax} IP addresses`);
   }
   if ((description.wireguardPort ?? 0) > 65_535) refuse("the WireGuard port must be below 65536");
   const bytes = codec.encode(description).length;

@@ -1,7 +1,9 @@
+import { portsOverlap } from "../../base/port-addresses/port-uses.ts";
 import type { PortConfig } from "../../gen/skep/PortConfig.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
 import { matchesConstraints, parseConstraint } from "../../model/constraint.ts";
+import { portUseOf } from "../../model/networks/service-ports.ts";
 import { atLeast } from "../../model/task-state.ts";
 import { toTimestamp } from "../../model/time.ts";
 import { trialNodeOf } from "../../model/trial.ts";
@@ -62,9 +64,9 @@ function copyOf(task: Task, view: StoreView): Task {
     .tasksOfNode(nodeId)
     .filter(isLive)
     .flatMap(({ endpoint }) => endpoint?.ports ?? []);
-  const isFree = ({ publishMode, protocol, publishedPort }: PortConfig) =>
-    publishMode === "HOST" &&
-    !held.some((port) => port.protocol === protocol && port.publishedPort === publishedPort);
+  const isFree = (port: PortConfig) =>
+    port.publishMode === "HOST" &&
+    !held.some((other) => portsOverlap(portUseOf(other), portUseOf(port)));
   return {
     ...task,
     id,

@@ -1,5 +1,6 @@
 import { familyOf } from "../../base/cidr.ts";
 import type { Cluster } from "../../gen/skep/Cluster.ts";
+import type { EndpointSpec } from "../../gen/skep/EndpointSpec.ts";
 import type { NetworkSpec } from "../../gen/skep/NetworkSpec.ts";
 import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
@@ -9,6 +10,7 @@ import { hasBalancerLabels, hasStopDelayLabel } from "../networks/balancer-label
 import { isEncrypted } from "../networks/encrypted-network.ts";
 import { usesHostNetwork } from "../networks/host-network.ts";
 import { isOverlay } from "../networks/network-drivers.ts";
+import { hasBoundPorts } from "../networks/service-ports.ts";
 import { policyLabel } from "../volumes/volume-policy.ts";
 
 type Labels = Readonly<Record<string, string>>;
@@ -23,6 +25,8 @@ export interface FeatureRow {
   readonly network?: (spec: NetworkSpec) => boolean;
   /** The node of such a task needs the feature too. */
   readonly task?: (spec: TaskSpec | null, serviceLabels: Labels) => boolean;
+  /** The nodes of such a service's tasks need the feature too. */
+  readonly endpoint?: (spec: EndpointSpec | null | undefined) => boolean;
   readonly service?: (spec: ServiceSpec) => boolean;
   readonly cluster?: (cluster: Cluster) => boolean;
   /** Each object in this table of the store uses the feature. */
@@ -75,6 +79,7 @@ const rows = {
         .some((key) => key.startsWith("skep.backup")),
     cluster: ({ repository }) => Boolean(repository),
   },
+  "port-addresses": { title: "ports on chosen addresses", since: "0.3.0", endpoint: hasBoundPorts },
   "stop-delay": {
     title: "--stop-delay",
     since: "0.3.0",

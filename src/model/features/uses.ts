@@ -13,7 +13,9 @@ export function featuresOfNetwork(spec: NetworkSpec | null): Feature[] {
 export function featuresOfService(spec: ServiceSpec | null | undefined): Feature[] {
   if (!spec) return [];
   const labels = spec.annotations?.labels ?? {};
-  return where((row) => row.service?.(spec) || row.task?.(spec.task, labels));
+  return where(
+    (row) => row.service?.(spec) || row.task?.(spec.task, labels) || row.endpoint?.(spec.endpoint),
+  );
 }
 
 export function featuresOfCluster(cluster: Cluster): Feature[] {
@@ -31,8 +33,10 @@ export function needsOfNetwork(spec: NetworkSpec | null): { needs?: FeatureList 
 }
 
 /** The features that a node must have to run the task, including those of the networks that it was allocated on. */
-export function needsOfTask({ spec, serviceAnnotations, networks }: Task): string[] {
-  const own = where((row) => row.task?.(spec, serviceAnnotations?.labels ?? {}));
+export function needsOfTask({ spec, serviceAnnotations, networks, endpoint }: Task): string[] {
+  const own = where(
+    (row) => row.task?.(spec, serviceAnnotations?.labels ?? {}) || row.endpoint?.(endpoint?.spec),
+  );
   return [...new Set([...own, ...networks.flatMap(({ needs }) => needs?.names ?? [])])];
 }
 

@@ -1,5 +1,9 @@
+import { withAddress } from "../../base/port-addresses/address-text.ts";
+import { portAddressShape, readPortAddress } from "../../base/port-addresses/port-address.ts";
+import { conflictWithin, PortUses, portName } from "../../base/port-addresses/port-uses.ts";
 import type { EndpointSpec } from "../../gen/skep/EndpointSpec.ts";
 import type { PortConfig } from "../../gen/skep/PortConfig.ts";
+import { portUseOf } from "../networks/service-ports.ts";
 import { checkInteger, firstDuplicate, invalid } from "./common-checks.ts";
 
 /** Validates the published ports of one service. The control API checks for conflicts with other services. */
@@ -8,6 +12,9 @@ export function checkEndpoint(endpoint: EndpointSpec | null): void {
   for (const port of endpoint.ports) {
     checkInteger("publish target", port.targetPort, 1, 65535);
     checkInteger("publish published", port.publishedPort, 0, 65535);
+    if (port.hostIp !== undefined && readPortAddress(port.hostIp) !== port.hostIp) {
+      throw invalid(`publish host_ip "${port.hostIp}"`, `use ${portAddressShape}`);
+    }
     if (endpoint.mode === "DNSRR" && port.publishMode === "INGRESS") {
       throw invalid(
         `publish ${describe(port)}`,
@@ -16,10 +23,11 @@ export function checkEndpoint(endpoint: EndpointSpec | null): void {
     }
   }
   // The routing mesh and tasks with host mode share the ports of a node.
-  const published = endpoint.ports.filter((port) => port.publishedPort > 0).map(portKey);
-  const duplicate = firstDuplicate(published);
-  if (duplicate !== undefined) {
-    throw invalid(`publish ${duplicate}`, "this port is published twice");
+  const uses = new PortUses();
+  for (const use of endpoint.ports.filter((port) => port.publishedPort > 0).map(portUseOf)) {
+    const conflict = conflictWithin(uses, use);
+    if (conflict !== undefined) throw invalid(`publish ${portName(use)}`, `this port ${conflict}`);
+    uses.add(use);
   }
   const mapped = endpoint.ports.filter((port) => port.publishedPort === 0).map(describe);
   const repeated = firstDuplicate(mapped);
@@ -28,11 +36,7 @@ export function checkEndpoint(endpoint: EndpointSpec | null): void {
   }
 }
 
-function portKey(port: PortConfig): string {
-  return `${port.publishedPort}/${port.protocol.toLowerCase()}`;
-}
-
 function describe(port: PortConfig): string {
   const published = port.publishedPort > 0 ? `${port.publishedPort}:` : "";
-  return `${published}${port.targetPort}/${port.protocol.toLowerCase()}`;
+  return withAddress(port.hostIp, `${published}${port.targetPort}/${port.protocol.toLowerCase()}`);
 }

@@ -1,3 +1,5 @@
+import { canonicalIp } from "../../base/ip.ts";
+import type { PortUse } from "../../base/port-addresses/port-uses.ts";
 import { tryIn } from "../kernel/commands.ts";
 import type { PortProtocol } from "./port-protocol.ts";
 
@@ -32,4 +34,9 @@ export function parseListeners(listing: string): Listener[] {
       program: /users:\(\("([ !#-~]*)"/.exec(line)?.[1] ?? "",
     };
   });
+}
+
+/** The port and the addresses that a listener has. */
+export function useOf({ protocol, port, address }: Listener): PortUse {
+  return { protocol, published: port, hostIp: canonicalIp(address) };
 }

@@ -1,15 +1,23 @@
 import { createSocket } from "node:dgram";
 import { createServer, isIPv6 } from "node:net";
 import { errnoCode } from "../../base/errors.ts";
+import { hostAddresses, socketAddresses } from "./own-addresses.ts";
 import type { PortProtocol } from "./port-protocol.ts";
 
 /**
- * Whether another program of this node uses the port on all addresses. Always false for SCTP, which Node.js cannot
- * bind.
+ * Whether another program of this node uses the port on an address of `hostIp`, which may be a subnet. Always false for
+ * SCTP, which Node.js cannot bind.
  */
-export async function portIsTaken(protocol: PortProtocol, port: number): Promise<boolean> {
+export async function portIsTaken(
+  protocol: PortProtocol,
+  port: number,
+  hostIp = "0.0.0.0",
+): Promise<boolean> {
   if (protocol === "sctp") return false;
-  return (await bindFailure(protocol, port, "0.0.0.0")) === "EADDRINUSE";
+  for (const address of socketAddresses(hostIp, hostAddresses())) {
+    if ((await bindFailure(protocol, port, address)) === "EADDRINUSE") return true;
+  }
+  return false;
 }
 
 /**

@@ -37,7 +37,9 @@ export class PortRelays {
       try {
         this.#relays.set(key, await (port.protocol === "tcp" ? relayTcp : relayUdp)(port, deps));
       } catch (err) {
-        if (before.has(key) || errnoCode(err) === "EAFNOSUPPORT") continue;
+        // A port may be bound to the address of another node.
+        const isAbsent = ["EAFNOSUPPORT", "EADDRNOTAVAIL"].includes(errnoCode(err) ?? "");
+        if (before.has(key) || isAbsent) continue;
         log.warn({ port: key, err }, "cannot accept IPv6 clients on a published port");
       }
     }

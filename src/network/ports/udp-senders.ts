@@ -11,16 +11,24 @@ export type Receivers = ReadonlyMap<number, readonly string[]>;
 export class UdpSenders {
   #receivers: Receivers = new Map();
 
-  /** Call this after the rules have changed. It runs no program unless a port leads elsewhere than before. */
-  async follow(namespace: Namespace, receivers: Receivers): Promise<void> {
-    const changed = changedPorts(this.#receivers, receivers);
+  /**
+   * Call this after the rules have changed. It runs no program unless a port leads elsewhere than before. All senders
+   * of the ports in `moved` meet the rules again.
+   */
+  async follow(
+    namespace: Namespace,
+    receivers: Receivers,
+    moved: readonly number[] = [],
+  ): Promise<void> {
+    const changed = [...new Set([...changedPorts(this.#receivers, receivers), ...moved])];
     if (changed.length > 0) {
       // Flows to the same port of other hosts must stay, or their answers would be lost.
       const own = Object.values(networkInterfaces()).flatMap((list) => list ?? []);
       const isOwn = (ip: string) =>
         namespace !== undefined || isLoopback(ip) || own.some(({ address }) => address === ip);
       const isStale = (flow: UdpFlow) =>
-        isMisdirected(flow, changed, receivers) && isOwn(flow.address);
+        (moved.includes(flow.port) || isMisdirected(flow, changed, receivers)) &&
+        isOwn(flow.address);
       await forgetUdpFlows(namespace, isStale, changed);
     }
     this.#receivers = receivers;

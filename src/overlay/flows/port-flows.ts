@@ -1,12 +1,16 @@
 import { splitHostPort } from "../../base/ip.ts";
-import type { Listener } from "../../network/ports/listeners.ts";
+import { portsOverlap } from "../../base/port-addresses/port-uses.ts";
+import { type Listener, useOf } from "../../network/ports/listeners.ts";
 import { UdpSenders } from "../../network/ports/udp-senders.ts";
+import { meshPortOf } from "../state/mesh-ports.ts";
 import type { PublishedPort } from "../state/published-ports.ts";
 
 /** Makes UDP senders that keep their source port follow changes of the published ports. */
 export class PortFlows {
   readonly #onHost = new UdpSenders();
   readonly #inMesh = new UdpSenders();
+  /** By published UDP port: its addresses and their mesh ports, if it has any. */
+  #bindings: ReadonlyMap<number, string> = new Map();
 
   /** Call this after the rules have changed. It runs no program unless a UDP port leads elsewhere than before. */
   async follow(
@@ -15,22 +19,34 @@ export class PortFlows {
     ingress: { readonly namespacePath: string; readonly entry: string } | undefined,
   ): Promise<void> {
     const udp = ports.filter(({ protocol }) => protocol === "udp");
-    const inMesh = new Map(udp.map(({ published, targets }) => [published, targets.map(hostOf)]));
+    const inMesh = new Map(udp.map((port) => [meshPortOf(port), port.targets.map(hostOf)]));
     if (ingress !== undefined) await this.#inMesh.follow(ingress.namespacePath, inMesh);
-    const onHost = new Map(
-      udp.map((port) => [port.published, hostReceivers(port, holders, ingress?.entry)]),
+    const onHost = new Map<number, string[]>();
+    const bindings = new Map<number, string>();
+    for (const port of udp) {
+      const { published, hostIp } = port;
+      const receivers = hostReceivers(port, holders, ingress?.entry);
+      onHost.set(published, [...(onHost.get(published) ?? []), ...receivers]);
+      if (hostIp === undefined) continue;
+      bindings.set(published, `${bindings.get(published) ?? ""} ${hostIp} ${meshPortOf(port)}`);
+    }
+    // A sender may still have the right receiver, but use an address or a mesh port that the port no longer has.
+    const moved = [...onHost.keys()].filter(
+      (port) => bindings.get(port) !== this.#bindings.get(port),
     );
-    await this.#onHost.follow(undefined, onHost);
+    await this.#onHost.follow(undefined, onHost, moved);
+    this.#bindings = bindings;
   }
 }
 
 function hostReceivers(
-  { mode, published, targets, direct }: PublishedPort,
+  port: PublishedPort,
   holders: readonly Listener[],
   entry: string | undefined,
 ): readonly string[] {
+  const { mode, targets, direct } = port;
   if (mode === "host") return targets.map(hostOf);
-  const held = holders.filter(({ protocol, port }) => protocol === "udp" && port === published);
+  const held = holders.filter((one) => portsOverlap(useOf(one), port));
   if (held.length > 0) return held.map(({ address }) => address);
   if (direct !== undefined) return direct.targets.map(hostOf);
   return entry === undefined || targets.length === 0 ? [] : [entry];

@@ -1,7 +1,10 @@
 import { isIPv6 } from "node:net";
 import { isDeepStrictEqual } from "node:util";
 import type { Logger } from "../../base/log.ts";
-import { hostListeners, type Listener } from "../../network/ports/listeners.ts";
+import { canServe } from "../../base/port-addresses/port-address.ts";
+import { PortUses, parsePortName, portName } from "../../base/port-addresses/port-uses.ts";
+import { hostListeners, type Listener, useOf } from "../../network/ports/listeners.ts";
+import { hostAddresses } from "../../network/ports/own-addresses.ts";
 import type { PublishedPort } from "../state/published-ports.ts";
 
 /** Lower user ids belong to root and to the accounts of system services (login.defs(5)). */
@@ -24,11 +27,7 @@ export class HeldPorts {
 
   /** Looks at the host's listeners if the published ports have changed, or if `verify` is set. */
   async review(ports: readonly PublishedPort[], verify: boolean): Promise<void> {
-    const published = new Set(
-      ports
-        .filter(({ mode }) => mode === "ingress")
-        .map(({ protocol, published }) => keyOf({ protocol, port: published })),
-    );
+    const published = servedPorts(ports.filter(({ mode }) => mode === "ingress").map(portName));
     if (!verify && isDeepStrictEqual(published, this.#published)) return;
     const before = { published: this.#published, holders: this.#holders };
     const find = async (withPrograms: boolean) =>
@@ -47,7 +46,7 @@ export class HeldPorts {
 }
 
 /**
- * Pure: the listeners that keep their port. `published` has entries such as "80/tcp". Any program keeps a port that it
+ * Pure: the listeners that keep their port. `published` has names from `portName`. Any program keeps a port that it
  * had first. A system service also gets a port that is published already, since it may start after the daemon when the
  * host boots. An ordinary user's program does not, or any user could take over a service's clients.
  */
@@ -57,20 +56,31 @@ export function planHolders(
   before: { readonly published: ReadonlySet<string>; readonly holders: readonly Listener[] },
 ): Listener[] {
   const kept = new Set(before.holders.map(socketOf));
-  const wasFirst = (one: Listener) => !before.published.has(keyOf(one)) || kept.has(socketOf(one));
+  const now = new PortUses([...published].map(parsePortName));
+  const earlier = new PortUses([...before.published].map(parsePortName));
+  const wasFirst = (one: Listener) => !earlier.has(useOf(one)) || kept.has(socketOf(one));
   // The rules translate only IPv4, so they take nothing from a program that listens on IPv6 alone.
   const holders = listeners
     .filter(({ address }) => !isIPv6(address))
-    .filter((one) => published.has(keyOf(one)) && (one.uid < firstUserUid || wasFirst(one)))
+    .filter((one) => now.has(useOf(one)) && (one.uid < firstUserUid || wasFirst(one)))
     .sort((a, b) => (socketOf(a) < socketOf(b) ? -1 : 1));
   // Several sockets may share an address and port (SO_REUSEPORT).
   return [...new Map(holders.map((one) => [socketOf(one), one])).values()];
 }
 
-function keyOf({ protocol, port }: Pick<Listener, "protocol" | "port">): string {
-  return `${port}/${protocol}`;
+/** Of these names from `portName`, those of the ports for which this host has an address. */
+export function servedPorts(names: readonly string[]): Set<string> {
+  let own: readonly string[] | undefined;
+  return new Set(
+    names.filter((name) => {
+      const { hostIp } = parsePortName(name);
+      if (hostIp === undefined) return true;
+      own ??= hostAddresses();
+      return canServe(own, hostIp);
+    }),
+  );
 }
 
-function socketOf(listener: Listener): string {
-  return `${keyOf(listener)} ${listener.address}`;
+function socketOf({ protocol, port, address }: Listener): string {
+  return `${port}/${protocol} ${address}`;
 }

@@ -4,6 +4,7 @@ import type { AddressedLink } from "../../network/kernel/link-info.ts";
 import { RuleTable } from "../../network/kernel/rule-table.ts";
 import type { HostNames } from "../../network/names.ts";
 import type { Ipv6Options } from "../../network/ports/ipv6-options.ts";
+import { hostAddresses } from "../../network/ports/own-addresses.ts";
 import { PortRelays } from "../../network/ports/port-relays.ts";
 import type { NetworkSet } from "../networks/network-set.ts";
 import { egressGateway6 } from "../state/bridge-addresses6.ts";
@@ -49,7 +50,8 @@ export class HostIpv6 {
     verify: boolean,
   ): Promise<void> {
     const { names, records, forwardIpv6 } = this.#options;
-    await this.#relays.show(planServiceRelays(ports, entry));
+    const own = ports.some(({ hostIp }) => hostIp?.includes("/")) ? hostAddresses() : [];
+    await this.#relays.show(planServiceRelays(ports, entry, own));
     if (!this.#isGateway && !this.#needsGateway()) return;
     if (verify) await this.#rules.check();
     await this.#rules.show(planEgressRules6(names, ports, records()));

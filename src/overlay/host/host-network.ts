@@ -1,11 +1,12 @@
 import { parseSubnet, subnetOf, subnetsOverlap } from "../../base/ip.ts";
+import { portsOverlap } from "../../base/port-addresses/port-uses.ts";
 import { listJson, nftTable, tryIn } from "../../network/kernel/commands.ts";
 import { hostRoutes } from "../../network/kernel/host-routes.ts";
 import { type AddressedLink, addressesOf } from "../../network/kernel/link-info.ts";
 import { RuleTable } from "../../network/kernel/rule-table.ts";
 import { egressPort } from "../../network/names.ts";
 import { HairpinPorts } from "../../network/ports/hairpin-ports.ts";
-import type { Listener } from "../../network/ports/listeners.ts";
+import { type Listener, useOf } from "../../network/ports/listeners.ts";
 import type { FastPathOptions } from "../fast-path/loaded-programs.ts";
 import { PortFlows } from "../flows/port-flows.ts";
 import { bridgeGateway } from "../state/bridge-addresses.ts";
@@ -114,10 +115,7 @@ export class HostNetwork {
     await this.#flows.follow(ports, holders, ingress).catch((err: unknown) => {
       log.warn({ err }, "cannot redirect the UDP senders of a published port");
     });
-    const free = ports.filter(
-      ({ protocol, published }) =>
-        !holders.some((one) => one.protocol === protocol && one.port === published),
-    );
+    const free = ports.filter((port) => !holders.some((one) => portsOverlap(useOf(one), port)));
     await this.ipv6.show(free, ingress?.entry, verify);
     if (failure !== undefined) throw failure.error;
   }

@@ -1,15 +1,17 @@
+import { servesFamily } from "../../base/port-addresses/port-address.ts";
 import { type Chain, roundRobin } from "../../network/kernel/plan-table.ts";
 import type { HostNames } from "../../network/names.ts";
 import type { Listener } from "../../network/ports/listeners.ts";
 import {
-  forwardRules,
   hairpinRule,
   hostChains,
   knownFlowRules,
   outboundRule,
 } from "../../network/ports/port-rules.ts";
 import { bridgeGateway } from "../state/bridge-addresses.ts";
+import { meshPortOf } from "../state/mesh-ports.ts";
 import type { PublishedPort } from "../state/published-ports.ts";
+import { portMatch, straightRules } from "./port-match.ts";
 
 export interface HostRulesInput {
   readonly names: HostNames;
@@ -30,21 +32,22 @@ export interface HostRulesInput {
  * namespace chooses the task for a connection.
  */
 export function planHostRules(input: HostRulesInput): readonly Chain[] {
-  const { names, bridgeSubnet, ingress, ports, holders = [] } = input;
+  const { names, bridgeSubnet, ingress, holders = [] } = input;
+  const ports = input.ports.filter(({ hostIp }) => servesFamily(hostIp, 4));
   const held = holders.map(holderRule);
   const ownLinks = `{ "${names.bridge}", "${names.ingress}" }`;
   // Replies to these sources would not come back: loopback addresses, and clients whose address is also in the ingress
   // network's subnet.
   const lostSources = ingress === undefined ? [] : ["127.0.0.0/8", ingress.subnet];
-  const forwards = ports
-    .filter(({ mode }) => mode === "host")
-    .map(({ protocol, published, targets }) => ({ protocol, hostPort: published, targets }));
   const publish = [
-    ...forwardRules(forwards, 4),
+    ...straightRules(
+      ports.filter(({ mode }) => mode === "host"),
+      4,
+    ),
     ...held,
     ...ports
       .filter(({ direct }) => direct !== undefined)
-      .map((port) => `${port.protocol} dport ${port.published} jump ${directChainName(port)}`),
+      .map((port) => `${portMatch(port)} jump ${directChainName(port)}`),
     ...ingressRules(ports, ingress?.entry),
   ];
   return [
@@ -54,7 +57,10 @@ export function planHostRules(input: HostRulesInput): readonly Chain[] {
       // `route_localnet` lets replies to 127.0.0.1 pass our links. Packets that arrive for loopback addresses are
       // dropped.
       guard: [`ip daddr 127.0.0.0/8 iifname ${ownLinks} drop`],
-      publish,
+      // A neighbour can put a loopback address into its packets.
+      publish: ports.some(({ hostIp }) => hostIp !== undefined)
+        ? ["ip daddr 127.0.0.0/8 return", ...publish]
+        : publish,
       publishLocal: publish,
       wall: [
         ...knownFlowRules(ownLinks),
@@ -78,10 +84,9 @@ export function planHostRules(input: HostRulesInput): readonly Chain[] {
         ...held,
         ...ports
           .filter(({ targets }) => targets.length === 0)
-          .map(({ protocol, published }) =>
-            protocol === "tcp"
-              ? `tcp dport ${published} fib daddr type local reject with tcp reset`
-              : `${protocol} dport ${published} fib daddr type local reject`,
+          .map(
+            (port) =>
+              `${portMatch(port)} fib daddr type local reject${port.protocol === "tcp" ? " with tcp reset" : ""}`,
           ),
       ],
     },
@@ -104,18 +109,24 @@ function directChain(port: PublishedPort, bridgeSubnet: string): Chain[] {
   return [{ name: directChainName(port), rules }];
 }
 
-function directChainName({ protocol, published }: PublishedPort): string {
-  return `direct_${protocol}_${published}`;
+function directChainName(port: PublishedPort): string {
+  return `direct_${port.protocol}_${meshPortOf(port)}`;
 }
 
-/** One rule per protocol is enough, since the port number stays the same on the way to the ingress network. */
+/** One rule per protocol is enough for the ports whose number stays the same on the way to the ingress network. */
 function ingressRules(ports: readonly PublishedPort[], entry: string | undefined): string[] {
   if (entry === undefined) return [];
-  return (["tcp", "udp", "sctp"] as const).flatMap((protocol) => {
-    const open = ports
-      .filter((port) => port.protocol === protocol && port.mode === "ingress")
-      .filter(({ targets }) => targets.length > 0)
+  const open = ports.filter(({ mode, targets }) => mode === "ingress" && targets.length > 0);
+  const onAllAddresses = (["tcp", "udp", "sctp"] as const).flatMap((protocol) => {
+    const numbers = open
+      .filter((port) => port.protocol === protocol && port.hostIp === undefined)
       .map(({ published }) => published);
-    return open.length === 0 ? [] : [`${protocol} dport { ${open.join(", ")} } dnat to ${entry}`];
+    return numbers.length === 0
+      ? []
+      : `${protocol} dport { ${numbers.join(", ")} } dnat to ${entry}`;
   });
+  const bound = open
+    .filter(({ hostIp }) => hostIp !== undefined)
+    .map((port) => `${portMatch(port)} dnat to ${entry}:${meshPortOf(port)}`);
+  return [...onAllAddresses, ...bound];
 }

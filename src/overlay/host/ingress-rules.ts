@@ -3,6 +3,7 @@ import { type Chain, roundRobin } from "../../network/kernel/plan-table.ts";
 import { ingressUplink, networkBridge } from "../../network/names.ts";
 import { admissionRules } from "../fast-path/bypassed-flows.ts";
 import { rotate } from "../state/backends.ts";
+import { meshPortOf } from "../state/mesh-ports.ts";
 import type { PublishedPort } from "../state/published-ports.ts";
 
 /**
@@ -26,7 +27,7 @@ export function planIngressRules(
       hook: "type nat hook prerouting priority -100",
       rules: open.map(
         (port) =>
-          `iifname "${ingressUplink}" ${port.protocol} dport ${port.published} goto ${chainOf(port)}`,
+          `iifname "${ingressUplink}" ${port.protocol} dport ${meshPortOf(port)} goto ${chainOf(port)}`,
       ),
     },
     {
@@ -49,6 +50,6 @@ export function planIngressRules(
   ];
 }
 
-function chainOf({ protocol, published }: PublishedPort): string {
-  return `port_${protocol}_${published}`;
+function chainOf(port: PublishedPort): string {
+  return `port_${port.protocol}_${meshPortOf(port)}`;
 }

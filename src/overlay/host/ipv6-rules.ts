@@ -1,11 +1,15 @@
 import { formatHostPort, splitHostPort } from "../../base/ip.ts";
+import { servesFamily } from "../../base/port-addresses/port-address.ts";
 import type { Chain } from "../../network/kernel/plan-table.ts";
 import type { HostNames } from "../../network/names.ts";
-import { forwardRules, hostChains } from "../../network/ports/port-rules.ts";
+import { socketAddresses } from "../../network/ports/own-addresses.ts";
+import { hostChains } from "../../network/ports/port-rules.ts";
 import type { RelayedPort } from "../../network/ports/relay.ts";
 import { egressAddress6 } from "../state/bridge-addresses6.ts";
+import { meshPortOf } from "../state/mesh-ports.ts";
 import type { SandboxRecord } from "../state/network-state.ts";
 import type { PublishedPort } from "../state/published-ports.ts";
+import { straightRules } from "./port-match.ts";
 
 /**
  * Pure: the IPv6 chains of the egress bridge in the host's namespace. They masquerade outgoing traffic and isolate the
@@ -23,9 +27,9 @@ export function planEgressRules6(
     const address = sandbox && egressAddress6(names, sandbox);
     return address === undefined ? [] : formatHostPort(address, port);
   };
-  const forwards = ports.map(({ protocol, published, mode, targets, direct }) => {
-    const own = mode === "host" ? targets : (direct?.targets ?? []);
-    return { protocol, hostPort: published, targets: own.flatMap(target6) };
+  const forwards = ports.map((port) => {
+    const own = port.mode === "host" ? port.targets : (port.direct?.targets ?? []);
+    return { ...port, targets: own.flatMap(target6) };
   });
   return hostChains({
     owner: "swarm",
@@ -33,7 +37,7 @@ export function planEgressRules6(
     publish: [
       `iifname ${bridge} return`,
       "ip6 daddr fe80::/10 return",
-      ...forwardRules(forwards, 6),
+      ...straightRules(forwards, 6),
     ],
     wall: [
       "ct state established,related accept",
@@ -44,19 +48,31 @@ export function planEgressRules6(
   });
 }
 
-/** Pure: where the relay sends the IPv6 clients of ports that have tasks. `entry` leads into the routing mesh. */
+/**
+ * Pure: where the relay sends the IPv6 clients of ports that have tasks. `entry` leads into the routing mesh, and `own`
+ * has the host's addresses.
+ */
 export function planServiceRelays(
   ports: readonly PublishedPort[],
   entry: string | undefined,
+  own: readonly string[] = [],
 ): readonly RelayedPort[] {
-  return ports.flatMap(({ protocol, published, mode, targets: [first] }) => {
+  return ports.flatMap((port) => {
+    const {
+      protocol,
+      published,
+      hostIp = "::",
+      mode,
+      targets: [first],
+    } = port;
     const target = mode === "host" ? first : entry;
     if (protocol === "sctp" || first === undefined || target === undefined) return [];
-    return {
+    if (!servesFamily(hostIp, 6)) return [];
+    return socketAddresses(hostIp, own).map((address) => ({
       protocol,
-      hostIp: "::",
+      hostIp: address,
       hostPort: published,
-      target: splitHostPort(target, published),
-    };
+      target: splitHostPort(target, meshPortOf(port)),
+    }));
   });
 }

@@ -2,6 +2,12 @@ import { join } from "node:path";
 import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
+import {
+  type PortUse,
+  PortUses,
+  portName,
+  portsOverlap,
+} from "../../base/port-addresses/port-uses.ts";
 import { checkAddressesApart } from "../../network/address-clash.ts";
 import { ipBatch, tryIn } from "../../network/kernel/commands.ts";
 import {
@@ -11,7 +17,7 @@ import {
 } from "../../network/kernel/namespace-file.ts";
 import { loweredMtu } from "../../network/kernel/outward-mtu.ts";
 import { type HostNames, networkPort } from "../../network/names.ts";
-import { hostListeners } from "../../network/ports/listeners.ts";
+import { hostListeners, useOf } from "../../network/ports/listeners.ts";
 import { portIsTaken } from "../../network/ports/port-check.ts";
 import type { PortProtocol } from "../../network/ports/port-protocol.ts";
 import type { NetworkSet } from "../networks/network-set.ts";
@@ -41,7 +47,7 @@ export interface SandboxSetOptions {
   /** Requests a run over all networks of the node, for a change of host ports or of unused networks. */
   readonly reconcile: () => Promise<void>;
   /** Whether a standalone container has published this port of the node. */
-  readonly isPortHeld: (protocol: PortProtocol, port: number) => boolean;
+  readonly isPortHeld: (protocol: PortProtocol, port: number, hostIp?: string) => boolean;
   /** Path of the user namespace that owns the sandboxes; the host's when absent. */
   readonly userNamespace?: string | undefined;
   readonly log: Logger;
@@ -214,12 +220,10 @@ export class SandboxSet {
 
   async #check(attachments: readonly Attachment[], options: SandboxOptions): Promise<void> {
     for (const { networkId } of attachments) this.#options.networks.joinable(networkId);
-    for (const { protocol, published } of options.hostPorts) {
-      if (!(await portIsTaken(protocol, published))) continue;
-      const holder = (await hostListeners(true)).find(
-        (one) => one.protocol === protocol && one.port === published,
-      );
-      throw portTaken(protocol, published, holder?.program);
+    for (const port of options.hostPorts) {
+      if (!(await portIsTaken(port.protocol, port.published, port.hostIp))) continue;
+      const holder = (await hostListeners(true)).find((one) => portsOverlap(useOf(one), port));
+      throw portTaken(port, holder?.program);
     }
   }
 
@@ -241,14 +245,10 @@ export class SandboxSet {
   }
 
   #checkOwnPorts({ hostPorts }: SandboxOptions): void {
-    const usedPorts = new Set(
-      this.all().flatMap(({ record }) =>
-        record.hostPorts.map(({ protocol, published }) => `${protocol}/${published}`),
-      ),
-    );
-    for (const { protocol, published } of hostPorts) {
-      const isHeld = this.#options.isPortHeld(protocol, published);
-      if (isHeld || usedPorts.has(`${protocol}/${published}`)) throw portTaken(protocol, published);
+    const usedPorts = new PortUses(this.all().flatMap(({ record }) => record.hostPorts));
+    for (const port of hostPorts) {
+      const isHeld = this.#options.isPortHeld(port.protocol, port.published, port.hostIp);
+      if (isHeld || usedPorts.has(port)) throw portTaken(port);
     }
   }
 
@@ -263,11 +263,11 @@ export class SandboxSet {
   }
 }
 
-function portTaken(protocol: string, port: number, program = ""): ClusterError {
+function portTaken(port: PortUse, program = ""): ClusterError {
   const remedy =
     program === "" ? "; choose another" : ` by ${program}; choose another, or stop the program`;
   return new ClusterError(
     "FAILED_PRECONDITION",
-    `host port ${port}/${protocol} is already in use on this node${remedy}`,
+    `host port ${portName(port)} is already in use on this node${remedy}`,
   );
 }

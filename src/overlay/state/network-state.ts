@@ -55,6 +55,8 @@ export interface TaskPort {
   readonly protocol: PortProtocol;
   readonly published: number;
   readonly target: number;
+  /** The address or subnet on which the node serves it; its default address if absent. */
+  readonly hostIp?: string;
 }
 
 export interface OverlayService {
@@ -109,6 +111,8 @@ export interface HostPort {
   readonly protocol: PortProtocol;
   readonly published: number;
   readonly target: number;
+  /** The address or subnet on which the node serves it; its default address if absent. */
+  readonly hostIp?: string;
 }
 
 export interface SandboxOptions {

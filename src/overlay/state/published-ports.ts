@@ -1,13 +1,19 @@
 import { addressOf, subnetOf } from "../../base/ip.ts";
+import { PortUses } from "../../base/port-addresses/port-uses.ts";
 import type { PortProtocol } from "../../network/ports/port-protocol.ts";
 import { type Backend, servingBackends } from "./backends.ts";
+import { withMeshPorts } from "./mesh-ports.ts";
 import type { NetworkState, SandboxRecord, TaskPort } from "./network-state.ts";
 
 /** A published port of the node and its targets. */
 export interface PublishedPort {
   readonly protocol: PortProtocol;
   readonly published: number;
+  /** The address or subnet on which it is served; all addresses if absent. */
+  readonly hostIp?: string;
   readonly mode: "ingress" | "host";
+  /** The port of the routing mesh's load balancer to which the host sends connections; `published` if absent. */
+  readonly meshPort?: number;
   /** Each is "address:port". Connections are refused if there are none. */
   readonly targets: readonly string[];
   /** Set for an ingress port that keeps the client's address, if this node has serving tasks for it. */
@@ -23,20 +29,25 @@ export interface DirectRoute {
 }
 
 /**
- * Pure: the node's published ports. A host-mode port takes precedence over an ingress port of the same number. If
- * two services have the same ingress port, the service with the lower id gets it.
+ * Pure: the node's published ports. Those without an address get `defaultIp`. A host-mode port takes precedence over an
+ * ingress port that it overlaps. If two services have the same ingress port, the service with the lower id gets it.
  */
 export function planPublishedPorts(
   state: NetworkState,
   sandboxes: readonly SandboxRecord[],
+  defaultIp?: string,
 ): readonly PublishedPort[] {
-  const ports = new Map<string, PublishedPort>();
+  const ports = new PortUses<PublishedPort>();
+  const placeOf = ({ protocol, published, hostIp = defaultIp }: TaskPort) => ({
+    protocol,
+    published,
+    ...(hostIp !== undefined && { hostIp }),
+  });
   for (const { bridgeAddress, hostPorts } of sandboxes) {
     if (bridgeAddress === "") continue;
-    for (const { protocol, published, target } of hostPorts) {
-      if (published === 0 || ports.has(`${protocol}/${published}`)) continue;
-      const targets = [`${bridgeAddress}:${target}`];
-      ports.set(`${protocol}/${published}`, { protocol, published, mode: "host", targets });
+    for (const port of hostPorts) {
+      if (port.published === 0 || ports.has(placeOf(port))) continue;
+      ports.add({ ...placeOf(port), mode: "host", targets: [`${bridgeAddress}:${port.target}`] });
     }
   }
   const ingress = state.networks.find((network) => network.ingress);
@@ -45,18 +56,17 @@ export function planPublishedPorts(
     for (const service of [...state.services].sort((a, b) => (a.id < b.id ? -1 : 1))) {
       const serving = backends.get(`${ingress.id}/${service.id}`) ?? [];
       for (const port of service.ports) {
-        const { protocol, published, mode } = port;
-        const key = `${protocol}/${published}`;
-        if (mode !== "ingress" || published === 0 || ports.has(key)) continue;
+        const { published, mode } = port;
+        if (mode !== "ingress" || published === 0 || ports.has(placeOf(port))) continue;
         const targets = serving.flatMap((backend) => targetOf(backend, port) ?? []);
         const direct = port.keepsSource
           ? directRoute(port, serving, sandboxes, ingress.id)
           : undefined;
-        ports.set(key, { protocol, published, mode, targets, ...(direct && { direct }) });
+        ports.add({ ...placeOf(port), mode, targets, ...(direct && { direct }) });
       }
     }
   }
-  return [...ports.values()].sort((a, b) => (portKey(a) < portKey(b) ? -1 : 1));
+  return withMeshPorts(ports.all().sort((a, b) => (portKey(a) < portKey(b) ? -1 : 1)));
 }
 
 /**
@@ -68,6 +78,9 @@ function targetOf({ address, ports }: Backend, port: TaskPort): string | undefin
   if (ports.length === 0) return `${address}:${port.target}`;
   const candidates = ports.filter(({ protocol }) => protocol === port.protocol);
   const match =
+    candidates.find(
+      ({ published, hostIp }) => published === port.published && hostIp === port.hostIp,
+    ) ??
     candidates.find(({ published }) => published === port.published) ??
     candidates.find(({ target }) => target === port.target);
   return match && `${address}:${match.target}`;
@@ -93,6 +106,6 @@ function directRoute(
   return targets.length === 0 ? undefined : { targets, subnets: [...subnets] };
 }
 
-function portKey({ protocol, published }: PublishedPort): string {
-  return `${protocol}/${String(published).padStart(5, "0")}`;
+function portKey({ protocol, published, hostIp = "" }: PublishedPort): string {
+  return `${protocol}/${String(published).padStart(5, "0")} ${hostIp}`;
 }

@@ -17,6 +17,11 @@ import {
   serviceFilters,
 } from "../translate/cluster/list-filters.ts";
 import { admitFields } from "../translate/fields/admit-fields.ts";
+import {
+  addressLabelWarnings,
+  namesAddresses,
+  withKeptAddresses,
+} from "../translate/services/port-addresses.ts";
 import { serviceJson } from "../translate/services/service.ts";
 import { withDefaults } from "../translate/services/service-defaults.ts";
 import { readServiceSpec } from "../translate/services/service-spec.ts";
@@ -71,7 +76,7 @@ async function create(request: RestRequest, { backend, random }: RestContext): P
   const { service, warnings } = await backend.cluster.createService({ spec });
   return created({
     ID: must(service, "the created service").id,
-    Warnings: warningsJson([...ignored, ...warnings], await held),
+    Warnings: warningsJson(ignored, warnings, addressLabelWarnings(spec), await held),
   });
 }
 
@@ -102,8 +107,12 @@ async function update(request: RestRequest, context: RestContext): Promise<Reply
   }
   const json = await readJson(request);
   const ignored = admitFields(serviceFields, json, query);
-  const body = await readSpec(json, context.backend);
+  const sent = await readSpec(json, context.backend);
   const service = await getService(context, param(request, "id"));
+  const { spec: body, warnings: kept } =
+    rollback === "previous" || namesAddresses(json)
+      ? { spec: sent, warnings: [] }
+      : withKeptAddresses(sent, service.spec);
   const before = new Set(service.endpoint?.ports.map(({ publishedPort }) => publishedPort));
   const added = body.endpoint?.ports.filter(({ publishedPort }) => !before.has(publishedPort));
   const held = context.backend.node.portWarnings?.(added ?? []);
@@ -114,7 +123,9 @@ async function update(request: RestRequest, context: RestContext): Promise<Reply
     rollback: rollback === "previous",
     registryAuthFrom: registryAuthFrom === "" ? "spec" : registryAuthFrom,
   });
-  return ok({ Warnings: warningsJson([...ignored, ...warnings], await held) });
+  return ok({
+    Warnings: warningsJson(ignored, warnings, kept, addressLabelWarnings(body), await held),
+  });
 }
 
 // This route is not part of Docker's API.
@@ -170,10 +181,7 @@ function noCounts(serviceId: string): ServiceCounts {
   return { serviceId, desiredTasks: 0, runningTasks: 0, completedTasks: 0 };
 }
 
-function warningsJson(
-  ofCluster: readonly string[],
-  ofHost: readonly string[] = [],
-): string[] | null {
-  const all = [...ofCluster, ...ofHost];
+function warningsJson(...lists: (readonly string[] | undefined)[]): string[] | null {
+  const all = lists.flatMap((list) => list ?? []);
   return all.length === 0 ? null : all;
 }

@@ -1,5 +1,6 @@
 import { defined } from "../../base/defined.ts";
 import { isClusterError } from "../../base/errors.ts";
+import { featureNames } from "../../model/features/features.ts";
 import type { ContainerData } from "../backend/containers.ts";
 import type { VolumeData } from "../backend/volumes.ts";
 import type { LocalNode } from "../backend.ts";
@@ -37,6 +38,7 @@ async function ping(request: RestRequest, { backend }: RestContext): Promise<Rep
       // With "2", old clients would ask POST /build for BuildKit. Those with buildx use /grpc either way.
       "Builder-Version": "1",
       Swarm: swarmHeader(backend.node.swarmState()),
+      "Skep-Features": featureNames.join(","),
       "Cache-Control": "no-cache, no-store, must-revalidate",
       Pragma: "no-cache",
     },

@@ -8,6 +8,8 @@ export interface PortJson {
   TargetPort?: number;
   PublishedPort?: number;
   PublishMode?: "ingress" | "host";
+  /** Skep's own: the address or subnet of the nodes that has the port. "" says that all addresses are meant. */
+  HostIP?: string;
 }
 
 export interface EndpointSpecJson {

@@ -1,3 +1,7 @@
+import { canServe } from "../../base/port-addresses/port-address.ts";
+import { PortUses, parsePortName } from "../../base/port-addresses/port-uses.ts";
+import type { Task } from "../../gen/skep/Task.ts";
+import { hasAddressFor } from "../../model/networks/service-ports.ts";
 import { hostPortsOf } from "../node-info.ts";
 import { type Filter, nodes } from "./filter.ts";
 
@@ -6,8 +10,32 @@ export const hostPortsFilter: Filter = {
   isFixed: false,
   appliesTo: (task) => hostPortsOf(task).length > 0,
   check(task) {
-    const ports = hostPortsOf(task);
-    return (info) => !ports.some((port) => info.hostPorts.has(port));
+    const wanted = new PortUses(hostPortsOf(task).map(parsePortName));
+    return ({ hostPorts }) => ![...hostPorts].some((name) => wanted.has(parsePortName(name)));
   },
   explain: (count) => `host-mode port already in use on ${nodes(count)}`,
 };
+
+/** Checks that the node has an address for a bound host-mode port of the task. */
+export const hostAddressFilter: Filter = {
+  isFixed: true,
+  appliesTo: (task) => neededAddresses(task).length > 0,
+  check(task) {
+    const addresses = neededAddresses(task);
+    return ({ node }) => addresses.some((hostIp) => hasAddressFor(node, hostIp));
+  },
+  explain: (count, task) =>
+    `host-mode port needs the address ${neededAddresses(task).join(" or ")}, which is not on ${nodes(count)}`,
+};
+
+/**
+ * The task's node must have one of these addresses, since a service may list those of several nodes. A global service
+ * runs everywhere, so that it is ready when a floating address arrives.
+ */
+export function neededAddresses({ slot, endpoint }: Task): string[] {
+  const ports = slot === 0 ? [] : (endpoint?.spec?.ports ?? []);
+  const addresses = ports.flatMap(({ publishMode, hostIp }) =>
+    publishMode === "HOST" && hostIp !== undefined && !canServe([], hostIp) ? hostIp : [],
+  );
+  return [...new Set(addresses)];
+}

@@ -1,14 +1,18 @@
+import { isLoopback } from "../../base/ip.ts";
 import type { HeldPort } from "../../gen/skep/HeldPort.ts";
+import type { HostAddresses } from "../../gen/skep/HostAddresses.ts";
+import { hostAddressesMax } from "../../model/networks/service-ports.ts";
 import { hostListeners, type Listener } from "../../network/ports/listeners.ts";
-import { planHolders } from "../../overlay/host/held-ports.ts";
+import { hostAddresses, isForContainers } from "../../network/ports/own-addresses.ts";
+import { planHolders, servedPorts } from "../../overlay/host/held-ports.ts";
 
 /** The list is limited because every manager stores it. Additional ports appear only in the node's log. */
 const reportedMax = 100;
 
-/** The programs of this host that would keep these ports, such as "80/tcp", if a service published them now. */
+/** The programs of this host that would keep these ports, such as "127.0.0.1:80/tcp", if a service published them now. */
 export async function findHeldPorts(ports: readonly string[]): Promise<HeldPort[]> {
   const find = async (withPrograms: boolean) =>
-    planHolders(await hostListeners(withPrograms), new Set(ports), {
+    planHolders(await hostListeners(withPrograms), servedPorts(ports), {
       published: new Set(),
       holders: [],
     });
@@ -23,4 +27,10 @@ export function describeHeldPorts(holders: readonly Listener[]): HeldPort[] {
     address: address === "*" || address === "0.0.0.0" ? "" : address,
     program,
   }));
+}
+
+/** The addresses to which services can bind their ports, for the node's description. Bridges come and go too often. */
+export function describeAddresses(): HostAddresses {
+  const ips = hostAddresses((link) => !isForContainers(link)).filter((ip) => !isLoopback(ip));
+  return { ips: ips.slice(0, hostAddressesMax) };
 }

@@ -41,7 +41,7 @@ export function planNetworkState(set: AssignmentSet, nodeId: string): NetworkSta
       id: service.id,
       name: service.name,
       virtualIps: service.virtualIps.map(({ networkId, address }) => ({ networkId, address })),
-      ports: service.ports.map((port) => ({
+      ports: [...service.ports, ...service.boundPorts].map((port) => ({
         ...portOf(port),
         mode: port.publishMode === "HOST" ? "host" : "ingress",
         ...(service.keepSourcePorts.includes(
@@ -57,11 +57,12 @@ export function planHostPorts({ endpoint }: Task): HostPort[] {
   return (endpoint?.ports ?? []).filter(({ publishMode }) => publishMode === "HOST").map(portOf);
 }
 
-function portOf({ protocol, publishedPort, targetPort }: PortConfig): TaskPort {
+function portOf({ protocol, publishedPort, targetPort, hostIp }: PortConfig): TaskPort {
   return {
     protocol: protocol === "TCP" ? "tcp" : protocol === "UDP" ? "udp" : "sctp",
     published: publishedPort,
     target: targetPort,
+    ...(hostIp !== undefined && { hostIp }),
   };
 }
 

@@ -105,7 +105,7 @@ describe("--publish", () => {
     });
   }
   for (const given of [
-    ...["", "x", "80:", "70000", "8000-8002:80-81", "127.0.0.1:80:80", "80/icmp"],
+    ...["", "x", "80:", "70000", "8000-8002:80-81", "localhost:80:80", "80/icmp"],
     ...["published=1", "target=80,mode=mesh", "target=x", "target=80,color=red"],
   ]) {
     it(`refuses "${given}"`, () => refused("--publish", () => parsePublish(given)));

@@ -1,3 +1,4 @@
+import { withAddress } from "../../../base/port-addresses/address-text.ts";
 import type { ServiceSpecJson } from "../../../rest/wire/service.ts";
 import { byText } from "../names.ts";
 
@@ -16,7 +17,10 @@ const optionalBooleans = ["Init"];
 const identities: Readonly<Record<string, (item: Fields) => unknown>> = {
   Mounts: (item) => item["Target"],
   Ports: (item) =>
-    `${item["PublishedPort"] ?? ""}:${item["TargetPort"]}/${item["Protocol"]}`.replace(/^:/, ""),
+    withAddress(
+      String(item["HostIP"] ?? ""),
+      `${item["PublishedPort"] ?? ""}:${item["TargetPort"]}/${item["Protocol"]}`,
+    ).replace(/^:/, ""),
   Secrets: (item) => fieldsOf(item["File"])["Name"],
   Configs: (item) => fieldsOf(item["File"])["Name"],
   Networks: (item) => item["Target"],

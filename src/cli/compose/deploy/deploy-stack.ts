@@ -6,6 +6,7 @@ import type {
 } from "../../../rest/wire/service.ts";
 import { ApiError } from "../../connection/client.ts";
 import { registryAuthHeaders } from "../../connection/registry-auth.ts";
+import { requirePortAddresses, withNamedAddresses } from "../../service/bound-ports.ts";
 import { waitForService } from "../../service/wait.ts";
 import { problemText, type Session } from "../../session.ts";
 import { mayFailForGood } from "./jobs.ts";
@@ -33,6 +34,10 @@ export async function deployStack(
   plan: StackPlan,
   options: DeployOptions,
 ): Promise<void> {
+  await requirePortAddresses(
+    session.client,
+    plan.services.map(({ spec }) => spec),
+  );
   for (const warning of plan.warnings) session.warn(warning);
   if (options.prune) {
     for (const { ID, Spec } of plan.orphans) {
@@ -128,7 +133,10 @@ async function putService(
       : `Updating service ${name} (id: ${present.ID})`,
   );
   const ForceUpdate = present.Spec.TaskTemplate.ForceUpdate + (runsAgain ? 1 : 0);
-  const body = { ...spec, TaskTemplate: { ...spec.TaskTemplate, ForceUpdate } };
+  const body = {
+    ...withNamedAddresses(spec, present.Spec),
+    TaskTemplate: { ...spec.TaskTemplate, ForceUpdate },
+  };
   const { Warnings } = await session.client.post<ServiceUpdateResponseJson>(
     `/services/${present.ID}/update`,
     { query: { version: present.Version.Index, registryAuthFrom: "spec" }, body, headers },

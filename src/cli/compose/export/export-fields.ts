@@ -59,6 +59,7 @@ export function portsOf({ EndpointSpec }: ServiceSpecJson): unknown[] | undefine
   return EndpointSpec?.Ports?.map((port) =>
     compact({
       name: port.Name,
+      host_ip: port.HostIP,
       published: port.PublishedPort,
       target: port.TargetPort,
       protocol: unless("tcp", port.Protocol),

@@ -14,7 +14,6 @@ const replaced = ["command", "entrypoint", "healthcheck.test"];
 
 /** The key of list items. A later file replaces items of the same key (Compose specification, "Unique resources"). */
 const identities: Readonly<Record<string, (item: Tree) => string | undefined>> = {
-  ports: portIdentity,
   volumes: (item) => textOf(child(item, "target")),
   secrets: (item) => textOf(child(item, "target")) ?? textOf(child(item, "source")),
   configs: (item) => textOf(child(item, "target")) ?? textOf(child(item, "source")),
@@ -60,8 +59,8 @@ function mergeTrees(base: Tree, later: Tree, path: string): Tree {
       mergeTrees(a, b, path === "" ? key : `${path}.${key}`),
     );
   }
-  if (base.kind === "list" && later.kind === "list") return mergeLists(base, later, path);
-  return later;
+  if (base.kind !== "list" || later.kind !== "list") return later;
+  return path === "ports" ? mergePorts(base, later) : mergeLists(base, later, path);
 }
 
 function mergeMaps(
@@ -92,6 +91,24 @@ function mergeLists(base: ListTree, later: ListTree, path: string): ListTree {
     if (index !== undefined) items[index] = item;
     else if (items.push(item) && key !== undefined) locations.set(key, items.length - 1);
   }
+  return { ...base, items };
+}
+
+// A port may be listed once for each of its addresses. The later file replaces all of these entries, so that it can
+// bind a port that the earlier one has on all addresses.
+function mergePorts(base: ListTree, later: ListTree): ListTree {
+  const groups = new Map<string | undefined, Map<string | undefined, Tree>>();
+  for (const item of later.items) {
+    const group = groups.get(portIdentity(item)) ?? new Map<string | undefined, Tree>();
+    groups.set(portIdentity(item), group.set(textOf(child(item, "host_ip")), item));
+  }
+  const items = [...base.items, ...later.items].flatMap((item) => {
+    const group = groups.get(portIdentity(item));
+    if (group === undefined) return item;
+    const entries = [...group.values()];
+    group.clear();
+    return entries;
+  });
   return { ...base, items };
 }
 

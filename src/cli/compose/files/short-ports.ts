@@ -1,3 +1,5 @@
+import { splitAddress } from "../../../base/port-addresses/address-text.ts";
+
 /** A port in long syntax. */
 export interface LongPort {
   readonly mode: "ingress";
@@ -12,12 +14,12 @@ const wanted =
 
 /** Pure: converts a port in short syntax, such as "8080:80/udp". Returns an error message for an invalid one. */
 export function parseShortPort(text: string): readonly LongPort[] | string {
-  const match =
-    /^(?:(?:(\[[0-9a-fA-F:.]+\]|\d+\.\d+\.\d+\.\d+):)?(?:(\d+)(?:-(\d+))?)?:)?(\d+)(?:-(\d+))?(?:\/(\w+)?)?$/.exec(
-      text,
-    );
-  if (match === null) return `"${text}" must be ${wanted}`;
-  const [, host, given, to = given, target = "", targetEnd = target, protocol = "tcp"] = match;
+  const { hostIp: host, rest } = splitAddress(text);
+  const match = /^((?:(\d+)(?:-(\d+))?)?:)?(\d+)(?:-(\d+))?(?:\/(\w+)?)?$/.exec(rest);
+  if (match === null || (host !== undefined && match[1] === undefined)) {
+    return `"${text}" must be ${wanted}`;
+  }
+  const [, , given, to = given, target = "", targetEnd = target, protocol = "tcp"] = match;
   // Port 0 asks for any free port.
   const from = given === "0" && to === "0" ? undefined : given;
   if (!["tcp", "udp", "sctp"].includes(protocol.toLowerCase())) {
@@ -39,6 +41,6 @@ export function parseShortPort(text: string): readonly LongPort[] | string {
     target: count === 1 ? start : start + index,
     ...(from === undefined ? {} : { published: first + index }),
     protocol: protocol.toLowerCase(),
-    ...(host === undefined ? {} : { host_ip: host.replace(/^\[|\]$/g, "") }),
+    ...(host === undefined ? {} : { host_ip: host }),
   }));
 }

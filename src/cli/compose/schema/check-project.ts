@@ -1,8 +1,10 @@
 import { parsePolicy } from "../../../base/autoscale/policy.ts";
+import { conflictWithin, PortUses, portName } from "../../../base/port-addresses/port-uses.ts";
 import { child } from "../files/tree.ts";
 import type { Problems, SourceLocation } from "../problems.ts";
 import { checkDependencies } from "./dependencies.ts";
 import { locationOf, type Project, type ProjectService } from "./project.ts";
+import { checkPublishedPorts, portUse } from "./service-ports.ts";
 
 /** Why compose files are read. A service without an image can be printed, but not deployed. */
 export type Purpose = "deploy" | "print";
@@ -26,26 +28,6 @@ export function checkProject(
   }
   checkPublishedPorts(project, problems);
   checkDependencies(project, problems);
-}
-
-// A port in ingress mode is taken on every node. Ports in host mode conflict only when tasks share a node.
-function checkPublishedPorts({ services }: Project, problems: Problems): void {
-  const publishers = new Map<string, { readonly name: string; readonly mode: string }>();
-  for (const service of services) {
-    for (const { published = 0, protocol = "tcp", mode = "ingress" } of service.fields.ports ??
-      []) {
-      const key = `${published}/${protocol}`;
-      const other = publishers.get(key);
-      if (published === 0 || other?.name === service.name) continue;
-      if (other !== undefined && (mode === "ingress" || other.mode === "ingress")) {
-        problems.error(
-          locationOf(service, "ports"),
-          `services.${service.name}.ports: port ${key} is published by service ${other.name} too`,
-        );
-      }
-      publishers.set(key, { name: service.name, mode });
-    }
-  }
 }
 
 class ServiceCheck {
@@ -143,19 +125,17 @@ class ServiceCheck {
 
   ports(): void {
     const { ports = [], deploy } = this.#service.fields;
-    const publishedKeys = new Set<string>();
-    for (const [
-      index,
-      { target, published, protocol = "tcp", mode = "ingress" },
-    ] of ports.entries()) {
+    const uses = new PortUses();
+    for (const [index, port] of ports.entries()) {
+      const { target, mode = "ingress" } = port;
       const location = this.#itemLocation("ports", index);
       const path = `${this.#path}.ports[${index}]`;
       if (target === undefined) this.#problems.error(location, `${path} needs a target`);
-      const key = `${published}/${protocol}`;
-      if ((published ?? 0) > 0 && publishedKeys.has(key)) {
-        this.#problems.error(location, `${path}: port ${key} is published twice`);
-      }
-      publishedKeys.add(key);
+      const use = portUse(port);
+      const conflict = conflictWithin(uses, use);
+      if (conflict !== undefined)
+        this.#problems.error(location, `${path}: port ${portName(use)} ${conflict}`);
+      else if (use.published > 0) uses.add(use);
       if (deploy?.endpoint_mode === "dnsrr" && mode === "ingress") {
         this.#problems.error(location, `${path}: endpoint_mode dnsrr requires ports of mode host`);
       }

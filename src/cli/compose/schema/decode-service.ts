@@ -1,3 +1,4 @@
+import { portAddressShape, readPortAddress } from "../../../base/port-addresses/port-address.ts";
 import {
   attachmentKeys,
   bindKeys,
@@ -38,9 +39,19 @@ const absolutePath: Decode<string> = decoder("an absolute path", (tree, path, pr
   return undefined;
 });
 
+const portAddress: Decode<string> = decoder(portAddressShape, (tree, path, problems) => {
+  const given = optionalText(tree, path, problems);
+  const address = given && readPortAddress(given);
+  if (given !== undefined && address === undefined) {
+    problems.error(tree.location, `${path} must be ${portAddressShape}, not "${given}"`);
+  }
+  return address;
+});
+
 const port = record(
   {
     mode: choice("ingress", "host"),
+    host_ip: portAddress,
     source: choice("keep", "hide"),
     target: integer(1, 65_535),
     published: integer(0, 65_535),

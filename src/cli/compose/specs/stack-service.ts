@@ -22,6 +22,7 @@ import { withKeepSource } from "../../service/keep-source.ts";
 import { withSkepLabels } from "../../service/skep-labels.ts";
 import { imageLabel, objectName, scopedName, stackLabels } from "../names.ts";
 import type { ServiceFields } from "../schema/decode-service.ts";
+import { servicePorts } from "../schema/service-ports.ts";
 import type { StackModel, StackService } from "../stack-model.ts";
 import { containerOf, type FileIds } from "./stack-container.ts";
 
@@ -152,19 +153,22 @@ function modeOf({ mode = "replicated", replicas = 1 }: Deploy): ServiceModeJson 
   }
 }
 
-function portsOf({ ports = [] }: StackService["fields"]): PortRequest[] {
-  return ports
+function portsOf(fields: StackService["fields"]): PortRequest[] {
+  return servicePorts(fields)
     .toSorted((a, b) => (a.published ?? 0) - (b.published ?? 0))
-    .map(({ name, target = 0, published, protocol = "tcp", mode = "ingress", source }) => ({
-      port: {
-        ...defined({ Name: name }),
-        Protocol: protocol,
-        TargetPort: target,
-        ...defined({ PublishedPort: published }),
-        PublishMode: mode,
-      },
-      source,
-    }));
+    .map(
+      ({ name, target = 0, published, protocol = "tcp", mode = "ingress", host_ip, source }) => ({
+        port: {
+          ...defined({ Name: name }),
+          Protocol: protocol,
+          TargetPort: target,
+          ...defined({ PublishedPort: published }),
+          PublishMode: mode,
+          ...defined({ HostIP: host_ip }),
+        },
+        source,
+      }),
+    );
 }
 
 // `restart` applies only without `deploy.restart_policy`.

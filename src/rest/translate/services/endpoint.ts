@@ -1,3 +1,4 @@
+import { portAddressShape, readPortAddress } from "../../../base/port-addresses/port-address.ts";
 import type { EndpointSpec } from "../../../gen/skep/EndpointSpec.ts";
 import type { PortConfig } from "../../../gen/skep/PortConfig.ts";
 import type { EndpointSpecJson, PortJson } from "../../wire/service.ts";
@@ -9,6 +10,7 @@ import {
 } from "../fields/enum-names.ts";
 import type { JsonObject } from "../fields/json-object.ts";
 import { omitEmpty, omitUndefined } from "../fields/omit-empty.ts";
+import { labelledPorts } from "./port-addresses.ts";
 
 /** Docker's JSON of an endpoint spec. */
 export function endpointSpecJson(spec: EndpointSpec): EndpointSpecJson {
@@ -19,11 +21,14 @@ export function endpointSpecJson(spec: EndpointSpec): EndpointSpecJson {
 }
 
 /** Reads the EndpointSpec of a service; null when it is absent. */
-export function readEndpointSpec(object: JsonObject | undefined): EndpointSpec | null {
+export function readEndpointSpec(
+  object: JsonObject | undefined,
+  labels: Readonly<Record<string, string>>,
+): EndpointSpec | null {
   if (object === undefined) return null;
   return {
     mode: object.enumValue("Mode", endpointModeNames, "VIP"),
-    ports: object.objects("Ports", readPort),
+    ports: labelledPorts(object.objects("Ports", readPort), labels),
   };
 }
 
@@ -35,15 +40,22 @@ export function portJson(port: PortConfig): PortJson {
     TargetPort: port.targetPort,
     PublishedPort: port.publishedPort,
     PublishMode: nameFor(publishModeNames, port.publishMode),
+    HostIP: port.hostIp ?? "",
   });
 }
 
 function readPort(object: JsonObject): PortConfig {
+  const address = object.text("HostIP");
+  const hostIp = readPortAddress(address);
+  if (address !== "" && hostIp === undefined) {
+    throw object.refusal("HostIP", `"${address}" is not ${portAddressShape}`);
+  }
   return {
     name: object.text("Name"),
     protocol: object.enumValue("Protocol", protocolNames, "TCP"),
     targetPort: object.integer("TargetPort", { max: 65535 }),
     publishedPort: object.integer("PublishedPort", { max: 65535 }),
     publishMode: object.enumValue("PublishMode", publishModeNames, "INGRESS"),
+    ...(hostIp !== undefined && { hostIp }),
   };
 }

@@ -31,13 +31,14 @@ export function readServiceSpec(body: unknown): ServiceSpec {
   const task = readTaskSpec(object.object("TaskTemplate") ?? new JsonObject({}));
   // Before API 1.25, networks were a field of the service and not of the task.
   if (task.networks.length === 0) task.networks = object.objects("Networks", readAttachment);
+  const annotations = readAnnotations(object);
   return {
-    annotations: readAnnotations(object),
+    annotations,
     task,
     ...readMode(object.object("Mode")),
     update: readUpdateConfig(object.object("UpdateConfig")),
     rollback: readRollbackConfig(object.object("RollbackConfig")),
-    endpoint: readEndpointSpec(object.object("EndpointSpec")),
+    endpoint: readEndpointSpec(object.object("EndpointSpec"), annotations.labels),
   };
 }
 

@@ -1,6 +1,5 @@
 import type { Network } from "../../../gen/skep/Network.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
-import type { TaskStatus } from "../../../gen/skep/TaskStatus.ts";
 import type { TaskJson, TaskStatusJson } from "../../wire/task.ts";
 import { genericResourceJson, objectJson } from "../fields/common.ts";
 import { nameFor, taskStateNames } from "../fields/enum-names.ts";
@@ -24,7 +23,7 @@ export function taskJson(task: Task, networks: ReadonlyMap<string, Network>): Ta
     Labels: task.annotations?.labels ?? {},
     Spec: task.spec === null ? { ForceUpdate: 0, Runtime: "container" } : taskSpecJson(task.spec),
     ...omitEmpty({ ServiceID: task.serviceId, Slot: task.slot, NodeID: task.nodeId }),
-    Status: statusJson(task.status),
+    Status: statusJson(task),
     DesiredState: nameFor(taskStateNames, task.desiredState),
     ...omitEmpty<Pick<TaskJson, "NetworksAttachments" | "GenericResources">>({
       NetworksAttachments: attachments,
@@ -37,9 +36,12 @@ export function taskJson(task: Task, networks: ReadonlyMap<string, Network>): Ta
   };
 }
 
-function statusJson(status: TaskStatus | null): TaskStatusJson {
+function statusJson({ status, endpoint }: Task): TaskStatusJson {
   if (status === null) return { State: "new", PortStatus: {} };
   const { container } = status;
+  const hostPorts = (status.state === "RUNNING" ? (endpoint?.ports ?? []) : []).filter(
+    ({ publishMode, publishedPort }) => publishMode === "HOST" && publishedPort !== 0,
+  );
   return {
     Timestamp: timestampJson(status.timestamp),
     State: nameFor(taskStateNames, status.state),
@@ -54,6 +56,6 @@ function statusJson(status: TaskStatus | null): TaskStatusJson {
               ExitCode: container.exitCode,
             },
     }),
-    PortStatus: omitEmpty({ Ports: (status.portStatus?.ports ?? []).map(portJson) }),
+    PortStatus: omitEmpty({ Ports: (status.portStatus?.ports ?? hostPorts).map(portJson) }),
   };
 }

@@ -145,7 +145,7 @@ function lists(suffix: "" | "-add"): BadFlagTable {
       bad(`--${noun}${suffix}`, value, want, by),
     ),
   });
-  const port = "[published:]target[/protocol]";
+  const port = "[[ip:]published:]target[/protocol]";
   return {
     ...row(
       "config",

@@ -1,0 +1,18 @@
+/** Puts the address before a text about a port, as in "127.0.0.1:8080" and "[::1]:8080". */
+export function withAddress(hostIp: string | undefined, text: string): string {
+  if (!hostIp) return text;
+  return hostIp.includes(":") ? `[${hostIp}]:${text}` : `${hostIp}:${text}`;
+}
+
+/**
+ * The reverse of `withAddress`. It does not check the address. As in Compose, a short IPv6 address needs no brackets before
+ * two further fields: "::1:8080:80".
+ */
+export function splitAddress(text: string): { hostIp?: string; rest: string } {
+  const [, hostIp, rest] =
+    /^\[([^\]]+)\]:(.*)$/.exec(text) ??
+    /^(\d+\.[\d./]+):(.*)$/.exec(text) ??
+    /^([\da-f:]*::[\da-f:./]*):([\d-]*:[^:]+)$/i.exec(text) ??
+    [];
+  return hostIp === undefined || rest === undefined ? { rest: text } : { hostIp, rest };
+}

@@ -1,0 +1,42 @@
+import { crc32 } from "node:zlib";
+import { type PortUse, portName } from "../../base/port-addresses/port-uses.ts";
+
+interface MeshPort extends PortUse {
+  readonly mode: "ingress" | "host";
+  readonly meshPort?: number;
+}
+
+const portsCount = 65_535;
+/** The search begins in the upper half, where few ports are published. */
+const upperHalf = 32_768;
+
+/**
+ * Pure: gives each ingress port with an address a number of its own on the way to the routing mesh's load balancer,
+ * which does not see the address that the client used. The number follows from the port and not from the other ports,
+ * because the rules of host and load balancer do not change at the same instant. A port stays closed if no number is left.
+ */
+export function withMeshPorts<T extends MeshPort>(ports: readonly T[]): T[] {
+  const needsNumber = ({ mode, hostIp }: T) => mode === "ingress" && hostIp !== undefined;
+  const used = new Set(
+    ports
+      .filter((port) => port.mode === "ingress" && !needsNumber(port))
+      .map(({ protocol, published }) => `${published}/${protocol}`),
+  );
+  return ports.flatMap((port) => {
+    if (!needsNumber(port)) return port;
+    const start = upperHalf + (crc32(portName(port)) % upperHalf);
+    for (let step = 0; step < portsCount; step += 1) {
+      // A stride that is prime to the count visits every number, and does not run along a range of used ones.
+      const meshPort = ((start - 1 + step * 7919) % portsCount) + 1;
+      if (used.has(`${meshPort}/${port.protocol}`)) continue;
+      used.add(`${meshPort}/${port.protocol}`);
+      return { ...port, meshPort };
+    }
+    return [];
+  });
+}
+
+/** The port at which the routing mesh's load balancer gets the connections of a published port. */
+export function meshPortOf({ published, meshPort = published }: MeshPort): number {
+  return meshPort;
+}
