@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { existsSync, mkdirSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { must } from "../../src/base/assert.ts";
@@ -122,20 +122,60 @@ describe("builds in which buildah alone would give a wrong result", function () 
     assert.deepEqual(await printed(lines), ["/i/passwd /s/passwd"]);
   });
 
-  it("does not mount a folder of the host through a link", async () => {
-    const content = `${from}\nRUN --mount=source=link,target=/m ls /m`;
-    const link = { name: "link", type: "symlink", linkname: daemon.host.stateDir } as const;
-    const archive = await packTar([{ name: "Dockerfile", content }, link]);
-    const { output, error } = await postContext(daemon, Readable.from([archive]));
-    assert.notEqual(error, "");
-    assert.doesNotMatch(output, /^d$/m);
-    const lines = [
-      from,
-      `RUN ln -s ${daemon.host.stateDir} /link`,
-      from,
-      "RUN --mount=from=0,source=link,target=/m ls /m",
-    ];
-    assert.doesNotMatch((await postBuild(daemon, lines)).output, /^d$/m);
+  it("gives the triggers of an image its mounts, and keeps them in the image", async () => {
+    const trigger = "RUN --mount=type=cache,target=$D --mount=source=f,target=/f echo = $(cat /f)";
+    await built([from, "ENV D=/home", `ONBUILD ${trigger}`], { query: { t: "triggers" } });
+    for (const f of ["one", "two"]) {
+      const { id, output } = await built(["FROM triggers"], { files: { f } });
+      assert.match(output, new RegExp(`^# Executing build trigger: RUN .*\\n= ${f}$`, "m"));
+      assert.doesNotMatch(await docker(daemon, "inspect", "-f", "{{.Config.OnBuild}}", id), /RUN/);
+    }
+    assert.equal(
+      (await docker(daemon, "inspect", "-f", "{{.Config.OnBuild}}", "triggers")).trim(),
+      `[${trigger}]`,
+    );
+  });
+
+  describe("a mount that names a scratch folder of the host", () => {
+    const use = "cat /m/note; touch /m/new";
+    const viaLink = (options: string) => `RUN --mount=source=link,target=/m${options} ${use}`;
+    // Each Dockerfile gets the folder's path. The context has a link to it.
+    const cases: Record<string, (folder: string) => string[]> = {
+      "by a link in the context": () => [from, viaLink("")],
+      "by a link in a stage": (to) => [from, `RUN ln -s ${to} /link`, from, viaLink(",from=0")],
+      "as the cache of a stage": (to) => [
+        ...[from, `RUN ln -s ${to} /link`],
+        ...[from, viaLink(",from=0,type=cache")],
+      ],
+      "by a link in a trigger": () => [`${from} AS a`, `ONBUILD ${viaLink(",rw")}`, "FROM a"],
+      "by the id of a cache in a trigger": (to) => [
+        `${from} AS a`,
+        `ONBUILD RUN --mount=type=cache,target=/m,id=${"../".repeat(20)}${to} ${use}`,
+        "FROM a",
+      ],
+      "by an option in quotes": (to) => [
+        from,
+        `RUN --mount=type=cache,target=/m,id=a,i"d"=${"../".repeat(20)}${to}/new ${use}`,
+      ],
+      "to change its owner": () => [from, "USER 7", viaLink(",bind-propagation=U")],
+      "as an overlay": () => [from, viaLink(",bind-propagation=O")],
+    };
+    for (const [index, [name, linesFor]] of Object.entries(cases).entries()) {
+      it(`does not reach it ${name}`, async () => {
+        // The path looks like that of a build's context.
+        const folder = join(daemon.host.stateDir, `work/${index}/context`);
+        mkdirSync(folder, { recursive: true });
+        writeFileSync(join(folder, "note"), "of the host\n");
+        const archive = await packTar([
+          { name: "Dockerfile", content: linesFor(folder).join("\n") },
+          { name: "link", type: "symlink", linkname: folder },
+        ]);
+        const { output, error } = await postContext(daemon, Readable.from([archive]));
+        assert.match(output + error, /RUN --mount=|unknown option of a mount/);
+        assert.doesNotMatch(output, /of the host$/m);
+        assert.deepEqual([readdirSync(folder), statSync(join(folder, "note")).uid], [["note"], 0]);
+      });
+    }
   });
 
   it("copies all files that it is sent, with their names and modes", async () => {

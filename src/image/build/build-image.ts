@@ -14,19 +14,19 @@ import { runtimeWrapper } from "./buildah/runtime-wrapper.ts";
 import { takeImage } from "./buildah/take-image.ts";
 import { checkWildcards } from "./check-wildcards.ts";
 import { argumentKeys } from "./dockerfile/argument-keys.ts";
-import { checkSyntax, isAtLeast } from "./dockerfile/check-syntax.ts";
+import { checkSyntax } from "./dockerfile/check-syntax.ts";
 import { contextPaths } from "./dockerfile/context-paths.ts";
 import { parseDockerfile } from "./dockerfile/instructions.ts";
 import { withPlainSteps } from "./dockerfile/plain-steps.ts";
 import { planStages, type Source } from "./dockerfile/plan-stages.ts";
 import { ownContext, rewriteDockerfile } from "./dockerfile/rewrite.ts";
-import { defeatsCache, triggersOf } from "./dockerfile/triggers.ts";
+import { withTriggerSteps } from "./dockerfile/triggers.ts";
 import { emptyContext, withWorkdirSteps } from "./dockerfile/workdir-steps.ts";
 import { digestInputs } from "./input-digests.ts";
 import { withRenewals } from "./renewals.ts";
 import { writeSecrets } from "./write-secrets.ts";
 
-/** What one build works with. `cwd` and `runFolder` are empty folders, which the caller removes afterwards. */
+/** What one build works with. `cwd` and `runFolder` are empty folders of the same name, which the caller removes afterwards. */
 export type BuildDeps = Exchange & Omit<BaseImageDeps, "login"> & BuildEnvironment;
 
 /**
@@ -54,12 +54,11 @@ export async function buildImage(
   const ofBases = <T>(read: (image: Image, id: string) => T) =>
     new Map([...given].map(([name, { original, id }]) => [name, read(original, id)]));
   const plain = withPlainSteps(
-    written,
+    withTriggerSteps(written, ofBases(triggersOfImage), version),
     options,
     ofBases(({ config }) => config.env),
   );
-  const triggers = triggersOf(plain, ofBases(triggersOfImage));
-  const steps = [...plain.stages.flatMap((stage) => stage.steps), ...triggers];
+  const steps = plain.stages.flatMap((stage) => stage.steps);
   const secretIds = await writeSecrets(steps, source, runFolder);
   const context = await fetchContext(contextPaths(steps));
   await checkWildcards(steps, context.folder, version);
@@ -88,15 +87,14 @@ export async function buildImage(
     argumentKeys: argumentKeys(plan, values),
     hasSetId: await context.hasSetId(),
   });
-  await writeRunFolder(dockerfile, version, deps);
+  await writeRunFolder(dockerfile, deps);
 
   const output = new BuildOutput(plan);
-  const noCache = request.noCache || triggers.some(defeatsCache);
   const target =
     request.platform === "" ? [] : [`--platform=${options.predefined["TARGETPLATFORM"]}`];
   const contexts = [`--build-context=${ownContext}=${context.folder}`, context.folder];
   const exitCode = await buildah.stream(
-    ["build", ...buildFlags({ ...request, noCache }, secretIds, deps), ...target, ...contexts],
+    ["build", ...buildFlags(request, secretIds, deps), ...target, ...contexts],
     { ...deps, script: join(runFolder, "runtime") },
     (part) => onOutput(output.translate(part)),
   );
@@ -127,8 +125,7 @@ async function readDockerfile(
 
 async function writeRunFolder(
   dockerfile: string,
-  version: string,
-  { runFolder, network, remapCommand }: BuildDeps,
+  { cwd, runFolder, network, remapCommand }: BuildDeps,
 ): Promise<void> {
   const files = {
     Dockerfile: dockerfile,
@@ -138,10 +135,8 @@ async function writeRunFolder(
   };
   for (const [name, text] of Object.entries(files)) await writeFile(join(runFolder, name), text);
   await mkdir(join(runFolder, "contexts", emptyContext), { recursive: true });
-  const followsLinks = !isAtLeast(version, "1.36");
-  await writeFile(join(runFolder, "runtime"), runtimeWrapper({ remapCommand, followsLinks }), {
-    mode: 0o700,
-  });
+  const wrapper = runtimeWrapper({ remapCommand, buildName: basename(cwd) });
+  await writeFile(join(runFolder, "runtime"), wrapper, { mode: 0o700 });
 }
 
 function checkedTag(text: string): string {

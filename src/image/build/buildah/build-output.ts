@@ -5,7 +5,7 @@ import { asWritten } from "../dockerfile/rewrite.ts";
 
 /** A longer line is passed on in parts. */
 const lineLengthMax = 256 * 1024;
-const stepLine = /^(?:\[(\d+)\/\d+\] )?STEP (\d+)\/(\d+): (.*)/;
+const stepLine = /^(?:\[(\d+)\/\d+\] )?STEP (\d+)\/\d+: /;
 
 /** Translates the output of `buildah build` to that of Docker's classic builder, and explains a failure. */
 export class BuildOutput {
@@ -21,7 +21,9 @@ export class BuildOutput {
 
   constructor(plan: BuildPlan) {
     this.#plan = plan;
-    this.#steps = plan.stages.flatMap(({ steps }) => steps).filter(({ isAdded }) => !isAdded);
+    this.#steps = plan.stages
+      .flatMap(({ steps }) => steps)
+      .filter(({ isAdded, isTrigger }) => !isAdded && !isTrigger);
   }
 
   /** Takes a piece of buildah's output, and returns the lines that it completes. */
@@ -91,18 +93,13 @@ export class BuildOutput {
     return isFinalId || /^(\[\d+\/\d+\] )?COMMIT$/.test(line) ? "" : `${line}\n`;
   }
 
-  #begin([line, stage = "1", number, count, text]: RegExpExecArray): string {
-    const steps = this.#plan.stages[Number(stage) - 1]?.steps;
-    if (steps === undefined) return `${line}\n`;
-    // Buildah counts the ONBUILD instructions of the base image as steps after FROM.
-    const index = number === "1" ? 0 : Number(number) - 1 - (Number(count) - steps.length);
-    const step = steps[index];
-    if (step === undefined || (index === 0 && number !== "1")) {
-      return `# Executing build trigger: ${text}\n`;
-    }
+  #begin([line, stage = "1", number]: RegExpExecArray): string {
+    const step = this.#plan.stages[Number(stage) - 1]?.steps[Number(number) - 1];
+    if (step === undefined) return `${line}\n`;
     this.#isHidden = step.isAdded === true;
     if (this.#isHidden) return "";
     this.#step = step;
+    if (step.isTrigger) return `# Executing build trigger: ${instructionText(step)}\n`;
     return `Step ${this.#steps.indexOf(step) + 1}/${this.#steps.length} : ${instructionText(step)}\n`;
   }
 }

@@ -46,7 +46,13 @@ export function baseConfig(
   // Buildah's cache compares only layers and history, in which images with different settings can be the same.
   history.push({ created, created_by: `${baseMarker}${image.id}`, empty_layer: true });
   const rootfs = { type: "layers", diff_ids: diffIds };
-  return JSON.stringify({ ...(image.rawConfig as ConfigDocument), created, history, rootfs });
+  const document = image.rawConfig as ConfigDocument;
+  // The triggers are steps of the Dockerfile by now. Buildah reads keys in any case.
+  const config = Object.fromEntries(
+    Object.entries(document.config ?? {}).filter(([key]) => key.toLowerCase() !== "onbuild"),
+  );
+  const others = Object.entries(document).filter(([key]) => key.toLowerCase() !== "config");
+  return JSON.stringify({ ...Object.fromEntries(others), config, created, history, rootfs });
 }
 
 /** Pure: buildah's configuration of a result, with the real layers and with the steps as the Dockerfile has them. */

@@ -4,23 +4,12 @@ import { copiedMountPrefix, mountPrefix } from "../dockerfile/rewrite.ts";
 export interface WrapperSettings {
   /** Rewrites the bundle for a user namespace. It may be empty. */
   readonly remapCommand: readonly string[];
-  /** Whether this version of buildah follows a link in the source of a mount as the host reads it. */
-  readonly followsLinks: boolean;
+  /** The name of this build's folders, which no Dockerfile can guess. */
+  readonly buildName: string;
 }
 
-// Before 1.37, a volume is a bind mount without further options, or an overlay over the folder of the same name.
-const volumeMount = String.raw`\{"destination":"([^"]*)","type":("bind","source":"[^"]*","options":\["bind"\]|"overlay"[^}]*lowerdir=[^"]*/merged\1[",][^}]*)\}`;
-
-// Buildah has bound each source into the bundle by now, so only the table of mounts knows where it came from. That must
-// be a stage, the context, a cache or a secret.
-const checkSources = `stages=$(findmnt -rn -t overlay -o MAJ:MIN,TARGET | sed -n 's| .*/cache/storage/overlay/[^/]*/merged$||p')
-  { sources ${mountPrefix}; sources ${copiedMountPrefix}; } | while read -r source; do
-    place=$(findmnt -rn -o MAJ:MIN,FSROOT -T "$source" | tail -n 1)
-    case $place/ in */work/*/context/* | */cache/tmp/buildah-cache*/* | */cache/storage/overlay-containers/*) continue ;; esac
-    echo "$stages" | grep -qxF "$(echo "$place" | cut -d ' ' -f 1)" && continue
-    echo "the source of a mount is a link that leads out of its stage or context; name the link's target instead" >&2
-    exit 1
-  done`;
+// Before 1.37, a volume is a bind mount without further options, or an overlay. No other mount is an overlay.
+const volumeMount = String.raw`\{"destination":"[^"]*","type":("bind","source":"[^"]*","options":\["bind"\]|"overlay"[^}]*)\}`;
 
 /**
  * Pure: a shell script that buildah calls in place of runc, in the folder of the bundle. It makes a step's mounts those
@@ -36,7 +25,7 @@ sources() {
 }
 case " $* " in
 *" create "*)
-  ${settings.followsLinks ? checkSources : ""}
+  ${sourceCheck(settings.buildName)}
   # What a step writes to a bind mount must not reach later steps.
   sources ${copiedMountPrefix} | while read -r source; do
     copy=$(mktemp -d "$PWD/copy-XXXXXX")/content
@@ -52,6 +41,10 @@ case " $* " in
   sed -i -E -e 's#,${volumeMount}##g' -e 's#${volumeMount},##' \
     -e 's|,\{"destination":"/run/\.containerenv"[^}]*\}||' \
     -e 's#("destination":")(${mountPrefix}|${copiedMountPrefix})/+#\1/#g' config.json
+  if grep -qF '"type":"overlay"' config.json; then
+    echo "cannot run a step with a VOLUME that has a quote or a brace in its path" >&2
+    exit 1
+  fi
   root=$(realpath "$(sed -E 's|.*"root":\{"path":"([^"]*)".*|\1|' config.json)")
   echo "$root" > root-path
   { grep -o '"destination":"[^"]*' config.json | cut -d '"' -f 4; echo /etc; } | while read -r target; do
@@ -78,6 +71,26 @@ case " $* " in
 esac
 exec runc "$@"
 `;
+}
+
+// Buildah has bound each source into the bundle by now, so the table of mounts shows where it really lies, whatever
+// links have led there. That must be in the overlay of a stage or image, or in one of these places.
+function sourceCheck(buildName: string): string {
+  const places = [
+    `/${buildName}/(context(/|$)|hosts$|resolv[.]conf$)`,
+    "/cache/tmp/buildah-cache[^/]*/[0-9a-f]+(/|$)",
+    // Buildah's own files for a step, and its secrets, lie in folders with random names.
+    "/cache/tmp/buildah[0-9]+/.",
+    "/cache/(storage|run)/overlay-containers/[0-9a-f]+/userdata/.",
+  ];
+  return `mounts=$(findmnt -rn -o TARGET,MAJ:MIN,FSTYPE,FSROOT)
+  printf '%s\\n' "$mounts" | awk -v places='${places.join("|")}' '
+    $1 ~ "/buildah-bind-target-[0-9]+$" { if ($4 !~ places) needed[$2] }
+    $1 !~ "/buildah-bind-target-" && $3 == "overlay" && $1 ~ "/cache/(storage|tmp)/.*/merged?$" { own[$2] }
+    END { for (device in needed) if (!(device in own)) exit 1 }' || {
+    echo "the source of a mount is a link that leads out of its stage or context; name the link's target instead" >&2
+    exit 1
+  }`;
 }
 
 function quoted(word: string): string {

@@ -21,6 +21,15 @@ const usualNames = new Map(
   }),
 );
 
+/** Buildah has more options, some of which change the owner of a source before it has been checked. */
+const knownOptions = [
+  ..."type source target from ro rw id sharing mode uid gid size env required".split(" "),
+  ..."nosuid nodev noexec bind-nonrecursive tmpfs-size tmpfs-mode tmpcopyup".split(" "),
+];
+/** Options of Podman's users, which have no effect in a step. */
+const idleOptions =
+  "z relabel consistency bind-propagation shared rshared private rprivate slave rslave".split(" ");
+
 /** Pure: the mounts of an instruction. */
 export function mountsOf({ flags }: Instruction): Mount[] {
   return flags.filter((flag) => flag.startsWith(flagStart)).map(parseMount);
@@ -44,7 +53,11 @@ export function plainMounts(
 ): string[] {
   if (!flag.startsWith(flagStart)) return [flag];
   const mount = parseMount(flag);
+  for (const name of idleOptions) mount.delete(name);
   for (const [name, written] of mount) {
+    if (!knownOptions.includes(name)) {
+      throw parseError(line, `unknown option of a mount: ${JSON.stringify(name.slice(0, 80))}`);
+    }
     // The plan knows its sources by the way they are written.
     if (name === "from") continue;
     const value = expand(written);
@@ -78,9 +91,10 @@ function parseMount(flag: string): Mount {
   return mount;
 }
 
+// Buildah also ends a flag at some bytes of other characters than ASCII.
 function mountFlag(mount: Mount): string {
   const options = [...mount].map(
-    ([name, value]) => `${name}=${/\s/.test(value) ? `"${value}"` : value}`,
+    ([name, value]) => `${name}=${/[^!-~]/.test(value) ? `"${value}"` : value}`,
   );
   return flagStart + options.join(",");
 }

@@ -13,6 +13,8 @@ export interface Step extends Instruction {
   readonly sources: ReadonlyMap<string, Source>;
   /** True for a step that is not in the Dockerfile. */
   readonly isAdded?: boolean;
+  /** True for a step that the base of its stage has declared with ONBUILD. */
+  readonly isTrigger?: boolean;
 }
 
 export interface Stage {
@@ -54,8 +56,7 @@ export function planStages(instructions: readonly Instruction[], options: PlanOp
     if (instruction.keyword === "FROM") {
       stages.push(newStage(instruction, stages, args));
     } else if (stage !== undefined) {
-      const written = instruction.flags.flatMap((flag) => sourceFlag.exec(flag)?.[2] ?? []);
-      stage.steps.push(withSources(instruction, written, stages.slice(0, -1), args));
+      stage.steps.push(stepOf(instruction, stages.slice(0, -1), args));
     } else if (instruction.keyword === "ARG") {
       globals.push(instruction);
       declareArgs(instruction, given, args);
@@ -64,6 +65,16 @@ export function planStages(instructions: readonly Instruction[], options: PlanOp
     }
   }
   return { globals, stages: neededStages(stages, options.target) };
+}
+
+/** Pure: an instruction with the sources that its flags name. Throws INVALID_ARGUMENT. */
+export function stepOf(
+  instruction: Instruction,
+  earlier: readonly Stage[],
+  args: ReadonlyMap<string, string>,
+): Step {
+  const written = instruction.flags.flatMap((flag) => sourceFlag.exec(flag)?.[2] ?? []);
+  return withSources(instruction, written, earlier, args);
 }
 
 function declareArgs(

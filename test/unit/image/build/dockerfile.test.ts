@@ -6,13 +6,15 @@ import { parseDockerfile } from "../../../../src/image/build/dockerfile/instruct
 import { withPlainSteps } from "../../../../src/image/build/dockerfile/plain-steps.ts";
 import { planStages } from "../../../../src/image/build/dockerfile/plan-stages.ts";
 import { rewriteDockerfile } from "../../../../src/image/build/dockerfile/rewrite.ts";
+import { withTriggerSteps } from "../../../../src/image/build/dockerfile/triggers.ts";
 
 function plan(text: string, version = "1.39.3", target = "") {
   const { instructions } = parseDockerfile(text);
   for (const instruction of instructions) checkSyntax(instruction, version);
   const predefined = { TARGETARCH: "arm64" };
   const options = { target, buildArgs: { GIVEN: "2" }, predefined };
-  return withPlainSteps(planStages(instructions, options), options, new Map());
+  const staged = withTriggerSteps(planStages(instructions, options), new Map(), version);
+  return withPlainSteps(staged, options, new Map());
 }
 
 describe("the Dockerfile that buildah gets", () => {
@@ -42,6 +44,11 @@ describe("the Dockerfile that buildah gets", () => {
       name: "tells a stage from the image of the same name",
       given: "FROM a AS a\nFROM a AS x\nRUN --mount=from=c,target=/c ls",
       want: "FROM <a> AS a\nFROM a AS x\nRUN --mount=type=bind,from=<c>,target=/.skep-mount//c ls",
+    },
+    {
+      name: "has the triggers of a stage as steps, and keeps those of the target",
+      given: "FROM a AS w\nONBUILD RUN --mount=dst=/c,z ls\nFROM w AS x\nONBUILD USER u",
+      want: "FROM <a> AS w\nFROM w AS x\nRUN --mount=type=bind,target=/.skep-mount//c ls\nONBUILD USER u",
     },
     {
       name: "has absolute targets of mounts",
@@ -101,6 +108,10 @@ describe("a broken Dockerfile", () => {
     ["FROM a\nCOPY --exclude=x . .", /line 2: COPY --exclude needs buildah 1.38/],
     ["FROM a\nADD https://git.example/r.git#v1 /", /line 2: ADD from Git needs buildah 1.38/],
     ["FROM a\nARG A=x,rw\nRUN --mount=dst=$A ls", /line 3: cannot use "x,rw" as the target/],
+    ['FROM a\nRUN --mount=type=cache,dst=/c,i"d"=.. ls', /line 2: unknown option of a mount/],
+    ["FROM a\nRUN --mount=dst=/c,U ls", /line 2: unknown option of a mount: "u"/],
+    ["FROM a AS x\nONBUILD FROM b\nFROM x", /line 3: FROM is not allowed as an ONBUILD trigger/],
+    ["FROM a AS x\nONBUILD COPY --from=b f /\nFROM x", /line 3: an ONBUILD trigger reads from "b"/],
     [`FROM a\nRUN ${"x".repeat(65_000)}`, /line 2: the instruction is longer than/],
     [`ARG A=x\n${"ARG A=$A$A\n".repeat(40)}`, /line 18: a value is longer than/],
     ["FROM a\n".repeat(1001), /line 1001: .* at most 1000 stages/],
@@ -111,7 +122,7 @@ describe("a broken Dockerfile", () => {
 
 describe("the output of a build", () => {
   it("numbers the steps across stages and triggers, and names the line that has failed", () => {
-    const output = new BuildOutput(plan("FROM a AS x\nFROM x\n\nRUN make"));
+    const output = new BuildOutput(plan("FROM a AS x\nONBUILD RUN inherited\nFROM x\nRUN make"));
     const pieces = [
       "[1/2] STEP 1/1: FROM 0a\n--> 0123456789a\n[2/2] STEP 1/3: FROM x\n[2/2] ST",
       "EP 2/3: RUN inherited\n[2/2] STEP 3/3: RUN make\nno rule",
