@@ -8,7 +8,7 @@ import type { Audit } from "../../rest/access/audit.ts";
 const fileBytesMax = 10 * 1024 * 1024;
 /** The oldest file is deleted when there would be more. */
 const filesMax = 5;
-/** Longer texts are cut. */
+/** Longer texts are cut. The action is not, because each of its parts has been cut already. */
 const textLengthMax = 500;
 
 /**
@@ -17,8 +17,8 @@ const textLengthMax = 500;
  */
 export function auditLog(path: string, { clock, log }: { clock: Clock; log: Logger }): Audit {
   return (entry) => {
-    const line = JSON.stringify({ time: new Date(clock.now()), ...entry }, (_, value: unknown) =>
-      typeof value === "string" ? value.slice(0, textLengthMax) : value,
+    const line = JSON.stringify({ time: new Date(clock.now()), ...entry }, (key, value: unknown) =>
+      typeof value === "string" && key !== "action" ? value.slice(0, textLengthMax) : value,
     );
     try {
       const stats = lstatSync(path, { throwIfNoEntry: false });

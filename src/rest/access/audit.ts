@@ -4,17 +4,14 @@ import type { ClusterApi } from "../backend/cluster-api.ts";
 import { fromLocal } from "../http/http-error.ts";
 import type { Reply } from "../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../http/request.ts";
-import { JsonObject } from "../translate/fields/json-object.ts";
+import { actionOf, type Subject, subjectOf } from "./audit-texts.ts";
 import type { Caller } from "./caller.ts";
 import { Refusal } from "./refusal.ts";
 import { levelOf } from "./route-levels.ts";
 
 /** One line of the audit log. */
-export interface AuditEntry extends Pick<Caller, "user" | "via" | "from"> {
+export interface AuditEntry extends Pick<Caller, "user" | "via" | "from">, Subject {
   readonly action: string;
-  readonly name?: string | undefined;
-  readonly image?: string | undefined;
-  readonly replicas?: number | undefined;
   /** Streams, such as those of pull and exec, are recorded when they have "started". */
   readonly outcome: "done" | "started" | "failed" | "refused";
   readonly status?: number;
@@ -24,11 +21,6 @@ export interface AuditEntry extends Pick<Caller, "user" | "via" | "from"> {
 /** Records an entry. It never throws. */
 export type Audit = (entry: AuditEntry) => void;
 
-type Subject = Pick<AuditEntry, "name" | "image" | "replicas">;
-
-/** Other parameters, such as the arguments of a build, may hold secrets. */
-const shownParameter =
-  /^(call|name|fromImage|repo|tag|t|container|path|signal|force|rollback|node|copy|empty|all|dryRun|rotate\w+)$/;
 const changesNothing = /\/(resize|wait|dry-run|json)$/;
 const lookupMaxMs = 1000;
 
@@ -41,15 +33,17 @@ export async function audited(
   const isNotable =
     ((route.method !== "GET" && route.method !== "HEAD") || levelOf(route) === "admin") &&
     !changesNothing.test(route.pattern);
-  const storedName = isNotable ? await nameOfTarget(request, context) : undefined;
+  // A rollback ignores its body.
+  const isRollback =
+    route.pattern === "/services/{id}/update" && request.query.get("rollback") === "previous";
+  const stored = isNotable ? await storedSubject(request, isRollback, context) : undefined;
   let subject: Subject = {};
   const record = (result: Partial<AuditEntry> & Pick<AuditEntry, "outcome">): void => {
     const { user, via, from } = caller;
-    const name = storedName ?? subject.name;
-    audit({ user, via, from, action: actionOf(request), ...subject, name, ...result });
+    audit({ user, via, from, action: actionOf(request), ...subject, ...stored, ...result });
   };
   const onJson = (body: unknown): void => {
-    if (request.query.get("rollback") !== "previous") subject = subjectOf(body); // A rollback ignores its body.
+    if (!isRollback) subject = subjectOf(route, request.query, body);
   };
   const onAction = (query: URLSearchParams): void =>
     record({ action: actionOf({ ...request, query }), outcome: "started" });
@@ -71,36 +65,29 @@ function resultOf(reply: Reply): Pick<AuditEntry, "outcome" | "status"> {
   return { outcome: reply.status < 400 ? "done" : "failed", status: reply.status };
 }
 
-function actionOf({ method, path, query }: RestRequest): string {
-  const shown = [...query]
-    .filter(([key]) => shownParameter.test(key))
-    .map((pair) => pair.join("="));
-  return `${method} ${path}${shown.length === 0 ? "" : "?"}${shown.join("&")}`;
-}
-
-function subjectOf(body: unknown): Subject {
-  try {
-    const object = new JsonObject(body);
-    const container = object.object("TaskTemplate")?.object("ContainerSpec") ?? object;
-    return {
-      name: object.text("Name") || undefined,
-      image: container.text("Image") || undefined,
-      replicas: object.object("Mode")?.object("Replicated")?.optionalInteger("Replicas"),
-    };
-  } catch {
-    return {}; // The route reports what is malformed.
-  }
-}
-
 // Clients change objects by their IDs, which mean nothing once the objects are removed.
-async function nameOfTarget(
+async function storedSubject(
   { path, params }: RestRequest,
+  isRollback: boolean,
   { backend, clock }: RestContext,
-): Promise<string | undefined> {
+): Promise<Subject | undefined> {
   const ref = params["id"];
   if (ref === undefined || !backend.node.swarmState().manager) return undefined;
-  const lookup = findName(backend.cluster, path.split("/")[1] ?? "", ref);
+  const lookup = isRollback
+    ? findPreviousSpec(backend.cluster, ref)
+    : findName(backend.cluster, path.split("/")[1] ?? "", ref).then((name) =>
+        name === undefined ? {} : { name },
+      );
   return await withDeadline(clock, lookupMaxMs, "finding a name", lookup).catch(() => undefined);
+}
+
+async function findPreviousSpec(cluster: ClusterApi, ref: string): Promise<Subject> {
+  const { service } = await cluster.getService({ ref });
+  return {
+    name: service?.spec?.annotations?.name,
+    image: service?.previousSpec?.task?.container?.image,
+    replicas: service?.previousSpec?.replicated?.replicas,
+  };
 }
 
 async function findName(

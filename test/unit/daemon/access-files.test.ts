@@ -71,6 +71,7 @@ describe("the access file and the audit log", () => {
     via: "ssh",
     from: "local",
     action: "a\n".repeat(999),
+    reason: "b".repeat(999),
     outcome: "done",
   } as const;
 
@@ -81,7 +82,8 @@ describe("the access file and the audit log", () => {
       audit(entry);
     }
     assert.deepEqual(readdirSync(folder), ["f", "f.1", "f.2", "f.3", "f.4"]);
-    assert.equal(JSON.parse(readFileSync(path, "utf8")).action.length, 500);
+    const { action, reason } = JSON.parse(readFileSync(path, "utf8"));
+    assert.deepEqual([action, reason.length], [entry.action, 500]);
   });
 
   it("gives the daemon's log a line that cannot be written", () => {
