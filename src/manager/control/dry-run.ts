@@ -25,6 +25,7 @@ import { volumeWarnings } from "../volumes/spec-warnings.ts";
 import { limitWarnings } from "./limit-warnings.ts";
 import { checkPublishedPorts } from "./published-ports.ts";
 import { withFreedName } from "./removed-name.ts";
+import { checkFileNames } from "./service-references.ts";
 
 const codec = messageCodec<ServiceInput, Service>("Service");
 
@@ -181,6 +182,7 @@ function refusalOf(view: StoreView, spec: ServiceSpec, ownId: string): string {
   try {
     validateServiceSpec(withFileIds(spec));
     admitService(view, spec, view.get("service", ownId)?.spec);
+    checkFileNames(view, spec, view.get("service", ownId)?.spec);
     checkPublishedPorts(view, spec, ownId);
     return "";
   } catch (error) {

@@ -4,6 +4,10 @@ import { hostNetwork } from "../../model/networks/host-network.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { tryResolve } from "../common/resolve.ts";
 
+const fileTables = ["secret", "config"] as const;
+type FileTable = (typeof fileTables)[number];
+type FileReference = readonly [id: string, name: string];
+
 /**
  * Replaces the names of networks by their ids. Throws NOT_FOUND for unknown networks, and INVALID_ARGUMENT for the
  * ingress network and for unknown secrets and configs.
@@ -11,16 +15,7 @@ import { tryResolve } from "../common/resolve.ts";
 export function resolveReferences(view: StoreView, spec: ServiceSpec): ServiceSpec {
   const task = spec.task;
   if (task === null) return spec;
-  checkFiles(
-    view,
-    "secret",
-    task.container?.secrets.map((ref) => [ref.secretId, ref.secretName]),
-  );
-  checkFiles(
-    view,
-    "config",
-    task.container?.configs.map((ref) => [ref.configId, ref.configName]),
-  );
+  for (const table of fileTables) checkFiles(view, table, filesOf(spec, table));
   const networks = task.networks.map((attachment) => {
     if (attachment.target === hostNetwork) return attachment;
     const network = tryResolve(view, "network", attachment.target);
@@ -43,11 +38,36 @@ export function resolveReferences(view: StoreView, spec: ServiceSpec): ServiceSp
   return { ...spec, task: { ...task, networks } };
 }
 
-function checkFiles(
+/**
+ * Throws INVALID_ARGUMENT if a reference has the id of one secret or config and the name of another. Tasks go by the id,
+ * but people and compose files by the name. A reference that the `stored` spec already has may stay.
+ */
+export function checkFileNames(
   view: StoreView,
-  table: "secret" | "config",
-  references: readonly (readonly [id: string, name: string])[] = [],
+  spec: ServiceSpec,
+  stored?: ServiceSpec | null,
 ): void {
+  for (const table of fileTables) {
+    const kept = new Set(filesOf(stored, table).map((reference) => reference.join("/")));
+    for (const [id, name] of filesOf(spec, table)) {
+      const real = view.get(table, id)?.spec?.annotations?.name ?? name;
+      if (real.toLowerCase() === name.toLowerCase() || kept.has(`${id}/${name}`)) continue;
+      throw new ClusterError(
+        "INVALID_ARGUMENT",
+        `${table} "${name}": its id ${id} is that of the ${table} ${real}; give the name and the id of the same ${table}`,
+      );
+    }
+  }
+}
+
+function filesOf(spec: ServiceSpec | null | undefined, table: FileTable): FileReference[] {
+  const { secrets = [], configs = [] } = spec?.task?.container ?? {};
+  return table === "secret"
+    ? secrets.map(({ secretId, secretName }) => [secretId, secretName])
+    : configs.map(({ configId, configName }) => [configId, configName]);
+}
+
+function checkFiles(view: StoreView, table: FileTable, references: readonly FileReference[]): void {
   const missing = references.filter(([id]) => view.get(table, id) === undefined);
   if (missing.length === 0) return;
   const names = missing.map(([id, name]) => name || id).join(", ");

@@ -23,7 +23,7 @@ import type { ControlDeps, ControlMethods } from "./methods.ts";
 import { boundPortWarnings, checkPublishedPorts } from "./published-ports.ts";
 import { withFreedName } from "./removed-name.ts";
 import { countTasks } from "./service-counts.ts";
-import { resolveReferences } from "./service-references.ts";
+import { checkFileNames, resolveReferences } from "./service-references.ts";
 
 type ServiceMethods = Pick<
   ControlMethods,
@@ -73,6 +73,7 @@ export function serviceMethods(deps: ControlDeps): ServiceMethods {
       const warnings = await store.update((tx) => {
         const { spec: resolved, warnings } = admitSpec(tx, resolveReferences(tx, wanted));
         checkName(tx, resolved);
+        checkFileNames(tx, resolved);
         admitService(tx, resolved);
         checkPublishedPorts(tx, resolved, id);
         const jobStatus = jobStatusOf(resolved, undefined, clock.now());
@@ -147,6 +148,7 @@ function changed(
     throw new ClusterError("UNIMPLEMENTED", "service mode change is not allowed");
   }
   const resolved = resolveReferences(tx, wanted);
+  checkFileNames(tx, resolved, service.spec);
   admitService(tx, resolved, service.spec);
   checkPublishedPorts(tx, resolved, service.id);
   const complete = withRegistryAuth(service, resolved, request.registryAuthFrom);

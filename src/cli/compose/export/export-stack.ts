@@ -21,7 +21,7 @@ type Declare = (section: Section, name: string, definition?: object) => string;
  */
 export function exportStack(
   stack: string,
-  state: Pick<StackState, "services" | "networks">,
+  state: Pick<StackState, "services" | "networks"> & Partial<StackState>,
 ): string {
   const prefix = scopedName(stack, "");
   const shortName = (name: string) => (name.startsWith(prefix) ? name.slice(prefix.length) : name);
@@ -36,6 +36,9 @@ export function exportStack(
     return key;
   };
   const networkNames = new Map(state.networks.map(({ Id, Name }) => [Id, Name]));
+  // An older version has accepted references whose name is not that of their id.
+  const files = [...(state.secrets ?? []), ...(state.configs ?? [])];
+  const fileNames = new Map(files.map(({ ID, Spec }) => [ID, Spec.Name]));
   const services = state.services.map(({ Spec }) => {
     const name = shortName(Spec.Name);
     const networks = (Spec.TaskTemplate.Networks ?? []).map(
@@ -45,7 +48,7 @@ export function exportStack(
         return [key, compact({ aliases, driver_opts: DriverOpts }) ?? null];
       },
     );
-    return [name, serviceFields(Spec, Object.fromEntries(networks), declare)];
+    return [name, serviceFields(Spec, Object.fromEntries(networks), fileNames, declare)];
   });
   return stringify(
     { services: Object.fromEntries(services), ...sections },
@@ -57,6 +60,7 @@ export function exportStack(
 function serviceFields(
   spec: ServiceSpecJson,
   networks: object,
+  fileNames: ReadonlyMap<string, string>,
   declare: Declare,
 ): object | undefined {
   const { ContainerSpec: container = {}, LogDriver } = spec.TaskTemplate;
@@ -66,13 +70,17 @@ function serviceFields(
     ports: portsOf(spec),
     networks,
     volumes: container.Mounts?.map((mount) => volumeOf(mount, declare)),
-    ...filesOf(container, declare),
+    ...filesOf(container, fileNames, declare),
     logging: compact({ driver: LogDriver?.Name, options: LogDriver?.Options }),
     deploy: deployFields(spec),
   });
 }
 
-function filesOf({ Secrets, Configs }: ContainerSpecJson, declare: Declare): object {
+function filesOf(
+  { Secrets, Configs }: ContainerSpecJson,
+  names: ReadonlyMap<string, string>,
+  declare: Declare,
+): object {
   const reference = (source: string, file: FileTargetJson | undefined) => {
     const options = compact({
       target: unless(source, file?.Name),
@@ -83,11 +91,11 @@ function filesOf({ Secrets, Configs }: ContainerSpecJson, declare: Declare): obj
     return options === undefined ? source : { source, ...options };
   };
   return {
-    secrets: Secrets?.map(({ SecretName, File }) =>
-      reference(declare("secrets", SecretName), File),
+    secrets: Secrets?.map(({ SecretID, SecretName, File }) =>
+      reference(declare("secrets", names.get(SecretID) ?? SecretName), File),
     ),
-    configs: Configs?.map(({ ConfigName, File }) =>
-      reference(declare("configs", ConfigName), File),
+    configs: Configs?.map(({ ConfigID, ConfigName, File }) =>
+      reference(declare("configs", names.get(ConfigID) ?? ConfigName), File),
     ),
   };
 }
