@@ -2,7 +2,7 @@ import { CommanderError } from "commander";
 import { ApiClient } from "./connection/client.ts";
 import type { Endpoint } from "./connection/endpoint.ts";
 import { exitCodeOf } from "./exit-code.ts";
-import { escapeControlInLines } from "./output/escape-control.ts";
+import { escapeControl, escapeControlInLines, escapeOutput } from "./output/escape-control.ts";
 import { endpointOf, makeProgram, withHelpLast } from "./program.ts";
 import { problemText, type Session } from "./session.ts";
 
@@ -42,7 +42,9 @@ async function printCandidates(words: readonly string[], interrupted: AbortSigna
   const program = await makeProgram(words, open);
   program.parseOptions(words.slice(0, -1));
   const candidates = await complete(program, words, () => open(endpointOf(program)));
-  process.stdout.write(candidates.map(({ word, help }) => `${word}\t${help}\n`).join(""));
+  process.stdout.write(
+    candidates.map(({ word, help }) => `${escapeControl(word)}\t${escapeControl(help)}\n`).join(""),
+  );
 }
 
 function report(error: unknown): number {
@@ -54,7 +56,7 @@ function report(error: unknown): number {
 function openSession({ host, tls }: Endpoint, interrupted: AbortSignal): Session {
   return {
     client: new ApiClient(host, tls),
-    print: (text) => void process.stdout.write(`${text}\n`),
+    print: (text, isRaw) => void process.stdout.write(`${isRaw ? text : escapeOutput(text)}\n`),
     warn: (text) => void process.stderr.write(`WARNING: ${escapeControlInLines(text)}\n`),
     terminal: process.stdout.isTTY === true,
     columns: process.stdout.columns || 80, // It is 0 on terminals without a size.

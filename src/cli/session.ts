@@ -2,13 +2,13 @@ import { errorMessage } from "../base/errors.ts";
 import { type ApiClient, ApiError } from "./connection/client.ts";
 import { invalid } from "./input/values.ts";
 import { escapeControlInLines } from "./output/escape-control.ts";
-import { type Column, formatList } from "./output/list.ts";
+import { type Column, formatList, isTemplate } from "./output/list.ts";
 
 /** The daemon connection and terminal of a running command. */
 export interface Session {
   readonly client: ApiClient;
-  /** Writes a line to standard output. */
-  print(text: string): void;
+  /** Writes a line to standard output. Control characters are escaped, unless `isRaw` says that they are meant. */
+  print(text: string, isRaw?: boolean): void;
   /** Writes a line to standard error. */
   warn(text: string): void;
   /** Whether standard output is a terminal, on which progress can be redrawn. */
@@ -61,7 +61,7 @@ export function printList(
     options.quiet === true
       ? rows.map(([id = ""]) => id).join("\n")
       : formatList(columns, rows, options.format);
-  if (text !== "") session.print(text);
+  if (text !== "") session.print(text, options.quiet !== true && isTemplate(options.format));
 }
 
 /** Collects the values of a flag that can be repeated. */

@@ -66,6 +66,7 @@ async function build(session: Session, directory: string, options: BuildOptions)
   for await (const line of createInterface({ input: body })) {
     const { error, stream } = JSON.parse(line) as BuildLineJson;
     if (error !== undefined) throw new Error(error);
-    if (stream !== undefined) session.print(stream.replace(/\n$/, ""));
+    // Like a log, this is the output of programs, with their colours and progress bars.
+    if (stream !== undefined) session.print(stream.replace(/\n$/, ""), true);
   }
 }

@@ -3,7 +3,7 @@ import type { Command } from "commander";
 import { buildCommit, skepVersion } from "../../base/version.ts";
 import type { InfoJson, VersionInfoJson } from "../../rest/wire/system.ts";
 import { escapeControl } from "../output/escape-control.ts";
-import { formatTemplate } from "../output/list.ts";
+import { formatTemplate, isTemplate } from "../output/list.ts";
 import { timeSeconds } from "../output/logs.ts";
 import { collect, filterQuery, type OpenSession, type Session } from "../session.ts";
 
@@ -30,12 +30,12 @@ export function addSystemCommands(program: Command, open: OpenSession): void {
     .command("version")
     .description("Show the versions of the client and the daemon")
     .option("-f, --format <format>", objectFormatHelp)
-    .action(async ({ format }: { format?: string }) => version(open(), objectFormat(format)));
+    .action(async ({ format }: { format?: string }) => version(open(), objectPrinter(format)));
   program
     .command("info")
     .description("Show information about this node")
     .option("-f, --format <format>", objectFormatHelp)
-    .action(async ({ format }: { format?: string }) => info(open(), objectFormat(format)));
+    .action(async ({ format }: { format?: string }) => info(open(), objectPrinter(format)));
   program
     .command("events")
     .description("Show events of this node and the swarm as they happen")
@@ -59,7 +59,7 @@ export function addSystemCommands(program: Command, open: OpenSession): void {
       const body = await session.client.stream("GET", "/events", { query }, session.interrupted);
       try {
         for await (const line of createInterface({ input: body })) {
-          if (line.trim() !== "") session.print(show(line));
+          if (line.trim() !== "") session.print(show(line), isTemplate(options.format));
         }
       } catch (error) {
         if (!session.interrupted.aborted) throw error;
@@ -75,18 +75,17 @@ function eventFormat(format = ""): (line: string) => string {
   return (line) => template.render(JSON.parse(line));
 }
 
-// Returns the formatter for one object; undefined for the readable summary.
-function objectFormat(format: string | undefined): ((object: object) => string) | undefined {
+type ObjectPrinter = (session: Session, object: object) => void;
+
+// Undefined for the readable summary.
+function objectPrinter(format: string | undefined): ObjectPrinter | undefined {
   if (format === undefined || format === "") return undefined;
-  if (format === "json") return (object) => JSON.stringify(object);
+  if (format === "json") return (session, object) => session.print(JSON.stringify(object));
   const template = formatTemplate(format, "no value");
-  return (object) => template.render(object);
+  return (session, object) => session.print(template.render(object), true);
 }
 
-async function version(
-  session: Session,
-  show: ((object: object) => string) | undefined,
-): Promise<void> {
+async function version(session: Session, show: ObjectPrinter | undefined): Promise<void> {
   if (show === undefined) {
     // The client's version is printed even when the daemon does not run.
     session.print(
@@ -105,7 +104,7 @@ async function version(
       GitCommit: buildCommit.id,
       NodeVersion: process.version,
     };
-    session.print(show({ Client, Server: version }));
+    show(session, { Client, Server: version });
     return;
   }
   session.print(
@@ -120,13 +119,10 @@ async function version(
   );
 }
 
-async function info(
-  session: Session,
-  show: ((object: object) => string) | undefined,
-): Promise<void> {
+async function info(session: Session, show: ObjectPrinter | undefined): Promise<void> {
   const info = await session.client.get<InfoJson>("/info");
   if (show !== undefined) {
-    session.print(show(info));
+    show(session, info);
     return;
   }
   const { Swarm } = info;

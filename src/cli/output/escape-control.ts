@@ -19,3 +19,15 @@ export function escapeControl(text: string): string {
 export function escapeControlInLines(text: string): string {
   return text.split("\n").map(escapeControl).join("\n");
 }
+
+/**
+ * Pure: makes a whole output safe to print. It keeps tabs and line breaks, and JSON keeps its meaning, because the only
+ * control characters that it has as they are get an escape of JSON.
+ */
+export function escapeOutput(text: string): string {
+  return text.replace(controlCharacters, (char, index: number) => {
+    if (char === "\t" || char === "\n" || text.startsWith("\r\n", index)) return char;
+    const code = char.charCodeAt(0);
+    return code < 0x20 ? escapeControl(char) : `\\u${code.toString(16).padStart(4, "0")}`;
+  });
+}

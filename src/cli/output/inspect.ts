@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import { invalid } from "../input/values.ts";
 import { type OpenSession, problemText, type Session } from "../session.ts";
-import { formatTemplate } from "./list.ts";
+import { formatTemplate, isTemplate } from "./list.ts";
 
 /** A kind of object that has an `inspect` command, such as nodes: how the command describes, finds and shows them. */
 export interface InspectedKind<T> {
@@ -55,7 +55,7 @@ async function show<T>(
     }
   }
   const text = render(found);
-  if (text !== "") session.print(text);
+  if (text !== "") session.print(text, isTemplate(options.format));
   if (problems.length > 0) throw new Error(problems.join("\n"));
 }
 

@@ -1,6 +1,6 @@
 import { ClusterError, errorMessage } from "../../base/errors.ts";
 import { Template } from "../../base/template/template.ts";
-import { escapeControl } from "./escape-control.ts";
+import { escapeControl, escapeOutput } from "./escape-control.ts";
 import { formatTable } from "./table.ts";
 
 /**
@@ -59,17 +59,26 @@ export function checkFormat(format = "table"): void {
 
 function templateOf(format: string): string {
   const source = format.startsWith("table ") ? format.slice("table ".length) : format;
-  if (source.includes("{{")) return source;
+  if (isTemplate(source)) return source;
   throw wrongFormat(format, `it must be ${formatHelp}`);
 }
 
 /** Parses the template of `--format`, in which `\t` and `\n` are escapes. Throws INVALID_ARGUMENT. */
 export function formatTemplate(source: string, missing: "error" | "no value" = "error"): Template {
   try {
-    return new Template(readable(source), { missing, functions: { label: labelOf } });
+    return new Template(readable(source), {
+      missing,
+      shown: escapeOutput,
+      functions: { label: labelOf },
+    });
   } catch (error) {
     throw wrongFormat(source, errorMessage(error));
   }
+}
+
+/** Whether `--format` is a template. Its values are escaped, and its own text may have codes for colours. */
+export function isTemplate(format: string | undefined): boolean {
+  return format?.includes("{{") ?? false;
 }
 
 function wrongFormat(format: string, problem: string): ClusterError {

@@ -12,10 +12,11 @@ export type OutlineEntry = readonly [
  */
 export function outline(entries: readonly OutlineEntry[], depth = 0): string {
   const indent = " ".repeat(depth);
-  const plain = entries.filter(([, value]) => typeof value !== "object" && hasText(value));
+  const escaped = entries.map(([name, value]) => [escapeControl(name), value] as const);
+  const plain = escaped.filter(([, value]) => typeof value !== "object" && hasText(value));
   const width = Math.max(0, ...plain.map(([name]) => name.length)) + 2;
   const lines: string[] = [];
-  for (const [name, value] of entries) {
+  for (const [name, value] of escaped) {
     if (typeof value === "object") {
       const below = outline(value, depth + 1);
       if (below !== "") lines.push(`${indent}${name}:\n${below}`);

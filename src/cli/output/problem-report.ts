@@ -11,7 +11,7 @@ export async function printReport<Report extends { readonly Problems: readonly u
   const template =
     format === "" || format === "json" ? undefined : formatTemplate(format, "no value");
   const report = await load();
-  if (template !== undefined) session.print(template.render(report));
+  if (template !== undefined) session.print(template.render(report), true);
   else session.print(format === "json" ? JSON.stringify(report) : textOf(report));
   const { length } = report.Problems;
   if (length > 0) throw new Error(`${length} problem${length === 1 ? "" : "s"} found`);

@@ -22,7 +22,7 @@ export class Progress {
     // The terminal must not wrap lines itself, because then the cursor would not return to the first one.
     this.#shown = lines.flatMap((line) => wrapped(line, session.columns));
     const up = before.length > 0 ? `\u001b[${before.length}A\u001b[J` : "";
-    if (this.#shown.length > 0) session.print(`${up}${this.#shown.join("\n")}`);
+    if (this.#shown.length > 0) session.print(`${up}${this.#shown.join("\n")}`, true);
     else this.#shown = before;
   }
 }

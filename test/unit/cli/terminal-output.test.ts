@@ -1,5 +1,9 @@
 import assert from "node:assert/strict";
-import { escapeControl, escapeControlInLines } from "../../../src/cli/output/escape-control.ts";
+import {
+  escapeControl,
+  escapeControlInLines,
+  escapeOutput,
+} from "../../../src/cli/output/escape-control.ts";
 import { formatList } from "../../../src/cli/output/list.ts";
 import { outline } from "../../../src/cli/output/outline.ts";
 import { formatTable } from "../../../src/cli/output/table.ts";
@@ -34,6 +38,14 @@ describe("untrusted texts on the terminal", () => {
     assert.equal(formatList(columns, rows, "table {{.Name}}\\t{{.ID}}").split("\n").length, 2);
     assert.equal(outline([["Name", evil]]), `Name: ${shown}`);
     assert.equal(problemText(new Error("a\u001b[31m\nb")), "a\\x1b[31m\nb");
+  });
+
+  it("are escaped in any output, which keeps its lines and the meaning of its JSON", () => {
+    assert.equal(escapeOutput("a\tb\r\nc\rd\u001b\u009b\n"), "a\tb\r\nc\\rd\\x1b\\u009b\n");
+    const text = `${evil}\\\u009b\u007f`;
+    assert.match(escapeOutput(JSON.stringify(text)), /^[ -~]+$/);
+    assert.equal(JSON.parse(escapeOutput(JSON.stringify(text))), text);
+    assert.equal(outline([[evil, "a"]]), `${shown}: a`);
   });
 
   it("are not changed in JSON", () => {
