@@ -1,6 +1,25 @@
 import { ClusterError, errorMessage } from "../base/errors.ts";
-import { commonFunctions, type TemplateFunction } from "../base/template/functions.ts";
+import { Budget, isOverBudget, type TemplateLimits } from "../base/template/budget.ts";
+import { joinTexts, type TemplateFunction } from "../base/template/functions.ts";
 import { Template } from "../base/template/template.ts";
+
+/**
+ * What all templates of one task may do together, in three shares. The leader fills in names for every task, so their
+ * share is the smallest.
+ */
+export const templateLimits = {
+  /** The hostname and the mounts. */
+  names: { steps: 2_000, characters: 64 * 1024 },
+  variables: { steps: 20_000, characters: 2 * 1024 * 1024 },
+  /** Secrets and configs, whose own size comes on top. */
+  files: { steps: 200_000, characters: 4 * 1024 * 1024 },
+} as const satisfies Record<string, TemplateLimits>;
+
+/** The steps that an error costs, because callers may go on after one. */
+const failureSteps = 100;
+
+export const overBudgetAdvice =
+  "the templates of a service share this limit, so use fewer or simpler ones";
 
 /**
  * The values of the placeholders in a service, such as {{.Service.Name}} and {{.Task.Slot}} (`docker service create`).
@@ -20,35 +39,44 @@ export interface PlaceholderContext {
 }
 
 /**
- * Fills in the placeholders of a hostname, an environment variable, a mount, or a secret or config with a template
- * driver. `functions` adds functions that the text may call. Throws INVALID_ARGUMENT.
+ * Returns a function that fills in the placeholders of hostnames, environment variables, mounts, or secrets and configs
+ * with a template driver. All its calls share `limits`. `functions` adds functions that the texts may call. It throws
+ * INVALID_ARGUMENT.
  */
-export function fillPlaceholders(
-  text: string,
+export function placeholderFiller(
   context: PlaceholderContext,
+  limits: TemplateLimits,
   functions: Readonly<Record<string, TemplateFunction>> = {},
-): string {
-  if (!text.includes("{{")) return text;
-  try {
-    return new Template(text, { functions: { join, ...functions } }).render(context);
-  } catch (error) {
-    const shown = text.length > 100 ? `${text.slice(0, 99)}…` : text;
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
-      `placeholders in "${shown}": ${errorMessage(error)}; use .Service, .Node or .Task`,
-      { cause: error },
-    );
-  }
+): (text: string) => string {
+  const budget = new Budget(limits);
+  // In a service, Docker's `join` takes the separator and then the texts. In `--format` it takes a list first.
+  const join: TemplateFunction = (first, ...rest) =>
+    typeof first === "string" ? joinTexts(rest, first, budget) : joinTexts(first, rest[0], budget);
+  return (text) => {
+    if (!text.includes("{{")) return text;
+    try {
+      return new Template(text, { budget, functions: { join, ...functions } }).render(context);
+    } catch (error) {
+      if (!isOverBudget(error)) budget.work(failureSteps);
+      const shown = text.length > 100 ? `${text.slice(0, 99)}…` : text;
+      const advice = isOverBudget(error) ? overBudgetAdvice : "use .Service, .Node or .Task";
+      throw new ClusterError(
+        "INVALID_ARGUMENT",
+        `placeholders in "${shown}": ${errorMessage(error)}; ${advice}`,
+        { cause: error },
+      );
+    }
+  };
 }
 
 /** Fills in the placeholders of NAME=VALUE. A name that is no valid template stays as it is, as every name does in Docker. */
-export function fillVariable(text: string, context: PlaceholderContext): string {
+export function fillVariable(text: string, fill: (text: string) => string): string {
   try {
-    return fillPlaceholders(text, context);
+    return fill(text);
   } catch (error) {
     const valueStart = text.includes("=") ? text.indexOf("=") + 1 : text.length;
-    if (!text.slice(0, valueStart).includes("{{")) throw error;
-    return text.slice(0, valueStart) + fillPlaceholders(text.slice(valueStart), context);
+    if (isOverBudget(error) || !text.slice(0, valueStart).includes("{{")) throw error;
+    return text.slice(0, valueStart) + fill(text.slice(valueStart));
   }
 }
 
@@ -60,10 +88,4 @@ export function probeContext(labels: Readonly<Record<string, string>>): Placehol
     Node: { ID: any, Hostname: any, Platform: { Architecture: any, OS: any } },
     Task: { ID: any, Name: any, Slot: "1" },
   };
-}
-
-// In a service, Docker's `join` takes the separator and then the texts. In `--format` it takes a list first.
-function join(first: unknown, ...rest: readonly unknown[]): unknown {
-  const args = typeof first === "string" ? [rest, first] : [first, ...rest];
-  return commonFunctions["join"]?.(...args);
 }

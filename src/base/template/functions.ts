@@ -1,3 +1,4 @@
+import type { Budget } from "./budget.ts";
 import { escapeHtml, escapeJs, escapeQuery } from "./escapes.ts";
 import { printf } from "./printf.ts";
 import { problem } from "./problem.ts";
@@ -7,7 +8,23 @@ import { compareTexts, goText, isTrue } from "./values.ts";
 export type TemplateFunction = (...args: readonly unknown[]) => unknown;
 
 /** The built-in functions of Go's templates, and those that docker adds for `--format`. */
-export const commonFunctions: Readonly<Record<string, TemplateFunction>> = {
+export function commonFunctions(budget: Budget): Record<string, TemplateFunction> {
+  return {
+    ...plainFunctions,
+    printf: (format, ...args) => printf(text("printf", format), args, budget),
+    join: (list, separator) => joinTexts(list, separator, budget),
+  };
+}
+
+/** The function `join`. */
+export function joinTexts(list: unknown, separator: unknown, budget: Budget): string {
+  const [texts, between] = [items("join", list).map(goText), text("join", separator)];
+  budget.checkRoom(texts.length * between.length);
+  return texts.join(between);
+}
+
+// Their results are not much longer than their arguments, or than a million characters.
+const plainFunctions: Readonly<Record<string, TemplateFunction>> = {
   // The template stops evaluating their arguments at the one that decides.
   and: (...args) => args.at(-1),
   or: (...args) => args.at(-1),
@@ -23,7 +40,6 @@ export const commonFunctions: Readonly<Record<string, TemplateFunction>> = {
   slice: (value, from = 0, to = undefined) => sliceOf(value, from, to),
   print: (...args) => print(args),
   println: (...args) => `${args.map((arg) => goText(arg ?? null)).join(" ")}\n`,
-  printf: (format, ...args) => printf(text("printf", format), args),
   html: (...args) => escapeHtml(print(args)),
   js: (...args) => escapeJs(print(args)),
   urlquery: (...args) => escapeQuery(print(args)),
@@ -32,7 +48,6 @@ export const commonFunctions: Readonly<Record<string, TemplateFunction>> = {
   },
   json: (value) => JSON.stringify(value ?? null),
   split: (value, separator) => text("split", value).split(text("split", separator)),
-  join: (list, separator) => items("join", list).map(goText).join(text("join", separator)),
   upper: (value) => text("upper", value).toUpperCase(),
   lower: (value) => text("lower", value).toLowerCase(),
   title: (value) =>

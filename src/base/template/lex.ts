@@ -1,3 +1,4 @@
+import type { Budget } from "./budget.ts";
 import { unquote } from "./escapes.ts";
 import { problem, short } from "./problem.ts";
 
@@ -22,7 +23,7 @@ export type Piece =
  * Splits a template into text and actions. Removes comments, and the white space next to `{{-` and `-}}`. Throws
  * INVALID_ARGUMENT.
  */
-export function lex(template: string): Piece[] {
+export function lex(template: string, budget: Budget): Piece[] {
   const pieces: Piece[] = [];
   let rest = template;
   let trimNext = false;
@@ -37,12 +38,16 @@ export function lex(template: string): Piece[] {
     const close = closeOf(body);
     if (close < 0) throw problem(`"${short(rest.slice(open))}" has no closing }}`);
     let source = body.slice(trimEnd ? 1 : 0, close);
+    budget.read(source);
+    budget.work(1);
     trimNext = /\s-$/.test(source);
     if (trimNext) source = source.slice(0, -1);
     rest = body.slice(close + 2);
     source = source.trim();
     if (source.startsWith("/*") && source.endsWith("*/")) continue;
-    pieces.push({ kind: "action", source, tokens: tokens(source) });
+    const found = tokens(source);
+    budget.work(found.length);
+    pieces.push({ kind: "action", source, tokens: found });
   }
 }
 

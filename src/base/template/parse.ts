@@ -1,3 +1,4 @@
+import type { Budget } from "./budget.ts";
 import { lex, type Piece, type Token } from "./lex.ts";
 import { nestingMax, type Pipeline, parsePipeline } from "./pipeline.ts";
 import { problem, short } from "./problem.ts";
@@ -22,8 +23,8 @@ export interface ParsedTemplate {
 }
 
 /** Parses a template in the syntax of Go's text/template. Throws INVALID_ARGUMENT. */
-export function parseTemplate(template: string): ParsedTemplate {
-  const reader = new PieceReader(lex(template));
+export function parseTemplate(template: string, budget: Budget): ParsedTemplate {
+  const reader = new PieceReader(lex(template, budget));
   return { nodes: reader.nodes(undefined), definitions: reader.definitions };
 }
 

@@ -1,7 +1,7 @@
+import type { Budget } from "./budget.ts";
 import { quote } from "./escapes.ts";
 import { floatText } from "./floats.ts";
-import { checkLength } from "./problem.ts";
-import { goText, isWhole, sortedEntries, typeName } from "./values.ts";
+import { goText, isWhole, sizeOf, sortedEntries, typeName } from "./values.ts";
 
 /** What stands between % and the end of a verb. */
 interface Directive {
@@ -10,6 +10,9 @@ interface Directive {
   readonly precision: number | undefined;
   readonly verb: string;
 }
+
+/** The steps that a verb costs for each value. */
+const verbSteps = 10;
 
 /** Go's limit for widths and precisions. */
 const widthMax = 1_000_000;
@@ -27,7 +30,7 @@ const bases: Readonly<Record<string, readonly [base: number, prefix: string]>> =
 };
 
 /** Go's fmt.Sprintf. Like Go, it writes mistakes into the result, as in `%!d(string=a)`. */
-export function printf(format: string, args: readonly unknown[]): string {
+export function printf(format: string, args: readonly unknown[], budget: Budget): string {
   let result = "";
   let next = 0;
   let isReordered = false;
@@ -36,7 +39,7 @@ export function printf(format: string, args: readonly unknown[]): string {
     next = Number.parseInt(index.slice(1), 10) - 1;
     isReordered = true;
   };
-  const sizeOf = (text: string, mistake: string): number | undefined => {
+  const numberOf = (text: string, mistake: string): number | undefined => {
     select(text);
     const size = text.endsWith("*") ? args[next++] : Number(text);
     if (typeof size === "number" && isWhole(size) && Math.abs(size) <= widthMax) return size;
@@ -46,22 +49,27 @@ export function printf(format: string, args: readonly unknown[]): string {
   for (const [whole, flags, widthText = "", digits, index, verb] of format.matchAll(
     directiveForm,
   )) {
-    const width = sizeOf(widthText, "BADWIDTH") ?? 0;
-    const precision = digits === undefined ? undefined : sizeOf(digits, "BADPREC");
+    const width = numberOf(widthText, "BADWIDTH") ?? 0;
+    const precision = digits === undefined ? undefined : numberOf(digits, "BADPREC");
     select(index);
     if (flags === undefined) result += whole;
     else if (!verb) result += "%!(NOVERB)";
     else if (verb === "%") result += "%";
     else if (!(next in args)) result += `%!${verb}(${index ? "BADINDEX" : "MISSING"})`;
     else {
-      result += formatted(args[next++], {
+      const value = args[next++];
+      // A value may be used many times, and a width applies to each of its items.
+      const count = 1 + sizeOf(value).items;
+      budget.read(value);
+      budget.work(count * verbSteps);
+      budget.checkRoom(result.length + count * (Math.abs(width) + Math.max(0, precision ?? 0)));
+      result += formatted(value, {
         flags: width < 0 ? `-${flags}` : flags,
         width: Math.abs(width),
         precision: precision !== undefined && precision < 0 ? undefined : precision,
         verb,
       });
     }
-    checkLength(result);
   }
   const extra = isReordered ? [] : args.slice(next).map((value) => withType(value));
   return extra.length === 0 ? result : `${result}%!(EXTRA ${extra.join(", ")})`;
@@ -82,12 +90,8 @@ function formatted(value: unknown, directive: Directive): string {
 // The verb applies to each item.
 function collectionText(value: object, directive: Directive): string {
   const rows = Array.isArray(value) ? value.map((item) => [item]) : sortedEntries(value);
-  let text = "";
-  for (const row of rows) {
-    text += ` ${row.map((item) => formatted(item, directive)).join(":")}`;
-    checkLength(text);
-  }
-  return `${Array.isArray(value) ? "" : "map"}[${text.slice(1)}]`;
+  const text = rows.map((row) => row.map((item) => formatted(item, directive)).join(":")).join(" ");
+  return `${Array.isArray(value) ? "" : "map"}[${text}]`;
 }
 
 function stringText(value: string, { flags, precision, verb }: Directive): string | undefined {

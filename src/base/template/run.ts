@@ -1,57 +1,58 @@
+import type { Budget } from "./budget.ts";
 import type { TemplateFunction } from "./functions.ts";
 import type { ParsedTemplate, TemplateNode } from "./parse.ts";
 import type { Command, Operand, Pipeline } from "./pipeline.ts";
-import { checkLength, problem, short } from "./problem.ts";
+import { problem, short } from "./problem.ts";
 import { goText, isTrue, isWhole, sortedEntries } from "./values.ts";
 
-/** The maximum number of nodes that are executed, so that no template runs forever. */
-const stepsMax = 1_000_000;
-/** So many characters that a function takes or makes count as one step. */
-const charsPerStep = 512;
+/** The steps that `break` and `continue` cost, because they are thrown. */
+const jumpSteps = 50;
 /** How deep blocks and calls of templates may be nested while they run, so that the stack is large enough. */
 const depthMax = 200;
 
 type Scope = Map<string, unknown>;
 class Jump extends Error {
   readonly kind: "break" | "continue";
-  readonly written: string;
 
-  constructor(kind: "break" | "continue", written: string) {
+  constructor(kind: "break" | "continue") {
     super(`{{${kind}}} stands outside of a range`);
     this.kind = kind;
-    this.written = written;
   }
+}
+
+export interface RunSettings {
+  readonly functions: Readonly<Record<string, TemplateFunction>>;
+  readonly missing: "error" | "no value";
+  readonly shown: (text: string) => string;
+  readonly budget: Budget;
 }
 
 /** One execution of a template. */
 export class Run {
-  readonly #functions: Readonly<Record<string, TemplateFunction>>;
-  readonly #missing: "error" | "no value";
+  readonly #settings: RunSettings;
+  readonly #budget: Budget;
   readonly #parsed: ParsedTemplate;
   #scopes: Scope[] = [];
   #depth = 0;
-  #steps = 0;
+  #output = "";
 
-  constructor(
-    functions: Readonly<Record<string, TemplateFunction>>,
-    missing: "error" | "no value",
-    parsed: ParsedTemplate,
-  ) {
-    this.#functions = functions;
-    this.#missing = missing;
+  constructor(parsed: ParsedTemplate, settings: RunSettings) {
+    this.#settings = settings;
+    this.#budget = settings.budget;
     this.#parsed = parsed;
   }
 
   all(data: unknown): string {
-    return this.#template(this.#parsed.nodes, data);
+    this.#template(this.#parsed.nodes, data);
+    return this.#output;
   }
 
   // A template sees none of its caller's variables.
-  #template(nodes: readonly TemplateNode[], data: unknown): string {
+  #template(nodes: readonly TemplateNode[], data: unknown): void {
     const outer = this.#scopes;
     this.#scopes = [new Map([["", data]])];
     try {
-      return this.#scoped(() => this.#nodes(nodes, data));
+      this.#scoped(() => this.#nodes(nodes, data));
     } catch (error) {
       throw error instanceof Jump ? problem(error.message) : error;
     } finally {
@@ -59,51 +60,60 @@ export class Run {
     }
   }
 
-  #spend(steps: number): void {
-    this.#steps += steps;
-    if (this.#steps > stepsMax) throw problem("it does not come to an end");
+  #nodes(nodes: readonly TemplateNode[], dot: unknown): void {
+    for (const node of nodes) this.#node(node, dot);
   }
 
-  #nodes(nodes: readonly TemplateNode[], dot: unknown): string {
-    let text = "";
-    for (const node of nodes) {
-      this.#spend(1);
-      try {
-        text += this.#node(node, dot);
-        checkLength(text);
-      } catch (error) {
-        if (error instanceof Jump) throw new Jump(error.kind, text + error.written);
-        throw error;
-      }
-    }
-    return text;
-  }
-
-  #node(node: TemplateNode, dot: unknown): string {
+  #node(node: TemplateNode, dot: unknown): void {
+    this.#budget.work(1);
     switch (node.kind) {
       case "text":
-        return node.text;
-      case "print": {
-        const value = this.#pipeline(node.pipeline, dot);
-        return node.pipeline.variables.length > 0 ? "" : goText(value);
-      }
+        this.#write(node.text);
+        break;
+      case "print":
+        this.#print(node.pipeline, dot);
+        break;
       case "template": {
         const nodes = this.#parsed.definitions.get(node.name);
         if (nodes === undefined) throw problem(`template "${short(node.name)}" is not defined`);
-        return this.#template(nodes, node.pipeline && this.#pipeline(node.pipeline, dot));
+        this.#template(nodes, node.pipeline && this.#pipeline(node.pipeline, dot));
+        break;
       }
       case "break":
       case "continue":
-        throw new Jump(node.kind, "");
-      default:
-        return this.#scoped(() => {
-          if (node.kind === "range")
-            return this.#range(node.pipeline, node.body, node.otherwise, dot);
+        this.#budget.work(jumpSteps + this.#depth);
+        throw new Jump(node.kind);
+      case "range":
+        this.#scoped(() => this.#range(node.pipeline, node.body, node.otherwise, dot));
+        break;
+      case "if":
+      case "with":
+        this.#scoped(() => {
           const value = this.#pipeline(node.pipeline, dot);
-          if (!isTrue(value)) return this.#nodes(node.otherwise, dot);
-          return this.#nodes(node.body, node.kind === "with" ? value : dot);
+          if (this.#isTrue(value)) this.#nodes(node.body, node.kind === "with" ? value : dot);
+          else this.#nodes(node.otherwise, dot);
         });
     }
+  }
+
+  #print(pipeline: Pipeline, dot: unknown): void {
+    const value = this.#pipeline(pipeline, dot);
+    if (pipeline.variables.length > 0) return;
+    if (typeof value === "object") this.#budget.read(value);
+    const isLiteral = pipeline.commands.at(-1)?.first.kind === "literal";
+    this.#write(isLiteral ? goText(value) : this.#settings.shown(goText(value)));
+  }
+
+  #write(text: string): void {
+    this.#budget.write(text.length);
+    this.#output += text;
+  }
+
+  #isTrue(value: unknown): boolean {
+    if (typeof value === "object" && value !== null && !Array.isArray(value)) {
+      this.#budget.work(Object.keys(value).length);
+    }
+    return isTrue(value);
   }
 
   #range(
@@ -111,12 +121,12 @@ export class Run {
     body: readonly TemplateNode[],
     otherwise: readonly TemplateNode[],
     dot: unknown,
-  ): string {
+  ): void {
     const list = this.#commands(pipeline, dot);
-    if (typeof list === "number") this.#spend(Math.max(0, list));
+    if (typeof list === "number") this.#budget.work(Math.max(0, list));
+    else this.#budget.read(list);
     const entries = entriesOf(list);
-    if (entries.length === 0) return this.#nodes(otherwise, dot);
-    let text = "";
+    if (entries.length === 0) this.#nodes(otherwise, dot);
     for (const [key, item] of entries) {
       this.#scopes.push(new Map());
       const values = pipeline.variables.length > 1 ? [key, item] : [item];
@@ -124,25 +134,22 @@ export class Run {
         this.#set(pipeline, name, values[index]);
       }
       try {
-        text += this.#nodes(body, item);
-        checkLength(text);
+        this.#nodes(body, item);
       } catch (error) {
         if (!(error instanceof Jump)) throw error;
-        text += error.written;
         if (error.kind === "break") break;
       } finally {
         this.#scopes.pop();
       }
     }
-    return text;
   }
 
-  #scoped<T>(work: () => T): T {
+  #scoped(work: () => void): void {
     if (this.#depth >= depthMax) throw problem(`more than ${depthMax} nested blocks and templates`);
     this.#depth += 1;
     this.#scopes.push(new Map());
     try {
-      return work();
+      work();
     } finally {
       this.#scopes.pop();
       this.#depth -= 1;
@@ -171,7 +178,8 @@ export class Run {
       const values: unknown[] = [];
       for (const arg of args) {
         const value = this.#operand(arg, dot);
-        if (first.name === (isTrue(value) ? "or" : "and")) return value;
+        const isLogic = first.name === "or" || first.name === "and";
+        if (isLogic && this.#isTrue(value) === (first.name === "or")) return value;
         values.push(value);
       }
       return this.#call(first.name, [...values, ...passed]);
@@ -181,6 +189,7 @@ export class Run {
   }
 
   #operand(operand: Operand, dot: unknown): unknown {
+    this.#budget.work(operand.kind === "field" ? operand.names.length : 1);
     switch (operand.kind) {
       case "dot":
         return dot;
@@ -204,7 +213,7 @@ export class Run {
     if (typeof value === "object" && value !== null && Object.hasOwn(value, name)) {
       return (value as Record<string, unknown>)[name];
     }
-    if (this.#missing === "no value") return undefined;
+    if (this.#settings.missing === "no value") return undefined;
     const fields =
       typeof value === "object" && value !== null ? Object.keys(value).map((key) => `.${key}`) : [];
     const hint = fields.length === 0 ? "it has no fields" : `the fields are ${fields.join(" ")}`;
@@ -212,13 +221,14 @@ export class Run {
   }
 
   #call(name: string, args: readonly unknown[]): unknown {
-    const fn = this.#functions[name];
+    const fn = this.#settings.functions[name];
     if (fn === undefined) throw problem(`function "${name}" is not known`);
+    this.#budget.work(1);
+    // `index` finds an item without going through the others.
+    for (const arg of args) if (name !== "index" || typeof arg === "string") this.#budget.read(arg);
     const value = fn(...args);
-    if (typeof value === "string") checkLength(value);
-    for (const each of [value, ...args]) {
-      if (typeof each === "string") this.#spend(each.length / charsPerStep);
-    }
+    if (typeof value === "string") this.#budget.write(value.length);
+    else if (name === "split") this.#budget.read(value);
     return value;
   }
 

@@ -1,37 +1,50 @@
+import { Budget } from "./budget.ts";
 import { commonFunctions, type TemplateFunction } from "./functions.ts";
 import { type ParsedTemplate, parseTemplate, type TemplateNode } from "./parse.ts";
 import type { Operand, Pipeline } from "./pipeline.ts";
 import { problem } from "./problem.ts";
-import { Run } from "./run.ts";
+import { Run, type RunSettings } from "./run.ts";
+
+/** For a template that its author runs, as with `--format`. */
+const generous = { steps: 2_000_000, characters: 64 * 1024 * 1024 };
 
 export interface TemplateOptions {
   /** Functions in addition to the common ones, which they may replace. */
   readonly functions?: Readonly<Record<string, TemplateFunction>>;
   /** How a missing field is handled: as an error, which is the default, or as `<no value>`. */
   readonly missing?: "error" | "no value";
+  /** Changes each printed value, but not the template's own text. */
+  readonly shown?: (text: string) => string;
+  /** Pays for parsing and all runs. Without it, each has a generous one of its own. */
+  readonly budget?: Budget;
 }
 
 /** A template in the language of Go's text/template, for `--format` of the CLI and for placeholders in services. */
 export class Template {
   readonly #parsed: ParsedTemplate;
-  readonly #functions: Readonly<Record<string, TemplateFunction>>;
-  readonly #missing: "error" | "no value";
+  readonly #options: TemplateOptions;
 
   /** Throws INVALID_ARGUMENT for a syntax error or an unknown function. */
   constructor(source: string, options: TemplateOptions = {}) {
-    this.#parsed = parseTemplate(source);
-    this.#functions = { ...commonFunctions, ...options.functions };
-    this.#missing = options.missing ?? "error";
+    this.#options = options;
+    const { budget, functions } = this.#settings();
+    this.#parsed = parseTemplate(source, budget);
     for (const name of [this.#parsed.nodes, ...this.#parsed.definitions.values()].flatMap(
       callsOf,
     )) {
-      if (!Object.hasOwn(this.#functions, name)) throw problem(`function "${name}" is not known`);
+      if (!Object.hasOwn(functions, name)) throw problem(`function "${name}" is not known`);
     }
   }
 
-  /** Throws INVALID_ARGUMENT for a missing field, or for wrong arguments of a function. */
+  /** Throws INVALID_ARGUMENT for a missing field, for wrong arguments of a function, and at the end of the budget. */
   render(data: unknown): string {
-    return new Run(this.#functions, this.#missing, this.#parsed).all(data);
+    return new Run(this.#parsed, this.#settings()).all(data);
+  }
+
+  #settings(): RunSettings {
+    const { missing = "error", shown = String, budget = new Budget(generous) } = this.#options;
+    const functions = { ...commonFunctions(budget), ...this.#options.functions };
+    return { functions, missing, shown, budget };
   }
 }
 

@@ -20,6 +20,20 @@ export function goText(value: unknown): string {
   return (value < 0 ? "-" : "") + floatText(Math.abs(value), "g", undefined);
 }
 
+/** The number of items at all depths of a value, and the length of its texts. */
+export function sizeOf(value: unknown): { items: number; characters: number } {
+  const size = { items: 0, characters: 0 };
+  const add = (part: unknown): void => {
+    if (typeof part === "string") size.characters += part.length;
+    if (typeof part !== "object" || part === null) return;
+    const items: unknown[] = Array.isArray(part) ? part : Object.entries(part).flat();
+    size.items += items.length;
+    for (const item of items) add(item);
+  };
+  add(value);
+  return size;
+}
+
 /** Whether a value is a whole number that fits Go's 64 bits. */
 export function isWhole(value: unknown): boolean {
   return Number.isInteger(value) && Math.abs(Number(value)) <= 2 ** 64;

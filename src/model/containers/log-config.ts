@@ -1,6 +1,8 @@
 import { ClusterError } from "../../base/errors.ts";
 import { readPositiveBytes } from "../../base/size.ts";
+import { Budget } from "../../base/template/budget.ts";
 import { Template } from "../../base/template/template.ts";
+import { templateLimits } from "../placeholder.ts";
 import { syslogOptionNames, syslogSettings } from "./syslog-settings.ts";
 
 /** The values of `--log-driver` and `--log-opt`. */
@@ -89,7 +91,8 @@ export function logTag(
     ImageName: image,
     DaemonName: "skep",
   };
-  const tag = new Template(options["tag"] || "{{.ID}}").render(fields);
+  const budget = new Budget(templateLimits.names);
+  const tag = new Template(options["tag"] || "{{.ID}}", { budget }).render(fields);
   return tag.slice(0, tagLengthMax).replace(/\p{Cc}/gu, " ");
 }
 

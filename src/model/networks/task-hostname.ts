@@ -1,6 +1,6 @@
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Task } from "../../gen/skep/Task.ts";
-import { fillPlaceholders } from "../placeholder.ts";
+import { placeholderFiller, templateLimits } from "../placeholder.ts";
 import { placeholderContext } from "../placeholder-context.ts";
 
 /** The maximum length of a DNS name. A longer hostname is not sent to other nodes. */
@@ -14,7 +14,8 @@ export function taskHostname(
   const text = task.spec?.container?.hostname ?? "";
   if (text === "" || !node?.description) return "";
   try {
-    const hostname = fillPlaceholders(text, placeholderContext(task, node.id, node.description));
+    const context = placeholderContext(task, node.id, node.description);
+    const hostname = placeholderFiller(context, templateLimits.names)(text);
     return hostname.length > hostnameMax ? "" : hostname;
   } catch {
     return ""; // The task's node rejects the task and reports the reason.

@@ -6,7 +6,7 @@ import type { FileTarget } from "../../gen/skep/FileTarget.ts";
 import type { HealthConfig } from "../../gen/skep/HealthConfig.ts";
 import type { SecretReference } from "../../gen/skep/SecretReference.ts";
 import { hostGateway } from "../networks/host-network.ts";
-import { fillPlaceholders, fillVariable, probeContext } from "../placeholder.ts";
+import { fillVariable, placeholderFiller, probeContext, templateLimits } from "../placeholder.ts";
 import { durationMs } from "../time.ts";
 import { checkDuration, checkInteger, firstDuplicate, invalid } from "./common-checks.ts";
 import { checkImageReference } from "./image-reference.ts";
@@ -35,10 +35,14 @@ function checkPlaceholders(
   labels: Readonly<Record<string, string>>,
 ): void {
   const context = probeContext(labels);
-  for (const text of env) fillVariable(text, context);
-  for (const text of [hostname, ...mounts.map(({ source }) => source)]) {
-    fillPlaceholders(text, context);
-  }
+  const fill = placeholderFiller(context, templateLimits.variables);
+  for (const text of env) fillVariable(text, fill);
+  const ofMounts = mounts.flatMap(({ source, target, volume }) => [
+    ...[source, target],
+    ...Object.values(volume?.labels ?? {}),
+    ...Object.values(volume?.driverOptions ?? {}),
+  ]);
+  [hostname, ...ofMounts].forEach(placeholderFiller(context, templateLimits.names));
 }
 
 function checkNames(container: ContainerSpec): void {

@@ -2,7 +2,7 @@ import type { Mount } from "../../gen/skep/Mount.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
-import { fillPlaceholders, type PlaceholderContext } from "../placeholder.ts";
+import { type PlaceholderContext, placeholderFiller, templateLimits } from "../placeholder.ts";
 
 /** A named volume of the local driver without a device, whose name is the same for each task of a slot. */
 export interface NamedVolume {
@@ -16,6 +16,9 @@ export interface NamedVolume {
 
 /** What determines the names of a task's volumes. */
 export type VolumeOwner = Pick<Task, "spec" | "serviceId" | "serviceAnnotations" | "slot">;
+
+/** An error takes far longer than a step. After so many, the other templates of a task are not tried. */
+const failuresMax = 4;
 
 const none: readonly never[] = [];
 const known = new WeakMap<VolumeOwner, readonly NamedVolume[]>();
@@ -55,18 +58,22 @@ function isNamedAndLocal({ type, source, volume }: Mount): boolean {
 
 function findVolumes(task: VolumeOwner): NamedVolume[] {
   const volumes = new Map<string, NamedVolume>();
+  const [fill, fillOther] = [fillerOf(task, "a"), fillerOf(task, "b")];
+  const [fillLabel, fillNext] = [
+    fillerOf(task, ""),
+    fillerOf({ ...task, slot: task.slot + 1 }, "a"),
+  ];
   for (const mount of (task.spec?.container?.mounts ?? []).filter(isNamedAndLocal)) {
-    const name = fill(mount.source, task, "a");
-    if (name === "" || name !== fill(mount.source, task, "b")) continue;
+    const name = fill(mount.source);
+    if (name === "" || name !== fillOther(mount.source)) continue;
     const labels = Object.entries(mount.volume?.labels ?? {}).map(
-      ([key, value]) => [key, fill(value, task, "")] as const,
+      ([key, value]) => [key, fillLabel(value)] as const,
     );
     const before = volumes.get(name);
     volumes.set(name, {
       name,
       labels: { ...before?.labels, ...Object.fromEntries(labels) },
-      isPerSlot:
-        task.slot > 0 && name !== fill(mount.source, { ...task, slot: task.slot + 1 }, "a"),
+      isPerSlot: task.slot > 0 && name !== fillNext(mount.source),
       isWritable: before?.isWritable === true || !mount.readOnly,
     });
   }
@@ -74,17 +81,21 @@ function findVolumes(task: VolumeOwner): NamedVolume[] {
 }
 
 // `varying` stands for everything that differs between the tasks of a slot.
-function fill(text: string, task: VolumeOwner, varying: string): string {
-  if (!text.includes("{{")) return text;
+function fillerOf(task: VolumeOwner, varying: string): (text: string) => string {
   const { name = "", labels = {} } = task.serviceAnnotations ?? {};
   const context: PlaceholderContext = {
     Service: { ID: task.serviceId, Name: name, Labels: labels },
     Node: { ID: varying, Hostname: varying, Platform: { Architecture: varying, OS: varying } },
     Task: { ID: varying, Name: varying, Slot: task.slot > 0 ? String(task.slot) : varying },
   };
-  try {
-    return fillPlaceholders(text, context);
-  } catch {
-    return ""; // The task's node rejects it with the reason.
-  }
+  const fill = placeholderFiller(context, templateLimits.names);
+  let failures = 0;
+  return (text) => {
+    try {
+      return failures >= failuresMax && text.includes("{{") ? "" : fill(text);
+    } catch {
+      failures += 1;
+      return ""; // The task's node rejects it with the reason.
+    }
+  };
 }

@@ -11,9 +11,10 @@ import { stopGracePeriodMs } from "../../model/defaults.ts";
 import type { ImageConfig } from "../../model/images/image-config.ts";
 import { usesHostNetwork } from "../../model/networks/host-network.ts";
 import {
-  fillPlaceholders,
   fillVariable,
   type PlaceholderContext,
+  placeholderFiller,
+  templateLimits,
 } from "../../model/placeholder.ts";
 import { placeholderContext } from "../../model/placeholder-context.ts";
 import { containerIdOf, taskName } from "../../model/task-name.ts";
@@ -50,7 +51,9 @@ export function planContainer(input: PlanContainerInput): ContainerSpec {
   const logDriver = task.spec?.logDriver ?? task.logDriver;
   const defaultHostname = usesHostNetwork(task.spec) ? input.node.hostname : id.slice(0, 12);
   const hostname =
-    spec.hostname === "" ? defaultHostname : fillPlaceholders(spec.hostname, context);
+    spec.hostname === ""
+      ? defaultHostname
+      : placeholderFiller(context, templateLimits.names)(spec.hostname);
   const env = [
     ...environmentOf(spec, image, hostname, context),
     ...resourceVariables(task.assignedGenericResources),
@@ -96,7 +99,7 @@ export function planContainer(input: PlanContainerInput): ContainerSpec {
  */
 export function taskMounts(task: Task, nodeId: string, node: NodeDescription): Mount[] {
   const context = placeholderContext(task, nodeId, node);
-  const fill = (text: string): string => fillPlaceholders(text, context);
+  const fill = placeholderFiller(context, templateLimits.names);
   const fillValues = (texts: Readonly<Record<string, string>>): Record<string, string> =>
     Object.fromEntries(Object.entries(texts).map(([name, text]) => [name, fill(text)]));
   return (task.spec?.container?.mounts ?? []).map((mount) => ({
@@ -137,7 +140,8 @@ function environmentOf(
     ["HOSTNAME", hostname],
     ...(spec.tty ? ([["TERM", "xterm"]] as const) : []),
   ]);
-  const taskVariables = spec.env.map((text) => fillVariable(text, context));
+  const fill = placeholderFiller(context, templateLimits.variables);
+  const taskVariables = spec.env.map((text) => fillVariable(text, fill));
   for (const text of [...image.env, ...taskVariables]) {
     const index = text.indexOf("=");
     if (index > 0) variables.set(text.slice(0, index), text.slice(index + 1));

@@ -1,10 +1,16 @@
 import { ClusterError, errorMessage } from "../../base/errors.ts";
+import { isOverBudget } from "../../base/template/budget.ts";
 import type { TemplateFunction } from "../../base/template/functions.ts";
 import type { Config } from "../../gen/skep/Config.ts";
 import type { ContainerSpec as TaskContainerSpec } from "../../gen/skep/ContainerSpec.ts";
 import type { FileTarget } from "../../gen/skep/FileTarget.ts";
 import type { Secret } from "../../gen/skep/Secret.ts";
-import { fillPlaceholders, type PlaceholderContext } from "../../model/placeholder.ts";
+import {
+  overBudgetAdvice,
+  type PlaceholderContext,
+  placeholderFiller,
+  templateLimits,
+} from "../../model/placeholder.ts";
 import type { FileSpec } from "../../runtime/container-spec.ts";
 
 export interface PlanFilesInput {
@@ -41,9 +47,15 @@ export function planFiles(input: PlanFilesInput): FileSpec[] {
   const secrets = secretPayloads(input);
   const configs = configPayloads(input);
   const functions = payloadFunctions(secrets, configs, input.env);
-  return [...secrets, ...configs].map((payload) => ({
+  const payloads = [...secrets, ...configs];
+  // A file that another includes is counted when it is read, and again when it is written.
+  const ownSize = 2 * payloads.reduce((sum, { data }) => sum + data.length, 0);
+  const { steps, characters } = templateLimits.files;
+  const limits = { steps, characters: characters + ownSize };
+  const fill = placeholderFiller(input.context, limits, functions);
+  return payloads.map((payload) => ({
     path: payload.path,
-    content: payload.templated ? filled(payload, input.context, functions) : payload.data,
+    content: payload.templated ? filled(payload, fill) : payload.data,
     mode: payload.file?.mode || 0o444,
     uid: Number(payload.file?.uid ?? 0) || 0,
     gid: Number(payload.file?.gid ?? 0) || 0,
@@ -52,16 +64,18 @@ export function planFiles(input: PlanFilesInput): FileSpec[] {
 
 // Everybody who lists tasks can read the error, so it must not contain parts of a secret. A config may include a
 // secret, too.
-function filled(
-  { label, data }: Payload,
-  context: PlaceholderContext,
-  functions: Readonly<Record<string, TemplateFunction>>,
-): Uint8Array {
+function filled({ label, data }: Payload, fill: (text: string) => string): Uint8Array {
   const text = textOf(data);
   try {
-    return Buffer.from(fillPlaceholders(text, context, functions));
+    return Buffer.from(fill(text));
   } catch (error) {
     const cause = error instanceof Error ? error.cause : undefined;
+    if (isOverBudget(error)) {
+      throw new ClusterError(
+        "INVALID_ARGUMENT",
+        `${label}: ${errorMessage(cause ?? error)}; ${overBudgetAdvice}`,
+      );
+    }
     const isLiteral = cause instanceof MissingPayload && text.includes(`"${cause.wanted}"`);
     const isShown = label.startsWith("config ") && (isLiteral || !text.includes("secret"));
     const detail = isShown ? `: ${errorMessage(cause)}` : "";
@@ -122,20 +136,20 @@ function payloadFunctions(
   configs: readonly Payload[],
   env: readonly string[],
 ): Record<string, TemplateFunction> {
-  const find =
-    (kind: string, payloads: readonly Payload[]): TemplateFunction =>
-    (wanted) => {
-      const found = payloads.find(({ name }) => name === wanted);
+  // The look-ups are made once, because a template may call these functions very often.
+  const variables = new Map(env.toReversed().map((text) => [text.split("=", 1)[0], text]));
+  const find = (kind: string, payloads: readonly Payload[]): TemplateFunction => {
+    const byName = new Map<unknown, Payload>(payloads.map((one) => [one.name, one]));
+    return (wanted) => {
+      const found = byName.get(wanted);
       if (found !== undefined) return textOf(found.data);
       throw new MissingPayload(kind, String(wanted));
     };
+  };
   return {
     secret: find("secret", secrets),
     config: find("config", configs),
-    env: (wanted) => {
-      const start = `${String(wanted)}=`;
-      return env.find((text) => text.startsWith(start))?.slice(start.length) ?? "";
-    },
+    env: (wanted) => variables.get(String(wanted))?.slice(String(wanted).length + 1) ?? "",
   };
 }
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Template } from "../../../src/base/template/template.ts";
-import { fillPlaceholders, probeContext } from "../../../src/model/placeholder.ts";
+import { placeholderFiller, probeContext, templateLimits } from "../../../src/model/placeholder.ts";
 
 // Each result is what Docker CLI 29.5 prints for `docker context inspect default --format TEMPLATE`.
 const results: readonly (readonly [given: string, want: string])[] = [
@@ -105,7 +105,7 @@ describe("a template gives Go's result", () => {
   it("in a service, where join takes the separator first", () => {
     const text =
       '{{join "-" "db" .Task.Slot}} {{join (split "a,b" ",") "+"}} {{index .Task.ID 24}}';
-    assert.equal(fillPlaceholders(text, probeContext({})), "db-1 a+b 120");
+    assert.equal(placeholderFiller(probeContext({}), templateLimits.names)(text), "db-1 a+b 120");
   });
 });
 
@@ -116,8 +116,8 @@ describe("a template is refused", () => {
     ['{{define "a"}}{{nope}}{{end}}', /function "nope" is not known/],
     ['{{$x := 1}}{{define "a"}}{{$x}}{{end}}{{template "a"}}', /variable "\$x" is not known/],
     ["{{range 9999999999}}{{end}}", /does not come to an end/],
-    ['{{range 9999}}{{$x := printf "%999999d" 1}}{{end}}', /does not come to an end/],
-    [`{{printf "${"%999999[1]d".repeat(40)}" 1}}`, /makes a text of more than/],
+    ['{{range 9999}}{{$x := printf "%999999d" 1}}{{end}}', /makes more than \d+ characters/],
+    [`{{printf "${"%999999[1]d".repeat(80)}" 1}}`, /makes more than \d+ characters/],
     ['{{call "a"}}', /call takes a function/],
     ['{{"\\q"}}', /cannot be read/],
     ["{{'ab'}}", /cannot be read/],

@@ -21,7 +21,7 @@ describe("the time and memory of a template", () => {
   it("are limited when a text is repeatedly joined with itself", () => {
     const double = '{{$x = printf "%s%s" $x $x}}';
     const template = new Template(`{{$x := "0123456789"}}${double.repeat(40)}{{len $x}}`);
-    assert.throws(() => template.render({}), /makes a text of more than 33554432 characters/);
+    assert.throws(() => template.render({}), /does not come to an end|makes more than/);
   });
 
   it("grow linearly with its length", function () {

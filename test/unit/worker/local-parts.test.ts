@@ -11,7 +11,7 @@ import type {
   NodeDescription,
   NodeDescriptionInput,
 } from "../../../src/gen/skep/NodeDescription.ts";
-import { fillPlaceholders, fillVariable } from "../../../src/model/placeholder.ts";
+import { fillVariable, placeholderFiller, templateLimits } from "../../../src/model/placeholder.ts";
 import { placeholderContext } from "../../../src/model/placeholder-context.ts";
 import { messageCodec } from "../../../src/rpc/load-proto.ts";
 import { applyAssignments, emptyAssignmentSet } from "../../../src/worker/agent/assignment-set.ts";
@@ -49,32 +49,43 @@ describe("templates", () => {
   ];
   for (const { given, want } of cases) {
     it(`${given} -> ${want}`, () => {
-      assert.equal(fillPlaceholders(given, placeholderContext(task, "node1", node)), want);
+      assert.equal(
+        placeholderFiller(placeholderContext(task, "node1", node), templateLimits.names)(given),
+        want,
+      );
     });
   }
 
   it("uses the node's id as the slot of a global task", () => {
     const global = aTask({ slot: 0 });
     assert.equal(
-      fillPlaceholders("{{.Task.Slot}}", placeholderContext(global, "node9", node)),
+      placeholderFiller(
+        placeholderContext(global, "node9", node),
+        templateLimits.names,
+      )("{{.Task.Slot}}"),
       "node9",
     );
   });
 
   it("leaves a variable's name alone if it is no template", () => {
     const context = placeholderContext(aTask({ slot: 4 }), "node1", node);
+    const fill = placeholderFiller(context, templateLimits.variables);
     assert.deepEqual(
       ["A{{B={{.Task.Slot}}", "{{.Nope}}=a=b", "A{{", "A{{.Task.Slot}}=b"].map((text) =>
-        fillVariable(text, context),
+        fillVariable(text, fill),
       ),
       ["A{{B=4", "{{.Nope}}=a=b", "A{{", "A4=b"],
     );
-    assert.throws(() => fillVariable("A{{={{.Nope}}", context), /placeholders in "{{.Nope}}"/);
+    assert.throws(() => fillVariable("A{{={{.Nope}}", fill), /placeholders in "{{.Nope}}"/);
   });
 
   it("refuses unknown placeholders", () => {
     assert.throws(
-      () => fillPlaceholders("{{.Secret}}", placeholderContext(task, "node1", node)),
+      () =>
+        placeholderFiller(
+          placeholderContext(task, "node1", node),
+          templateLimits.names,
+        )("{{.Secret}}"),
       (error: unknown) => isClusterError(error, "INVALID_ARGUMENT"),
     );
   });

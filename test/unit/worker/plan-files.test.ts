@@ -44,6 +44,18 @@ function plan(config: { data: string; secret?: string; templated?: boolean }) {
 }
 
 describe("the secret and config files of a task", () => {
+  for (const text of ["{{range 150000}}{{end}}", '{{range 2}}{{pad "a" 999999 0}}{{end}}']) {
+    it(`share one budget, which is enough for one ${text}`, () => {
+      assert.doesNotThrow(() => plan({ data: text }));
+      assert.throws(() => plan({ data: text, secret: text }), /config app: .* share this limit/);
+    });
+  }
+
+  it("may have 20,000 placeholders, and include a secret of the largest size", () => {
+    const data = `{{secret "db-password"}}${"{{.Task.Slot}} ".repeat(20_000)}`;
+    assert.equal(plan({ data, secret: "x".repeat(512_000) })[1]?.content.length, 552_000);
+  });
+
   it("are at the paths of their references", () => {
     assert.deepEqual(plan({ data: "x={{.Task.Slot}}", templated: false }), [
       {
