@@ -79,9 +79,10 @@ bench-lost-requests: deps-cluster deps-docker compile
 bench-network-change: deps-cluster compile
 	@node dist/bench/network-change.js
 
-## Compares running one node's image on five nodes with five pulls from docker-registry.
-bench-images: deps-cluster deps-builds deps-registry compile
-	@node dist/bench/images.js
+## Imports, loads and pulls a Debian image beside dockerd, and sends an image from one node to four.
+bench-images: deps-cluster deps-docker deps-builds deps-registry deps-debian-root compile
+	@node dist/bench/images/real-image.js
+	@node dist/bench/images/between-nodes.js
 
 ## Backs up and moves a PostgreSQL of 1 GB under load, and then a million files.
 bench-volumes: deps-cluster deps-builds deps-volumes deps-debian-root compile

@@ -14,7 +14,13 @@ const bundle = join(dist, "skep/skepd.cjs");
 
 rmSync(`${bundle}.code`, { force: true });
 const { metafile, outputFiles } = await build({
-  entryPoints: [join(dist, "src/daemon/main.js")],
+  // The thread that unpacks layers starts often, so it has a small bundle of its own.
+  entryPoints: {
+    skepd: join(dist, "src/daemon/main.js"),
+    "layer-thread-main": join(dist, "src/image/layers/layer-thread-main.js"),
+  },
+  outdir: dirname(bundle),
+  outExtension: { ".js": ".cjs" },
   write: false,
   bundle: true,
   platform: "node",
@@ -29,7 +35,7 @@ const { metafile, outputFiles } = await build({
   logLevel: "warning",
 });
 copyNativeParts(process.arch, join(dist, "skep/native"));
-writeFileSync(bundle, inAscii(outputFiles[0].text));
+for (const { path, text } of outputFiles) writeFileSync(path, inAscii(text));
 writeLicences(metafile, `${bundle}.licences`);
 execFileSync(process.execPath, [fileURLToPath(new URL("cache-daemon-code.mjs", import.meta.url)), bundle]);
 

@@ -59,6 +59,7 @@ function copyProgram() {
     "bin/run-bundle.cjs",
     "dist/skep/skep.cjs",
     "dist/skep/skepd.cjs",
+    "dist/skep/layer-thread-main.cjs",
     "dist/skep/console",
     "proto",
     "package.json",

@@ -1,9 +1,11 @@
 import { createHash } from "node:crypto";
-import { createReadStream } from "node:fs";
-import { access, mkdir, open, readFile, rename, rm, stat } from "node:fs/promises";
+import { access, mkdir, open, readdir, rename, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
-import type { Readable } from "node:stream";
-import { ClusterError } from "../base/errors.ts";
+import { Readable } from "node:stream";
+import { buffer } from "node:stream/consumers";
+import { ClusterError, errnoCode } from "../base/errors.ts";
+import { LayerThread } from "./layers/layer-thread.ts";
+import { Outlines } from "./layers/outlines.ts";
 
 const documentBytesMax = 8 * 1024 * 1024;
 
@@ -13,13 +15,16 @@ export interface ExpectedBlob {
   readonly size?: number;
 }
 
-/** Stores blobs by their sha256 digest. */
+/** Stores blobs by their sha256 digest. That of an uncompressed layer is usually only an outline, which readers do not see. */
 export class ContentStore {
+  readonly thread = new LayerThread();
+  readonly #outlines: Outlines;
   readonly #blobs: string;
   readonly #temporary: string;
   #sequence = 0;
 
   constructor(root: string) {
+    this.#outlines = new Outlines(root, this.thread);
     this.#blobs = join(root, "blobs");
     this.#temporary = join(root, "tmp");
   }
@@ -29,10 +34,22 @@ export class ContentStore {
     await rm(this.#temporary, { recursive: true, force: true });
     await mkdir(this.#blobs, { recursive: true, mode: 0o700 });
     await mkdir(this.#temporary, { recursive: true, mode: 0o700 });
+    await this.#outlines.open();
   }
 
+  /** The size of each blob that is stored as an outline, by its digest. */
+  get outlined(): ReadonlyMap<string, number> {
+    return this.#outlines.sizes;
+  }
+
+  async digests(): Promise<string[]> {
+    const names = await readdir(this.#blobs);
+    return [...names.map((name) => `sha256:${name}`), ...this.outlined.keys()];
+  }
+
+  /** The file that holds a blob or its outline. */
   path(digest: string): string {
-    return join(this.#blobs, digest.replace("sha256:", ""));
+    return this.outlined.has(digest) ? this.#outlines.path(digest) : this.#wholePath(digest);
   }
 
   async has(digest: string): Promise<boolean> {
@@ -43,7 +60,7 @@ export class ContentStore {
   }
 
   async size(digest: string): Promise<number> {
-    return (await stat(this.path(digest))).size;
+    return this.outlined.get(digest) ?? (await stat(this.path(digest))).size;
   }
 
   /** A new path below the temporary folder. */
@@ -59,7 +76,6 @@ export class ContentStore {
   async write(
     source: AsyncIterable<Uint8Array>,
     expected: ExpectedBlob,
-    onBytes: (total: number) => void = () => {},
   ): Promise<{ digest: string; size: number }> {
     const path = this.temporaryPath();
     const file = await open(path, "wx", 0o600);
@@ -74,7 +90,6 @@ export class ContentStore {
           }
           hash.update(chunk);
           await file.writeFile(chunk);
-          onBytes(size);
         }
         if (expected.size !== undefined && size !== expected.size) throw sizeError(expected, size);
         const digest = `sha256:${hash.digest("hex")}`;
@@ -84,17 +99,27 @@ export class ContentStore {
             `content ${expected.digest} is damaged: its digest is ${digest}`,
           );
         }
+        if (this.outlined.has(digest)) return { digest, size };
         await file.datasync();
-        await file.close();
-        await rename(path, this.path(digest));
+        await this.adopt(path, digest);
         return { digest, size };
       } finally {
         await file.close();
       }
-    } catch (error) {
+    } finally {
       await rm(path, { force: true });
-      throw error;
     }
+  }
+
+  /** Takes over a file that is verified and synced to the disk. */
+  async adopt(file: string, digest: string): Promise<void> {
+    await rename(file, this.#wholePath(digest));
+  }
+
+  /** Stores a blob as the outline in `file`, in place of its bytes. Its layer must exist. */
+  async useOutline(file: string, digest: string, size: number): Promise<void> {
+    await this.#outlines.adopt(file, digest, size);
+    await rm(this.#wholePath(digest), { force: true });
   }
 
   async writeBytes(bytes: Uint8Array, expected: ExpectedBlob = {}): Promise<string> {
@@ -114,15 +139,30 @@ export class ContentStore {
         `document ${digest} is larger than ${documentBytesMax} bytes`,
       );
     }
-    return await readFile(this.path(digest));
+    return await buffer(this.stream(digest));
   }
 
-  stream(digest: string): Readable {
-    return createReadStream(this.path(digest), { highWaterMark: 256 * 1024 });
+  /** Reads a blob from byte `start` on. */
+  stream(digest: string, start = 0): Readable {
+    return Readable.from(this.#read(digest, start), { objectMode: false });
   }
 
   async remove(digest: string): Promise<void> {
-    await rm(this.path(digest), { force: true });
+    await this.#outlines.remove(digest);
+    await rm(this.#wholePath(digest), { force: true });
+  }
+
+  // The file is tried first, because an outline may replace it at any time.
+  async *#read(digest: string, start: number): AsyncGenerator<Buffer, void, void> {
+    const file = await open(this.#wholePath(digest)).catch((error: unknown) => {
+      if (errnoCode(error) !== "ENOENT" || !this.outlined.has(digest)) throw error;
+    });
+    yield* file?.createReadStream({ start, highWaterMark: 256 * 1024 }) ??
+      this.#outlines.read(digest, start);
+  }
+
+  #wholePath(digest: string): string {
+    return join(this.#blobs, digest.replace("sha256:", ""));
   }
 }
 

@@ -1,12 +1,9 @@
-import { readdir } from "node:fs/promises";
-import { join } from "node:path";
 import type { Logger } from "../base/log.ts";
 import type { ContentStore } from "./content-store.ts";
 import { blobsOf, type StoredImage } from "./image-index.ts";
 import type { LayerStore } from "./layers/layer-store.ts";
 
 export interface GarbageCollectorDeps {
-  readonly root: string;
   readonly content: ContentStore;
   readonly layers: LayerStore;
   readonly images: () => readonly StoredImage[];
@@ -81,14 +78,15 @@ export class GarbageCollector {
   }
 
   async #removeUnused(): Promise<void> {
-    const { root, content, layers, images, usedLayerPaths } = this.#deps;
+    const { content, layers, images, usedLayerPaths } = this.#deps;
     const kept = [...images(), ...this.#held];
     const blobs = blobsOf(kept);
-    for (const name of await readdir(join(root, "blobs"))) {
-      const digest = `sha256:${name}`;
+    for (const digest of await content.digests()) {
       if (!blobs.has(digest)) await content.remove(digest);
     }
     const diffIds = kept.flatMap((image) => image.layers.map((layer) => layer.diffId));
-    await layers.removeExcept(new Set(diffIds), new Set(usedLayerPaths?.() ?? []));
+    // An outline needs its layer, even if that is of another platform.
+    const needed = new Set([...diffIds, ...content.outlined.keys()]);
+    await layers.removeExcept(needed, new Set(usedLayerPaths?.() ?? []));
   }
 }

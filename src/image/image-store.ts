@@ -11,6 +11,7 @@ import { parseRegistryAuth, type RegistryAuth } from "../model/images/registry-a
 import { readArchive } from "./archive/archive-reader.ts";
 import { writeArchive } from "./archive/archive-writer.ts";
 import { unpackArchived } from "./archive/unpack-archived.ts";
+import { Arrivals } from "./arrivals/arrivals.ts";
 import { ContentStore } from "./content-store.ts";
 import { withDiskFull } from "./disk-full.ts";
 import { GarbageCollector } from "./garbage-collector.ts";
@@ -69,7 +70,12 @@ export class ImageStore {
     const parts = { ...options, content: this.#content, layers: this.#layers };
     this.#list = new ImageList(join(root, "index.json"), parts);
     this.#garbage = new GarbageCollector({ ...parts, images: () => this.#list.stored });
-    this.#pullerDeps = { ...parts, random, insecureRegistries };
+    this.#pullerDeps = {
+      ...parts,
+      arrivals: new Arrivals(this.#content),
+      random,
+      insecureRegistries,
+    };
   }
 
   /** Reads the stored images. Drops those with missing content. Throws DATA_LOSS when the index is damaged. */
@@ -122,7 +128,7 @@ export class ImageStore {
   async load(source: Readable, onProgress: OnProgress = () => {}): Promise<LoadedImage[]> {
     return await this.withContent(async (parts) => {
       const platform = { os: "linux", architecture: this.#architecture };
-      const found = await readArchive(source, this.#content, platform);
+      const found = await readArchive(source, parts, platform);
       // All images are verified first, so that a damaged archive adds none.
       const unpacked: StoredImage[] = [];
       for (const archived of found) {
@@ -227,7 +233,10 @@ export class ImageStore {
 
   /** Writes images to an archive for `docker load` and OCI tools. Throws NOT_FOUND when one of them does not exist. */
   save(references: readonly string[]): Readable {
-    return writeArchive(planSave(this.#list.stored, references), this.#content);
+    const planned = planSave(this.#list.stored, references);
+    const ended = new AbortController();
+    for (const { image } of planned) this.#garbage.hold(image, ended.signal);
+    return writeArchive(planned, this.#content).once("close", () => ended.abort());
   }
 
   /**

@@ -41,6 +41,8 @@ export interface ImageProgress {
   readonly status: string;
   readonly currentBytes?: number;
   readonly totalBytes?: number;
+  /** With the bytes of a layer that arrives: those of all layers that the node lacked. */
+  readonly image?: { readonly doneBytes: number; readonly totalBytes: number };
 }
 
 export type OnProgress = (progress: ImageProgress) => void;

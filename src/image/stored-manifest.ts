@@ -28,8 +28,10 @@ const mediaTypes = {
 
 /** Reads the size and the compression of a stored layer. */
 export async function describeBlob(digest: string, content: ContentStore): Promise<LayerBlob> {
+  const size = await content.size(digest);
+  if (content.outlined.has(digest)) return { digest, size, compression: "none" };
   const head = await buffer(createReadStream(content.path(digest), { end: magicBytes }));
-  return { digest, size: await content.size(digest), compression: detectCompression(head) };
+  return { digest, size, compression: detectCompression(head) };
 }
 
 /**

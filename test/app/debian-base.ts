@@ -32,13 +32,22 @@ rm -rf var/lib/postgresql/15
  * packages that the Dockerfiles name, and no package sources, so their `apt-get` commands succeed with nothing to do.
  */
 export async function debianBase(): Promise<string> {
+  return await debianRoot("shop-base", shopParts.flatMap(packagesOf), trim);
+}
+
+/** The cached folder with `root.tar` of Debian 12 with these packages. The script `hook` gets the root as "$1". */
+export async function debianRoot(
+  kind: string,
+  packages: readonly string[],
+  hook: string,
+): Promise<string> {
   const options = [
     "--variant=apt",
-    `--include=${shopParts.flatMap(packagesOf).join(",")}`,
+    `--include=${packages.join(",")}`,
     "--dpkgopt=force-unsafe-io",
-    `--customize-hook=${trim}`,
+    `--customize-hook=${hook}`,
   ];
-  return await cachedFolder("shop-base", options, async (folder) => {
+  return await cachedFolder(kind, options, async (folder) => {
     // The namespaces end with this process, so the installation leaves no mounts behind.
     const contained = "--pdeathsig KILL unshare --mount --pid --fork --kill-child mmdebstrap";
     const target = ["bookworm", join(folder, "root.tar"), await debianMirror()];

@@ -37,7 +37,7 @@ describe("builds in a swarm", function () {
   it("leaves nothing in an image store that fills up, and empties a cache above its limit", async () => {
     const inData = (path: string): string => join(worker.host.stateDir, "d", path);
     const stored = () =>
-      ["blobs", "l", "tmp"].flatMap((name) => readdirSync(inData(`image/${name}`)));
+      ["blobs", "outlines", "l", "tmp"].flatMap((name) => readdirSync(inData(`image/${name}`)));
     const files = { data: randomBytes(2_000_000).toString("hex") };
     for (const full of [inData("image/tmp"), inData("image/l")]) {
       mount("tmpfs", full, "tmpfs", 0, "size=1m");

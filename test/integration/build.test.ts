@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { Readable } from "node:stream";
 import { must } from "../../src/base/assert.ts";
@@ -55,7 +55,7 @@ describe("builds", function () {
         COPY --link --from=1 /word /
         CMD ["cat", "/word"]`,
     });
-    const blobs = readdirSync(inData("image/blobs")).length;
+    const layers = readdirSync(inData("image/l"));
     const flags = "-t app --label a=b --build-arg VERSION=1 --build-arg WORD=hello".split(" ");
     const env = { ...process.env, DOCKER_BUILDKIT: "0", DOCKER_CONFIG: join(folder, "none") };
     const args = ["-H", `unix://${daemon.socket}`, "build", ...flags, folder];
@@ -65,9 +65,9 @@ describe("builds", function () {
     assert.match(await docker(daemon, "run", "--rm", "app"), /^hello/);
     const format = "{{.Config.Labels}} {{.Config.Healthcheck.Test}}";
     assert.match(await docker(daemon, "inspect", "-f", format, "app"), /^map\[a:b\] \[CMD true\]/);
-    const added = readdirSync(inData("image/blobs")).map((name) => inData(`image/blobs/${name}`));
-    assert.ok(added.length > blobs);
-    assert.equal(added.filter((path) => readFileSync(path).length > 100_000).length, 1);
+    const added = readdirSync(inData("image/l")).filter((name) => !layers.includes(name));
+    assert.ok(added.length > 0);
+    assert.ok(added.every((name) => !readdirSync(inData(`image/l/${name}`)).includes("bin")));
   });
 
   it("builds for skep, without ignored files and with a secret that stays out of the image", async () => {

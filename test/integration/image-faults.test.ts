@@ -86,7 +86,8 @@ describe("the image store at its limits", function () {
     await inContainer("busybox truncate -s 4G /sparse");
     const archive = await largeImage("killed:1");
     await leavesNothing(async () => {
-      const blobs = () => readdirSync(join(root, "blobs")).length;
+      const blobs = () =>
+        ["blobs", "outlines"].flatMap((name) => readdirSync(join(root, name))).length;
       const before = blobs();
       const pushing = daemon.docker("push", name);
       const loading = request({ socketPath: daemon.socket, method: "POST", path: "/images/load" });
@@ -114,8 +115,7 @@ describe("the image store at its limits", function () {
       ["import", archive],
       ["commit", "box"],
     ];
-    // With 6 MiB the blob fits, and the unpacked layer does not.
-    for (const free of [mebibyte, 6 * mebibyte]) {
+    for (const free of [0, 3 * mebibyte]) {
       leaveFree(free);
       for (const args of commands) {
         await leavesNothing(async () =>

@@ -52,7 +52,7 @@ describe("images that travel between nodes", function () {
   const readerPath = (...names: string[]): string =>
     join(reader.host.stateDir, "d/image", ...names);
   const readerFiles = (): string[] =>
-    ["blobs", "l", "tmp"].flatMap((name) => readdirSync(readerPath(name)));
+    ["blobs", "outlines", "l", "tmp"].flatMap((name) => readdirSync(readerPath(name)));
 
   /** Creates a service on one node by the API, which does not pin the image. */
   async function create(Name: string, Image: string, on: TestDaemon, Replicas = 1): Promise<void> {

@@ -11,6 +11,7 @@ import { readStack } from "../../src/cli/compose/read-stack.ts";
 import { formatList } from "../../src/cli/output/list.ts";
 import { readArchive } from "../../src/image/archive/archive-reader.ts";
 import { ContentStore } from "../../src/image/content-store.ts";
+import { LayerStore } from "../../src/image/layers/layer-store.ts";
 import { unpackLayer } from "../../src/image/layers/unpack.ts";
 import { parseManifest } from "../../src/image/manifest.ts";
 import { parseConfigJson, parseImageConfig } from "../../src/image/parse-image-config.ts";
@@ -210,9 +211,14 @@ async function archiveTargets(): Promise<FuzzTarget[]> {
       run: (input) =>
         inFolder(async (folder) => {
           const content = new ContentStore(folder);
-          await content.open();
+          const layers = new LayerStore(folder, content);
+          await Promise.all([content.open(), layers.open()]);
           const platform = { os: "linux", architecture: "amd64" };
-          for (const found of await readArchive(Readable.from([input]), content, platform)) {
+          for (const found of await readArchive(
+            Readable.from([input]),
+            { content, layers },
+            platform,
+          )) {
             parseImageConfig(parseConfigJson(await content.readBytes(found.config)));
           }
         }),

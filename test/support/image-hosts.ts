@@ -33,15 +33,20 @@ export async function loadRandomImage(
   await rm(path);
 }
 
-/** Starts docker-registry on a host with one such image, and returns its name. The registry ends with the host. */
-export async function serveRandomImage(host: TestHost, bytes: number): Promise<string> {
+/** Starts docker-registry with the host's folder `registry`, and returns its address. It ends with the host. */
+export async function startRegistry(host: TestHost): Promise<string> {
   const address = `${host.ip}:5000`;
   const config = join(host.stateDir, "registry.yml");
   const storage = `{ filesystem: { rootdirectory: ${host.stateDir}/registry } }`;
   await writeFile(config, `version: 0.1\nstorage: ${storage}\nhttp: { addr: "${address}" }\n`);
   host.spawn("docker-registry", ["serve", config], { stdio: "ignore" });
   await until("the registry", 30_000, () => httpGet(host, `http://${address}/v2/`).catch(() => ""));
-  const name = `${address}/app:1`;
+  return address;
+}
+
+/** Starts docker-registry on a host with one image of random bytes, and returns its name. */
+export async function serveRandomImage(host: TestHost, bytes: number): Promise<string> {
+  const name = `${await startRegistry(host)}/app:1`;
   const path = await writeRandomImage(host, name, bytes);
   const copy = "env NO_PROXY=* skopeo --insecure-policy copy --dest-tls-verify=false".split(" ");
   await host.exec([...copy, `docker-archive:${path}`, `docker://${name}`]);

@@ -16,7 +16,7 @@ const installTimeoutMs = 900_000;
 /** What the package is made of. */
 const packageSources = [
   ...["dist/skep/skep.cjs", "dist/skep/skepd.cjs", "package.json", "package-lock.json"],
-  ...["scripts/make-package.mjs", "packaging/skepd.service"],
+  ...["dist/skep/layer-thread-main.cjs", "scripts/make-package.mjs", "packaging/skepd.service"],
   ...["control", "postinst", "prerm", "postrm"].map((name) => `packaging/debian/${name}`),
 ];
 

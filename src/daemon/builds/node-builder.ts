@@ -5,7 +5,8 @@ import { newContainerId } from "../../base/ids.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Random } from "../../base/random.ts";
 import { buildImage } from "../../image/build/build-image.ts";
-import { Buildah, removeFolder } from "../../image/build/buildah/buildah.ts";
+import { Buildah } from "../../image/build/buildah/buildah.ts";
+import { removeFolder } from "../../image/folders.ts";
 import type {
   BuildCacheUsage,
   BuildCaller,

@@ -1,19 +1,14 @@
 import { posix } from "node:path";
 import type { Readable } from "node:stream";
-import tar from "tar-stream";
 import { ClusterError } from "../../base/errors.ts";
 import type { Platform } from "../../model/images/image-platform.ts";
 import type { ContentStore } from "../content-store.ts";
 import type { StoredList } from "../image-index.ts";
-import { decompress } from "../layers/decompress.ts";
-import { feedTar } from "../layers/tar-feed.ts";
 import { choosePlatform, type Descriptor, parseManifest } from "../manifest.ts";
 import { isDigest } from "../reference.ts";
 import { completeList } from "../stored-list.ts";
+import { type Archive, type ArchiveStores, storeFiles } from "./store-files.ts";
 
-const entriesMax = 20_000;
-/** PATH_MAX. A tar file itself allows names of 4 MiB. */
-const nameLengthMax = 4_096;
 const imagesMax = 1_000;
 const linkHopsMax = 8;
 
@@ -29,20 +24,14 @@ export interface ArchivedImage {
   readonly names: readonly string[];
 }
 
-interface Archive {
-  /** Maps the path of each file to its digest. */
-  readonly files: ReadonlyMap<string, string>;
-  /** Maps the path of each symbolic or hard link to the path that it points to. */
-  readonly links: ReadonlyMap<string, string>;
-}
-
 /** Reads a `docker save` or OCI archive, which may be compressed. Throws INVALID_ARGUMENT when it is neither. */
 export async function readArchive(
   source: Readable,
-  content: ContentStore,
+  stores: ArchiveStores,
   platform: Platform,
 ): Promise<ArchivedImage[]> {
-  const archive = await storeFiles(source, content);
+  const { content } = stores;
+  const archive = await storeFiles(source, stores);
   const listDigest = findFile(archive, "manifest.json");
   const indexDigest = findFile(archive, "index.json");
   if (listDigest !== undefined) {
@@ -60,51 +49,6 @@ export async function readArchive(
     "INVALID_ARGUMENT",
     "the archive contains no image: it has neither manifest.json nor index.json",
   );
-}
-
-/** Copies all files of the archive to the content store. Their names are never used as paths on this host. */
-async function storeFiles(source: Readable, content: ContentStore): Promise<Archive> {
-  const files = new Map<string, string>();
-  const links = new Map<string, string>();
-  const extract = tar.extract();
-  const feeding = feedTar(decompress(source), extract);
-  try {
-    for await (const entry of extract) {
-      const { name, type, linkname } = entry.header;
-      if (name.length > nameLengthMax || (linkname?.length ?? 0) > nameLengthMax) {
-        throw new ClusterError(
-          "INVALID_ARGUMENT",
-          `the archive has a path of more than ${nameLengthMax} characters`,
-        );
-      }
-      const path = posix.normalize(name).replace(/^\.?\//, "");
-      if (files.size + links.size > entriesMax) {
-        throw new ClusterError(
-          "RESOURCE_EXHAUSTED",
-          `the archive has more than ${entriesMax} files: save fewer images in one archive`,
-        );
-      }
-      if (type === "file" || type === "contiguous-file") {
-        const { digest } = await content.write(entry as AsyncIterable<Uint8Array>, {});
-        files.set(path, digest);
-      } else if (type === "symlink") {
-        links.set(path, posix.normalize(posix.join(posix.dirname(path), linkname)));
-      } else if (type === "link") {
-        links.set(path, posix.normalize(linkname));
-      }
-      entry.resume();
-    }
-    await feeding;
-    return { files, links };
-  } catch (error) {
-    extract.destroy(null);
-    // A system error, such as a full disk, does not mean that the archive is damaged.
-    const isSystemError = error instanceof Error && "syscall" in error;
-    if (error instanceof ClusterError || isSystemError) throw error;
-    throw new ClusterError("INVALID_ARGUMENT", "the archive is damaged or not a tar file", {
-      cause: error,
-    });
-  }
 }
 
 /** Returns the digest of a file. Follows links, because `docker save` may write a repeated layer as a link. */

@@ -7,7 +7,7 @@ import { runCommand } from "../../base/command.ts";
 import { ClusterError, isClusterError } from "../../base/errors.ts";
 import { buildTextBytesMax } from "../../model/images/build-request.ts";
 import { decompress } from "../layers/decompress.ts";
-import { unpackLayer } from "../layers/unpack.ts";
+import { LayerThread } from "../layers/layer-thread.ts";
 
 const searchTimeoutMs = 600_000;
 
@@ -22,7 +22,7 @@ export class BuildContext {
   /** Streams a tar archive into a new folder, with the checks and limits of a layer. Throws INVALID_ARGUMENT. */
   static async unpack(archive: Readable, folder: string): Promise<BuildContext> {
     await mkdir(folder, { mode: 0o755 });
-    await unpackLayer(decompress(archive), folder).catch((cause: unknown) => {
+    await new LayerThread(0).unpack(decompress(archive), folder).catch((cause: unknown) => {
       archive.destroy();
       if (!isClusterError(cause)) throw cause;
       const message = cause.message.replaceAll("the layer", "the build context");

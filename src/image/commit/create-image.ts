@@ -43,8 +43,7 @@ export async function createImage(
         `max depth exceeded: an image has at most ${layersMax} layers; merge them with export and import`,
       );
     }
-    const { digest, size } = await content.write(layer, {});
-    await layers.ensure(digest, digest);
+    const { digest, size } = await layers.add(layer);
     const id = await content.writeBytes(Buffer.from(JSON.stringify(configDocument(image, digest))));
     const top = {
       diffId: digest,

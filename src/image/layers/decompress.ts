@@ -32,19 +32,27 @@ export function detectCompression(head: Uint8Array): Compression {
 export async function* decompress(
   source: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array, void, void> {
-  const iterator = source[Symbol.asyncIterator]();
-  let head = Buffer.alloc(0);
-  while (head.length < magicBytes) {
-    const next = await iterator.next();
-    if (next.done === true) break;
-    head = Buffer.concat([head, next.value]);
-  }
+  const { head, whole } = await peek(source, magicBytes);
   if (head.length === 0) return;
-  const whole = chain(head, iterator);
   const compression = detectCompression(head);
   if (compression === "none") yield* whole;
   else if (compression === "gzip") yield* gunzip(whole);
   else yield* decompressWith(compression, whole);
+}
+
+/** Reads at least `bytes` of a stream, unless it is shorter. `whole` still has them. */
+export async function peek(
+  source: AsyncIterable<Uint8Array>,
+  bytes: number,
+): Promise<{ head: Buffer; whole: AsyncIterable<Uint8Array> }> {
+  const iterator = source[Symbol.asyncIterator]();
+  let head = Buffer.alloc(0);
+  while (head.length < bytes) {
+    const next = await iterator.next();
+    if (next.done === true) break;
+    head = Buffer.concat([head, next.value]);
+  }
+  return { head, whole: chain(head, iterator) };
 }
 
 async function* chain(

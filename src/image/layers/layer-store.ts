@@ -1,25 +1,25 @@
 import { createHash } from "node:crypto";
 import { access, mkdir, open, readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { Readable } from "node:stream";
-import { finished } from "node:stream/promises";
 import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
 import { defined } from "../../base/defined.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { ContentStore } from "../content-store.ts";
+import { removeFolder } from "../folders.ts";
 import type { StoredLayer } from "../image-index.ts";
 import { decompress } from "./decompress.ts";
 import { syncFileSystem } from "./linux-files.ts";
-import { unpackLayer } from "./unpack.ts";
+import { layerPath } from "./outlines.ts";
 
 /** The highest accepted compression ratio. gzip reaches at most 1,032. */
 const expansionMax = 1100;
 const expansionFreeBytes = 256 * 2 ** 20;
-/** Digests are shortened to 96 bits, because the paths of all layers must fit into one page of mount options. */
-const nameLength = 24;
+
+type Chunks = AsyncIterable<Uint8Array>;
 
 /** Stores unpacked layers by their diff id. Images with the same layer share it. */
 export class LayerStore {
+  readonly #root: string;
   readonly #folder: string;
   readonly #content: ContentStore;
   readonly #mutex = new KeyedMutex();
@@ -30,6 +30,7 @@ export class LayerStore {
   #sequence = 0;
 
   constructor(root: string, content: ContentStore) {
+    this.#root = root;
     this.#folder = join(root, "l");
     this.#content = content;
   }
@@ -37,13 +38,12 @@ export class LayerStore {
   async open(): Promise<void> {
     await mkdir(this.#folder, { recursive: true, mode: 0o711 });
     for (const name of await readdir(this.#folder)) {
-      if (name.startsWith("tmp"))
-        await rm(join(this.#folder, name), { recursive: true, force: true });
+      if (name.startsWith("tmp")) await removeFolder(join(this.#folder, name));
     }
   }
 
   path(diffId: string): string {
-    return join(this.#folder, diffId.replace("sha256:", "").slice(0, nameLength));
+    return layerPath(this.#root, diffId);
   }
 
   async has(diffId: string): Promise<boolean> {
@@ -53,14 +53,39 @@ export class LayerStore {
     );
   }
 
-  /** Unpacks a blob unless the layer exists. Throws DATA_LOSS when its content does not match the diff id. */
+  /** Unpacks an uncompressed layer as it arrives, and makes it a blob too. Throws DATA_LOSS unless it is `expected`. */
+  async add(archive: Chunks, expected?: string): Promise<{ digest: string; size: number }> {
+    return await this.#unpack(archive, expected, this.#content.temporaryPath());
+  }
+
+  /** Unpacks a blob as it arrives. `chunks` must end only if they had the blob's digest. Throws DATA_LOSS. */
+  async addBlob(
+    { diffId, blob, size }: Pick<StoredLayer, "diffId" | "blob" | "size">,
+    chunks: Chunks,
+  ): Promise<void> {
+    if (blob === diffId) await this.add(chunks, diffId);
+    else await this.#unpack(expand(chunks, size), diffId, undefined);
+    this.#diffIds.set(blob, diffId);
+  }
+
+  /** Unpacks a stored blob unless the layer exists. Throws DATA_LOSS when its content does not match the diff id. */
   async ensure(diffId: string, blob: string): Promise<void> {
     await this.#mutex.run(diffId, async () => {
-      if (!(await this.has(diffId))) this.#fileBytes.set(diffId, await this.#unpack(diffId, blob));
-      // The blob is saved and pushed in place of the layer, so it must be right even if it is not unpacked.
-      else if (blob !== diffId && this.#diffIds.get(blob) !== diffId)
-        checkDiffId(diffId, await this.diffIdOf(blob));
-      this.#diffIds.set(blob, diffId);
+      const exists = await this.has(diffId);
+      if (exists && (blob === diffId || this.#diffIds.get(blob) === diffId)) return;
+      const size = await this.#content.size(blob);
+      const file = this.#content.stream(blob);
+      try {
+        if (!exists) return await this.addBlob({ diffId, blob, size }, file);
+        // The blob is saved and pushed in place of the layer, so it must be right even if it is not unpacked.
+        const hash = createHash("sha256");
+        for await (const chunk of expand(file, size)) hash.update(chunk);
+        checkDiffId(diffId, `sha256:${hash.digest("hex")}`);
+        this.#diffIds.set(blob, diffId);
+      } finally {
+        // An open file would keep its space after the blob is removed.
+        file.destroy();
+      }
     });
   }
 
@@ -76,77 +101,77 @@ export class LayerStore {
     return { ...layer, ...defined({ fileBytes: this.#fileBytes.get(layer.diffId) }) };
   }
 
-  /** Computes the digest of a blob's uncompressed content. */
-  async diffIdOf(blob: string): Promise<string> {
-    return await this.#read(blob, (source) => finished(Readable.from(source).resume()));
-  }
-
   /** Removes all layers except those in `keep` (diff ids) and `usedPaths`. */
-  async removeExcept(keep: ReadonlySet<string>, usedPaths: ReadonlySet<string>): Promise<string[]> {
+  async removeExcept(keep: ReadonlySet<string>, usedPaths: ReadonlySet<string>): Promise<void> {
     const keptPaths = new Set([...[...keep].map((diffId) => this.path(diffId)), ...usedPaths]);
     for (const [blob, diffId] of this.#diffIds) {
-      if (keptPaths.has(this.path(diffId))) continue;
-      this.#diffIds.delete(blob);
-      this.#fileBytes.delete(diffId);
+      if (!keptPaths.has(this.path(diffId))) this.#diffIds.delete(blob);
     }
-    const removed: string[] = [];
+    for (const diffId of this.#fileBytes.keys()) {
+      if (!keptPaths.has(this.path(diffId))) this.#fileBytes.delete(diffId);
+    }
     for (const name of await readdir(this.#folder)) {
       const path = join(this.#folder, name);
       if (keptPaths.has(path) || name.startsWith("tmp")) continue;
-      await this.#delete(path);
-      removed.push(path);
+      // A partly deleted layer must never be used.
+      const removed = this.#temporaryPath();
+      await rename(path, removed);
+      await removeFolder(removed);
     }
-    return removed;
   }
 
-  async #unpack(diffId: string, blob: string): Promise<number> {
-    this.#sequence += 1;
-    const temporary = join(this.#folder, `tmp${this.#sequence}`);
+  /** The layer gets its name only when it is verified and on the disk, and the outline only after the layer. */
+  async #unpack(
+    archive: Chunks,
+    expected: string | undefined,
+    outline: string | undefined,
+  ): Promise<{ digest: string; size: number }> {
+    const { thread } = this.#content;
+    const temporary = this.#temporaryPath();
     await mkdir(temporary, { mode: 0o755 });
+    let isRenamed = false;
     try {
-      let fileBytes = 0;
-      const found = await this.#read(blob, async (source) => {
-        fileBytes = await unpackLayer(source, temporary);
+      const hash = createHash("sha256");
+      let size = 0;
+      const hashed = async function* (): Chunks {
+        for await (const chunk of archive) {
+          hash.update(chunk);
+          size += chunk.length;
+          yield chunk;
+        }
+      };
+      const fileBytes = await thread.unpack(hashed(), temporary, { outline, isDurable: true });
+      const digest = `sha256:${hash.digest("hex")}`;
+      checkDiffId(expected ?? digest, digest);
+      await syncAll(temporary);
+      await this.#mutex.run("rename", async () => {
+        if (await this.has(digest)) return;
+        await rename(temporary, this.path(digest));
+        isRenamed = true;
       });
-      checkDiffId(diffId, found);
-      const folder = await open(temporary, "r");
-      try {
-        await syncFileSystem(folder.fd);
-      } finally {
-        await folder.close();
+      this.#fileBytes.set(digest, fileBytes);
+      if (outline !== undefined && (isRenamed || !(await this.#content.has(digest)))) {
+        await this.#content.useOutline(outline, digest, size);
       }
-      await rename(temporary, this.path(diffId));
-      return fileBytes;
-    } catch (error) {
-      await rm(temporary, { recursive: true, force: true });
-      throw error;
-    }
-  }
-
-  /** Passes the uncompressed content of a blob to `use`, and returns its digest. */
-  async #read(
-    blob: string,
-    use: (source: AsyncIterable<Uint8Array>) => Promise<void>,
-  ): Promise<string> {
-    const hash = createHash("sha256");
-    const compressedBytes = await this.#content.size(blob);
-    const file = this.#content.stream(blob);
-    try {
-      await use(checkExpansion(decompress(file), compressedBytes, hash));
+      return { digest, size };
     } finally {
-      // An open file would keep its space after the blob is removed.
-      file.destroy();
+      if (!isRenamed) await removeFolder(temporary);
+      if (outline !== undefined) await rm(outline, { force: true });
     }
-    return `sha256:${hash.digest("hex")}`;
   }
 
-  /** Renames the layer first, so that a partly deleted one is never used. */
-  async #delete(path: string): Promise<void> {
+  #temporaryPath(): string {
     this.#sequence += 1;
-    const removed = join(this.#folder, `tmp-removed${this.#sequence}`);
-    await rm(removed, { recursive: true, force: true });
-    await rename(path, removed);
-    await rm(removed, { recursive: true, force: true });
+    return join(this.#folder, `tmp${this.#sequence}`);
+  }
+}
+
+async function syncAll(path: string): Promise<void> {
+  const folder = await open(path, "r");
+  try {
+    await syncFileSystem(folder.fd);
+  } finally {
+    await folder.close();
   }
 }
 
@@ -158,15 +183,10 @@ function checkDiffId(diffId: string, found: string): void {
   );
 }
 
-async function* checkExpansion(
-  source: AsyncIterable<Uint8Array>,
-  compressedBytes: number,
-  hash: { update(chunk: Uint8Array): unknown },
-): AsyncGenerator<Uint8Array, void, void> {
+async function* expand(blob: Chunks, compressedBytes: number): Chunks {
   let bytes = 0;
-  for await (const chunk of source) {
+  for await (const chunk of decompress(blob)) {
     bytes += chunk.length;
-    hash.update(chunk);
     if (bytes > expansionFreeBytes && bytes > compressedBytes * expansionMax) {
       throw new ClusterError(
         "RESOURCE_EXHAUSTED",

@@ -12,6 +12,10 @@ const sysListxattr = libc.func("long listxattr(const char *path, void *list, siz
 const sysGetxattr = libc.func(
   "long getxattr(const char *path, const char *name, void *value, size_t size)",
 );
+const sysSyncFileRange = libc.func(
+  "int sync_file_range(int fd, int64_t offset, int64_t bytes, unsigned int flags)",
+);
+const syncFileRangeWrite = 2;
 const sysSyncfs = libc.func("int syncfs(int fd)");
 
 /** Overlayfs does not show the lower layers of a folder that has this attribute with the value "y". */
@@ -57,6 +61,11 @@ export function readXattrs(fd: number): Map<string, Buffer> {
     if (length >= 0) attributes.set(name, Buffer.from(buffer.subarray(0, length)));
   }
   return attributes;
+}
+
+/** Has the kernel begin to write a file to the disk, and does not wait for that. */
+export function beginWriteback(fd: number): void {
+  sysSyncFileRange(fd, 0, 0, syncFileRangeWrite);
 }
 
 /** Writes all pending data of a file system to the disk, without blocking this thread. */

@@ -1,22 +1,27 @@
-import type tar from "tar-stream";
 import { ClusterError } from "../../base/errors.ts";
+import type { TarEntry } from "./read-tar.ts";
+import { blockBytes, type TarHeader } from "./tar-header.ts";
 
-const blockBytes = 512;
 const mapBytesMax = 2 ** 20;
 
 type Content = AsyncIterable<Uint8Array>;
 
-/** Turns a sparse file in PAX format 1.0, as GNU tar and bsdtar write it, into a plain one. Leaves other entries. */
-export function expandSparse(header: tar.Header, content: Content): [tar.Header, Content] {
-  const records = new Map<string, unknown>(Object.entries(header.pax ?? {}));
-  if (records.get("GNU.sparse.major") !== "1") return [header, content];
-  const name = String(records.get("GNU.sparse.name") ?? header.name);
-  const size = parseNumber(String(records.get("GNU.sparse.realsize")), name);
-  return [{ ...header, name, size }, withHoles(content, size, name)];
+/** The pieces of a file. A number stands for a hole of that many bytes. */
+export type FileContent = AsyncIterable<Uint8Array | number>;
+
+/** Decodes a sparse file in PAX format 1.0, as GNU tar and bsdtar write it. Undefined for other entries. */
+export function decodeSparse({
+  header,
+  content,
+}: TarEntry): { header: TarHeader; content: FileContent } | undefined {
+  if (header.pax.get("GNU.sparse.major")?.toString() !== "1") return undefined;
+  const name = String(header.pax.get("GNU.sparse.name") ?? header.name);
+  const size = parseNumber(String(header.pax.get("GNU.sparse.realsize")), name);
+  return { header: { ...header, name, size }, content: withHoles(content, size, name) };
 }
 
 // The content begins with decimal lines, padded to a block: the number of pieces, and each one's offset and length.
-async function* withHoles(content: Content, size: number, name: string): Content {
+async function* withHoles(content: Content, size: number, name: string): FileContent {
   const chunks = content[Symbol.asyncIterator]();
   let unread: Uint8Array = new Uint8Array();
   async function* read(bytes: number): Content {
@@ -43,17 +48,12 @@ async function* withHoles(content: Content, size: number, name: string): Content
   for (let piece = 0; piece < numberAt(0); piece += 1) {
     const [offset, length] = [numberAt(1 + 2 * piece), numberAt(2 + 2 * piece)];
     if (offset < position || offset + length > size) throw damaged(name);
-    yield* zeros(offset - position);
+    yield offset - position;
     yield* read(length);
     position = offset + length;
   }
   if (unread.length > 0 || !(await chunks.next()).done) throw damaged(name);
-  yield* zeros(size - position);
-}
-
-function* zeros(bytes: number): Iterable<Uint8Array> {
-  const chunk = new Uint8Array(Math.min(bytes, 2 ** 20));
-  for (let left = bytes; left > 0; left -= chunk.length) yield chunk.subarray(0, left);
+  yield size - position;
 }
 
 function parseNumber(text: string, name: string): number {

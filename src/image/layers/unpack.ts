@@ -1,29 +1,32 @@
-import type { Stats } from "node:fs";
-import { link, lstat, lutimes, mkdir, readlink, rm, symlink } from "node:fs/promises";
-import { join } from "node:path";
-import tar from "tar-stream";
-import { ClusterError, errnoCode } from "../../base/errors.ts";
 import {
-  applyMetadata,
-  linkTarget,
-  makeNodeEntry,
-  timeOf,
-  withPaxFields,
-  writeFileEntry,
-} from "./entry-files.ts";
+  linkSync,
+  lstatSync,
+  lutimesSync,
+  mkdirSync,
+  readlinkSync,
+  rmSync,
+  type Stats,
+  symlinkSync,
+} from "node:fs";
+import { ClusterError, errnoCode } from "../../base/errors.ts";
+import { createFile, setMetadata } from "./blocking-files.ts";
+import { linkTarget, makeNodeEntry, timeOf } from "./entry-files.ts";
 import { classifyEntry, type EntryPath, parseEntryPath } from "./entry-path.ts";
-import { HeaderBytes } from "./header-bytes.ts";
 import { makeNode, opaqueXattr, setXattr } from "./linux-files.ts";
-import { expandSparse } from "./sparse-file.ts";
-import { feedTar } from "./tar-feed.ts";
+import { OutlineWriter } from "./outline-file.ts";
+import { readTar, type TarEntry } from "./read-tar.ts";
+import { decodeSparse, type FileContent } from "./sparse-file.ts";
+import type { TarHeader } from "./tar-header.ts";
 
-/** Limits against layers that would fill the disk. */
-export interface UnpackLimits {
-  readonly entriesMax: number;
-  readonly bytesMax: number;
+export interface UnpackOptions {
+  /** Limits against layers that would fill the disk. */
+  readonly entriesMax?: number;
+  readonly bytesMax?: number;
+  /** A new file for the outline of the archive. */
+  readonly outline?: string | undefined;
+  /** Whether the files will be synced afterwards. */
+  readonly isDurable?: boolean;
 }
-
-export const defaultUnpackLimits: UnpackLimits = { entriesMax: 1_000_000, bytesMax: 64 * 2 ** 30 };
 
 /** The limit that Linux has for the symbolic links in one path. */
 const linksMax = 40;
@@ -32,40 +35,37 @@ const linksMax = 40;
  * Unpacks an uncompressed layer into the empty folder `root`, and converts whiteouts for overlayfs. Throws DATA_LOSS
  * for an entry that would be written outside `root`. No other process may write to `root`
  * meanwhile, because checks and writes are separate system calls. Returns the total size of the files.
+ * The calls block, so the daemon runs this in its `LayerThread`.
  */
 export async function unpackLayer(
   source: AsyncIterable<Uint8Array>,
   root: string,
-  limits: UnpackLimits = defaultUnpackLimits,
+  options: UnpackOptions = {},
 ): Promise<number> {
-  const extract = tar.extract();
-  const headers = new HeaderBytes();
-  const feeding = feedTar(headers.watch(source), extract);
-  const layer = new LayerWriter(root, limits);
+  const outline = options.outline
+    ? new OutlineWriter({ outline: options.outline, root })
+    : undefined;
+  const layer = new LayerWriter(root, options, outline);
   try {
-    for await (const entry of extract) {
-      const header = withPaxFields(headers.restore(entry.header));
-      await layer.write(...expandSparse(header, entry as AsyncIterable<Uint8Array>));
-      entry.resume();
+    for await (const entry of readTar(source, (bytes) => outline?.add(bytes))) {
+      await layer.write(entry);
     }
-    await feeding;
-    return await layer.finish();
+    outline?.finish();
+    return layer.finish();
   } catch (error) {
-    extract.destroy(null);
-    // The error of the source, such as a damaged blob, is more precise than the tar parser's.
-    await feeding.catch((cause: unknown) => {
-      if (cause instanceof ClusterError) throw cause;
-    });
     // A system error, such as a full disk, does not mean that the layer is damaged.
     const isSystemError = error instanceof Error && "syscall" in error;
     if (error instanceof ClusterError || isSystemError) throw error;
     throw new ClusterError("DATA_LOSS", "the layer is not a tar archive", { cause: error });
+  } finally {
+    outline?.close();
   }
 }
 
 class LayerWriter {
   readonly #root: string;
-  readonly #limits: UnpackLimits;
+  readonly #options: UnpackOptions;
+  readonly #outline: OutlineWriter | undefined;
   /** Paths that are known to be folders, so that each is checked only once. */
   readonly #folders = new Set<string>([""]);
   /** The times of folders, which are set at the end because each new entry changes them. */
@@ -73,26 +73,29 @@ class LayerWriter {
   #entries = 0;
   #bytes = 0;
 
-  constructor(root: string, limits: UnpackLimits) {
+  constructor(root: string, options: UnpackOptions, outline: OutlineWriter | undefined) {
     this.#root = root;
-    this.#limits = limits;
+    this.#options = options;
+    this.#outline = outline;
   }
 
-  async write(header: tar.Header, content: AsyncIterable<Uint8Array>): Promise<void> {
+  async write(packed: TarEntry): Promise<void> {
+    const { entriesMax = 1_000_000, bytesMax = 64 * 2 ** 30 } = this.#options;
+    const sparse = decodeSparse(packed);
+    const { header, content } = sparse ?? packed;
     this.#entries += 1;
     // On the disk and for Docker, the size of a symbolic link is the length of its target.
     this.#bytes +=
-      (header.size ?? 0) +
-      (header.type === "symlink" ? Buffer.byteLength(header.linkname ?? "") : 0);
-    if (this.#entries > this.#limits.entriesMax || this.#bytes > this.#limits.bytesMax) {
+      header.size + (header.type === "symlink" ? Buffer.byteLength(header.linkname) : 0);
+    if (this.#entries > entriesMax || this.#bytes > bytesMax) {
       throw new ClusterError(
         "RESOURCE_EXHAUSTED",
-        `the layer is refused: it has more than ${this.#limits.entriesMax} files or ${this.#limits.bytesMax} bytes`,
+        `the layer is refused: it has more than ${entriesMax} files or ${bytesMax} bytes`,
       );
     }
-    const path = await this.#resolveParents(parseEntryPath(header.name));
+    const path = this.#resolveParents(parseEntryPath(header.name));
     const entry = classifyEntry(path);
-    await this.#ensureParents(path);
+    this.#ensureParents(path);
     const parent = path.slice(0, -1);
     switch (entry.kind) {
       case "ignored":
@@ -101,62 +104,64 @@ class LayerWriter {
         this.#markOpaque(this.#hostPath(parent));
         return;
       case "whiteout":
-        await this.#whiteout([...parent, entry.name]);
+        this.#whiteout([...parent, entry.name]);
         return;
       case "plain":
-        await this.#writeEntry(path, header, content);
+        await this.#writeEntry(path, header, content, sparse !== undefined);
         return;
       default:
         entry satisfies never;
     }
   }
 
-  async finish(): Promise<number> {
-    for (const [path, time] of this.#folderTimes.reverse()) await lutimes(path, time, time);
+  finish(): number {
+    for (const [path, time] of this.#folderTimes.reverse()) lutimesSync(path, time, time);
     return this.#bytes;
   }
 
   async #writeEntry(
     path: EntryPath,
-    header: tar.Header,
-    content: AsyncIterable<Uint8Array>,
+    header: TarHeader,
+    content: FileContent,
+    isSparse: boolean,
   ): Promise<void> {
     const target = this.#hostPath(path);
     const type = header.type;
     if (path.length === 0 && type !== "directory") {
       throw new ClusterError("DATA_LOSS", "the layer is refused: its root is not a folder");
     }
-    const before = await statOrAbsent(target);
+    const before = statOrAbsent(target);
     // An earlier entry of this layer may have hidden the name in lower layers.
     const wasWhiteout = before?.isCharacterDevice() === true && before.rdev === 0;
     if (before !== undefined && !(before.isDirectory() && type === "directory")) {
-      await rm(target, { recursive: true, force: true });
+      if (before.isFile() || before.isDirectory()) this.#outline?.stopReferring();
+      rmSync(target, { recursive: true, force: true });
       if (before.isDirectory()) this.#forget(path);
     }
     switch (type) {
       case "file":
-      case "contiguous-file":
-        await writeFileEntry(target, header, content);
+        if (!isSparse) this.#outline?.refer(path.join("/"), header.size);
+        await createFile(target, header, content, this.#options.isDurable === true);
         return;
       case "directory":
-        if (before === undefined || !before.isDirectory()) await mkdir(target, { mode: 0o755 });
+        if (before === undefined || !before.isDirectory()) mkdirSync(target, { mode: 0o755 });
         this.#folders.add(path.join("/"));
         if (wasWhiteout) this.#markOpaque(target);
-        await applyMetadata(target, header);
+        setMetadata(target, header);
         this.#folderTimes.push([target, timeOf(header)]);
         return;
       case "symlink":
-        await symlink(linkTarget(header), target);
-        await applyMetadata(target, header);
+        symlinkSync(linkTarget(header), target);
+        setMetadata(target, header);
         return;
       case "link":
-        await this.#hardLink(target, linkTarget(header));
+        this.#hardLink(target, linkTarget(header));
         return;
       case "character-device":
       case "block-device":
       case "fifo":
         makeNodeEntry(target, type, header);
-        await applyMetadata(target, header);
+        setMetadata(target, header);
         return;
       default:
         throw new ClusterError(
@@ -167,22 +172,22 @@ class LayerWriter {
   }
 
   /** The link's target must be a file of this layer. */
-  async #hardLink(target: string, name: string): Promise<void> {
-    const source = await this.#resolveParents(parseEntryPath(name));
-    const found = await statOrAbsent(this.#hostPath(source));
+  #hardLink(target: string, name: string): void {
+    const source = this.#resolveParents(parseEntryPath(name));
+    const found = statOrAbsent(this.#hostPath(source));
     if (found === undefined || found.isDirectory()) {
       throw new ClusterError(
         "DATA_LOSS",
         `the layer is refused: it has a hard link to "${name}", which is no file of the layer`,
       );
     }
-    await link(this.#hostPath(source), target);
+    linkSync(this.#hostPath(source), target);
   }
 
   /** For overlayfs, a character device 0:0 hides the name in lower layers. */
-  async #whiteout(path: EntryPath): Promise<void> {
+  #whiteout(path: EntryPath): void {
     const target = this.#hostPath(path);
-    const before = await statOrAbsent(target);
+    const before = statOrAbsent(target);
     if (before?.isDirectory() === true) this.#markOpaque(target);
     else if (before === undefined) makeNode(target, "character-device", 0, 0, 0);
   }
@@ -197,16 +202,16 @@ class LayerWriter {
   }
 
   /** Creates the missing parent folders of an entry. */
-  async #ensureParents(path: EntryPath): Promise<void> {
+  #ensureParents(path: EntryPath): void {
     for (let length = 1; length < path.length; length += 1) {
       const parts = path.slice(0, length);
       if (this.#folders.has(parts.join("/"))) continue;
       const hostPath = this.#hostPath(parts);
-      const found = await statOrAbsent(hostPath);
-      if (found === undefined) await mkdir(hostPath, { mode: 0o755 });
+      const found = statOrAbsent(hostPath);
+      if (found === undefined) mkdirSync(hostPath, { mode: 0o755 });
       else if (found.isCharacterDevice() && found.rdev === 0) {
-        await rm(hostPath);
-        await mkdir(hostPath, { mode: 0o755 });
+        rmSync(hostPath);
+        mkdirSync(hostPath, { mode: 0o755 });
         this.#markOpaque(hostPath);
       } else this.#mustBeFolder(found, parts);
       this.#folders.add(parts.join("/"));
@@ -217,7 +222,7 @@ class LayerWriter {
    * Follows the symbolic links among the parents of a path as if the layer were the root of the file system. No parent
    * of the result is a link, so the kernel never follows one.
    */
-  async #resolveParents(path: EntryPath): Promise<EntryPath> {
+  #resolveParents(path: EntryPath): EntryPath {
     const pending = path.slice(0, -1);
     if (this.#folders.has(pending.join("/"))) return path;
     let resolved: EntryPath = [];
@@ -225,7 +230,7 @@ class LayerWriter {
     for (let part = pending.shift(); part !== undefined; part = pending.shift()) {
       const next =
         part === ".." ? resolved.slice(0, -1) : parseEntryPath([...resolved, part].join("/"));
-      const found = await statOrAbsent(this.#hostPath(next));
+      const found = statOrAbsent(this.#hostPath(next));
       if (found?.isSymbolicLink() !== true) {
         resolved = next;
         continue;
@@ -237,7 +242,7 @@ class LayerWriter {
           `the layer is refused: "${path.join("/")}" leads through more than ${linksMax} symbolic links`,
         );
       }
-      const target = await readlink(this.#hostPath(next));
+      const target = readlinkSync(this.#hostPath(next));
       if (target.startsWith("/")) resolved = [];
       pending.unshift(...target.split("/").filter((name) => name !== "" && name !== "."));
     }
@@ -266,15 +271,15 @@ class LayerWriter {
   }
 
   #hostPath(path: EntryPath): string {
-    return join(this.#root, ...path);
+    return `${this.#root}/${path.join("/")}`;
   }
 }
 
-async function statOrAbsent(path: string): Promise<Stats | undefined> {
+function statOrAbsent(path: string): Stats | undefined {
   try {
-    return await lstat(path);
+    return lstatSync(path, { throwIfNoEntry: false });
   } catch (error) {
-    if (errnoCode(error) === "ENOENT" || errnoCode(error) === "ENOTDIR") return undefined;
+    if (errnoCode(error) === "ENOTDIR") return undefined;
     throw error;
   }
 }

@@ -2,10 +2,10 @@ import { ClusterError, isClusterError } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Platform } from "../../model/images/image-platform.ts";
 import type { RegistryAuth } from "../../model/images/registry-auth.ts";
+import { type FetchStores, LayerFetch } from "../arrivals/layer-fetch.ts";
 import type { ContentStore } from "../content-store.ts";
 import type { OnProgress } from "../image.ts";
 import type { StoredImage, StoredLayer } from "../image-index.ts";
-import type { LayerStore } from "../layers/layer-store.ts";
 import {
   choosePlatform,
   type Descriptor,
@@ -18,11 +18,8 @@ import { familiarDigest, familiarTag, type Reference } from "../reference.ts";
 import { fetchListedManifest, fetchManifest } from "./fetch-manifest.ts";
 import { documentBytesMax } from "./http/response-body.ts";
 import { RegistryClient, type RegistryClientDeps } from "./registry-client.ts";
-import { byteReporter, transferLayers } from "./transfer-layers.ts";
 
-export interface PullerDeps extends RegistryClientDeps {
-  readonly content: ContentStore;
-  readonly layers: LayerStore;
+export interface PullerDeps extends RegistryClientDeps, FetchStores {
   readonly log: Logger;
 }
 
@@ -73,9 +70,15 @@ async function pullFrom(
     size: layer.size,
     mediaType: layer.mediaType,
   }));
-  await transferLayers(layers, (layer) =>
-    pullLayer(layer, client, deps, onProgress, options.signal),
-  );
+  const fetch = new LayerFetch(deps, onProgress);
+  try {
+    await fetch.run(layers, async ({ blob: digest, size, mediaType }, append) => {
+      options.signal.throwIfAborted();
+      await client.blob({ digest, size, mediaType }, append);
+    });
+  } finally {
+    await fetch.close();
+  }
   for (const { bytes } of new Set([top, fetched])) await deps.content.writeBytes(bytes);
   onProgress({ id: "", status: `Digest: ${top.digest}` });
   return {
@@ -177,37 +180,10 @@ async function fetchConfig(
       `the image's configuration is larger than ${documentBytesMax} bytes`,
     );
   }
-  await fetchBlob(descriptor, client, content);
-  return parseImageConfig(parseConfigJson(await content.readBytes(descriptor.digest)));
-}
-
-async function pullLayer(
-  layer: StoredLayer,
-  client: RegistryClient,
-  deps: PullerDeps,
-  onProgress: OnProgress,
-  signal: AbortSignal,
-): Promise<void> {
-  const id = layer.blob.slice(7, 19);
-  signal.throwIfAborted();
-  const descriptor = { digest: layer.blob, size: layer.size, mediaType: layer.mediaType };
-  const exists = (await deps.content.has(layer.blob)) && (await deps.layers.has(layer.diffId));
-  const onBytes = byteReporter({ id, status: "Downloading", totalBytes: layer.size }, onProgress);
-  await fetchBlob(descriptor, client, deps.content, onBytes);
-  if (!exists) onProgress({ id, status: "Extracting" });
-  await deps.layers.ensure(layer.diffId, layer.blob);
-  onProgress({ id, status: exists ? "Already exists" : "Pull complete" });
-}
-
-async function fetchBlob(
-  descriptor: Descriptor,
-  client: RegistryClient,
-  content: ContentStore,
-  onBytes?: (total: number) => void,
-): Promise<void> {
   if (await content.has(descriptor.digest))
     checkSize(descriptor, await content.size(descriptor.digest));
-  else await client.blob(descriptor, (stream) => content.write(stream, descriptor, onBytes));
+  else await client.blob(descriptor, (open) => content.write(open(0), descriptor));
+  return parseImageConfig(parseConfigJson(await content.readBytes(descriptor.digest)));
 }
 
 function checkSize({ digest, size }: Descriptor, found: number): void {

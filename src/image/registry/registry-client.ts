@@ -55,10 +55,10 @@ export class RegistryClient {
     return this.#options.mirror !== undefined;
   }
 
-  /** Fetches a blob and passes its stream to `keep`, and again if `keep` finds it damaged. */
+  /** Lets `keep` read a blob from an offset, and again if it finds the blob damaged. */
   async blob<T>(
     { digest, size }: Descriptor,
-    keep: (stream: AsyncIterable<Uint8Array>) => Promise<T>,
+    keep: (open: (offset: number) => AsyncIterable<Uint8Array>) => Promise<T>,
   ): Promise<T> {
     const path = `${this.reference.repository}/blobs/${digest}`;
     const request = (headers: Readonly<Record<string, string>>) =>
@@ -67,8 +67,8 @@ export class RegistryClient {
     const damages = this.#patience();
     for (;;) {
       try {
-        return await keep(
-          resumedDownload({ sizeBytes: size, request, patience: this.#patience(), signal }),
+        return await keep((start) =>
+          resumedDownload({ start, sizeBytes: size, request, patience: this.#patience(), signal }),
         );
       } catch (error) {
         if (!isClusterError(error, "DATA_LOSS")) throw error;

@@ -7,6 +7,8 @@ import type { Patience } from "./patience.ts";
 const continuationsMax = 1000;
 
 export interface Download {
+  /** The first byte that is wanted. */
+  readonly start: number;
   readonly sizeBytes: number;
   /** Sends the request with these further headers, and throws unless it succeeds. */
   readonly request: (headers: Readonly<Record<string, string>>) => Promise<IncomingMessage>;
@@ -20,7 +22,7 @@ export interface Download {
  */
 export async function* resumedDownload(download: Download): AsyncGenerator<Uint8Array, void, void> {
   const { sizeBytes, patience, signal } = download;
-  let offset = 0;
+  let offset = download.start;
   for (let continuations = 0; ; continuations += 1) {
     const before = offset;
     const hasAdvanced = () => offset > before && continuations < continuationsMax;

@@ -2,18 +2,16 @@ import { closeSync, fstatSync, type Stats } from "node:fs";
 import { lchown, link, lstat, mkdir, rm, symlink } from "node:fs/promises";
 import { posix } from "node:path";
 import type { Readable } from "node:stream";
-import tar from "tar-stream";
 import { ClusterError, errnoCode } from "../../base/errors.ts";
 import { decompress } from "../../image/layers/decompress.ts";
 import {
   applyMetadata,
   linkTarget,
   makeNodeEntry,
-  withPaxFields,
   writeFileEntry,
 } from "../../image/layers/entry-files.ts";
-import { HeaderBytes } from "../../image/layers/header-bytes.ts";
-import { feedTar } from "../../image/layers/tar-feed.ts";
+import { readTar } from "../../image/layers/read-tar.ts";
+import type { TarHeader } from "../../image/layers/tar-header.ts";
 import { openInRoot, openPathOnly } from "../../runtime/rootfs/open-in-root.ts";
 import { hostOwner, type Owner } from "../../runtime/userns/id-map.ts";
 import type { RootedPath } from "./container-path.ts";
@@ -38,30 +36,19 @@ export async function writeArchive(
     throw new ClusterError("PERMISSION_DENIED", "container rootfs is marked read-only");
   }
   await withFolder(root, path, async () => {});
-  const extract = tar.extract();
-  const headers = new HeaderBytes();
-  const feeding = feedTar(headers.watch(decompress(source)), extract);
   try {
-    for await (const entry of extract) {
-      const header = withPaxFields(headers.restore(entry.header));
+    for await (const { header, content } of readTar(decompress(source))) {
       const name = posix.resolve("/", header.name).slice(1);
-      if (name === "") {
-        entry.resume();
-        continue;
-      }
+      if (name === "") continue;
       const parent = posix.join(path, posix.dirname(name));
       await makeFolders(root, path, posix.dirname(name), users && hostOwner(users));
       if (users !== undefined) Object.assign(header, hostOwner(users, header));
       await withFolder(root, parent, async (folder) => {
         const target = `${folder}/${posix.basename(name)}`;
-        const content = entry as AsyncIterable<Uint8Array>;
         await writeEntry(root, path, target, header, content, noOverwriteDirNonDir);
       });
-      entry.resume();
     }
-    await feeding;
   } catch (error) {
-    extract.destroy(null);
     if (error instanceof ClusterError || (error instanceof Error && "syscall" in error))
       throw error;
     throw new ClusterError("INVALID_ARGUMENT", "the archive is damaged or not a tar file", {
@@ -74,7 +61,7 @@ async function writeEntry(
   root: string,
   base: string,
   target: string,
-  header: tar.Header,
+  header: TarHeader,
   content: AsyncIterable<Uint8Array>,
   noOverwriteDirNonDir: boolean,
 ): Promise<void> {
@@ -92,7 +79,6 @@ async function writeEntry(
   }
   switch (header.type) {
     case "file":
-    case "contiguous-file":
       await writeFileEntry(target, header, content);
       return;
     case "directory":

@@ -6,7 +6,7 @@ import type { ImageSourceHandlers } from "../../gen/skep/ImageSource.ts";
 import { digestsOf } from "../../image/image-index.ts";
 import type { ImageStore } from "../../image/image-store.ts";
 import { type ImageOffer, offerOf } from "../../image/peers/image-offer.ts";
-import { type IncomingImage, readRange } from "../../image/peers/incoming-image.ts";
+import type { IncomingImage } from "../../image/peers/incoming-image.ts";
 import { imageKey } from "../../model/images/image-key.ts";
 import type { ServiceHandlers, UnaryApi } from "../../rpc/api.ts";
 import type { CallContext } from "../../rpc/call.ts";
@@ -83,7 +83,7 @@ async function openImage(
   if (stored !== undefined) {
     const { content } = deps.images;
     const offer = await offerOf(stored, digest, content);
-    return { offer, read: (blob, offset) => readRange(content.path(blob), offset) };
+    return { offer, read: (blob, offset) => content.stream(blob, offset) };
   }
   const incoming = deps.incoming(reference);
   if (incoming === undefined) {

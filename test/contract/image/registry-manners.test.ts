@@ -58,6 +58,16 @@ describe("a registry", function () {
     return { registry, address, name: `${address}/app:1` };
   }
 
+  it("sends a layer once that two images need at the same time", async () => {
+    let layerRequests = 0;
+    const { address } = await serve(({ url }) => {
+      if (url?.endsWith(sha256(image.layer))) layerRequests += 1;
+    });
+    await Promise.all(["a", "b"].map((name) => store.pull(`${address}/${name}:1`)));
+    assert.equal(layerRequests, 1);
+    assert.equal(store.find(image.id)?.repoTags.length, 2);
+  });
+
   const isLayer = ({ url = "" }: IncomingMessage) => url.endsWith(sha256(image.layer));
 
   describe("that is busy", () => {

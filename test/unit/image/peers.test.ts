@@ -3,6 +3,8 @@ import { mkdtemp, readdir, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
+import { Arrivals } from "../../../src/image/arrivals/arrivals.ts";
+import type { FetchStores } from "../../../src/image/arrivals/layer-fetch.ts";
 import { ContentStore } from "../../../src/image/content-store.ts";
 import { LayerStore } from "../../../src/image/layers/layer-store.ts";
 import { type VerifiedOffer, verifyOffer } from "../../../src/image/peers/image-offer.ts";
@@ -56,6 +58,7 @@ describe("IncomingImage", function () {
   let layers: LayerStore;
   let incoming: IncomingImage;
   let offsets: number[];
+  let stores: FetchStores;
 
   const sending = (bytes: Buffer, end?: number): ReadBlob =>
     async function* (_blob, offset) {
@@ -69,12 +72,33 @@ describe("IncomingImage", function () {
     const content = new ContentStore(root);
     layers = new LayerStore(root, content);
     await Promise.all([content.open(), layers.open()]);
-    incoming = new IncomingImage({ content, layers });
+    stores = { content, layers, arrivals: new Arrivals(content) };
+    incoming = new IncomingImage(stores);
     tar = await packTar([{ name: "file", content: "text" }]);
     offer = { id: "", documents: [], layers: [{ ...layerOf(tar), diffId: sha256(tar) }] };
     offsets = [];
   });
-  afterEach(() => rm(root, { recursive: true, force: true }));
+  afterEach(async () => {
+    await incoming.close();
+    await rm(root, { recursive: true, force: true });
+  });
+
+  const together = [
+    { name: "transfers a layer once that two images need at once", end: undefined, want: [0] },
+    { name: "continues a common layer where the other image has failed", end: 700, want: [0, 700] },
+  ];
+  for (const { name, end, want } of together) {
+    it(name, async () => {
+      const other = new IncomingImage(stores);
+      const first = other.receive(offer, [sending(tar, end)], []).catch(() => {});
+      const second = incoming.receive(offer, [sending(tar)], []);
+      await first;
+      await other.close();
+      await second;
+      assert.deepEqual(offsets, want);
+      assert.deepEqual(await buffer(stores.content.stream(sha256(tar))), tar);
+    });
+  }
 
   it("continues a layer from the next source, and passes it on meanwhile", async () => {
     await assert.rejects(incoming.receive(offer, [sending(tar, 700)], []), /died/);
@@ -96,7 +120,12 @@ describe("IncomingImage", function () {
     await incoming.close();
     await refused;
     assert.deepEqual(offsets, [0, 0, 0]);
-    assert.deepEqual((await readdir(root, { recursive: true })).sort(), ["blobs", "l", "tmp"]);
+    assert.deepEqual((await readdir(root, { recursive: true })).sort(), [
+      "blobs",
+      "l",
+      "outlines",
+      "tmp",
+    ]);
   });
 
   it("refuses an intact blob that holds another layer", async () => {

@@ -3,9 +3,10 @@ import { existsSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { KeyedMutex } from "../../../base/async/keyed-mutex.ts";
-import { runCommand, tryCommand } from "../../../base/command.ts";
+import { tryCommand } from "../../../base/command.ts";
 import { ClusterError } from "../../../base/errors.ts";
 import type { OnBuildOutput } from "../../../model/images/build-request.ts";
+import { removeFolder } from "../../folders.ts";
 import { isAtLeast } from "../dockerfile/check-syntax.ts";
 import { diskFullCause } from "./build-output.ts";
 import { settingsEnv, writeSettings } from "./settings.ts";
@@ -143,9 +144,4 @@ export class Buildah {
     this.#isPrepared = false;
     await removeFolder(this.folder);
   }
-}
-
-/** Removes a folder of any size. Node's `rm` would work on all its files at once, which needs much memory. */
-export async function removeFolder(path: string): Promise<void> {
-  await runCommand("rm", ["-rf", "--one-file-system", "--", path], { timeoutMs: 3_600_000 });
 }

@@ -32,7 +32,10 @@ export async function takeImage(
     for (const [index, { digest, size, mediaType }] of exported.entries()) {
       const diffId = must(diffIds[index], "the diff id of an exported layer");
       if (known.has(diffId)) continue;
-      await content.write(chunksOf(exportedPath(cwd, digest), signal), { digest, size });
+      const chunks = chunksOf(exportedPath(cwd, digest), signal);
+      await (digest === diffId
+        ? layers.add(chunks, diffId)
+        : content.write(chunks, { digest, size }));
       await rm(exportedPath(cwd, digest));
       await layers.ensure(diffId, digest);
       known.set(diffId, { diffId, blob: digest, size, mediaType });

@@ -1,14 +1,14 @@
 import { loadavg } from "node:os";
-import { must } from "../src/base/assert.ts";
+import { must } from "../../src/base/assert.ts";
 import {
   limitRate,
   loadRandomImage,
   registryArgs,
   sentBytes,
   serveRandomImage,
-} from "../test/support/image-hosts.ts";
-import { skep, TestCluster, tasksOf } from "../test/support/test-cluster.ts";
-import { until } from "../test/support/until.ts";
+} from "../../test/support/image-hosts.ts";
+import { skep, TestCluster, tasksOf } from "../../test/support/test-cluster.ts";
+import { until } from "../../test/support/until.ts";
 
 // Compares a service whose image is on one of five nodes with five pulls from a registry on a sixth host. Nearly all
 // of the image is in one layer, which is the hardest case for sharing. Argument: its size in MB.

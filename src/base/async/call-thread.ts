@@ -1,0 +1,113 @@
+import { type MessagePort, parentPort, Worker } from "node:worker_threads";
+import { ClusterError, type ErrorCode, errnoCode, errorMessage } from "../errors.ts";
+
+/** A thread that needs more memory ends, and its calls fail. The process goes on. */
+const resourceLimits = { maxYoungGenerationSizeMb: 4, maxOldGenerationSizeMb: 1024 };
+
+type Methods = Record<string, (argument: never) => unknown>;
+
+interface Call {
+  readonly id: number;
+  readonly method: string;
+  readonly argument: unknown;
+}
+
+/** An error as it passes between threads, which would lose its class and its fields. */
+interface Failure {
+  readonly message: string;
+  readonly code: string | undefined;
+  readonly isClusterError: boolean;
+  readonly syscall: string | undefined;
+}
+
+interface Answer {
+  readonly id: number;
+  readonly result?: unknown;
+  readonly failure?: Failure;
+}
+
+/** Calls the functions of a module in a thread of its own, which exists only while it has work, and `idleMs` longer. */
+export class CallThread<M extends Methods> {
+  readonly #module: URL;
+  readonly #idleMs: number;
+  readonly #pending = new Map<number, (answer: Answer) => void>();
+  #worker: Worker | undefined;
+  #idleTimer: NodeJS.Timeout | undefined;
+  #sequence = 0;
+
+  /** The module must call `serveCalls`. */
+  constructor(module: URL, idleMs: number) {
+    this.#module = module;
+    this.#idleMs = idleMs;
+  }
+
+  /** Throws what the function throws. `ports` are those in the argument, which then belong to the thread. */
+  async call<Name extends keyof M & string>(
+    method: Name,
+    argument: Parameters<M[Name]>[0],
+    ports: MessagePort[] = [],
+  ): Promise<Awaited<ReturnType<M[Name]>>> {
+    clearTimeout(this.#idleTimer);
+    this.#worker ??= this.#start();
+    this.#worker.ref();
+    this.#sequence += 1;
+    const id = this.#sequence;
+    this.#worker.postMessage({ id, method, argument } satisfies Call, ports);
+    const { result, failure } = await new Promise<Answer>((resolve) => {
+      this.#pending.set(id, resolve);
+    });
+    if (failure !== undefined) throw errorOf(failure);
+    return result as Awaited<ReturnType<M[Name]>>;
+  }
+
+  #start(): Worker {
+    const worker = new Worker(this.#module, { resourceLimits });
+    worker.on("message", (answer: Answer) => this.#settle(answer));
+    worker.on("error", (cause) => {
+      if (this.#worker !== worker) return;
+      this.#worker = undefined;
+      const error = new ClusterError("INTERNAL", `a thread has failed: ${errorMessage(cause)}`);
+      for (const id of [...this.#pending.keys()]) this.#settle({ id, failure: failureOf(error) });
+    });
+    return worker;
+  }
+
+  #settle(answer: Answer): void {
+    const resolve = this.#pending.get(answer.id);
+    if (resolve === undefined) return;
+    this.#pending.delete(answer.id);
+    resolve(answer);
+    if (this.#pending.size > 0) return;
+    this.#worker?.unref();
+    this.#idleTimer = setTimeout(() => {
+      void this.#worker?.terminate();
+      this.#worker = undefined;
+    }, this.#idleMs).unref();
+  }
+}
+
+/** Answers the calls of the `CallThread` that has started this thread. */
+export function serveCalls(methods: Methods): void {
+  const answer = async ({ id, method, argument }: Call): Promise<Answer> => {
+    try {
+      return { id, result: await methods[method]?.(argument as never) };
+    } catch (error) {
+      return { id, failure: failureOf(error) };
+    }
+  };
+  parentPort?.on("message", async (call: Call) => parentPort?.postMessage(await answer(call)));
+}
+
+function failureOf(error: unknown): Failure {
+  return {
+    message: errorMessage(error),
+    code: errnoCode(error),
+    isClusterError: error instanceof ClusterError,
+    syscall: error instanceof Error && "syscall" in error ? String(error.syscall) : undefined,
+  };
+}
+
+function errorOf({ message, code, isClusterError, syscall }: Failure): Error {
+  if (isClusterError) return new ClusterError(code as ErrorCode, message);
+  return Object.assign(new Error(message), { code }, syscall === undefined ? {} : { syscall });
+}

@@ -1,0 +1,69 @@
+import { posix } from "node:path";
+import type { Readable } from "node:stream";
+import { ClusterError, isClusterError } from "../../base/errors.ts";
+import type { ContentStore } from "../content-store.ts";
+import { decompress, peek } from "../layers/decompress.ts";
+import type { LayerStore } from "../layers/layer-store.ts";
+import { readTar, type TarEntry } from "../layers/read-tar.ts";
+import { blockBytes, isTarHeader } from "../layers/tar-header.ts";
+
+const entriesMax = 20_000;
+/** PATH_MAX. A tar file itself allows names of 4 MiB. */
+const nameLengthMax = 4_096;
+
+export interface Archive {
+  /** Maps the path of each file to its digest. */
+  readonly files: ReadonlyMap<string, string>;
+  /** Maps the path of each symbolic or hard link to the path that it points to. */
+  readonly links: ReadonlyMap<string, string>;
+}
+
+export interface ArchiveStores {
+  readonly content: ContentStore;
+  readonly layers: LayerStore;
+}
+
+/** Makes a blob of each file of an archive. Their names are never used as paths on this host. */
+export async function storeFiles(source: Readable, stores: ArchiveStores): Promise<Archive> {
+  const files = new Map<string, string>();
+  const links = new Map<string, string>();
+  try {
+    for await (const entry of readTar(decompress(source))) {
+      const { name, type, linkname } = entry.header;
+      if (name.length > nameLengthMax || linkname.length > nameLengthMax) {
+        throw new ClusterError(
+          "INVALID_ARGUMENT",
+          `the archive has a path of more than ${nameLengthMax} characters`,
+        );
+      }
+      const path = posix.normalize(name).replace(/^\.?\//, "");
+      if (files.size + links.size > entriesMax) {
+        throw new ClusterError(
+          "RESOURCE_EXHAUSTED",
+          `the archive has more than ${entriesMax} files: save fewer images in one archive`,
+        );
+      }
+      if (type === "file") files.set(path, await storeFile(entry, stores));
+      else if (type === "symlink") links.set(path, posix.join(posix.dirname(path), linkname));
+      else if (type === "link") links.set(path, posix.normalize(linkname));
+    }
+    return { files, links };
+  } catch (error) {
+    source.destroy();
+    // A system error, such as a full disk, does not mean that the archive is damaged.
+    const isSystemError = error instanceof Error && "syscall" in error;
+    if (isClusterError(error) || isSystemError) throw error;
+    throw new ClusterError("INVALID_ARGUMENT", "the archive is damaged or not a tar file", {
+      cause: error,
+    });
+  }
+}
+
+// The manifest may come last, so a layer is known by its first bytes, and unpacked while it arrives. One with the size
+// of a stored layer is probably that layer, which its digest shows at less cost.
+async function storeFile(entry: TarEntry, { content, layers }: ArchiveStores): Promise<string> {
+  const { head, whole } = await peek(entry.content, blockBytes);
+  const isNewLayer =
+    isTarHeader(head) && ![...content.outlined.values()].includes(entry.header.size);
+  return (await (isNewLayer ? layers.add(whole) : content.write(whole, {}))).digest;
+}

@@ -1,0 +1,170 @@
+import { setMaxListeners } from "node:events";
+import { anySignal } from "../../base/async/any-signal.ts";
+import { ClusterError, isShortage } from "../../base/errors.ts";
+import type { ContentStore } from "../content-store.ts";
+import type { OnProgress } from "../image.ts";
+import type { StoredLayer } from "../image-index.ts";
+import type { LayerStore } from "../layers/layer-store.ts";
+import type { Arrivals } from "./arrivals.ts";
+import type { PartialBlob } from "./partial-blob.ts";
+
+const layersAtOnce = 3;
+const progressStepBytes = 512 * 1024;
+
+export interface FetchStores {
+  readonly content: ContentStore;
+  readonly layers: LayerStore;
+  readonly arrivals: Arrivals;
+}
+
+/** Receives the rest of a blob from a source, which `open` reads from an offset. It may be called again after an error. */
+export type Append = (open: (offset: number) => AsyncIterable<Uint8Array>) => Promise<void>;
+
+/** Gets the blob of a layer by calling `append`. `index` counts the distinct blobs. */
+export type Download = (layer: StoredLayer, append: Append, index: number) => Promise<void>;
+
+/** Fetches the layers of one image, and unpacks them while they arrive. Use it under a lease, and close it. */
+export class LayerFetch {
+  readonly #stores: FetchStores;
+  readonly #onProgress: OnProgress;
+  readonly #blobs = new Map<string, PartialBlob>();
+  readonly #closed = new AbortController();
+  /** The size of each blob that has to arrive, by its digest. */
+  readonly #missing = new Map<string, number>();
+
+  constructor(stores: FetchStores, onProgress: OnProgress) {
+    this.#stores = stores;
+    this.#onProgress = onProgress;
+    setMaxListeners(0, this.#closed.signal);
+  }
+
+  get receivedBytes(): number {
+    return [...this.#blobs.values()].reduce((sum, { size }) => sum + size, 0);
+  }
+
+  /**
+   * Stores and unpacks the layers. For a blob that another image is fetching it waits, and continues it if that fetch
+   * fails. After an error it begins no more blobs, and the next call continues where this one stopped.
+   */
+  async run(layers: readonly StoredLayer[], download: Download): Promise<void> {
+    const { arrivals, content } = this.#stores;
+    const distinct = [...new Map(layers.map((layer) => [layer.blob, layer])).values()];
+    const running = new Set<Promise<unknown>>();
+    const errors: unknown[] = [];
+    const surveyed = Promise.all(
+      distinct.map(async ({ blob, size }) => {
+        if (!(await content.has(blob))) this.#missing.set(blob, size);
+      }),
+    );
+    // All turns are taken at once. A node that reads from this one takes its own later, so that two nodes which pass
+    // different images on to each other never wait for each other.
+    const fetches = distinct.map(async (layer, index) => {
+      const partial = this.#blobs.get(layer.blob) ?? arrivals.join(layer.blob);
+      this.#blobs.set(layer.blob, partial);
+      const report = this.#reporter(layer, partial);
+      const twins = layers.filter(({ blob }) => blob === layer.blob);
+      partial.changes.on("change", report);
+      await arrivals.turns.run(layer.blob, async () => {
+        await surveyed;
+        while (running.size >= layersAtOnce) await Promise.race(running);
+        if (errors.length > 0) return;
+        const fetched: Promise<unknown> = this.#fetch(layer, twins, partial, (append) =>
+          download(layer, append, index),
+        )
+          .catch((error: unknown) => errors.push(error))
+          .finally(() => running.delete(fetched));
+        running.add(fetched);
+        await fetched;
+      });
+      partial.changes.off("change", report);
+    });
+    await Promise.all(fetches);
+    if (errors.length > 0) throw errors.find(isShortage) ?? errors[0];
+  }
+
+  /** Reads a blob of the image as fast as it arrives. Throws NOT_FOUND when the fetch ends without it. */
+  async *read(digest: string, start: number, signal: AbortSignal): AsyncGenerator<Buffer> {
+    const partial = this.#blobs.get(digest);
+    if (partial === undefined) return yield* this.#stores.content.stream(digest, start);
+    const ended = new AbortController();
+    const stopped = new AbortController();
+    const onClose = (): void => {
+      if (!partial.isStored) stopped.abort(this.#closed.signal.reason);
+    };
+    if (this.#closed.signal.aborted) onClose();
+    this.#closed.signal.addEventListener("abort", onClose, { signal: ended.signal });
+    try {
+      yield* partial.read(start, anySignal(signal, stopped.signal, ended.signal));
+    } finally {
+      ended.abort();
+    }
+  }
+
+  /** Gives up incomplete blobs, and ends the waits of readers. */
+  async close(): Promise<void> {
+    if (this.#closed.signal.aborted) return;
+    this.#closed.abort(new ClusterError("NOT_FOUND", "the node gave up fetching the image"));
+    await Promise.all([...this.#blobs.keys()].map((digest) => this.#stores.arrivals.leave(digest)));
+  }
+
+  /** `twins` are all layers that name this blob. Each must have the diff id of its content. */
+  async #fetch(
+    layer: StoredLayer,
+    twins: readonly StoredLayer[],
+    partial: PartialBlob,
+    download: (append: Append) => Promise<void>,
+  ): Promise<void> {
+    const { content, layers } = this.#stores;
+    const id = layer.blob.slice(7, 19);
+    const [hasBlob, hasLayer] = await Promise.all([
+      content.has(layer.blob),
+      layers.has(layer.diffId),
+    ]);
+    if (!hasBlob) {
+      const failed = new AbortController();
+      // If this fails, for instance because the download began again, `ensure` repeats it and names the true cause.
+      const unpacked =
+        hasLayer || layers.addBlob(layer, partial.read(0, failed.signal)).catch(() => {});
+      try {
+        await download((open) => partial.complete(layer.size, open(partial.size)));
+        this.#onProgress({ id, status: "Extracting" });
+      } catch (error) {
+        failed.abort(error);
+        throw error;
+      } finally {
+        await unpacked;
+      }
+    }
+    await partial.store();
+    const size = await content.size(layer.blob);
+    if (twins.some((twin) => twin.size !== size)) {
+      throw new ClusterError(
+        "DATA_LOSS",
+        `content ${layer.blob} has ${size} bytes, expected ${layer.size}`,
+      );
+    }
+    for (const { diffId, blob } of twins) await layers.ensure(diffId, blob);
+    this.#onProgress({ id, status: hasBlob && hasLayer ? "Already exists" : "Pull complete" });
+  }
+
+  #reporter({ blob, size: totalBytes }: StoredLayer, partial: PartialBlob): () => void {
+    let reported = 0;
+    return () => {
+      const currentBytes = partial.size;
+      if (Math.abs(currentBytes - reported) < progressStepBytes) return;
+      reported = currentBytes;
+      const image = { doneBytes: 0, totalBytes: 0 };
+      for (const [digest, size] of this.#missing) {
+        image.doneBytes += this.#blobs.get(digest)?.size ?? 0;
+        image.totalBytes += size;
+      }
+      this.#onProgress({
+        id: blob.slice(7, 19),
+        status: "Downloading",
+        currentBytes,
+        totalBytes,
+        image,
+      });
+    };
+  }
+}

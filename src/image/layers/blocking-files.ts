@@ -1,0 +1,70 @@
+import {
+  chmodSync,
+  closeSync,
+  constants,
+  fchmodSync,
+  fchownSync,
+  ftruncateSync,
+  futimesSync,
+  lchownSync,
+  lutimesSync,
+  openSync,
+  writeSync,
+} from "node:fs";
+import { applyXattrs, ownerId, timeOf } from "./entry-files.ts";
+import { beginWriteback } from "./linux-files.ts";
+import type { FileContent } from "./sparse-file.ts";
+import type { TarHeader } from "./tar-header.ts";
+
+// The counterparts of `entry-files.ts` for the layer thread, whose system calls may block.
+
+/** Smaller files are left to the final sync, which writes many of them at once. */
+const writebackBytesMin = 128 * 1024;
+const writebackStepBytes = 8 * 2 ** 20;
+
+/** Creates a regular file. With `isDurable`, it goes to the disk while the next ones are written. */
+export async function createFile(
+  target: string,
+  header: TarHeader,
+  content: FileContent,
+  isDurable: boolean,
+): Promise<void> {
+  const { O_CREAT, O_EXCL, O_NOFOLLOW, O_WRONLY } = constants;
+  const fd = openSync(target, O_CREAT | O_EXCL | O_NOFOLLOW | O_WRONLY, 0o600);
+  try {
+    let [position, written, dirtyBytes] = [0, 0, 0];
+    for await (const piece of content) {
+      if (typeof piece === "number") {
+        position += piece;
+        continue;
+      }
+      for (let at = 0; at < piece.length; ) {
+        at += writeSync(fd, piece, at, piece.length - at, position + at);
+      }
+      position += piece.length;
+      written = position;
+      dirtyBytes += piece.length;
+      if (!isDurable || dirtyBytes < writebackStepBytes) continue;
+      beginWriteback(fd);
+      dirtyBytes = 0;
+    }
+    if (written < position) ftruncateSync(fd, position);
+    if (isDurable && dirtyBytes >= writebackBytesMin) beginWriteback(fd);
+    fchownSync(fd, ownerId(header.uid), ownerId(header.gid));
+    applyXattrs(target, header);
+    // Set after chown, which clears the setuid and setgid bits.
+    fchmodSync(fd, header.mode & 0o7777);
+    const time = timeOf(header);
+    futimesSync(fd, time, time);
+  } finally {
+    closeSync(fd);
+  }
+}
+
+/** Sets the owner, extended attributes, mode and time of a tar entry. Does not follow symbolic links. */
+export function setMetadata(target: string, header: TarHeader): void {
+  lchownSync(target, ownerId(header.uid), ownerId(header.gid));
+  applyXattrs(target, header);
+  if (header.type !== "symlink") chmodSync(target, header.mode & 0o7777);
+  if (header.type !== "directory") lutimesSync(target, timeOf(header), timeOf(header));
+}

@@ -1,0 +1,36 @@
+import { on } from "node:events";
+import type { MessagePort } from "node:worker_threads";
+import { serveCalls } from "../../base/async/call-thread.ts";
+import { type OutlineCursor, type OutlinePaths, readOutline } from "./outline-file.ts";
+import { type UnpackOptions, unpackLayer } from "./unpack.ts";
+
+// The program of the layer thread. Only its types may be imported.
+
+/** An archive that arrives in shared memory. The thread answers each message when it no longer needs those bytes. */
+interface SharedArchive {
+  readonly shared: SharedArrayBuffer;
+  readonly port: MessagePort;
+}
+
+/** The next bytes of a shared archive, or why there are none. */
+export type ArchiveMessage = { readonly start: number; readonly length: number } | "end" | "abort";
+
+const methods = {
+  unpack: (call: SharedArchive & { root: string; options: UnpackOptions }) =>
+    unpackLayer(chunksOf(call), call.root, call.options),
+  assemble: (call: { paths: OutlinePaths; cursor: OutlineCursor; shared: SharedArrayBuffer }) =>
+    readOutline(call.paths, call.cursor, Buffer.from(call.shared)),
+};
+
+export type LayerThreadMethods = typeof methods;
+
+serveCalls(methods);
+
+async function* chunksOf({ shared, port }: SharedArchive): AsyncGenerator<Buffer, void, void> {
+  for await (const [message] of on(port, "message") as AsyncIterable<[ArchiveMessage]>) {
+    if (message === "end") return;
+    if (message === "abort") throw new Error("the source of the archive has failed");
+    yield Buffer.from(shared, message.start, message.length);
+    port.postMessage(null);
+  }
+}

@@ -1,0 +1,164 @@
+import {
+  closeSync,
+  constants,
+  openSync,
+  readSync,
+  rmSync,
+  writeFileSync,
+  writeSync,
+} from "node:fs";
+import { ClusterError } from "../../base/errors.ts";
+
+// An outline is a tar archive in which the content of each unpacked file is replaced by its path (decision 0071). It
+// begins with the size of the archive. Each record then has a length, a file size, and `length` bytes. These are bytes
+// of the archive if the file size is 0, and otherwise the file's path in the layer. Numbers are big-endian.
+// Everything here blocks, so it belongs in the layer thread.
+
+/** The width of a size. */
+export const sizeBytes = 6;
+const lengthBytes = 4;
+const recordHeadBytes = lengthBytes + sizeBytes;
+const batchBytes = 64 * 1024;
+
+/** An outline, and the folder with its files. */
+export interface OutlinePaths {
+  readonly outline: string;
+  readonly root: string;
+}
+
+/** A place in an archive: `skip` bytes after the beginning of the record at `position` of its outline. */
+export interface OutlineCursor {
+  readonly position: number;
+  readonly skip: number;
+}
+
+/** Writes the outline of an archive while that is unpacked. */
+export class OutlineWriter {
+  readonly #paths: OutlinePaths;
+  #fd: number;
+  #batch: Buffer[] = [Buffer.alloc(sizeBytes)];
+  #batchedBytes = 0;
+  #archiveBytes = 0;
+  #skip = 0;
+  #isWhole = false;
+
+  constructor(paths: OutlinePaths) {
+    this.#paths = paths;
+    this.#fd = openSync(paths.outline, "wx+", 0o600);
+  }
+
+  /** Takes the next bytes of the archive. One call has only bytes of a file, or none of them. */
+  add(bytes: Buffer): void {
+    this.#archiveBytes += bytes.length;
+    if (this.#skip > 0) this.#skip -= bytes.length;
+    else this.#record(bytes, 0);
+  }
+
+  /** Notes that the next `size` bytes of the archive become the file at `path`. */
+  refer(path: string, size: number): void {
+    if (this.#isWhole || size === 0) return;
+    this.#record(Buffer.from(path), size);
+    this.#skip = size;
+  }
+
+  /** Makes the outline hold the whole archive. Call it before a later entry replaces a file. */
+  stopReferring(): void {
+    if (this.#isWhole) return;
+    this.#isWhole = true;
+    this.#flush();
+    const { outline, root } = this.#paths;
+    const earlier = this.#fd;
+    rmSync(outline);
+    this.#fd = openSync(outline, "wx+", 0o600);
+    this.#batch = [Buffer.alloc(sizeBytes)];
+    try {
+      const buffer = Buffer.allocUnsafe(batchBytes);
+      for (let cursor = { position: sizeBytes, skip: 0 }; ; ) {
+        const { length, next } = fill(earlier, root, cursor, buffer);
+        if (length === 0) return;
+        this.#record(buffer.subarray(0, length), 0);
+        cursor = next;
+      }
+    } finally {
+      closeSync(earlier);
+    }
+  }
+
+  finish(): void {
+    this.#flush();
+    const size = Buffer.alloc(sizeBytes);
+    size.writeUIntBE(this.#archiveBytes, 0, sizeBytes);
+    writeSync(this.#fd, size, 0, sizeBytes, 0);
+  }
+
+  close(): void {
+    closeSync(this.#fd);
+  }
+
+  #record(bytes: Buffer, fileSize: number): void {
+    const record = Buffer.allocUnsafe(recordHeadBytes + bytes.length);
+    record.writeUInt32BE(bytes.length);
+    record.writeUIntBE(fileSize, lengthBytes, sizeBytes);
+    this.#batch.push(record.fill(bytes, recordHeadBytes));
+    this.#batchedBytes += record.length;
+    if (this.#batchedBytes >= batchBytes) this.#flush();
+  }
+
+  #flush(): void {
+    writeFileSync(this.#fd, Buffer.concat(this.#batch));
+    [this.#batch, this.#batchedBytes] = [[], 0];
+  }
+}
+
+/** Fills `buffer` with the archive from `cursor` on. The length is 0 at its end. */
+export function readOutline(
+  { outline, root }: OutlinePaths,
+  cursor: OutlineCursor,
+  buffer: Buffer,
+): ReturnType<typeof fill> {
+  const fd = openSync(outline, "r");
+  try {
+    return fill(fd, root, cursor, buffer);
+  } finally {
+    closeSync(fd);
+  }
+}
+
+function fill(
+  fd: number,
+  root: string,
+  { position, skip }: OutlineCursor,
+  buffer: Buffer,
+): { length: number; next: OutlineCursor } {
+  const head = Buffer.allocUnsafe(recordHeadBytes);
+  let length = 0;
+  while (length < buffer.length && readSync(fd, head, 0, head.length, position) === head.length) {
+    const bodyBytes = head.readUInt32BE();
+    const fileSize = head.readUIntBE(lengthBytes, sizeBytes);
+    const size = fileSize || bodyBytes;
+    const body = position + recordHeadBytes;
+    if (skip < size) {
+      const part = buffer.subarray(length, length + size - skip);
+      if (fileSize === 0) readFully(fd, part, body + skip);
+      else readFile(`${root}/${readFully(fd, Buffer.allocUnsafe(bodyBytes), body)}`, part, skip);
+      length += part.length;
+      skip += part.length;
+    }
+    if (skip >= size) [position, skip] = [body + bodyBytes, skip - size];
+  }
+  return { length, next: { position, skip } };
+}
+
+function readFile(path: string, part: Buffer, position: number): void {
+  const fd = openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
+  try {
+    readFully(fd, part, position);
+  } finally {
+    closeSync(fd);
+  }
+}
+
+function readFully(fd: number, part: Buffer, position: number): Buffer {
+  if (readSync(fd, part, 0, part.length, position) === part.length) return part;
+  throw new ClusterError("DATA_LOSS", "a file is shorter than it was");
+}

@@ -1,0 +1,89 @@
+import { createHash } from "node:crypto";
+import { existsSync } from "node:fs";
+import { mkdir, open, readdir, rename, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { ClusterError, errnoCode, errorMessage, isClusterError } from "../../base/errors.ts";
+import type { LayerThread } from "./layer-thread.ts";
+import { sizeBytes } from "./outline-file.ts";
+
+/** Digests are shortened to 96 bits, because the paths of all layers must fit into one page of mount options. */
+const nameLength = 24;
+
+/** The folder of an unpacked layer in the store at `root`. */
+export function layerPath(root: string, diffId: string): string {
+  return join(root, "l", diffId.replace("sha256:", "").slice(0, nameLength));
+}
+
+/** Stands in for the blobs of uncompressed layers, whose files would otherwise be on the disk twice. */
+export class Outlines {
+  readonly #root: string;
+  readonly #thread: LayerThread;
+  /** The size of each blob, by its digest. */
+  readonly #sizes = new Map<string, number>();
+
+  constructor(root: string, thread: LayerThread) {
+    this.#root = root;
+    this.#thread = thread;
+  }
+
+  get sizes(): ReadonlyMap<string, number> {
+    return this.#sizes;
+  }
+
+  async open(): Promise<void> {
+    await mkdir(this.path(""), { recursive: true, mode: 0o700 });
+    for (const name of await readdir(this.path(""))) {
+      const digest = `sha256:${name}`;
+      // An earlier version may have removed the layer.
+      if (!existsSync(layerPath(this.#root, digest))) await this.remove(digest);
+      else this.#sizes.set(digest, await sizeIn(this.path(digest)));
+    }
+  }
+
+  path(digest: string): string {
+    return join(this.#root, "outlines", digest.replace("sha256:", ""));
+  }
+
+  /** Takes over a file that is synced to the disk. Its layer must exist, and stay until the outline is removed. */
+  async adopt(file: string, digest: string, size: number): Promise<void> {
+    await rename(file, this.path(digest));
+    this.#sizes.set(digest, size);
+  }
+
+  /** Reads a blob from byte `start` on. Throws DATA_LOSS when the files of its layer have been changed. */
+  async *read(digest: string, start: number): AsyncGenerator<Buffer, void, void> {
+    const paths = { outline: this.path(digest), root: layerPath(this.#root, digest) };
+    const changed = (detail: string) =>
+      new ClusterError(
+        "DATA_LOSS",
+        `the files of layer ${digest} in ${paths.root} have been changed (${detail}); remove the images that have it, and load or build them again`,
+      );
+    const hash = createHash("sha256");
+    try {
+      for await (const chunk of this.#thread.assemble(paths, start)) {
+        if (start === 0) hash.update(chunk);
+        yield chunk;
+      }
+    } catch (error) {
+      const isChanged = errnoCode(error) === "ENOENT" || isClusterError(error, "DATA_LOSS");
+      throw isChanged ? changed(errorMessage(error)) : error;
+    }
+    if (start === 0 && `sha256:${hash.digest("hex")}` !== digest)
+      throw changed("its digest differs");
+  }
+
+  async remove(digest: string): Promise<void> {
+    this.#sizes.delete(digest);
+    await rm(this.path(digest), { force: true });
+  }
+}
+
+async function sizeIn(path: string): Promise<number> {
+  const file = await open(path, "r");
+  try {
+    const { buffer } = await file.read(Buffer.alloc(sizeBytes), 0, sizeBytes, 0);
+    return buffer.readUIntBE(0, sizeBytes);
+  } finally {
+    await file.close();
+  }
+}

@@ -1,0 +1,132 @@
+/** The size of a header, and the unit to which content is padded. */
+export const blockBytes = 512;
+
+const types = {
+  "\0": "file",
+  "0": "file",
+  "1": "link",
+  "2": "symlink",
+  "3": "character-device",
+  "4": "block-device",
+  "5": "directory",
+  "6": "fifo",
+  "7": "file",
+  x: "pax",
+  g: "global-pax",
+  K: "long-linkname",
+  L: "long-name",
+} as const;
+
+/** The header of an entry in a tar archive (POSIX.1-2001, pax; with the long names and numbers of GNU tar). */
+export interface TarHeader {
+  readonly type: (typeof types)[keyof typeof types] | "unknown";
+  readonly name: string;
+  readonly linkname: string;
+  readonly size: number;
+  readonly mode: number;
+  readonly uid: number;
+  readonly gid: number;
+  readonly mtimeMs: number;
+  readonly devmajor: number;
+  readonly devminor: number;
+  /** The entry's PAX records. Their values may be binary. */
+  readonly pax: ReadonlyMap<string, Buffer>;
+}
+
+const checksumAt = 148;
+const checksumBytes = 8;
+const noRecords: ReadonlyMap<string, Buffer> = new Map();
+
+/** Whether the bytes begin with the header of a tar entry. */
+export function isTarHeader(bytes: Buffer): boolean {
+  if (bytes.length < blockBytes || bytes.toString("latin1", 257, 262) !== "ustar") return false;
+  // The checksum counts its own field as spaces.
+  return sumOf(bytes) + checksumBytes * 0x20 === numberAt(bytes, checksumAt, checksumBytes);
+}
+
+/** Decodes a block; undefined for an empty one, such as those that end an archive. Throws for any other. */
+export function decodeHeader(block: Buffer): TarHeader | undefined {
+  if (!isTarHeader(block)) {
+    if (sumOf(block) === 0) return undefined;
+    throw new Error("a tar header is invalid");
+  }
+  // GNU tar has other fields where POSIX has the first part of the name.
+  const prefix = block[262] === 0 ? textAt(block, 345, 155) : "";
+  const flag = String.fromCharCode(block[156] ?? 0);
+  return {
+    type: flag in types ? types[flag as keyof typeof types] : "unknown",
+    name: `${prefix}${prefix === "" ? "" : "/"}${textAt(block, 0, 100)}`,
+    linkname: textAt(block, 157, 100),
+    size: numberAt(block, 124, 12),
+    mode: numberAt(block, 100, 8),
+    uid: numberAt(block, 108, 8),
+    gid: numberAt(block, 116, 8),
+    mtimeMs: numberAt(block, 136, 12) * 1000,
+    devmajor: numberAt(block, 329, 8),
+    devminor: numberAt(block, 337, 8),
+    pax: noRecords,
+  };
+}
+
+/** Applies PAX records, which hold what does not fit into a header. */
+export function withRecords(header: TarHeader, pax: ReadonlyMap<string, Buffer>): TarHeader {
+  const text = (key: string): string => pax.get(key)?.toString() ?? "";
+  return {
+    ...header,
+    name: text("path") || header.name,
+    linkname: text("linkpath") || header.linkname,
+    size: Number(text("size") || header.size),
+    uid: Number(text("uid") || header.uid),
+    gid: Number(text("gid") || header.gid),
+    mtimeMs: text("mtime") === "" ? header.mtimeMs : Number(text("mtime")) * 1000,
+    pax,
+  };
+}
+
+/** Decodes PAX records up to the first malformed one. Each is "LENGTH KEY=VALUE\n", and the length counts all of it. */
+export function decodeRecords(bytes: Buffer): Map<string, Buffer> {
+  const records = new Map<string, Buffer>();
+  for (let rest = bytes; ; ) {
+    const [prefix, digits] = /^(\d+) /.exec(rest.toString("latin1", 0, 10)) ?? [];
+    const length = Number(digits);
+    if (prefix === undefined || length <= prefix.length) return records;
+    const record = rest.subarray(prefix.length, length - 1);
+    const equals = record.indexOf("=");
+    if (equals < 0) return records;
+    records.set(record.toString("utf8", 0, equals), record.subarray(equals + 1));
+    rest = rest.subarray(length);
+  }
+}
+
+/** The text of a field, which ends at its first NUL. */
+export function textAt(bytes: Buffer, start: number, length: number): string {
+  let end = start;
+  while (end < start + length && bytes[end] !== 0) end += 1;
+  return end === start ? "" : bytes.toString("utf8", start, end);
+}
+
+// Numbers are octal text, or binary in two's complement if the first bit is set.
+function numberAt(block: Buffer, start: number, length: number): number {
+  const end = start + length;
+  const first = block[start] ?? 0;
+  let value = 0;
+  if (first >= 0x80) {
+    value = first === 0xff ? -1 : first - 0x80;
+    for (let at = start + 1; at < end; at += 1) value = value * 256 + (block[at] ?? 0);
+    return value;
+  }
+  let at = start;
+  while (at < end && (block[at] === 0x20 || block[at] === 0)) at += 1;
+  for (; at < end && block[at] !== 0x20 && block[at] !== 0; at += 1) {
+    const digit = (block[at] ?? 0) - 0x30;
+    value = digit >= 0 && digit < 8 ? value * 8 + digit : Number.NaN;
+  }
+  return value;
+}
+
+function sumOf(block: Buffer): number {
+  let sum = 0;
+  for (let at = 0; at < checksumAt; at += 1) sum += block[at] ?? 0;
+  for (let at = checksumAt + checksumBytes; at < blockBytes; at += 1) sum += block[at] ?? 0;
+  return sum;
+}
