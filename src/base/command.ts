@@ -1,15 +1,19 @@
 import type { Socket } from "node:net";
 import { setPatientTimer } from "./async/patient-timer.ts";
-import { systemClock } from "./clock.ts";
+import { sleep, systemClock } from "./clock.ts";
 import { ClusterError } from "./errors.ts";
 import { posixSpawn } from "./kernel/posix-spawn.ts";
 
 const outputBytesMax = 4 * 1024 * 1024;
+/** A program that waits for a file server may outlast SIGKILL. */
+const killedWaitMs = 1000;
 
 export interface CommandOptions {
   readonly input?: string | Uint8Array;
   /** After this time the program is killed, and the call fails with DEADLINE_EXCEEDED. 30 s when absent. */
   readonly timeoutMs?: number;
+  /** Kills the program. The call then fails with the signal's reason. */
+  readonly signal?: AbortSignal | undefined;
   readonly env?: NodeJS.ProcessEnv;
   readonly cwd?: string;
 }
@@ -26,27 +30,33 @@ export async function tryCommand(
   args: readonly string[],
   options: CommandOptions = {},
 ): Promise<CommandResult> {
-  const timeoutMs = options.timeoutMs ?? 30_000;
+  const { timeoutMs = 30_000, signal } = options;
+  signal?.throwIfAborted();
   const child = posixSpawn(file, args, {
     input: options.input ?? "",
     env: options.env ?? process.env,
     cwd: options.cwd,
   });
-  let timedOut = false;
-  // If this process was suspended, the program may have finished in time nevertheless.
-  const timer = setPatientTimer(systemClock, timeoutMs, 2, () => {
-    timedOut = true;
+  let isKilled = false;
+  const kill = (): void => {
+    isKilled = true;
     process.kill(child.pid, "SIGKILL");
     // Its child processes may still have its outputs open.
     child.stdout.destroy();
     child.stderr.destroy();
-  });
+  };
+  // If this process was suspended, the program may have finished in time nevertheless.
+  const timer = setPatientTimer(systemClock, timeoutMs, 2, kill);
+  signal?.addEventListener("abort", kill);
   const [stdout, stderr] = await Promise.all([collect(child.stdout), collect(child.stderr)]);
   timer.cancel();
-  const exitCode = await child.reap();
-  if (timedOut) {
+  signal?.removeEventListener("abort", kill);
+  if (isKilled) {
+    await Promise.race([child.reap(), sleep(systemClock, killedWaitMs)]);
+    signal?.throwIfAborted();
     throw new ClusterError("DEADLINE_EXCEEDED", `${file} did not finish within ${timeoutMs} ms`);
   }
+  const exitCode = await child.reap();
   return { exitCode, stdout, stderr };
 }
 

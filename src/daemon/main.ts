@@ -3,16 +3,19 @@ import { pino } from "pino";
 import { errorMessage, isClusterError } from "../base/errors.ts";
 import { returnFreedMemory } from "../base/freed-memory.ts";
 import { limitMajorCollections, shortenMinorCollections } from "../base/heap.ts";
+import { fileStepArgument, serveFileStep } from "../base/user-paths/file-step.ts";
 import { remountArgument, remountSocket } from "./api/mounted-sockets.ts";
 import { remapStep, remapStepArgument } from "./builds/remap-step.ts";
 import { type DaemonConfig, readConfig } from "./config/config.ts";
 import { refusalOfUser } from "./config/option-checks.ts";
 import { Daemon } from "./daemon.ts";
+import { fileSteps } from "./file-steps.ts";
 import { isMachineShuttingDown } from "./machine-shutdown.ts";
 
 if (process.argv[2] === remountArgument) remountSocket();
 // The bundle is a script, which cannot await here. A rejection ends the process all the same.
-void (process.argv[2] === remapStepArgument ? remapStep() : main());
+if (process.argv[2] === fileStepArgument) void serveFileStep(fileSteps);
+else void (process.argv[2] === remapStepArgument ? remapStep() : main());
 
 async function main(): Promise<void> {
   shortenMinorCollections();

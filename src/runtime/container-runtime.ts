@@ -21,7 +21,7 @@ import { validateContainerId } from "./container/container-paths.ts";
 import type { StoredSpec } from "./container/container-record.ts";
 import { destroyContainer } from "./container/destroy-container.ts";
 import { ExitWatcher } from "./container/exit-watcher.ts";
-import { type MakerDeps, makeContainer } from "./container/make-container.ts";
+import { hasUserPaths, type MakerDeps, makeContainer } from "./container/make-container.ts";
 import type { ProcessIdentity } from "./container/process-identity.ts";
 import { recordExit, unknownExit } from "./container/record-exit.ts";
 import { startContainer } from "./container/start-container.ts";
@@ -156,7 +156,9 @@ export class ContainerRuntime {
       }
       const folders = this.#deps.layout.container(spec.id);
       try {
-        const record = await this.#limiter.run(() => makeContainer(spec, folders, this.#deps));
+        const record = await this.#limiter.run(() => makeContainer(spec, folders, this.#deps), {
+          mayBlock: hasUserPaths(spec),
+        });
         const { files: _secrets, ...stored } = spec; // Secrets must not be written to the disk.
         this.#containers.set(spec.id, new Container(stored, folders, record));
         await this.containerLogs.watch(this.#get(spec.id));

@@ -9,7 +9,12 @@ import { exists } from "./container/adopt-containers.ts";
 import { Container } from "./container/container.ts";
 import { validateContainerId } from "./container/container-paths.ts";
 import { type ContainerRecord, writeRecord, writeSpec } from "./container/container-record.ts";
-import { type MakerDeps, makeContainer, removeRunFolders } from "./container/make-container.ts";
+import {
+  hasUserPaths,
+  type MakerDeps,
+  makeContainer,
+  removeRunFolders,
+} from "./container/make-container.ts";
 import { startContainer } from "./container/start-container.ts";
 import type { ContainerResources, ContainerSpec, EtcFiles } from "./container-spec.ts";
 import type { VolumeFreezer } from "./freezer/volume-freezer.ts";
@@ -73,7 +78,9 @@ export class ReusableContainers {
       const { folders } = before;
       await this.#reset(before);
       try {
-        const created = await limiter.run(() => makeContainer(spec, folders, this.#parts));
+        const created = await limiter.run(() => makeContainer(spec, folders, this.#parts), {
+          mayBlock: hasUserPaths(spec),
+        });
         const record = { ...created, createdAtMs: before.record.createdAtMs };
         const container = new Container(withoutFiles(spec), folders, record);
         // Registered before the start, because the program may exit immediately.
@@ -186,7 +193,7 @@ export class ReusableContainers {
       // A launch that was interrupted may have left processes that are in no record.
       if (await exists(folders.runcState)) {
         const args = ["--root", layout.runcRoot, "delete", "--force", spec.id];
-        await limiter.run(() => tryCommand(runcPath, args));
+        await limiter.run(() => tryCommand(runcPath, args), { mayBlock: true });
         await removeCgroups(cgroups);
       }
     }

@@ -92,6 +92,7 @@ export class Worker implements SessionListener {
         tasks: () => this.#executor.states(),
       }),
       onContainer: deps.onContainer,
+      onWait: (taskId, reason) => this.#executor.waitsFor(taskId, reason),
       assignments: () => this.#set,
       clock,
       log: deps.log.child({ module: "executor" }),

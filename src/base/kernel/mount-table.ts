@@ -11,9 +11,9 @@ export interface MountEntry {
   readonly propagation: readonly string[];
 }
 
-/** Reads the mounts of this process's namespace, in the order in which they were mounted. */
-export async function readMountTable(): Promise<MountEntry[]> {
-  return parseMountTable(await readFile("/proc/self/mountinfo", "utf8"));
+/** Reads the mounts of a process's namespace, in the order in which they were mounted. */
+export async function readMountTable(pid: number | "self" = "self"): Promise<MountEntry[]> {
+  return parseMountTable(await readFile(`/proc/${pid}/mountinfo`, "utf8"));
 }
 
 /** Pure: parses the text of a mountinfo file (proc_pid_mountinfo(5)). */

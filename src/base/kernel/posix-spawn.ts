@@ -14,7 +14,7 @@ const spawnSetSignalDefaults = 4;
 const spawnSetSession = 0x80;
 /** Enough for both structures, whose size depends on the C library. */
 const opaqueBytes = 512;
-const reapPollMs = 1;
+const reapPollMaxMs = 1000;
 
 const libc = koffi.load(null);
 const posixSpawnp = libc.func(
@@ -109,7 +109,7 @@ export function posixSpawn(
 }
 
 async function reap(pid: number): Promise<number> {
-  for (;;) {
+  for (let tries = 0; ; tries += 1) {
     const status = [0];
     const result: number = waitpid(pid, status, waitNoHang);
     if (result === pid) {
@@ -118,8 +118,9 @@ async function reap(pid: number): Promise<number> {
       return signal === 0 ? (word >> 8) & 0xff : 128 + signal;
     }
     if (result < 0) return 255; // it was reaped elsewhere
-    // It has closed its outputs, so it will exit soon.
-    await new Promise((resolve) => setTimeout(resolve, reapPollMs));
+    // It has closed its outputs, so it will exit soon, unless it is stuck in the kernel.
+    const pauseMs = Math.min(reapPollMaxMs, 1 + Math.floor(tries / 20));
+    await new Promise((resolve) => setTimeout(resolve, pauseMs));
   }
 }
 

@@ -1,4 +1,3 @@
-import { stat } from "node:fs/promises";
 import { basename, resolve } from "node:path";
 import { must } from "../../base/assert.ts";
 import { forEachLimited } from "../../base/async/for-each-limited.ts";
@@ -14,6 +13,7 @@ import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 /** With this first argument, skepd only replaces one mount of a container. */
 export const remountArgument = "remount-socket";
 const timeoutMs = 60_000;
+const statTimeoutMs = 10_000;
 /** Each replacement is a child process. */
 const concurrencyMax = 2;
 
@@ -33,6 +33,7 @@ export async function renewMountedSockets(
         .filter(({ type, source }) => type === "bind" && mayBeOwn(source))
         .map(({ source, target, readOnly }) => ({ id, mount: { pid, source, target, readOnly } })),
     );
+  if (binds.length === 0) return;
   const own = await Promise.all(sockets.map(identityOf));
   const program = resolve(must(process.argv[1], "the daemon's program"));
   await forEachLimited(binds, concurrencyMax, async ({ id, mount }) => {
@@ -61,6 +62,9 @@ export function remountSocket(): never {
 
 /** The same for all paths of one file, such as those below /run and /var/run. */
 async function identityOf(path: string): Promise<string | undefined> {
-  const file = await stat(path, { bigint: true }).catch(() => undefined);
-  return file && `${file.dev}:${file.ino}`;
+  // Another process asks, because a socket of the user's may lie on a file server too.
+  const asked = runCommand("stat", ["-L", "--format=%d:%i", "--", path], {
+    timeoutMs: statTimeoutMs,
+  });
+  return (await asked.catch(() => undefined))?.stdout;
 }

@@ -187,8 +187,8 @@ export class NodeContainers implements LocalContainers {
     return await this.#files.writtenBytes(id);
   }
 
-  async statPath(id: string, path: string): Promise<PathStatData> {
-    return await this.#files.stat(id, path);
+  async statPath(id: string, path: string, signal: AbortSignal): Promise<PathStatData> {
+    return await this.#files.stat(id, path, signal);
   }
 
   async readArchive(
@@ -208,15 +208,21 @@ export class NodeContainers implements LocalContainers {
     path: string,
     archive: Readable,
     options: { readonly noOverwriteDirNonDir: boolean },
+    signal: AbortSignal,
   ): Promise<void> {
     const { runtime, copies } = this.#deps;
     // Links in the container can lead from any path into any of its volumes.
     const names = runtime
       .spec(id)
       .mounts.flatMap((one) => (one.readOnly ? [] : (one.volume ?? [])));
+    const sealed = new AbortController();
     await whileUnsealed(copies, names, {
-      write: () => this.#files.write(id, path, archive, options),
-      interrupt: () => archive.destroy(),
+      write: () =>
+        this.#files.write(id, path, archive, options, AbortSignal.any([signal, sealed.signal])),
+      interrupt: () => {
+        archive.destroy();
+        sealed.abort();
+      },
     });
   }
 

@@ -2,9 +2,10 @@ import { readdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import { withDeadline } from "../../base/async/deadline.ts";
 import type { Clock } from "../../base/clock.ts";
-import { ClusterError, errnoCode } from "../../base/errors.ts";
+import { ClusterError, errnoCode, isClusterError } from "../../base/errors.ts";
 import { parseLocation } from "../../base/restic/access.ts";
 import type { Restic } from "../../base/restic/restic.ts";
+import { pathAnswers } from "../../base/user-paths/path-answers.ts";
 import type { RepositorySpec } from "../../gen/skep/RepositorySpec.ts";
 import type { Manager } from "../../manager/manager.ts";
 import { ownerAccess } from "../../manager/repository/access.ts";
@@ -69,6 +70,9 @@ async function checkFolder(folder: string): Promise<void> {
         `${path} is not a folder that can be read (${errnoCode(error)}): choose another location`,
       );
     });
+  await pathAnswers(folder).catch((error: unknown) => {
+    if (isClusterError(error, "DEADLINE_EXCEEDED")) throw error;
+  });
   const entries = await entriesOf(folder);
   if (entries === undefined && (await entriesOf(dirname(folder))) === undefined) {
     throw refusal(

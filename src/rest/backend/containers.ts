@@ -328,7 +328,7 @@ export interface LocalContainers {
   /** The size of the container's writable layer. */
   writtenBytes(id: string): Promise<number>;
   /** Reads the metadata of a file. Throws NOT_FOUND with a message that names the path. */
-  statPath(id: string, path: string): Promise<PathStatData>;
+  statPath(id: string, path: string, signal: AbortSignal): Promise<PathStatData>;
   /** A tar archive of a file or folder. */
   readArchive(id: string, path: string, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>>;
   /** A tar archive of the whole root file system, without mounts. */
@@ -343,5 +343,6 @@ export interface LocalContainers {
     path: string,
     archive: Readable,
     options: { readonly noOverwriteDirNonDir: boolean },
+    signal: AbortSignal,
   ): Promise<void>;
 }

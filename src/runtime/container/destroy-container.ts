@@ -16,7 +16,7 @@ export async function destroyContainer(
   const isClean = hasExited && (await removeCgroups(cgroups));
   if (!isClean && (await exists(folders.runcState))) {
     const args = ["--root", layout.runcRoot, "delete", "--force", id];
-    await limiter.run(() => tryCommand(runcPath, args));
+    await limiter.run(() => tryCommand(runcPath, args), { mayBlock: true });
     await removeCgroups(cgroups);
   }
   await removeFolders(folders);

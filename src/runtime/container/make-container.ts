@@ -80,6 +80,11 @@ export async function makeContainer(
   return record;
 }
 
+/** Whether the container's creation touches paths that may lie on a file server. */
+export function hasUserPaths({ mounts, devices = [] }: ContainerSpec): boolean {
+  return devices.length > 0 || mounts.some(({ type, isManaged }) => type === "bind" && !isManaged);
+}
+
 async function launchProcess(
   spec: ContainerSpec,
   folders: ContainerPaths,

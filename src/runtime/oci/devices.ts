@@ -1,7 +1,8 @@
 import { constants } from "node:fs";
 import { lstat, readdir, stat } from "node:fs/promises";
-import { join } from "node:path";
+import { join, normalize } from "node:path";
 import { ClusterError, errnoCode } from "../../base/errors.ts";
+import { pathAnswers } from "../../base/user-paths/path-answers.ts";
 import type { Throttle } from "../../model/containers/host-options.ts";
 import type { DeviceSpec } from "../container-spec.ts";
 import type { OciBlockIo, OciDevice } from "./oci-types.ts";
@@ -36,6 +37,7 @@ export async function findThrottled(
   if (throttles.length === 0) return undefined;
   const blockIo: OciBlockIo = {};
   for (const { kind, path, rate } of throttles) {
+    await checkAnswers(path);
     const stats = await stat(path).catch(() => undefined);
     if (!stats?.isBlockDevice()) {
       throw new ClusterError(
@@ -51,6 +53,7 @@ export async function findThrottled(
 }
 
 async function findDevice({ hostPath, path, access }: DeviceSpec): Promise<HostDevice[]> {
+  await checkAnswers(hostPath);
   let stats: Awaited<ReturnType<typeof stat>>;
   try {
     // Follows links such as /dev/cdrom.
@@ -69,6 +72,11 @@ async function findDevice({ hostPath, path, access }: DeviceSpec): Promise<HostD
     "INVALID_ARGUMENT",
     `error gathering device information while adding custom device "${hostPath}": not a device node`,
   );
+}
+
+// A mistaken path may lie on a file server.
+async function checkAnswers(path: string): Promise<void> {
+  if (!normalize(path).startsWith("/dev/")) await pathAnswers(path);
 }
 
 async function devicesIn(

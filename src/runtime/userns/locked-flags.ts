@@ -1,5 +1,5 @@
-import { realpath } from "node:fs/promises";
 import { mountOf, readMountTable } from "../../base/kernel/mount-table.ts";
+import { realPaths } from "../../base/user-paths/path-answers.ts";
 import type { OciMount } from "../oci/oci-types.ts";
 
 const lockedFlags = ["ro", "nosuid", "nodev", "noexec"];
@@ -10,12 +10,13 @@ const lockedFlags = ["ro", "nosuid", "nodev", "noexec"];
  */
 export async function withLockedFlags(mounts: readonly OciMount[]): Promise<OciMount[]> {
   const table = await readMountTable();
-  return await Promise.all(
-    mounts.map(async (mount) => {
-      if (mount.type !== "bind") return mount;
-      const holder = mountOf(table, await realpath(mount.source));
-      const locked = lockedFlags.filter((flag) => holder?.options.includes(flag));
-      return { ...mount, options: [...mount.options, ...locked] };
-    }),
-  );
+  const binds = mounts.filter(({ type }) => type === "bind");
+  const sources = await realPaths(binds.map(({ source }) => source));
+  return mounts.map((mount) => {
+    const source = sources[binds.indexOf(mount)];
+    if (source === undefined) return mount;
+    const holder = mountOf(table, source);
+    const locked = lockedFlags.filter((flag) => holder?.options.includes(flag));
+    return { ...mount, options: [...mount.options, ...locked] };
+  });
 }

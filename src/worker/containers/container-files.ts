@@ -5,22 +5,30 @@ import { readArchive } from "./archive-read.ts";
 import { type WriteArchiveOptions, writeArchive } from "./archive-write.ts";
 import { type ChangedPath, listChanges } from "./changes.ts";
 import { type PathStat, rootedPath, statRooted } from "./container-path.ts";
+import { RemoteFiles } from "./remote-files.ts";
 
 /** Reads and writes files in containers, whether they run or not. Throws NOT_FOUND for a path that does not exist. */
 export class ContainerFiles {
   readonly #runtime: ContainerRuntime;
+  readonly #remote = new RemoteFiles();
 
   constructor(runtime: ContainerRuntime) {
     this.#runtime = runtime;
   }
 
-  async stat(id: string, path: string): Promise<PathStat> {
-    return await statRooted(await rootedPath(this.#runtime, id, path), path);
+  async stat(id: string, path: string, signal: AbortSignal): Promise<PathStat> {
+    const rooted = await rootedPath(this.#runtime, id, path);
+    return await (rooted.mayBlock
+      ? this.#remote.stat(rooted, path, signal)
+      : statRooted(rooted, path));
   }
 
   /** See `readArchive`. */
   async read(id: string, path: string, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>> {
-    return readArchive(await rootedPath(this.#runtime, id, path), path, signal);
+    const rooted = await rootedPath(this.#runtime, id, path);
+    return rooted.mayBlock
+      ? this.#remote.read(rooted, path, signal)
+      : readArchive(rooted, path, signal);
   }
 
   /** Reads the whole root file system without its mounts. */
@@ -35,8 +43,11 @@ export class ContainerFiles {
     path: string,
     archive: Readable,
     options: WriteArchiveOptions,
+    signal: AbortSignal,
   ): Promise<void> {
-    await writeArchive(await rootedPath(this.#runtime, id, path), archive, options);
+    const rooted = await rootedPath(this.#runtime, id, path);
+    if (rooted.mayBlock) await this.#remote.write(rooted, archive, options, signal);
+    else await writeArchive(rooted, archive, options);
   }
 
   /** See `listChanges`. */

@@ -2,6 +2,8 @@ import { closeSync, constants, existsSync, fstatSync, type Stats } from "node:fs
 import { readlink } from "node:fs/promises";
 import { posix } from "node:path";
 import { ClusterError } from "../../base/errors.ts";
+import { readMountTable } from "../../base/kernel/mount-table.ts";
+import { isRemote } from "../../base/user-paths/remote-mounts.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import { openInRoot, openPathOnly } from "../../runtime/rootfs/open-in-root.ts";
 import type { RemappedUsers } from "../../runtime/userns/id-map.ts";
@@ -12,6 +14,8 @@ export interface RootedPath {
   /** Absolute. */
   readonly path: string;
   readonly isReadOnly: boolean;
+  /** Whether a file server can be reached from `root`, so that the daemon must not resolve the path itself. */
+  readonly mayBlock?: boolean;
   /** Set when the host sees other owners of the files than the container does. */
   readonly users?: RemappedUsers | undefined;
 }
@@ -53,10 +57,18 @@ export async function rootedPath(
     if (existsSync(etc.root + etc.path)) return etc;
   }
   if (isRunning || above?.type !== "bind") {
-    return { root, path, isReadOnly, users: runtime.reusable.usersOf(id) };
+    const mayBlock = await seesFileServer(runtime.info(id).pid);
+    return { root, path, isReadOnly, mayBlock, users: runtime.reusable.usersOf(id) };
   }
   const rest = path.slice(above.target.length) || "/";
-  return { root: above.source, path: rest, isReadOnly };
+  // Links in the source can lead to any mount of the host.
+  const mayBlock = !above.isManaged && (await seesFileServer("self"));
+  return { root: above.source, path: rest, isReadOnly, mayBlock };
+}
+
+// A container that has exited has pid 0, and no mounts.
+async function seesFileServer(pid: number | "self"): Promise<boolean> {
+  return pid !== 0 && (await readMountTable(pid).catch(() => [])).some(isRemote);
 }
 
 /** Opens a path of a container, and calls `use` with a path on the host for the opened file. Throws NOT_FOUND. */

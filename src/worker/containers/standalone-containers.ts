@@ -1,7 +1,6 @@
 import { cpus } from "node:os";
 import type { Readable } from "node:stream";
 import { untilAborted } from "../../base/async/deadline.ts";
-import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
 import type { Clock } from "../../base/clock.ts";
 import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts";
 import { newContainerId } from "../../base/ids.ts";
@@ -55,7 +54,8 @@ export class StandaloneContainers {
   readonly #deps: StandaloneContainersDeps;
   readonly #records: RecordStore;
   readonly #containers = new Map<string, StandaloneContainer>();
-  readonly #names = new KeyedMutex();
+  /** The ids of containers that are being created or renamed, by their new names. */
+  readonly #newNames = new Map<string, string>();
 
   private constructor(options: StandaloneContainersOptions, deps: StandaloneContainersDeps) {
     this.#deps = deps;
@@ -130,8 +130,7 @@ export class StandaloneContainers {
       }
       const id = newContainerId(random);
       const settings = checkedSettings(id, requested, image, this.#deps);
-      return await this.#names.run("", async () => {
-        const freeName = this.#freeName(name, findOwner);
+      return await this.#withName(id, name, findOwner, async (freeName) => {
         const record: StandaloneRecord = {
           formatVersion: 1,
           id,
@@ -159,15 +158,14 @@ export class StandaloneContainers {
     findOwner: (name: string) => string | undefined,
   ): Promise<void> {
     const container = this.get(id);
-    await this.#names.run("", async () => {
-      const oldName = container.record.name;
-      if (oldName === name) {
-        throw new ClusterError(
-          "INVALID_ARGUMENT",
-          "Renaming a container with the same name as its current name",
-        );
-      }
-      this.#freeName(name, findOwner);
+    const oldName = container.record.name;
+    if (oldName === name) {
+      throw new ClusterError(
+        "INVALID_ARGUMENT",
+        "Renaming a container with the same name as its current name",
+      );
+    }
+    await this.#withName(id, name, findOwner, async () => {
       await container.exclusively(() => container.change({ name }));
       this.#deps.networks.renamed(id, name);
       this.#deps.onEvent("rename", container.record, { oldName: `/${oldName}` });
@@ -285,6 +283,18 @@ export class StandaloneContainers {
     const { pid } = this.#deps.runtime.info(container.record.id);
     const { hostname, etcFiles } = this.#deps.runtime.spec(container.record.id);
     return { pid, hostname, hosts: etcFiles.hosts, resolvConf: etcFiles.resolvConf };
+  }
+
+  // Reserves the name instead of locking all names, because `work` may wait for a file server.
+  async #withName<T>(
+    id: string,
+    name: string,
+    findOwner: (name: string) => string | undefined,
+    work: (freeName: string) => Promise<T>,
+  ): Promise<T> {
+    const freeName = this.#freeName(name, (one) => findOwner(one) ?? this.#newNames.get(one));
+    this.#newNames.set(freeName, id);
+    return await work(freeName).finally(() => this.#newNames.delete(freeName));
   }
 
   #freeName(name: string, findOwner: (name: string) => string | undefined): string {

@@ -50,6 +50,8 @@ export interface ContainerTaskDeps {
   readonly volumes: TaskVolumes;
   readonly assignments: () => AssignmentSet;
   readonly onContainer: OnContainer;
+  /** Is told what a task waits for, and "" when that is over. */
+  readonly onWait?: (taskId: string, reason: string) => void;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -66,8 +68,8 @@ export class ContainerTasks implements TaskController {
   async prepare(task: Task, signal: AbortSignal): Promise<void> {
     const id = containerIdOf(task.id);
     await this.#clear(id); // removes what an interrupted attempt has left
-    // The lease keeps the image's layers until the runtime knows the container.
-    await this.#deps.images.lease(() => this.#create(id, task, signal));
+    const created = new AbortController();
+    await this.#create(id, task, signal, created.signal).finally(() => created.abort());
     this.#emit("create", id);
   }
 
@@ -169,14 +171,19 @@ export class ContainerTasks implements TaskController {
     return this.#health.get(containerId)?.view;
   }
 
-  async #create(id: string, task: Task, signal: AbortSignal): Promise<void> {
+  async #create(id: string, task: Task, signal: AbortSignal, ended: AbortSignal): Promise<void> {
     const { images, runtime, networking, volumes } = this.#deps;
     const container = must(task.spec?.container, "container of a task");
-    const image = await this.#deps.taskImages.obtain(
-      container.image,
-      container.registryAuth,
-      signal,
-    );
+    // The image is held until the runtime knows the container. A lease for so long would stop all removals.
+    const image = await images.lease(async () => {
+      const obtained = await this.#deps.taskImages.obtain(
+        container.image,
+        container.registryAuth,
+        signal,
+      );
+      images.hold(obtained.id, ended);
+      return obtained;
+    });
     const node = this.#deps.describe();
     const hostname = taskHostname(task, { id: this.#deps.nodeId, description: node });
     const networkNamespacePath = usesHostNetwork(task.spec)
@@ -189,6 +196,7 @@ export class ContainerTasks implements TaskController {
       layerPaths,
       mounts: taskMounts(task, this.#deps.nodeId, node),
       imageVolumes: image.config.volumes,
+      waiter: { signal, onWait: (reason: string) => this.#deps.onWait?.(task.id, reason) },
     };
     const mounts = await volumes.prepare(request, task, signal);
     try {

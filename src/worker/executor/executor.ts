@@ -48,6 +48,11 @@ export class Executor {
     });
   }
 
+  /** See `TaskRunner.waitsFor`. */
+  waitsFor(taskId: string, reason: string): void {
+    this.#runners.get(taskId)?.waitsFor(reason);
+  }
+
   tasks(): readonly Task[] {
     return [...this.#runners.values()].map(({ task }) => task);
   }

@@ -94,6 +94,12 @@ export class TaskRunner {
     if (this.#nextStep().kind !== before.kind) this.#interrupt();
   }
 
+  /** Shows in the status what the current step waits for; "" when that is over. */
+  waitsFor(reason: string): void {
+    const { state, message } = this.#status;
+    if (state === "PREPARING" || state === "STARTING") this.#setStatus(state, message, reason);
+  }
+
   /** Stops the task and removes everything that belongs to it. */
   async remove(): Promise<void> {
     this.#removed = true;

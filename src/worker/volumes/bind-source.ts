@@ -1,7 +1,9 @@
-import { mkdir, realpath, stat } from "node:fs/promises";
+import { stat } from "node:fs/promises";
 import { normalize } from "node:path";
-import { ClusterError, errnoCode } from "../../base/errors.ts";
+import { runCommand } from "../../base/command.ts";
+import { ClusterError } from "../../base/errors.ts";
 import { mountOf, readMountTable } from "../../base/kernel/mount-table.ts";
+import { pathAnswers, realPaths, type Waiter } from "../../base/user-paths/path-answers.ts";
 import type { PlannedBind } from "./plan-mounts.ts";
 
 const dockerSockets = ["/var/run/docker.sock", "/run/docker.sock"];
@@ -17,23 +19,23 @@ export async function bindSourceOf(source: string, apiSocket: string | undefined
  * Checks the source of a bind mount on the host, and creates it if the mount requests that. Throws INVALID_ARGUMENT
  * when the source does not exist, or when its file system is not mounted with the propagation that the mount needs.
  */
-export async function checkBindSource({
-  source,
-  options,
-  createSource,
-}: PlannedBind): Promise<void> {
-  if (!(await exists(source))) {
+export async function checkBindSource(
+  { source, options, createSource }: PlannedBind,
+  waiter?: Waiter,
+): Promise<void> {
+  if (!(await pathAnswers(source, waiter))) {
     if (!createSource) {
       throw new ClusterError(
         "INVALID_ARGUMENT",
         `invalid mount config for type "bind": bind source path does not exist: ${source}`,
       );
     }
-    await mkdir(source, { recursive: true, mode: 0o755 });
+    await runCommand("sh", ["-c", 'umask 022 && exec mkdir -p -- "$0"', source]);
   }
   const propagation = options.find((option) => /^r?(shared|slave)$/.test(option));
   if (propagation === undefined) return;
-  const parent = mountOf(await readMountTable(), await realpath(source));
+  const [realSource = source] = await realPaths([source]);
+  const parent = mountOf(await readMountTable(), realSource);
   const kinds = propagation.endsWith("shared") ? ["shared"] : ["shared", "master"];
   if (parent?.propagation.some((text) => kinds.includes(text.split(":")[0] ?? "")) === true) return;
   const wanted = propagation.endsWith("shared") ? "a shared" : "a shared or slave";
@@ -41,14 +43,4 @@ export async function checkBindSource({
     "INVALID_ARGUMENT",
     `path ${source} is mounted on ${parent?.mountPoint ?? "/"} but it is not ${wanted} mount`,
   );
-}
-
-async function exists(path: string): Promise<boolean> {
-  try {
-    await stat(path);
-    return true;
-  } catch (error) {
-    if (errnoCode(error) === "ENOENT" || errnoCode(error) === "ENOTDIR") return false;
-    throw error;
-  }
 }

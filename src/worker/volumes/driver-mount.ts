@@ -4,14 +4,17 @@ import { must } from "../../base/assert.ts";
 import { withDeadline } from "../../base/async/deadline.ts";
 import type { Clock } from "../../base/clock.ts";
 import { tryCommand } from "../../base/command.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, isClusterError } from "../../base/errors.ts";
 import { unmount } from "../../base/kernel/linux.ts";
 import { readMountTable } from "../../base/kernel/mount-table.ts";
+import { unanswered } from "../../base/user-paths/path-answers.ts";
+import { hasRemoteMount } from "../../base/user-paths/remote-mounts.ts";
 import type { Volume } from "./volume.ts";
 
 const lookupTimeoutMs = 10_000;
 /** Limits the wait for a file server that does not answer. */
 const mountTimeoutMs = 60_000;
+const unmountTimeoutMs = 5_000;
 const stackedMax = 16;
 
 /** Whether something is mounted at this path. */
@@ -20,7 +23,11 @@ export async function isMountPoint(path: string): Promise<boolean> {
 }
 
 /** Mounts a volume that has the options `type` and `device`. Throws INTERNAL with the message of mount(8). */
-export async function mountVolume(volume: Volume, clock: Clock): Promise<void> {
+export async function mountVolume(
+  volume: Volume,
+  clock: Clock,
+  signal?: AbortSignal,
+): Promise<void> {
   const { type = "", device = "" } = volume.options;
   const flags = await withServerAddress(volume.options, (host) =>
     withDeadline(clock, lookupTimeoutMs, `looking up ${host}`, addressOf(host)),
@@ -28,6 +35,9 @@ export async function mountVolume(volume: Volume, clock: Clock): Promise<void> {
   // Runs mount(8), because mount(2) could block this process for minutes with a network file system.
   const { exitCode, stderr } = await tryCommand("mount", mountArgs(volume, flags), {
     timeoutMs: mountTimeoutMs,
+    signal,
+  }).catch((error: unknown) => {
+    throw isClusterError(error, "DEADLINE_EXCEEDED") ? unanswered(`volume ${volume.name}`) : error;
   });
   if (exitCode === 0) return;
   const message = stderr.trim().split("\n")[0] || `exit code ${exitCode}`;
@@ -80,8 +90,14 @@ export function hidePasswords(text: string): string {
 /** Unmounts everything that is mounted at this path. Throws FAILED_PRECONDITION when that fails. */
 export async function unmountAll(path: string): Promise<void> {
   for (let round = 0; round < stackedMax; round += 1) {
-    if (!(await isMountPoint(path))) return;
-    unmount(path);
+    const table = await readMountTable();
+    if (!table.some(({ mountPoint }) => mountPoint === path)) return;
+    if (!hasRemoteMount(table, path)) unmount(path);
+    // The mount is gone at once, but the call may then wait for its server.
+    else
+      await tryCommand("umount", ["-ncil", "--", path], { timeoutMs: unmountTimeoutMs }).catch(
+        () => {},
+      );
   }
   throw new ClusterError("FAILED_PRECONDITION", `cannot unmount ${path}; unmount it manually`);
 }

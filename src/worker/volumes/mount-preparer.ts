@@ -1,14 +1,15 @@
 import { join } from "node:path";
 import { defined } from "../../base/defined.ts";
+import { pathAnswers, tellingWait, type Waiter } from "../../base/user-paths/path-answers.ts";
 import type { Mount } from "../../gen/skep/Mount.ts";
 import { checkPolicy } from "../../model/volumes/volume-policy.ts";
 import type { MountSpec } from "../../runtime/container-spec.ts";
 import { bindSourceOf, checkBindSource } from "./bind-source.ts";
 import type { Copies } from "./copies/copies.ts";
+import { isMountPoint } from "./driver-mount.ts";
 import { checkStandaloneUse } from "./guards.ts";
 import type { PlannedMount, PlannedVolume } from "./plan-mounts.ts";
-import { fillAndRecord } from "./recorded-fill.ts";
-import { bindSubpath, type OpenSubpath, openSubpath } from "./subpath.ts";
+import { useVolume, type VolumeUse } from "./use-volume.ts";
 import { checkVolumeName, driverOf, needsMount, type Volume } from "./volume.ts";
 import type { NewVolume, VolumeDrivers } from "./volume-drivers.ts";
 import type { VolumeRecords } from "./volume-records.ts";
@@ -31,6 +32,8 @@ export interface PrepareMounts {
   readonly imageVolumes: readonly string[];
   /** The driver of volumes whose mount names none. */
   readonly volumeDriver?: string | undefined;
+  /** Set for tasks, which wait for a file server for as long as it takes. */
+  readonly waiter?: Waiter;
   /** Set for tasks. Called for each volume while nothing else can change it, and throws if the task must not have it. */
   readonly admit?: (name: string) => { readonly mayFill: boolean };
 }
@@ -61,14 +64,19 @@ export class MountPreparer {
     switch (mount.kind) {
       case "bind": {
         const source = await bindSourceOf(mount.source, this.#deps.apiSocket);
-        await checkBindSource({ ...mount, source });
+        await checkBindSource({ ...mount, source }, request.waiter);
         return { type: "bind", source, target, readOnly, options: mount.options };
       }
       case "tmpfs":
         return { type: "tmpfs", source: "", target, readOnly, options: mount.options };
       case "volume": {
         const driver = mount.driver || (request.volumeDriver ?? "");
-        const prepared = await this.#prepareVolume(request, { ...mount, driver }, index);
+        const isExternal = await this.#untilStorageAnswers(mount, request.waiter);
+        const prepared = await tellingWait(
+          `volume ${mount.name}`,
+          isExternal ? request.waiter : undefined,
+          this.#prepareVolume(request, { ...mount, driver }, index),
+        );
         return { type: "bind", ...prepared, target, readOnly, options: [], volume: mount.name };
       }
     }
@@ -80,10 +88,26 @@ export class MountPreparer {
       await this.#deps.copies.change(mount.name, async () => {
         const volume = await this.#deps.records.find(mount.name);
         if (volume === undefined) return;
-        const part = mount.subpath === "" ? undefined : openSubpath(volume, mount.subpath);
-        await this.#fill(request, mount, volume, part).finally(() => part?.close());
+        const use = {
+          containerId: request.containerId,
+          subpath: mount.subpath,
+          fill: this.#fillOf(request, mount, volume),
+          bindTarget: undefined,
+        };
+        await useVolume(this.#deps.records, volume, use, request.waiter?.signal);
       });
     }
+  }
+
+  // Waits without the volume's lock, which the containers that are stopping need. Returns whether it has a device.
+  async #untilStorageAnswers(mount: PlannedVolume, waiter: Waiter | undefined): Promise<boolean> {
+    const volume = await this.#deps.records.find(mount.name);
+    const device = (volume?.options ?? mount.driverOptions)["device"];
+    const isMounted = volume && needsMount(volume) && (await isMountPoint(volume.mountpoint));
+    // "//host/share" is no path of this host.
+    const path = isMounted ? volume.mountpoint : device?.match(/^\/(?!\/).*/s)?.[0];
+    if (path !== undefined) await pathAnswers(path, waiter);
+    return path !== undefined || device !== undefined;
   }
 
   async #prepareVolume(
@@ -92,11 +116,12 @@ export class MountPreparer {
     index: number,
   ): Promise<Pick<MountSpec, "source" | "isManaged" | "volumeDriver">> {
     const { containerId } = request;
-    const { name, target } = mount;
+    const { name, target, subpath } = mount;
+    const signal = request.waiter?.signal;
     checkVolumeName(name);
     this.#deps.users.hold(containerId, name);
     const bindTarget = join(this.#deps.execRoot, containerId, String(index));
-    return await this.#deps.copies.change(name, async () => {
+    return await this.#changeUnlessAborted(name, signal, async () => {
       const { mayFill } =
         request.admit?.(name) ?? (await this.#admitStandalone(containerId, mount));
       const stopped = this.#deps.users.of(name).filter(({ standaloneName }) => standaloneName);
@@ -107,14 +132,14 @@ export class MountPreparer {
         notFor: stopped.length === 0 ? undefined : stopped.map((user) => user.containerId),
         ...(mount.isAnonymous ? { madeFor: containerId } : {}),
       });
-      const volume = await this.#deps.drivers.mount(ensured);
-      const part = mount.subpath === "" ? undefined : openSubpath(volume, mount.subpath);
-      try {
-        if (mayFill) await this.#fill(request, mount, volume, part);
-        if (part !== undefined) await bindSubpath(part, bindTarget);
-      } finally {
-        part?.close();
-      }
+      const volume = await this.#deps.drivers.mount(ensured, signal);
+      const fill = mayFill ? this.#fillOf(request, mount, volume) : undefined;
+      await useVolume(
+        this.#deps.records,
+        volume,
+        { containerId, subpath, fill, bindTarget },
+        signal,
+      );
       this.#deps.onVolume("mount", name, {
         container: containerId,
         destination: target,
@@ -123,10 +148,29 @@ export class MountPreparer {
         "read/write": String(!mount.readOnly),
       });
       return {
-        source: part === undefined ? volume.mountpoint : bindTarget,
+        source: subpath === "" ? volume.mountpoint : bindTarget,
         isManaged: !needsMount(volume),
         ...defined({ volumeDriver: volume.plugin?.name }),
       };
+    });
+  }
+
+  // A task that is stopped must not wait for the lock, whose holder may be waiting for a server.
+  #changeUnlessAborted<T>(
+    name: string,
+    signal: AbortSignal | undefined,
+    work: () => Promise<T>,
+  ): Promise<T> {
+    signal?.throwIfAborted();
+    return new Promise((resolve, reject) => {
+      const giveUp = () => reject(signal?.reason);
+      signal?.addEventListener("abort", giveUp);
+      const begin = () => {
+        signal?.removeEventListener("abort", giveUp);
+        signal?.throwIfAborted();
+        return work();
+      };
+      this.#deps.copies.change(name, begin).then(resolve, reject);
     });
   }
 
@@ -146,19 +190,15 @@ export class MountPreparer {
     return { mayFill: true };
   }
 
-  async #fill(
+  #fillOf(
     { containerId, layerPaths }: PrepareMounts,
-    { name, target, subpath, copyData }: PlannedVolume,
+    { name, target, copyData }: PlannedVolume,
     volume: Volume,
-    part: OpenSubpath | undefined,
-  ): Promise<void> {
-    if (!copyData || part?.isFolder === false) return;
+  ): VolumeUse["fill"] {
+    if (!copyData) return undefined;
     // A mounted file system needs its staging folder inside, where a running program could interfere.
-    if (needsMount(volume) && this.#isUsedByOthers(name, containerId)) return;
-    const folder = part?.path ?? volume.mountpoint;
-    const viewFolder = join(this.#deps.execRoot, containerId, "image");
-    const paths = { layerPaths, target, folder, viewFolder };
-    await fillAndRecord(this.#deps.records, volume, { containerId, subpath }, paths);
+    if (needsMount(volume) && this.#isUsedByOthers(name, containerId)) return undefined;
+    return { layerPaths, target, viewFolder: join(this.#deps.execRoot, containerId, "image") };
   }
 
   #isUsedByOthers(name: string, containerId: string): boolean {

@@ -93,11 +93,11 @@ export class VolumeDrivers {
   }
 
   /** Mounts a volume if it needs that, and returns its current record. */
-  async mount(volume: Volume): Promise<Volume> {
+  async mount(volume: Volume, signal?: AbortSignal): Promise<Volume> {
     const { name, plugin, mountpoint } = volume;
     if (!needsMount(volume) || (await isMountPoint(mountpoint))) return volume;
     if (plugin === undefined) {
-      await mountVolume(volume, this.#clock);
+      await mountVolume(volume, this.#clock, signal);
       return volume;
     }
     // Many plugins count mounts, so an earlier one is ended first. They refuse that when the machine has restarted.
@@ -106,7 +106,7 @@ export class VolumeDrivers {
     const mounted = { ...volume, mountId: volume.mountId ?? randomUUID() };
     await this.#records.write(mounted);
     const device = await this.#plugins.mount({ name, plugin }, mounted.mountId);
-    await mountVolume({ ...volume, options: { device, o: "bind" } }, this.#clock);
+    await mountVolume({ ...volume, options: { device, o: "bind" } }, this.#clock, signal);
     return mounted;
   }
 

@@ -1,7 +1,7 @@
 import { mkdir, readdir, readFile, readlink, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { syncFolder, writeFileAtomic } from "../../base/atomic-file.ts";
-import { ClusterError, isClusterError } from "../../base/errors.ts";
+import { ClusterError, errnoCode, isClusterError } from "../../base/errors.ts";
 import { ifPresent } from "./copies/files.ts";
 import type { Trash } from "./copies/trash.ts";
 import { isVolumeName, needsMount, type Volume } from "./volume.ts";
@@ -74,8 +74,15 @@ export class VolumeRecords {
 
   /** Replaces the record of a volume. */
   async write(volume: Volume): Promise<void> {
-    if (needsMount(volume)) await mkdir(volume.mountpoint, { recursive: true, mode: 0o755 });
-    await writeRecord(join(this.#root, volume.name), volume);
+    const folder = join(this.#root, volume.name);
+    if (needsMount(volume)) {
+      await mkdir(folder, { recursive: true, mode: 0o755 });
+      // With `recursive`, Node would look at what is mounted there, which may never answer.
+      await mkdir(volume.mountpoint, { mode: 0o755 }).catch((error: unknown) => {
+        if (errnoCode(error) !== "EEXIST") throw error;
+      });
+    }
+    await writeRecord(folder, volume);
   }
 
   /** Takes the volume away, and deletes its content in the background. Nothing may be mounted there. */

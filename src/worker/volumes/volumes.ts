@@ -133,9 +133,9 @@ export class Volumes {
     return await this.#drivers.list();
   }
 
-  /** The total size of the volume's files; -1 for the volume of a plugin. */
-  async sizeOf({ mountpoint, plugin }: Volume): Promise<number> {
-    return plugin === undefined ? await folderSize(mountpoint) : -1;
+  /** The total size of the volume's files; -1 for that of a plugin or a device, which is not on this disk and may not answer. */
+  async sizeOf(volume: Volume): Promise<number> {
+    return needsMount(volume) ? -1 : await folderSize(volume.mountpoint);
   }
 
   /** The ids of the containers that use the volume, whether they run or not. */
@@ -209,7 +209,8 @@ export class Volumes {
     for (const name of this.users.drop(containerId)) {
       const driver = driverOf(await this.#records.find(name));
       this.#deps.onVolume("unmount", name, { container: containerId, driver });
-      await this.#cleanUp(name);
+      // The last container cleans up. The others may be waiting for a server, with the volume's lock.
+      if (!this.users.of(name).some(({ isActive }) => isActive)) await this.#cleanUp(name);
     }
     this.copies.notify();
   }
@@ -226,6 +227,8 @@ export class Volumes {
   }
 
   async #abandon(containerId: string, name: string): Promise<void> {
+    // Looked at without the lock first, for the same reason as in `release`.
+    if ((await this.#records.find(name))?.madeFor !== containerId) return;
     await this.copies.change(name, async () => {
       const volume = await this.#records.find(name);
       if (volume?.madeFor !== containerId) return;

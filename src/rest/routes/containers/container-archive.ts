@@ -19,7 +19,10 @@ export const containerArchiveRoutes: readonly Route[] = [
 async function stat(request: RestRequest, context: RestContext): Promise<Reply> {
   const { containers } = context.backend.node;
   const container = await findContainer(context, param(request, "id"));
-  const found = await named(request, containers.statPath(container.id, pathOf(request)));
+  const found = await named(
+    request,
+    containers.statPath(container.id, pathOf(request), request.signal),
+  );
   return { kind: "empty", status: 200, headers: statHeader(found) };
 }
 
@@ -27,7 +30,7 @@ async function read(request: RestRequest, context: RestContext): Promise<Reply> 
   const { containers } = context.backend.node;
   const container = await findContainer(context, param(request, "id"));
   const path = pathOf(request);
-  const found = await named(request, containers.statPath(container.id, path));
+  const found = await named(request, containers.statPath(container.id, path, request.signal));
   return {
     kind: "stream",
     status: 200,
@@ -54,9 +57,15 @@ async function write(request: RestRequest, context: RestContext): Promise<Reply>
   const noOverwriteDirNonDir = queryFlag(request.query, "noOverwriteDirNonDir");
   await named(
     request,
-    containers.writeArchive(container.id, pathOf(request), detachedBody(request), {
-      noOverwriteDirNonDir,
-    }),
+    containers.writeArchive(
+      container.id,
+      pathOf(request),
+      detachedBody(request),
+      {
+        noOverwriteDirNonDir,
+      },
+      request.signal,
+    ),
   );
   return empty(200);
 }

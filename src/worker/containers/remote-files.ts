@@ -1,0 +1,73 @@
+import type { Readable } from "node:stream";
+import { json } from "node:stream/consumers";
+import { ClusterError } from "../../base/errors.ts";
+import { type FileStep, runApart } from "../../base/user-paths/file-step.ts";
+import { pathTimeoutMs, unanswered } from "../../base/user-paths/path-answers.ts";
+import { readArchive } from "./archive-read.ts";
+import { type WriteArchiveOptions, writeArchive } from "./archive-write.ts";
+import { type PathStat, type RootedPath, statRooted } from "./container-path.ts";
+
+/** Each request is a process of Node. Further ones are refused. */
+const requestsMax = 16;
+
+type PathArgs = readonly [rooted: RootedPath, requestedPath: string];
+
+export const statStep: FileStep<PathArgs> = {
+  name: "stat",
+  run: async (args) => [Buffer.from(JSON.stringify(await statRooted(...args)))],
+};
+
+export const readStep: FileStep<PathArgs> = {
+  name: "read",
+  run: async (args) => readArchive(...args, new AbortController().signal),
+};
+
+export const writeStep: FileStep<readonly [RootedPath, WriteArchiveOptions]> = {
+  name: "write",
+  async run([rooted, options], archive) {
+    await writeArchive(rooted, archive, options);
+    return [];
+  },
+};
+
+/** Reads and writes files in containers that have mounts of file servers, where any path may block. */
+export class RemoteFiles {
+  #requests = 0;
+
+  /** Throws DEADLINE_EXCEEDED after 30 s. Docker's clients ask this before each copy. */
+  async stat(rooted: RootedPath, path: string, signal: AbortSignal): Promise<PathStat> {
+    const late = AbortSignal.timeout(pathTimeoutMs);
+    try {
+      const output = this.#run(statStep, [rooted, path], AbortSignal.any([signal, late]));
+      return (await json(output)) as PathStat;
+    } catch (error) {
+      throw late.aborted ? unanswered(`${path} in the container`) : error;
+    }
+  }
+
+  read(rooted: RootedPath, path: string, signal: AbortSignal): AsyncIterable<Uint8Array> {
+    return this.#run(readStep, [rooted, path], signal);
+  }
+
+  async write(
+    rooted: RootedPath,
+    archive: Readable,
+    options: WriteArchiveOptions,
+    signal: AbortSignal,
+  ): Promise<void> {
+    for await (const _ of this.#run(writeStep, [rooted, options], signal, archive));
+  }
+
+  async *#run<Args>(step: FileStep<Args>, args: Args, signal: AbortSignal, input?: Readable) {
+    if (this.#requests >= requestsMax) {
+      const text = `${requestsMax} requests for files of containers wait for file servers; try again later`;
+      throw new ClusterError("UNAVAILABLE", text);
+    }
+    this.#requests += 1;
+    try {
+      yield* runApart(step, args, { signal, ...(input && { input }) });
+    } finally {
+      this.#requests -= 1;
+    }
+  }
+}

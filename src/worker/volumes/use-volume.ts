@@ -1,0 +1,77 @@
+import { dirname } from "node:path";
+import { runCommand } from "../../base/command.ts";
+import { readMountTable } from "../../base/kernel/mount-table.ts";
+import { silentLogger } from "../../base/log.ts";
+import { type FileStep, runApart } from "../../base/user-paths/file-step.ts";
+import { unanswered } from "../../base/user-paths/path-answers.ts";
+import { hasRemoteMount } from "../../base/user-paths/remote-mounts.ts";
+import { Trash } from "./copies/trash.ts";
+import type { FillVolume } from "./fill-volume.ts";
+import { fillAndRecord } from "./recorded-fill.ts";
+import { bindSubpath, openSubpath } from "./subpath.ts";
+import { needsMount, type Volume } from "./volume.ts";
+import { VolumeRecords } from "./volume-records.ts";
+
+/** For a standalone container. It leaves time for a large copy. */
+const timeoutMs = 600_000;
+
+/** What a container needs of the files of a volume. */
+export interface VolumeUse {
+  readonly containerId: string;
+  /** "" for the whole volume. */
+  readonly subpath: string;
+  /** Set if an empty volume gets the image's files. */
+  readonly fill: Pick<FillVolume, "layerPaths" | "target" | "viewFolder"> | undefined;
+  /** Where the subpath is to be mounted, if it is. */
+  readonly bindTarget: string | undefined;
+}
+
+export const volumeStep: FileStep<{ root: string; name: string; use: VolumeUse }> = {
+  name: "volume",
+  async run({ root, name, use }) {
+    const records = new VolumeRecords(root, new Trash(root, silentLogger));
+    const volume = await records.find(name);
+    if (volume !== undefined) await useHere(records, volume, use);
+    return [];
+  },
+};
+
+/** Fills a volume and mounts its subpath. On a file server, another process does that. */
+export async function useVolume(
+  records: VolumeRecords,
+  volume: Volume,
+  use: VolumeUse,
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  const { name, mountpoint, fillings = [] } = volume;
+  if (use.fill === undefined && use.subpath === "") return;
+  if (!needsMount(volume) || !hasRemoteMount(await readMountTable(), mountpoint)) {
+    return await useHere(records, volume, use);
+  }
+  const options = { signal: signal ?? AbortSignal.timeout(timeoutMs), timeoutMs: Infinity };
+  try {
+    // The usual case is answered by a far cheaper process.
+    if (use.subpath === "" && fillings.length === 0) {
+      const args = [mountpoint, "-mindepth", "1", "-print", "-quit"];
+      if ((await runCommand("find", args, options)).stdout !== "") return;
+    }
+    const root = dirname(dirname(mountpoint));
+    for await (const _ of runApart(volumeStep, { root, name, use }, options));
+  } catch (error) {
+    throw signal === undefined && options.signal.aborted ? unanswered(`volume ${name}`) : error;
+  }
+}
+
+async function useHere(records: VolumeRecords, volume: Volume, use: VolumeUse): Promise<void> {
+  const { containerId, subpath, fill, bindTarget } = use;
+  const part = subpath === "" ? undefined : openSubpath(volume, subpath);
+  try {
+    if (fill !== undefined && part?.isFolder !== false) {
+      const folder = part?.path ?? volume.mountpoint;
+      await fillAndRecord(records, volume, { containerId, subpath }, { ...fill, folder });
+    }
+    if (part !== undefined && bindTarget !== undefined) await bindSubpath(part, bindTarget);
+  } finally {
+    part?.close();
+  }
+}
