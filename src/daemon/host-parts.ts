@@ -64,6 +64,7 @@ export async function openHostParts(
     execRoot: join(config.execRoot, "r"),
     cgroupParent: config.cgroupParent,
     usernsRemap: config.usernsRemap,
+    cdiFolders: config.cdiFolders,
     socketToKeep: (id) => dns.socketOf(id),
     logDefaults: config.logDefaults,
     clock,

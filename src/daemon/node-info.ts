@@ -28,6 +28,7 @@ export function nodeInfo(input: {
   readonly hostname: string;
   readonly config: DaemonConfig;
   readonly host: HostFacts;
+  readonly hasApparmor: boolean;
   readonly warnings: readonly string[];
 }): NodeInfoData {
   const { config, host } = input;
@@ -62,6 +63,8 @@ export function nodeInfo(input: {
     initBinary: "tini",
     swapLimit: host.swapLimit,
     lackingControllers: host.lackingControllers,
+    hasApparmor: input.hasApparmor,
+    cdiFolders: config.cdiFolders,
     remapsUsers: config.usernsRemap !== "",
     warnings: [
       ...host.lackingControllers.map((name) => `WARNING: No ${name} limit support`),

@@ -48,6 +48,15 @@ export const dependencyKeys = table(
   "map",
 );
 
+export const deviceRequestKeys = table(
+  {
+    ...each("driver count device_ids", applied()),
+    capabilities: applied("a GPU comes with all that its CDI file has"),
+    options: warned("the CDI file of a device has its settings"),
+  },
+  "list",
+);
+
 export const reservationKeys = table({
   ...each("cpus memory", applied()),
   generic_resources: table(
@@ -57,7 +66,7 @@ export const reservationKeys = table({
     },
     "list",
   ),
-  devices: warned("reserve a generic resource that the nodes offer (generic_resources)"),
+  devices: deviceRequestKeys,
 });
 
 const updateKeys = table(
@@ -105,12 +114,12 @@ export const serviceKeys = table(
     ports: portKeys,
     volumes: mountKeys,
 
-    devices: notForServices,
-    pid: notForServices,
-    privileged: notForServices,
-    security_opt: notForServices,
-    shm_size: warned("mount a tmpfs at /dev/shm"),
-    gpus: warned("reserve a generic resource instead"),
+    ...each("pid security_opt shm_size", applied()),
+    devices: applied(
+      "a warning says if no node has `--allow-devices`; source, target and permissions make one device",
+    ),
+    privileged: applied("a warning says if no node has `--allow-privileged`"),
+    gpus: deviceRequestKeys,
 
     ...each("annotations blkio_config cgroup cgroup_parent cgroupns_mode", notForServices),
     ...each("device_cgroup_rules ipc mac_address mem_swappiness memswap_limit", notForServices),

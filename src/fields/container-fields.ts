@@ -17,7 +17,6 @@ const changeableFields: Fields = {
     refused("the memory limit includes the kernel's memory", { except: [-1] }),
   ),
   OomKillDisable: refused("lower the OOM score instead"),
-  DeviceRequests: refused("name the devices instead"),
   // Buildx asks for this parent unless it is told another one. Its container gets the daemon's parent instead.
   CgroupParent: refused("the daemon's option of that name holds for all containers", {
     except: ["/docker/buildx"],
@@ -38,6 +37,15 @@ const hostFields = table({
   UsernsMode: applied("", { only: ["host"] }),
   ContainerIDFile: applied("the client writes this file"),
   Devices: table(each("PathOnHost PathInContainer CgroupPermissions", applied()), "list"),
+  DeviceRequests: table(
+    {
+      Driver: applied("the devices come from CDI files", { only: ["cdi", "nvidia", "amd"] }),
+      ...each("Count DeviceIDs", applied()),
+      Capabilities: applied("a GPU comes with all that its CDI file has"),
+      Options: refused("the CDI file of a device has its settings"),
+    },
+    "list",
+  ),
   Ulimits: table(each("Name Soft Hard", applied()), "list"),
   LogConfig: table(each("Type Config", applied())),
   PortBindings: applied("with HostIp and HostPort"),
@@ -86,5 +94,5 @@ export const containerUpdateFields = table({
   ...changeableFields,
   ...each(`${rateNames} DeviceCgroupRules`, refused(createAgain)),
   MemorySwappiness: refused(createAgain, { evenEmpty: true, except: [-1] }),
-  ...each("Devices Ulimits Init", warned(createAgain)),
+  ...each("Devices DeviceRequests Ulimits Init", warned(createAgain)),
 });

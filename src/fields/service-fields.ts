@@ -6,13 +6,17 @@ const fileFields = table(each("Name UID GID Mode", free));
 const privilegeFields = table({
   CredentialSpec: refused("it is for Windows"),
   SELinuxContext: refused("containers get no SELinux labels"),
-  ...each("Seccomp AppArmor NoNewPrivileges", refused("")),
+  Seccomp: table({ Mode: applied("", { deployers: "default" }), Profile: applied() }),
+  AppArmor: table({ Mode: applied("", { deployers: "default" }) }),
+  NoNewPrivileges: free,
 });
 
 const containerSpecFields = table({
   ...each("Image Command Args Hostname Env Dir User Groups Init TTY OpenStdin ReadOnly", free),
   ...each("StopSignal StopGracePeriod Hosts Sysctls CapabilityDrop", free),
-  Labels: applied("", { deployers: "except `io.skep.*`, and the name of another stack" }),
+  Labels: applied("`io.skep.*` hold devices and further privileges", {
+    deployers: "of `io.skep.*` only `io.skep.shm-size`; not the name of another stack",
+  }),
   CapabilityAdd: applied("", { deployers: "the default capabilities" }),
   OomScoreAdj: applied("", { deployers: "from 0" }),
   Isolation: refused("it is for Windows", { except: ["default"], deployers: true }),

@@ -4,6 +4,7 @@ import { availableParallelism } from "node:os";
 import type { Writable } from "node:stream";
 import { untilAborted } from "../base/async/deadline.ts";
 import { KeyedMutex } from "../base/async/keyed-mutex.ts";
+import { tryCommand } from "../base/command.ts";
 import { ClusterError, isShortage } from "../base/errors.ts";
 import { newId } from "../base/ids.ts";
 import { unmount } from "../base/kernel/linux.ts";
@@ -71,9 +72,13 @@ export class ContainerRuntime {
   readonly reusable: ReusableContainers;
   readonly containerLogs: ContainerLogs;
   readonly freezer: VolumeFreezer;
+  readonly apparmor: MakerDeps["apparmor"];
+  readonly cdi: MakerDeps["cdi"];
 
   private constructor(deps: MakerDeps, { log, random, logDefaults }: ContainerRuntimeOptions) {
     this.#deps = deps;
+    this.apparmor = deps.apparmor;
+    this.cdi = deps.cdi;
     this.#log = log;
     this.#random = random;
     this.containerLogs = new ContainerLogs(deps.clock, log, logDefaults);
@@ -322,11 +327,13 @@ export class ContainerRuntime {
 
   /** Records the exit status of one container, or of all, if they have exited. */
   async #recordExits(id?: string): Promise<void> {
-    const { clock, host } = this.#deps;
+    const { clock, host, runcPath, layout } = this.#deps;
     const deps = {
       cgroupVersion: host.cgroupVersion,
       cgroupOf: (one: string) => this.#cgroupOf(one),
       now: () => clock.now(),
+      killRest: (one: string) =>
+        tryCommand(runcPath, ["--root", layout.runcRoot, "kill", "--all", one, "KILL"]),
     };
     const containers = id === undefined ? this.#containers.values() : [this.#containers.get(id)];
     for (const container of [...containers]) {

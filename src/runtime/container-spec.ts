@@ -151,6 +151,8 @@ export interface ContainerInfo {
   /** 0 until started. */
   readonly startedAtMs: number;
   readonly exit?: ExitStatus;
+  /** Absent for an unconfined container. */
+  readonly apparmorProfile?: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly tty: boolean;
 }

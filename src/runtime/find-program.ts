@@ -5,7 +5,7 @@ import { ClusterError } from "../base/errors.ts";
 const folders = ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"];
 
 /** Finds the absolute path of a program on the host. Throws FAILED_PRECONDITION when it is not installed. */
-export async function findProgram(name: string): Promise<string> {
+export async function findProgram(name: string, packageName = name): Promise<string> {
   for (const folder of folders) {
     const path = join(folder, name);
     const usable = await access(path, constants.X_OK).then(
@@ -16,6 +16,6 @@ export async function findProgram(name: string): Promise<string> {
   }
   throw new ClusterError(
     "FAILED_PRECONDITION",
-    `${name} is not installed; install the ${name} package`,
+    `${name} is not installed; install the ${packageName} package`,
   );
 }

@@ -1,7 +1,9 @@
 import { mkdir } from "node:fs/promises";
 import type { Clock } from "../base/clock.ts";
+import { Apparmor, hostApparmor } from "./apparmor/apparmor.ts";
 import { FolderLayout } from "./container/container-paths.ts";
 import type { MakerDeps } from "./container/make-container.ts";
+import { CdiRegistry } from "./devices/cdi-registry.ts";
 import { findProgram } from "./find-program.ts";
 import { readHostFacts } from "./host-facts.ts";
 import { mountSecrets } from "./rootfs/mount-secrets.ts";
@@ -16,6 +18,8 @@ export interface RuntimeHostOptions extends Pick<MakerDeps, "socketToKeep"> {
   readonly cgroupParent: string;
   /** The value of `--userns-remap`. When empty or absent, containers have the host's users. */
   readonly usernsRemap?: string;
+  /** The folders of CDI files. */
+  readonly cdiFolders?: readonly string[];
   readonly clock: Clock;
 }
 
@@ -23,10 +27,11 @@ export interface RuntimeHostOptions extends Pick<MakerDeps, "socketToKeep"> {
 export async function prepareHost(options: RuntimeHostOptions): Promise<MakerDeps> {
   const { cgroupParent, usernsRemap, clock, socketToKeep } = options;
   const layout = new FolderLayout(options.dataRoot, options.execRoot);
-  const [runcPath, conmonPath, host] = await Promise.all([
+  const [runcPath, conmonPath, host, apparmor] = await Promise.all([
     findProgram("runc"),
     findProgram("conmon"),
     readHostFacts(),
+    Apparmor.open(hostApparmor()),
   ]);
   const folders = [layout.containers, layout.bundles, layout.exits, layout.runcRoot];
   for (const path of [...folders, layout.secrets]) {
@@ -34,5 +39,17 @@ export async function prepareHost(options: RuntimeHostOptions): Promise<MakerDep
   }
   const remap = usernsRemap ? await UserRemap.open(usernsRemap, layout) : undefined;
   await mountSecrets(layout.secrets);
-  return { layout, host, runcPath, conmonPath, cgroupParent, clock, remap, socketToKeep };
+  const cdi = new CdiRegistry(options.cdiFolders ?? []);
+  return {
+    layout,
+    host,
+    runcPath,
+    conmonPath,
+    cgroupParent,
+    apparmor,
+    cdi,
+    clock,
+    remap,
+    socketToKeep,
+  };
 }

@@ -7,6 +7,7 @@ import { maxReplicasFilter } from "./filters/max-replicas.ts";
 import { pinFilter } from "./filters/pin.ts";
 import { platformFilter } from "./filters/platform.ts";
 import { pluginsFilter } from "./filters/plugins.ts";
+import { privilegeFilters } from "./filters/privileges.ts";
 import { readyFilter } from "./filters/ready.ts";
 import { cpusFilter, genericFilter, memoryFilter } from "./filters/resources.ts";
 import type { NodeInfo } from "./node-info.ts";
@@ -21,6 +22,7 @@ const filters: readonly Filter[] = [
   featuresFilter,
   constraintsFilter,
   platformFilter,
+  ...privilegeFilters,
   hostAddressFilter,
   hostPortsFilter,
   maxReplicasFilter,

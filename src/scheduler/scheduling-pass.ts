@@ -2,6 +2,7 @@ import type { GenericResource } from "../gen/skep/GenericResource.ts";
 import type { Task } from "../gen/skep/Task.ts";
 import { needsOfTask } from "../model/features/uses.ts";
 import { isAttachment } from "../model/networks/attachment.ts";
+import { privilegesOf } from "../model/privileges/task-privileges.ts";
 import { claimReserved } from "../model/resources.ts";
 import { AvoidingSpread, avoidanceOf } from "./avoidance.ts";
 import { neededAddresses } from "./filters/host-ports.ts";
@@ -311,6 +312,7 @@ function candidatesKeyOf(task: Task): string {
     drivers,
     task.spec?.logDriver?.name,
     needsOfTask(task),
+    privilegesOf(task.spec?.container),
     neededAddresses(task),
   ]);
 }

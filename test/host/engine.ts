@@ -11,14 +11,17 @@ export function checkEngine(machine: () => Machine): void {
     machine,
     `set -e
     mkdir /tmp/app && cd /tmp/app
-    printf '%s\\n' 'FROM nginx:1.27' 'RUN echo built >/note' >Dockerfile
+    printf '%s\\n' 'FROM nginx:1.27' 'RUN cat /proc/self/attr/current >/note' >Dockerfile
     skep build -t app:1 . >&2
     echo 'profile app flags=(attach_disconnected) { file, capability, signal, unix, }' | apparmor_parser -r
     ${dockerCli} run --rm --network none ${options} app:1 sh -c '${show}'`,
   );
 
   it("builds an image on the other host, and runs it with limits and an AppArmor profile", async () => {
-    assert.match(await output(), /^unlimited\nbuilt\n67108864\napp \(enforce\)\n$/);
+    assert.match(
+      await output(),
+      /^unlimited\nskep-default \(enforce\)\n67108864\napp \(enforce\)\n$/,
+    );
   });
 }
 

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { createInstalledMachines } from "../support/installed-machines.ts";
 import type { MachineNetwork } from "../support/machines.ts";
+import { checkApparmor } from "./apparmor.ts";
 import { checkEncryption } from "./encryption.ts";
 import { checkEngine, checkUserRemap } from "./engine.ts";
 import { checkFastPath } from "./fast-path.ts";
@@ -65,6 +66,10 @@ describe("Skep as it is installed on stock Debian 12 and 13", function () {
   describe("during an upgrade on Debian 12", () => {
     checkUpgrade(theHosts);
     checkEngine(() => theHosts().debian13);
+  });
+
+  describe("with AppArmor", () => {
+    checkApparmor(theHosts);
   });
 
   describe("after leaving the cluster", () => {

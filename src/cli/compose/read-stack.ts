@@ -2,6 +2,7 @@ import { must } from "../../base/assert.ts";
 import { decodeText } from "../../base/decode-text.ts";
 import { defined } from "../../base/defined.ts";
 import { errorMessage } from "../../base/errors.ts";
+import { seccompFileOf, seccompOption } from "../privileges/security-options.ts";
 import { assignmentsOf, type ComposeSource, loadTree } from "./files/load.ts";
 import type { Variables } from "./files/substitute.ts";
 import { Problems } from "./problems.ts";
@@ -85,6 +86,9 @@ class ContentReader {
       name: service.name,
       fields: {
         ...fields,
+        ...defined({
+          security_opt: fields.security_opt?.flatMap((one) => this.#option(one, service)),
+        }),
         ...(ownVariables === undefined && envFiles.length === 0 ? {} : { environment }),
       },
       dependsOn: dependenciesOf(service, project),
@@ -129,6 +133,21 @@ class ContentReader {
       }
     }
     return undefined;
+  }
+
+  // Like any other security option that cannot be used, a missing profile is only a warning.
+  #option(option: string, service: ProjectService): string[] {
+    const path = seccompFileOf(option);
+    if (path === undefined) return [option];
+    try {
+      const content = textOf(this.#files, path);
+      if (content === undefined) throw new Error("there is no such file");
+      return [seccompOption(content)];
+    } catch (error) {
+      const message = `services.${service.name}.security_opt: ${option} is ignored: ${errorMessage(error)}`;
+      this.#problems.warn(locationOf(service, "security_opt"), message);
+      return [];
+    }
   }
 
   #dotenv(text: string, path: string): [string, string | undefined][] {

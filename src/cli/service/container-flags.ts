@@ -3,12 +3,14 @@ import type { ContainerSpecJson, HealthcheckJson } from "../../rest/wire/service
 import { jsonOfFlags } from "../fields/field-flags.ts";
 import { containerFields, healthFields } from "../fields/service-fields.ts";
 import { invalid } from "../input/values.ts";
+import { applyPrivilegeFlags } from "../privileges/privilege-flags.ts";
 import type { ServiceFlags } from "./flags.ts";
 
 /** Applies the container settings that `service create` and `service update` have in common. */
 export function applyContainerFlags(container: ContainerSpecJson, flags: ServiceFlags): void {
   Object.assign(container, jsonOfFlags(containerFields, flags));
   applyCapabilities(container, flags);
+  applyPrivilegeFlags(container, flags);
   const health = healthOf(flags, container.Healthcheck);
   if (health !== undefined) container.Healthcheck = health;
 }

@@ -56,7 +56,10 @@ export function specOfFlags(
 function applyContainerLists(container: ContainerSpecJson, flags: ServiceFlags): void {
   if (flags.env !== undefined) container.Env = flags.env;
   if (flags.containerLabel !== undefined) {
-    container.Labels = parseLabels("--container-label", flags.containerLabel);
+    container.Labels = {
+      ...parseLabels("--container-label", flags.containerLabel),
+      ...container.Labels,
+    };
   }
   if (flags.group !== undefined) container.Groups = flags.group;
   if (flags.mount !== undefined) container.Mounts = flags.mount.map((text) => parseMount(text));

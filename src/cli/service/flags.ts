@@ -10,14 +10,15 @@ import {
   rollbackFields,
   updateFields,
 } from "../fields/service-fields.ts";
+import { type PrivilegeFlags, privilegeFlags } from "../privileges/privilege-flags.ts";
 import { collect } from "../session.ts";
-import { createListFlags, type FlagRow, type ListFlags, updateListFlags } from "./list-flags.ts";
+import { createListFlags, type FlagRow, updateListFlags } from "./list-flags.ts";
 import { type SkepFlags, skepFlags } from "./skep-labels.ts";
 
 /** The parsed flags of `service create` and `service update`. */
 export interface ServiceFlags
   extends SkepFlags,
-    ListFlags,
+    PrivilegeFlags,
     FlagsOf<typeof containerFields>,
     FlagsOf<typeof healthFields>,
     FlagsOf<typeof limitFields>,
@@ -58,6 +59,7 @@ const common: readonly FlagRow[] = [
   ...flagsOf(containerFields),
   ["--cap-add <capability>", "add a Linux capability", "list"],
   ["--cap-drop <capability>", "drop a Linux capability", "list"],
+  ...privilegeFlags,
   ["--endpoint-mode <mode>", "addresses that the service name resolves to: vip or dnsrr"],
   ...flagsOf(limitFields),
   ...flagsOf(reservationFields),
@@ -107,7 +109,7 @@ function addFlags(command: Command, rows: readonly FlagRow[]): Command {
     else command.option(flag, help);
   }
   // These undo an earlier setting: `--read-only=false` is read as `--no-read-only`.
-  for (const [usage] of flagsOf(containerFields)) {
+  for (const [usage] of [...flagsOf(containerFields), ...privilegeFlags]) {
     if (!usage.endsWith(">"))
       command.addOption(new Option(usage.replace(/^.*--/, "--no-")).hideHelp());
   }

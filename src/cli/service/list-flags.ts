@@ -20,6 +20,10 @@ const lists = {
     add: ["key=value", "label of the containers"],
     remove: ["key", "label of the containers"],
   },
+  device: {
+    add: ["device", "device of a node that allows it: /HOST[:/CONTAINER][:rwm], or a CDI name"],
+    remove: ["device", "device, by its path in the container or its CDI name"],
+  },
   dns: { add: ["ip", "DNS server"], remove: ["ip", "DNS server"] },
   "dns-option": { add: ["option", "option of the DNS resolver"], remove: ["option", "DNS option"] },
   "dns-search": { add: ["domain", "DNS search domain"], remove: ["domain", "DNS search domain"] },
@@ -65,6 +69,10 @@ const lists = {
   secret: {
     add: ["secret", "secret to mount: NAME or source=NAME,target=FILE,uid=,gid=,mode="],
     remove: ["secret", "secret"],
+  },
+  "security-opt": {
+    add: ["option", "security option, such as no-new-privileges, seccomp=FILE or apparmor=PROFILE"],
+    remove: ["name", "security option"],
   },
   sysctl: {
     add: ["key=value", "kernel parameter of the containers"],

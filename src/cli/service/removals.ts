@@ -2,6 +2,9 @@ import { isIP } from "node:net";
 import type { PortJson, ServiceSpecJson } from "../../rest/wire/service.ts";
 import { parsePublish } from "../input/ports.ts";
 import { invalid } from "../input/values.ts";
+import { deviceKey } from "../privileges/privilege-flags.ts";
+import { optionName } from "../privileges/security-options.ts";
+import { privilegeSettingsOf } from "../privileges/settings.ts";
 import type { ServiceFlags } from "./flags.ts";
 import { parsePreference, resourceKind } from "./items.ts";
 
@@ -36,6 +39,12 @@ const removals: Readonly<Record<Exclude<RemovalFlag, "publishRm">, Removal>> = {
     flag: "--container-label-rm",
     ...key,
     present: (spec) => Object.keys(containerOf(spec).Labels ?? {}),
+  },
+  deviceRm: {
+    flag: "--device-rm",
+    pattern: /\//,
+    wanted: "a device's path in the container, or a CDI name",
+    present: (spec) => privilegeSettingsOf(containerOf(spec)).devices?.map(deviceKey) ?? [],
   },
   dnsRm: {
     flag: "--dns-rm",
@@ -101,6 +110,12 @@ const removals: Readonly<Record<Exclude<RemovalFlag, "publishRm">, Removal>> = {
     flag: "--secret-rm",
     ...name,
     present: (spec) => containerOf(spec).Secrets?.map(({ SecretName }) => SecretName) ?? [],
+  },
+  securityOptRm: {
+    flag: "--security-opt-rm",
+    pattern: /^[a-z-]+$/,
+    wanted: "the name of an option, such as seccomp",
+    present: (spec) => privilegeSettingsOf(containerOf(spec)).security_opt?.map(optionName) ?? [],
   },
   sysctlRm: {
     flag: "--sysctl-rm",

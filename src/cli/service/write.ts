@@ -12,6 +12,7 @@ import type {
 import { registryAuthHeaders } from "../connection/registry-auth.ts";
 import { readFlagFile } from "../input/flag-file.ts";
 import { invalid, parseCount } from "../input/values.ts";
+import { withSeccompFiles } from "../privileges/privilege-flags.ts";
 import type { Session } from "../session.ts";
 import { requirePortAddresses, withNamedAddresses } from "./bound-ports.ts";
 import { specOfFlags } from "./create-spec.ts";
@@ -39,7 +40,8 @@ export async function createService(
   const env = [...(await readEnvFiles(flags.envFile ?? [])), ...(flags.env ?? [])].map((text) =>
     withClientValue(text, process.env),
   );
-  const complete = env.length === 0 ? flags : { ...flags, env };
+  const securityOpt = await withSeccompFiles("--security-opt", flags.securityOpt);
+  const complete = { ...flags, ...defined({ securityOpt }), ...(env.length === 0 ? {} : { env }) };
   // The first call only checks the flags, so that mistakes are reported before any request.
   specOfFlags(image, args, complete);
   const files = await resolveFiles(session, "", flags.secret, flags.config);
@@ -65,12 +67,13 @@ export async function changeService(
   flags: ServiceFlags,
 ): Promise<void> {
   checkUpdate(flags);
+  const securityOptAdd = await withSeccompFiles("--security-opt-add", flags.securityOptAdd);
   const envAdd = flags.envAdd?.map((text) => withClientValue(text, process.env));
   const networkRm =
     flags.networkRm === undefined ? undefined : await networkIds(session, flags.networkRm);
   const complete = {
     ...flags,
-    ...defined({ envAdd, networkRm }),
+    ...defined({ envAdd, networkRm, securityOptAdd }),
   };
   const files = await resolveFiles(session, "-add", flags.secretAdd, flags.configAdd);
   const service = await putSpec(session, name, flags, (spec) => {

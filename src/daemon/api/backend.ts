@@ -22,7 +22,7 @@ import type { ClusterMembership } from "../cluster/cluster-membership.ts";
 import type { DaemonConfig } from "../config/config.ts";
 import { StateDir } from "../config/state-dir.ts";
 import { NodeContainers } from "../containers/node-containers.ts";
-import { pressureProblem, warningText } from "../doctor/diagnose.ts";
+import { apparmorProblems, pressureProblem, warningText } from "../doctor/diagnose.ts";
 import { examineHost } from "../doctor/examine-host.ts";
 import type { HostParts } from "../host-parts.ts";
 import { assignedNetwork } from "../networks/assigned-networks.ts";
@@ -116,7 +116,9 @@ function makeLocalNode(deps: BackendDeps): LocalNode {
         hostname,
         config,
         host: host.runtime.host,
+        hasApparmor: host.runtime.apparmor.isInForce,
         warnings: [
+          ...apparmorProblems(host.runtime.apparmor.fault).map(warningText),
           ...host.firewall.problems().map(warningText),
           ...host.pressure.shortages.map(pressureProblem).map(warningText),
           ...host.overlay.warnings(),

@@ -119,6 +119,7 @@ export class NodeBuilder implements Builder {
         ...caller,
         network,
         remapCommand: this.#remapCommand(request),
+        apparmorProfile: await host.runtime.apparmor.defaultProfile(),
         findInSwarm: swarmBases(() => swarm.member(), host.images),
         hold: (imageId: string) => host.images.hold(imageId, ended.signal),
         images: host.images,

@@ -2,6 +2,7 @@ import { hostname } from "node:os";
 import { readCertificate } from "../../ca/x509/certificate.ts";
 import { issuerInfo, issuerOf } from "../../ca/x509/trust.ts";
 import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
+import type { NodeOffers } from "../../gen/skep/NodeOffers.ts";
 import type { Shortage } from "../../gen/skep/Shortage.ts";
 import type { TlsIdentity } from "../../rpc/credentials.ts";
 import { describeNode } from "../../worker/node-description.ts";
@@ -16,11 +17,12 @@ export function describeThisNode(node: {
   readonly isShuttingDown: boolean;
   readonly lackingControllers: readonly string[];
   readonly shortages: readonly Shortage[];
+  readonly offers: NodeOffers;
 }): NodeDescription {
   const { config, identity, dataPathAddress, isShuttingDown } = node;
   const { rootCaPem, certificatePem } = identity;
   const issuer = issuerOf(certificatePem, rootCaPem) ?? readCertificate(rootCaPem, "the root");
-  return describeNode({
+  const description = describeNode({
     hostname: hostname(),
     labels: config.labels,
     wireguardPort: config.wireguardPort,
@@ -32,4 +34,5 @@ export function describeThisNode(node: {
     volumeDrivers: volumeDriverNames(config.execRoot),
     trust: { rootPem: rootCaPem, ...issuerInfo(issuer) },
   });
+  return { ...description, offers: node.offers };
 }

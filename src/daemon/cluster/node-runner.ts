@@ -15,6 +15,7 @@ import { describeThisNode } from "./describe-this-node.ts";
 import { ManagerRole } from "./manager-role.ts";
 import type { MemberState } from "./member-file.ts";
 import { MemberRecord } from "./member-record.ts";
+import { nodeOffers } from "./node-offers.ts";
 import type { NodeRunnerDeps } from "./node-runner-deps.ts";
 import { keepStartReserve } from "./start-reserve.ts";
 import { hasOtherRole, isRenewalDue } from "./wanted-role.ts";
@@ -259,6 +260,7 @@ export class NodeRunner {
             isShuttingDown: this.#isShuttingDown,
             lackingControllers: host.runtime.host.lackingControllers,
             shortages: host.pressure.shortages,
+            offers: nodeOffers(this.#deps.config, host.runtime),
           }),
         onSession: (message) => this.#onSession(message),
         onAssignments: () => this.#followFeatures(),

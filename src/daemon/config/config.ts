@@ -54,6 +54,10 @@ export interface DaemonConfig {
   readonly cgroupParent: string;
   /** "default", USER or USER:GROUP; "" = containers have the host's users. */
   readonly usernsRemap: string;
+  /** Whether tasks of services may be privileged, and may have devices. */
+  readonly allowsPrivileged: boolean;
+  readonly allowsDevices: boolean;
+  readonly cdiFolders: readonly string[];
   readonly dns: readonly string[];
   /**
    * Subnet (CIDR) of the bridge through which containers reach the outside; "" chooses one that conflicts
@@ -149,6 +153,11 @@ function checkedConfig(
     buildCacheBytes: checkedSize("build-cache-size", textOf(values, "build-cache-size", "10GB")),
     cgroupParent: checkedCgroup(textOf(values, "cgroup-parent", "/skep")),
     usernsRemap: checkedRemap(textOf(values, "userns-remap", "")),
+    allowsPrivileged: isEnabled(values, "allow-privileged"),
+    allowsDevices: isEnabled(values, "allow-devices"),
+    cdiFolders: values.has("cdi-spec-dir")
+      ? listOf(values, "cdi-spec-dir").filter((path) => path !== "")
+      : ["/etc/cdi", "/var/run/cdi"],
     dns: listOf(values, "dns"),
     bridgeSubnet,
     userlandProxy: !values.has("userland-proxy") || isEnabled(values, "userland-proxy"),

@@ -114,6 +114,22 @@ export const flags: readonly Flag[] = [
     kind: "string",
     help: "run containers with the subordinate ids of USER[:GROUP], or of 'default'",
   },
+  {
+    name: "allow-privileged",
+    kind: "bool",
+    help: "run privileged tasks of services on this node",
+  },
+  {
+    name: "allow-devices",
+    kind: "bool",
+    help: "give tasks of services the devices and GPUs of this node",
+  },
+  {
+    name: "cdi-spec-dir",
+    kind: "list",
+    help: "folder of CDI files, which describe GPUs and other devices (default /etc/cdi and /var/run/cdi)",
+    key: "cdi-spec-dirs",
+  },
   { name: "dns", kind: "list", help: "name servers of containers (default: the host's)" },
   {
     name: "default-address-pool",
@@ -155,7 +171,6 @@ const ignoredKeys: Readonly<Record<string, string>> = {
   "default-ulimit": "default-ulimits",
   "dns-opt": "dns-opts",
   "authorization-plugin": "authorization-plugins",
-  "cdi-spec-dir": "cdi-spec-dirs",
   "default-network-opt": "default-network-opts",
 };
 
@@ -212,7 +227,6 @@ export const ignoredFlags: readonly Flag[] = (
     ["shutdown-timeout", "int"],
     ["cpu-rt-period", "int"],
     ["cpu-rt-runtime", "int"],
-    ["cdi-spec-dir", "list"],
     ["firewall-backend", "string"],
   ] as const
 ).map(([name, kind]) => ({

@@ -69,6 +69,7 @@ export function standaloneData(
     pidsLimit: config.limits.pids,
     capabilityAdd: config.capabilityAdd,
     capabilityDrop: config.capabilityDrop,
+    apparmorProfile: info?.apparmorProfile,
     isTask: false,
     settings: config,
   };

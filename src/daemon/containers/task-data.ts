@@ -1,3 +1,4 @@
+import { defined } from "../../base/defined.ts";
 import { addressOf, macOf } from "../../base/ip.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { ImageStore } from "../../image/image-store.ts";
@@ -79,6 +80,7 @@ export function taskContainerData(
     pidsLimit: spec.resources.pids ?? 0,
     capabilityAdd: spec.capabilities.add,
     capabilityDrop: spec.capabilities.drop,
+    apparmorProfile: info.apparmorProfile,
     isTask: info.labels["com.docker.swarm.task.id"] !== undefined,
     taskSettings: {
       sysctls: spec.sysctls,
@@ -90,7 +92,24 @@ export function taskContainerData(
       dnsOptions: container?.dns?.options ?? [],
       extraHosts: (container?.hosts ?? []).flatMap(extraHostsOf),
       mounts: container?.mounts ?? [],
+      ...privilegeSettings(spec),
     },
+  };
+}
+
+function privilegeSettings(spec: Omit<ContainerSpec, "files">) {
+  const { privileged, devices, hostNamespaces, hostOptions, shmBytes = 0 } = spec;
+  const { seccomp, apparmor } = hostOptions ?? {};
+  const noNewPrivileges = spec.noNewPrivileges === true;
+  return {
+    ...defined({ privileged, devices, hostNamespaces, hostOptions }),
+    shmBytes,
+    noNewPrivileges,
+    securityOptions: [
+      ...(noNewPrivileges ? ["no-new-privileges"] : []),
+      ...(seccomp ? [`seccomp=${typeof seccomp === "string" ? seccomp : "custom"}`] : []),
+      ...(apparmor ? [`apparmor=${apparmor}`] : []),
+    ],
   };
 }
 

@@ -36,6 +36,10 @@ export interface HostState {
   readonly certificate: { readonly fromMs: number; readonly toMs: number } | undefined;
   /** The cgroup controllers that containers cannot have. */
   readonly lackingControllers: readonly string[];
+  /** Why the default AppArmor profile is not loaded on a host that has AppArmor. */
+  readonly apparmorFault?: string | undefined;
+  /** A sentence for each CDI file that cannot be used. */
+  readonly cdiFaults?: readonly string[];
   /** Routes to other managers whose path MTU is smaller than the MTU of this node's link. */
   readonly narrowPaths: readonly NarrowPath[];
 }
@@ -152,6 +156,13 @@ const checks: Readonly<Record<string, (host: HostState) => readonly Problem[]>> 
         effect,
         remedy: `add cgroup_enable=${name} to GRUB_CMDLINE_LINUX in /etc/default/grub, then: update-grub && reboot (on a Raspberry Pi, add it to /boot/firmware/cmdline.txt and reboot)`,
       })),
+  apparmor: ({ apparmorFault }) => apparmorProblems(apparmorFault),
+  devices: ({ cdiFaults = [] }) =>
+    cdiFaults.map((problem) => ({
+      problem,
+      effect: "Containers cannot have its devices.",
+      remedy: "correct or remove the file",
+    })),
   mtu: ({ narrowPaths }) =>
     narrowPaths.map(({ to, link, linkMtu, pathMtu }) => ({
       problem: `the route to ${to} carries packets of up to ${pathMtu} bytes, but ${link} sends up to ${linkMtu}`,
@@ -185,6 +196,14 @@ export function pressureProblem({ resource, isUsedUp, message }: Shortage): Prob
 
 function shortageProblems(shortages: readonly Shortage[], ...resources: string[]): Problem[] {
   return shortages.filter(({ resource }) => resources.includes(resource)).map(pressureProblem);
+}
+
+/** Pure: the problem of a host on which the default AppArmor profile cannot be loaded. */
+export function apparmorProblems(fault: string | undefined): Problem[] {
+  if (fault === undefined) return [];
+  const problem = `the default AppArmor profile cannot be loaded: ${fault}`;
+  const remedy = "apt-get install apparmor && systemctl restart skepd";
+  return [{ problem, effect: "Containers run without it.", remedy }];
 }
 
 function programProblem({ name, version }: ProgramFact): readonly Problem[] {

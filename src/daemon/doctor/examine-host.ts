@@ -52,6 +52,8 @@ export async function examineHost(deps: ExamineHostDeps): Promise<HostReportData
     nowMs: clock.now(),
     certificate: await certificateDates(certificateFile),
     lackingControllers: host.runtime.host.lackingControllers,
+    apparmorFault: host.runtime.apparmor.fault,
+    cdiFaults: host.runtime.cdi.faults(),
     narrowPaths: await narrowPaths(swarm.remoteManagers.map(({ address }) => address)),
   });
 }

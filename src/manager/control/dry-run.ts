@@ -8,6 +8,7 @@ import type { Service, ServiceInput } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { proxyGapWarnings } from "../../model/networks/proxy-gap.ts";
+import { privilegeWarnings } from "../../model/privileges/withheld-keys.ts";
 import { atLeast } from "../../model/task-state.ts";
 import { validateServiceSpec } from "../../model/validate/service.ts";
 import { messageCodec } from "../../rpc/load-proto.ts";
@@ -109,6 +110,7 @@ function previewOf(view: StoreView, requested: ServiceSpec, context: DecisionCon
   const warnings = [
     ...volumeWarnings(view, changed, existing?.spec ?? null),
     ...limitWarnings(view, spec),
+    ...privilegeWarnings(spec, view.all("node")),
     ...proxyGapWarnings(spec, existing?.spec ?? null),
   ];
   const facts = { name, refusal, service: changed, warnings };

@@ -1,7 +1,9 @@
 import type { Service } from "../../gen/skep/Service.ts";
 import { idleSettingWarnings } from "../../model/idle-settings.ts";
 import { proxyGapWarnings } from "../../model/networks/proxy-gap.ts";
+import { privilegeWarnings } from "../../model/privileges/withheld-keys.ts";
 import { rollbackWarnings } from "../../model/rollback-settings.ts";
+import type { StoreView } from "../../store/store-view.ts";
 import { withJobFailure } from "../orchestrator/modes/job-failure.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 
@@ -22,16 +24,20 @@ export function withServiceNotes<M extends NotedMethods>(methods: M, { store }: 
       const answer = await methods.listServices(request);
       return { ...answer, services: answer.services.map(noted) };
     },
-    createService: async (request) => warned(await methods.createService(request)),
-    updateService: async (request) => warned(await methods.updateService(request)),
+    createService: async (request) => warned(await methods.createService(request), store.view()),
+    updateService: async (request) => warned(await methods.updateService(request), store.view()),
   };
   return { ...methods, ...notes };
 }
 
-function warned<A extends { service: Service | null; warnings: string[] }>(answer: A): A {
+function warned<A extends { service: Service | null; warnings: string[] }>(
+  answer: A,
+  view: StoreView,
+): A {
   const { spec = null, previousSpec = null } = answer.service ?? {};
   const more = [rollbackWarnings, idleSettingWarnings, proxyGapWarnings].flatMap((warningsOf) =>
     spec === null ? [] : warningsOf(spec, previousSpec),
   );
-  return { ...answer, warnings: [...answer.warnings, ...more] };
+  const ofPrivileges = privilegeWarnings(spec, view.all("node"));
+  return { ...answer, warnings: [...answer.warnings, ...more, ...ofPrivileges] };
 }

@@ -1,3 +1,5 @@
+import type { GpuRequest } from "../../base/privileges/device-requests.ts";
+
 /**
  * Options that change how the kernel isolates and throttles a container. They go from the API to the runtime
  * unchanged. An absent field means the default.
@@ -19,6 +21,9 @@ export interface HostOptions {
   readonly swappiness?: number;
   readonly deviceRules?: readonly DeviceRule[];
   readonly throttles?: readonly Throttle[];
+  /** Devices of the host's CDI files, as VENDOR/CLASS=NAME. */
+  readonly cdiDevices?: readonly string[];
+  readonly gpus?: GpuRequest;
 }
 
 /** Allows access to devices, also to those that appear later. An absent number stands for all. */

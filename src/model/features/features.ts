@@ -11,6 +11,7 @@ import { isEncrypted } from "../networks/encrypted-network.ts";
 import { usesHostNetwork } from "../networks/host-network.ts";
 import { isOverlay } from "../networks/network-drivers.ts";
 import { hasBoundPorts } from "../networks/service-ports.ts";
+import { usedPrivilegeKeys } from "../privileges/task-privileges.ts";
 import { policyLabel } from "../volumes/volume-policy.ts";
 
 type Labels = Readonly<Record<string, string>>;
@@ -80,6 +81,11 @@ const rows = {
     cluster: ({ repository }) => Boolean(repository),
   },
   "port-addresses": { title: "ports on chosen addresses", since: "0.3.0", endpoint: hasBoundPorts },
+  privileges: {
+    title: "devices, privileges and security options of services",
+    since: "0.3.0",
+    task: (spec) => usedPrivilegeKeys(spec?.container).length > 0,
+  },
   "stop-delay": {
     title: "--stop-delay",
     since: "0.3.0",

@@ -7,6 +7,7 @@ import type { HealthConfig } from "../../gen/skep/HealthConfig.ts";
 import type { SecretReference } from "../../gen/skep/SecretReference.ts";
 import { hostGateway } from "../networks/host-network.ts";
 import { fillVariable, placeholderFiller, probeContext, templateLimits } from "../placeholder.ts";
+import { checkPrivileges } from "../privileges/check-privileges.ts";
 import { durationMs } from "../time.ts";
 import { checkDuration, checkInteger, firstDuplicate, invalid } from "./common-checks.ts";
 import { checkImageReference } from "./image-reference.ts";
@@ -21,6 +22,7 @@ export function checkContainer(
   checkImageReference("image", container.image);
   checkMounts("mount", container.mounts);
   checkProcess(container);
+  checkPrivileges(container);
   checkNames(container);
   checkDuration("stop-grace-period", container.stopGracePeriod);
   if (container.healthcheck) checkHealth(container.healthcheck);

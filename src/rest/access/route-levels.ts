@@ -57,6 +57,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
         ...["/auth", "/secrets/{id}/update", "/configs/{id}/update"],
         ...stackObjects.map((list) => `${list}/create`),
         ...below("/services", "dry-run {id}/update {id}/rebalance {id}/pause {id}/resume"),
+        "/services/privileges/dry-run",
         ...below("/swarm/volumes/{name}", "move use backup restore"),
       ],
       DELETE: [...stackObjects.map((list) => `${list}/{id}`), "/swarm/volumes/{name}"],

@@ -123,6 +123,8 @@ export interface ContainerData {
   readonly settings?: ContainerConfig | undefined;
   /** The further settings of a task's container. */
   readonly taskSettings?: TaskSettings | undefined;
+  /** The AppArmor profile of its latest run, if it had one. */
+  readonly apparmorProfile?: string | undefined;
 }
 
 export type TaskSettings = Pick<
@@ -136,6 +138,13 @@ export type TaskSettings = Pick<
   | "dnsOptions"
   | "extraHosts"
   | "mounts"
+  | "privileged"
+  | "devices"
+  | "hostNamespaces"
+  | "hostOptions"
+  | "shmBytes"
+  | "noNewPrivileges"
+  | "securityOptions"
 >;
 
 /** A piece of a container's output. */

@@ -46,6 +46,9 @@ export interface NodeInfoData {
   readonly liveRestore: boolean;
   readonly initBinary: string;
   readonly swapLimit?: boolean;
+  /** Whether containers get the default AppArmor profile. */
+  readonly hasApparmor?: boolean;
+  readonly cdiFolders?: readonly string[];
   /** The cgroup controllers that the host does not have, such as "memory". */
   readonly lackingControllers?: readonly string[];
   readonly remapsUsers?: boolean;

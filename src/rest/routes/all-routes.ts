@@ -14,6 +14,7 @@ import { metricsRoutes } from "./metrics.ts";
 import { networkEndpointRoutes } from "./networks/network-endpoints.ts";
 import { networkRoutes } from "./networks/networks.ts";
 import { nodeRoutes } from "./nodes.ts";
+import { privilegeRoutes } from "./privileges.ts";
 import { secretAndConfigRoutes } from "./secrets-and-configs.ts";
 import { serviceRoutes } from "./services.ts";
 import { swarmRoutes } from "./swarm.ts";
@@ -37,6 +38,7 @@ export const allRoutes: readonly Route[] = [
   ...nodeRoutes,
   ...serviceRoutes,
   ...dryRunRoutes,
+  ...privilegeRoutes,
   ...taskRoutes,
   ...metricsRoutes,
   ...networkRoutes,

@@ -22,6 +22,7 @@ import {
   namesAddresses,
   withKeptAddresses,
 } from "../translate/services/port-addresses.ts";
+import { keepingPrivileges } from "../translate/services/privileges.ts";
 import { serviceJson } from "../translate/services/service.ts";
 import { withDefaults } from "../translate/services/service-defaults.ts";
 import { readServiceSpec } from "../translate/services/service-spec.ts";
@@ -113,18 +114,29 @@ async function update(request: RestRequest, context: RestContext): Promise<Reply
     rollback === "previous" || namesAddresses(json)
       ? { spec: sent, warnings: [] }
       : withKeptAddresses(sent, service.spec);
+  const privileged =
+    rollback === "previous"
+      ? { spec: body, warnings: [] }
+      : keepingPrivileges(body, service.spec, request);
   const before = new Set(service.endpoint?.ports.map(({ publishedPort }) => publishedPort));
   const added = body.endpoint?.ports.filter(({ publishedPort }) => !before.has(publishedPort));
   const held = context.backend.node.portWarnings?.(added ?? []);
   const { warnings } = await context.backend.cluster.updateService({
     serviceId: service.id,
     version,
-    spec: withRegistryAuth(request, body),
+    spec: withRegistryAuth(request, privileged.spec),
     rollback: rollback === "previous",
     registryAuthFrom: registryAuthFrom === "" ? "spec" : registryAuthFrom,
   });
   return ok({
-    Warnings: warningsJson(ignored, warnings, kept, addressLabelWarnings(body), await held),
+    Warnings: warningsJson(
+      ignored,
+      warnings,
+      kept,
+      privileged.warnings,
+      addressLabelWarnings(body),
+      await held,
+    ),
   });
 }
 

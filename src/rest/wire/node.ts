@@ -28,6 +28,8 @@ export interface NodeJson extends ObjectJson {
       Plugins?: { Type?: string; Name?: string }[];
     };
     TLSInfo: TlsInfoJson;
+    /** Not part of Docker's API: what the node allows the tasks of services. Absent if that is nothing. */
+    Offers?: { AllowsPrivileged: boolean; AllowsDevices: boolean; Devices: string[] };
     /** What the node is short of. Docker does not have this. */
     Pressure?: { Resource: string; UsedUp: boolean; Message: string }[];
   };

@@ -1,5 +1,6 @@
 import type { AutoscaleJson } from "./autoscale.ts";
 import type { DriverJson, ObjectJson, VersionJson } from "./common.ts";
+import type { PrivilegesJson } from "./privileges.ts";
 
 /** A port of a service or task. With PublishedPort 0, the cluster chooses one. */
 export interface PortJson {
@@ -109,6 +110,7 @@ export interface ContainerSpecJson {
   CapabilityDrop?: string[];
   Ulimits?: { Name: string; Soft: number; Hard: number }[];
   OomScoreAdj?: number;
+  Privileges?: PrivilegesJson;
 }
 
 export interface GenericResourceJson {

@@ -19,6 +19,8 @@ export interface ContainerRecord {
   readonly oomKills?: number;
   /** Absent for a process in the host's user namespace. */
   readonly idMaps?: IdMaps;
+  /** Absent for an unconfined process. */
+  readonly apparmorProfile?: string;
 }
 
 // Records are written without fsync: after a power loss no container runs, and one with a damaged record is removed.

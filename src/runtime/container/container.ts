@@ -69,6 +69,7 @@ export class Container {
       createdAtMs: record.createdAtMs,
       startedAtMs: record.startedAtMs,
       ...(record.exit === undefined ? {} : { exit: record.exit }),
+      ...(record.apparmorProfile === undefined ? {} : { apparmorProfile: record.apparmorProfile }),
       labels: spec.labels,
       tty: spec.tty,
     };

@@ -1,12 +1,15 @@
 import { chmod, chown, mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Clock } from "../../base/clock.ts";
+import { defined } from "../../base/defined.ts";
 import { unmount } from "../../base/kernel/linux.ts";
+import type { Apparmor } from "../apparmor/apparmor.ts";
 import type { ContainerSpec } from "../container-spec.ts";
+import { applyCdiEdits, findCdiNodes } from "../devices/apply-edits.ts";
+import type { CdiRegistry } from "../devices/cdi-registry.ts";
 import type { HostFacts } from "../host-facts.ts";
 import { prepareLog } from "../logs/prepare-log.ts";
-import { checkApparmorProfile } from "../oci/apparmor.ts";
-import { allDevices, findDevices, findThrottled } from "../oci/devices.ts";
+import { devicesOf, distinctDevices, findThrottled } from "../oci/devices.ts";
 import { ociJson } from "../oci/limits.ts";
 import { buildOciSpec } from "../oci/oci-spec.ts";
 import type { OciSpec } from "../oci/oci-types.ts";
@@ -30,6 +33,8 @@ export interface MakerDeps {
   readonly runcPath: string;
   readonly conmonPath: string;
   readonly cgroupParent: string;
+  readonly apparmor: Apparmor;
+  readonly cdi: CdiRegistry;
   readonly clock: Clock;
   /** The socket that the conmon of a container shall keep open for the next daemon. */
   readonly socketToKeep?: ((containerId: string) => number | undefined) | undefined;
@@ -49,15 +54,15 @@ export async function makeContainer(
   await mountRootfs(spec.layerPaths, folders);
   await checkRootfs(folders.rootfs);
   await addStandardFiles(folders.rootfs);
-  await checkApparmorProfile(spec.hostOptions?.apparmor);
+  const edits = deps.cdi.editsFor(spec.hostOptions);
   const user = resolveUser(folders.rootfs, spec.user, spec.groups);
   const [devices, etcPaths, filePaths] = await Promise.all([
-    spec.privileged === true ? allDevices() : findDevices(spec.devices ?? []),
+    devicesOf(spec),
     writeEtcFiles(folders.etc, spec),
     writeSecretFiles(folders.secrets, spec),
     writeSpec(folders, spec),
   ]);
-  const config = buildOciSpec({
+  const built = buildOciSpec({
     spec,
     rootfsPath: folders.rootfs,
     cgroupsPath: `${deps.cgroupParent}/${spec.id}`,
@@ -65,16 +70,18 @@ export async function makeContainer(
     host: deps.host,
     etcPaths,
     filePaths,
-    devices,
+    devices: distinctDevices([...devices, ...(await findCdiNodes(edits))]),
     blockIo: await findThrottled(spec.hostOptions?.throttles),
     ipc: await prepareIpc(spec, deps.layout),
   });
+  const config = await deps.apparmor.confine(spec, applyCdiEdits(built, edits));
   const remap = spec.hostOptions?.hostUsers ? undefined : deps.remap;
   const launch = (final: OciSpec) => launchProcess(spec, folders, final, deps);
   const pid = await (remap?.launch(spec, folders, config, launch) ?? launch(config));
   const record = {
     ...(await newRecord(folders, pid, deps.clock.now())),
     ...(remap && { idMaps: remap.maps }),
+    ...defined({ apparmorProfile: config.process.apparmorProfile }),
   };
   await writeRecord(folders, record);
   return record;

@@ -13,6 +13,8 @@ export interface RecordExitDeps {
   readonly cgroupVersion: CgroupVersion;
   readonly cgroupOf: (id: string) => string;
   readonly now: () => number;
+  /** Kills all processes that are left in a container. */
+  readonly killRest: (id: string) => Promise<unknown>;
 }
 
 /**
@@ -28,6 +30,10 @@ export async function recordExit(container: Container, deps: RecordExitDeps): Pr
   const countedKills = readOomKills(deps.cgroupVersion, deps.cgroupOf(container.spec.id));
   const oomKills = Math.max(reportedKills, countedKills);
   const hasNewKills = container.setOomKills(oomKills);
+  // The kernel ends the other processes with the first one only in a PID namespace of their own.
+  if ((written !== undefined || !isRunning) && container.spec.hostNamespaces?.includes("pid")) {
+    await deps.killRest(container.spec.id);
+  }
   const isRecorded =
     written === undefined
       ? !isRunning && container.setExit(unknownExit(deps.now()))

@@ -21,7 +21,9 @@ export async function execIn(
     containerId: spec.id,
     execId,
     folder: folders.bundle,
-    process: buildExecProcess(config.process, exec, user, deps.host),
+    process: await deps.apparmor.confineExec(
+      buildExecProcess(config.process, exec, user, deps.host),
+    ),
     openStdin: exec.openStdin,
     clock: deps.clock,
   });

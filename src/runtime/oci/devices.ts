@@ -4,7 +4,7 @@ import { join, normalize } from "node:path";
 import { ClusterError, errnoCode } from "../../base/errors.ts";
 import { pathAnswers } from "../../base/user-paths/path-answers.ts";
 import type { Throttle } from "../../model/containers/host-options.ts";
-import type { DeviceSpec } from "../container-spec.ts";
+import type { ContainerSpec, DeviceSpec } from "../container-spec.ts";
 import type { OciBlockIo, OciDevice } from "./oci-types.ts";
 
 /** Entries of /dev that are not devices of the host, or that every container has its own of. */
@@ -22,12 +22,22 @@ export interface HostDevice extends OciDevice {
  */
 export async function findDevices(wanted: readonly DeviceSpec[]): Promise<HostDevice[]> {
   const found = await Promise.all(wanted.map(findDevice));
-  return [...new Map(found.flat().map((device) => [device.path, device])).values()];
+  return distinctDevices(found.flat());
 }
 
-/** All devices of the host, for a privileged container. */
-export async function allDevices(): Promise<HostDevice[]> {
-  return await devicesIn("/dev", "/dev", "rwm", 0);
+/** The devices of a container. A privileged one has all that the host has, and those that it names, if they exist. */
+export async function devicesOf({
+  privileged,
+  devices = [],
+}: ContainerSpec): Promise<HostDevice[]> {
+  if (privileged !== true) return await findDevices(devices);
+  const named = await Promise.all(devices.map((device) => findDevice(device).catch(() => [])));
+  return distinctDevices([...(await devicesIn("/dev", "/dev", "rwm", 0)), ...named.flat()]);
+}
+
+/** Of several devices with the same path in the container, the last one counts. */
+export function distinctDevices(devices: readonly HostDevice[]): HostDevice[] {
+  return [...new Map(devices.map((device) => [device.path, device])).values()];
 }
 
 /** Finds the numbers of throttled devices. Throws INVALID_ARGUMENT for a path that is not a block device. */

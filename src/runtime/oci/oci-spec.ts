@@ -149,7 +149,6 @@ function buildProcess(input: OciSpecInput): OciProcess {
   const wanted = spec.privileged === true ? { add: ["ALL"], drop: [] } : spec.capabilities;
   const { granted } = resolveCapabilities(wanted, host.capabilities);
   const effective = user.uid === 0 ? granted : [];
-  const apparmorProfile = spec.hostOptions?.apparmor ?? "unconfined";
   const oomScoreAdj = allowedOomScore(spec.oomScoreAdj, host);
   return {
     terminal: spec.tty,
@@ -160,7 +159,6 @@ function buildProcess(input: OciSpecInput): OciProcess {
     capabilities: { bounding: granted, effective, permitted: effective },
     rlimits: spec.ulimits.map((limit) => buildRlimit(limit, host)),
     noNewPrivileges: spec.noNewPrivileges === true,
-    ...(apparmorProfile === "unconfined" ? {} : { apparmorProfile }),
     ...(oomScoreAdj === undefined ? {} : { oomScoreAdj }),
   };
 }

@@ -85,6 +85,14 @@ export interface OciNamespace {
   path?: string;
 }
 
+export interface OciHook {
+  path: string;
+  args: string[];
+  env: string[];
+  /** In seconds. */
+  timeout?: number;
+}
+
 /** The content of config.json. */
 export interface OciSpec {
   ociVersion: string;
@@ -92,6 +100,8 @@ export interface OciSpec {
   root: { path: string; readonly: boolean };
   hostname?: string;
   mounts: OciMount[];
+  /** By their stages, such as "createContainer". */
+  hooks?: Record<string, OciHook[]>;
   linux: {
     namespaces: OciNamespace[];
     uidMappings?: readonly IdRange[];

@@ -21,6 +21,7 @@ import { containerIdOf, taskName } from "../../model/task-name.ts";
 import type { ContainerSpec, MountSpec } from "../../runtime/container-spec.ts";
 import { type HostNames, hostsFile, resolvConfFile } from "./name-files.ts";
 import { planFiles } from "./plan-files.ts";
+import { planPrivileges } from "./plan-privileges.ts";
 
 export interface PlanContainerInput {
   readonly task: Task;
@@ -41,7 +42,7 @@ export interface PlanContainerInput {
 
 /**
  * Pure: plans the container of a task. Throws INVALID_ARGUMENT when the task's spec is wrong, and the errors of
- * `planFiles`.
+ * `planFiles` and `planPrivileges`.
  */
 export function planContainer(input: PlanContainerInput): ContainerSpec {
   const { task, image } = input;
@@ -76,6 +77,7 @@ export function planContainer(input: PlanContainerInput): ContainerSpec {
     files: planFiles({ ...input, spec, context, env }),
     resources: limitsOf(task),
     capabilities: { add: spec.capabilityAdd, drop: spec.capabilityDrop },
+    ...planPrivileges(task, input.node),
     sysctls: spec.sysctls,
     ulimits: spec.ulimits,
     ...(spec.oomScoreAdj === 0 ? {} : { oomScoreAdj: spec.oomScoreAdj }),

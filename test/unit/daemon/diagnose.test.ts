@@ -28,6 +28,12 @@ describe("diagnose", () => {
       remedy: /linux-image/,
     },
     {
+      name: "AppArmor without its parser",
+      given: { apparmorFault: "apparmor_parser is not installed" },
+      problem: /^apparmor: the default AppArmor profile cannot be loaded: apparmor_parser is not/,
+      remedy: /^apt-get install apparmor/,
+    },
+    {
       name: "a missing program",
       given: { programs: [{ name: "conntrack", version: undefined }] },
       problem: /^programs: the program conntrack is not installed$/,

@@ -1,67 +1,14 @@
 import assert from "node:assert/strict";
 import { isClusterError } from "../../../src/base/errors.ts";
-import { defaultCapabilities } from "../../../src/model/containers/default-capabilities.ts";
 import { readSecurityOptions } from "../../../src/rest/translate/containers/security-options.ts";
 import type { ContainerSpec } from "../../../src/runtime/container-spec.ts";
 import { buildExecProcess } from "../../../src/runtime/exec/exec-process.ts";
 import type { HostFacts } from "../../../src/runtime/host-facts.ts";
-import { deviceNumbers, type HostDevice } from "../../../src/runtime/oci/devices.ts";
+import { deviceNumbers } from "../../../src/runtime/oci/devices.ts";
 import { ociJson } from "../../../src/runtime/oci/limits.ts";
-import { buildOciSpec, validateCwd } from "../../../src/runtime/oci/oci-spec.ts";
+import { validateCwd } from "../../../src/runtime/oci/oci-spec.ts";
 import type { OciSpec } from "../../../src/runtime/oci/oci-types.ts";
-
-const host: HostFacts = {
-  architecture: "x64",
-  capabilities: new Set([...defaultCapabilities, "CAP_NET_ADMIN", "CAP_SYS_ADMIN"]),
-  kernelRelease: "6.1.0-18-amd64",
-  oomScoreAdj: 0,
-  hardLimits: { RLIMIT_NOFILE: 4096 },
-  cgroupVersion: "hybrid",
-  swapLimit: true,
-  lackingControllers: [],
-};
-const user = { uid: 0, gid: 0, additionalGids: [], home: "/root" };
-const base: ContainerSpec = {
-  id: "c1",
-  name: "c1",
-  layerPaths: ["/l/a"],
-  args: ["/bin/true"],
-  env: ["A=1"],
-  cwd: "",
-  user: "",
-  groups: [],
-  hostname: "box",
-  tty: false,
-  openStdin: false,
-  readOnly: false,
-  init: false,
-  mounts: [],
-  files: [],
-  resources: {},
-  capabilities: { add: [], drop: [] },
-  sysctls: {},
-  ulimits: [],
-  etcFiles: { hosts: "", resolvConf: "", hostname: "" },
-  labels: {},
-  stopSignal: "",
-};
-
-function build(
-  more: Partial<ContainerSpec>,
-  facts: Partial<HostFacts> = {},
-  devices: readonly HostDevice[] = [],
-): OciSpec {
-  return buildOciSpec({
-    spec: { ...base, ...more },
-    rootfsPath: "/r",
-    cgroupsPath: "/skep/c1",
-    user,
-    host: { ...host, ...facts },
-    etcPaths: { hosts: "/e/hosts", hostname: "/e/hostname", resolvConf: "/e/resolv.conf" },
-    filePaths: (more.files ?? []).map((_, index) => `/s/${index}`),
-    devices,
-  });
-}
+import { buildTestConfig as build, testHost as host } from "../../support/oci-fixtures.ts";
 
 describe("OCI spec", () => {
   it("has the requested devices with a rule for each", () => {
@@ -88,13 +35,6 @@ describe("OCI spec", () => {
       build(spec, { cgroupVersion: "v2", swapLimit: false }).linux.resources.memory,
       { limit: 10 },
     );
-  });
-
-  it("names an AppArmor profile only if one is wanted", () => {
-    const profiles = [{}, { apparmor: "unconfined" }, { apparmor: "web" }].map(
-      (hostOptions) => build({ hostOptions }).process.apparmorProfile,
-    );
-    assert.deepEqual(profiles, [undefined, undefined, "web"]);
   });
 
   it("has the rules of a seccomp profile whose conditions hold", () => {

@@ -35,7 +35,12 @@ describe("the exit status of a container", () => {
   };
 
   const look = async (container: Container) => {
-    await recordExit(container, { cgroupVersion: "v1", cgroupOf: (id) => `/${id}`, now: () => 3 });
+    await recordExit(container, {
+      cgroupVersion: "v1",
+      cgroupOf: (id) => `/${id}`,
+      killRest: async () => {},
+      now: () => 3,
+    });
     return container.record.exit;
   };
 

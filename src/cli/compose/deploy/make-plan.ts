@@ -1,4 +1,5 @@
 import type { ServiceSpecJson } from "../../../rest/wire/service.ts";
+import { withholdPrivileges } from "../../privileges/withhold.ts";
 import type { Session } from "../../session.ts";
 import type { FileIds } from "../specs/stack-container.ts";
 import { serviceSpecOf } from "../specs/stack-service.ts";
@@ -22,8 +23,10 @@ export async function makePlan(
   await warnOfMissingVolumes(session, model);
   const ids = fileIds(state);
   const specs = model.services.map((service) => serviceSpecOf(stack, service, model, ids));
+  const withheld = await withholdPrivileges(session, specs);
   const resolved = await resolveImages(session, specs, state.services, resolveImage);
-  return await withFailedJobs(session, planStack(stack, model, resolved, state));
+  const plan = planStack(stack, model, resolved, state);
+  return await withFailedJobs(session, { ...plan, warnings: [...plan.warnings, ...withheld] });
 }
 
 /** Fills in the IDs of secrets and configs that were created after the spec. */

@@ -16,6 +16,7 @@ import {
   updateFields,
 } from "../../fields/service-fields.ts";
 import { isSameReference } from "../../input/image-names.ts";
+import { privilegeSettingsOf } from "../../privileges/settings.ts";
 import { imageLabel } from "../names.ts";
 import { compact, ownLabels, unless } from "./export-values.ts";
 
@@ -35,6 +36,7 @@ export function containerKeys(container: ContainerSpecJson): object {
   });
   return {
     ...keysOfJson(containerFields, container),
+    ...privilegeSettingsOf(container),
     environment: Object.fromEntries(variables),
     labels: ownLabels(container.Labels),
     group_add: container.Groups,

@@ -1,3 +1,4 @@
+import { privilegeLabels } from "../../../base/privileges/privilege-labels.ts";
 import { imageLabel, stackLabel } from "../names.ts";
 
 /** The fields that are neither undefined nor empty; undefined if there are none. */
@@ -15,11 +16,10 @@ export function unless<T>(usual: T, value: T | undefined): T | undefined {
   return value === usual ? undefined : value;
 }
 
-/** The labels without those that every deployment adds. */
+/** The labels without those that every deployment adds, and those that stand for other keys. */
 export function ownLabels(labels: Readonly<Record<string, string>> = {}): object {
-  return Object.fromEntries(
-    Object.entries(labels).filter(([key]) => key !== stackLabel && key !== imageLabel),
-  );
+  const generated = [stackLabel, imageLabel, ...Object.values(privilegeLabels)];
+  return Object.fromEntries(Object.entries(labels).filter(([key]) => !generated.includes(key)));
 }
 
 export function durationText(nanos: number | undefined): string | undefined {

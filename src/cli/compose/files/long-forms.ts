@@ -1,5 +1,6 @@
 import { homedir } from "node:os";
 import { resolve } from "node:path";
+import { seccompFileOf } from "../../privileges/security-options.ts";
 import type { Problems, SourceLocation } from "../problems.ts";
 import { parseShortPort } from "./short-ports.ts";
 import { parseShortVolume } from "./short-volumes.ts";
@@ -71,6 +72,7 @@ class LongForms {
       dns: toList,
       dns_search: toList,
       tmpfs: toList,
+      security_opt: (value) => eachItem(value, (item) => [this.#securityOption(item)]),
       extra_hosts: (value) => hosts(value),
       ports: (value) => eachItem(value, (item) => this.#ports(item)),
       volumes: (value) => eachItem(value, (item) => this.#volume(item)),
@@ -144,6 +146,13 @@ class LongForms {
       long = treeOf(volume, item.location);
     }
     return [textOf(child(long, "type")) === "bind" ? this.#pathOf(long, "source") : long];
+  }
+
+  #securityOption(item: Tree): Tree {
+    const file = seccompFileOf(textOf(item) ?? "");
+    return file === undefined
+      ? item
+      : scalar(`seccomp=${absolute(this.#folder, file)}`, item.location);
   }
 
   // A build context may be a URL instead of a path.

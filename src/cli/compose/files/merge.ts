@@ -1,3 +1,4 @@
+import { readDeviceMapping } from "../../../base/privileges/device-requests.ts";
 import {
   child,
   type Entry,
@@ -17,6 +18,7 @@ const identities: Readonly<Record<string, (item: Tree) => string | undefined>> =
   volumes: (item) => textOf(child(item, "target")),
   secrets: (item) => textOf(child(item, "target")) ?? textOf(child(item, "source")),
   configs: (item) => textOf(child(item, "target")) ?? textOf(child(item, "source")),
+  devices: deviceIdentity,
   env_file: (item) => textOf(child(item, "path")),
 };
 
@@ -119,6 +121,12 @@ function portIdentity(item: Tree): string | undefined {
   return published === undefined
     ? `>${textOf(child(item, "target"))}/${protocol}`
     : `${published}/${protocol}`;
+}
+
+// Devices are the same when they have the same path in the container.
+function deviceIdentity(item: Tree): string | undefined {
+  const text = textOf(child(item, "target") ?? child(item, "source") ?? item);
+  return readDeviceMapping(text ?? "")?.path ?? text;
 }
 
 function hasOtherDriver(base: Tree, later: Tree): boolean {

@@ -9,6 +9,7 @@ import {
   rollbackFields,
   updateFields,
 } from "../../fields/service-fields.ts";
+import { deviceRequests } from "../../privileges/decode-privileges.ts";
 import {
   anyText,
   choice,
@@ -38,6 +39,7 @@ export const deploy = record(
       reservations: record(
         {
           ...decodersOf(reservationFields),
+          devices: deviceRequests,
           generic_resources: list(
             record({
               discrete_resource_spec: record({ kind: nonEmptyText, value: integer(1) }),

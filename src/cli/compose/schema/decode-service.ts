@@ -9,6 +9,7 @@ import {
 } from "../../../fields/compose-service-keys.ts";
 import { decodersOf } from "../../fields/field-keys.ts";
 import { containerFields } from "../../fields/service-fields.ts";
+import { privilegeDecoders } from "../../privileges/decode-privileges.ts";
 import {
   anyText,
   anything,
@@ -129,6 +130,7 @@ const limit: Decode<number | { soft?: number; hard?: number }> = decoder(
 export const service = record(
   {
     ...decodersOf(containerFields),
+    ...privilegeDecoders,
     build: anything,
     cap_add: list(nonEmptyText),
     cap_drop: list(nonEmptyText),

@@ -7,6 +7,8 @@ import type {
 } from "../../../rest/wire/service.ts";
 import { jsonOfKeys } from "../../fields/field-keys.ts";
 import { containerFields, healthFields } from "../../fields/service-fields.ts";
+import { settingsOfKeys } from "../../privileges/decode-privileges.ts";
+import { setPrivileges } from "../../privileges/settings.ts";
 import { byText, objectName, stackLabels } from "../names.ts";
 import type { FileReferenceFields, ServiceFields } from "../schema/decode-service.ts";
 import type { StackFile, StackModel, StackService } from "../stack-model.ts";
@@ -33,6 +35,7 @@ export function containerOf(
   };
   setProcess(container, fields);
   setHostSettings(container, fields);
+  setPrivileges(container, settingsOfKeys(fields, fields.deploy?.resources?.reservations?.devices));
   const { environment } = fields;
   if (environment !== undefined) {
     container.Env = Object.entries(environment)

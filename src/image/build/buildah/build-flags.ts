@@ -18,6 +18,8 @@ export interface BuildEnvironment {
   readonly cgroup: string;
   /** Empty without `--userns-remap`. */
   readonly remapCommand: readonly string[];
+  /** The AppArmor profile of RUN instructions, on a host that has one. */
+  readonly apparmorProfile?: string | undefined;
   readonly network: BuildNetwork;
 }
 
@@ -41,6 +43,7 @@ export function buildFlags(
     `--runtime=${runFolder}/runtime`,
     `--runtime-flag=root=${runFolder}/runc`,
     `--cgroup-parent=${cgroup}`,
+    ...(place.apparmorProfile ? [`--security-opt=apparmor=${place.apparmorProfile}`] : []),
     // This is the namespace that buildah runs in, whose hostname is in /etc/hosts.
     "--uts=host",
     `--network=${network.namespace}`,

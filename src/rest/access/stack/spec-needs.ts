@@ -1,5 +1,6 @@
 import { autoscaleLabel } from "../../../base/autoscale/policy.ts";
 import { capabilityName } from "../../../base/kernel/capability-names.ts";
+import { privilegeLabels } from "../../../base/privileges/privilege-labels.ts";
 import type { Table } from "../../../fields/field.ts";
 import { serviceFields } from "../../../fields/service-fields.ts";
 import { setFields } from "../../../fields/set-fields.ts";
@@ -10,6 +11,7 @@ import { defaultCapabilities } from "../../../model/containers/default-capabilit
 import { defaultVxlanPort, workerImagePort } from "../../../model/defaults.ts";
 import { defaultWireguardPort } from "../../../model/networks/encrypted-network.ts";
 import { hostNetwork } from "../../../model/networks/host-network.ts";
+import { adminPrivilegeKeys } from "../../../model/privileges/task-privileges.ts";
 import { stackLabel } from "../../../model/validate/annotations.ts";
 import { serviceSpecJson } from "../../translate/services/service-spec.ts";
 import type { Need } from "../refusal.ts";
@@ -62,7 +64,9 @@ function* valueNeeds(spec: ServiceSpec, names: StackNames): Iterable<Need> {
   }
   const container = task?.container;
   if (!container) return;
-  yield* labelNeeds("containers", container.labels);
+  for (const key of adminPrivilegeKeys(container)) yield admin(`set ${key}`);
+  const { [privilegeLabels.shm_size]: _likeTmpfs, ...labels } = container.labels;
+  yield* labelNeeds("containers", labels);
   for (const name of container.capabilityAdd) {
     // Hardened services drop all capabilities, and add some of the default ones again.
     if (!defaultCapabilities.includes(capabilityName(name)))

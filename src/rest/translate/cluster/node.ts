@@ -4,6 +4,7 @@ import type { NodeSpec } from "../../../gen/skep/NodeSpec.ts";
 import type { NodeTlsInfo } from "../../../gen/skep/NodeTlsInfo.ts";
 import type { Shortage } from "../../../gen/skep/Shortage.ts";
 import { shortagesOf } from "../../../model/pressure.ts";
+import { offersOf } from "../../../model/privileges/requirements.ts";
 import type { NodeJson, NodeSpecJson, TlsInfoJson } from "../../wire/node.ts";
 import { objectJson, readAnnotations } from "../fields/common.ts";
 import {
@@ -92,6 +93,7 @@ function descriptionJson(
       Plugins: (engine?.plugins ?? []).map(({ type, name }) => ({ Type: type, Name: name })),
     }),
     TLSInfo: tlsInfoJson(description?.tlsInfo ?? null),
+    ...offersJson(description),
     ...omitEmpty<Pick<NodeJson["Description"], "Pressure">>({
       Pressure: shortages.map(({ resource, isUsedUp, message }) => ({
         Resource: resource,
@@ -99,5 +101,13 @@ function descriptionJson(
         Message: message,
       })),
     }),
+  };
+}
+
+function offersJson(description: NodeDescription | null): Pick<NodeJson["Description"], "Offers"> {
+  const { allowsPrivileged, allowsDevices, devices } = offersOf(description);
+  if (!allowsPrivileged && !allowsDevices) return {};
+  return {
+    Offers: { AllowsPrivileged: allowsPrivileged, AllowsDevices: allowsDevices, Devices: devices },
   };
 }

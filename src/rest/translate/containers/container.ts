@@ -59,7 +59,7 @@ export function containerInspectJson(container: ContainerData, execIds: readonly
     Platform: "linux",
     MountLabel: "",
     ProcessLabel: "",
-    AppArmorProfile: settings?.hostOptions?.apparmor ?? "",
+    AppArmorProfile: container.apparmorProfile ?? settings?.hostOptions?.apparmor ?? "",
     ExecIDs: orNull(execIds),
     HostConfig:
       settings === undefined

@@ -5,10 +5,12 @@ import {
   type Throttle,
   throttleKinds,
 } from "../../../model/containers/host-options.ts";
+import type { TaskSettings } from "../../backend/containers.ts";
 import { badRequest } from "../../http/http-error.ts";
 import type { JsonObject } from "../fields/json-object.ts";
 import { omitUndefined } from "../fields/omit-empty.ts";
 import { orNull } from "../images/image.ts";
+import { deviceRequestsJson, readDeviceRequests } from "./device-requests.ts";
 import { readLinks } from "./links.ts";
 import { readSecurityOptions } from "./security-options.ts";
 
@@ -27,6 +29,7 @@ export function readHostOptions(host: JsonObject): HostSettings {
   const paths = (name: string) => host.texts(name).map((path) => absolute(host, name, path));
   const hostOptions: HostOptions = {
     ...profiles,
+    ...readDeviceRequests(host),
     ...readIpcMode(host.text("IpcMode")),
     ...(host.text("CgroupnsMode") === "host" ? { hostCgroups: true } : {}),
     ...(host.text("UsernsMode") === "host" ? { hostUsers: true } : {}),
@@ -40,7 +43,7 @@ export function readHostOptions(host: JsonObject): HostSettings {
 }
 
 /** The fields of HostConfig that `readHostOptions` reads, for the inspect output. */
-export function hostOptionsJson(settings: ContainerConfig): object {
+export function hostOptionsJson(settings: TaskSettings): object {
   const { hostOptions: options = {}, hostNamespaces = [], noNewPrivileges } = settings;
   const { ipc = "private", ipcOwner, deviceRules = [], throttles = [] } = options;
   const ipcMode = ipcOwner === undefined ? ipc : `container:${ipcOwner}`;
@@ -53,6 +56,7 @@ export function hostOptionsJson(settings: ContainerConfig): object {
     CgroupnsMode: options.hostCgroups ? "host" : "private",
     UsernsMode: options.hostUsers ? "host" : "",
     SecurityOpt: orNull(settings.securityOptions ?? (noNewPrivileges ? ["no-new-privileges"] : [])),
+    DeviceRequests: deviceRequestsJson(options),
     MemorySwappiness: options.swappiness ?? null,
     DeviceCgroupRules: orNull(
       deviceRules.map(

@@ -40,8 +40,6 @@ export function standaloneHostConfigJson(settings: ContainerConfig, name: string
   const { limits, restart, binds, mounts } = settings;
   // `mounts` starts with those of `-v` and ends with those of `--volumes-from`. Docker shows only the others in Mounts.
   const mountFlags = mounts.slice(binds.length, mounts.length - (settings.inheritedMounts ?? 0));
-  const namespaceMode = (type: "pid" | "uts") =>
-    settings.hostNamespaces?.includes(type) === true ? "host" : "";
   return {
     Binds: orNull(binds),
     ContainerIDFile: "",
@@ -58,14 +56,9 @@ export function standaloneHostConfigJson(settings: ContainerConfig, name: string
     ...commonHostConfigJson({ ...settings, mounts: mountFlags }),
     Cgroup: "",
     Links: orNull((settings.links ?? []).map((link) => `/${link.name}:/${name}/${link.alias}`)),
-    PidMode: namespaceMode("pid"),
-    Privileged: settings.privileged === true,
     PublishAllPorts: settings.publishAllPorts,
     ReadonlyRootfs: settings.readOnly,
-    ...hostOptionsJson(settings),
     ...omitEmpty({ Tmpfs: settings.tmpfs }),
-    UTSMode: namespaceMode("uts"),
-    ShmSize: settings.shmBytes || 64 * 1024 * 1024,
     Runtime: "runc",
     Isolation: "",
     CpuShares: limits.cpuShares,
@@ -76,12 +69,6 @@ export function standaloneHostConfigJson(settings: ContainerConfig, name: string
     CpuQuota: limits.cpuQuotaUs,
     CpusetCpus: limits.cpusetCpus,
     CpusetMems: limits.cpusetMems,
-    Devices: (settings.devices ?? []).map(({ hostPath, path, access }) => ({
-      PathOnHost: hostPath,
-      PathInContainer: path,
-      CgroupPermissions: access,
-    })),
-    DeviceRequests: null,
     MemoryReservation: limits.memoryReservationBytes,
     MemorySwap: limits.memorySwapBytes || 2 * limits.memoryBytes,
     OomKillDisable: null,
@@ -92,7 +79,19 @@ export function standaloneHostConfigJson(settings: ContainerConfig, name: string
 
 /** The fields of `HostConfig` that come from the same settings for the containers of tasks. */
 export function commonHostConfigJson(settings: TaskSettings): object {
+  const namespaceMode = (type: "pid" | "uts") =>
+    settings.hostNamespaces?.includes(type) === true ? "host" : "";
   return {
+    ...hostOptionsJson(settings),
+    PidMode: namespaceMode("pid"),
+    UTSMode: namespaceMode("uts"),
+    Privileged: settings.privileged === true,
+    ShmSize: settings.shmBytes || 64 * 1024 * 1024,
+    Devices: (settings.devices ?? []).map(({ hostPath, path, access }) => ({
+      PathOnHost: hostPath,
+      PathInContainer: path,
+      CgroupPermissions: access,
+    })),
     Dns: settings.dns,
     DnsOptions: settings.dnsOptions,
     DnsSearch: settings.dnsSearch,

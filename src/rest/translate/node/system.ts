@@ -146,11 +146,12 @@ export function infoJson(parts: InfoParts): InfoJson {
     RuncCommit: { ID: "" },
     InitCommit: { ID: "" },
     SecurityOptions: [
+      ...(data.hasApparmor ? ["name=apparmor"] : []),
       "name=seccomp,profile=builtin",
       ...(data.remapsUsers ? ["name=userns"] : []),
       "name=cgroupns",
     ],
-    CDISpecDirs: [],
+    CDISpecDirs: [...(data.cdiFolders ?? [])],
     Warnings: data.warnings.length === 0 ? null : [...data.warnings],
   };
 }

@@ -13,6 +13,7 @@ import {
   secretReferenceJson,
 } from "./file-reference.ts";
 import { mountJson, readMount } from "./mount.ts";
+import { privilegesJson, readPrivileges } from "./privileges.ts";
 
 /** Docker's JSON of a service's container spec. It omits the registry credentials, which are secret. */
 export function containerSpecJson(spec: ContainerSpec): ContainerSpecJson {
@@ -44,6 +45,7 @@ export function containerSpecJson(spec: ContainerSpec): ContainerSpecJson {
     }),
     ...omitUndefined({
       Init: spec.init === "" ? undefined : spec.init === "true",
+      Privileges: spec.privileges ? privilegesJson(spec.privileges) : undefined,
       StopGracePeriod: durationJson(spec.stopGracePeriod),
       Healthcheck: spec.healthcheck === null ? undefined : healthcheckJson(spec.healthcheck),
       DNSConfig: spec.dns === null ? undefined : dnsJson(spec.dns),
@@ -85,6 +87,7 @@ export function readContainerSpec(object: JsonObject): ContainerSpec {
       hard: ulimit.integer("Hard", { min: -1 }),
     })),
     oomScoreAdj: object.integer("OomScoreAdj", oomScoreRange),
+    ...readPrivileges(object.object("Privileges")),
     registryAuth: "",
     isolation: object.text("Isolation"),
   };

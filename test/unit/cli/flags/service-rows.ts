@@ -34,7 +34,8 @@ function updateRows(kind: "update" | "rollback"): BadFlagTable {
 }
 
 const common: BadFlagTable = {
-  ...switches("--detach", "--quiet", "--tty", "--init", "--read-only"),
+  ...switches("--detach", "--quiet", "--tty", "--init", "--read-only", "--privileged"),
+  "--no-privileged": { none: "hidden: what --privileged=false becomes" },
   ...switches("--no-healthcheck", "--no-resolve-image", "--with-registry-auth"),
   "--no-tty": { none: "hidden: what --tty=false becomes" },
   "--no-init": { none: "hidden: what --init=false becomes" },
@@ -76,6 +77,9 @@ const common: BadFlagTable = {
   "--cap-drop": [
     { args: ["--cap-drop=FLY"], want: /capability "CAP_FLY": .*NET_ADMIN/, by: "daemon" },
   ],
+  "--gpus": [bad("--gpus", "0", "all, a number"), bad("--gpus", "device=", "device=ID,ID")],
+  "--pid": [bad("--pid", "container:a", "host, private")],
+  "--shm-size": [bad("--shm-size", "much", size)],
   "--endpoint-mode": [bad("--endpoint-mode", "magic", "vip, dnsrr")],
   "--limit-cpu": [
     bad("--limit-cpu", "many", cpus),
@@ -220,6 +224,12 @@ function lists(suffix: "" | "-add"): BadFlagTable {
       ["net.core.somaxconn", "write it as net.core.somaxconn=1024", "daemon"],
       ["vm.swappiness=1", "a setting of the whole node", "daemon"],
     ),
+    ...row("device", ["ttyS0", "/HOST[:/CONTAINER][:rwm]"], ["/dev/a:rx", "or a CDI name"]),
+    ...row(
+      "security-opt",
+      ["label=type:x", "no-new-privileges, seccomp=FILE"],
+      ["seccomp=/no/such.json", "a file that can be read"],
+    ),
     ...row(
       "ulimit",
       ["nofile", "name=soft[:hard]"],
@@ -295,6 +305,8 @@ export const changeRows: BadFlagTable = {
   ],
   "--placement-pref-rm": [bad("--placement-pref-rm", "zone", "spread=node.labels.KEY")],
   "--publish-rm": [bad("--publish-rm", "http", "target")],
+  "--device-rm": [bad("--device-rm", "ttyS0", "path in the container, or a CDI name")],
+  "--security-opt-rm": [bad("--security-opt-rm", "seccomp=unconfined", "the name of an option")],
   "--sysctl-rm": [bad("--sysctl-rm", "a=b", key)],
   "--ulimit-rm": [bad("--ulimit-rm", "nofile=5", name)],
 };

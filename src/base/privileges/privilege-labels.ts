@@ -1,0 +1,31 @@
+/**
+ * The container labels of a service that hold what Docker's API has no fields for, by their compose keys. Docker's
+ * clients keep labels when they update a service, and no deployer could ever set one that begins with "io.skep.".
+ */
+export const privilegeLabels = {
+  privileged: "io.skep.privileged",
+  devices: "io.skep.devices",
+  gpus: "io.skep.gpus",
+  pid: "io.skep.pid",
+  shm_size: "io.skep.shm-size",
+  security_opt: "io.skep.security-opt",
+} as const;
+
+export type PrivilegeKey = keyof typeof privilegeLabels;
+
+export const privilegeKeys = Object.keys(privilegeLabels) as readonly PrivilegeKey[];
+
+/** The name of Skep's own AppArmor profile. */
+export const defaultApparmorProfile = "skep-default";
+
+/** The items of a label that is a list. */
+export function labelItems(value = ""): string[] {
+  return value === "" ? [] : value.split(",");
+}
+
+/** Whether this is an item of `io.skep.security-opt`: an option that `Privileges` of API 1.44 cannot express. */
+export function isLabelledOption(text: string): boolean {
+  return /^(apparmor=[^,\p{Cc}]{1,255}|no-new-privileges=false|systempaths=unconfined)$/u.test(
+    text,
+  );
+}

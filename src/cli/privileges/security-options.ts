@@ -1,0 +1,74 @@
+import {
+  defaultApparmorProfile,
+  isLabelledOption,
+} from "../../base/privileges/privilege-labels.ts";
+import type { PrivilegesJson } from "../../rest/wire/privileges.ts";
+
+export const securitySyntax =
+  "no-new-privileges, seccomp=FILE, apparmor=PROFILE, or unconfined for seccomp, apparmor or systempaths";
+
+/** Pure: a security option as NAME=VALUE; undefined if services do not have it. */
+export function normalOption(text: string): string | undefined {
+  const [, name = text, value = ""] = /^([^=:]*)[=:](.*)$/s.exec(text) ?? [];
+  const option = `${name}=${name === "no-new-privileges" ? value || "true" : value}`;
+  return /^(seccomp=.|no-new-privileges=true$)/s.test(option) || isLabelledOption(option)
+    ? option
+    : undefined;
+}
+
+/** The name of an option, by which a later one replaces it. */
+export function optionName(text: string): string {
+  return text.split(/[=:]/, 1).join("");
+}
+
+/** The file that a seccomp option names; undefined for other options, and for one that has the profile itself. */
+export function seccompFileOf(text: string): string | undefined {
+  return /^seccomp[=:](?!(?:unconfined|builtin|default)$|\s*\{)(.+)$/s.exec(text)?.[1];
+}
+
+/** Pure: the option with the content of its file. Throws a SyntaxError unless that is a JSON object. */
+export function seccompOption(content: string): string {
+  const compact = JSON.stringify(JSON.parse(content));
+  if (!compact.startsWith("{")) throw new SyntaxError("it is not a JSON object");
+  return `seccomp=${compact}`;
+}
+
+/** Pure: divides options into the fields of the API, and the items of the label. Files must have been read. */
+export function divideOptions(texts: readonly string[]): {
+  readonly fields: PrivilegesJson;
+  readonly labelled: string[];
+} {
+  const fields: PrivilegesJson = {};
+  const labelled: string[] = [];
+  const options = texts.flatMap((text) => normalOption(text) ?? []);
+  for (const [name, option] of new Map(options.map((one) => [optionName(one), one]))) {
+    const value = option.slice(name.length + 1);
+    if (name === "seccomp") fields.Seccomp = seccompJson(value);
+    else if (option === "no-new-privileges=true") fields.NoNewPrivileges = true;
+    else if (option === "apparmor=unconfined") fields.AppArmor = { Mode: "disabled" };
+    else if (name === "apparmor" && isDefault(value)) fields.AppArmor = { Mode: "default" };
+    else labelled.push(option);
+  }
+  return { fields, labelled: labelled.sort() };
+}
+
+/** Pure: the options that the fields of the API stand for. */
+export function optionsOf({ Seccomp, AppArmor, NoNewPrivileges }: PrivilegesJson = {}): string[] {
+  const seccomp = Buffer.from(Seccomp?.Profile ?? "", "base64").toString() || Seccomp?.Mode;
+  const apparmor = AppArmor?.Mode === "disabled" ? "unconfined" : AppArmor?.Mode;
+  return [
+    ...(NoNewPrivileges ? ["no-new-privileges=true"] : []),
+    ...(seccomp ? [`seccomp=${seccomp}`] : []),
+    ...(apparmor ? [`apparmor=${apparmor}`] : []),
+  ];
+}
+
+function seccompJson(value: string): NonNullable<PrivilegesJson["Seccomp"]> {
+  if (value === "unconfined" || value === "default") return { Mode: value };
+  if (value === "builtin") return { Mode: "default" };
+  return { Mode: "custom", Profile: Buffer.from(value).toString("base64") };
+}
+
+function isDefault(profile: string): boolean {
+  return ["default", "docker-default", defaultApparmorProfile].includes(profile);
+}

@@ -1,0 +1,64 @@
+import { defined } from "../../base/defined.ts";
+import {
+  labelItems,
+  type PrivilegeKey,
+  privilegeKeys,
+  privilegeLabels,
+} from "../../base/privileges/privilege-labels.ts";
+import type { ContainerSpecJson } from "../../rest/wire/service.ts";
+import { divideOptions, optionsOf } from "./security-options.ts";
+
+/** The privileges of a service under their compose keys. An empty value means that it has none. */
+export interface PrivilegeSettings {
+  readonly privileged?: boolean;
+  readonly devices?: readonly string[];
+  readonly gpus?: string;
+  readonly pid?: string;
+  readonly shm_size?: string;
+  readonly security_opt?: readonly string[];
+}
+
+/** Replaces the keys of the container that `settings` has. */
+export function setPrivileges(container: ContainerSpecJson, settings: PrivilegeSettings): void {
+  const { privileged, devices, gpus, pid, shm_size, security_opt } = settings;
+  const options = security_opt && divideOptions(security_opt);
+  const texts: Record<PrivilegeKey, string | undefined> = {
+    privileged: privileged === undefined ? undefined : privileged ? "true" : "",
+    devices: devices?.join(","),
+    gpus,
+    pid,
+    shm_size: shm_size === "0" ? "" : shm_size,
+    security_opt: options?.labelled.join(","),
+  };
+  for (const key of privilegeKeys) {
+    const text = texts[key];
+    if (text === "") delete container.Labels?.[privilegeLabels[key]];
+    else if (text) container.Labels = { ...container.Labels, [privilegeLabels[key]]: text };
+  }
+  if (options === undefined) return;
+  if (Object.keys(options.fields).length > 0) container.Privileges = options.fields;
+  else delete container.Privileges;
+}
+
+/** Pure: the keys that the container has. */
+export function privilegeSettingsOf(container: ContainerSpecJson = {}): PrivilegeSettings {
+  const label = (key: PrivilegeKey) => container.Labels?.[privilegeLabels[key]];
+  const unlessEmpty = (items: string[]) => (items.length === 0 ? undefined : items);
+  return defined({
+    privileged: label("privileged") === "true" || undefined,
+    devices: unlessEmpty(labelItems(label("devices"))),
+    gpus: label("gpus"),
+    pid: label("pid"),
+    shm_size: label("shm_size"),
+    security_opt: unlessEmpty([
+      ...optionsOf(container.Privileges),
+      ...labelItems(label("security_opt")),
+    ]),
+  });
+}
+
+/** Removes a key from the container. */
+export function removePrivilege(container: ContainerSpecJson, key: PrivilegeKey): void {
+  delete container.Labels?.[privilegeLabels[key]];
+  if (key === "security_opt") delete container.Privileges;
+}

@@ -1,0 +1,40 @@
+import { privilegeKeys } from "../../base/privileges/privilege-labels.ts";
+import { privilegesDryRunPath, type WithheldKeysJson } from "../../rest/wire/privileges.ts";
+import type { ServiceSpecJson } from "../../rest/wire/service.ts";
+import { ApiError } from "../connection/client.ts";
+import type { Session } from "../session.ts";
+import { privilegeSettingsOf, removePrivilege } from "./settings.ts";
+
+type Withheld = WithheldKeysJson["Withheld"];
+
+/** Removes the privileges from the specs of a stack that the cluster would not grant, and returns a warning for each. */
+export async function withholdPrivileges(
+  session: Session,
+  specs: readonly ServiceSpecJson[],
+): Promise<string[]> {
+  const asking = specs.filter((spec) => keysOf(spec).length > 0);
+  const withheld = asking.length === 0 ? [] : await askDaemon(session, asking);
+  return withheld.map(({ Service, Key, Reason }) => {
+    const container = specs.find(({ Name }) => Name === Service)?.TaskTemplate.ContainerSpec;
+    if (container !== undefined) removePrivilege(container, Key);
+    return `service ${Service}: ${Key} is ignored: ${Reason}`;
+  });
+}
+
+async function askDaemon(session: Session, Services: ServiceSpecJson[]): Promise<Withheld> {
+  try {
+    const body = { Services };
+    return (await session.client.post<WithheldKeysJson>(privilegesDryRunPath, { body })).Withheld;
+  } catch (error) {
+    if (!(error instanceof ApiError) || ![404, 405].includes(error.status)) throw error;
+    const Reason = "this daemon does not support it for services";
+    return Services.flatMap((spec) =>
+      keysOf(spec).map((Key) => ({ Service: spec.Name, Key, Reason })),
+    );
+  }
+}
+
+function keysOf({ TaskTemplate }: ServiceSpecJson) {
+  const settings = privilegeSettingsOf(TaskTemplate.ContainerSpec);
+  return privilegeKeys.filter((key) => key in settings);
+}

@@ -1,0 +1,71 @@
+import { errorMessage } from "../../base/errors.ts";
+import {
+  deviceSyntax,
+  gpuSyntax,
+  isDevice,
+  readGpuRequest,
+} from "../../base/privileges/device-requests.ts";
+import {
+  isLabelledOption,
+  labelItems,
+  type PrivilegeKey,
+  privilegeLabels,
+} from "../../base/privileges/privilege-labels.ts";
+import { readPositiveBytes } from "../../base/size.ts";
+import { parseSeccompProfile } from "../containers/seccomp-profile.ts";
+import { invalid } from "../validate/common-checks.ts";
+import { type PrivilegeSource, privilegesOf, usedPrivilegeKeys } from "./task-privileges.ts";
+
+const itemsMax = 256;
+
+const listOf = (isItem: (text: string) => boolean) => (text: string) =>
+  text !== "" && labelItems(text).length <= itemsMax && labelItems(text).every(isItem);
+
+const syntax: Readonly<Record<PrivilegeKey, readonly [(text: string) => boolean, string]>> = {
+  privileged: [(text) => text === "true", "true"],
+  devices: [listOf(isDevice), `a list of up to ${itemsMax} devices, each ${deviceSyntax}`],
+  gpus: [(text) => readGpuRequest(text) !== undefined, gpuSyntax],
+  pid: [(text) => text === "host", "host"],
+  shm_size: [(text) => readPositiveBytes(text) !== undefined, "a size such as 256m"],
+  security_opt: [
+    listOf(isLabelledOption),
+    "a list of apparmor=PROFILE, no-new-privileges=false and systempaths=unconfined",
+  ],
+};
+
+/** Throws INVALID_ARGUMENT for a malformed or contradictory privilege. */
+export function checkPrivileges(container: PrivilegeSource): void {
+  for (const key of usedPrivilegeKeys(container)) {
+    const fault = privilegeFault(container, key);
+    if (fault !== undefined) throw invalid(key, fault);
+  }
+}
+
+/** Pure: what is wrong with the value of a key, if anything. */
+export function privilegeFault(container: PrivilegeSource, key: PrivilegeKey): string | undefined {
+  const [isValid, wanted] = syntax[key];
+  const text = container?.labels[privilegeLabels[key]];
+  if (text !== undefined && !isValid(text)) {
+    const shown = JSON.stringify(text.slice(0, 200));
+    return `the container label ${privilegeLabels[key]} must be ${wanted}, not ${shown}`;
+  }
+  return key === "security_opt" ? securityFault(container) : undefined;
+}
+
+function securityFault(container: PrivilegeSource): string | undefined {
+  if (!container?.privileges) return undefined;
+  const { seccompMode, seccompProfile, apparmorMode, noNewPrivileges } = container.privileges;
+  const { apparmorProfile, newPrivileges } = privilegesOf(container);
+  if ((apparmorMode !== "" && apparmorProfile) || (noNewPrivileges && newPrivileges)) {
+    return `Privileges and the container label ${privilegeLabels.security_opt} set the same option: remove one`;
+  }
+  if ((seccompMode === "custom") !== seccompProfile.length > 0) {
+    return "give Privileges.Seccomp a Profile if its Mode is custom, and only then";
+  }
+  try {
+    if (seccompMode === "custom") parseSeccompProfile(seccompProfile.toString());
+    return undefined;
+  } catch (error) {
+    return `the seccomp profile cannot be used: ${errorMessage(error)}`;
+  }
+}

@@ -1,0 +1,72 @@
+import {
+  type DeviceMapping,
+  type GpuRequest,
+  isCdiName,
+  readDeviceMapping,
+  readGpuRequest,
+} from "../../base/privileges/device-requests.ts";
+import {
+  labelItems,
+  type PrivilegeKey,
+  privilegeKeys,
+  privilegeLabels,
+} from "../../base/privileges/privilege-labels.ts";
+import { readPositiveBytes } from "../../base/size.ts";
+import type { ContainerSpec } from "../../gen/skep/ContainerSpec.ts";
+
+/** The part of a container's spec that has privileges. */
+export type PrivilegeSource = Pick<ContainerSpec, "labels" | "privileges"> | null | undefined;
+
+/** What the labels of a container's spec ask for. */
+export interface TaskPrivileges {
+  readonly privileged: boolean;
+  readonly devices: readonly DeviceMapping[];
+  readonly cdiDevices: readonly string[];
+  readonly gpus: GpuRequest | undefined;
+  readonly hostPid: boolean;
+  readonly shmBytes: number | undefined;
+  /** A profile that must be loaded on the node. */
+  readonly apparmorProfile: string | undefined;
+  /** Whether the task is exempt from a daemon's `--no-new-privileges`. */
+  readonly newPrivileges: boolean;
+  /** Whether no paths in /proc and /sys are masked or read-only. */
+  readonly openSystemPaths: boolean;
+}
+
+/** Pure: reads the labels. It skips malformed values, which `checkPrivileges` refuses. */
+export function privilegesOf(container: PrivilegeSource): TaskPrivileges {
+  const label = (key: PrivilegeKey) => container?.labels[privilegeLabels[key]] ?? "";
+  const devices = labelItems(label("devices"));
+  const options = labelItems(label("security_opt"));
+  return {
+    privileged: label("privileged") === "true",
+    devices: devices.flatMap((text) => readDeviceMapping(text) ?? []),
+    cdiDevices: devices.filter(isCdiName),
+    gpus: readGpuRequest(label("gpus")),
+    hostPid: label("pid") === "host",
+    shmBytes: readPositiveBytes(label("shm_size")),
+    apparmorProfile: options.findLast((text) => text.startsWith("apparmor="))?.slice(9),
+    newPrivileges: options.includes("no-new-privileges=false"),
+    openSystemPaths: options.includes("systempaths=unconfined"),
+  };
+}
+
+/** The keys that the spec has. */
+export function usedPrivilegeKeys(container: PrivilegeSource): PrivilegeKey[] {
+  return privilegeKeys.filter(
+    (key) =>
+      container?.labels[privilegeLabels[key]] !== undefined ||
+      (key === "security_opt" && Boolean(container?.privileges)),
+  );
+}
+
+/** The keys with which the spec reaches the host or loosens its confinement. Only administrators may set them. */
+export function adminPrivilegeKeys(container: PrivilegeSource): PrivilegeKey[] {
+  const { seccompMode = "", apparmorMode = "" } = container?.privileges ?? {};
+  const loosens =
+    container?.labels[privilegeLabels.security_opt] !== undefined ||
+    [seccompMode, apparmorMode].some((mode) => mode !== "" && mode !== "default");
+  return usedPrivilegeKeys(container).filter((key) =>
+    key === "security_opt" ? loosens : key !== "shm_size",
+  );
+}

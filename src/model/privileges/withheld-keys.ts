@@ -1,0 +1,94 @@
+import type { PrivilegeKey } from "../../base/privileges/privilege-labels.ts";
+import type { Node } from "../../gen/skep/Node.ts";
+import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
+import { matchesConstraints, parseConstraint } from "../constraint.ts";
+import { isManager } from "../features/availability.ts";
+import { hasFeature } from "../features/features.ts";
+import { privilegeFault } from "./check-privileges.ts";
+import { type Requirement, unmetRequirements } from "./requirements.ts";
+import { adminPrivilegeKeys, privilegesOf, usedPrivilegeKeys } from "./task-privileges.ts";
+
+/** Further nodes are only counted. */
+const namedMax = 3;
+
+/** A service as a stack file wants it, and the cluster that it is deployed to. */
+export interface Deployment {
+  readonly spec: ServiceSpec;
+  /** Absent for a new service. */
+  readonly present: ServiceSpec | null | undefined;
+  readonly nodes: readonly Node[];
+  readonly isAdmin: boolean;
+}
+
+/**
+ * Pure: the keys that `stack deploy` leaves out with a warning, because the service would not run with them. Stack
+ * files had these keys long before they had an effect. A key that the service has already is never taken away.
+ */
+export function withheldKeys(deployment: Deployment): { key: PrivilegeKey; reason: string }[] {
+  const present = usedPrivilegeKeys(deployment.present?.task?.container);
+  return usedPrivilegeKeys(deployment.spec.task?.container).flatMap((key) => {
+    const reason = present.includes(key) ? undefined : reasonToWithhold(key, deployment);
+    return reason === undefined ? [] : [{ key, reason }];
+  });
+}
+
+/** Pure: a warning if tasks of the service find no node because of their privileges. */
+export function privilegeWarnings(spec: ServiceSpec | null, nodes: Iterable<Node>): string[] {
+  if (spec === null || usedPrivilegeKeys(spec.task?.container).length === 0) return [];
+  const reason = obstacleOf(spec, [...nodes], isGlobal(spec), () => true);
+  return reason === undefined
+    ? []
+    : [`tasks of service ${spec.annotations?.name} wait for a node: ${reason}`];
+}
+
+function reasonToWithhold(key: PrivilegeKey, deployment: Deployment): string | undefined {
+  const { spec, present, nodes, isAdmin } = deployment;
+  const container = spec.task?.container;
+  const fault = privilegeFault(container, key);
+  if (fault !== undefined) return fault;
+  const oldManagers = nodes.filter((node) => isManager(node) && isOld(node));
+  if (oldManagers.length > 0) return `Skep is too old on ${namesOf(oldManagers)}`;
+  // A global service that runs must go on running on each of its nodes.
+  const needsAll = isGlobal(spec) && Boolean(present);
+  const obstacle = obstacleOf(spec, nodes, needsAll, (one) => one.key === key && !one.isHardware);
+  if (obstacle !== undefined) return obstacle;
+  const isForbidden = !isAdmin && adminPrivilegeKeys(container).includes(key);
+  return isForbidden && present ? "it needs the right admin" : undefined;
+}
+
+// Says why none of the nodes that match the constraints can run a task; with `needsAll`, why some cannot.
+function obstacleOf(
+  spec: ServiceSpec,
+  nodes: readonly Node[],
+  needsAll: boolean,
+  counts: (requirement: Requirement) => boolean,
+): string | undefined {
+  const constraints = (spec.task?.placement?.constraints ?? []).map(parseConstraint);
+  const matching = nodes.filter((node) => matchesConstraints(constraints, node));
+  const wanted = privilegesOf(spec.task?.container);
+  const lacking = new Map<string, Node[]>();
+  for (const node of matching.length > 0 ? matching : nodes) {
+    if (node.description === null || (needsAll && node.spec?.availability === "DRAIN")) continue;
+    const lack = isOld(node)
+      ? "Skep is too old"
+      : unmetRequirements(wanted, node.description).find(counts)?.lack(wanted);
+    if (lack !== undefined) lacking.set(lack, [...(lacking.get(lack) ?? []), node]);
+    else if (!needsAll) return undefined;
+  }
+  const reasons = [...lacking].map(([lack, where]) => `${lack} on ${namesOf(where)}`);
+  return reasons.length === 0 ? undefined : reasons.join("; ");
+}
+
+function isOld({ description }: Node): boolean {
+  return description !== null && !hasFeature(description, "privileges");
+}
+
+function isGlobal({ global, globalJob }: ServiceSpec): boolean {
+  return Boolean(global || globalJob);
+}
+
+function namesOf(nodes: readonly Node[]): string {
+  const names = nodes.map(({ id, description }) => description?.hostname || id).sort();
+  const more = names.length > namedMax ? ` and ${names.length - namedMax} more` : "";
+  return `${names.slice(0, namedMax).join(", ")}${more}`;
+}

@@ -1,0 +1,29 @@
+import { withheldKeys } from "../../model/privileges/withheld-keys.ts";
+import { readJson } from "../http/body.ts";
+import { ok, type Reply } from "../http/reply.ts";
+import type { RestContext, RestRequest, Route } from "../http/request.ts";
+import { noFilters } from "../translate/cluster/list-filters.ts";
+import { JsonObject } from "../translate/fields/json-object.ts";
+import { readServiceSpec } from "../translate/services/service-spec.ts";
+import { privilegesDryRunPath, type WithheldKeysJson } from "../wire/privileges.ts";
+
+/** Tells `stack deploy` which privileges of its services this cluster would not grant. */
+export const privilegeRoutes: readonly Route[] = [
+  { method: "POST", pattern: privilegesDryRunPath, handler: withheld, cluster: true },
+];
+
+async function withheld(request: RestRequest, { backend, identity }: RestContext): Promise<Reply> {
+  const specs = new JsonObject(await readJson(request)).list("Services", readServiceSpec);
+  const { nodes } = await backend.cluster.listNodes({ filters: noFilters });
+  const { services } = await backend.cluster.listServices({ filters: noFilters });
+  const byName = new Map(services.map(({ spec }) => [spec?.annotations?.name, spec]));
+  const isAdmin = identity?.Rights.includes("admin") ?? true;
+  const answer: WithheldKeysJson = {
+    Withheld: specs.flatMap((spec) => {
+      const Service = spec.annotations?.name ?? "";
+      const keys = withheldKeys({ spec, present: byName.get(Service), nodes, isAdmin });
+      return keys.map(({ key, reason }) => ({ Service, Key: key, Reason: reason }));
+    }),
+  };
+  return ok(answer);
+}

@@ -1,0 +1,68 @@
+import { privilegeLabels } from "../../../base/privileges/privilege-labels.ts";
+import type { Privileges } from "../../../gen/skep/Privileges.ts";
+import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
+import { usedPrivilegeKeys } from "../../../model/privileges/task-privileges.ts";
+import type { RestRequest } from "../../http/request.ts";
+import type { PrivilegesJson } from "../../wire/privileges.ts";
+import type { JsonObject } from "../fields/json-object.ts";
+import { omitEmpty } from "../fields/omit-empty.ts";
+
+const seccompModes = { default: "default", unconfined: "unconfined", custom: "custom" };
+const apparmorModes = { default: "default", disabled: "disabled" };
+/** The minor version of the API that added these fields. */
+const firstVersion = 44;
+
+export function privilegesJson(privileges: Privileges): PrivilegesJson {
+  const { seccompMode, seccompProfile, apparmorMode, noNewPrivileges } = privileges;
+  const Profile = Buffer.from(seccompProfile).toString("base64");
+  return {
+    ...(seccompMode === "" ? {} : { Seccomp: { Mode: seccompMode, ...omitEmpty({ Profile }) } }),
+    ...(apparmorMode === "" ? {} : { AppArmor: { Mode: apparmorMode } }),
+    NoNewPrivileges: noNewPrivileges,
+  };
+}
+
+/** Reads `Privileges`, which Docker's CLI sends also when it is empty. Throws status 400. */
+export function readPrivileges(object: JsonObject | undefined): { privileges?: Privileges } {
+  if (object === undefined) return {};
+  const seccomp = object.object("Seccomp");
+  const profile = seccomp?.text("Profile") ?? "";
+  if (seccomp !== undefined && !/^[\w+/-]*={0,2}$/.test(profile)) {
+    throw seccomp.refusal("Profile", "encode the profile's JSON as base64");
+  }
+  const privileges = {
+    seccompMode: seccomp?.enumValue("Mode", seccompModes, "") ?? "",
+    seccompProfile: Buffer.from(profile, "base64"),
+    apparmorMode: object.object("AppArmor")?.enumValue("Mode", apparmorModes, "") ?? "",
+    noNewPrivileges: object.flag("NoNewPrivileges"),
+  };
+  const { seccompMode, apparmorMode, noNewPrivileges } = privileges;
+  return seccompMode || profile || apparmorMode || noNewPrivileges ? { privileges } : {};
+}
+
+/**
+ * Pure: the spec of an update with the security options that its client is too old to know, and a warning if
+ * `docker stack deploy` takes away keys that it cannot read from a compose file.
+ */
+export function keepingPrivileges(
+  spec: ServiceSpec,
+  before: ServiceSpec | null,
+  { apiVersion, headers }: Pick<RestRequest, "apiVersion" | "headers">,
+): { readonly spec: ServiceSpec; readonly warnings: string[] } {
+  const { task } = spec;
+  const earlier = before?.task?.container;
+  if (!task?.container || !earlier) return { spec, warnings: [] };
+  const privileges = task.container.privileges ?? (apiVersion < firstVersion && earlier.privileges);
+  const container = privileges ? { ...task.container, privileges } : task.container;
+  const lost = usedPrivilegeKeys(earlier).filter((key) =>
+    privilegeLabels[key] in earlier.labels
+      ? !(privilegeLabels[key] in container.labels)
+      : !privileges,
+  );
+  const isDocker = headers["user-agent"]?.startsWith("Docker-Client") === true;
+  const warning = `this update takes ${lost.join(", ")} away from service ${spec.annotations?.name}: only "skep stack deploy" reads these keys from a compose file`;
+  return {
+    spec: { ...spec, task: { ...task, container } },
+    warnings: isDocker && lost.length > 0 ? [warning] : [],
+  };
+}

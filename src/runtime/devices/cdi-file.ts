@@ -1,0 +1,96 @@
+import { parse } from "yaml";
+import { DataReader } from "../../base/data-reader.ts";
+import { defined } from "../../base/defined.ts";
+import { isCdiName } from "../../base/privileges/device-requests.ts";
+import type { OciDevice, OciHook, OciMount } from "../oci/oci-types.ts";
+
+/** A device node of a CDI file. What it leaves out is taken from the host's node. */
+export interface CdiNode extends Partial<OciDevice> {
+  readonly path: string;
+  readonly hostPath: string;
+  readonly access: string;
+}
+
+/** The changes of a container that a device needs. */
+export interface CdiEdits {
+  readonly env: readonly string[];
+  readonly nodes: readonly CdiNode[];
+  readonly mounts: readonly OciMount[];
+  readonly hooks: readonly { readonly stage: string; readonly hook: OciHook }[];
+  readonly groups: readonly number[];
+}
+
+const idMax = 2 ** 32 - 1;
+const absolute = /^\/\P{Cc}*$/u;
+/** The later stages belong to `runc start` and `runc delete`, which Skep does not need to call. */
+const stages = /^(prestart|createRuntime|createContainer|startContainer)$/;
+
+/**
+ * Pure: the edits of each device by its full name, beginning with those that all devices of the file share. Throws an
+ * Error for a file that is malformed, or that needs something which Skep cannot do.
+ */
+export function parseCdiFile(text: string, isJson: boolean): Map<string, readonly CdiEdits[]> {
+  const file = new DataReader(
+    isJson ? JSON.parse(text) : parse(text, { logLevel: "error" }),
+    "CDI",
+  );
+  file.matching("cdiVersion", /^\d+\.\d+\.\d+$/, "0.6.0");
+  const shared = readEdits(file.object("containerEdits"));
+  return new Map(
+    file.objects("devices").map((device) => {
+      const name = `${file.text("kind")}=${device.text("name")}`;
+      if (!isCdiName(name)) throw new Error(`${JSON.stringify(name)} is not VENDOR/CLASS=NAME`);
+      return [name, [shared, readEdits(device.object("containerEdits"))]];
+    }),
+  );
+}
+
+function readEdits(edits: DataReader): CdiEdits {
+  const unsupported = ["intelRdt", "netDevices"].find((name) => edits.has(name));
+  if (unsupported !== undefined) throw new Error(`${unsupported} is not supported`);
+  return {
+    env: edits.texts("env"),
+    nodes: edits.objects("deviceNodes").map(readNode),
+    mounts: edits.objects("mounts").map(readMount),
+    hooks: edits.objects("hooks").map((hook) => ({
+      stage: hook.matching("hookName", stages, "createContainer"),
+      hook: {
+        path: hook.matching("path", absolute, "/usr/bin/hook"),
+        args: hook.texts("args"),
+        env: hook.texts("env"),
+        ...defined({ timeout: hook.count("timeout") }),
+      },
+    })),
+    groups: edits.counts("additionalGids", idMax).filter((gid) => gid !== 0),
+  };
+}
+
+function readNode(node: DataReader): CdiNode {
+  const path = node.matching("path", absolute, "/dev/nvidia0");
+  const type = node.matching("type", /^[bcu]?$/, "c");
+  return {
+    path,
+    hostPath: node.text("hostPath") || path,
+    access: node.matching("permissions", /^[rwm]{0,3}$/, "rw") || "rwm",
+    ...(type === "" ? {} : { type: type === "b" ? "b" : "c" }),
+    ...defined({
+      major: node.count("major", idMax),
+      minor: node.count("minor", idMax),
+      fileMode: node.count("fileMode", idMax),
+      uid: node.count("uid", idMax),
+      gid: node.count("gid", idMax),
+    }),
+  };
+}
+
+function readMount(mount: DataReader): OciMount {
+  const type = mount.text("type") || "bind";
+  const options = mount.texts("options");
+  const lacksBind = type === "bind" && !options.some((option) => /^r?bind$/.test(option));
+  return {
+    destination: mount.matching("containerPath", absolute, "/usr/lib/libcuda.so"),
+    type,
+    source: mount.text("hostPath"),
+    options: lacksBind ? ["rbind", ...options] : options,
+  };
+}

@@ -1,0 +1,96 @@
+import { readdirSync, readFileSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { ClusterError, errorMessage } from "../../base/errors.ts";
+import { chooseGpus, gpuText } from "../../base/privileges/device-requests.ts";
+import type { HostOptions } from "../../model/containers/host-options.ts";
+import { type CdiEdits, parseCdiFile } from "./cdi-file.ts";
+
+const fileBytesMax = 1024 * 1024;
+/** Further files of a folder are not read. */
+const filesMax = 256;
+
+interface CdiFile {
+  /** Changes when the file does. */
+  readonly stamp: string;
+  readonly devices: ReadonlyMap<string, readonly CdiEdits[]>;
+  /** Why the file has no devices. */
+  readonly fault?: string;
+}
+
+/** The devices of the host's CDI files. Each call sees the present files, and parses only those that have changed. */
+export class CdiRegistry {
+  /** A device in a later folder replaces one of the same name in an earlier one. */
+  readonly folders: readonly string[];
+  #files: ReadonlyMap<string, CdiFile> = new Map();
+
+  constructor(folders: readonly string[]) {
+    this.folders = folders;
+  }
+
+  names(): string[] {
+    return [...this.#devices().keys()];
+  }
+
+  /** A sentence for each file that cannot be used. */
+  faults(): string[] {
+    return [...this.#read()].flatMap(([path, { fault }]) =>
+      fault === undefined ? [] : `the CDI file ${path} cannot be used: ${fault}`,
+    );
+  }
+
+  /** The edits for a container's devices and GPUs. Throws FAILED_PRECONDITION if no file has one of them. */
+  editsFor({ cdiDevices = [], gpus }: HostOptions = {}): CdiEdits[] {
+    if (cdiDevices.length === 0 && gpus === undefined) return [];
+    const devices = this.#devices();
+    const chosen =
+      gpus === undefined
+        ? []
+        : (chooseGpus(gpus, [...devices.keys()]) ?? this.#refuse(`--gpus ${gpuText(gpus)}`));
+    const edits = [...cdiDevices, ...chosen].flatMap(
+      (name) => devices.get(name) ?? this.#refuse(name),
+    );
+    return [...new Set(edits)];
+  }
+
+  #refuse(wanted: string): never {
+    const advice = `no CDI file in ${this.folders.join(" or ")} has a device for ${wanted}; write one with the vendor's tool, such as "nvidia-ctk cdi generate"`;
+    throw new ClusterError("FAILED_PRECONDITION", [advice, ...this.faults()].join("; "));
+  }
+
+  #devices(): Map<string, readonly CdiEdits[]> {
+    return new Map([...this.#read().values()].flatMap(({ devices }) => [...devices]));
+  }
+
+  #read(): ReadonlyMap<string, CdiFile> {
+    const paths = this.folders.flatMap(filesIn);
+    this.#files = new Map(paths.map((path) => [path, readFile(path, this.#files.get(path))]));
+    return this.#files;
+  }
+}
+
+function filesIn(folder: string): string[] {
+  try {
+    const names = readdirSync(folder).filter((name) => /\.(json|yaml)$/.test(name));
+    return names
+      .sort()
+      .slice(0, filesMax)
+      .map((name) => join(folder, name));
+  } catch {
+    return []; // Most hosts have no such folder.
+  }
+}
+
+function readFile(path: string, known: CdiFile | undefined): CdiFile {
+  let stamp = "";
+  try {
+    const stats = statSync(path);
+    stamp = `${stats.ino} ${stats.ctimeMs} ${stats.size}`;
+    if (stamp === known?.stamp) return known;
+    if (!stats.isFile() || stats.size > fileBytesMax) {
+      throw new Error(`it must be a file of at most ${fileBytesMax / 1024} KiB`);
+    }
+    return { stamp, devices: parseCdiFile(readFileSync(path, "utf8"), path.endsWith(".json")) };
+  } catch (error) {
+    return { stamp, devices: new Map(), fault: errorMessage(error).split("\n", 1).join("") };
+  }
+}

@@ -1,0 +1,19 @@
+import type { Task } from "../../gen/skep/Task.ts";
+import { offersOf, requirements } from "../../model/privileges/requirements.ts";
+import { privilegesOf } from "../../model/privileges/task-privileges.ts";
+import { type Filter, nodes } from "./filter.ts";
+
+/** Check that the node allows the task's privileges, and has its devices. */
+export const privilegeFilters: readonly Filter[] = requirements.map((requirement) => ({
+  isFixed: true,
+  appliesTo: (task) => requirement.isNeeded(wantedBy(task)),
+  check(task) {
+    const wanted = wantedBy(task);
+    return ({ node }) => requirement.isMet(wanted, offersOf(node.description));
+  },
+  explain: (count, task) => `${requirement.lack(wantedBy(task))} on ${nodes(count)}`,
+}));
+
+function wantedBy(task: Task) {
+  return privilegesOf(task.spec?.container);
+}

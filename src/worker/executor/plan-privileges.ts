@@ -1,0 +1,78 @@
+import { defined } from "../../base/defined.ts";
+import { ClusterError } from "../../base/errors.ts";
+import { chooseGpus, type GpuRequest } from "../../base/privileges/device-requests.ts";
+import { defaultApparmorProfile } from "../../base/privileges/privilege-labels.ts";
+import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
+import type { NodeOffers } from "../../gen/skep/NodeOffers.ts";
+import type { Privileges } from "../../gen/skep/Privileges.ts";
+import type { Task } from "../../gen/skep/Task.ts";
+import type { HostOptions } from "../../model/containers/host-options.ts";
+import { parseSeccompProfile } from "../../model/containers/seccomp-profile.ts";
+import { offersOf, unmetRequirements } from "../../model/privileges/requirements.ts";
+import { privilegesOf, usedPrivilegeKeys } from "../../model/privileges/task-privileges.ts";
+import type { ContainerSpec } from "../../runtime/container-spec.ts";
+
+type PrivilegeSettings = Pick<
+  ContainerSpec,
+  "privileged" | "devices" | "hostNamespaces" | "shmBytes" | "noNewPrivileges" | "hostOptions"
+>;
+
+/**
+ * Pure: the settings of a task's container for its devices and security options. Throws FAILED_PRECONDITION for what
+ * this node does not allow or have, whatever the scheduler believed.
+ */
+export function planPrivileges(task: Task, node: NodeDescription): PrivilegeSettings {
+  const container = task.spec?.container;
+  if (usedPrivilegeKeys(container).length === 0) return {};
+  const wanted = privilegesOf(container);
+  const [unmet] = unmetRequirements(wanted, node);
+  if (unmet !== undefined) {
+    throw new ClusterError("FAILED_PRECONDITION", `${unmet.lack(wanted)} on ${node.hostname}`);
+  }
+  const offers = offersOf(node);
+  const fields = container?.privileges;
+  const paths = wanted.openSystemPaths ? [] : undefined;
+  const hostOptions: HostOptions = defined({
+    seccomp: seccompOf(fields),
+    apparmor: wanted.apparmorProfile ?? apparmorOf(fields, offers),
+    maskedPaths: paths,
+    readonlyPaths: paths,
+    hostUsers: wanted.privileged || undefined,
+    cdiDevices: wanted.cdiDevices,
+    gpus: reservedGpus(task, wanted.gpus, offers) ?? wanted.gpus,
+  });
+  return defined({
+    privileged: wanted.privileged,
+    devices: wanted.devices,
+    hostNamespaces: wanted.hostPid ? (["pid"] as const) : undefined,
+    shmBytes: wanted.shmBytes,
+    noNewPrivileges: wanted.newPrivileges ? false : fields?.noNewPrivileges || undefined,
+    hostOptions,
+  });
+}
+
+function seccompOf(fields: Privileges | null | undefined): HostOptions["seccomp"] {
+  if (fields?.seccompMode === "unconfined") return "unconfined";
+  if (fields?.seccompMode !== "custom") return undefined;
+  return parseSeccompProfile(fields.seccompProfile.toString());
+}
+
+// The default of a host without AppArmor is no profile.
+function apparmorOf(fields: Privileges | null | undefined, offers: NodeOffers): string | undefined {
+  if (fields?.apparmorMode === "disabled") return "unconfined";
+  const hasDefault = offers.apparmorProfiles.includes(defaultApparmorProfile);
+  return fields?.apparmorMode === "default" && hasDefault ? defaultApparmorProfile : undefined;
+}
+
+// Tasks that ask for a number of GPUs share the first ones, unless they have reserved some as generic resources.
+function reservedGpus(
+  task: Task,
+  request: GpuRequest | undefined,
+  { devices }: NodeOffers,
+): string[] | undefined {
+  if (typeof request !== "number") return undefined;
+  const ids = task.assignedGenericResources
+    .flatMap(({ named }) => (named?.kind.toLowerCase().includes("gpu") ? [named.value] : []))
+    .slice(0, request);
+  return ids.length === request && chooseGpus(ids, devices) ? ids : undefined;
+}
