@@ -62,9 +62,22 @@ export interface ServiceAnswer extends ZoneName {
   readonly service: NamedService;
   /** How many of its tasks are serving on that network. */
   readonly servingCount: number;
+  /** Whether the name is only an alias of the service. */
+  readonly isAlias: boolean;
+}
+
+/** The addresses of the tasks and containers that answer to a name on one network. */
+export interface EndpointAnswer {
+  /** Of those whose own name or short id it is. */
+  readonly byName: readonly string[];
+  /** Of all standalone containers, also by their aliases and hostnames. */
+  readonly ofContainers: readonly string[];
+  /** Of all. Tasks that are not serving count only if no other has the name. */
+  readonly all: readonly string[];
 }
 
 const shortIdLength = 12;
+const shortId = /^[0-9a-f]{12}$/;
 const tasksPrefix = "tasks.";
 
 /**
@@ -102,22 +115,26 @@ export class NameIndex {
    * the prefix "tasks." the result is always the serving tasks. There is one answer for each service of that name.
    */
   serviceAnswers(networkId: string, name: string): readonly ServiceAnswer[] {
-    const named = this.#servicesCalled(networkId, name);
-    const asksTasks = named.length === 0 && name.startsWith(tasksPrefix);
-    const services = asksTasks
-      ? this.#servicesCalled(networkId, name.slice(tasksPrefix.length))
-      : named;
-    return services.map((service) => this.#answerOf(networkId, service, asksTasks));
+    const answers = (called: string, asksTasks: boolean) =>
+      this.#servicesCalled(networkId, called).map((service) => ({
+        ...this.#answerOf(networkId, service, asksTasks),
+        isAlias: service.name.toLowerCase() !== called,
+      }));
+    const named = answers(name, false);
+    if (!name.startsWith(tasksPrefix)) return named;
+    const ofTasks = answers(name.slice(tasksPrefix.length), true);
+    return named.length === 0 ? ofTasks : [...named, ...ofTasks.filter(({ isAlias }) => !isAlias)];
   }
 
-  /**
-   * Addresses of the tasks and containers that have this name, alias or hostname on the network. Tasks that are not
-   * serving count only if no other has the name: members of a database must find each other to become healthy.
-   */
-  endpointAddresses(networkId: string, name: string): readonly string[] {
+  /** Looks up a name, alias or hostname. Members of a database must find each other before they are serving. */
+  endpointAnswer(networkId: string, name: string): EndpointAnswer {
     const endpoints = [...(this.#endpoints.get(keyOf(networkId, name)) ?? [])];
     const ready = endpoints.filter(({ serving, serviceId }) => serving || serviceId === "");
-    return (ready.length > 0 ? ready : endpoints).flatMap(plainAddresses);
+    return {
+      byName: endpoints.filter((endpoint) => isOwnName(endpoint, name)).flatMap(plainAddresses),
+      ofContainers: endpoints.filter(({ serviceId }) => serviceId === "").flatMap(plainAddresses),
+      all: (ready.length > 0 ? ready : endpoints).flatMap(plainAddresses),
+    };
   }
 
   /** Reverse lookup on the network: the name of a task or container, or of the service with this virtual IP. */
@@ -139,7 +156,11 @@ export class NameIndex {
     );
   }
 
-  #answerOf(networkId: string, service: NamedService, asksTasks: boolean): ServiceAnswer {
+  #answerOf(
+    networkId: string,
+    service: NamedService,
+    asksTasks: boolean,
+  ): Omit<ServiceAnswer, "isAlias"> {
     const tasks = [...(this.#tasks.get(keyOf(networkId, service.id)) ?? [])];
     const serving = tasks.filter((task) => task.serving);
     const virtualIps = service.virtualIps.filter(
@@ -203,6 +224,12 @@ function namesOf({
     containerIdOf(taskId).slice(0, shortIdLength),
     ...(serving ? aliases : []),
   ];
+}
+
+function isOwnName({ taskId, taskName, serviceId }: NamedEndpoint, name: string): boolean {
+  if (name === taskName.toLowerCase()) return true;
+  // The short id of a standalone container is among its aliases.
+  return shortId.test(name) && (serviceId === "" || containerIdOf(taskId).startsWith(name));
 }
 
 // The separator is unambiguous, because names contain no spaces.

@@ -1,5 +1,6 @@
 import { addressOf } from "../base/ip.ts";
 import {
+  type EndpointAnswer,
   merged,
   type NamedNetwork,
   type NamedService,
@@ -41,8 +42,7 @@ export interface ZoneOwner {
 
 /**
  * Makes a zone with the names on the container's networks. Each name also resolves with the network's name as its
- * suffix. A service's name resolves to the service only; other names resolve to all tasks and containers that have
- * them, on all of these networks.
+ * suffix. Where several have a name on these networks, `chooseAnswer` decides.
  */
 export function makeZone(owner: ZoneOwner, ...indexes: readonly NameIndex[]): Zone {
   const attached = new Set(owner.attachments.map(({ networkId }) => networkId));
@@ -60,19 +60,18 @@ export function makeZone(owner: ZoneOwner, ...indexes: readonly NameIndex[]): Zo
     searchesFirst: Number(ndots?.split(":")[1]) > 0,
     lookup(name) {
       const services: ServiceAnswer[] = [];
-      const addresses: string[] = [];
+      const endpoints: EndpointAnswer[] = [];
       for (const { network, index, suffix } of named) {
         for (const each of name.endsWith(suffix) ? [name.slice(0, -suffix.length), name] : [name]) {
           services.push(...index.serviceAnswers(network.id, each));
-          if (services.length > 0) continue;
-          addresses.push(
-            ...index.endpointAddresses(network.id, each),
-            ...ownAddresses(owner, network.id, each),
-          );
+          const found = index.endpointAnswer(network.id, each);
+          endpoints.push({
+            ...found,
+            all: [...found.all, ...ownAddresses(owner, network.id, each)],
+          });
         }
       }
-      if (services.length > 0) return merged(chooseServices(services, owner.stack ?? ""));
-      return addresses.length === 0 ? undefined : merged([{ addresses, volatile: true }]);
+      return chooseAnswer(services, endpoints, owner.stack ?? "");
     },
     nameOf(address) {
       for (const { network, index, suffix } of named) {
@@ -84,16 +83,33 @@ export function makeZone(owner: ZoneOwner, ...indexes: readonly NameIndex[]): Zo
   };
 }
 
-// Services of the container's own stack hide all others. Each service answers from one network, so that no task is
-// listed twice. It is the one with the most serving tasks, because an update adds a network task by task.
-function chooseServices(answers: readonly ServiceAnswer[], stack: string): ServiceAnswer[] {
-  const own = answers.filter(({ service }) => stack !== "" && service.stack === stack);
+// Whoever deploys a stack chooses its aliases and hostnames freely. Outside that stack, real names therefore hide them.
+function chooseAnswer(
+  services: readonly ServiceAnswer[],
+  endpoints: readonly EndpointAnswer[],
+  stack: string,
+): ZoneName | undefined {
+  const ofStack = services.filter(({ service }) => stack !== "" && service.stack === stack);
+  if (ofStack.length > 0) return ofServices(ofStack);
+  const byName = services.filter(({ isAlias }) => !isAlias);
+  if (byName.length > 0) return ofServices(byName);
+  const isRealName = endpoints.some((found) => found.byName.length > 0);
+  if (!isRealName && services.length > 0) return ofServices(services);
+  const addresses = endpoints.flatMap((found) =>
+    isRealName ? [...found.ofContainers, ...found.byName] : found.all,
+  );
+  return addresses.length === 0 ? undefined : merged([{ addresses, volatile: true }]);
+}
+
+// Each service answers from one network, so that no task is listed twice. It is the one with the most serving tasks,
+// because an update adds a network task by task.
+function ofServices(answers: readonly ServiceAnswer[]): ZoneName {
   const chosen = new Map<NamedService, ServiceAnswer>();
-  for (const answer of own.length > 0 ? own : answers) {
+  for (const answer of answers) {
     const best = chosen.get(answer.service)?.servingCount ?? -1;
     if (answer.servingCount > best) chosen.set(answer.service, answer);
   }
-  return [...chosen.values()];
+  return merged([...chosen.values()]);
 }
 
 function ownAddresses({ attachments, ownNames }: ZoneOwner, networkId: string, name: string) {

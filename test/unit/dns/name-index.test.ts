@@ -52,7 +52,7 @@ function allAnswers(index: NameIndex): unknown {
   return ["n1", "n2"].flatMap((network) => [
     ...["web", "db", "tasks.web", "tasks.db", "x"].map((name) => [
       sorted(index.serviceAnswers(network, name).flatMap(({ addresses }) => addresses)),
-      sorted(index.endpointAddresses(network, name)),
+      sorted(index.endpointAnswer(network, name).all),
     ]),
     ...[0, 1, 2, 3, 4, 5, 9].map((last) => index.nameOf(network, `10.0.0.${last}`) !== undefined),
   ]);

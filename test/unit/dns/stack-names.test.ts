@@ -51,6 +51,15 @@ describe("names of services in stacks", () => {
     ],
   };
   const roundRobin: NamedService = { ...a, mode: "DNSRR", virtualIps: [] };
+  const squatter: NamedService = {
+    ...service("evil", 6, "1"),
+    aliases: [{ networkId: "1", names: ["b_db", "b_db.net1", "tasks.b_db", "task20", "cache"] }],
+  };
+  const cache = task("", "2", 30, { taskName: "Cache", aliases: ["0123456789ab"] });
+  const squatted = { services: [a, b, squatter], endpoints: [...input.endpoints, cache] };
+  const withHostname = (hostname: string) => ({
+    endpoints: [cache, task("b", "1", 22, { hostname })],
+  });
   const cases: { name: string; given: [string, Partial<ZoneInput>?]; want: string[] }[] = [
     { name: "an alias is one VIP of the own stack's service", given: ["db"], want: ["10.0.1.2"] },
     {
@@ -64,6 +73,31 @@ describe("names of services in stacks", () => {
       want: ["10.0.1.2", "10.0.1.3"],
     },
     { name: "the full name reaches another stack", given: ["b_db"], want: ["10.0.1.3"] },
+    { name: "a service's name hides an alias", given: ["b_db", squatted], want: ["10.0.1.3"] },
+    { name: "so it does with a suffix", given: ["b_db.net1", squatted], want: ["10.0.1.3"] },
+    { name: "so does tasks.NAME", given: ["tasks.b_db", squatted], want: ["10.0.1.20"] },
+    { name: "a task's name hides an alias", given: ["task20", squatted], want: ["10.0.1.20"] },
+    { name: "a container's name hides an alias", given: ["cache", squatted], want: ["10.0.2.30"] },
+    {
+      name: "a container's name hides a task's hostname",
+      given: ["cache", withHostname("cache")],
+      want: ["10.0.2.30"],
+    },
+    {
+      name: "a container's short id hides a task's hostname",
+      given: ["0123456789ab", withHostname("0123456789ab")],
+      want: ["10.0.2.30"],
+    },
+    {
+      name: "a stack keeps its aliases for itself",
+      given: ["cache", { ...squatted, stack: "evil" }],
+      want: ["10.0.1.6"],
+    },
+    {
+      name: "containers share a name with the aliases of other containers",
+      given: ["cache", { endpoints: [cache, task("", "2", 31, { aliases: ["cache"] })] }],
+      want: ["10.0.2.30", "10.0.2.31"],
+    },
     { name: "a suffix chooses the network", given: ["db.net2"], want: ["10.0.2.2"] },
     { name: "tasks.ALIAS lists each serving task once", given: ["tasks.db"], want: ["10.0.1.10"] },
     {
