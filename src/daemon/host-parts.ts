@@ -20,11 +20,12 @@ import type { VolumeUser } from "../worker/volumes/volume-users.ts";
 import { Volumes } from "../worker/volumes/volumes.ts";
 import { socketPathsOf } from "./api/api-sockets.ts";
 import type { LocalEvents } from "./api/local-events.ts";
-import { clusterTraffic } from "./cluster/cluster-traffic.ts";
+import { clusterTraffic, dataPathOf } from "./cluster/cluster-traffic.ts";
 import type { SwarmView } from "./cluster/swarm-view.ts";
 import type { DaemonConfig } from "./config/config.ts";
 import type { StateDir } from "./config/state-dir.ts";
 import { NodeNetworks } from "./networks/node-networks.ts";
+import { RouterNamespaces } from "./networks/router-namespaces.ts";
 import { swarmAddresses, swarmSubnets } from "./networks/swarm-networks.ts";
 
 /** The parts that run containers on this host, in a swarm or without one. */
@@ -59,18 +60,26 @@ export async function openHostParts(
   await mkdir(state.volumes, { recursive: true });
   // A remapped root can store setuid programs of the real root in a volume. No user of the host may reach them.
   if (config.usernsRemap !== "") await chmod(state.volumes, 0o700);
-  const runtime = await ContainerRuntime.open({
+  const routers = new RouterNamespaces(join(config.execRoot, "routers"));
+  const isRouter = (path: string) => routers.has(path);
+  const runtime: ContainerRuntime = await ContainerRuntime.open({
     dataRoot: state.containers,
     execRoot: join(config.execRoot, "r"),
     cgroupParent: config.cgroupParent,
     usernsRemap: config.usernsRemap,
     cdiFolders: config.cdiFolders,
     socketToKeep: (id) => dns.socketOf(id),
+    async beforeRun(spec) {
+      if (await routers.add(spec, runtime)) {
+        await Promise.all([overlay.guardSources(), local?.guardSources()]);
+      }
+    },
     logDefaults: config.logDefaults,
     clock,
     random,
     log: log.child({ module: "runtime" }),
   });
+  await routers.adopt(runtime);
   const images = await ImageStore.open({
     root: state.images,
     clock,
@@ -85,12 +94,13 @@ export async function openHostParts(
     instance,
     bridges: () => local?.networks.all().map(({ bridge }) => bridge) ?? [],
     clusterTraffic: () => clusterTraffic(swarm.member),
+    dataPath: () => dataPathOf(swarm),
     onTablesDeleted: () => repairNetworks(),
     clock,
     log: log.child({ module: "firewall" }),
   });
   await firewall.start();
-  const overlay = new Overlay({
+  const overlay: Overlay = new Overlay({
     userNamespace: runtime.remap?.namespacePath,
     execRoot: config.execRoot,
     instance,
@@ -98,6 +108,7 @@ export async function openHostParts(
     bridgeSubnet: config.bridgeSubnet,
     userlandProxy: config.userlandProxy,
     fastPath: config.fastPath,
+    isRouter,
     forwardIpv6: () => firewall.check(),
     bridgeSubnetFile: join(state.networks, "egress-subnet"),
     isPortHeld: (...port) => local?.sandboxes.hasPort(...port) ?? false,
@@ -123,6 +134,8 @@ export async function openHostParts(
     userlandProxy: config.userlandProxy,
     forwardIpv6: () => firewall.check(),
     avoided: () => [overlay.bridgeSubnet, ...swarmSubnets(swarmAddresses(swarm.member))],
+    isRouter,
+    egressAddressOf: (task) => overlay.sandboxes().find(({ id }) => id === task)?.bridgeAddress,
     isPublished: (...port) => overlay.isPublished(...port),
     clock,
     random,

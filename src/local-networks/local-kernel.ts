@@ -18,8 +18,10 @@ import { HairpinPorts } from "../network/ports/hairpin-ports.ts";
 import type { Ipv6Options } from "../network/ports/ipv6-options.ts";
 import { PortRelays } from "../network/ports/port-relays.ts";
 import { UdpSenders } from "../network/ports/udp-senders.ts";
+import { type RouterOptions, SourceGuard } from "../network/walls/source-guard.ts";
 import { withOutwardMtu } from "./bridge-options.ts";
 import { addLinks, createHostLinks, removeLinks, setDefaultRoutes } from "./endpoint-links.ts";
+import { localPorts } from "./local-ports.ts";
 import {
   planHairpinPorts,
   planLocalRules,
@@ -36,7 +38,13 @@ import {
 import { planOwnParent } from "./parent-links.ts";
 import { planBridge, planEndpoint } from "./plan-local-links.ts";
 
-export interface LocalKernelOptions extends Ipv6Options {
+/** What decides with which sources a sandbox may send, besides its endpoints. */
+export interface LocalSourceOptions extends RouterOptions {
+  /** A task's address on the swarm's egress bridge. */
+  readonly egressAddressOf?: (containerId: string) => string | undefined;
+}
+
+export interface LocalKernelOptions extends Ipv6Options, LocalSourceOptions {
   readonly names: HostNames;
   /** The folder where the sandboxes' namespaces are mounted. */
   readonly folder: string;
@@ -52,6 +60,7 @@ export interface LocalKernelOptions extends Ipv6Options {
  * kernel again.
  */
 export class LocalKernel {
+  readonly sources: SourceGuard;
   readonly #options: LocalKernelOptions;
   readonly #mutex = new KeyedMutex();
   readonly #rules = new CoalescedRun(() => this.#applyRules());
@@ -71,6 +80,21 @@ export class LocalKernel {
     this.#relays = new PortRelays(options);
     this.#hairpins = new HairpinPorts(options.names.localTable, options.log);
     this.#table = new RuleTable(undefined, options.names.localTable);
+    const { names, sandboxes, egressAddressOf, isRouter, log } = options;
+    const ports = () =>
+      sandboxes().flatMap((sandbox) =>
+        localPorts(
+          sandbox,
+          (sandbox.taskNamespace && egressAddressOf?.(sandbox.containerId)) ?? "",
+          isRouter?.(this.#pathOf(sandbox)) === true,
+        ),
+      );
+    this.sources = new SourceGuard({
+      namespace: undefined,
+      table: names.localSourcesTable,
+      ports,
+      log,
+    });
   }
 
   path(containerId: string): string {
@@ -136,7 +160,7 @@ export class LocalKernel {
     if (sandbox.taskNamespace === undefined) {
       await makeSandboxNamespace(this.#pathOf(sandbox), this.#options.userNamespace);
     }
-    await this.#link(sandbox, sandbox.endpoints);
+    await Promise.all([this.sources.sync(), this.#link(sandbox, sandbox.endpoints)]);
     if (sandbox.ports.length > 0) await this.#rules.request();
   }
 
@@ -149,6 +173,7 @@ export class LocalKernel {
 
   /** Creates the link of an endpoint that was added to the sandbox. */
   async connect(sandbox: LocalSandbox, endpoint: LocalEndpoint): Promise<void> {
+    await this.sources.sync(); // The container runs already.
     await this.#link(sandbox, [endpoint]);
     await this.#rules.request();
   }
@@ -256,8 +281,10 @@ export class LocalKernel {
   async #applyRules(): Promise<void> {
     const { networks, sandboxes } = this.#options;
     const bridged = networks().filter(({ bridge }) => this.#bridges.has(bridge));
-    if (this.#verify) {
-      this.#verify = false;
+    const verify = this.#verify;
+    this.#verify = false;
+    await this.sources.sync(verify || bridged.length === 0);
+    if (verify) {
       await this.#table.check();
       await this.#table6?.check();
     }

@@ -3,14 +3,14 @@ import type { Random } from "../base/random.ts";
 import { hostNames } from "../network/names.ts";
 import type { Ipv6Options } from "../network/ports/ipv6-options.ts";
 import { RepairTimer } from "../network/repair-timer.ts";
-import { LocalKernel } from "./local-kernel.ts";
+import { LocalKernel, type LocalSourceOptions } from "./local-kernel.ts";
 import { LocalStore } from "./local-store.ts";
 import { NetworkRegistry } from "./network-registry.ts";
 import { SandboxRegistry } from "./sandbox-registry.ts";
 import type { AddressPool } from "./subnet-pool.ts";
 import { TaskLinks } from "./task-links.ts";
 
-export interface LocalNetworksOptions extends Ipv6Options {
+export interface LocalNetworksOptions extends Ipv6Options, LocalSourceOptions {
   /** Folder for state that is lost at a reboot. */
   readonly execRoot: string;
   /** Path of the user namespace that owns the sandboxes; the host's when absent. */
@@ -106,6 +106,11 @@ export class LocalNetworks {
   /** The path of the sandbox's network namespace. */
   path(containerId: string): string {
     return this.#kernel.path(containerId);
+  }
+
+  /** Call this after `isRouter` has changed. */
+  guardSources(): Promise<void> {
+    return this.#kernel.sources.sync();
   }
 
   /** Compares the kernel with the wanted state and repairs the differences; runs every 30 s. */

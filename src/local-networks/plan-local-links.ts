@@ -1,5 +1,6 @@
 import type { IpFamily } from "../base/cidr.ts";
 import { macOf, parseSubnet } from "../base/ip.ts";
+import { filterLldpLine } from "../network/walls/source-rules.ts";
 import { readBridgeOptions } from "./bridge-options.ts";
 import { interfaceAddress, type LocalEndpoint, type LocalNetwork } from "./local-state.ts";
 import { planChildLink } from "./parent-links.ts";
@@ -24,6 +25,7 @@ export function planBridge(network: LocalNetwork, exists: boolean): readonly str
     // Without a fixed MAC address a bridge takes that of one of its ports, and containers lose their gateway when that
     // port is removed.
     `link set ${bridge} address ${macOf(gateway)} mtu ${mtu} up`,
+    filterLldpLine(bridge),
   ];
 }
 

@@ -10,7 +10,7 @@ export const networkBridge = "br0";
 export const networkVxlan = "vxlan0";
 /** The link to the host inside the ingress network's namespace; it carries connections to published ports. */
 export const ingressUplink = "uplink0";
-/** The nftables table in the namespaces of sandboxes and of the ingress network. */
+/** The nftables table in the namespaces of sandboxes and of overlay networks. */
 export const sandboxTable = "skep";
 
 /** Prefix of all nftables tables that Skep daemons create in the host's namespace. */
@@ -40,6 +40,11 @@ export interface HostNames {
   readonly localTable: string;
   /** The nftables table that exempts VXLAN from connection tracking. */
   readonly vxlanTable: string;
+  /** The nftables tables that keep containers away from the nodes' VXLAN port. */
+  readonly wallTable: string;
+  /** The nftables tables that check the sources of frames on the egress bridge, and on the bridges of local networks. */
+  readonly egressSourcesTable: string;
+  readonly localSourcesTable: string;
 }
 
 /** `instance` distinguishes the daemons of a host. Its first six letters and digits become part of each name. */
@@ -57,6 +62,9 @@ export function hostNames(instance: string): HostNames {
     localPortPrefix: `${prefix}v`,
     localTable: `skep_${prefix.slice(2)}_local`,
     vxlanTable: `skep_${prefix.slice(2)}_vxlan`,
+    wallTable: `skep_${prefix.slice(2)}_wall`,
+    egressSourcesTable: `skep_${prefix.slice(2)}_sources`,
+    localSourcesTable: `skep_${prefix.slice(2)}_local_sources`,
   };
 }
 

@@ -1,8 +1,9 @@
 import type { Ipv6Options } from "../network/ports/ipv6-options.ts";
 import type { PortProtocol } from "../network/ports/port-protocol.ts";
+import type { RouterOptions } from "../network/walls/source-guard.ts";
 import type { FastPathOptions } from "./fast-path/loaded-programs.ts";
 
-export interface OverlayOptions extends Ipv6Options, FastPathOptions {
+export interface OverlayOptions extends Ipv6Options, FastPathOptions, RouterOptions {
   /** Folder for state that is lost at a reboot: namespaces and the records of sandboxes. */
   readonly execRoot: string;
   /** Unique per daemon on this machine; its first six letters and digits are part of the names of links. */

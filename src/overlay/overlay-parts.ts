@@ -1,15 +1,18 @@
 import { join } from "node:path";
 import { hostNames } from "../network/names.ts";
 import type { PortProtocol } from "../network/ports/port-protocol.ts";
+import { SourceGuard } from "../network/walls/source-guard.ts";
 import { EgressBridge } from "./host/egress-bridge.ts";
 import { HostNetwork } from "./host/host-network.ts";
 import { NetworkSet } from "./networks/network-set.ts";
 import type { OverlayOptions } from "./overlay-options.ts";
 import { AttachedContainers } from "./sandboxes/attached-containers.ts";
 import type { VirtualIps } from "./sandboxes/balancer-rules.ts";
+import type { IngressPorts } from "./sandboxes/ingress-wall.ts";
 import type { Sandbox } from "./sandboxes/sandbox.ts";
 import { SandboxSet } from "./sandboxes/sandbox-set.ts";
-import type { SandboxRecord } from "./state/network-state.ts";
+import { egressPorts, type Sender } from "./state/bridge-ports.ts";
+import type { AttachedContainer, SandboxRecord } from "./state/network-state.ts";
 import { Tunnel } from "./tunnel/tunnel.ts";
 
 /** The parts of `Overlay`, each of which owns some of the kernel's state. */
@@ -17,6 +20,7 @@ export interface OverlayParts {
   /** The folder where namespaces are mounted. */
   readonly folder: string;
   readonly bridge: EgressBridge;
+  readonly egressSources: SourceGuard;
   readonly tunnel: Tunnel;
   readonly networks: NetworkSet;
   readonly host: HostNetwork;
@@ -27,6 +31,7 @@ export interface OverlayParts {
 /** What the parts ask of the whole. */
 export interface OverlayHooks {
   readonly virtualIps: () => VirtualIps;
+  readonly ingressPorts: () => IngressPorts | undefined;
   readonly reconcile: () => Promise<void>;
   readonly isPublished: (protocol: PortProtocol, port: number) => boolean;
 }
@@ -45,6 +50,17 @@ export function createParts(options: OverlayOptions, hooks: OverlayHooks): Overl
   });
   const records = (): SandboxRecord[] =>
     linkedSandboxes({ sandboxes, attached }).map(({ record }) => record);
+  const isRouter = (path: string) => options.isRouter?.(path) === true;
+  const tasks = (): Sender[] =>
+    sandboxes.all().map(({ record, path }) => ({ ...record, isRouter: isRouter(path) }));
+  const guests = (): Sender<AttachedContainer>[] =>
+    attached.withJoining().map((one) => ({ ...one, isRouter: isRouter(one.namespacePath) }));
+  const egressSources = new SourceGuard({
+    namespace: undefined,
+    table: names.egressSourcesTable,
+    ports: () => egressPorts(names, tasks()),
+    log,
+  });
   const namespace = join(execRoot, "tunnel");
   const isPublished = (port: number) =>
     hooks.isPublished("udp", port) || options.isPortHeld?.("udp", port) === true;
@@ -54,6 +70,7 @@ export function createParts(options: OverlayOptions, hooks: OverlayHooks): Overl
     tunnel,
     folder,
     records,
+    senders: () => [...tasks(), ...guests()],
   });
   const host = new HostNetwork({ ...options, names, bridge, networks, records });
   const sandboxes = new SandboxSet({
@@ -64,7 +81,9 @@ export function createParts(options: OverlayOptions, hooks: OverlayHooks): Overl
     bridgeSubnet: () => bridge.subnet,
     outwardMtu: () => bridge.outwardMtu,
     networks,
+    egressSources,
     virtualIps: hooks.virtualIps,
+    ingressPorts: hooks.ingressPorts,
     reconcile: hooks.reconcile,
     isPortHeld: options.isPortHeld ?? (() => false),
     log,
@@ -76,7 +95,7 @@ export function createParts(options: OverlayOptions, hooks: OverlayHooks): Overl
     reconcile: hooks.reconcile,
     log,
   });
-  return { folder, bridge, tunnel, networks, host, sandboxes, attached };
+  return { folder, bridge, egressSources, tunnel, networks, host, sandboxes, attached };
 }
 
 /** The tasks and standalone containers that have their links. */

@@ -33,6 +33,7 @@ export class Overlay {
   constructor(options: OverlayOptions) {
     this.#parts = createParts(options, {
       virtualIps: () => this.#reconciler.virtualIps,
+      ingressPorts: () => this.#reconciler.ingressPorts,
       reconcile: () => this.#reconciler.run(),
       isPublished: (protocol, port) => this.isPublished(protocol, port),
     });
@@ -63,7 +64,7 @@ export class Overlay {
     await this.#parts.host.start();
     await this.#parts.attached.adopt();
     // Containers without an overlay network need the egress bridge before any state is applied.
-    await this.#reconciler.run();
+    await Promise.all([this.#reconciler.run(), this.#parts.egressSources.sync()]);
     this.#timer.start();
   }
 
@@ -168,6 +169,11 @@ export class Overlay {
   /** Programs of the host that keep a port of the routing mesh. It is the same object until they change. */
   portHolders(): readonly Listener[] {
     return this.#parts.host.portHolders();
+  }
+
+  /** Call this after `isRouter` has changed. */
+  async guardSources(): Promise<void> {
+    await Promise.all([this.#parts.egressSources.sync(), this.#parts.networks.guardSources()]);
   }
 
   /** Compares the kernel with the wanted state and repairs the differences; runs every 30 s. */

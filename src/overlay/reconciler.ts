@@ -8,6 +8,7 @@ import { withPrefix } from "./networks/plan-network.ts";
 import type { OverlayOptions } from "./overlay-options.ts";
 import { linkedSandboxes, type OverlayParts } from "./overlay-parts.ts";
 import { type VirtualIps, virtualIpsByNetwork } from "./sandboxes/balancer-rules.ts";
+import { type IngressPorts, ingressPorts } from "./sandboxes/ingress-wall.ts";
 import { backendOffset } from "./state/backends.ts";
 import {
   emptyNetworkState,
@@ -29,6 +30,7 @@ export class Reconciler {
   /** The state for the next run; `NetworkSet` holds the state of the current run. */
   #wanted: NetworkState = emptyNetworkState;
   #virtualIps: VirtualIps = new Map();
+  #ingressPorts: IngressPorts | undefined;
   /** Whether any state was applied; until then the kernel's networks are left unchanged. */
   #known = false;
   #verify = false;
@@ -46,6 +48,10 @@ export class Reconciler {
     return this.#virtualIps;
   }
 
+  get ingressPorts(): IngressPorts | undefined {
+    return this.#ingressPorts;
+  }
+
   /** Resolves after a run that began after this call. */
   run(): Promise<void> {
     return this.#run.request();
@@ -61,6 +67,8 @@ export class Reconciler {
     this.#wanted = state;
     this.#known = true;
     await this.#run.request();
+    // An earlier version may have made the ports. Only the state tells which network is the ingress network.
+    if (before === undefined) await this.#parts.networks.guardSources();
     // The caller stops the removed backends once this promise resolves. Their unanswered connections must be
     // forgotten before that, because TCP repeats its first packet after a second.
     const ingress = this.#ingressNetwork();
@@ -98,6 +106,7 @@ export class Reconciler {
       )),
     ];
     await this.#parts.networks.removeUnused(new Set());
+    await this.#parts.egressSources.sync(true);
     await this.#parts.host.removeAll();
     return errors;
   }
@@ -105,6 +114,8 @@ export class Reconciler {
   async #reconcile(): Promise<void> {
     const verify = this.#verify;
     this.#verify = false;
+    // New sandboxes guard their own ports, and no run should wait for that.
+    if (verify) await this.#parts.egressSources.sync(true);
     if (!this.#known) {
       // Ports published by a previous daemon stay published until the first state arrives.
       if (!this.#parts.host.adopted) await this.#publish(verify);
@@ -114,6 +125,7 @@ export class Reconciler {
     // Use one state for the whole run: a load balancer must not name an endpoint that the networks cannot reach yet.
     networks.state = this.#wanted;
     this.#virtualIps = virtualIpsByNetwork(this.#wanted, this.#virtualIps);
+    this.#ingressPorts = ingressPorts(this.#wanted, this.#options.defaultHostIp);
     const local = this.#options.dataPathAddress();
     if (local === "" && networks.state.networks.length > 0) {
       throw new ClusterError("UNAVAILABLE", "this node's data path address is not known yet");
@@ -122,10 +134,11 @@ export class Reconciler {
     await networks.syncTunnel(verify);
     if (verify) this.#verifyPresence();
     const errors = [
-      ...(await forEachLimited(networks.state.networks, concurrencyMax, ({ id }) => {
+      ...(await forEachLimited(networks.state.networks, concurrencyMax, async ({ id }) => {
         const namespace = networks.namespace(id);
         if (verify) namespace.invalidate();
-        return namespace.sync();
+        await namespace.sync();
+        if (verify) await namespace.sources.sync(true);
       })),
       ...(await forEachLimited(linkedSandboxes(this.#parts), concurrencyMax, (sandbox) =>
         sandbox.balance(verify),

@@ -9,7 +9,7 @@ import { readHostFacts } from "./host-facts.ts";
 import { mountSecrets } from "./rootfs/mount-secrets.ts";
 import { UserRemap } from "./userns/user-remap.ts";
 
-export interface RuntimeHostOptions extends Pick<MakerDeps, "socketToKeep"> {
+export interface RuntimeHostOptions extends Pick<MakerDeps, "socketToKeep" | "beforeRun"> {
   /** Holds specs, writable layers and logs. Must survive a restart of the host. */
   readonly dataRoot: string;
   /** Holds runtime state that may be lost when the host restarts. runc refuses a path with symbolic links. */
@@ -25,7 +25,7 @@ export interface RuntimeHostOptions extends Pick<MakerDeps, "socketToKeep"> {
 
 /** Finds the programs that run containers, and creates the folders, mounts and namespaces that all of them share. */
 export async function prepareHost(options: RuntimeHostOptions): Promise<MakerDeps> {
-  const { cgroupParent, usernsRemap, clock, socketToKeep } = options;
+  const { cgroupParent, usernsRemap, clock, socketToKeep, beforeRun } = options;
   const layout = new FolderLayout(options.dataRoot, options.execRoot);
   const [runcPath, conmonPath, host, apparmor] = await Promise.all([
     findProgram("runc"),
@@ -51,5 +51,6 @@ export async function prepareHost(options: RuntimeHostOptions): Promise<MakerDep
     clock,
     remap,
     socketToKeep,
+    beforeRun,
   };
 }

@@ -14,6 +14,7 @@ import { checkReboot } from "./reboot.ts";
 import { checkRouting } from "./routing.ts";
 import { checkSteering } from "./steering.ts";
 import { checkVolumes } from "./volumes.ts";
+import { checkWalls } from "./walls.ts";
 
 // Starting the machines and a cluster takes a minute, so each part uses the state that the previous part left.
 describe("Skep as it is installed on stock Debian 12 and 13", function () {
@@ -52,6 +53,7 @@ describe("Skep as it is installed on stock Debian 12 and 13", function () {
     checkVolumes(theHosts);
     checkSteering(theHosts);
     checkFastPath(theHosts);
+    checkWalls(theHosts);
     checkRouting(theHosts);
     checkEncryption(theHosts);
     checkFirewalls(theHosts);

@@ -5,6 +5,7 @@ import { createServer, type Server, type Socket } from "node:net";
 import { release } from "node:os";
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
+import { macOf } from "../../src/base/ip.ts";
 import { ConntrackSocket } from "../../src/base/kernel/conntrack-socket.ts";
 import { inNetworkNamespace } from "../../src/base/kernel/linux.ts";
 import { bindInNamespace } from "../../src/base/kernel/namespace-socket.ts";
@@ -16,6 +17,8 @@ import { connectFrom } from "../support/connect-from.ts";
 import { OverlayHost } from "../support/overlay-host.ts";
 import { createHosts, type TestNetwork } from "../support/test-hosts.ts";
 import { until } from "../support/until.ts";
+import { type End, udp } from "../support/walls/frames.ts";
+import { linksOf, wrongPaths } from "../support/walls/try-paths.ts";
 
 const networkId = "mesh";
 const addresses = { client: "10.6.0.20", task: "10.6.0.10" };
@@ -159,6 +162,23 @@ describe("the fast path", function () {
     assert.ok((await receivedBytes()) >= before + 100_000);
   });
 
+  it("does not let the busy container send with other addresses", async () => {
+    const run = (script: string) => host(front).exec(["bash", "-c", script]);
+    const shell = { name: "front", ip: "", socket: "", execRoot: "", run };
+    const from = must((await linksOf({ host: shell, namespace: paths.client }))[0], "the link");
+    const to = { ip: addresses.task, mac: macOf(addresses.task) };
+    const path = (name: string, isOpen: boolean, source: End) => {
+      const send = (marker: string) => udp(source, to, port.target, marker);
+      return { name, isOpen, from, send };
+    };
+    const tried = [
+      path("its own", true, from),
+      path("another IP address", false, { ...from, ip: "10.6.0.99" }),
+      path("another MAC address", false, { ...from, mac: macOf("10.6.0.99") }),
+    ];
+    assert.deepEqual(await wrongPaths(tried, [{ host: shell, namespace: paths.task }], 20_000), []);
+  });
+
   it("follows an address that moves to the busy container's node and back", async () => {
     for (const index of [front, back]) {
       server?.close();
@@ -190,7 +210,14 @@ describe("the fast path", function () {
         serving: ip === addresses.task,
         local: place === index,
       })),
-      services: [{ id: "echo", name: "echo", virtualIps: [], ports: [port, boundPort] }],
+      services: [
+        {
+          id: "echo",
+          name: "echo",
+          virtualIps: [],
+          ports: [port, boundPort, { ...port, protocol: "udp" }],
+        },
+      ],
     });
   }
 

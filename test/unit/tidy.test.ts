@@ -78,7 +78,7 @@ const innerLayers: Readonly<Record<string, readonly (readonly string[])[]>> = {
     ["backups", "dispatcher", "images"],
     ["control"],
   ],
-  network: [["names.ts"], ["kernel"], ["firewall", "ports"]],
+  network: [["names.ts"], ["kernel"], ["walls"], ["firewall", "ports"]],
   overlay: [
     ["state"],
     ["fast-path", "probes", "tunnel"],

@@ -1,8 +1,9 @@
-import { splitHostPort } from "../../base/ip.ts";
+import { canonicalIp, splitHostPort } from "../../base/ip.ts";
 import { defaultVxlanPort } from "../../model/defaults.ts";
 import type { ClusterTraffic } from "../../network/firewall/expected-packets.ts";
+import type { DataPath } from "../../network/walls/vxlan-rules.ts";
 import { defaultSwarmPort } from "../config/addresses.ts";
-import type { SwarmMember } from "./swarm-view.ts";
+import type { SwarmMember, SwarmView } from "./swarm-view.ts";
 
 /** The address and ports that the other nodes of the swarm send to; empty while this node runs in none. */
 export function clusterTraffic(member: SwarmMember | undefined): ClusterTraffic {
@@ -18,4 +19,16 @@ export function clusterTraffic(member: SwarmMember | undefined): ClusterTraffic 
     vxlanPort: networks[0]?.vxlanPort || defaults?.vxlanPort || defaultVxlanPort,
     wireguardPort: networks.find(({ tunnel }) => tunnel)?.tunnel?.port ?? 0,
   };
+}
+
+/** What this node's containers must not send to. See `VxlanWallOptions` for the two words. */
+export function dataPathOf({ member, isMember }: SwarmView): DataPath | "none" | "unknown" {
+  if (member === undefined) return isMember ? "unknown" : "none";
+  const { vxlanPort, wireguardPort = 0 } = clusterTraffic(member);
+  const addresses = new Set<string>();
+  for (const endpoint of member.worker()?.assigned().endpoint.values() ?? []) {
+    addresses.add(endpoint.dataPathAddress);
+  }
+  const nodes = [...addresses].flatMap((address) => canonicalIp(address) ?? []).sort();
+  return { vxlanPort, wireguardPort, nodes };
 }

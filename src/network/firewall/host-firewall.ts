@@ -7,6 +7,7 @@ import type { AddressedLink } from "../kernel/link-info.ts";
 import { listLinks } from "../kernel/list-links.ts";
 import type { TableFamily } from "../kernel/plan-table.ts";
 import { type HostNames, hostNames, hostTables } from "../names.ts";
+import { VxlanWall, type VxlanWallOptions } from "../walls/vxlan-wall.ts";
 import { describeRefusal, type HostProblem } from "./describe-refusal.ts";
 import { exceptionChain, planExceptions } from "./exceptions.ts";
 import {
@@ -31,6 +32,8 @@ export interface HostFirewallOptions {
   readonly bridges: () => readonly string[];
   /** The address and ports that other nodes use; read every second. */
   readonly clusterTraffic: () => ClusterTraffic;
+  /** Read every second. Without it, the node is in no swarm. */
+  readonly dataPath?: VxlanWallOptions["dataPath"];
   /** Called after another program has deleted this daemon's tables, as `nft flush ruleset` does. */
   readonly onTablesDeleted: () => Promise<unknown>;
   readonly clock: Clock;
@@ -50,6 +53,7 @@ const zoneRetryMs = 5000;
 
 /** Makes the host forward the packets of Skep's networks, and only those, whichever firewall it uses. */
 export class HostFirewall {
+  readonly wall: VxlanWall;
   readonly #options: HostFirewallOptions;
   readonly #names: HostNames;
   readonly #forwarding: HostForwarding;
@@ -68,6 +72,13 @@ export class HostFirewall {
     this.#options = options;
     this.#names = hostNames(options.instance);
     this.#forwarding = new HostForwarding(options.log);
+    this.wall = new VxlanWall({
+      table: this.#names.wallTable,
+      dataPath: options.dataPath ?? (() => "none"),
+      links: () => [`${this.#names.linkPrefix}*`, ...this.#namedBridges()],
+      routesIpv6: () => this.#ipv6.isInUse,
+      log: options.log,
+    });
   }
 
   /**
@@ -98,7 +109,7 @@ export class HostFirewall {
   async trackVxlan(): Promise<void> {
     await this.#run.idle();
     this.#basis = "";
-    await removeUntrackedVxlan(this.#names.vxlanTable);
+    await Promise.all([removeUntrackedVxlan(this.#names.vxlanTable), this.wall.sync()]);
   }
 
   /** Traffic that Skep needs but the host's firewall refused at the last check. */
@@ -132,7 +143,10 @@ export class HostFirewall {
       planExceptions(patterns, otherEngines),
       this.#families(),
     );
-    await updateUntrackedVxlan(this.#names.vxlanTable, this.#options.clusterTraffic());
+    await Promise.all([
+      updateUntrackedVxlan(this.#names.vxlanTable, this.#options.clusterTraffic()),
+      this.wall.sync(true),
+    ]);
     await this.#findProblems(links, patterns);
   }
 
@@ -178,7 +192,8 @@ export class HostFirewall {
 
   async #handleEvents(events: NftablesEvents): Promise<void> {
     const { changed, deleted, incomplete } = events.take();
-    const { table, localTable } = this.#names;
+    const { table, localTable, wallTable } = this.#names;
+    await this.wall.sync(deleted.has(wallTable));
     if (incomplete || deleted.has(table) || deleted.has(localTable)) {
       await this.#options.onTablesDeleted();
     }

@@ -38,7 +38,7 @@ export class BridgeBypass {
     this.#programs.change(this.#path, () => {
       withLink(networkVxlan, (vxlan) => {
         this.#addReceivers(ports, vxlan);
-        if (isRepair) this.#addSender();
+        if (isRepair) this.#addSender(ports);
         if (this.#remoteMap !== undefined) this.#setRemotes(this.#remoteMap, remotes, vxlan);
       });
     });
@@ -78,13 +78,14 @@ export class BridgeBypass {
    * The kernel may wait some milliseconds when a link gets a program, and again when it is deleted. Only busy
    * containers therefore get one, and one at a time.
    */
-  #addSender(): void {
+  #addSender(ports: BridgeEnds["ports"]): void {
     const port = busyLinks(readFileSync("/proc/thread-self/net/dev", "utf8")).find(
       (name) => this.#receivers.has(name) && !this.#senders.has(name),
     );
-    if (port === undefined) return;
+    const mac = ports.get(port ?? "");
+    if (port === undefined || mac === undefined) return;
     this.#remoteMap ??= this.#programs.createMap(linkMap);
-    const code = sendingProgram(this.#remoteMap);
+    const code = sendingProgram(this.#remoteMap, mac);
     withLink(port, (index) =>
       this.#senders.set(port, this.#programs.attach(index, "ingress", code)),
     );

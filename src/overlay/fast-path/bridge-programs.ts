@@ -1,6 +1,15 @@
 import type { MapShape } from "../../base/kernel/bpf.ts";
 import { type Code, call, exit, jumpIf, load } from "./instructions.ts";
-import { at, deliverBehind, expect, frame, macPrefix, program, slowPath } from "./packet.ts";
+import {
+  at,
+  deliverBehind,
+  expect,
+  frame,
+  ipv4Type,
+  macPrefix,
+  program,
+  slowPath,
+} from "./packet.ts";
 
 /** From the `macKey` of a container to the index of the link that leads to it. */
 export const linkMap: MapShape = { type: "links", keyBytes: 4, valueBytes: 4, entriesMax: 4096 };
@@ -17,9 +26,21 @@ export function receivingProgram(map: number): Code {
   return program(at.ipHeader, [findLink(map), deliverBehind(link)]);
 }
 
-/** Pure: for frames from a container. `map` has the containers of other nodes. */
-export function sendingProgram(map: number): Code {
-  return program(at.ipHeader, [findLink(map), call("redirect", link, 0), exit]);
+/**
+ * Pure: for frames from the container with this MAC address. `map` has the containers of other nodes. The frames skip
+ * the bridge's check of their sources, so only IPv4 with the container's own address is taken.
+ */
+export function sendingProgram(map: number, mac: string): Code {
+  const own = Buffer.from(macKey(mac)).readUInt32LE();
+  return program(at.destination, [
+    expect(2, at.sourceMac, macPrefix),
+    expect(4, at.sourceMac + 2, own),
+    expect(2, at.etherType, ipv4Type),
+    expect(4, at.source, own),
+    findLink(map),
+    call("redirect", link, 0),
+    exit,
+  ]);
 }
 
 function findLink(map: number): Code {

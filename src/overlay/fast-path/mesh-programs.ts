@@ -16,6 +16,7 @@ import {
   deliverBehind,
   expect,
   frame,
+  ipv4Type,
   mark,
   priority,
   program,
@@ -129,9 +130,9 @@ function findFlow(side: Side, other: Side, unknown: string): Code {
 }
 
 function expectTcp(): Code {
-  const [ipv4, withoutOptions, tcp, isFragment] = [0x0008, 0x45, 6, 0xff3f];
+  const [withoutOptions, tcp, isFragment] = [0x45, 6, 0xff3f];
   return [
-    expect(2, at.etherType, ipv4),
+    expect(2, at.etherType, ipv4Type),
     expect(1, at.ipHeader, withoutOptions),
     expect(1, at.protocol, tcp),
     load(2, "r1", [frame, at.fragment]),

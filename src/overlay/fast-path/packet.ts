@@ -42,6 +42,7 @@ export const at = {
 
 /** A MAC address on an overlay network is 02:42 and then the IPv4 address. */
 export const macPrefix = 0x4202;
+export const ipv4Type = 0x0008;
 
 const frameStart: Place = [context, 76];
 const frameEnd: Place = [context, 80];

@@ -9,6 +9,7 @@ import { hostRoutes, overlappingRoute } from "../../network/kernel/host-routes.t
 import { type AddressedLink, addressesOf } from "../../network/kernel/link-info.ts";
 import { narrowOutwardMtu } from "../../network/kernel/outward-mtu.ts";
 import type { HostNames } from "../../network/names.ts";
+import { filterLldpLine } from "../../network/walls/source-rules.ts";
 import { bridgeGateway } from "../state/bridge-addresses.ts";
 import { chooseEgressSubnet, overlapWarning } from "./egress-subnet.ts";
 
@@ -112,6 +113,7 @@ export class EgressBridge {
       // Without a fixed MAC address a bridge takes that of one of its ports, and all sandboxes lose their gateway
       // when that port is removed.
       `link set ${names.bridge} address ${macOf(gateway)} up`,
+      filterLldpLine(names.bridge),
     ]);
     setSysctls(undefined, { [`ipv4/conf/${names.bridge}/route_localnet`]: "1" });
   }

@@ -15,7 +15,9 @@ import {
   removeNamespaceFile,
 } from "../../network/kernel/namespace-file.ts";
 import { mergeReceivedSegments } from "../../network/kernel/receive-offload.ts";
-import { networkVxlan } from "../../network/names.ts";
+import { networkBridge, networkVxlan, sandboxTable } from "../../network/names.ts";
+import { SourceGuard } from "../../network/walls/source-guard.ts";
+import { type BridgePort, filterLldpLine } from "../../network/walls/source-rules.ts";
 import { BridgeBypass } from "../fast-path/bridge-bypass.ts";
 import type { FastPathOptions } from "../fast-path/loaded-programs.ts";
 import { withChangedRemotes } from "./changed-remotes.ts";
@@ -36,12 +38,15 @@ export interface NetworkNamespaceOptions extends FastPathOptions {
   readonly path: string;
   /** The wanted content of the namespace; read at each sync. */
   readonly wanted: () => WantedNetwork;
+  /** The sources with which each port may send; read at each sync of `sources`. */
+  readonly ports: () => readonly BridgePort[];
   /** The namespace in which the network's VXLAN packets are sent and received. */
   readonly carrier: () => Namespace;
 }
 
 /** An overlay network on this node: a namespace with a bridge, a VXLAN device and one bridge port per sandbox. */
 export class NetworkNamespace {
+  readonly sources: SourceGuard;
   readonly #options: NetworkNamespaceOptions;
   readonly #bypass: BridgeBypass;
   readonly #run = new CoalescedRun(() => this.#sync());
@@ -51,10 +56,14 @@ export class NetworkNamespace {
   #known: { readonly observed: ObservedNetwork; readonly applied?: WantedNetwork } | undefined;
   /** The addresses of the last warning, which is not repeated for the same ones. */
   #unreachable = "";
+  /** Whether this daemon has set up the bridge, which an earlier version may have made. */
+  #filtersLldp = false;
 
   constructor(options: NetworkNamespaceOptions) {
     this.#options = options;
-    this.#bypass = new BridgeBypass(options.path, options);
+    const { path, ports, log } = options;
+    this.#bypass = new BridgeBypass(path, options);
+    this.sources = new SourceGuard({ namespace: path, table: sandboxTable, ports, log });
   }
 
   get path(): string {
@@ -91,7 +100,7 @@ export class NetworkNamespace {
   }
 
   async remove(): Promise<void> {
-    await this.#run.idle();
+    await Promise.all([this.#run.idle(), this.sources.idle()]);
     this.#bypass.unload();
     if (!namespaceExists(this.path)) {
       removeNamespaceFile(this.path);
@@ -131,10 +140,11 @@ export class NetworkNamespace {
       await ipBatch(this.path, removal);
       await ipBatch(this.#options.carrier(), plan.hostIpLines);
       if (hasIpv6) allowIpv6Neighbours(this.path, networkVxlan);
-      await ipBatch(
-        this.path,
-        plan.ipLines.filter((line) => !line.startsWith("link del")),
-      );
+      await ipBatch(this.path, [
+        ...plan.ipLines.filter((line) => !line.startsWith("link del")),
+        ...(this.#filtersLldp && observed.bridge ? [] : [filterLldpLine(networkBridge)]),
+      ]);
+      this.#filtersLldp = true;
       await bridgeBatch(this.path, plan.bridgeLines);
     } catch (error) {
       throw new ClusterError("INTERNAL", `cannot set up network ${this.#options.networkId}`, {

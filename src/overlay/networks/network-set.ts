@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { ClusterError } from "../../base/errors.ts";
 import type { FastPathOptions } from "../fast-path/loaded-programs.ts";
+import { networkPorts, type Sender } from "../state/bridge-ports.ts";
 import {
   emptyNetworkState,
   type NetworkState,
@@ -20,6 +21,8 @@ export interface NetworkSetOptions extends FastPathOptions {
   readonly folder: string;
   /** Sandboxes that have their links. */
   readonly records: () => readonly SandboxRecord[];
+  /** All sandboxes, including those whose links are about to be made. */
+  readonly senders: () => readonly Sender<Pick<SandboxRecord, "attachments">>[];
   readonly tunnel: Tunnel;
 }
 
@@ -86,7 +89,7 @@ export class NetworkSet {
   namespace(networkId: string): NetworkNamespace {
     const existing = this.#namespaces.get(networkId);
     if (existing !== undefined) return existing;
-    const { folder, records, tunnel, ...shared } = this.#options;
+    const { folder, records, senders, tunnel, ...shared } = this.#options;
     const namespace = new NetworkNamespace({
       networkId,
       path: join(folder, `${filePrefix}${networkId}`),
@@ -94,6 +97,10 @@ export class NetworkSet {
         const network = this.wanted(networkId);
         const state = stateSeenBy(network, this.state);
         return wantedNetwork(network, state, records(), underlayOf(network, this.underlay));
+      },
+      ports: () => {
+        const ingress = this.state.networks.some(({ id, ingress }) => ingress && id === networkId);
+        return networkPorts({ id: networkId, ingress }, senders());
       },
       carrier: () => (this.wanted(networkId).encrypted ? tunnel.ensure() : undefined),
       ...shared,
@@ -105,6 +112,11 @@ export class NetworkSet {
   /** The network's namespace, if this node has used the network before. */
   existing(networkId: string): NetworkNamespace | undefined {
     return this.#namespaces.get(networkId);
+  }
+
+  /** Brings up to date with which sources the ports of these networks may send; by default, those of all. */
+  async guardSources(networkIds: readonly string[] = [...this.#namespaces.keys()]): Promise<void> {
+    await Promise.all(networkIds.map((id) => this.existing(id)?.sources.sync()));
   }
 
   /** Removes the namespaces of networks that are neither wanted nor `used` by a sandbox. */

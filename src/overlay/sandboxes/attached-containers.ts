@@ -32,6 +32,8 @@ export class AttachedContainers {
   readonly #store: SandboxStore<AttachedContainer>;
   readonly #mutex = new KeyedMutex();
   readonly #containers = new Map<string, AttachedContainer>();
+  /** The containers that are being connected, as they will be. */
+  readonly #joining = new Map<string, AttachedContainer>();
   readonly #sandboxes = new Map<string, Sandbox>();
 
   constructor(options: AttachedContainersOptions) {
@@ -50,6 +52,11 @@ export class AttachedContainers {
   /** Attached containers by id. */
   all(): ReadonlyMap<string, AttachedContainer> {
     return this.#containers;
+  }
+
+  /** The attached containers, with the links that are about to be made. */
+  withJoining(): readonly AttachedContainer[] {
+    return [...new Map([...this.#containers, ...this.#joining]).values()];
   }
 
   /** The attached containers as sandboxes. */
@@ -75,16 +82,21 @@ export class AttachedContainers {
       const namespace = networks.namespace(networkId);
       namespace.ensure();
       const target = { namespacePath: namespace.path, subnet, mtu: networks.mtu(networkId) };
+      const container = { ...before, attachments: [...before.attachments, wanted] };
+      this.#joining.set(containerId, container);
+      // The container may run already, so its port joins the bridge after these rules.
+      const guarded = networks.guardSources(container.attachments.map((one) => one.networkId));
       try {
         await ipBatch(namespacePath, planNetworkLink(link, address, target));
         await addOverlayExtras(namespacePath, link, wanted, networks);
-        const container = { ...before, attachments: [...before.attachments, wanted] };
-        await this.#store.save(container);
+        await Promise.all([this.#store.save(container), guarded]);
+        this.#joining.delete(containerId);
         this.#put(container);
         namespace.portAdded(networkPort(address));
         const sandbox = this.#sandboxes.get(containerId);
         await Promise.all([namespace.sync(), sandbox?.balance(false)]);
       } catch (error) {
+        this.#joining.delete(containerId);
         await this.#unlink(before, wanted).catch((err: unknown) => {
           this.#options.log.warn(
             { containerId, err },
@@ -133,6 +145,7 @@ export class AttachedContainers {
     const isWanted = namespace !== undefined && networks.isWanted(networkId);
     await Promise.all([
       isWanted ? namespace.sync() : reconcile(),
+      networks.guardSources(after.attachments.map((one) => one.networkId)),
       namespaceExists(namespacePath) ? sandbox?.balance(false) : undefined,
     ]);
   }

@@ -20,12 +20,14 @@ import { type HostNames, networkPort } from "../../network/names.ts";
 import { hostListeners, useOf } from "../../network/ports/listeners.ts";
 import { portIsTaken } from "../../network/ports/port-check.ts";
 import type { PortProtocol } from "../../network/ports/port-protocol.ts";
+import type { SourceGuard } from "../../network/walls/source-guard.ts";
 import type { NetworkSet } from "../networks/network-set.ts";
 import { withPrefix } from "../networks/plan-network.ts";
 import { backendOffset } from "../state/backends.ts";
 import { bridgeGateway, lastBridgeAddress, nextBridgeAddress } from "../state/bridge-addresses.ts";
 import type { Attachment, SandboxOptions, SandboxRecord } from "../state/network-state.ts";
 import { planBalancer, type VirtualIps } from "./balancer-rules.ts";
+import { type IngressPorts, planIngressWall } from "./ingress-wall.ts";
 import { addIpv6Egress } from "./ipv6-egress.ts";
 import { addOverlayExtras } from "./overlay-extras.ts";
 import { Sandbox } from "./sandbox.ts";
@@ -43,7 +45,9 @@ export interface SandboxSetOptions {
   /** See `narrowOutwardMtu`; read at each use. */
   readonly outwardMtu: () => number | undefined;
   readonly networks: NetworkSet;
+  readonly egressSources: SourceGuard;
   readonly virtualIps: () => VirtualIps;
+  readonly ingressPorts: () => IngressPorts | undefined;
   /** Requests a run over all networks of the node, for a change of host ports or of unused networks. */
   readonly reconcile: () => Promise<void>;
   /** Whether a standalone container has published this port of the node. */
@@ -154,7 +158,7 @@ export class SandboxSet {
   }
 
   async #link(sandbox: Sandbox): Promise<void> {
-    const { networks, names, bridgeSubnet, reconcile } = this.#options;
+    const { networks, names, bridgeSubnet, egressSources, reconcile } = this.#options;
     const { record, path } = sandbox;
     // The bridge has the lowest MTU of its ports, and would lose its IPv6 address with one that is too low.
     const mtu = loweredMtu(networks.underlay.mtu, this.#options.outwardMtu(), true);
@@ -174,6 +178,11 @@ export class SandboxSet {
       ),
       { names, subnet: bridgeSubnet(), mtu },
     );
+    // No process is in the sandbox yet, so its links need not wait for these rules.
+    const guarded = Promise.all([
+      egressSources.sync(),
+      networks.guardSources(record.attachments.map(({ networkId }) => networkId)),
+    ]);
     await ipBatch(undefined, links.hostLines);
     await ipBatch(path, links.lines);
     for (const [index, attachment] of record.attachments.entries()) {
@@ -188,6 +197,7 @@ export class SandboxSet {
         return namespace.sync();
       }),
       sandbox.balance(false),
+      guarded,
       ...(record.hostPorts.length === 0 ? [] : [reconcile()]),
     ]);
   }
@@ -255,9 +265,10 @@ export class SandboxSet {
   #add(record: SandboxRecord): Sandbox {
     const offset = backendOffset(record.containerId);
     const path = join(this.#options.folder, record.containerId);
-    const sandbox = new Sandbox(record, path, (family) =>
-      planBalancer(record.attachments, this.#options.virtualIps(), offset, family),
-    );
+    const sandbox = new Sandbox(record, path, (family) => [
+      ...planBalancer(record.attachments, this.#options.virtualIps(), offset, family),
+      ...planIngressWall(record.attachments, this.#options.ingressPorts(), family),
+    ]);
     this.#sandboxes.set(record.containerId, sandbox);
     return sandbox;
   }

@@ -18,7 +18,7 @@ export class Sandbox {
   /** Whether the sandbox has its links; only then its networks expect a port for it. */
   linked = false;
 
-  /** `plan` returns the load balancer's chains for the current state. */
+  /** `plan` returns the chains of the load balancer and of the ingress wall for the current state. */
   constructor(record: SandboxRecord, path: string, plan: (family: IpFamily) => readonly Chain[]) {
     this.record = record;
     this.path = path;

@@ -38,6 +38,8 @@ export interface MakerDeps {
   readonly clock: Clock;
   /** The socket that the conmon of a container shall keep open for the next daemon. */
   readonly socketToKeep?: ((containerId: string) => number | undefined) | undefined;
+  /** Called before each run of a container is created. */
+  readonly beforeRun?: ((spec: ContainerSpec) => Promise<void>) | undefined;
   /** Undefined without `--userns-remap`. */
   readonly remap?: UserRemap | undefined;
 }
@@ -48,6 +50,7 @@ export async function makeContainer(
   folders: ContainerPaths,
   deps: MakerDeps,
 ): Promise<ContainerRecord> {
+  await deps.beforeRun?.(spec);
   await Promise.all(
     [folders.bundle, folders.etc, folders.persist].map((path) => mkdir(path, { recursive: true })),
   );

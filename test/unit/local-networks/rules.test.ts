@@ -96,6 +96,7 @@ describe("links of local networks", () => {
     const mended = [
       "addr replace 172.20.0.1/16 dev br-app",
       "link set br-app address 02:42:ac:14:00:01 mtu 1400 up",
+      "link set br-app type bridge group_fwd_mask 0x4000",
     ];
     assert.deepEqual(planBridge(network, true), mended);
     assert.deepEqual(planBridge(network, false), [

@@ -1,0 +1,89 @@
+import type { IpFamily } from "../../base/cidr.ts";
+import { addressOf } from "../../base/ip.ts";
+import type { Chain } from "../../network/kernel/plan-table.ts";
+import type { Attachment, NetworkState, TaskPort } from "../state/network-state.ts";
+
+/** What the ingress network may bring to the tasks of this node. */
+export interface IngressPorts {
+  readonly networkId: string;
+  /** The nodes' addresses on the network, from which the routing mesh connects. */
+  readonly nodes: readonly string[];
+  /** The ports that each task serves, by its address. */
+  readonly byAddress: ReadonlyMap<string, readonly TaskPort[]>;
+}
+
+/** Pure: undefined if the node is on no ingress network. Ports without an address get `defaultIp`. */
+export function ingressPorts(
+  { networks, endpoints, services }: NetworkState,
+  defaultIp?: string,
+): IngressPorts | undefined {
+  const networkId = networks.find(({ ingress }) => ingress)?.id;
+  if (networkId === undefined) return undefined;
+  const ofServices = new Map(services.map(({ id, ports }) => [id, ports]));
+  const nodes: string[] = [];
+  const byAddress = new Map<string, readonly TaskPort[]>();
+  for (const { address, taskId, serviceId, local, networkId: id, ports = [] } of endpoints) {
+    if (id === networkId && taskId === "") nodes.push(addressOf(address));
+    if (id !== networkId || !local) continue;
+    const current = ofServices.get(serviceId)?.filter(({ mode }) => mode === "ingress") ?? [];
+    const served: readonly TaskPort[] = ports.length > 0 ? ports : current;
+    byAddress.set(
+      addressOf(address),
+      defaultIp === undefined ? served : served.map((port) => ({ hostIp: defaultIp, ...port })),
+    );
+  }
+  return { networkId, nodes: nodes.sort(), byAddress };
+}
+
+/**
+ * Pure: the chains in a task's namespace that admit only its published ports, replies and ping from the ingress
+ * network, which the tasks of all stacks share. Packets of the fast path pass them too.
+ */
+export function planIngressWall(
+  attachments: readonly Attachment[],
+  ingress: IngressPorts | undefined,
+  family: IpFamily,
+): readonly Chain[] {
+  const index = attachments.findIndex(({ networkId }) => networkId === ingress?.networkId);
+  const attachment = attachments[index];
+  const address = family === 4 ? attachment?.address : attachment?.address6;
+  if (ingress === undefined || attachment === undefined || address === undefined) return [];
+  const ports = ingress.byAddress.get(addressOf(attachment.address)) ?? [];
+  // A port that is bound to some addresses of the nodes is not public, so only the mesh may use it.
+  const bound = family === 4 && ingress.nodes.length > 0 ? ports.filter(isBound) : [];
+  return [
+    {
+      name: "arrivals",
+      // This is after conntrack and before the task's own rules of NAT. It also sees what the task would forward.
+      hook: "type filter hook prerouting priority -150",
+      rules: [`iifname "eth${index}" goto from_ingress`],
+    },
+    {
+      name: "from_ingress",
+      rules: [
+        "ct state established,related accept",
+        ...(family === 6 ? ["icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept"] : []),
+        `${family === 4 ? "ip" : "ip6"} daddr != ${addressOf(address)} drop`,
+        ...matchesOf(ports.filter((port) => !isBound(port))).map((match) => `${match} accept`),
+        ...matchesOf(bound).map(
+          (match) => `${match} ip saddr { ${ingress.nodes.join(", ")} } accept`,
+        ),
+        // `skep network check` relies on these two answers.
+        `${family === 4 ? "icmp" : "icmpv6"} type echo-request accept`,
+        "meta l4proto tcp ct state new reject with tcp reset",
+        "drop",
+      ],
+    },
+  ];
+}
+
+function isBound({ hostIp }: TaskPort): boolean {
+  return hostIp !== undefined;
+}
+
+function matchesOf(ports: readonly TaskPort[]): string[] {
+  return (["tcp", "udp", "sctp"] as const).flatMap((protocol) => {
+    const targets = ports.filter((port) => port.protocol === protocol).map(({ target }) => target);
+    return targets.length === 0 ? [] : `${protocol} dport { ${[...new Set(targets)].join(", ")} }`;
+  });
+}

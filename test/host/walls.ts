@@ -1,0 +1,28 @@
+import type { Machine } from "../support/machine.ts";
+import type { WallHost } from "../support/walls/try-paths.ts";
+import { TwoStacks } from "../support/walls/two-stacks.ts";
+import type { Hosts } from "./hosts.ts";
+
+/** Needs a cluster, and leaves it as it was. Debian 13 has the fast path, and Debian 12 has none. */
+export function checkWalls(hosts: () => Hosts): void {
+  it("keeps two stacks apart, with the fast path and without", async () => {
+    const { debian12, debian13 } = hosts();
+    const stacks = await TwoStacks.deploy({
+      hosts: [wallHost(debian12), wallHost(debian13)],
+      image: "nginx:1.27",
+      vxlanPort: 4789,
+      timeoutMs: 120_000,
+    });
+    try {
+      await stacks.assertWalls();
+    } finally {
+      await stacks.remove();
+    }
+  });
+}
+
+function wallHost(machine: Machine): WallHost {
+  const { name, ip } = machine;
+  const run = (script: string) => machine.run(script);
+  return { name, ip, run, socket: "/var/run/skep.sock", execRoot: "/run/skep" };
+}
