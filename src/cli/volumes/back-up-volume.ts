@@ -3,7 +3,7 @@ import type { BackupStartedJson, BackupStatusJson } from "../../rest/wire/volume
 import { escapeControl } from "../output/escape-control.ts";
 import { Progress } from "../output/progress.ts";
 import { patiently } from "../patiently.ts";
-import { pause } from "../pause.ts";
+import { pacedPause } from "../pause.ts";
 import type { Session } from "../session.ts";
 import { knowingVolumes, volumePath } from "./volume-calls.ts";
 
@@ -24,6 +24,7 @@ export async function backUpVolume(
   const { ID } = await knowingVolumes(session.client.post<BackupStartedJson>(path));
   if (detach === true) return session.print(name);
   const progress = new Progress(session);
+  const pause = pacedPause(session.interrupted, pollMs);
   for (;;) {
     const status = await patiently(session, () => session.client.get<BackupStatusJson>(path));
     const { Pending, Last, Running } = status;
@@ -39,7 +40,7 @@ export async function backUpVolume(
       return;
     }
     if (quiet !== true) progress.show([`volume ${name}: ${runningText(Running)}`]);
-    if (!(await pause(session.interrupted, pollMs))) {
+    if (!(await pause())) {
       session.print(
         `\nOperation continuing in background.\nUse \`skep volume backups ${name}\` to check progress.`,
       );

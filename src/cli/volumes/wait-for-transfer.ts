@@ -1,7 +1,7 @@
 import type { ClusterVolumeJson, TransferStartedJson } from "../../rest/wire/cluster-volume.ts";
 import { Progress } from "../output/progress.ts";
 import { patiently } from "../patiently.ts";
-import { pause } from "../pause.ts";
+import { pacedPause } from "../pause.ts";
 import type { Session } from "../session.ts";
 import { getVolumes } from "./volume-calls.ts";
 import { transferText } from "./volume-texts.ts";
@@ -23,6 +23,7 @@ export async function waitForTransfer(
   const progress = new Progress(session);
   const read = async () => (await Promise.all(Volumes.map((id) => getVolumes(session, id)))).flat();
   let target: string | undefined;
+  const pause = pacedPause(session.interrupted, pollMs);
   for (;;) {
     const volumes = (await patiently(session, read)).filter(({ ID }) => Volumes.includes(ID));
     target ??= volumes.find(({ Transfer }) => Transfer?.ID === TransferID)?.Transfer?.Hostname;
@@ -30,7 +31,7 @@ export async function waitForTransfer(
     if (typeof outcome !== "string") throw new Error(outcome.failed);
     if (options.quiet !== true) progress.show(volumes.map(progressLine));
     if (outcome === "done") return;
-    if (!(await pause(session.interrupted, pollMs))) {
+    if (!(await pause())) {
       session.print(
         "\nOperation continuing in background.\nUse `skep volume ls --cluster` to check progress.",
       );
