@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { backupEnded, backupStatusOf } from "../support/backup-cluster.ts";
@@ -57,6 +57,15 @@ const targetFull: Fault = {
   cause: async ({ target }) => fill(volumesOf(target)),
   outcome: /the disk is (nearly )?full/,
 };
+// The copies are complete, so the move needs no more room. The task does, since it acknowledges rows unchecked.
+const targetFullAtSwitch: Fault = {
+  name: targetFull.name,
+  async cause({ target }) {
+    fill(volumesOf(target));
+    await until("the active copy", 90_000, () => existsSync(dataOf(target, "data")), 5);
+    unfill(volumesOf(target));
+  },
+};
 const copiedInto: Fault = {
   name: "a user copies a file into the volume, which is refused,",
   async cause({ source }) {
@@ -75,8 +84,8 @@ const moveFaults: Readonly<Record<MoveStep, readonly Fault[]>> = {
     targetFull,
     copiedInto,
   ],
-  "last pass": [leaderKilled],
-  switch: [leaderKilled],
+  "last pass": [killed("source"), killed("target"), leaderKilled, linkFlaps, targetFull],
+  switch: [killed("source"), killed("target"), leaderKilled, linkFlaps, targetFullAtSwitch],
 };
 
 const nodeKilled: Fault = {

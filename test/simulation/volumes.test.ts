@@ -1,35 +1,40 @@
 import { strict as assert } from "node:assert";
 import { runClusterSim } from "../support/cluster-sim.ts";
 import { backupSteps } from "../support/cluster-sim-backups.ts";
+import { repositoryHost } from "../support/cluster-sim-repository.ts";
 import { runSeeds } from "../support/cluster-sim-runs.ts";
-import { aimedFaults } from "../support/cluster-sim-volumes.ts";
+import { faultsFor } from "../support/cluster-sim-volumes.ts";
 
-const seeds = 24;
+const seeds = 18;
+const seedsMax = 120;
 const steps = 10_000;
 
-/** Each of these must have been followed by a fault, because otherwise the guarantees were not tested there. */
-const moveSteps = ["first pass", "seal", "last pass", "end of the last pass", "activate"];
-const repositorySteps = [...backupSteps, "download", "end of the download"];
+/** Each fault must have hit each of these steps, because otherwise the guarantees were not tested there. */
+const required = [
+  ...pairs(["first pass", "seal", "last pass", "end of the last pass"], "source", "target"),
+  ...pairs(["set aside"], "source", ""),
+  ...pairs(["activate"], "", "target"),
+  ...pairs([...backupSteps, "download", "end of the download"], repositoryHost, "target"),
+  "volumes saved together",
+  "restore switched",
+  "backup failed",
+];
+
+function pairs(names: readonly string[], source: string, target: string): string[] {
+  return names.flatMap((step) => faultsFor(source, target).map((fault) => `${fault} at: ${step}`));
+}
 
 describe("the volumes of a simulated cluster", function () {
   this.timeout(0); // The number of steps limits a run, which may have to wait long for a processor.
 
-  it(`keep every acknowledged write with ${seeds} seeds of ${steps} steps`, async () => {
-    const run = await runSeeds({ from: 1, seeds, steps, heaviest: false, volumes: true });
-    assert.deepEqual(run.failures, []);
-    const events = [...run.counts.keys()];
-    const faulted = [...moveSteps, ...repositorySteps].map((step) => `at: ${step}`);
-    for (const part of [
-      ...aimedFaults,
-      ...faulted,
-      "volumes saved together",
-      "restore switched",
-      "backup failed",
-    ]) {
-      assert.ok(
-        events.some((event) => event.includes(part)),
-        `no ${part}`,
-      );
+  it("keep every acknowledged write, with each fault at each step of moves, backups and restores", async () => {
+    let missing = required;
+    for (let from = 1, count = seeds; missing.length > 0; from += count, count = 4) {
+      assert.ok(from <= seedsMax, `${seedsMax} seeds had no ${missing.join(", ")}`);
+      const run = await runSeeds({ from, seeds: count, steps, heaviest: false, volumes: true });
+      assert.deepEqual(run.failures, []);
+      const events = [...run.counts.keys()];
+      missing = missing.filter((part) => !events.some((event) => event.includes(part)));
     }
   });
 

@@ -14,6 +14,7 @@ export interface VolumesSurroundings {
   readonly timeline: Timeline;
   readonly network: SimNetwork;
   readonly random: Random;
+  readonly seed: number;
   readonly managers: ReadonlyMap<number, SimManager>;
   readonly agents: readonly SimAgent[];
   readonly mistake: Mistake | undefined;
@@ -36,8 +37,20 @@ export const aimedFaults = [
   "leader killed",
 ] as const;
 
-/** The share of steps after which one of them follows. */
-const faultShare = 0.12;
+/**
+ * The share of steps after which one of them follows by chance. Besides, the seed chooses one that follows the first step
+ * of each kind, so that a few seeds bring each fault to each step.
+ */
+const faultShare = 0.05;
+
+/** The faults that can hit a step. A node that takes no part in it is "". */
+export function faultsFor(source: string, target: string): (typeof aimedFaults)[number][] {
+  return aimedFaults.filter((fault) => {
+    if (fault.startsWith("source")) return source !== "" && source !== repositoryHost;
+    if (fault === "link cut") return source !== "" && target !== "";
+    return fault === "leader killed" || target !== "";
+  });
+}
 
 /** The volumes of a simulated cluster: the workers' disks, their user, the aimed faults, and the checks. */
 export class SimVolumes {
@@ -45,6 +58,7 @@ export class SimVolumes {
   readonly #world: VolumesSurroundings;
   readonly #nodes = new Map<string, SimVolumeNode>();
   readonly #repository = new SimRepository();
+  readonly #stepsHit = new Set<string>();
   #client: VolumeClient | undefined;
 
   constructor(world: VolumesSurroundings) {
@@ -90,13 +104,16 @@ export class SimVolumes {
   }
 
   readonly #reached = (step: string, source: string, target: string): void => {
-    const { timeline, random, count } = this.#world;
+    const { timeline, random, seed, count } = this.#world;
     count(`volume step: ${step}`);
-    if (this.#client?.isStopping !== false || random.float() >= faultShare) return;
-    const fitting = aimedFaults.filter(
-      (one) => source !== repositoryHost || !one.startsWith("source"),
-    );
-    const fault = fitting[Math.floor(random.float() * fitting.length)] ?? "link cut";
+    if (this.#client?.isStopping !== false) return;
+    const isFirst = !this.#stepsHit.has(step);
+    if (!isFirst && random.float() >= faultShare) return;
+    this.#stepsHit.add(step);
+    const fitting = faultsFor(source, target);
+    const choice = isFirst ? seed : Math.floor(random.float() * fitting.length);
+    // The steps of one run get different faults.
+    const fault = fitting[(choice + step.length) % fitting.length] ?? "leader killed";
     // The fault comes before the step is reported, or just after that.
     timeline.plan(random.float() < 0.5 ? 0 : 400 * random.float(), undefined, fault, () => {
       const mend = this.#inject(fault, source, target);

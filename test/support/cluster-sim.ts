@@ -133,6 +133,7 @@ class ClusterSim {
     this.#volumes = new SimVolumes({
       ...this.#surroundings(),
       agents: this.#agents,
+      seed: options.seed,
       mistake: options.mistake,
       leader: () => members.leader(),
       startAgain: (manager) => this.#faults.startAgain(manager),
