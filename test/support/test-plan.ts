@@ -37,9 +37,9 @@ export const phases: readonly Phase[] = [
   // Tests of real daemons wait for much of their time, so more of them run than the machine has cores.
   {
     lanes: 3,
-    lanesMax: 5,
+    lanesMax: 7,
     suites: [
-      { name: "app", target: "test-full", lanes: 1, repeated: true },
+      { name: "app", target: "test-full", lanes: 2, repeated: true },
       { name: "integration", target: "test-full", repeated: true },
     ],
   },
@@ -171,7 +171,7 @@ export function nextJob(waiting: readonly Job[], running: readonly Job[]): Job |
 
 /** `spareShare` is the part of the processors' time that was idle or of low priority since a process last started. */
 export function hasFreeLane(phase: Phase, running: number, spareShare: number): boolean {
-  return running < (spareShare > 0.3 ? (phase.lanesMax ?? phase.lanes) : phase.lanes);
+  return running < (spareShare > 0.2 ? (phase.lanesMax ?? phase.lanes) : phase.lanes);
 }
 
 function isQuick(path: string): boolean {

@@ -102,8 +102,9 @@ describe("the plan of the tests", () => {
   it("passes over a suite whose lanes are taken", () => {
     const job = (path: string): Job => ({ suite: suiteOf(path), paths: [path] });
     const [app, other] = [job("app/b"), job("integration/a")];
+    const taken = [job("app/a"), job("app/c")];
     assert.equal(nextJob([app, other], [job("integration/b")]), app);
-    assert.equal(nextJob([app, other], [job("app/a")]), other);
-    assert.equal(nextJob([app], [job("app/a")]), undefined);
+    assert.equal(nextJob([app, other], taken), other);
+    assert.equal(nextJob([app], taken), undefined);
   });
 });
