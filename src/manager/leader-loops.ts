@@ -10,6 +10,8 @@ import { rotationReconciler } from "./ca/ca-rotation.ts";
 import { networkReaper } from "./control/network-reaper.ts";
 import { tunnelKeysReconciler } from "./encryption/tunnel-keys.ts";
 import { featureRecorder } from "./features/record-features.ts";
+import { copyReconciler } from "./images/copy-reconciler.ts";
+import { tagUpgrader } from "./images/tag-records.ts";
 import type { RaftControl } from "./membership/raft-control.ts";
 import { RoleManager } from "./membership/role-manager.ts";
 import { startOrchestration } from "./orchestrator/orchestration.ts";
@@ -35,7 +37,12 @@ export function startLeaderLoops(deps: LeaderLoopDeps): { stop(): Promise<void> 
   const volumes = new ReconcileLoop(volumeReconciler, deps);
   const backups = new ReconcileLoop(backupReconciler, deps);
   const features = new ReconcileLoop(featureRecorder, deps);
+  const tags = new ReconcileLoop(tagUpgrader(), deps);
+  // By then the tasks of a new service have their nodes, which may fetch the image anyway.
+  const copies = new ReconcileLoop(copyReconciler(), { ...deps, debounceMs: 2_000 });
   features.start();
+  tags.start();
+  copies.start();
   volumes.start();
   backups.start();
   scheduler.start();
@@ -52,6 +59,8 @@ export function startLeaderLoops(deps: LeaderLoopDeps): { stop(): Promise<void> 
         rotation.stop(),
         tunnelKeys.stop(),
         features.stop(),
+        tags.stop(),
+        copies.stop(),
         volumes.stop(),
         backups.stop(),
         scheduler.stop(),

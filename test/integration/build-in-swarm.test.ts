@@ -1,24 +1,25 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { existsSync, readdirSync } from "node:fs";
+import { existsSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { mount, unmount } from "../../src/base/kernel/linux.ts";
 import { postBuild } from "../support/build-client.ts";
-import { getJson, TestCluster } from "../support/test-cluster.ts";
+import { loadRandomImage, registryArgs, serveRandomImage } from "../support/image-hosts.ts";
+import { getJson, nodeIdOf, serviceOf, skep, TestCluster } from "../support/test-cluster.ts";
 import type { TestDaemon } from "../support/test-daemon.ts";
 import { until } from "../support/until.ts";
 
 const copyData = ["FROM scratch", "COPY data /"];
 
-describe("builds in a swarm", function () {
+describe("builds and tags in a swarm", function () {
   this.timeout(120_000);
   let cluster: TestCluster;
   let manager: TestDaemon;
   let worker: TestDaemon;
 
   before(async () => {
-    const daemonArgs = ["--build-cache-size", "3MB"];
+    const daemonArgs = ["--build-cache-size", "3MB", ...registryArgs];
     cluster = await TestCluster.create({ managers: 1, workers: 1, images: [], daemonArgs });
     manager = cluster.first;
     worker = must(cluster.workers[0], "the worker");
@@ -32,6 +33,21 @@ describe("builds in a swarm", function () {
       JSON.stringify(await manager.api("GET", `/distribution/${t}/json`)).includes(id),
     );
     return id;
+  }
+
+  const label = async (flag: string) =>
+    await skep(manager, "node", "update", flag, await nodeIdOf(worker));
+  const idOf = async (daemon: TestDaemon, name: string): Promise<string> =>
+    (await getJson<{ Id: string }>(daemon, `/images/${name}/json`)).Id;
+  const bothWays = /was made on worker (\S+), but .*skep.image-tags=trust \1.* image rm \S+ on \1/;
+
+  /** Creates a service on the manager by the API, which does not pin the image. */
+  async function create(Name: string, Image: string) {
+    const TaskTemplate = {
+      ContainerSpec: { Image },
+      Placement: { Constraints: ["node.role==manager"] },
+    };
+    return await manager.api("POST", "/services/create", { Name, TaskTemplate });
   }
 
   it("leaves nothing in an image store that fills up, and empties a cache above its limit", async () => {
@@ -56,7 +72,60 @@ describe("builds in a swarm", function () {
     await until("an empty cache", 30_000, () => !existsSync(inData("build/cache")));
   });
 
-  it("gives a manager the newest base of another node, also with --pull", async () => {
+  it("refuses a name that a worker has set after a manager, until it is removed there", async () => {
+    const image = "127.0.0.1:1/app:1";
+    const file = join(manager.host.stateDir, "stack.yml");
+    const services = { app: { image, deploy: { replicas: 0 } } };
+    writeFileSync(file, JSON.stringify({ version: "3.8", services }));
+    const deploy = (cli: "docker" | "skep") =>
+      manager[cli]("stack", "deploy", "--detach", "-c", file, "s");
+    await loadRandomImage(manager, image, 10);
+    assert.equal((await deploy("docker")).exitCode, 0);
+    await loadRandomImage(worker, image, 10);
+    for (const cli of ["docker", "skep"] as const) {
+      const { exitCode, stderr } = await deploy(cli);
+      assert.notEqual(exitCode, 0);
+      assert.match(stderr, bothWays);
+    }
+    await worker.api("DELETE", `/images/${image}?force=1`);
+    assert.equal((await deploy("skep")).exitCode, 0);
+    const { Spec } = await serviceOf(manager, "s_app");
+    assert.equal(Spec.TaskTemplate.ContainerSpec?.Image, `${image}@${await idOf(manager, image)}`);
+  });
+
+  it("gives tasks the registry's image, and refuses new services, when a worker has its name", async () => {
+    const image = await serveRandomImage(manager.host, 10);
+    await skep(
+      manager,
+      ..."service create -d --no-resolve-image --replicas 0 --constraint node.role==manager --name early".split(
+        " ",
+      ),
+      image,
+    );
+    await loadRandomImage(worker, image, 10);
+    const { status, body } = await create("late", image);
+    assert.equal(status, 409);
+    assert.match(JSON.stringify(body), bothWays);
+    await skep(manager, "service", "scale", "-d", "early=1");
+    await cluster.converged("early", 1);
+    assert.notEqual(await idOf(manager, image), await idOf(worker, image));
+  });
+
+  it("runs a worker's image of another name on a manager, but does not build on it there", async () => {
+    const image = "127.0.0.1:1/theirs:1";
+    await loadRandomImage(worker, image, 10);
+    assert.match(
+      JSON.stringify((await create("theirs", image)).body),
+      /is the one that was made on worker/,
+    );
+    await cluster.converged("theirs", 1);
+    assert.match((await postBuild(manager, [`FROM ${image}`])).error, bothWays);
+    await worker.api("DELETE", `/images/${image}?force=1`);
+    assert.match((await postBuild(manager, [`FROM ${image}`])).output, /^Pulling/);
+  });
+
+  it("gives a manager the newest base of a trusted worker, also with --pull", async () => {
+    await label("--label-add=skep.image-tags=trust");
     const tag = "127.0.0.1:1/base:1";
     for (const pull of ["1", "0"]) {
       const id = await makeBase(worker, tag, pull);

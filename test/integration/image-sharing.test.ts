@@ -41,11 +41,22 @@ describe("images that travel between nodes", function () {
     maker = must(cluster.workers[0], "a worker");
     reader = must(cluster.workers[1], "a worker");
     await cluster.heartbeatEvery("30s");
+    for (const worker of cluster.workers) {
+      await skep(
+        manager,
+        "node",
+        "update",
+        "--label-add=skep.image-tags=trust",
+        await nodeIdOf(worker),
+      );
+    }
   });
   after(() => cluster?.destroy());
 
   const idOf = async (daemon: TestDaemon, name: string): Promise<string> =>
     (await getJson<{ Id: string }>(daemon, `/images/${name}/json`)).Id;
+  const has = async (daemon: TestDaemon, name: string): Promise<boolean> =>
+    (await daemon.api("GET", `/images/${name}/json`)).status === 200;
   const imageOf = async (service: string) =>
     (await serviceOf(manager, service)).Spec.TaskTemplate.ContainerSpec?.Image;
   const running = (service: string, count = 1) => cluster.converged(service, count, { timeoutMs });
@@ -100,10 +111,15 @@ describe("images that travel between nodes", function () {
     assert.ok((await sentBytes(reader.host)) - before < megabyte);
   });
 
-  it("keeps the last copy of a service's image", async () => {
+  it("keeps two copies of a service's image, and the last one for a rollback", async () => {
     await loadRandomImage(maker, "idle", 1000);
     await create("idle", "idle", reader, 0);
-    const prune = () => docker(maker, "image", "prune", "--all", "--force");
+    await until("a second copy", timeoutMs, () => has(reader, "idle"));
+    const prune = async (daemon = maker) =>
+      JSON.stringify(await daemon.api("POST", '/images/prune?filters={"dangling":["false"]}'));
+    for (const daemon of [maker, reader]) assert.doesNotMatch(await prune(daemon), /idle/);
+    await skep(manager, ..."service update -d --image app:1 idle".split(" "));
+    assert.match(await prune(reader), /idle/);
     assert.doesNotMatch(await prune(), /idle/);
     const { status, body } = await maker.api("DELETE", "/images/idle");
     assert.equal(status, 409);
@@ -215,6 +231,8 @@ describe("images that travel between nodes", function () {
   });
 
   it("frees the space when the disk fills up in a transfer, and succeeds when there is room", async () => {
+    // The reader would fetch second copies of their images into its small disk.
+    for (const name of ["resumed", "again"]) await manager.api("DELETE", `/services/${name}`);
     await loadRandomImage(maker, "large", 8 * megabyte);
     // A layer that running containers use may stay.
     const usedLayers = readdirSync(readerPath("l"));
@@ -236,5 +254,14 @@ describe("images that travel between nodes", function () {
     await runCommand("mount", ["-o", "remount,size=64m", readerPath()]);
     await create("room", "large", reader);
     await running("room");
+  });
+
+  it("makes a new second copy when one of the two nodes is lost", async () => {
+    await loadRandomImage(maker, "scarce", 1000);
+    await create("scarce", "scarce", maker);
+    await until("a copy on the manager", timeoutMs, () => has(manager, "scarce"));
+    assert.equal(await has(reader, "scarce"), false);
+    await skep(maker, "swarm", "leave");
+    await until("a copy on the reader", timeoutMs, () => has(reader, "scarce"));
   });
 });

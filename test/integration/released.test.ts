@@ -134,6 +134,9 @@ async function checkVolume(manager: TestDaemon, worker: TestDaemon): Promise<voi
   const output = () =>
     until("an answer", 60_000, () => skep(manager, ...read).catch(() => ""), 500);
   assert.equal(await output(), "42\nbuilt\n");
+  // The worker has built that image, so it keeps its right to define tags.
+  const trust = ["node", "inspect", "--format", '{{index .Spec.Labels "skep.image-tags"}}', "h2"];
+  assert.equal((await skep(manager, ...trust)).trim(), "trust");
   const volumes = ["volume", "ls", "--cluster", "--format", "{{.Name}} {{.Node}}"];
   assert.match(await skep(manager, ...volumes), /^rows h2$/m);
   // The manager has fewer tasks, so it would get a task that nothing keeps on the worker.

@@ -1,6 +1,7 @@
 import { errorMessage, isClusterError } from "../../base/errors.ts";
 import type { DistributionJson } from "../../rest/wire/image.ts";
 import type { ServiceSpecJson } from "../../rest/wire/service.ts";
+import { ApiError } from "../connection/client.ts";
 import type { Session } from "../session.ts";
 
 /** A registry that does not answer must not block the command for longer. */
@@ -9,7 +10,7 @@ const answerMs = 15_000;
 /**
  * Lets the daemon resolve the image's tag to a digest, so that all nodes run the same image, and adds the platforms
  * that the image supports. If the registry fails, it prints a warning and returns the spec unchanged. Throws
- * UNAVAILABLE without a daemon.
+ * UNAVAILABLE without a daemon, and the daemon's refusal of a name that is in conflict.
  */
 export async function pinImage(
   session: Session,
@@ -29,6 +30,7 @@ export async function pinImage(
   } catch (error) {
     // Without a daemon the command cannot work, so this is not only a warning about the registry.
     if (isClusterError(error, "UNAVAILABLE") && !signal.aborted) throw error;
+    if (error instanceof ApiError && error.status === 409) throw error;
     session.warn(
       `image ${image} could not be accessed on a registry to record its digest; nodes may run different versions of it (${errorMessage(error)})`,
     );

@@ -1,5 +1,5 @@
 import type { Clock } from "../../base/clock.ts";
-import { isClusterError } from "../../base/errors.ts";
+import { ClusterError, isClusterError } from "../../base/errors.ts";
 import { Holdings } from "../../manager/images/holdings.ts";
 import { resolveTag } from "../../manager/images/resolve-tag.ts";
 import type { MadeImage, SwarmImages } from "../../rest/backend/swarm-images.ts";
@@ -11,13 +11,13 @@ type Member = Pick<NodeRunner, "manager" | "worker">;
 export function swarmImages(member: () => Member | undefined, clock: Clock): SwarmImages {
   return {
     resolve: (reference) => resolve(member(), reference, clock),
-    async release(id) {
+    async release(id, isNamed = false) {
       const worker = member()?.worker();
       const image = worker?.sharing.heldImages().find((one) => one.id === id);
       if (worker === undefined || image === undefined) return { kind: "free" };
       if (!worker.hasSession) return { kind: "unknown" };
       try {
-        const { neededBy } = await worker.sharing.catalog.releaseImage({ image });
+        const { neededBy } = await worker.sharing.catalog.releaseImage({ image, isNamed });
         return neededBy === "" ? { kind: "free" } : { kind: "needed", service: neededBy };
       } catch (error) {
         return { kind: isClusterError(error, "UNIMPLEMENTED") ? "free" : "unknown" };
@@ -40,12 +40,20 @@ async function resolve(
       reference,
     );
   // A follower may not have applied the newest tag yet, so its own state is the second choice.
-  const { digest, architecture, isPushed } =
+  const { digest, architecture, isPushed, isUntrusted, conflict, registryConflict } =
     worker?.hasSession && !manager.isLeader()
       ? await worker.sharing.catalog.resolveTag({ reference }).catch(fromOwnState)
       : fromOwnState();
+  if (conflict) throw new ClusterError("ALREADY_EXISTS", conflict);
   if (digest === "") return undefined;
   const platforms = architecture === "" ? [] : [{ os: "linux", architecture }];
   // Managers know the digest, but not the document that it names.
-  return { digest, mediaType: "application/octet-stream", sizeBytes: 0, platforms, isPushed };
+  return {
+    digest,
+    mediaType: "application/octet-stream",
+    sizeBytes: 0,
+    platforms,
+    yieldsToRegistry: isPushed || isUntrusted === true,
+    registryConflict: registryConflict ?? "",
+  };
 }

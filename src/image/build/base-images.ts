@@ -13,6 +13,9 @@ import { goArchitecture } from "../parse-image-config.ts";
 import { isDigest, parseReference } from "../reference.ts";
 import type { BuildPlan, Source } from "./dockerfile/plan-stages.ts";
 
+/** Says that the image which this node has under a name must not be used. */
+export const mustPull = Symbol("must pull");
+
 /**
  * If a name was made in the swarm, returns the id of its image, which is on this node by then. Returns undefined
  * when this node or the registry decides what the name means.
@@ -21,7 +24,7 @@ export type FindInSwarm = (
   name: string,
   pull: boolean,
   signal: AbortSignal,
-) => Promise<string | undefined>;
+) => Promise<string | typeof mustPull | undefined>;
 
 export interface BaseImage {
   readonly image: Image;
@@ -55,7 +58,10 @@ export async function resolveImages(
     try {
       const wanted = { ...request, platform: platform || request.platform };
       const inSwarm = await deps.findInSwarm(source.name, request.pull, deps.signal);
-      const image = await findOrPull(inSwarm ?? source.name, wanted, deps);
+      const image =
+        inSwarm === mustPull
+          ? await findOrPull(source.name, { ...wanted, pull: true }, deps)
+          : await findOrPull(inSwarm ?? source.name, wanted, deps);
       found.set(source, { image, layers: deps.hold(image.id).layers });
     } catch (cause) {
       if (!isClusterError(cause)) throw cause;

@@ -8,6 +8,7 @@ import { trustBundleOf } from "../../ca/x509/trust.ts";
 import type { AssignmentsMessageInput } from "../../gen/skep/AssignmentsMessage.ts";
 import type { AssignmentsRequest } from "../../gen/skep/AssignmentsRequest.ts";
 import type { AttachNetworkResponse } from "../../gen/skep/AttachNetworkResponse.ts";
+import type { Node } from "../../gen/skep/Node.ts";
 import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
 import type { Peer } from "../../gen/skep/Peer.ts";
 import type { SessionMessageInput } from "../../gen/skep/SessionMessage.ts";
@@ -18,6 +19,8 @@ import type { Store } from "../../store/store.ts";
 import { changeNode, withState } from "../common/change-node.ts";
 import { ExecRelay } from "../exec/exec-relay.ts";
 import { demotedIfTooOld } from "../features/manager-role.ts";
+import { Holdings } from "../images/holdings.ts";
+import { described } from "../images/tag-records.ts";
 import { formerRaftIds } from "../membership/removed-members.ts";
 import { ClusterMetrics } from "../metrics/cluster-metrics.ts";
 import { ProbeOrders } from "../network-check/probe-orders.ts";
@@ -63,6 +66,7 @@ export class Dispatcher {
   readonly #deps: DispatcherDeps;
   readonly #log: Logger;
   readonly #sessions = new Map<string, Session>();
+  readonly #holdings = new Holdings();
   readonly #liveness: NodeLiveness;
   readonly #sessionLimit: SessionRateLimit;
   readonly #feed: AssignmentFeed;
@@ -198,7 +202,7 @@ export class Dispatcher {
     this.#check(nodeId, sessionId);
     if (description === null) return;
     await this.#deps.store.update((tx) => {
-      changeNode(tx, nodeId, (node) => ({ ...node, description }));
+      changeNode(tx, nodeId, (node) => this.#described(node, description));
     });
   }
 
@@ -258,7 +262,10 @@ export class Dispatcher {
     const isKnown = await store.update((tx) => {
       const node = tx.get("node", nodeId);
       if (node === undefined) return false;
-      tx.update("node", demotedIfTooOld(tx.cluster(), registered(node, description, address)));
+      tx.update(
+        "node",
+        demotedIfTooOld(tx.cluster(), registered(this.#described(node, description), address)),
+      );
       return true;
     });
     if (!isKnown) {
@@ -268,6 +275,12 @@ export class Dispatcher {
     this.#liveness.registered(nodeId);
     this.#log.info({ nodeId, address }, "node registered");
     return session;
+  }
+
+  #described(node: Node, description: NodeDescription | null): Node {
+    const { store, clock } = this.#deps;
+    const context = { view: store.view(), holdings: this.#holdings, nowMs: clock.now() };
+    return description === null ? node : described(context, node, description);
   }
 
   #sessionMessage(session: Session): SessionMessageInput {

@@ -1,13 +1,11 @@
 import { isLoopback, splitHostPort } from "../../base/ip.ts";
 import type { Node } from "../../gen/skep/Node.ts";
-import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
 import { withState } from "../common/change-node.ts";
 
 /** The node after it has opened a session. */
-export function registered(node: Node, description: NodeDescription | null, addr: string): Node {
+export function registered(node: Node, addr: string): Node {
   return {
     ...node,
-    description: description ?? node.description,
     status: { state: "READY_NODE", message: "", addr: reachableAddress(node, addr) },
   };
 }

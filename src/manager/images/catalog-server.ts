@@ -37,8 +37,12 @@ export function catalogHandlers(
     return current.store.view();
   };
   return {
-    resolveTag: async ({ reference }) =>
-      resolveTag({ view: view(), holdings: new Holdings(), nowMs: clock.now() }, reference),
+    resolveTag: async ({ reference, isBase }) =>
+      resolveTag(
+        { view: view(), holdings: new Holdings(), nowMs: clock.now() },
+        reference,
+        isBase === true,
+      ),
     locateImage: async (request, context) => catalog.locate(view(), callerOf(context), request),
     async abandonFetch({ digest }, context) {
       catalog.abandon(callerOf(context), digest);
@@ -48,8 +52,9 @@ export function catalogHandlers(
       checkReader(view(), nodeId, reference);
       return {};
     },
-    releaseImage: async ({ image }, context) => ({
-      neededBy: image === null ? "" : catalog.release(view(), callerOf(context), image),
+    releaseImage: async ({ image, isNamed }, context) => ({
+      neededBy:
+        image === null ? "" : catalog.release(view(), callerOf(context), image, isNamed === true),
     }),
   };
 }

@@ -9,6 +9,7 @@ import type { StoreView } from "../../store/store-view.ts";
 import { orderFor } from "../volumes/orders.ts";
 import { FetchTable } from "./fetch-table.ts";
 import { architectureOf, canServe, Holdings, hostnameOf, namesOf } from "./holdings.ts";
+import { copiesWanted, ownImagesOf } from "./second-copies.ts";
 import { tagClaims } from "./tag-claims.ts";
 
 /** How long a node has to delete a released image and report that. Afterwards its copy counts again. */
@@ -54,6 +55,7 @@ export class ImageCatalog {
       holders: holdings.slice(0, holdersNamedMax).map(({ node }) => hostnameOf(node)),
       isClusterOnly: holdings.some(({ image }) => image.id === digest),
       tag: claim !== undefined && namesOf(claim.image).includes(digest) ? claim.tag : null,
+      isUntrusted: key.digest === "" && request.digest === "" && claim?.isTrusted === false,
     };
   }
 
@@ -62,10 +64,11 @@ export class ImageCatalog {
   }
 
   /**
-   * Returns the name of a service that needs this node's copy of an image, now or for a rollback. Otherwise it returns
+   * Returns the name of a service that needs this node's copy of an image, now or for a rollback. Unless a user has
+   * named the image, that includes the second copy of one that no registry has. Otherwise it returns
    * "" and stops counting the copy, so that nodes which prune at the same time do not rely on each other.
    */
-  release(view: StoreView, nodeId: string, image: HeldImage): string {
+  release(view: StoreView, nodeId: string, image: HeldImage, isNamed = false): string {
     const nowMs = this.#clock.monotonic();
     for (const [key, endMs] of this.#released) if (endMs <= nowMs) this.#released.delete(key);
     const copies = this.#holdings.find(view.all("node"), image.id);
@@ -77,10 +80,16 @@ export class ImageCatalog {
     );
     const lostNames = new Set(namesOf(image));
     for (const name of remaining.flatMap((copy) => namesOf(copy.image))) lostNames.delete(name);
-    for (const { id, spec, previousSpec } of view.all("service")) {
+    const context = { view, holdings: this.#holdings, nowMs: this.#clock.now() };
+    const scarceNames = new Set(!isNamed && remaining.length < copiesWanted ? namesOf(image) : []);
+    for (const service of view.all("service")) {
+      const { id, spec, previousSpec } = service;
       const keys = [spec, previousSpec].map((one) => imageKey(one?.task?.container?.image ?? ""));
       const isUser = keys.some(({ digest, tag }) => lostNames.has(digest || tag));
-      if (isUser) return spec?.annotations?.name || id;
+      const isSecondCopy =
+        keys.slice(0, 1).some(({ digest, tag }) => scarceNames.has(digest || tag)) &&
+        ownImagesOf(context, service).some((own) => own.image.id === image.id);
+      if (isUser || isSecondCopy) return spec?.annotations?.name || id;
     }
     if (copies.some(({ node }) => node.id === nodeId)) {
       this.#released.set(`${nodeId}/${image.id}`, nowMs + releaseMs);
@@ -91,11 +100,13 @@ export class ImageCatalog {
 }
 
 /**
- * Throws PERMISSION_DENIED unless the node is to run a task with this image, receives the volume of such a task, or is
- * a manager and so could make one.
+ * Throws PERMISSION_DENIED unless the node is to run a task with this image, receives the volume of such a task, is
+ * to keep a copy of it, or is a manager and so could make one.
  */
 export function checkReader(view: StoreView, nodeId: string, reference: string): void {
-  if (view.get("node", nodeId)?.role === "MANAGER") return;
+  const node = view.get("node", nodeId);
+  if (node?.role === "MANAGER" || node?.imageOrders.some((order) => order.reference === reference))
+    return;
   const hasTask = view
     .tasksOfNode(nodeId)
     .some(
@@ -104,7 +115,7 @@ export function checkReader(view: StoreView, nodeId: string, reference: string):
         taskStateOrder(desiredState) <= taskStateOrder("COMPLETE"),
     );
   const isWanted = hasTask || receivesVolumeOf(view, nodeId, reference);
-  if (isWanted && view.get("node", nodeId) !== undefined) return;
+  if (isWanted && node !== undefined) return;
   throw new ClusterError("PERMISSION_DENIED", `node ${nodeId} has no task with image ${reference}`);
 }
 

@@ -21,8 +21,11 @@ export function tagWarnings(context: TagContext, reference: string): string[] {
   const [newest] = all;
   if (newest?.tag.kind !== "TAG_MADE" || newest.tag.isPushed) return [];
   if (newest.digest === chosen?.digest || used.includes(newest)) return [];
+  const rule = newest.isTrusted
+    ? "only a manager can redefine a tag that the swarm has from a registry"
+    : "a worker cannot redefine the tag of a manager or a registry";
   return [
-    `image ${tag} is not the one that ${describeOrigin(newest)}, because only a manager can redefine a tag that the swarm has from a registry; to run that image, give it another tag`,
+    `image ${tag} is not the one that ${describeOrigin(newest)}, because ${rule}; to run that image, give it another tag`,
   ];
 }
 

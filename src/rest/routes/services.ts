@@ -26,6 +26,7 @@ import { keepingPrivileges } from "../translate/services/privileges.ts";
 import { serviceJson } from "../translate/services/service.ts";
 import { withDefaults } from "../translate/services/service-defaults.ts";
 import { readServiceSpec } from "../translate/services/service-spec.ts";
+import { refuseTagConflict } from "./images/resolve-name.ts";
 import { serviceLogsReply } from "./service-logs.ts";
 
 /** /services and the paths below it */
@@ -73,6 +74,7 @@ async function create(request: RestRequest, { backend, random }: RestContext): P
         ...requested,
         annotations: { labels: {}, ...requested.annotations, name: randomName(random) },
       };
+  await refuseTagConflict(request, backend, spec.task?.container?.image);
   const held = backend.node.portWarnings?.(spec.endpoint?.ports ?? []);
   const { service, warnings } = await backend.cluster.createService({ spec });
   return created({
@@ -118,6 +120,10 @@ async function update(request: RestRequest, context: RestContext): Promise<Reply
     rollback === "previous"
       ? { spec: body, warnings: [] }
       : keepingPrivileges(body, service.spec, request);
+  const image = body.task?.container?.image;
+  if (rollback === "none" && image !== service.spec?.task?.container?.image) {
+    await refuseTagConflict(request, context.backend, image);
+  }
   const before = new Set(service.endpoint?.ports.map(({ publishedPort }) => publishedPort));
   const added = body.endpoint?.ports.filter(({ publishedPort }) => !before.has(publishedPort));
   const held = context.backend.node.portWarnings?.(added ?? []);

@@ -14,6 +14,7 @@ import type { IdentitySource } from "../../rpc/credentials.ts";
 import { createLeaderApi } from "../../rpc/leader-forward.ts";
 import type { ImageSourceDeps } from "./image-source.ts";
 import { heldImage, limitInventory } from "./inventory.ts";
+import { OrderedImages } from "./ordered-images.ts";
 import { type NodeAddresses, SourceListener, type SourceListenerDeps } from "./source-listener.ts";
 import { TaskImages } from "./task-images.ts";
 
@@ -37,7 +38,9 @@ export class ImageSharing {
   readonly source: ImageSourceDeps;
   readonly #deps: ImageSharingDeps;
   readonly #listener: SourceListener;
+  readonly #ordered: OrderedImages;
   readonly #messages = new EventEmitter().setMaxListeners(0);
+  #isStopped = false;
   #leader: string | undefined;
   #held: HeldImage[] = [];
   /** The images of this node as the managers have stored them. An older leader stores none. */
@@ -61,6 +64,7 @@ export class ImageSharing {
     const openPeers = () => new ChannelPool({ identity, clock, log, serverRole: "worker" });
     this.catalog = catalog;
     this.tasks = new TaskImages({ images, catalog, openPeers, clock, log });
+    this.#ordered = new OrderedImages(this.tasks, clock);
     this.source = { images, catalog, incoming: (reference) => this.tasks.incoming(reference) };
     this.#listener = new SourceListener(deps.addresses, this.source, {
       identity,
@@ -92,11 +96,13 @@ export class ImageSharing {
 
   async stop(): Promise<void> {
     for (const unsubscribe of this.#unsubscribe) unsubscribe();
+    this.#isStopped = true;
+    this.#ordered.follow([]);
     await this.#listener.stop();
   }
 
   inventory(): ImageInventory {
-    return { address: this.#listener.address, images: this.#held };
+    return { address: this.#listener.address, images: this.#held, takesOrders: true };
   }
 
   /** All images of this node, including those that do not fit into its inventory. */
@@ -117,14 +123,20 @@ export class ImageSharing {
   message({ node }: SessionMessage): void {
     this.#confirmed = node?.description?.images?.images;
     this.#messages.emit("message");
+    if (!this.#isStopped)
+      this.#ordered.follow(node?.imageOrders.map(({ reference }) => reference) ?? []);
   }
 
   // A build ends only when the managers know its tag, so that the next command can create a service from it.
   async #untilConfirmed(): Promise<void> {
     const late = new AbortController();
     const timer = this.#deps.clock.setTimer(leaderTimeoutMs, () => late.abort());
-    // An older leader does not store the volumes.
-    const names = (all: readonly HeldImage[]) => all.map(({ volumes: _, ...rest }) => rest);
+    // An older leader does not store the volumes, and this one adds records to the tags.
+    const names = (all: readonly HeldImage[]) =>
+      all.map(({ id, digests, tags }) => [
+        ...[id, digests],
+        ...tags.map(({ name, kind, atMs, isPushed }) => [name, kind, atMs, isPushed]),
+      ]);
     const isConfirmed = () =>
       isDeepStrictEqual(names(this.#confirmed ?? this.#held), names(this.#held));
     while (this.#leader !== undefined && !late.signal.aborted && !isConfirmed()) {

@@ -11,7 +11,7 @@ import type { VerifiedOffer } from "../../image/peers/image-offer.ts";
 import { IncomingImage } from "../../image/peers/incoming-image.ts";
 import { originOf } from "../../image/peers/tag-origin.ts";
 import { familiarDigest, parseReference } from "../../image/reference.ts";
-import { transferPatienceMs } from "../../image/registry/patience.ts";
+import { briefPatienceMs, transferPatienceMs } from "../../image/registry/patience.ts";
 import { SharedWork } from "../../image/shared-work.ts";
 import { imageKey } from "../../model/images/image-key.ts";
 import type { UnaryApi } from "../../rpc/api.ts";
@@ -76,6 +76,10 @@ export class TaskImages {
     if (located?.digest === "" && located.holders.length > 0) {
       const { digest } = await images.resolveDigest(reference, auth, signal, transferPatienceMs);
       located = await this.#locate(reference, digest);
+    } else if (located?.isUntrusted) {
+      const soon = AbortSignal.any([signal, AbortSignal.timeout(briefPatienceMs)]);
+      const found = await images.resolveDigest(reference, auth, soon).catch(() => undefined);
+      if (found !== undefined) located = await this.#locate(reference, found.digest);
     }
     if (!located?.digest) return await images.pull(reference, { auth, signal });
     const { digest } = located;

@@ -16,9 +16,7 @@ import { imageConflict } from "./image-conflict.ts";
 import { createdAtMs, type ImageAge, matchesImage } from "./image-filters.ts";
 import { loadLines, pullLines, startStream } from "./image-progress.ts";
 import { commitContainer, importImage, pushImage } from "./image-writes.ts";
-
-/** How long a registry has to name a newer image for a tag that was pushed from the swarm. */
-const pushedTagTimeoutMs = 5_000;
+import { resolveName } from "./resolve-name.ts";
 
 /** /images, /commit, /distribution and the paths below them */
 export const imageRoutes: readonly Route[] = [
@@ -152,7 +150,7 @@ async function remove(request: RestRequest, context: RestContext): Promise<Reply
   const conflict = imageConflict({ image, name, force, containers });
   if (conflict !== undefined) throw new HttpError(409, conflict);
   if (!force && image.repoTags.length <= 1) {
-    const release = await context.backend.node.swarmImages.release(image.id);
+    const release = await context.backend.node.swarmImages.release(image.id, true);
     if (release.kind === "needed") {
       throw new HttpError(
         409,
@@ -200,14 +198,7 @@ async function prune(request: RestRequest, { backend, clock }: RestContext): Pro
 }
 
 async function distribution(request: RestRequest, { backend }: RestContext): Promise<Reply> {
-  const auth = parseRegistryAuth(request.headers["x-registry-auth"]);
-  const name = param(request, "name");
-  const { images, swarmImages } = backend.node;
-  const made = await swarmImages.resolve(withTag(name));
-  const askRegistry = (signal: AbortSignal) => images.resolveDigest(withTag(name), auth, signal);
-  const found = made?.isPushed
-    ? await askRegistry(AbortSignal.timeout(pushedTagTimeoutMs)).catch(() => made)
-    : (made ?? (await askRegistry(request.signal)));
+  const found = await resolveName(request, backend, param(request, "name"));
   return ok({
     Descriptor: { mediaType: found.mediaType, digest: found.digest, size: found.sizeBytes },
     Platforms: found.platforms.map(({ os, architecture }) => ({ architecture, os })),

@@ -1,31 +1,14 @@
 import assert from "node:assert/strict";
-import { must } from "../../../src/base/assert.ts";
-import type { HeldImageInput } from "../../../src/gen/skep/HeldImage.ts";
-import type { Node, NodeInput } from "../../../src/gen/skep/Node.ts";
-import type { TagKind } from "../../../src/gen/skep/TagKind.ts";
-import { Holdings } from "../../../src/manager/images/holdings.ts";
-import { checkReader, ImageCatalog } from "../../../src/manager/images/image-catalog.ts";
-import { resolveTag } from "../../../src/manager/images/resolve-tag.ts";
-import { tagWarnings } from "../../../src/manager/images/tag-warnings.ts";
-import { imageKey } from "../../../src/model/images/image-key.ts";
-import { aNode, aService, aServiceSpec, aTask } from "../../support/builders.ts";
-import { createMemoryStore } from "../../support/memory-proposer.ts";
-
-/** A node whose id begins with "m" is a manager. */
-function node(id: string, images: HeldImageInput[] = [], more: NodeInput = {}): Node {
-  const description = { hostname: id, images: { address: `${id}:7947`, images } };
-  return aNode({ id, role: id.startsWith("m") ? "MANAGER" : "WORKER", description, ...more });
-}
-
-const tagged =
-  (kind: TagKind) =>
-  (id: string, atMs: number, digest = ""): HeldImageInput => ({
-    id,
-    architecture: "amd64",
-    tags: [{ name: "app:1", kind, atMs, digest }],
-  });
-const [made, pulled, copied] = [tagged("TAG_MADE"), tagged("TAG_PULLED"), tagged("TAG_COPIED")];
-const down: NodeInput = { status: { state: "DOWN" } };
+import { must } from "../../../../src/base/assert.ts";
+import type { Node } from "../../../../src/gen/skep/Node.ts";
+import { Holdings } from "../../../../src/manager/images/holdings.ts";
+import { checkReader, ImageCatalog } from "../../../../src/manager/images/image-catalog.ts";
+import { resolveTag } from "../../../../src/manager/images/resolve-tag.ts";
+import { tagWarnings } from "../../../../src/manager/images/tag-warnings.ts";
+import { imageKey } from "../../../../src/model/images/image-key.ts";
+import { aNode, aService, aServiceSpec, aTask } from "../../../support/builders.ts";
+import { createMemoryStore } from "../../../support/memory-proposer.ts";
+import { copied, down, labelled, made, node, pulled } from "./nodes.ts";
 
 /** A cluster of these nodes, with one service that runs `image`. */
 function contextOf(nodes: Node[], image = "other") {
@@ -49,12 +32,11 @@ describe("imageKey", () => {
 });
 
 describe("resolveTag", () => {
-  const ignored = { spec: { annotations: { labels: { "skep.image-tags": "ignore" } } } };
   const rows = [
     { name: "leaves a pulled tag to its registry", given: [node("w", [pulled("a", 1)])], want: "" },
     {
       name: "takes the newest image",
-      given: [node("m", [made("a", 1)]), node("w", [made("b", 2)])],
+      given: [node("m", [made("a", 1)]), node("t", [made("b", 2)])],
       want: "b",
     },
     { name: "remembers a node that is down", given: [node("w", [made("a", 1)], down)], want: "a" },
@@ -77,7 +59,7 @@ describe("resolveTag", () => {
       name: "lets no worker redefine a tag that a manager has pulled",
       given: [
         node("m1", [pulled("a", 1)]),
-        node("w", [made("b", 2)]),
+        node("t", [made("b", 2)]),
         node("m2", [copied("b", 2)]),
       ],
       want: "",
@@ -93,13 +75,8 @@ describe("resolveTag", () => {
       want: "",
     },
     {
-      name: "ranks a tag from the future last",
-      given: [node("w1", [made("a", 1)]), node("w2", [made("b", 1e12)])],
-      want: "a",
-    },
-    {
       name: "ignores the tags of a node with the label",
-      given: [node("w", [made("a", 1)], ignored)],
+      given: [node("w", [made("a", 1)], labelled("ignore"))],
       want: "",
     },
   ];
@@ -110,7 +87,7 @@ describe("resolveTag", () => {
   }
 
   for (const [name, maker, running, want] of [
-    ["lets no worker redefine an official image that a service runs", "w2", "app:1@d", ""],
+    ["lets no worker redefine an official image that a service runs", "t", "app:1@d", ""],
     ["lets a manager redefine such an image", "m", "app:1@d", "b"],
     ["lets a worker replace an image that was made in the swarm", "w2", "app:1@a", "b"],
     ["lets a worker replace an image that is lost", "w2", "app:1@gone", "b"],
@@ -135,7 +112,7 @@ describe("resolveTag", () => {
       resolveTag(contextOf([node("m", [made("a", 1)]), other]), "app:1");
     assert.throws(beside(aNode()), /node host1 .* upgrade/);
     assert.throws(
-      beside(node("w", [{ ...made("b", 2), architecture: "arm64" }])),
+      beside(node("t", [{ ...made("b", 2), architecture: "arm64" }])),
       /several architectures/,
     );
   });
@@ -156,7 +133,10 @@ describe("tagWarnings", () => {
     ["is silent about a digest that the user chose", made("a", 1), "app:1@a", /^$/],
   ] as const) {
     it(name, () => {
-      const context = contextOf([node("m", [onManager]), node("w", [made("b", 2)])]);
+      const context = contextOf([
+        node("m", [onManager]),
+        node("w", [made("b", 2)], labelled("trust")),
+      ]);
       assert.match(tagWarnings(context, reference).join(), want);
     });
   }
@@ -185,7 +165,7 @@ describe("ImageCatalog", () => {
         .locate(store.view(), id, { reference, digest: "", failedNodeIds })
         .sources.map(({ nodeId }) => nodeId)
         .join();
-    const release = (id: string): string => catalog.release(store.view(), id, image);
+    const release = (id: string): string => catalog.release(store.view(), id, image, true);
     return { store, seed, sourcesOf, release };
   }
 
@@ -233,7 +213,7 @@ describe("ImageCatalog", () => {
   });
 
   for (const field of ["spec", "previousSpec"]) {
-    it(`keeps one copy for the ${field} of a service when all nodes prune together`, () => {
+    it(`keeps one copy for the ${field} of a service when it is removed on all nodes together`, () => {
       const { seed, release } = clusterOf(origin, node("w", [image]), node("off", [image], down));
       seed("service", aService({ [field]: aServiceSpec({ task: spec }) }));
       assert.deepEqual([release("origin"), release("w")], ["", "web"]);

@@ -1,0 +1,130 @@
+import type { HeldImage } from "../../gen/skep/HeldImage.ts";
+import type { Node } from "../../gen/skep/Node.ts";
+import type { Service } from "../../gen/skep/Service.ts";
+import { matchesConstraints, parseConstraint } from "../../model/constraint.ts";
+import { imageKey } from "../../model/images/image-key.ts";
+import { shortagesOf } from "../../model/pressure.ts";
+import { atLeast } from "../../model/task-state.ts";
+import { timestampMs } from "../../model/time.ts";
+import type { StoreView } from "../../store/store-view.ts";
+import { architectureOf, canServe } from "./holdings.ts";
+import { type TagContext, tagClaims } from "./tag-claims.ts";
+
+/** So many nodes have an image that a service uses and no registry has. */
+export const copiesWanted = 2;
+/** When a node has not got the image after this time, another one tries too. */
+const patienceMs = 2 * 60_000;
+/** The most nodes that try at once. */
+const ordersMax = 3;
+/** How soon the leader looks again while a task fetches the image anyway. */
+const recheckMs = 3_000;
+
+/** An image that exists only in the cluster. */
+export interface OwnImage {
+  /** By which a node fetches exactly this image. */
+  readonly reference: string;
+  readonly image: HeldImage;
+}
+
+export interface CopyPlan {
+  /** The nodes that shall be fetching the image. */
+  readonly nodeIds: readonly string[];
+  readonly wakeAtMs?: number;
+}
+
+type Context = TagContext & { readonly view: Pick<StoreView, "tasksOfService"> };
+
+/** Pure: the images of a service that no registry has. A tag that is not pinned may mean one for each architecture. */
+export function ownImagesOf(context: TagContext, { spec, pendingDelete }: Service): OwnImage[] {
+  const reference = spec?.task?.container?.image ?? "";
+  if (pendingDelete || reference === "") return [];
+  const { tag, digest } = imageKey(reference);
+  if (digest !== "") {
+    const held = context.holdings.find(context.view.all("node"), digest);
+    const image = held.find((one) => one.image.id === digest)?.image;
+    return image === undefined ? [] : [{ reference, image }];
+  }
+  const claims = tagClaims(context, tag).toReversed();
+  return [...new Map(claims.map((claim) => [claim.image.architecture, claim])).values()]
+    .filter((claim) => !claim.tag.isPushed)
+    .map(({ image }) => ({ reference: `${tag}@${image.id}`, image }));
+}
+
+/** Pure: which nodes must fetch an image of these services, so that it outlives the loss of one node. */
+export function planCopies(
+  context: Context,
+  { reference, image }: OwnImage,
+  services: readonly Service[],
+): CopyPlan {
+  const { view, holdings, nowMs } = context;
+  const holders = holdings
+    .find(view.all("node"), image.id)
+    .map(({ node }) => node)
+    .filter(({ status }) => status?.state !== "DOWN");
+  if (holders.length >= copiesWanted || !holders.some(canServe)) return { nodeIds: [] };
+  const others = [...view.all("node")].filter(
+    (node) => !holders.includes(node) && canKeep(node, image),
+  );
+  const orderedAtMs = (node: Node) =>
+    node.imageOrders.find((order) => order.reference === reference)?.atMs;
+  const ordered = others.filter((node) => orderedAtMs(node) !== undefined);
+  const nodeIds = ordered.map(({ id }) => id);
+  const dueMs = Math.max(0, ...ordered.map((node) => (orderedAtMs(node) ?? 0) + patienceMs));
+  if (nowMs < dueMs) return { nodeIds, wakeAtMs: dueMs };
+  if (ordered.length === 0 && isFetchedForTask(context, services, holders)) {
+    return { nodeIds, wakeAtMs: nowMs + recheckMs };
+  }
+  const free = others.filter(
+    (node) => !ordered.includes(node) && node.status?.state === "READY_NODE",
+  );
+  const [best] = bestFirst(free, services);
+  if (best === undefined) return { nodeIds };
+  const latest = ordered.toSorted((a, b) => (orderedAtMs(a) ?? 0) - (orderedAtMs(b) ?? 0));
+  const kept = latest.slice(1 - ordersMax).map(({ id }) => id);
+  return { nodeIds: [...kept, best.id], wakeAtMs: nowMs + patienceMs };
+}
+
+function canKeep(node: Node, image: HeldImage): boolean {
+  return (
+    node.status?.state !== "DOWN" &&
+    node.description?.images?.takesOrders === true &&
+    architectureOf(node) === image.architecture
+  );
+}
+
+function isFetchedForTask(
+  { view, nowMs }: Context,
+  services: readonly Service[],
+  holders: readonly Node[],
+): boolean {
+  return services
+    .flatMap(({ id }) => view.tasksOfService(id))
+    .some(
+      ({ nodeId, status, desiredState, meta }) =>
+        nodeId !== "" &&
+        !holders.some(({ id }) => id === nodeId) &&
+        !atLeast(desiredState, "SHUTDOWN") &&
+        !atLeast(status?.state ?? "NEW", "READY") &&
+        nowMs < timestampMs(meta?.createdAt) + patienceMs,
+    );
+}
+
+// A node that may run the service needs the image when the other is lost. Managers may read every image anyway.
+function bestFirst(nodes: readonly Node[], services: readonly Service[]): Node[] {
+  const placements = services.map(({ spec }) =>
+    (spec?.task?.placement?.constraints ?? []).map(parseConstraint),
+  );
+  const rankOf = (node: Node): number[] => [
+    Number(shortagesOf(node).length > 0),
+    Number(!placements.some((constraints) => matchesConstraints(constraints, node))),
+    Number(node.spec?.availability !== "ACTIVE"),
+    Number(node.role !== "MANAGER"),
+    (node.description?.images?.images.length ?? 0) + node.imageOrders.length,
+  ];
+  const compare = (a: number[], b: number[]) =>
+    a.map((value, at) => value - (b[at] ?? 0)).find(Boolean);
+  return nodes
+    .map((node) => ({ node, rank: rankOf(node) }))
+    .sort((a, b) => compare(a.rank, b.rank) ?? a.node.id.localeCompare(b.node.id))
+    .map(({ node }) => node);
+}

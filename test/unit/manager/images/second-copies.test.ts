@@ -1,0 +1,126 @@
+import assert from "node:assert/strict";
+import { must } from "../../../../src/base/assert.ts";
+import type { Node } from "../../../../src/gen/skep/Node.ts";
+import type { TaskSpecInput } from "../../../../src/gen/skep/TaskSpec.ts";
+import { copyReconciler } from "../../../../src/manager/images/copy-reconciler.ts";
+import { checkReader, ImageCatalog } from "../../../../src/manager/images/image-catalog.ts";
+import { aNode, aService, aServiceSpec, aTask } from "../../../support/builders.ts";
+import { createMemoryStore } from "../../../support/memory-proposer.ts";
+import { copied, down, made, node } from "./nodes.ts";
+
+const minuteMs = 60_000;
+const maker = node("w0", [made("a", 1)]);
+
+function clusterOf(nodes: Node[], image = "app:1@a", more: TaskSpecInput = {}) {
+  const { store, seed, clock } = createMemoryStore();
+  const service = aService({ spec: aServiceSpec({ task: { container: { image }, ...more } }) });
+  seed("node", ...nodes);
+  seed("service", service);
+  const reconciler = copyReconciler();
+  /** Reconciles, and returns all orders. */
+  async function orders(laterMs = 0): Promise<string> {
+    const context = { nowMs: clock.now() + laterMs, newId: () => "" };
+    for (const key of reconciler.reconcile(store.view(), "", context).alsoDecide ?? []) {
+      await store.batch(reconciler.reconcile(store.view(), key, context).changes);
+      assert.deepEqual(reconciler.reconcile(store.view(), key, context).changes, []);
+    }
+    return [...store.view().all("node")]
+      .flatMap(({ id, imageOrders }) => imageOrders.map(({ reference }) => `${id} ${reference}`))
+      .sort()
+      .join();
+  }
+  const change = (id: string, fields: Partial<Node>) =>
+    store.update((tx) => tx.update("node", { ...must(tx.get("node", id), id), ...fields }));
+  return { store, seed, clock, service, orders, change };
+}
+
+describe("the second copy of a service's image", () => {
+  const withDescription = (id: string, fields: object): Node => {
+    const one = node(id);
+    return aNode({ ...one, description: { ...one.description, ...fields } });
+  };
+  const full = withDescription("m", { pressure: { shortages: [{ resource: "disk" }] } });
+  const rows: [name: string, nodes: Node[], want: string, image?: string][] = [
+    ["goes to a manager first", [maker, node("w1"), node("m")], "m app:1@a"],
+    ["avoids a full disk", [maker, full, node("w1")], "w1 app:1@a"],
+    [
+      "avoids a drained node",
+      [maker, node("m", [], { spec: { availability: "DRAIN" } }), node("w1")],
+      "w1 app:1@a",
+    ],
+    [
+      "is ordered by its digest for a service without one",
+      [maker, node("w1")],
+      "w1 app:1@a",
+      "app:1",
+    ],
+    [
+      "replaces one on a node that is down",
+      [maker, node("m", [copied("a", 1)], down), node("w1")],
+      "w1 app:1@a",
+    ],
+    ["is enough", [maker, node("m", [copied("a", 1)]), node("w1")], ""],
+    [
+      "is not made of a registry's image",
+      [node("w0", [{ id: "a", digests: ["d"] }]), node("m")],
+      "",
+      "app:1@d",
+    ],
+    ["is not made of an unused image", [maker, node("m")], "", "other"],
+    [
+      "is not asked of a node of an older version",
+      [maker, withDescription("m", { images: {} })],
+      "",
+    ],
+    [
+      "is not asked of another architecture",
+      [maker, withDescription("m", { platform: { architecture: "aarch64" } })],
+      "",
+    ],
+  ];
+  for (const [name, nodes, want, image] of rows) {
+    it(name, async () => assert.equal(await clusterOf(nodes, image).orders(), want));
+  }
+
+  it("goes to a node that may run the service, which may then read the image", async () => {
+    const placement = { constraints: ["node.role==worker"] };
+    const { store, orders } = clusterOf([maker, node("m"), node("w1")], "app:1@a", { placement });
+    assert.throws(() => checkReader(store.view(), "w1", "app:1@a"), /has no task/);
+    assert.equal(await orders(), "w1 app:1@a");
+    checkReader(store.view(), "w1", "app:1@a");
+  });
+
+  it("is left to a task that fetches it, for a while", async () => {
+    const { store, service, orders } = clusterOf([maker, node("m"), node("w1")]);
+    const task = aTask({ serviceId: service.id, nodeId: "w1", status: { state: "PREPARING" } });
+    await store.update((tx) => tx.create("task", task));
+    assert.deepEqual([await orders(), await orders(3 * minuteMs)], ["", "m app:1@a"]);
+  });
+
+  it("is asked of further nodes until one has it", async () => {
+    const { orders, change } = clusterOf([
+      maker,
+      ...["w1", "w2", "w3", "w4"].map((id) => node(id)),
+    ]);
+    const asked: string[] = [];
+    for (const minutes of [0, 1, 3, 6, 9])
+      asked.push((await orders(minutes * minuteMs)).replaceAll(" app:1@a", ""));
+    assert.deepEqual(asked, ["w1", "w1", "w1,w2", "w1,w2,w3", "w2,w3,w4"]);
+    await change("w3", { description: node("w3", [copied("a", 1)]).description });
+    assert.equal(await orders(), "");
+  });
+
+  it("stays when all nodes prune together, unless a user names it", () => {
+    const { store, clock } = clusterOf([
+      maker,
+      node("w1", [copied("a", 1)]),
+      node("w2", [copied("a", 1)]),
+    ]);
+    const catalog = new ImageCatalog(clock);
+    const image = must(maker.description?.images?.images[0], "the image");
+    const release = (id: string, isNamed = false) =>
+      catalog.release(store.view(), id, image, isNamed);
+    assert.deepEqual([release("w0"), release("w1"), release("w2")], ["", "web", "web"]);
+    assert.deepEqual([release("w1", true), release("w2", true)], ["", "web"]);
+  });
+});
