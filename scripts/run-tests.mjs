@@ -7,6 +7,7 @@ import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { stripVTControlCharacters } from "node:util";
+import { provideNewDocker } from "../dist/test/support/docker-on-path.js";
 import * as plan from "../dist/test/support/test-plan.js";
 import { concludeRuns, hasFailed } from "../dist/test/support/test-runs.js";
 
@@ -23,6 +24,8 @@ delete process.env.NODE_EXTRA_CA_CERTS;
 
 const files = plan.chooseFiles(testFiles(), wantedNames());
 const has = (name) => files.some(({ path }) => plan.suiteOf(path).name === name);
+const usesClients = files.some(({ path }) => /^(integration|app)\//.test(path) && plan.targetOf(path) === "test-full");
+if (usesClients) await provideNewDocker();
 const runs = [];
 const toRepeat = [];
 const repeated = new Map();
@@ -68,9 +71,6 @@ function testFiles() {
 }
 
 function missingPrograms() {
-  const usesClients = files.some(
-    ({ path }) => /^(integration|app)\//.test(path) && plan.targetOf(path) === "test-full",
-  );
   if (!usesClients || spawnSync("sh", ["-c", "command -v micromamba"]).status === 0) return [];
   return [
     "micromamba is missing, so the tests with today's clients from conda-forge are skipped unless those are in the " +

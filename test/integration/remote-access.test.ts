@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { readConfig } from "../../src/daemon/config/config.ts";
 import { ContainerClient } from "../support/container-client.ts";
+import { newDockerNote } from "../support/docker-on-path.ts";
 import { runAsClient, startSshd, writeApiCertificates } from "../support/remote-access.ts";
 import { TestDaemon } from "../support/test-daemon.ts";
 import { createHosts, type TestHost, type TestNetwork } from "../support/test-hosts.ts";
@@ -72,7 +73,10 @@ describe("the API from another machine", function () {
     });
 
     for (const cli of ["skep", "docker"]) {
-      it(`is reached by a context of ${cli} with ${name}`, async () => {
+      // Docker's CLI 20 takes no socket in an address for ssh.
+      const note = cli === "docker" && name === "ssh" ? newDockerNote : "";
+      it(`is reached by a context of ${cli} with ${name}${note}`, async function () {
+        if (note !== "") this.skip();
         const create = `${cli} context create ${name} --docker ${endpoint}`;
         assert.match(await sh(`${create} && cd / && ${cli} -c ${name} ps`), /box\s+exit 0$/);
       });

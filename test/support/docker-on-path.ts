@@ -1,4 +1,6 @@
 import { spawnSync } from "node:child_process";
+import { delimiter, dirname } from "node:path";
+import { condaProgram } from "./conda-program.ts";
 
 // Debian 12 has Docker's CLI 20. It lacks some commands and flags of later versions, and words many messages differently.
 
@@ -15,6 +17,13 @@ export const hasNewDocker = major >= 28;
 
 /** For the title of a test that is skipped without `hasNewDocker`. */
 export const newDockerNote = hasNewDocker ? "" : " (skipped: it needs Docker CLI 28 or later)";
+
+/** Without `hasNewDocker`, gives the processes that start from now on Docker CLI 28, if it can be had from conda-forge. */
+export async function provideNewDocker(): Promise<void> {
+  const program = hasNewDocker ? undefined : await condaProgram("docker-cli=28.3.1", "docker");
+  if (program !== undefined)
+    process.env["PATH"] = dirname(program) + delimiter + process.env["PATH"];
+}
 
 function dockerMajor(): number {
   const { stdout } = spawnSync("docker", ["--version"], { encoding: "utf8" });
