@@ -25,7 +25,7 @@ export const mountFields = table(
       Labels: applied("", { deployers: "except those that claim or set another stack's volume" }),
       DriverConfig: table({ Name: applied("", { deployers: "local" }), Options: applied() }),
     }),
-    TmpfsOptions: table({ ...each("SizeBytes Mode", free), Options: refused("") }),
+    TmpfsOptions: table(each("SizeBytes Mode Options", free)),
     ImageOptions: refused("copy the files into the container's image, or into a volume"),
     ClusterOptions: refused("use a local volume or a volume plugin", { evenEmpty: true }),
   },

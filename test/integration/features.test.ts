@@ -134,6 +134,35 @@ describe("options of services", function () {
     await remove("second");
   });
 
+  // Effect of service: TmpfsOptions.Options
+  // Effect of container: TmpfsOptions.Options
+  it("apply the options of a tmpfs, as a standalone container does", async () => {
+    const { first } = cluster;
+    const TmpfsOptions = { Options: [["exec"], ["uid", "7"], ["size", "1%"]] };
+    const Mounts = [{ Type: "tmpfs", Target: "/t", TmpfsOptions }];
+    const [Image, Command] = ["skep-web:1", ["sleep", "1000"]];
+    const ContainerSpec = { Image, Command, Mounts, Healthcheck: { Test: ["NONE"] } };
+    await first.api("POST", "/services/create", { Name: "own", TaskTemplate: { ContainerSpec } });
+    const HostConfig = { Mounts, NetworkMode: "none" };
+    await first.api("POST", "/containers/create?name=own", {
+      Image,
+      Entrypoint: Command,
+      HostConfig,
+    });
+    await first.api("POST", "/containers/own/start");
+    await cluster.converged("own", 1);
+    const task = must((await cluster.containersOf("own"))[0], "the container");
+    for (const container of [task, { ...task, daemon: first, id: "own" }]) {
+      const shown = await inside(
+        container,
+        "cp /bin/busybox /t; /t/busybox grep ' /t ' /proc/mounts",
+      );
+      assert.match(shown, /nosuid,nodev,.*size=\d+k,.*uid=7/);
+    }
+    await first.api("DELETE", "/containers/own?force=1");
+    await remove("own");
+  });
+
   it("limit memory and processes", async () => {
     const [container] = await start("small", 1, "--limit-memory", "32m", "--limit-pids", "20");
     const { pid } = must(container, "the container");

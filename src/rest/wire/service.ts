@@ -58,7 +58,7 @@ export interface MountJson {
     Subpath?: string;
     DriverConfig?: DriverJson;
   };
-  TmpfsOptions?: { SizeBytes?: number; Mode?: number };
+  TmpfsOptions?: { SizeBytes?: number; Mode?: number; Options?: string[][] };
 }
 
 export interface FileTargetJson {

@@ -145,7 +145,11 @@ function checkedSubpath(isAnonymous: boolean, subpath: string): string {
 function tmpfsOptions({ tmpfs }: Mount): string[] {
   const size = tmpfs?.sizeBytes ?? 0;
   const mode = tmpfs?.mode ?? 0;
-  return [...(size > 0 ? [`size=${size}`] : []), ...(mode > 0 ? [`mode=${mode.toString(8)}`] : [])];
+  return [
+    ...(size > 0 ? [`size=${size}`] : []),
+    ...(mode > 0 ? [`mode=${mode.toString(8)}`] : []),
+    ...(tmpfs?.options ?? []),
+  ];
 }
 
 function checkedTarget(path: string): string {

@@ -62,7 +62,9 @@ const mount = fc.record({
       subpath: text,
     }),
   ),
-  tmpfs: orNull(fc.record({ sizeBytes: count, mode: count })),
+  tmpfs: orNull(
+    fc.record({ sizeBytes: count, mode: count, options: fc.subarray(["exec", "uid=7"]) }),
+  ),
 });
 const health = fc.record({
   test: texts,

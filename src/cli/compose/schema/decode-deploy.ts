@@ -42,7 +42,7 @@ export const deploy = record(
           devices: deviceRequests,
           generic_resources: list(
             record({
-              discrete_resource_spec: record({ kind: nonEmptyText, value: integer(1) }),
+              discrete_resource_spec: record({ kind: nonEmptyText, value: integer() }),
               named_resource_spec: record({ kind: nonEmptyText, value: textOrNumber }),
             }),
           ),

@@ -1,4 +1,5 @@
 import { portAddressShape, readPortAddress } from "../../../base/port-addresses/port-address.ts";
+import { tmpfsOptionExamples } from "../../../base/tmpfs-options.ts";
 import {
   attachmentKeys,
   bindKeys,
@@ -32,6 +33,7 @@ import {
 } from "./decode.ts";
 import { autoscale } from "./decode-autoscale.ts";
 import { deploy, healthcheck } from "./decode-deploy.ts";
+import { readTmpfsItem } from "./tmpfs-item.ts";
 
 const absolutePath: Decode<string> = decoder("an absolute path", (tree, path, problems) => {
   const value = nonEmptyText(tree, path, problems);
@@ -65,7 +67,7 @@ const port = record(
 const volume = record(
   {
     type: choice("volume", "bind", "tmpfs"),
-    source: nonEmptyText,
+    source: optionalText,
     target: absolutePath,
     read_only: flag,
     bind: record(
@@ -97,18 +99,19 @@ const extraHost: Decode<string> = decoder("NAME:IP", (tree, path, problems) => {
 });
 
 const tmpfs: Decode<string> = decoder(
-  "a path, which may end in options such as :size=64m,mode=1777",
+  "a path, which may end in options such as :size=64m,mode=1777,exec,uid=1000",
   (tree, path, problems) => {
     const mount = nonEmptyText(tree, path, problems);
     if (mount === undefined) return undefined;
-    const [target = "", options = ""] = mount.split(":");
-    const isWrong = options
-      .split(",")
-      .some(
-        (option) =>
-          /^(size|mode)=/.test(option) && !/^(size=\d+(\.\d+)?[kmgKMG]?|mode=[0-7]+)$/.test(option),
+    const item = readTmpfsItem(mount);
+    for (const option of item?.unknown ?? []) {
+      const known = `ro, size, mode, and others such as ${tmpfsOptionExamples}`;
+      problems.warn(
+        tree.location,
+        `${path}: the option ${option} is ignored; a tmpfs takes ${known}`,
       );
-    if (target.startsWith("/") && !isWrong) return mount;
+    }
+    if (item !== undefined) return mount;
     problems.error(
       tree.location,
       `${path} must be /path or /path:size=64m,mode=1777, not "${mount}"`,

@@ -1,7 +1,7 @@
 import { errorMessage } from "../../../base/errors.ts";
 import { isRow, noteSuffix, type Row, type Table, treatmentOf } from "../../../fields/field.ts";
 import { shellWords } from "../../input/shell-words.ts";
-import { parseDuration } from "../../input/values.ts";
+import { parseDuration, readNanoCpus } from "../../input/values.ts";
 import { type Entry, kindName, type ScalarTree, type Tree } from "../files/tree.ts";
 import type { Problems } from "../problems.ts";
 import type { Shape } from "./shape.ts";
@@ -126,7 +126,7 @@ export const cpus: Decode<string> = decoder(
   "a number of CPUs such as 0.5",
   (tree, path, problems) => {
     if (isEmptyString(tree)) return undefined;
-    if (tree.kind === "scalar" && /^(\d+(\.\d*)?|\.\d+)$/.test(tree.text)) return tree.text;
+    if (tree.kind === "scalar" && readNanoCpus(tree.text) !== undefined) return tree.text;
     return reportWrongType(tree, path, `a number of CPUs such as "0.5"`, problems);
   },
 );

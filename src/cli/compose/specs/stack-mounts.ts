@@ -1,8 +1,9 @@
+import { must } from "../../../base/assert.ts";
 import { defined } from "../../../base/defined.ts";
 import type { MountJson } from "../../../rest/wire/service.ts";
-import { parseBytes } from "../../input/values.ts";
 import { objectName, stackLabels } from "../names.ts";
 import type { VolumeFields } from "../schema/decode-service.ts";
+import { readTmpfsItem } from "../schema/tmpfs-item.ts";
 import type { StackModel } from "../stack-model.ts";
 
 /** Pure: converts a volume of a service to the API's mount. Named volumes get the stack's prefix and label. */
@@ -55,21 +56,18 @@ function setVolumeSource(
   if (Object.keys(options).length > 0) mount.VolumeOptions = options;
 }
 
-/**
- * Pure: converts an item of `tmpfs`, such as "/run:size=64m,mode=1777". It ignores options other than size and mode.
- */
+/** Pure: converts a valid item of `tmpfs`. */
 export function tmpfsMount(text: string): MountJson {
-  const index = text.indexOf(":");
-  const target = index < 0 ? text : text.slice(0, index);
-  const mount: MountJson = { Type: "tmpfs", Target: target };
-  const options = index < 0 ? "" : text.slice(index + 1);
-  const size = /(?:^|,)size=([^,]+)/.exec(options)?.[1];
-  const mode = /(?:^|,)mode=0?([0-7]+)/.exec(options)?.[1];
-  if (size !== undefined || mode !== undefined) {
-    mount.TmpfsOptions = {
-      ...(size === undefined ? {} : { SizeBytes: parseBytes("tmpfs size", size) }),
-      ...(mode === undefined ? {} : { Mode: Number.parseInt(mode, 8) }),
-    };
-  }
-  return mount;
+  const { target, readOnly, sizeBytes, mode, options } = must(readTmpfsItem(text), "a valid tmpfs");
+  const TmpfsOptions = defined({
+    SizeBytes: sizeBytes,
+    Mode: mode,
+    Options: options.length === 0 ? undefined : options.map((option) => option.split("=")),
+  });
+  return {
+    Type: "tmpfs",
+    Target: target,
+    ...(readOnly && { ReadOnly: true }),
+    ...(Object.keys(TmpfsOptions).length > 0 && { TmpfsOptions }),
+  };
 }

@@ -1,3 +1,4 @@
+import { isTmpfsOption, tmpfsOptionExamples } from "../../../base/tmpfs-options.ts";
 import type { BindOptions } from "../../../gen/skep/BindOptions.ts";
 import type { Mount } from "../../../gen/skep/Mount.ts";
 import type { TmpfsOptions } from "../../../gen/skep/TmpfsOptions.ts";
@@ -27,6 +28,8 @@ export function mountJson(mount: Mount): MountJson {
           : omitEmpty<NonNullable<MountJson["TmpfsOptions"]>>({
               SizeBytes: tmpfs.sizeBytes,
               Mode: tmpfs.mode,
+              // The records of older containers have no options.
+              Options: (tmpfs.options ?? []).map((option) => option.split("=")),
             }),
     }),
   };
@@ -88,5 +91,13 @@ function readTmpfs(object: JsonObject | undefined): TmpfsOptions | null {
   return {
     sizeBytes: object.integer("SizeBytes"),
     mode: object.integer("Mode", { max: 0xffffffff }),
+    options: object.list("Options", (words) => {
+      const isValid = Array.isArray(words) && words.every((word) => typeof word === "string");
+      if (isValid && isTmpfsOption(words.join("="))) return words.join("=");
+      throw object.refusal(
+        "Options",
+        `each must be a name, or a name and a value, such as ${tmpfsOptionExamples}`,
+      );
+    }),
   };
 }

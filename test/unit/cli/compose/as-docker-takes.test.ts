@@ -63,6 +63,34 @@ const rows: readonly Row[] = [
   { given: 'volumes: ["/a:/b:ro,"]', want: { "task.container.mounts.0.readOnly": true } },
   { given: 'tmpfs: ["/a:size=1.5k"]', want: { "task.container.mounts.0.tmpfs.sizeBytes": 1536 } },
   {
+    given: 'tmpfs: ["/a:size=50%,ro,exec,suid,nosuid,uid=7", "/b:rw,noexec,nodev"]',
+    want: {
+      "task.container.mounts.0.tmpfs.options": ["size=50%", "exec", "uid=7"],
+      "task.container.mounts.0.readOnly": true,
+      "task.container.mounts.1.tmpfs": null,
+    },
+  },
+  {
+    given: 'tmpfs: ["/a:rbind,mpol=bind:0"]',
+    want: { "task.container.mounts.0.tmpfs": null },
+    warns: /the option rbind is ignored.*\n.*the option mpol=bind:0 is ignored/,
+  },
+  {
+    given: 'volumes: [{type: tmpfs, source: "", target: /a}, {source: "", target: /b}]',
+    want: { "task.container.mounts.0.type": "TMPFS", "task.container.mounts.1.source": "" },
+  },
+  {
+    given: 'deploy: {resources: {limits: {cpus: "1/2"}, reservations: {cpus: "25e-2"}}}',
+    want: { "task.resources.limits.nanoCpus": 5e8, "task.resources.reservations.nanoCpus": 25e7 },
+  },
+  {
+    given:
+      "deploy: {resources: {reservations: {generic_resources: [{discrete_resource_spec: {kind: gpu, value: 0}}]}}}",
+    want: { "task.resources.reservations.generic.0.discrete.value": 0 },
+  },
+  { given: `command: "app -v # it's loud"`, want: { "task.container.args": ["app", "-v"] } },
+  { given: 'environment: ["A{{=b"]', want: { "task.container.env": ["A{{=b"] } },
+  {
     given: "tmpfs: [/a], volumes: [{type: tmpfs, target: /a}]",
     want: { "task.container.mounts.length": 1 },
     warns: /tmpfs: \/a is ignored/,
@@ -134,6 +162,14 @@ describe("a stack that Docker takes", () => {
       },
     });
     assert.equal(at(spec, "task.resources.limits.pids"), -1);
+  });
+
+  it("gets no option of a tmpfs that would make it another mount", () => {
+    for (const option of [["rbind"], ["uid", "0,bind"], "exec", [7]]) {
+      const Mounts = [{ Type: "tmpfs", Target: "/t", TmpfsOptions: { Options: [option] } }];
+      const TaskTemplate = { ContainerSpec: { Image: "x", Mounts } };
+      assert.throws(() => accepted({ Name: "a", TaskTemplate }), /Options.*each must be a name/);
+    }
   });
 
   it("is deployed in the order of its conditions beside a circle without any", () => {
