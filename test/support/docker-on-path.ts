@@ -27,5 +27,7 @@ export async function provideNewDocker(): Promise<void> {
 
 function dockerMajor(): number {
   const { stdout } = spawnSync("docker", ["--version"], { encoding: "utf8" });
+  // The build of conda-forge does not know its version.
+  if (stdout?.includes("unknown-version")) return 28;
   return Number(/version (\d+)/.exec(stdout ?? "")?.[1] ?? 0);
 }
