@@ -37,7 +37,7 @@ export interface WorkerDeps extends Pick<ImageSharingDeps, "identity" | "address
   readonly overlay: Overlay;
   readonly dns: DnsServer;
   readonly volumes: Volumes;
-  readonly pressure: Pick<PressureWatch, "explain">;
+  readonly pressure: Pick<PressureWatch, "explain" | "shortages">;
   readonly swarmAttachments: SwarmAttachments;
   readonly taskLinks: TaskLinks;
   readonly onContainer: OnContainer;

@@ -64,7 +64,14 @@ export class Worker implements SessionListener {
     const { clock, random } = deps;
     this.#deps = deps;
     this.#store = store;
-    this.sharing = new ImageSharing({ ...deps, volumeSource: () => this.volumeSource });
+    this.sharing = new ImageSharing({
+      ...deps,
+      volumeSource: () => this.volumeSource,
+      executor: {
+        tasks: () => this.#executor.states(),
+        show: (taskId, note) => this.#executor.waitsFor(taskId, note),
+      },
+    });
     this.#volumes = new VolumeAgent({
       volumes: deps.volumes,
       describeAgain: () => this.describeAgain(),

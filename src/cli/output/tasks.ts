@@ -1,4 +1,5 @@
 import { elapsedInWords } from "../../base/elapsed.ts";
+import { isPullNote, pullNoteOf } from "../../base/pull-note.ts";
 import { mentionsVolume } from "../../base/volume-note.ts";
 import type { NodeJson } from "../../rest/wire/node.ts";
 import type { ServiceJson } from "../../rest/wire/service.ts";
@@ -64,6 +65,7 @@ function hasWarning({ Status }: TaskJson): boolean {
 
 // A new task repeats its warning as an error for Docker's clients, which do not show messages.
 function errorOf(task: TaskJson): string {
+  if (isPullNote(task.Status.Err)) return "";
   return hasWarning(task) && task.Status.Err === task.Status.Message ? "" : (task.Status.Err ?? "");
 }
 
@@ -147,6 +149,9 @@ function taskRow(
   const image = task.Spec.ContainerSpec?.Image ?? "";
   const state = task.Status.State ?? "new";
   const error = errorOf(task);
+  // A task that is not to start may be on a node that went down in the middle of a transfer.
+  const isWanted = task.DesiredState === "running" || task.DesiredState === "ready";
+  const pulling = isWanted ? pullNoteOf(task.Status) : undefined;
   const elapsed = elapsedInWords(nowMs - parseTime(task.Status.Timestamp)).toLowerCase();
   // Only the default table has the notes below it.
   const isCut = error.length > 30 && (format === "table" || !hasVolumeNote(task));
@@ -157,7 +162,7 @@ function taskRow(
     trunc ? (image.split("@")[0] ?? image) : image,
     nodeNames.get(task.NodeID ?? "") ?? task.NodeID ?? "",
     capital(task.DesiredState ?? ""),
-    `${capital(state)} ${elapsed} ago`,
+    capital(pulling ?? `${state} ${elapsed} ago`),
     error === "" ? "" : `"${trunc ? shortError : error}"`,
     (task.Status.PortStatus.Ports ?? []).map(formatPort).join(","),
   ];

@@ -1,3 +1,4 @@
+import { isPullNote, pullNoteOf } from "../../base/pull-note.ts";
 import { isVolumeNote } from "../../base/volume-note.ts";
 import type { NodeJson } from "../../rest/wire/node.ts";
 import type { ServiceJson } from "../../rest/wire/service.ts";
@@ -27,6 +28,8 @@ export interface Convergence {
   readonly lines: readonly string[];
   /** The full errors of the slots and nodes whose task does not run, or runs with a problem. */
   readonly errors: readonly string[];
+  /** How far the images are, with one line for each node that is fetching one. At most 20. */
+  readonly pulls: readonly string[];
   /** Every slot or node runs exactly one task, and that task has the current spec. */
   readonly converged: boolean;
   /** No update is in progress. */
@@ -64,7 +67,7 @@ export function convergenceOf(
   // A failed task is replaced immediately, so the reason is found in an earlier task of the slot.
   const lastErrors = new Map(
     tasksOfRun
-      .filter((task) => (task.Status.Err ?? "") !== "")
+      .filter((task) => (task.Status.Err ?? "") !== "" && !isPullNote(task.Status.Err))
       .sort((a, b) => Date.parse(a.CreatedAt) - Date.parse(b.CreatedAt))
       .map((task) => [slotOf(task), task.Status.Err ?? ""]),
   );
@@ -83,6 +86,7 @@ export function convergenceOf(
     errors: slots
       .filter(({ error }) => error !== "")
       .map(({ label, error }) => `${label}: ${error}`),
+    pulls: pullsOf([...bySlot.values()], nodes),
     converged: running >= wanted && bySlot.size <= wanted,
     settled: State === undefined || updateEnded,
     updateEnded,
@@ -134,7 +138,7 @@ function slotsOf(
   wanted: number,
   goal: TaskStateJson,
   lastErrors: ReadonlyMap<string, string>,
-): { label: string; state: TaskStateJson; error: string }[] {
+): { label: string; state: string; error: string }[] {
   const slotted = hasSlots(service);
   const first = service.Spec.Mode.ReplicatedJob === undefined ? 1 : 0;
   const keys = slotted
@@ -144,10 +148,21 @@ function slotsOf(
     const state = bySlot.get(key)?.Status.State ?? "new";
     return {
       label: slotted ? `${index + 1}/${wanted}` : key.slice(0, 12),
-      state,
+      state: pullNoteOf(bySlot.get(key)?.Status ?? {}) ?? state,
       error: (state === goal ? bySlot.get(key)?.Status.Err : lastErrors.get(key)) ?? "",
     };
   });
+}
+
+function pullsOf(tasks: readonly TaskJson[], nodes: readonly NodeJson[]): string[] {
+  const lines = new Map<string, string>();
+  for (const { NodeID = "", Status } of tasks) {
+    const note = pullNoteOf(Status);
+    if (note === undefined) continue;
+    const hostname = nodes.find(({ ID }) => ID === NodeID)?.Description.Hostname;
+    lines.set(NodeID, hostname === undefined ? note : `${hostname}: ${note}`);
+  }
+  return [...lines.values()].slice(0, linesMax);
 }
 
 // A note about a volume ends with the ways out, so it stays whole.

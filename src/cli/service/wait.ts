@@ -81,11 +81,11 @@ async function observe(session: Session, serviceId: string): Promise<Observation
   return { service, state: convergenceOf(service, tasks, nodes) };
 }
 
-// Outside a terminal, only the total and the errors are printed.
+// Outside a terminal, only the total, the transfers of images and the errors are printed.
 function linesOf(state: Convergence, terminal: boolean): string[] {
   const verb = state.rollback ? "rolling back: " : "";
   const head = `${verb}overall progress: ${state.running} out of ${state.wanted} tasks`;
-  if (!terminal) return [head, ...state.errors];
+  if (!terminal) return [head, ...state.pulls, ...state.errors];
   const verify = state.converged ? ["verify: waiting to see that tasks are stable"] : [];
-  return [head, ...state.lines, ...verify];
+  return [head, ...(state.lines.length > 0 ? state.lines : state.pulls), ...verify];
 }

@@ -1,3 +1,4 @@
+import { isPullNote } from "../../base/pull-note.ts";
 import type { ClusterVolumeJson } from "../../rest/wire/cluster-volume.ts";
 import type { NodeJson } from "../../rest/wire/node.ts";
 import type { ServiceJson } from "../../rest/wire/service.ts";
@@ -20,7 +21,7 @@ export function taskHealth({ Status, DesiredState }: TaskJson): Health {
     return { tone: "idle", text: "stopping" };
   }
   if (text === "running") return { tone: "good", text };
-  return { tone: Status.Err ? "bad" : "busy", text };
+  return { tone: Status.Err && !isPullNote(Status.Err) ? "bad" : "busy", text };
 }
 
 export function nodeHealth({ Status, Spec, ManagerStatus }: NodeJson): Health {

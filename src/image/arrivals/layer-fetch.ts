@@ -151,7 +151,8 @@ export class LayerFetch {
     let reported = 0;
     return () => {
       const currentBytes = partial.size;
-      if (Math.abs(currentBytes - reported) < progressStepBytes) return;
+      const step = Math.abs(currentBytes - reported);
+      if (step < (currentBytes === totalBytes ? 1 : progressStepBytes)) return;
       reported = currentBytes;
       const image = { doneBytes: 0, totalBytes: 0 };
       for (const [digest, size] of this.#missing) {

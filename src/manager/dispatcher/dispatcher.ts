@@ -17,6 +17,7 @@ import type { HostWatches } from "../../rpc/host-watch.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
 import { changeNode, withState } from "../common/change-node.ts";
+import { upcomingImageOf, upcomingImages } from "../common/upcoming-images.ts";
 import { ExecRelay } from "../exec/exec-relay.ts";
 import { demotedIfTooOld } from "../features/manager-role.ts";
 import { Holdings } from "../images/holdings.ts";
@@ -287,12 +288,14 @@ export class Dispatcher {
     const view = this.#deps.store.view();
     const cluster = view.cluster();
     const rootCa = cluster?.rootCa;
+    const upcoming = upcomingImages(view, session.nodeId);
     return {
       sessionId: session.id,
       node: view.get("node", session.nodeId) ?? null,
       managers: this.#deps.peers().map((peer) => ({ peer, weight: 1 })),
       rootCa: rootCa ? Buffer.from(trustBundleOf(rootCa)) : Buffer.alloc(0),
       formerRaftIds: formerRaftIds(cluster, session.nodeId),
+      ...(upcoming.length === 0 ? {} : { upcomingImages: upcoming }),
       ...this.execRelay.offersFor(session.nodeId),
       ...this.probeOrders.orderFor(session.nodeId),
     };
@@ -314,6 +317,7 @@ export class Dispatcher {
       this.#silent.apply(event);
       this.metrics.apply(event);
       if (event.table === "cluster") this.peersChanged();
+      if (event.table === "service") this.#announceImage(event);
       if (event.table !== "node") continue;
       const { id } = event.object;
       if (event.kind === "remove") {
@@ -326,6 +330,14 @@ export class Dispatcher {
       } else {
         this.#sessions.get(id)?.wakeup.wake();
       }
+    }
+  }
+
+  #announceImage({ kind, object, previous }: StoreEvent & { table: "service" }): void {
+    const image = kind === "remove" ? "" : upcomingImageOf(object);
+    if (image === upcomingImageOf(previous ?? object)) return;
+    for (const { nodeId } of this.#deps.store.view().tasksOfService(object.id)) {
+      this.#sessions.get(nodeId)?.wakeup.wake();
     }
   }
 

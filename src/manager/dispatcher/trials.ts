@@ -1,4 +1,5 @@
 import { portsOverlap } from "../../base/port-addresses/port-uses.ts";
+import { isPullNote } from "../../base/pull-note.ts";
 import type { PortConfig } from "../../gen/skep/PortConfig.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
@@ -41,7 +42,7 @@ export class Trials {
 
 /**
  * Pure: the task after a node has reported on the copy `trialId`, or undefined if that changes nothing. The task is
- * rejected if the copy was.
+ * rejected if the copy was. Its message shows how far the copy's image is.
  */
 export function afterTrial(
   task: Task,
@@ -49,10 +50,14 @@ export function afterTrial(
   { managerId, nowMs }: { readonly managerId: string; readonly nowMs: number },
 ): Task | undefined {
   if (task.trial?.id !== trialId || trialNodeOf(task) !== nodeId) return undefined;
-  if (!atLeast(status.state, "READY")) return undefined;
-  if (status.state === "READY") return { ...task, trial: { ...task.trial, passed: true } };
+  const isPulling = status.state === "PREPARING" && isPullNote(status.err);
+  const message = isPulling ? status.err : "waiting for its place";
+  const isNoted = isPulling || isPullNote(task.status?.message);
+  const noted = isNoted && task.status ? { ...task, status: { ...task.status, message } } : task;
+  if (!atLeast(status.state, "READY")) return isNoted ? noted : undefined;
+  if (status.state === "READY") return { ...noted, trial: { ...task.trial, passed: true } };
   // A node that shuts down stops its copies. The orchestrator then asks for another trial.
-  if (status.state === "SHUTDOWN") return { ...task, trial: { ...task.trial, nodeId: "" } };
+  if (status.state === "SHUTDOWN") return { ...noted, trial: { ...task.trial, nodeId: "" } };
   const applied = { appliedBy: managerId, appliedAt: toTimestamp(nowMs), runningAt: null };
   return { ...task, nodeId, status: { ...status, ...applied, state: "REJECTED", container: null } };
 }

@@ -6,6 +6,7 @@ import type { LocateImageResponse } from "../../gen/skep/LocateImageResponse.ts"
 import { imageKey } from "../../model/images/image-key.ts";
 import { taskStateOrder } from "../../model/task-state.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { upcomingImages } from "../common/upcoming-images.ts";
 import { orderFor } from "../volumes/orders.ts";
 import { FetchTable } from "./fetch-table.ts";
 import { architectureOf, canServe, Holdings, hostnameOf, namesOf } from "./holdings.ts";
@@ -44,7 +45,8 @@ export class ImageCatalog {
         (image.id === digest || architectureOf(node) === architecture) &&
         (key.digest !== "" || namesOf(image).includes(key.tag)),
     );
-    const holders = digest === "" ? [] : holdings.filter(({ node }) => canServe(node));
+    const holders =
+      digest === "" || request.isInquiry ? [] : holdings.filter(({ node }) => canServe(node));
     const sources = this.#fetches.assign(view, { ...request, nodeId, digest, holders });
     return {
       digest,
@@ -100,8 +102,8 @@ export class ImageCatalog {
 }
 
 /**
- * Throws PERMISSION_DENIED unless the node is to run a task with this image, receives the volume of such a task, is
- * to keep a copy of it, or is a manager and so could make one.
+ * Throws PERMISSION_DENIED unless the node is to run a task with this image, now or later in an update, receives the
+ * volume of such a task, is to keep a copy of it, or is a manager and so could make one.
  */
 export function checkReader(view: StoreView, nodeId: string, reference: string): void {
   const node = view.get("node", nodeId);
@@ -114,7 +116,10 @@ export function checkReader(view: StoreView, nodeId: string, reference: string):
         spec?.container?.image === reference &&
         taskStateOrder(desiredState) <= taskStateOrder("COMPLETE"),
     );
-  const isWanted = hasTask || receivesVolumeOf(view, nodeId, reference);
+  const isWanted =
+    hasTask ||
+    upcomingImages(view, nodeId).some((image) => image.reference === reference) ||
+    receivesVolumeOf(view, nodeId, reference);
   if (isWanted && node !== undefined) return;
   throw new ClusterError("PERMISSION_DENIED", `node ${nodeId} has no task with image ${reference}`);
 }

@@ -12,9 +12,12 @@ import type { UnaryApi } from "../../rpc/api.ts";
 import { ChannelPool } from "../../rpc/channel-pool.ts";
 import type { IdentitySource } from "../../rpc/credentials.ts";
 import { createLeaderApi } from "../../rpc/leader-forward.ts";
+import type { PressureWatch } from "../pressure/pressure-watch.ts";
+import { EarlyFetches } from "./early-fetches.ts";
 import type { ImageSourceDeps } from "./image-source.ts";
 import { heldImage, limitInventory } from "./inventory.ts";
 import { OrderedImages } from "./ordered-images.ts";
+import { PullNotes, type PullNotesDeps } from "./pull-notes.ts";
 import { type NodeAddresses, SourceListener, type SourceListenerDeps } from "./source-listener.ts";
 import { TaskImages } from "./task-images.ts";
 
@@ -23,6 +26,8 @@ const leaderTimeoutMs = 3_000;
 
 export interface ImageSharingDeps extends Pick<SourceListenerDeps, "volumeSource"> {
   readonly images: ImageStore;
+  readonly executor: Pick<PullNotesDeps, "tasks" | "show">;
+  readonly pressure: Pick<PressureWatch, "shortages">;
   readonly identity: IdentitySource;
   readonly addresses: NodeAddresses;
   readonly channels: ChannelPool;
@@ -39,6 +44,8 @@ export class ImageSharing {
   readonly #deps: ImageSharingDeps;
   readonly #listener: SourceListener;
   readonly #ordered: OrderedImages;
+  readonly #early: EarlyFetches;
+  readonly #notes: PullNotes;
   readonly #messages = new EventEmitter().setMaxListeners(0);
   #isStopped = false;
   #leader: string | undefined;
@@ -63,7 +70,12 @@ export class ImageSharing {
     );
     const openPeers = () => new ChannelPool({ identity, clock, log, serverRole: "worker" });
     this.catalog = catalog;
-    this.tasks = new TaskImages({ images, catalog, openPeers, clock, log });
+    const onTransfers = () => this.#notes.follow();
+    this.tasks = new TaskImages({ images, catalog, openPeers, onTransfers, clock, log });
+    this.#notes = new PullNotes({ ...deps.executor, transfers: () => this.tasks.transfers, clock });
+    const hasRoom = () =>
+      !deps.pressure.shortages.some(({ resource }) => resource === "disk" || resource === "inodes");
+    this.#early = new EarlyFetches({ tasks: this.tasks, hasRoom, clock, log });
     this.#ordered = new OrderedImages(this.tasks, clock);
     this.source = { images, catalog, incoming: (reference) => this.tasks.incoming(reference) };
     this.#listener = new SourceListener(deps.addresses, this.source, {
@@ -98,6 +110,8 @@ export class ImageSharing {
     for (const unsubscribe of this.#unsubscribe) unsubscribe();
     this.#isStopped = true;
     this.#ordered.follow([]);
+    this.#early.follow([]);
+    this.#notes.stop();
     await this.#listener.stop();
   }
 
@@ -120,11 +134,12 @@ export class ImageSharing {
     this.#leader = leader;
   }
 
-  message({ node }: SessionMessage): void {
+  message({ node, upcomingImages }: SessionMessage): void {
     this.#confirmed = node?.description?.images?.images;
     this.#messages.emit("message");
-    if (!this.#isStopped)
-      this.#ordered.follow(node?.imageOrders.map(({ reference }) => reference) ?? []);
+    if (this.#isStopped) return;
+    this.#early.follow(upcomingImages);
+    this.#ordered.follow(node?.imageOrders.map(({ reference }) => reference) ?? []);
   }
 
   // A build ends only when the managers know its tag, so that the next command can create a service from it.

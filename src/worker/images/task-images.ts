@@ -1,9 +1,11 @@
 import type { Clock } from "../../base/clock.ts";
 import { ClusterError, errorMessage, isClusterError, isShortage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
+import type { Transfer } from "../../base/pull-note.ts";
 import type { ImageCatalogClient } from "../../gen/skep/ImageCatalog.ts";
+import type { LocateImageRequestInput } from "../../gen/skep/LocateImageRequest.ts";
 import type { LocateImageResponse } from "../../gen/skep/LocateImageResponse.ts";
-import type { Image } from "../../image/image.ts";
+import type { Image, ImageProgress, OnProgress } from "../../image/image.ts";
 import type { TagOrigin } from "../../image/image-index.ts";
 import { mustFind } from "../../image/image-lookup.ts";
 import type { ImageStore } from "../../image/image-store.ts";
@@ -23,6 +25,8 @@ export interface TaskImagesDeps {
   readonly catalog: Pick<UnaryApi<ImageCatalogClient>, "locateImage" | "abandonFetch">;
   /** Opens the connections of one fetch. */
   readonly openPeers: () => Pick<ChannelPool, "unary" | "serverStream" | "stop">;
+  /** Called when `transfers` has got or lost an entry. */
+  readonly onTransfers: () => void;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -31,6 +35,7 @@ interface Wanted {
   readonly reference: string;
   readonly auth: string | undefined;
   readonly signal: AbortSignal;
+  readonly onProgress: OnProgress;
 }
 
 /** Gets the images of tasks: from this node, else from other nodes, else from their registries. */
@@ -38,6 +43,7 @@ export class TaskImages {
   readonly #deps: TaskImagesDeps;
   readonly #fetches = new SharedWork<never, Image>();
   readonly #incoming = new Map<string, IncomingImage>();
+  readonly #transfers = new Map<string, Transfer>();
 
   constructor(deps: TaskImagesDeps) {
     this.#deps = deps;
@@ -46,6 +52,17 @@ export class TaskImages {
   /** The image that is being fetched for a reference. */
   incoming(reference: string): IncomingImage | undefined {
     return this.#incoming.get(reference);
+  }
+
+  /** How far the images are whose layers are arriving, by reference. */
+  get transfers(): ReadonlyMap<string, Transfer> {
+    return this.#transfers;
+  }
+
+  /** Whether this node or another has an image. Throws ABORTED when the leader does not say. */
+  async isInCluster(reference: string): Promise<boolean> {
+    if (this.#deps.images.find(reference) !== undefined) return true;
+    return ((await this.#locate({ reference, isInquiry: true }))?.holders.length ?? 0) > 0;
   }
 
   /** Throws ABORTED when the task should try again. Any other error says "No such image", as in Docker. */
@@ -58,7 +75,14 @@ export class TaskImages {
     const caller = { onProgress: () => {}, signal };
     try {
       return await this.#fetches.run(`${reference} ${registryAuth}`, caller, (_, shared) =>
-        this.#fetch({ reference, auth: registryAuth || undefined, signal: shared }),
+        this.#fetch({
+          reference,
+          auth: registryAuth || undefined,
+          signal: shared,
+          onProgress: (progress) => this.#measure(reference, progress),
+        }).finally(() => {
+          if (this.#transfers.delete(reference)) this.#deps.onTransfers();
+        }),
       );
     } catch (error) {
       if (signal.aborted || isClusterError(error, "ABORTED")) throw error;
@@ -69,19 +93,29 @@ export class TaskImages {
     }
   }
 
+  #measure(reference: string, { image }: ImageProgress): void {
+    if (image === undefined) return;
+    const latestAtMs = this.#deps.clock.monotonic();
+    const before = this.#transfers.get(reference);
+    const first = before ?? { firstBytes: image.doneBytes, firstAtMs: latestAtMs };
+    this.#transfers.set(reference, { ...first, ...image, latestAtMs });
+    if (before === undefined) this.#deps.onTransfers();
+  }
+
   async #fetch(wanted: Wanted): Promise<Image> {
     const { images, catalog, log } = this.#deps;
-    const { reference, auth, signal } = wanted;
-    let located = await this.#locate(reference, "");
+    const { reference, auth, signal, onProgress } = wanted;
+    const pull = (name: string) => images.pull(name, { auth, signal, onProgress });
+    let located = await this.#locate({ reference });
     if (located?.digest === "" && located.holders.length > 0) {
       const { digest } = await images.resolveDigest(reference, auth, signal, transferPatienceMs);
-      located = await this.#locate(reference, digest);
+      located = await this.#locate({ reference, digest });
     } else if (located?.isUntrusted) {
       const soon = AbortSignal.any([signal, AbortSignal.timeout(briefPatienceMs)]);
       const found = await images.resolveDigest(reference, auth, soon).catch(() => undefined);
-      if (found !== undefined) located = await this.#locate(reference, found.digest);
+      if (found !== undefined) located = await this.#locate({ reference, digest: found.digest });
     }
-    if (!located?.digest) return await images.pull(reference, { auth, signal });
+    if (!located?.digest) return await pull(reference);
     const { digest } = located;
     const pinned = imageKey(reference).digest === "" ? `${reference}@${digest}` : reference;
     const local = images.find(reference);
@@ -95,28 +129,31 @@ export class TaskImages {
       const fields = { image: reference, err: errorMessage(error) };
       log.warn(fields, "no node delivered an image; pulling it from its registry");
     }
-    if (located.tag === null) return await images.pull(reference, { auth, signal });
+    if (located.tag === null) return await pull(reference);
     // The registry's tag may mean another image than the cluster's.
-    const { id } = await images.pull(pinned, { auth, signal });
+    const { id } = await pull(pinned);
     return await this.#add(reference, located, mustFind(images.storedImages(), id));
   }
 
   /** Undefined when the leader runs a version that does not share images. */
-  async #locate(reference: string, digest: string): Promise<LocateImageResponse | undefined> {
+  async #locate(request: LocateImageRequestInput): Promise<LocateImageResponse | undefined> {
     try {
-      return await this.#deps.catalog.locateImage({ reference, digest });
+      return await this.#deps.catalog.locateImage(request);
     } catch (cause) {
       if (isClusterError(cause, "UNIMPLEMENTED")) return undefined;
-      const text = `cannot ask the leader for image ${reference}: ${errorMessage(cause)}`;
+      const text = `cannot ask the leader for image ${request.reference}: ${errorMessage(cause)}`;
       throw new ClusterError("ABORTED", text, { cause });
     }
   }
 
-  async #receive({ reference, signal }: Wanted, located: LocateImageResponse): Promise<Image> {
+  async #receive(
+    { reference, signal, onProgress }: Wanted,
+    located: LocateImageResponse,
+  ): Promise<Image> {
     const { images, catalog, clock, log } = this.#deps;
     const { digest } = located;
     return await images.withContent(async (parts) => {
-      const incoming = new IncomingImage(parts);
+      const incoming = new IncomingImage(parts, onProgress);
       const peers = this.#deps.openPeers();
       this.#incoming.set(reference, incoming);
       try {

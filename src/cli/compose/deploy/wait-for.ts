@@ -1,3 +1,4 @@
+import { pullNoteOf } from "../../../base/pull-note.ts";
 import { isVolumeNote } from "../../../base/volume-note.ts";
 import type { NodeJson } from "../../../rest/wire/node.ts";
 import type { ServiceJson } from "../../../rest/wire/service.ts";
@@ -40,7 +41,7 @@ export async function waitForDependencies(
           `service ${step.name} waits for ${service}: ${progress.failed}`,
         );
       }
-      const notes = await volumeNotesOf(session, id);
+      const notes = await notesOf(session, id);
       if (notes.some((note) => underWay.test(note))) deadlineMs = session.now() + timeoutMs;
       if (session.now() > deadlineMs) {
         throw new Error(
@@ -53,11 +54,12 @@ export async function waitForDependencies(
   }
 }
 
-async function volumeNotesOf(session: Session, id: string): Promise<string[]> {
+async function notesOf(session: Session, id: string): Promise<string[]> {
   const filters = filterQuery([], { service: [id], "desired-state": ["running", "ready"] });
   const tasks = await session.client.get<TaskJson[]>("/tasks", { filters });
   const errors = new Set(tasks.map(({ Status }) => Status.Err ?? ""));
-  return [...errors].filter(isVolumeNote);
+  const pulls = tasks.flatMap(({ Status }) => pullNoteOf(Status) ?? []);
+  return [...[...errors].filter(isVolumeNote), ...pulls.slice(0, 1)];
 }
 
 /** Asks the daemon whether a service fulfils a condition. */
