@@ -39,6 +39,7 @@ export class Daemon {
   readonly #standalone: StandaloneContainers;
   readonly #log: Logger;
   #closeMetrics: () => Promise<void> = async () => {};
+  #stopCollector = (): void => {};
 
   private constructor(
     config: DaemonConfig,
@@ -90,7 +91,7 @@ export class Daemon {
       eventCount: () => events.count,
     });
     const { certificates, raftLog } = stateDir;
-    const swarm = new ClusterMembership({
+    const swarm: ClusterMembership = new ClusterMembership({
       config,
       stateDir,
       vault: new KeyVault({ certificates, raftLog }, random),
@@ -101,6 +102,7 @@ export class Daemon {
         log.error({ err: error }, "the raft log cannot be written; exiting to recover from disk");
         process.exit(1);
       },
+      carryOutDiskOrder: (order) => backend.node.carryOutDiskOrder(order),
       meter: metrics,
       clock,
       random,
@@ -114,7 +116,7 @@ export class Daemon {
       random,
       log,
     });
-    const backend = makeBackend({
+    const { backend, collector } = makeBackend({
       standalone,
       config,
       engineId,
@@ -142,6 +144,8 @@ export class Daemon {
     });
     const daemon = new Daemon(config, host, swarm, rest, standalone, log);
     await swarm.resume();
+    collector.start();
+    daemon.#stopCollector = () => collector.stop();
     host.dns.resume();
     await remounted; // A proxy must be able to see each change that the API accepts.
     await serveApi(rest, sockets);
@@ -172,6 +176,7 @@ export class Daemon {
 
   /** Stops the daemon. Containers and their networks keep running. */
   async stop(): Promise<void> {
+    this.#stopCollector();
     await this.#closeMetrics();
     await this.#rest.betweenPolls();
     await this.#rest.stop();

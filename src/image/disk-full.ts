@@ -11,7 +11,7 @@ export function withDiskFull(error: unknown, folder: string): unknown {
     const problem = code === "ENOSPC" ? "no space left on device" : "disk quota exceeded";
     return new ClusterError(
       "RESOURCE_EXHAUSTED",
-      `${problem}: images are kept in ${folder}. Free space there ("docker image prune --all" removes images that no container uses), or start skepd with another --data-root`,
+      `${problem}: images are kept in ${folder}. Free space there ("skep image prune --all" removes images that no container uses), or start skepd with another --data-root`,
       { cause: error },
     );
   }

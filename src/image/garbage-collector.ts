@@ -38,6 +38,15 @@ export class GarbageCollector {
     }
   }
 
+  /** Whether unused content may be waiting for the end of a lease. */
+  get isBehind(): boolean {
+    return this.#hasGarbage && this.#leases > 0;
+  }
+
+  isHeld(id: string): boolean {
+    return [...this.#held].some((image) => image.id === id);
+  }
+
   /** Has the end of the last lease start a collection. */
   expect(): void {
     this.#hasGarbage = true;

@@ -1,6 +1,8 @@
-import { readFile } from "node:fs/promises";
+import { readFile, rm, stat, writeFile } from "node:fs/promises";
 import { writeFileAtomic } from "../base/atomic-file.ts";
-import { ClusterError, errnoCode } from "../base/errors.ts";
+import { ClusterError, errnoCode, isShortage } from "../base/errors.ts";
+
+const reserveStepBytes = 16 * 1024;
 
 /** A layer of an image. `diffId` is the digest of the uncompressed layer, `blob` that of the blob that contains it. */
 export interface StoredLayer {
@@ -21,6 +23,8 @@ export interface TagOrigin {
   readonly atMs: number;
   /** Whether the tag has been pushed since. */
   readonly isPushed?: boolean;
+  /** Whether the node pulled the tag for a task, and no person asked for it. */
+  readonly isForTask?: boolean;
 }
 
 /** A manifest list of which all platforms are stored. */
@@ -44,6 +48,10 @@ export interface StoredImage {
   /** Indexes of earlier versions do not have it. */
   readonly tagOrigins?: Readonly<Record<string, TagOrigin>>;
   readonly digests: readonly string[];
+  /** Whether it came only for tasks, or has lost its tag. Read it with `isSpare`. Earlier versions do not have it. */
+  readonly isSpare?: boolean;
+  /** When a spare image was last seen to be needed; absent until that is first looked at. */
+  readonly usedAtMs?: number | undefined;
 }
 
 /** Reads the index file; empty when there is none. Throws DATA_LOSS when it is damaged. */
@@ -67,9 +75,18 @@ export async function readIndex(path: string): Promise<StoredImage[]> {
   );
 }
 
-/** Replaces the index file atomically. */
+/** Replaces the index file atomically. A second file holds the room for that, so that a full disk can be freed. */
 export async function writeIndex(path: string, images: readonly StoredImage[]): Promise<void> {
-  await writeFileAtomic(path, JSON.stringify({ version: 1, images }), 0o600);
+  const text = JSON.stringify({ version: 1, images });
+  const reserve = `${path}.reserve`;
+  await writeFileAtomic(path, text, 0o600).catch(async (error: unknown) => {
+    if (!isShortage(error)) throw error;
+    await rm(reserve, { force: true });
+    await writeFileAtomic(path, text, 0o600);
+  });
+  const bytes = (Math.ceil(text.length / reserveStepBytes) + 1) * reserveStepBytes;
+  if ((await stat(reserve).catch(() => undefined))?.size === bytes) return;
+  await writeFile(reserve, Buffer.alloc(bytes), { mode: 0o600 }).catch(() => {});
 }
 
 /** Adds a tag to the image `id`, and removes it from all others. */

@@ -4,6 +4,7 @@ import type { ContentStore } from "./content-store.ts";
 import { describeImage, type Image } from "./image.ts";
 import { readIndex, type StoredImage, writeIndex } from "./image-index.ts";
 import type { LayerStore } from "./layers/layer-store.ts";
+import { withLostTags } from "./spare-images.ts";
 
 export interface ImageListDeps {
   readonly content: ContentStore;
@@ -57,7 +58,7 @@ export class ImageList {
   /** `next` runs under a lock and gets the current images, because they may have changed since the caller looked. */
   async change(next: (images: readonly StoredImage[]) => readonly StoredImage[]): Promise<void> {
     await this.#mutex.run("index", async () => {
-      const stored = next(this.#stored);
+      const stored = withLostTags(this.#stored, next(this.#stored));
       const images = new Map<string, Image>();
       for (const one of stored) images.set(one.id, await this.#imageOf(one));
       await writeIndex(this.#path, stored);

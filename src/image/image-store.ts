@@ -19,6 +19,7 @@ import type { Image, LoadedImage, OnProgress } from "./image.ts";
 import { type StoredImage, type TagOrigin, withImage, withTag } from "./image-index.ts";
 import { ImageList } from "./image-list.ts";
 import { findStored, mustFind, planRemoval, planSave } from "./image-lookup.ts";
+import { ImageUpkeep } from "./image-upkeep.ts";
 import { LayerStore } from "./layers/layer-store.ts";
 import { goArchitecture } from "./parse-image-config.ts";
 import { withOrigin } from "./peers/tag-origin.ts";
@@ -32,6 +33,7 @@ import {
 } from "./registry/puller.ts";
 import type { RegistrySettings } from "./registry/registry-settings.ts";
 import { SharedWork } from "./shared-work.ts";
+import { isSpare } from "./spare-images.ts";
 
 export interface ImageStoreOptions extends Partial<RegistrySettings> {
   readonly root: string;
@@ -49,10 +51,13 @@ export interface PullOptions {
   readonly platform?: string | undefined;
   readonly onProgress?: OnProgress;
   readonly signal?: AbortSignal;
+  /** Whether no person has asked for the image, so that the node may remove it again. */
+  readonly isForTask?: boolean;
 }
 
 /** Pulls, loads, stores and removes the images of a node. */
 export class ImageStore {
+  readonly upkeep: ImageUpkeep;
   readonly #content: ContentStore;
   readonly #layers: LayerStore;
   readonly #list: ImageList;
@@ -70,6 +75,7 @@ export class ImageStore {
     const parts = { ...options, content: this.#content, layers: this.#layers };
     this.#list = new ImageList(join(root, "index.json"), parts);
     this.#garbage = new GarbageCollector({ ...parts, images: () => this.#list.stored });
+    this.upkeep = new ImageUpkeep({ ...parts, list: this.#list, garbage: this.#garbage });
     this.#pullerDeps = {
       ...parts,
       arrivals: new Arrivals(this.#content),
@@ -116,9 +122,15 @@ export class ImageStore {
     return stored === undefined ? undefined : this.#list.images.get(stored.id);
   }
 
-  /** The folders of an image's unpacked layers, topmost first. */
+  /** The folders of an image's unpacked layers, topmost first. Asking for them counts as a use of the image. */
   layerPaths(image: Image): string[] {
+    this.upkeep.touch(image.id);
     return image.layers.map((diffId) => this.#layers.path(diffId)).reverse();
+  }
+
+  /** The same folders for an entry of the index, which is no use of the image. */
+  foldersOf({ layers }: StoredImage): string[] {
+    return layers.map(({ diffId }) => this.#layers.path(diffId)).reverse();
   }
 
   /**
@@ -147,9 +159,9 @@ export class ImageStore {
     const reference = parseReference(text);
     const platform = parsePlatformText(options.platform, this.#architecture);
     const auth = resolveAuth(options.auth);
-    const { onProgress = () => {}, signal } = options;
+    const { onProgress = () => {}, signal, isForTask = false } = options;
     // The credentials are part of the key, so that nobody gets an image through another user's login.
-    const key = JSON.stringify([reference, platform, auth ?? null]);
+    const key = JSON.stringify([reference, platform, auth ?? null, isForTask]);
     // SharedWork counts the listeners, so each caller needs its own.
     const listener: OnProgress = (progress) => onProgress(progress);
     const caller = { onProgress: listener, ...(signal === undefined ? {} : { signal }) };
@@ -159,6 +171,7 @@ export class ImageStore {
         const login = auth === undefined ? {} : { auth };
         return await this.add(
           await pullImage(reference, { ...pullOptions, ...login }, this.#pullerDeps),
+          { isForTask },
         );
       }),
     );
@@ -178,13 +191,22 @@ export class ImageStore {
   }
 
   /** Adds an image whose blobs are stored and whose layers are unpacked. Call it inside `withContent`. */
-  async add(added: StoredImage, origin?: TagOrigin): Promise<Image> {
+  async add(
+    added: StoredImage,
+    { origin, isForTask = false }: { origin?: TagOrigin | undefined; isForTask?: boolean } = {},
+  ): Promise<Image> {
     const kind = added.digests.length === 0 ? "made" : "pulled";
-    const tagged: TagOrigin = origin ?? { kind, atMs: this.#options.clock.now() };
+    const tagged: TagOrigin = origin ?? { kind, atMs: this.#options.clock.now(), isForTask };
     const layers = added.layers.map((layer) => this.#layers.measured(layer));
-    await this.#list.change((images) =>
-      withOrigin(withImage(images, { ...added, layers }), added.tags, tagged),
-    );
+    await this.#list.change((images) => {
+      const existing = images.find(({ id }) => id === added.id);
+      const entry = {
+        ...added,
+        layers,
+        isSpare: isForTask && (existing === undefined || isSpare(existing)),
+      };
+      return withOrigin(withImage(images, entry), added.tags, tagged);
+    });
     const image = this.#list.images.get(added.id);
     if (image === undefined) throw new ClusterError("ABORTED", `image ${added.id} was removed`);
     return image;
@@ -264,7 +286,9 @@ export class ImageStore {
       try {
         return await work(this.#pullerDeps);
       } catch (error) {
-        throw withDiskFull(error, this.#options.root);
+        const explained = withDiskFull(error, this.#options.root);
+        if (explained !== error) this.upkeep.noteFullDisk();
+        throw explained;
       }
     });
   }

@@ -76,6 +76,7 @@ export class Manager {
       store,
       readBarrier: () => this.#readBarrier(),
       probeOrders: () => this.#leadership?.dispatcher?.probeOrders,
+      diskOrders: () => this.#leadership?.dispatcher?.diskOrders,
       autoscaler: () => this.#leadership?.autoscaler,
       metrics: () => this.#leadership?.dispatcher?.metrics,
       clock,

@@ -1,4 +1,6 @@
 import type { ClusterSpec } from "../gen/skep/ClusterSpec.ts";
+import type { DiskOrder } from "../gen/skep/DiskOrder.ts";
+import type { DiskReport } from "../gen/skep/DiskReport.ts";
 import type { LogMessage } from "../gen/skep/LogMessage.ts";
 import type { NodeAvailability } from "../gen/skep/NodeAvailability.ts";
 import type { PortConfig } from "../gen/skep/PortConfig.ts";
@@ -113,6 +115,8 @@ export interface LocalNode {
     options: RestoreSwarmOptions,
     file: AsyncIterable<Uint8Array>,
   ): Promise<RestoredSwarm>;
+  /** Measures or prunes the data root. Never rejects: the report has the error. */
+  carryOutDiskOrder(order: DiskOrder): Promise<DiskReport>;
   readonly repository: SwarmRepository;
   readonly images: LocalImages;
   readonly swarmImages: SwarmImages;

@@ -9,6 +9,7 @@ import type { TaskLinks } from "../local-networks/task-links.ts";
 import type { Overlay } from "../overlay/overlay.ts";
 import type { ChannelPool } from "../rpc/channel-pool.ts";
 import type { ContainerRuntime } from "../runtime/container-runtime.ts";
+import type { DiskReporterDeps } from "./agent/disk-reporter.ts";
 import type { SwarmAttachments } from "./executor/attachment-tasks.ts";
 import type { OnContainer } from "./executor/container-task.ts";
 import type { ImageSharingDeps } from "./images/image-sharing.ts";
@@ -32,6 +33,7 @@ export interface WorkerDeps extends Pick<ImageSharingDeps, "identity" | "address
   readonly onAssignments: () => void;
   /** Called when a manager refuses this node, for example because it was removed from the cluster. */
   readonly onRefused: (reason: string) => void;
+  readonly carryOutDiskOrder: DiskReporterDeps["carryOutDiskOrder"];
   readonly images: ImageStore;
   readonly runtime: ContainerRuntime;
   readonly overlay: Overlay;

@@ -13,6 +13,7 @@ import {
   emptyAssignmentSet,
 } from "./agent/assignment-set.ts";
 import { AssignmentStore } from "./agent/assignment-store.ts";
+import { DiskReporter } from "./agent/disk-reporter.ts";
 import { DispatcherClient, type SessionListener } from "./agent/dispatcher-client.ts";
 import { ExecRunner } from "./agent/exec-runner.ts";
 import { describeAddresses, describeHeldPorts } from "./agent/held-ports.ts";
@@ -53,6 +54,7 @@ export class Worker implements SessionListener {
   readonly #reporter: Reporter;
   readonly #execs: ExecRunner;
   readonly #prober: Prober;
+  readonly #disk: DiskReporter;
   readonly #client: DispatcherClient;
   readonly #logs: LogPublisher;
   #leaderWatch: AbortController | undefined;
@@ -111,6 +113,7 @@ export class Worker implements SessionListener {
     });
     this.#execs = new ExecRunner(deps);
     this.#prober = new Prober(deps);
+    this.#disk = new DiskReporter(deps);
     this.#reporter = new Reporter({ clock, log: deps.log.child({ module: "reporter" }) });
     this.#executor = new Executor({
       controller: new Controllers(this.#controller, this.attachments),
@@ -260,6 +263,7 @@ export class Worker implements SessionListener {
     this.#logs.connected(address);
     this.#execs.connected(address);
     this.#prober.connected(address);
+    this.#disk.connected(address);
     this.#leaderWatch = new AbortController();
     const follow = (next: string) => this.followLeader(next);
     void watchLeader(address, follow, this.#leaderWatch.signal, this.#deps);
@@ -282,6 +286,7 @@ export class Worker implements SessionListener {
     this.sharing.message(message);
     this.#deps.onSession(message);
     for (const id of message.execIds) this.#execs.take(id);
+    this.#disk.follow(message.diskOrders);
     if (message.probeOrder) this.#prober.take(message.probeOrder);
   }
 

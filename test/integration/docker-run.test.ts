@@ -430,7 +430,7 @@ describe(`standalone containers, by the docker CLI${dockerNote}`, function () {
     await run("run", "--name", "big", "--network", "none", image, "sh", "-c", script);
     await run("commit", "big");
     assert.match(await run("system", "df"), /^Containers .* 3(\.\d+)?MB /m);
-    assert.match(await run("image", "prune", "-f"), /^Total reclaimed space: 3MB$/m);
+    assert.match(await run("image", "prune", "-f"), /^Total reclaimed space: 3\.0\d*MB$/m);
     await run("rm", "big");
   });
 

@@ -3,11 +3,13 @@ import { BoundedQueue } from "../../src/base/async/bounded-queue.ts";
 import type { Clock } from "../../src/base/clock.ts";
 import { ClusterError } from "../../src/base/errors.ts";
 import type { Random } from "../../src/base/random.ts";
+import { emptyDiskReport } from "../../src/model/disk-report.ts";
 import type { ContainerData } from "../../src/rest/backend/containers.ts";
 import type { HostReportData } from "../../src/rest/backend/host-report.ts";
 import type { ImageData, LocalImages } from "../../src/rest/backend/images.ts";
 import type { SwarmStateData } from "../../src/rest/backend/node-info.ts";
 import type { Backend, LocalEvent, LocalNode } from "../../src/rest/backend.ts";
+import { layersSize } from "../../src/rest/translate/images/image-sizes.ts";
 import { FakeCluster } from "./fake-cluster.ts";
 import { aContainer, fakeContainers } from "./fake-containers.ts";
 import { FakeNetworkBackend } from "./fake-network-backend.ts";
@@ -93,6 +95,7 @@ export class FakeBackend implements Backend {
       repository: withoutRepository,
       unlockKey: async () => "SWMKEY-1-right",
       images: this.#makeImages(),
+      carryOutDiskOrder: async () => emptyDiskReport,
       swarmImages: { resolve: async () => undefined, release: async () => ({ kind: "free" }) },
       builder: {
         build: async () => anImage().id,
@@ -124,6 +127,7 @@ export class FakeBackend implements Backend {
       );
     return {
       list: async () => this.images,
+      measure: async () => ({ images: this.images, totalBytes: layersSize(this.images) }),
       find: async (reference) => find(reference.replace(/^docker\.io\/library\//, "")),
       history: async () => [
         {

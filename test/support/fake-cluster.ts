@@ -163,6 +163,7 @@ export class FakeCluster implements ClusterApi {
     points: [],
   });
 
+  readonly checkDisks: ClusterApi["checkDisks"] = async () => ({ isComplete: true, reports: [] });
   readonly checkNetwork: ClusterApi["checkNetwork"] = async () => ({
     paths: [],
     problems: [],

@@ -62,6 +62,7 @@ export function addImageCommands(program: Command, open: OpenSession): void {
   addCommit(program, open);
   addRemove(image, "rm", open).alias("remove");
   addRemove(program, "rmi", open);
+  addPrune(image, open);
   addInspect(image, open, {
     description: "Show details of images",
     argument: "<image...>",
@@ -138,13 +139,32 @@ function addRemove(parent: Command, name: string, open: OpenSession): Command {
         const removed = await session.client.delete<ImageDeleteJson[]>(`/images/${name}`, {
           force: options.force ? 1 : 0,
         });
-        return removed
-          .map((entry) =>
-            "Untagged" in entry ? `Untagged: ${entry.Untagged}` : `Deleted: ${entry.Deleted}`,
-          )
-          .join("\n");
+        return removed.map(deletedLine).join("\n");
       });
     });
+}
+
+function addPrune(parent: Command, open: OpenSession): void {
+  parent
+    .command("prune")
+    .description("Remove the images of this node that have no tag and no container")
+    .option("-a, --all", "remove those with a tag too")
+    .option("--filter <filter>", "filter by until, label or label!, as key=value", collect)
+    .option("-f, --force", "accepted for compatibility; there is no question")
+    .action(async ({ all = false, filter }: { all?: boolean; filter?: string[] }) => {
+      const filters = filterQuery(filter, { dangling: [String(!all)] });
+      const session = open();
+      const { ImagesDeleted, SpaceReclaimed } = await session.client.post<{
+        ImagesDeleted: ImageDeleteJson[] | null;
+        SpaceReclaimed: number;
+      }>("/images/prune", { query: { filters } });
+      for (const entry of ImagesDeleted ?? []) session.print(deletedLine(entry));
+      session.print(`Total reclaimed space: ${formatBytes(SpaceReclaimed)}`);
+    });
+}
+
+function deletedLine(entry: ImageDeleteJson): string {
+  return "Untagged" in entry ? `Untagged: ${entry.Untagged}` : `Deleted: ${entry.Deleted}`;
 }
 
 function addSave(parent: Command, open: OpenSession): void {

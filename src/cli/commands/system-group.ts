@@ -3,12 +3,16 @@ import type { Command } from "commander";
 import { assumeUser } from "../access/assume-user.ts";
 import { checkUserName } from "../access/user-name.ts";
 import type { OpenSession } from "../session.ts";
+import { addDiskCommands } from "./system-disks.ts";
 import { addDoctorCommand } from "./system-doctor.ts";
 
 /** Adds `skep system …` */
 export function addSystemGroup(program: Command, open: OpenSession): void {
-  const system = program.command("system").description("Diagnose this node, or connect to its API");
+  const system = program
+    .command("system")
+    .description("Diagnose this node, free disk space, or connect to the API");
   addDoctorCommand(system, open);
+  addDiskCommands(system, open);
   system
     .command("dial-stdio")
     .description("Connect standard input and output to the daemon, for clients of ssh:// hosts")

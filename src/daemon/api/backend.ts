@@ -22,6 +22,8 @@ import type { ClusterMembership } from "../cluster/cluster-membership.ts";
 import type { DaemonConfig } from "../config/config.ts";
 import { StateDir } from "../config/state-dir.ts";
 import { NodeContainers } from "../containers/node-containers.ts";
+import type { Collector } from "../disk/collector.ts";
+import { openDisk } from "../disk/open-disk.ts";
 import { apparmorProblems, pressureProblem, warningText } from "../doctor/diagnose.ts";
 import { examineHost } from "../doctor/examine-host.ts";
 import type { HostParts } from "../host-parts.ts";
@@ -48,9 +50,14 @@ export interface BackendDeps {
   readonly log: Logger;
 }
 
-/** Implements the backend of the Docker API with the parts of the daemon. */
-export function makeBackend(deps: BackendDeps): Backend {
-  return { cluster: clusterApi(deps.swarm), node: makeLocalNode(deps) };
+/** Implements the backend of the Docker API with the parts of the daemon. The caller starts the collector. */
+export function makeBackend(deps: BackendDeps): { backend: Backend; collector: Collector } {
+  const node = makeLocalNode(deps);
+  const { collector, carryOutDiskOrder } = openDisk(node, deps);
+  return {
+    backend: { cluster: clusterApi(deps.swarm), node: { ...node, carryOutDiskOrder } },
+    collector,
+  };
 }
 
 /**
@@ -89,7 +96,7 @@ function clusterApi(swarm: ClusterMembership): ClusterApi {
   };
 }
 
-function makeLocalNode(deps: BackendDeps): LocalNode {
+function makeLocalNode(deps: BackendDeps): Omit<LocalNode, "carryOutDiskOrder"> {
   const { config, engineId, hostname, host, swarm, events, clock, random, log } = deps;
   const registries = { ...config.registries, clock };
   const containers = new NodeContainers({

@@ -1,5 +1,6 @@
 import type { Readable } from "node:stream";
 import type { Image } from "../../image/image.ts";
+import { mustFind } from "../../image/image-lookup.ts";
 import type { ImageStore } from "../../image/image-store.ts";
 import type { RegistryDeps } from "../../image/registry/registry-settings.ts";
 import type { RegistryAuth } from "../../model/images/registry-auth.ts";
@@ -35,6 +36,20 @@ export class NodeImages implements LocalImages {
 
   async list(): Promise<readonly ImageData[]> {
     return this.#images.list();
+  }
+
+  async measure(): Promise<{ images: readonly ImageData[]; totalBytes: number }> {
+    const [stored, listed] = [this.#images.storedImages(), this.#images.list()];
+    const sizes = await this.#images.upkeep.measure();
+    const images = listed.map((image) => {
+      const entry = mustFind(stored, image.id);
+      return {
+        ...image,
+        sizeBytes: sizes.ofImage(entry),
+        layerBytes: entry.layers.map(sizes.ofLayer),
+      };
+    });
+    return { images, totalBytes: sizes.ofStoreWith(stored) };
   }
 
   async find(reference: string): Promise<ImageData | undefined> {

@@ -168,6 +168,7 @@ export class NodeBuilder implements Builder {
 
   #diskFull(cause: unknown): ClusterError {
     this.#cache.discard();
+    this.#deps.host.images.upkeep.noteFullDisk();
     const advice = `The build cache is being removed; if that is not enough, free space in ${this.#deps.config.dataRoot}`;
     return new ClusterError("RESOURCE_EXHAUSTED", `${errorMessage(cause)}. ${advice}`, { cause });
   }

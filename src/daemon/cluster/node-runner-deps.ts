@@ -2,6 +2,7 @@ import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Meter } from "../../base/meter.ts";
 import type { Random } from "../../base/random.ts";
+import type { WorkerDeps } from "../../worker/worker-options.ts";
 import type { LocalEvents } from "../api/local-events.ts";
 import type { DaemonConfig } from "../config/config.ts";
 import type { StateDir } from "../config/state-dir.ts";
@@ -17,6 +18,7 @@ export interface NodeRunnerDeps {
   readonly events: LocalEvents;
   /** Called when the Raft log can no longer be written, after which the daemon must exit. */
   readonly onRaftFailed: (error: unknown) => void;
+  readonly carryOutDiskOrder: WorkerDeps["carryOutDiskOrder"];
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;

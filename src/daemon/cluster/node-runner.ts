@@ -265,6 +265,7 @@ export class NodeRunner {
         onSession: (message) => this.#onSession(message),
         onAssignments: () => this.#followFeatures(),
         onRefused: (reason) => this.#onRefused(reason),
+        carryOutDiskOrder: this.#deps.carryOutDiskOrder,
         identity: this.#identity,
         addresses: this.state,
         images: host.images,

@@ -12,6 +12,7 @@ import type { LogConfig } from "../../model/containers/log-config.ts";
 import { defaultWireguardPort } from "../../model/networks/encrypted-network.ts";
 import type { ApiTls } from "../../rest/tls-server.ts";
 import { type AccessOptions, accessWarnings, readAccessOptions } from "../access/access-options.ts";
+import { type CollectorOptions, collectorOptions } from "../disk/free-marks.ts";
 import { apiTlsWarnings, readApiTls } from "./api-tls.ts";
 import { ignoredFlags } from "./flags.ts";
 import { parseGenericResources } from "./generic-resources.ts";
@@ -51,6 +52,7 @@ export interface DaemonConfig {
   readonly registries: Required<RegistrySettings>;
   readonly defaultAdvertiseAddress: string;
   readonly buildCacheBytes: number;
+  readonly collector: CollectorOptions;
   readonly cgroupParent: string;
   /** "default", USER or USER:GROUP; "" = containers have the host's users. */
   readonly usernsRemap: string;
@@ -151,6 +153,7 @@ function checkedConfig(
     ),
     defaultAdvertiseAddress: textOf(values, "swarm-default-advertise-addr", ""),
     buildCacheBytes: checkedSize("build-cache-size", textOf(values, "build-cache-size", "10GB")),
+    collector: collectorOptions(textOf(values, "gc-age", "72h"), textOf(values, "gc-min-free", "")),
     cgroupParent: checkedCgroup(textOf(values, "cgroup-parent", "/skep")),
     usernsRemap: checkedRemap(textOf(values, "userns-remap", "")),
     allowsPrivileged: isEnabled(values, "allow-privileged"),

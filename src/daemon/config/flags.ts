@@ -108,6 +108,16 @@ export const flags: readonly Flag[] = [
     kind: "string",
     help: "size above which the build cache is emptied (default 10GB)",
   },
+  {
+    name: "gc-age",
+    kind: "string",
+    help: "time after which unneeded images of tasks and the build cache are removed; 0 = never (default 72h)",
+  },
+  {
+    name: "gc-min-free",
+    kind: "string",
+    help: "free space below which they are removed at once; 0 = never (default 20%, at most 10GB)",
+  },
   { name: "cgroup-parent", kind: "string", help: "parent cgroup of containers (default /skep)" },
   {
     name: "userns-remap",

@@ -68,7 +68,9 @@ async function* chain(
 }
 
 async function* gunzip(source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, void> {
-  const unzip = createGunzip({ chunkSize: 256 * 1024 });
+  // With room on both sides, zlib goes on in its thread while the reader works.
+  const options = { chunkSize: 256 * 1024, highWaterMark: 2 ** 20 };
+  const unzip = createGunzip(options);
   const feeding = feed(source, unzip);
   try {
     for await (const chunk of unzip) yield chunk as Uint8Array;

@@ -1,6 +1,7 @@
 import { must } from "../../base/assert.ts";
 import { serviceDefinition } from "../../rpc/load-proto.ts";
 import { clusterMethods } from "./clusters.ts";
+import { diskMethods } from "./disks.ts";
 import { dryRunMethods } from "./dry-run-control.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 import { metricsMethods } from "./metrics.ts";
@@ -24,6 +25,7 @@ export function createControl(deps: ControlDeps): ControlMethods {
     ...taskMethods(deps),
     ...networkMethods(deps),
     ...networkCheckMethods(deps),
+    ...diskMethods(deps),
     ...secretMethods(deps),
     ...configMethods(deps),
     ...clusterMethods(deps),

@@ -28,6 +28,7 @@ export const dispatcherRoles = {
   AckAssignments: "worker",
   AttachNetwork: "worker",
   ReportProbes: "worker",
+  ReportDisk: "worker",
   WatchLeader: "worker",
 } as const satisfies Readonly<Record<string, RoleRule>>;
 
@@ -89,6 +90,10 @@ export function dispatcherHandlers(
     },
     async reportProbes(request, context) {
       active().probeOrders.report(nodeIdOf(context), request);
+      return {};
+    },
+    async reportDisk(request, context) {
+      active().diskOrders.report(nodeIdOf(context), request);
       return {};
     },
     async attachNetwork({ sessionId, ...request }, context) {

@@ -26,6 +26,7 @@ import { formerRaftIds } from "../membership/removed-members.ts";
 import { ClusterMetrics } from "../metrics/cluster-metrics.ts";
 import { ProbeOrders } from "../network-check/probe-orders.ts";
 import { AssignmentFeed } from "./assignment-feed.ts";
+import { DiskOrders } from "./disk-orders.ts";
 import { nextBeatMs } from "./heartbeats.ts";
 import { NetworkAttacher } from "./network-attacher.ts";
 import { NodeLiveness } from "./node-liveness.ts";
@@ -63,6 +64,7 @@ interface Session {
 export class Dispatcher {
   readonly execRelay: ExecRelay;
   readonly probeOrders: ProbeOrders;
+  readonly diskOrders: DiskOrders;
   readonly metrics: ClusterMetrics;
   readonly #deps: DispatcherDeps;
   readonly #log: Logger;
@@ -90,6 +92,7 @@ export class Dispatcher {
     this.#attacher = new NetworkAttacher(deps);
     const wakeSession = (nodeId: string): void => this.#sessions.get(nodeId)?.wakeup.wake();
     this.probeOrders = new ProbeOrders(deps, wakeSession);
+    this.diskOrders = new DiskOrders(deps, wakeSession);
     this.execRelay = new ExecRelay(deps, wakeSession);
     this.metrics = new ClusterMetrics(deps);
     this.#sessionLimit = new SessionRateLimit(deps.clock);
@@ -296,6 +299,7 @@ export class Dispatcher {
       rootCa: rootCa ? Buffer.from(trustBundleOf(rootCa)) : Buffer.alloc(0),
       formerRaftIds: formerRaftIds(cluster, session.nodeId),
       ...(upcoming.length === 0 ? {} : { upcomingImages: upcoming }),
+      ...this.diskOrders.ordersFor(session.nodeId),
       ...this.execRelay.offersFor(session.nodeId),
       ...this.probeOrders.orderFor(session.nodeId),
     };

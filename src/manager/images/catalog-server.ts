@@ -8,6 +8,7 @@ import type { StoreView } from "../../store/store-view.ts";
 import { notLeader } from "../common/not-leader.ts";
 import { Holdings } from "./holdings.ts";
 import { checkReader, ImageCatalog } from "./image-catalog.ts";
+import { neededImages } from "./needed-images.ts";
 import { resolveTag } from "./resolve-tag.ts";
 
 /** The manager on which the catalog runs. */
@@ -23,6 +24,7 @@ export const catalogRoles = {
   AbandonFetch: "worker",
   CheckReader: "worker",
   ReleaseImage: "worker",
+  FindNeededImages: "worker",
 } as const satisfies Record<string, RoleRule>;
 
 /** Handles the ImageCatalog service. `manager` returns undefined while the manager starts. */
@@ -52,6 +54,7 @@ export function catalogHandlers(
       checkReader(view(), nodeId, reference);
       return {};
     },
+    findNeededImages: async ({ images }) => ({ ids: neededImages(view(), images) }),
     releaseImage: async ({ image, isNamed }, context) => ({
       neededBy:
         image === null ? "" : catalog.release(view(), callerOf(context), image, isNamed === true),

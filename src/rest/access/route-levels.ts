@@ -45,7 +45,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
         ...["/events", "/plugins", "/system/df", "/volumes", "/volumes/{name}", "/containers/json"],
         ...below("/containers/{id}", "json logs top stats"),
         ...below("/images", "json search {name*}/json {name*}/history"),
-        ...["/swarm/backups", "/swarm/metrics", "/nodes/{id}/metrics"],
+        ...["/system/disks", "/swarm/backups", "/swarm/metrics", "/nodes/{id}/metrics"],
       ],
     },
   ],
@@ -87,6 +87,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
         ...below("/images", "create load prune {name*}/tag {name*}/push"),
         ...below("/volumes", "create prune"),
         "/swarm/volumes/prune",
+        "/system/prune",
       ],
       DELETE: [
         "/swarm/repository",

@@ -20,6 +20,7 @@ type ControlMethod =
   | "CreateNetwork"
   | "RemoveNetwork"
   | "CheckNetwork"
+  | "CheckDisks"
   | "GetSecret"
   | "ListSecrets"
   | "CreateSecret"

@@ -70,6 +70,8 @@ export interface PullOptions {
 /** The images of this node. `reference` is an ID, a unique ID prefix, name[:tag] or name@digest. */
 export interface LocalImages {
   list(): Promise<readonly ImageData[]>;
+  /** Like `list`, but the sizes are those on the disk: whole blocks, and the archives of layers too. */
+  measure(): Promise<{ readonly images: readonly ImageData[]; readonly totalBytes: number }>;
   /** Undefined when there is none. */
   find(reference: string): Promise<ImageData | undefined>;
   history(reference: string): Promise<readonly ImageHistoryEntry[]>;

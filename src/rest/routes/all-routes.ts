@@ -4,6 +4,7 @@ import { clusterVolumeRoutes } from "./cluster-volumes.ts";
 import { containerArchiveRoutes } from "./containers/container-archive.ts";
 import { containerRoutes } from "./containers/containers.ts";
 import { execRoutes } from "./containers/exec.ts";
+import { diskRoutes } from "./disks.ts";
 import { doctorRoutes } from "./doctor.ts";
 import { dryRunRoutes } from "./dry-run.ts";
 import { eventRoutes } from "./events.ts";
@@ -30,6 +31,7 @@ export const allRoutes: readonly Route[] = [
   ...systemRoutes,
   ...accessRoutes,
   ...doctorRoutes,
+  ...diskRoutes,
   ...eventRoutes,
   ...swarmRoutes,
   ...swarmBackupRoutes,

@@ -13,7 +13,7 @@ import { containerSummaryJson } from "../translate/containers/container.ts";
 import { JsonObject } from "../translate/fields/json-object.ts";
 import { buildCacheJson } from "../translate/images/build-cache.ts";
 import { imageSummaryJson } from "../translate/images/image.ts";
-import { layersSize, sharedSizes } from "../translate/images/image-sizes.ts";
+import { sharedSizes } from "../translate/images/image-sizes.ts";
 import { type InfoParts, infoJson, swarmHeader, versionJson } from "../translate/node/system.ts";
 import { volumeJson } from "../translate/node/volume.ts";
 import { containerSizes } from "./containers/container-sizes.ts";
@@ -112,15 +112,15 @@ async function auth(request: RestRequest, { backend }: RestContext): Promise<Rep
 
 async function diskUsage(_: RestRequest, context: RestContext): Promise<Reply> {
   const { node } = context.backend;
-  const [images, containers, volumes, cache] = await Promise.all([
-    node.images.list(),
+  const [{ images, totalBytes }, containers, volumes, cache] = await Promise.all([
+    node.images.measure(),
     node.containers.list(),
     measureVolumes(node),
     node.builder.cacheUsage(),
   ]);
   const shared = sharedSizes(images);
   return ok({
-    LayersSize: layersSize(images),
+    LayersSize: totalBytes,
     Images: images.map((image) => ({
       ...imageSummaryJson(image, containers.filter(({ imageId }) => imageId === image.id).length),
       SharedSize: shared.get(image.id) ?? 0,

@@ -105,7 +105,7 @@ export class TaskImages {
   async #fetch(wanted: Wanted): Promise<Image> {
     const { images, catalog, log } = this.#deps;
     const { reference, auth, signal, onProgress } = wanted;
-    const pull = (name: string) => images.pull(name, { auth, signal, onProgress });
+    const pull = (name: string) => images.pull(name, { auth, signal, onProgress, isForTask: true });
     let located = await this.#locate({ reference });
     if (located?.digest === "" && located.holders.length > 0) {
       const { digest } = await images.resolveDigest(reference, auth, signal, transferPatienceMs);
@@ -193,7 +193,7 @@ export class TaskImages {
       made === null
         ? undefined
         : ({ kind: "copied", atMs: made.atMs, isPushed: made.isPushed } as const);
-    return await images.add({ ...image, tags, digests }, origin);
+    return await images.add({ ...image, tags, digests }, { origin, isForTask: true });
   }
 
   #kindOf(tag: string): TagOrigin["kind"] | undefined {

@@ -57,6 +57,7 @@ describe("the size of requests", function () {
       attachNetwork: async () => ({}),
       watchLeader: async () => {},
       reportProbes: async () => ({}),
+      reportDisk: async () => ({}),
     };
     const membership: ServiceHandlers<RaftMembershipHandlers> = {
       join: async () => ({}),

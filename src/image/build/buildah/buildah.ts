@@ -6,7 +6,7 @@ import { KeyedMutex } from "../../../base/async/keyed-mutex.ts";
 import { tryCommand } from "../../../base/command.ts";
 import { ClusterError } from "../../../base/errors.ts";
 import type { OnBuildOutput } from "../../../model/images/build-request.ts";
-import { removeFolder } from "../../folders.ts";
+import { diskBytes, removeFolder } from "../../folders.ts";
 import { isAtLeast } from "../dockerfile/check-syntax.ts";
 import { diskFullCause } from "./build-output.ts";
 import { settingsEnv, writeSettings } from "./settings.ts";
@@ -75,9 +75,7 @@ export class Buildah {
   /** The disk space of the storage. */
   async sizeBytes(): Promise<number> {
     if (!existsSync(this.folder)) return 0;
-    // du also prints a total when files have vanished while it ran.
-    const { stdout } = await tryCommand("du", ["-sxB1", this.folder], { timeoutMs: 600_000 });
-    return Number.parseInt(stdout, 10) || 0;
+    return (await diskBytes([this.folder])).get(this.folder) ?? 0;
   }
 
   /** The installed version, such as "1.28.2". Throws FAILED_PRECONDITION when there is none that is new enough. */

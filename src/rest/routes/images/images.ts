@@ -179,7 +179,8 @@ async function prune(request: RestRequest, { backend, clock }: RestContext): Pro
   };
   const rows: object[] = [];
   const removed: ImageData[] = [];
-  for (const image of await images.list()) {
+  const measured = (await images.measure()).images;
+  for (const image of measured) {
     // Removals take time, so each image is checked again: it may have a new container or name.
     if (!matchesImage(image, filters, age) || (await mustKeep(image.id))) continue;
     const { kind } = await swarmImages.release(image.id);
@@ -192,8 +193,8 @@ async function prune(request: RestRequest, { backend, clock }: RestContext): Pro
     removed.push(image);
   }
   // A layer that another image has stays on the disk.
-  const kept = await images.list();
-  const reclaimed = layersSize([...kept, ...removed]) - layersSize(kept);
+  const reclaimed =
+    layersSize(measured) - layersSize(measured.filter((one) => !removed.includes(one)));
   return ok({ ImagesDeleted: rows.length === 0 ? null : rows, SpaceReclaimed: reclaimed });
 }
 

@@ -319,6 +319,8 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
     rest: [],
     rows: { "--filter": [bad("--filter", "web", "key=value")] },
   },
+  "image prune": { rest: [], rows: { "--filter": [bad("--filter", "old", "key=value")] } },
+  "system df": { rest: [], rows: inspect },
   "image ls": { rest: [], rows: list },
   "image load": { rest: [], rows: { "--input": input } },
   "image pull": {

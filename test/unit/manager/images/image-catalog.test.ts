@@ -162,7 +162,7 @@ describe("ImageCatalog", () => {
     const catalog = new ImageCatalog(clock);
     const sourcesOf = (id: string, ...failedNodeIds: string[]): string =>
       catalog
-        .locate(store.view(), id, { reference, digest: "", failedNodeIds })
+        .locate(store.view(), id, { reference, digest: "", failedNodeIds, isInquiry: false })
         .sources.map(({ nodeId }) => nodeId)
         .join();
     const release = (id: string): string => catalog.release(store.view(), id, image, true);

@@ -1,0 +1,147 @@
+import type { Command } from "commander";
+import { ClusterError } from "../../base/errors.ts";
+import { formatBytes } from "../../base/size.ts";
+import type { DiskUseJson, NodeDiskJson, NodePruneJson } from "../../rest/wire/disks.ts";
+import { checkFormat, formatHelp } from "../output/list.ts";
+import { type OpenSession, printList, type Session } from "../session.ts";
+
+interface UsageOptions {
+  readonly local?: boolean;
+  readonly verbose?: boolean;
+  readonly format?: string;
+}
+
+interface PruneOptions {
+  readonly local?: boolean;
+  readonly all?: boolean;
+  readonly force?: boolean;
+}
+
+const usageColumns = [
+  ["NODE", "Node"],
+  ["IMAGES", "Images"],
+  ["CONTAINERS", "Containers"],
+  ["VOLUMES", "Volumes"],
+  ["BUILD CACHE", "BuildCache"],
+  ["OTHER", "Other"],
+  ["RECLAIMABLE", "Reclaimable"],
+  ["FREE", "Free"],
+] as const;
+const largestColumns = [
+  ["NODE", "Node"],
+  ["TYPE", "Type"],
+  ["NAME", "Name"],
+  ["SIZE", "Size"],
+] as const;
+const pruneColumns = [
+  ["NODE", "Node"],
+  ["IMAGES REMOVED", "Images"],
+  ["RECLAIMED", "Reclaimed"],
+  ["FREE", "Free"],
+] as const;
+const localHelp = "only this node, even if it is a manager";
+
+/** Adds `skep system df` and `skep system prune`. */
+export function addDiskCommands(system: Command, open: OpenSession): void {
+  system
+    .command("df")
+    .description("Show what fills the disks; on a manager, those of all nodes")
+    .option("-v, --verbose", "also list the largest images, containers and volumes of each node")
+    .option("--local", localHelp)
+    .option("--format <format>", formatHelp)
+    .action((options: UsageOptions) => showUsage(open(), options));
+  system
+    .command("prune")
+    .description("Remove the build cache and unneeded images; on a manager, from all nodes")
+    .option("-a, --all", "also unneeded images that people built, loaded or pulled under a tag")
+    .option("-f, --force", "confirm --all")
+    .option("--local", localHelp)
+    .action((options: PruneOptions) => prune(open(), options));
+}
+
+/** Pure: the rows of `system df`. The last one has the sums if there are several nodes. */
+export function usageRows(nodes: readonly NodeDiskJson[]): string[][] {
+  const rowOf = (name: string, some: readonly NodeDiskJson[]): string[] => {
+    const total = (figure: (node: NodeDiskJson) => number) =>
+      some.reduce((sum, node) => sum + figure(node), 0);
+    const counted = (use: (node: NodeDiskJson) => DiskUseJson) =>
+      `${formatBytes(total((node) => use(node).Size))} (${total((node) => use(node).Count)})`;
+    return [
+      name,
+      counted(({ Images }) => Images),
+      counted(({ Containers }) => Containers),
+      counted(({ Volumes }) => Volumes),
+      formatBytes(total(({ BuildCache }) => BuildCache.Size)),
+      formatBytes(total(({ OtherSize }) => OtherSize)),
+      formatBytes(total(({ Images, BuildCache }) => Images.Reclaimable + BuildCache.Reclaimable)),
+      freeText({
+        DiskFree: total(({ DiskFree }) => DiskFree),
+        DiskSize: total(({ DiskSize }) => DiskSize),
+      }),
+    ];
+  };
+  const rows = nodes.map((node) => rowOf(node.Hostname, [node]));
+  return nodes.length > 1 ? [...rows, rowOf("total", nodes)] : rows;
+}
+
+async function showUsage(
+  session: Session,
+  { local = false, verbose = false, format = "table" }: UsageOptions,
+): Promise<void> {
+  checkFormat(format);
+  const all = await session.client.get<NodeDiskJson[]>("/system/disks", {
+    local,
+    largest: verbose,
+  });
+  const nodes = all.filter((node) => node.Error === "");
+  const rows = usageRows(nodes);
+  // Scripts get one row for each node.
+  printList(session, usageColumns, format === "table" ? rows : rows.slice(0, nodes.length), {
+    format,
+  });
+  if (verbose && format === "table") {
+    const items = nodes.flatMap(({ Hostname, Largest }) =>
+      Largest.map(({ Type, Name, Size }) => [Hostname, Type, Name, formatBytes(Size)]),
+    );
+    session.print("");
+    printList(session, largestColumns, items, {});
+  }
+  for (const node of all.filter((one) => one.Error !== "")) {
+    session.warn(`WARNING: node ${node.Hostname} is not counted: ${node.Error}`);
+  }
+}
+
+async function prune(
+  session: Session,
+  { local = false, all = false, force = false }: PruneOptions,
+): Promise<void> {
+  if (all && !force) {
+    throw new ClusterError(
+      "FAILED_PRECONDITION",
+      "this removes all images that no container or service needs, also those that no registry has; confirm it with --force",
+    );
+  }
+  const nodes = await session.client.post<NodePruneJson[]>("/system/prune", {
+    query: { local, all },
+  });
+  const rows = nodes
+    .filter(({ DiskSize }) => DiskSize > 0)
+    .map((node) => [
+      node.Hostname,
+      `${node.ImagesDeleted}`,
+      formatBytes(node.SpaceReclaimed),
+      freeText(node),
+    ]);
+  printList(session, pruneColumns, rows, {});
+  const bytes = nodes.reduce((sum, { SpaceReclaimed }) => sum + SpaceReclaimed, 0);
+  session.print(`Total reclaimed space: ${formatBytes(bytes)}`);
+  const failures = nodes.filter((node) => node.Error !== "");
+  if (failures.length === 0) return;
+  throw new Error(
+    failures.map((node) => `node ${node.Hostname} is not pruned: ${node.Error}`).join("; "),
+  );
+}
+
+function freeText({ DiskFree, DiskSize }: Pick<NodeDiskJson, "DiskFree" | "DiskSize">): string {
+  return `${formatBytes(DiskFree)} of ${formatBytes(DiskSize)}`;
+}

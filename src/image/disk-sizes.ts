@@ -1,0 +1,54 @@
+import type { ContentStore } from "./content-store.ts";
+import { diskBytes } from "./folders.ts";
+import { blobsOf, type StoredImage, type StoredLayer } from "./image-index.ts";
+import type { LayerStore } from "./layers/layer-store.ts";
+
+export interface DiskSizesDeps {
+  readonly content: ContentStore;
+  readonly layers: LayerStore;
+  /** The folders of layers that containers use. */
+  readonly usedLayerPaths?: () => Iterable<string>;
+}
+
+/** The blocks that images take on the disk, with their unpacked files and their blobs. What is shared counts once. */
+export interface ImageSizes {
+  ofLayer(layer: StoredLayer): number;
+  ofImage(image: StoredImage): number;
+  /** The size of the store if it had only these images. The layers of containers stay in any case. */
+  ofStoreWith(images: readonly StoredImage[]): number;
+}
+
+/** Measures images. A layer never changes, so its files are counted only once. */
+export class DiskSizes {
+  readonly #deps: DiskSizesDeps;
+  #layerBytes: ReadonlyMap<string, number> = new Map();
+
+  constructor(deps: DiskSizesDeps) {
+    this.#deps = deps;
+  }
+
+  async measure(images: readonly StoredImage[]): Promise<ImageSizes> {
+    const { content, layers, usedLayerPaths } = this.#deps;
+    const used = [...(usedLayerPaths?.() ?? [])];
+    const foldersOf = (some: readonly StoredImage[]) => [
+      ...some.flatMap((image) => image.layers.map(({ diffId }) => layers.path(diffId))),
+      ...[...blobsOf(some)]
+        .filter((blob) => content.outlined.has(blob))
+        .map((blob) => layers.path(blob)),
+    ];
+    const filesOf = (some: readonly StoredImage[]) =>
+      [...blobsOf(some)].map((blob) => content.path(blob));
+    const folders = new Set([...foldersOf(images), ...used]);
+    const known = new Map([...this.#layerBytes].filter(([path]) => folders.has(path)));
+    const unknown = [...folders].filter((path) => !known.has(path));
+    const sizes = new Map([...known, ...(await diskBytes([...unknown, ...filesOf(images)]))]);
+    this.#layerBytes = new Map([...sizes].filter(([path]) => folders.has(path)));
+    const sum = (paths: readonly string[]) =>
+      [...new Set(paths)].reduce((total, path) => total + (sizes.get(path) ?? 0), 0);
+    return {
+      ofLayer: ({ diffId, blob }) => sum([layers.path(diffId), content.path(blob)]),
+      ofImage: (image) => sum([...foldersOf([image]), ...filesOf([image])]),
+      ofStoreWith: (some) => sum([...foldersOf(some), ...filesOf(some), ...used]),
+    };
+  }
+}

@@ -1,0 +1,31 @@
+import type { StoredImage } from "./image-index.ts";
+import { originOf } from "./peers/tag-origin.ts";
+
+/**
+ * Pure: whether the node may remove an image by itself once nothing needs it. That holds for what it fetched for tasks
+ * and what has lost its tag. Of the images of earlier versions, only copies of other nodes' tags are known to be so.
+ */
+export function isSpare(image: StoredImage): boolean {
+  return !hasOwnTag(image) && (image.isSpare ?? image.tags.length > 0);
+}
+
+/** Pure: marks the images that a change of the index has left without a tag that a person gave them. */
+export function withLostTags(
+  before: readonly StoredImage[],
+  after: readonly StoredImage[],
+): StoredImage[] {
+  const earlierTags = new Map(before.map(({ id, tags }) => [id, tags]));
+  return after.map((image) => {
+    const hasLostTag = earlierTags.get(image.id)?.some((tag) => !image.tags.includes(tag));
+    return hasLostTag && !hasOwnTag(image)
+      ? { ...image, isSpare: true, usedAtMs: undefined }
+      : image;
+  });
+}
+
+function hasOwnTag(image: StoredImage): boolean {
+  return image.tags.some((tag) => {
+    const { kind, isForTask } = originOf(image, tag);
+    return kind === "made" || (kind === "pulled" && isForTask !== true);
+  });
+}

@@ -1,0 +1,105 @@
+import { sleep } from "../../base/clock.ts";
+import { ClusterError, isClusterError } from "../../base/errors.ts";
+import { newId } from "../../base/ids.ts";
+import type { DiskOrder } from "../../gen/skep/DiskOrder.ts";
+import type { DiskReport } from "../../gen/skep/DiskReport.ts";
+import type { DiskUse } from "../../gen/skep/DiskUse.ts";
+import { queryFlag } from "../http/query.ts";
+import { ok, type Reply } from "../http/reply.ts";
+import type { RestContext, RestRequest, Route } from "../http/request.ts";
+import type { DiskUseJson, NodeDiskJson, NodePruneJson } from "../wire/disks.ts";
+
+const firstPollMs = 50;
+const pollMsMax = 1_000;
+
+/** Docker's API has no such paths. On a manager they concern all nodes, unless `local` is set. */
+export const diskRoutes: readonly Route[] = [
+  { method: "GET", pattern: "/system/disks", handler: measure },
+  { method: "POST", pattern: "/system/prune", handler: prune },
+];
+
+async function measure(request: RestRequest, context: RestContext): Promise<Reply> {
+  const listsLargest = queryFlag(request.query, "largest");
+  const reports = await reportsOf({ prune: "PRUNE_NOTHING", listsLargest }, request, context);
+  return ok(
+    reports.map(
+      (report): NodeDiskJson => ({
+        ...answerJson(report),
+        Images: useJson(report.images),
+        Containers: useJson(report.containers),
+        Volumes: useJson(report.volumes),
+        BuildCache: useJson(report.buildCache),
+        OtherSize: report.otherBytes,
+        Largest: report.largest.map(({ kind, name, bytes }) => ({
+          Type: kind,
+          Name: name,
+          Size: bytes,
+        })),
+      }),
+    ),
+  );
+}
+
+async function prune(request: RestRequest, context: RestContext): Promise<Reply> {
+  const level = queryFlag(request.query, "all") ? "PRUNE_ALL" : "PRUNE_SPARE";
+  const reports = await reportsOf({ prune: level, listsLargest: false }, request, context);
+  return ok(
+    reports.map(
+      (report): NodePruneJson => ({
+        ...answerJson(report),
+        ImagesDeleted: report.removedImages,
+        SpaceReclaimed: report.freedBytes,
+      }),
+    ),
+  );
+}
+
+async function reportsOf(
+  wanted: Omit<DiskOrder, "id">,
+  { query, signal }: RestRequest,
+  { backend: { node, cluster }, clock, random }: RestContext,
+): Promise<DiskReport[]> {
+  const order = { ...wanted, id: newId(random) };
+  const { manager, nodeId } = node.swarmState();
+  if (!manager || queryFlag(query, "local")) {
+    return [
+      { ...(await node.carryOutDiskOrder(order)), nodeId, hostname: (await node.info()).hostname },
+    ];
+  }
+  // The leader gives up on each node after some time, so this ends.
+  for (let pauseMs = firstPollMs; ; pauseMs = Math.min(2 * pauseMs, pollMsMax)) {
+    const { isComplete, reports } = await cluster.checkDisks(order).catch(withWayOut);
+    if (isComplete)
+      return reports.toSorted((a, b) =>
+        a.hostname.localeCompare(b.hostname, "en", { numeric: true }),
+      );
+    await sleep(clock, pauseMs, signal);
+  }
+}
+
+function withWayOut(cause: unknown): never {
+  if (!isClusterError(cause, "UNIMPLEMENTED", "UNAVAILABLE", "NOT_LEADER", "DEADLINE_EXCEEDED"))
+    throw cause;
+  const reason =
+    cause.code === "UNIMPLEMENTED" ? "the leader runs an older version of Skep" : cause.message;
+  throw new ClusterError(
+    "FAILED_PRECONDITION",
+    `cannot reach the other nodes: ${reason}; use --local for this node alone`,
+    { cause },
+  );
+}
+
+function answerJson({ nodeId, hostname, error, diskBytes, freeBytes }: DiskReport) {
+  return {
+    NodeID: nodeId,
+    Hostname: hostname,
+    Error: error,
+    DiskSize: diskBytes,
+    DiskFree: freeBytes,
+  };
+}
+
+function useJson(use: DiskUse | null): DiskUseJson {
+  const { count = 0, active = 0, bytes = 0, reclaimableBytes = 0 } = use ?? {};
+  return { Count: count, Active: active, Size: bytes, Reclaimable: reclaimableBytes };
+}
