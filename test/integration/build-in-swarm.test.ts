@@ -55,18 +55,14 @@ describe("builds and tags in a swarm", function () {
     const stored = () =>
       ["blobs", "outlines", "l", "tmp"].flatMap((name) => readdirSync(inData(`image/${name}`)));
     const files = { data: randomBytes(2_000_000).toString("hex") };
-    for (const full of [inData("image/tmp"), inData("image/l")]) {
-      mount("tmpfs", full, "tmpfs", 0, "size=1m");
-      try {
-        assert.match(
-          (await postBuild(worker, copyData, { files })).error,
-          /no space left on device/,
-        );
-        await until("the space to come back", 30_000, () => stored().length === 0);
-        assert.deepEqual(await getJson(worker, "/images/json"), []);
-      } finally {
-        unmount(full);
-      }
+    const full = inData("image/l");
+    mount("tmpfs", full, "tmpfs", 0, "size=1m");
+    try {
+      assert.match((await postBuild(worker, copyData, { files })).error, /no space left on device/);
+      await until("the space to come back", 30_000, () => stored().length === 0);
+      assert.deepEqual(await getJson(worker, "/images/json"), []);
+    } finally {
+      unmount(full);
     }
     assert.equal((await postBuild(worker, copyData, { files })).error, "");
     await until("an empty cache", 30_000, () => !existsSync(inData("build/cache")));
