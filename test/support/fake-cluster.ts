@@ -219,7 +219,9 @@ export class FakeCluster implements ClusterApi {
       vni: 4096 + number,
       ipam: {
         driver: { name: "default" },
-        configs: [{ subnet: `10.0.${number}.0/24`, gateway: `10.0.${number}.1` }],
+        configs: spec?.ipam?.configs?.length
+          ? spec.ipam.configs
+          : [{ subnet: `10.0.${number}.0/24`, gateway: `10.0.${number}.1` }],
       },
     });
     return { network };

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { errorMessage } from "../../base/errors.ts";
 import type { DryRunResponse } from "../../gen/skep/DryRunResponse.ts";
 import type { DryRunService } from "../../gen/skep/DryRunService.ts";
@@ -7,8 +8,10 @@ import type { SecretSpec } from "../../gen/skep/SecretSpec.ts";
 import type { Service, ServiceInput } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { Task } from "../../gen/skep/Task.ts";
+import { scheduleOf } from "../../model/job-schedule.ts";
 import { proxyGapWarnings } from "../../model/networks/proxy-gap.ts";
 import { privilegeWarnings } from "../../model/privileges/withheld-keys.ts";
+import { isJob } from "../../model/service-mode.ts";
 import { atLeast } from "../../model/task-state.ts";
 import { validateServiceSpec } from "../../model/validate/service.ts";
 import { messageCodec } from "../../rpc/load-proto.ts";
@@ -21,6 +24,7 @@ import type { DecisionContext } from "../orchestrator/new-task.ts";
 import { reconcileService } from "../orchestrator/reconcile-service.ts";
 import { nodesOf } from "../orchestrator/service-reconciler.ts";
 import { dirtyTest } from "../orchestrator/updates/dirty.ts";
+import { checkChangedDrivers } from "../volumes/changed-drivers.ts";
 import { pinForPreview, previewNotes, previewService } from "../volumes/preview.ts";
 import { volumeWarnings } from "../volumes/spec-warnings.ts";
 import { limitWarnings } from "./limit-warnings.ts";
@@ -114,9 +118,12 @@ function previewOf(view: StoreView, requested: ServiceSpec, context: DecisionCon
     ...proxyGapWarnings(spec, existing?.spec ?? null),
   ];
   const facts = { name, refusal, service: changed, warnings };
-  const isDirty = dirtyTest(changed, nodes);
-  if (existing !== undefined && !live.some(isDirty)) {
-    const unchanged = { ...changed, specVersion: existing.specVersion };
+  const isSame = isDeepStrictEqual(withoutLogin(spec), withoutLogin(existing?.spec));
+  // Each change starts a job again. A service without one stays as it is, even in a paused update.
+  const runsAgain = isJob(changed) && scheduleOf(changed) === undefined;
+  if (existing !== undefined && (isSame || !(runsAgain || live.some(dirtyTest(changed, nodes))))) {
+    const { specVersion, updateStatus } = existing;
+    const unchanged = { ...changed, specVersion, ...(isSame ? { updateStatus } : {}) };
     return { ...facts, ...steps(unchanged, tasks, nodes, context) };
   }
   const replacement = steps(changed, [], nodes, context);
@@ -186,6 +193,7 @@ function refusalOf(view: StoreView, spec: ServiceSpec, ownId: string): string {
     admitService(view, spec, view.get("service", ownId)?.spec);
     checkFileNames(view, spec, view.get("service", ownId)?.spec);
     checkPublishedPorts(view, spec, ownId);
+    checkChangedDrivers(view, { id: ownId, spec }, view.get("service", ownId)?.spec ?? null);
     return "";
   } catch (error) {
     return errorMessage(error);
@@ -205,6 +213,12 @@ function withFileIds(spec: ServiceSpec): ServiceSpec {
     configId: ref.configId || "new",
   }));
   return { ...spec, task: { ...task, container: { ...task.container, secrets, configs } } };
+}
+
+// A dry run gets no credentials, and an update keeps those that the service has.
+function withoutLogin(spec: ServiceSpec | null | undefined): object {
+  const container = { ...spec?.task?.container, registryAuth: "" };
+  return { ...spec, task: { ...spec?.task, container } };
 }
 
 // Uses ids for existing networks, as the store does.

@@ -16,6 +16,7 @@ import { admitService } from "../features/admit.ts";
 import { Holdings } from "../images/holdings.ts";
 import { tagWarnings } from "../images/tag-warnings.ts";
 import { unmountedVolumeWarnings } from "../images/unmounted-volumes.ts";
+import { checkChangedDrivers } from "../volumes/changed-drivers.ts";
 import { volumeWarnings } from "../volumes/spec-warnings.ts";
 import { matchesService } from "./filters.ts";
 import { limitWarnings } from "./limit-warnings.ts";
@@ -76,6 +77,7 @@ export function serviceMethods(deps: ControlDeps): ServiceMethods {
         checkFileNames(tx, resolved);
         admitService(tx, resolved);
         checkPublishedPorts(tx, resolved, id);
+        checkChangedDrivers(tx, { id, spec: resolved }, null);
         const jobStatus = jobStatusOf(resolved, undefined, clock.now());
         const ofVolumes = volumeWarnings(tx, { id, spec: resolved }, null);
         tx.create("service", { id, spec: resolved, specVersion: null, jobStatus });
@@ -151,6 +153,7 @@ function changed(
   checkFileNames(tx, resolved, service.spec);
   admitService(tx, resolved, service.spec);
   checkPublishedPorts(tx, resolved, service.id);
+  checkChangedDrivers(tx, { id: service.id, spec: resolved }, service.spec);
   const complete = withRegistryAuth(service, resolved, request.registryAuthFrom);
   const { spec, warnings } = admitSpec(tx, complete, service);
   const updated = {

@@ -46,6 +46,19 @@ export function ownerOfSlot(service: Pick<Service, "id" | "spec">, slot: number)
   };
 }
 
+/** Returns tests of whether the source of a mount may give a task of the service the volume with some name. */
+export function nameTestsOf(
+  service: Pick<Service, "id" | "spec">,
+): (source: string) => (name: string) => boolean {
+  const fill = fillerOf(ownerOfSlot(service, 0), "\0");
+  return (source) => {
+    const [start = "", ...rest] = fill(source).split("\0");
+    const end = rest.at(-1);
+    return (name) =>
+      end === undefined ? name === start : name.startsWith(start) && name.endsWith(end);
+  };
+}
+
 function isNamedAndLocal({ type, source, volume }: Mount): boolean {
   const driver = volume?.driver ?? "";
   return (

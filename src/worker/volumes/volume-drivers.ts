@@ -23,6 +23,8 @@ export interface NewVolume {
   /** For an anonymous volume: the container that it is created for. */
   readonly madeFor?: string;
   readonly notFor?: readonly string[] | undefined;
+  /** Whether an existing volume gets these options too, if it has no data of its own. */
+  readonly mayChange?: boolean;
 }
 
 /**
@@ -89,6 +91,26 @@ export class VolumeDrivers {
       await this.#plugins.ensure(plugin.name, name, options).catch((error: unknown) => {
         if (!isClusterError(error, "NOT_FOUND", "UNAVAILABLE")) throw error;
       });
+    }
+  }
+
+  /**
+   * Mounts a local volume's file system with other options, and records them. Containers that have the old one keep it.
+   * If the mount fails, the volume keeps its options.
+   */
+  async remount(volume: Volume, options: Volume["options"]): Promise<Volume> {
+    checkVolumeOptions(volume.name, options);
+    const changed = { ...volume, options };
+    const wasMounted = await isMountPoint(volume.mountpoint);
+    await unmountAll(volume.mountpoint);
+    // Recorded first, so that after a crash the record never differs from what is mounted.
+    await this.#records.write(changed);
+    try {
+      return await this.mount(changed);
+    } catch (error) {
+      await this.#records.write(volume);
+      if (wasMounted) await this.mount(volume).catch(() => {});
+      throw error;
     }
   }
 

@@ -4,6 +4,7 @@ import type { Clock } from "../../base/clock.ts";
 import { defined } from "../../base/defined.ts";
 import { ClusterError, errorMessage, isShortage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
+import { hasOtherOptions } from "../../model/volumes/other-options.ts";
 import type { MountSpec } from "../../runtime/container-spec.ts";
 import { Copies } from "./copies/copies.ts";
 import { Trash } from "./copies/trash.ts";
@@ -15,7 +16,13 @@ import { OrderFollower } from "./orders/order-follower.ts";
 import { type PlannedVolume, planMounts } from "./plan-mounts.ts";
 import { VolumePlugins } from "./plugins/volume-plugins.ts";
 import { unbindSubpaths } from "./subpath.ts";
-import { checkVolumeName, driverOf, needsMount, type Volume } from "./volume.ts";
+import {
+  checkVolumeName,
+  checkVolumeOptions,
+  driverOf,
+  needsMount,
+  type Volume,
+} from "./volume.ts";
 import { type NewVolume, VolumeDrivers } from "./volume-drivers.ts";
 import { VolumeRecords } from "./volume-records.ts";
 import { type VolumeUser, VolumeUsers } from "./volume-users.ts";
@@ -114,13 +121,18 @@ export class Volumes {
 
   /**
    * Returns a volume, and creates it if it does not exist. Throws INVALID_ARGUMENT for a wrong name or option,
-   * NOT_FOUND for an unknown driver, ALREADY_EXISTS when the volume has another one.
+   * NOT_FOUND for an unknown driver, ALREADY_EXISTS when the volume has another one, or other options.
    */
   async ensure(name: string, request: NewVolume = {}): Promise<Volume> {
     checkVolumeName(name);
     return await this.copies.change(name, async () => {
       checkNewPolicy(name, request.labels ?? {}, await this.#records.find(name));
-      return await this.#ensure(name, request);
+      const volume = await this.#ensure(name, request);
+      if (volume.plugin || !hasOtherOptions(volume.options, request.options ?? {})) return volume;
+      throw new ClusterError(
+        "ALREADY_EXISTS",
+        `create ${name}: a volume with this name exists with other options; remove it first, or choose another name`,
+      );
     });
   }
 
@@ -219,11 +231,30 @@ export class Volumes {
     const existing = await this.#records.find(name);
     if (existing !== undefined) {
       await this.#drivers.confirm(existing, request);
-      return existing;
+      const { options = {}, mayChange } = request;
+      if (!mayChange || !hasOtherOptions(existing.options, options)) return existing;
+      if (existing.plugin === undefined && needsMount(existing)) {
+        return await this.#drivers.remount(existing, options);
+      }
+      if (!this.#isUnused(name)) {
+        // The leader refuses such a change, but a service that is older than that rule must go on running.
+        this.#deps.log.warn({ volume: name }, "a volume keeps other options than a task asks for");
+        return existing;
+      }
+      checkVolumeOptions(name, options);
+      await this.#remove({ ...existing, ...defined({ copyId: this.copies.underName(name)?.id }) });
     }
     const volume = await this.#drivers.create(name, request);
     this.#deps.onVolume("create", name, { driver: driverOf(volume) });
     return volume;
+  }
+
+  // Whether the volume is an empty folder that only the container has which is being prepared.
+  #isUnused(name: string): boolean {
+    const copy = this.copies.underName(name);
+    if (copy === undefined || !copy.isEmpty || this.copies.isHeld(copy.id)) return false;
+    const users = this.users.of(name).filter((user) => user.isActive || user.standaloneName);
+    return new Set(users.map(({ containerId }) => containerId)).size <= 1;
   }
 
   async #abandon(containerId: string, name: string): Promise<void> {

@@ -11,7 +11,13 @@ import { waitForService } from "../../service/wait.ts";
 import { problemText, type Session } from "../../session.ts";
 import { mayFailForGood } from "./jobs.ts";
 import { withFileIds } from "./make-plan.ts";
-import { type FileStep, type ServiceStep, type StackPlan, startsAnew } from "./plan-stack.ts";
+import {
+  type FileStep,
+  type ServiceStep,
+  type StackPlan,
+  specToSend,
+  startsAnew,
+} from "./plan-stack.ts";
 import { waitForDependencies } from "./wait-for.ts";
 
 export interface DeployOptions {
@@ -108,9 +114,10 @@ async function putFiles(
 
 async function putService(
   session: Session,
-  { name, spec, present, changes, runsAgain }: ServiceStep,
+  step: ServiceStep,
   options: DeployOptions,
 ): Promise<string> {
+  const { name, spec, present, changes, runsAgain } = step;
   const image = spec.TaskTemplate.ContainerSpec?.Image ?? "";
   const headers = options.withRegistryAuth ? await registryAuthHeaders(image) : {};
   if (present === undefined) {
@@ -132,11 +139,7 @@ async function putService(
       ? `Running service ${name} again, because it has failed`
       : `Updating service ${name} (id: ${present.ID})`,
   );
-  const ForceUpdate = present.Spec.TaskTemplate.ForceUpdate + (runsAgain ? 1 : 0);
-  const body = {
-    ...withNamedAddresses(spec, present.Spec),
-    TaskTemplate: { ...spec.TaskTemplate, ForceUpdate },
-  };
+  const body = withNamedAddresses(specToSend(step), present.Spec);
   const { Warnings } = await session.client.post<ServiceUpdateResponseJson>(
     `/services/${present.ID}/update`,
     { query: { version: present.Version.Index, registryAuthFrom: "spec" }, body, headers },

@@ -1,7 +1,7 @@
 import type { DryRunResponseJson } from "../../../rest/wire/dry-run.ts";
 import { ApiError } from "../../connection/client.ts";
 import type { Session } from "../../session.ts";
-import type { StackPlan } from "./plan-stack.ts";
+import { type StackPlan, specToSend, startsAnew } from "./plan-stack.ts";
 
 /** Asks the leader where the tasks of a plan would run, and which of its secrets have other data now. */
 export async function dryRun(
@@ -11,7 +11,10 @@ export async function dryRun(
 ): Promise<DryRunResponseJson> {
   return await session.client.post<DryRunResponseJson>("/services/dry-run", {
     body: {
-      Services: plan.services.map(({ spec }) => spec),
+      // A deploy leaves the other services alone, even if their specs are written in another way.
+      Services: plan.services.map((step) =>
+        startsAnew(step) ? specToSend(step) : step.present?.Spec,
+      ),
       RemovedServices: prune ? plan.orphans.map(({ ID }) => ID) : [],
       Secrets: plan.secrets
         .filter(({ action }) => action === "check")

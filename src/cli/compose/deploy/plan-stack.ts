@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { autoscaleLabel, parsePolicy, withinBounds } from "../../../base/autoscale/policy.ts";
 import { defined } from "../../../base/defined.ts";
 import type { NetworkJson } from "../../../rest/wire/network.ts";
@@ -138,6 +139,12 @@ export function startsAnew({ present, changes, runsAgain }: ServiceStep): boolea
   return present === undefined || changes.length > 0 || runsAgain === true;
 }
 
+/** Pure: the spec to send. It keeps the count of forced updates, because another count would replace all tasks. */
+export function specToSend({ spec, present, runsAgain }: ServiceStep): ServiceSpecJson {
+  const ForceUpdate = (present?.Spec.TaskTemplate.ForceUpdate ?? 0) + (runsAgain ? 1 : 0);
+  return { ...spec, TaskTemplate: { ...spec.TaskTemplate, ForceUpdate } };
+}
+
 /** Pure: the spec as the daemon would store it. An autoscaled service keeps its replicas, within the new bounds. */
 export function withCurrentReplicas(
   spec: ServiceSpecJson,
@@ -180,6 +187,12 @@ function networkWarning(request: NetworkRequest, networks: readonly NetworkJson[
     ...(existing.Driver === request.Driver ? [] : ["driver"]),
     ...(existing.Internal === request.Internal ? [] : ["internal"]),
     ...(existing.Attachable === request.Attachable ? [] : ["attachable"]),
+    ...(request.EnableIPv6 === undefined || existing.EnableIPv6 === request.EnableIPv6
+      ? []
+      : ["enable_ipv6"]),
+    ...((request.IPAM?.Config ?? []).every((wanted) => hasSubnet(existing, wanted))
+      ? []
+      : ["ipam"]),
     ...(sameMap(withoutStackLabel(existing.Labels ?? {}), withoutStackLabel(request.Labels))
       ? []
       : ["labels"]),
@@ -191,6 +204,12 @@ function networkWarning(request: NetworkRequest, networks: readonly NetworkJson[
   return [
     `network ${request.Name} cannot be changed and stays as it is (different: ${different.join(", ")}); remove the network to create it again`,
   ];
+}
+
+function hasSubnet({ IPAM }: NetworkJson, wanted: object): boolean {
+  return (IPAM.Config ?? []).some((present) =>
+    isDeepStrictEqual({ ...present, ...wanted }, present),
+  );
 }
 
 function withoutStackLabel(labels: Readonly<Record<string, string>>): Record<string, string> {

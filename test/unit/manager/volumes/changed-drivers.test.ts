@@ -1,0 +1,90 @@
+import assert from "node:assert/strict";
+import type { VolumeCopy } from "../../../../src/gen/skep/VolumeCopy.ts";
+import type { VolumeOptionsInput } from "../../../../src/gen/skep/VolumeOptions.ts";
+import { checkChangedDrivers } from "../../../../src/manager/volumes/changed-drivers.ts";
+import { aServiceSpec } from "../../../support/builders.ts";
+import { VolumeCluster } from "../../../support/volume-cluster.ts";
+
+const plain = { labels: { "com.docker.stack.namespace": "shop" } };
+const share = (device: string) => ({ ...plain, driverOptions: { type: "nfs", device } });
+const plugin = (size: string) => ({ ...plain, driver: "disks", driverOptions: { size } });
+const external = { state: "COPY_EXTERNAL" } as const;
+
+interface Case {
+  readonly before?: VolumeOptionsInput;
+  readonly after: VolumeOptionsInput;
+  /** On n1, with data unless it says otherwise. */
+  readonly copy?: Partial<VolumeCopy>;
+  readonly source?: string;
+  readonly constraint?: string;
+  readonly want?: RegExp;
+}
+
+const cases: Record<string, Case> = {
+  "one share to another": { before: share(":/a"), after: share(":/b"), copy: external },
+  "data to a share": { before: plain, after: share(":/a"), want: /on node n1 it has data/ },
+  "data of a removed service to a share": { after: share(":/a"), want: /it has data/ },
+  "data of a slot to a share": {
+    after: share(":/a"),
+    source: "{{.Service.Name}}-{{.Task.Slot}}",
+    copy: { name: "db-2" },
+    want: /volume db-2/,
+  },
+  "a slot of another service": {
+    after: share(":/a"),
+    source: "{{.Service.Name}}-{{.Task.Slot}}",
+    copy: { name: "web-2" },
+  },
+  "data on a node that the service avoids": { after: share(":/a"), constraint: "node.id==n2" },
+  "an old copy": { after: share(":/a"), copy: { state: "COPY_ASIDE" } },
+  "options that were ignored all along": { before: share(":/a"), after: share(":/a") },
+  "an empty volume to a share": { before: plain, after: share(":/a"), copy: { isEmpty: true } },
+  "an empty volume of a container": {
+    after: share(":/a"),
+    copy: { isEmpty: true, containers: ["job"] },
+    want: /it is in use/,
+  },
+  "a share to a plain volume": {
+    before: share(":/a"),
+    after: plain,
+    copy: external,
+    want: /on :\/a/,
+  },
+  "a share to an external volume": { before: share(":/a"), after: {}, copy: external },
+  "a prepared share for a new stack": { after: plain, copy: external },
+  "the options of a plugin": {
+    before: plugin("1"),
+    after: plugin("2"),
+    copy: external,
+    want: /plugin/,
+  },
+  "those of a removed volume": { before: plugin("1"), after: plugin("2"), copy: { name: "other" } },
+  "a new name for the driver local": { before: plain, after: { ...plain, driver: "local" } },
+};
+
+describe("a change of a volume's driver or options", () => {
+  for (const [name, { before, after, copy, source = "data", constraint, want }] of Object.entries(
+    cases,
+  )) {
+    it(`is ${want ? "refused" : "allowed"}: ${name}`, async () => {
+      const cluster = new VolumeCluster();
+      await cluster.addCopy("n1", "data", copy);
+      const specOf = (volume: VolumeOptionsInput) =>
+        aServiceSpec({
+          annotations: { name: "db" },
+          task: {
+            container: { image: "db", mounts: [{ type: "VOLUME", source, target: "/v", volume }] },
+            placement: { constraints: constraint ? [constraint] : [] },
+          },
+        });
+      const check = () =>
+        checkChangedDrivers(
+          cluster.view,
+          { id: "s", spec: specOf(after) },
+          before ? specOf(before) : null,
+        );
+      if (want) assert.throws(check, want);
+      else assert.doesNotThrow(check);
+    });
+  }
+});
