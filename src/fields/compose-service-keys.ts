@@ -13,8 +13,7 @@ export const portKeys = table(
 );
 
 export const bindKeys = table({
-  ...each("propagation create_host_path", applied()),
-  recursive: warned(""),
+  ...each("propagation create_host_path recursive", applied()),
   selinux: warned("containers get no SELinux labels"),
 });
 
@@ -34,8 +33,7 @@ export const attachmentKeys = table(
   {
     ...each("aliases driver_opts", applied()),
     ...each("ipv4_address ipv6_address", warned("the swarm assigns the addresses")),
-    ...each("link_local_ips mac_address gw_priority priority", notForServices),
-    interface_name: warned("set com.docker.network.endpoint.ifname in driver_opts"),
+    ...each("interface_name link_local_ips mac_address gw_priority priority", notForServices),
   },
   "map",
 );

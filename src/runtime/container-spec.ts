@@ -11,6 +11,8 @@ export interface MountSpec {
   readonly readOnly: boolean;
   /** More mount options, such as "rslave", "noexec" or "size=64m". "bind" excludes the mounts below the source. */
   readonly options: readonly string[];
+  /** "writable" or "readonly", as `BindOptions.submounts` in proto/types.proto. */
+  readonly submounts?: string;
   /** The name of the volume that contains the source. The runtime stores it but does not use it. */
   readonly volume?: string;
   /** The plugin of that volume; absent for the local driver. */

@@ -4,6 +4,7 @@ import type {
   MountJson,
   NetworkAttachmentConfigJson,
 } from "../../rest/wire/service.ts";
+import { recursiveOptions, recursiveWords } from "../input/bind-recursive.ts";
 import {
   invalid,
   parseBoolean,
@@ -92,8 +93,10 @@ function setMountField(
       };
       return;
     case "bind-recursive":
-      parseChoice(`${flag} bind-recursive`, value, ["enabled", "disabled"]);
-      mount.BindOptions = { ...mount.BindOptions, NonRecursive: value === "disabled" };
+      mount.BindOptions = {
+        ...mount.BindOptions,
+        ...recursiveOptions(parseChoice(`${flag} bind-recursive`, value, recursiveWords)),
+      };
       return;
     case "bind-create-src":
       mount.BindOptions = {

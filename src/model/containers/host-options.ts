@@ -24,6 +24,10 @@ export interface HostOptions {
   /** Devices of the host's CDI files, as VENDOR/CLASS=NAME. */
   readonly cdiDevices?: readonly string[];
   readonly gpus?: GpuRequest;
+  /** The first size of the terminal, in characters. */
+  readonly consoleSize?: { readonly height: number; readonly width: number };
+  /** For runc and its hooks. */
+  readonly annotations?: Readonly<Record<string, string>>;
 }
 
 /** Allows access to devices, also to those that appear later. An absent number stands for all. */

@@ -86,6 +86,11 @@ const rows = {
     since: "0.3.0",
     task: (spec) => usedPrivilegeKeys(spec?.container).length > 0,
   },
+  submounts: {
+    title: "bind-recursive=writable and readonly",
+    since: "0.3.0",
+    task: (spec) => (spec?.container?.mounts ?? []).some(({ bind }) => bind?.submounts),
+  },
   "stop-delay": {
     title: "--stop-delay",
     since: "0.3.0",

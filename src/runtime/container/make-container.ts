@@ -13,6 +13,7 @@ import { devicesOf, distinctDevices, findThrottled } from "../oci/devices.ts";
 import { ociJson } from "../oci/limits.ts";
 import { buildOciSpec } from "../oci/oci-spec.ts";
 import type { OciSpec } from "../oci/oci-types.ts";
+import { withReadOnlyBinds } from "../oci/read-only-binds.ts";
 import { checkRootfs, mountRootfs } from "../rootfs/mount-rootfs.ts";
 import { readTextInRoot } from "../rootfs/open-in-root.ts";
 import { addStandardFiles } from "../rootfs/standard-files.ts";
@@ -101,7 +102,8 @@ async function launchProcess(
   config: OciSpec,
   deps: MakerDeps,
 ): Promise<number> {
-  await writeFile(folders.config, ociJson(config), { mode: 0o600 });
+  const final = await withReadOnlyBinds(config, spec.mounts);
+  await writeFile(folders.config, ociJson(final), { mode: 0o600 });
   return await launchConmon(
     {
       conmonPath: deps.conmonPath,

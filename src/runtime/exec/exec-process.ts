@@ -18,7 +18,7 @@ export function buildExecProcess(
     exec.privileged === true
       ? resolveCapabilities({ add: ["ALL"], drop: [] }, host.capabilities).granted
       : base.capabilities.bounding;
-  const { oomScoreAdj: _inherited, ...kept } = base;
+  const { oomScoreAdj: _inherited, consoleSize: _ofMainProcess, ...kept } = base;
   const uid = user?.uid ?? base.user.uid;
   const effective = uid === 0 || exec.privileged === true ? bounding : [];
   const replaced = new Set(exec.env.map(variableName));

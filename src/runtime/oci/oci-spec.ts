@@ -1,4 +1,5 @@
 import { posix } from "node:path";
+import { defined } from "../../base/defined.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { oomScoreRange } from "../../base/kernel/oom-score.ts";
 import type { ContainerSpec, MountSpec } from "../container-spec.ts";
@@ -84,6 +85,7 @@ export function buildOciSpec(input: OciSpecInput): OciSpec {
     root: { path: input.rootfsPath, readonly: spec.readOnly },
     ...(isShared(spec, "uts") ? {} : { hostname: spec.hostname }),
     mounts: buildMounts(input),
+    ...defined({ annotations: spec.hostOptions?.annotations }),
     linux: {
       namespaces: buildNamespaces(input),
       ...deviceNodes(input.devices ?? []),
@@ -152,6 +154,7 @@ function buildProcess(input: OciSpecInput): OciProcess {
   const oomScoreAdj = allowedOomScore(spec.oomScoreAdj, host);
   return {
     terminal: spec.tty,
+    ...(spec.tty ? defined({ consoleSize: spec.hostOptions?.consoleSize }) : {}),
     user: { uid: user.uid, gid: user.gid, additionalGids: [...user.additionalGids] },
     args: spec.init ? [initPathInContainer, "--", ...spec.args] : [...spec.args],
     env: buildEnv(spec, user),
@@ -284,9 +287,9 @@ function buildMounts(input: OciSpecInput): OciMount[] {
     mounts.push(bind(host.initPath, initPathInContainer, true));
   }
   const etcFiles = [
-    bind(etcPaths.resolvConf, "/etc/resolv.conf", false),
-    bind(etcPaths.hostname, "/etc/hostname", false),
-    bind(etcPaths.hosts, "/etc/hosts", false),
+    bind(etcPaths.resolvConf, "/etc/resolv.conf", spec.readOnly),
+    bind(etcPaths.hostname, "/etc/hostname", spec.readOnly),
+    bind(etcPaths.hosts, "/etc/hosts", spec.readOnly),
   ];
   // These files are mounted over a user's mount at /etc, too. If that is read-only, they must come first, because runc
   // cannot create mount points in it.
@@ -322,13 +325,13 @@ function fileMounts({ spec, filePaths }: OciSpecInput): OciMount[] {
 
 function userMount(mount: MountSpec): OciMount {
   const target = validateTarget(mount.target);
-  const mode = mount.readOnly ? "ro" : "rw";
+  const mode = modeOptions(mount.readOnly);
   if (mount.type === "tmpfs") {
     return {
       destination: target,
       type: "tmpfs",
       source: "tmpfs",
-      options: ["nosuid", "nodev", "noexec", mode, ...mount.options],
+      options: ["nosuid", "nodev", "noexec", ...mode, ...mount.options],
     };
   }
   if (!posix.isAbsolute(mount.source)) {
@@ -342,7 +345,7 @@ function userMount(mount: MountSpec): OciMount {
     source: mount.source,
     options: [
       ...(isPlain ? ["rbind"] : []),
-      mode,
+      ...mode,
       ...(hasPropagation ? [] : ["rprivate"]),
       ...mount.options,
     ],
@@ -350,8 +353,13 @@ function userMount(mount: MountSpec): OciMount {
 }
 
 function bind(source: string, destination: string, readOnly: boolean): OciMount {
-  const options = ["rbind", readOnly ? "ro" : "rw", "rprivate"];
+  const options = ["rbind", ...modeOptions(readOnly), "rprivate"];
   return { destination, type: "bind", source, options };
+}
+
+// For an explicit "rw", runc 1.2 and later would clear the flags of the source, such as ro and nosuid.
+function modeOptions(readOnly: boolean): string[] {
+  return readOnly ? ["ro"] : [];
 }
 
 function validateTarget(target: string): string {

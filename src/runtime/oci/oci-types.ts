@@ -102,6 +102,7 @@ export interface OciSpec {
   mounts: OciMount[];
   /** By their stages, such as "createContainer". */
   hooks?: Record<string, OciHook[]>;
+  annotations?: Readonly<Record<string, string>>;
   linux: {
     namespaces: OciNamespace[];
     uidMappings?: readonly IdRange[];

@@ -2,6 +2,7 @@ import { join } from "node:path";
 import { defined } from "../../base/defined.ts";
 import { pathAnswers, tellingWait, type Waiter } from "../../base/user-paths/path-answers.ts";
 import type { Mount } from "../../gen/skep/Mount.ts";
+import { hasOtherOptions } from "../../model/volumes/other-options.ts";
 import { checkPolicy } from "../../model/volumes/volume-policy.ts";
 import type { MountSpec } from "../../runtime/container-spec.ts";
 import { bindSourceOf, checkBindSource } from "./bind-source.ts";
@@ -65,13 +66,14 @@ export class MountPreparer {
       case "bind": {
         const source = await bindSourceOf(mount.source, this.#deps.apiSocket);
         await checkBindSource({ ...mount, source }, request.waiter);
-        return { type: "bind", source, target, readOnly, options: mount.options };
+        const { options, submounts } = mount;
+        return { type: "bind", source, target, readOnly, options, ...defined({ submounts }) };
       }
       case "tmpfs":
         return { type: "tmpfs", source: "", target, readOnly, options: mount.options };
       case "volume": {
         const driver = mount.driver || (request.volumeDriver ?? "");
-        const isExternal = await this.#untilStorageAnswers(mount, request.waiter);
+        const isExternal = await this.#untilStorageAnswers(mount, request);
         const prepared = await tellingWait(
           `volume ${mount.name}`,
           isExternal ? request.waiter : undefined,
@@ -100,8 +102,14 @@ export class MountPreparer {
   }
 
   // Waits without the volume's lock, which the containers that are stopping need. Returns whether it has a device.
-  async #untilStorageAnswers(mount: PlannedVolume, waiter: Waiter | undefined): Promise<boolean> {
-    const volume = await this.#deps.records.find(mount.name);
+  async #untilStorageAnswers(
+    mount: PlannedVolume,
+    { waiter, admit }: PrepareMounts,
+  ): Promise<boolean> {
+    const present = await this.#deps.records.find(mount.name);
+    // A task that brings other options may be the way out from a server that is gone.
+    const isChanged = admit && present && hasOtherOptions(present.options, mount.driverOptions);
+    const volume = isChanged && present.plugin === undefined ? undefined : present;
     const device = (volume?.options ?? mount.driverOptions)["device"];
     const isMounted = volume && needsMount(volume) && (await isMountPoint(volume.mountpoint));
     // "//host/share" is no path of this host.
@@ -129,6 +137,7 @@ export class MountPreparer {
         driver: mount.driver,
         labels: mount.labels,
         options: mount.driverOptions,
+        mayChange: request.admit !== undefined,
         notFor: stopped.length === 0 ? undefined : stopped.map((user) => user.containerId),
         ...(mount.isAnonymous ? { madeFor: containerId } : {}),
       });

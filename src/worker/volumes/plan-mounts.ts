@@ -16,6 +16,7 @@ export interface PlannedBind extends MountBase {
   readonly options: readonly string[];
   /** Whether a missing source is created as a folder. */
   readonly createSource: boolean;
+  readonly submounts?: string;
 }
 
 /** A volume, which is created if it does not exist. */
@@ -107,6 +108,7 @@ function planBind(target: string, { source, readOnly, bind }: Mount): PlannedBin
       bind?.propagation ? bind.propagation : "rprivate",
     ],
     createSource: bind?.createMountpoint === true,
+    ...(bind?.submounts ? { submounts: bind.submounts } : {}),
   };
 }
 

@@ -162,7 +162,7 @@ describe("OCI spec", () => {
           .filter(({ destination }) => /^\/a|hosts$/.test(destination))
           .map(({ destination, options }) => [destination, ...options]),
       want: [
-        ["/a", "nosuid", "nodev", "noexec", "rw", "size=1m"],
+        ["/a", "nosuid", "nodev", "noexec", "size=1m"],
         ["/a/b", "rbind", "ro", "rprivate"],
         ["/etc/hosts", "rbind", "ro", "rslave"],
       ],
@@ -200,7 +200,7 @@ describe("OCI spec", () => {
         mounts.find(({ destination }) => destination === "/h")?.options,
         linux.rootfsPropagation,
       ],
-      want: [["rw", "bind", "rslave"], "rslave"],
+      want: [["bind", "rslave"], "rslave"],
     },
     {
       name: "runs the program below an init process",

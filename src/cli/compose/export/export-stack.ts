@@ -6,6 +6,7 @@ import type {
   MountJson,
   ServiceSpecJson,
 } from "../../../rest/wire/service.ts";
+import { recursiveWordOf } from "../../input/bind-recursive.ts";
 import type { StackState } from "../deploy/stack-state.ts";
 import { scopedName, stackLabel } from "../names.ts";
 import { containerKeys, deployFields, imageOf, portsOf } from "./export-fields.ts";
@@ -126,6 +127,7 @@ function volumeOf(mount: MountJson, declare: Declare): object | undefined {
     bind: compact({
       propagation: BindOptions.Propagation,
       create_host_path: BindOptions.CreateMountpoint,
+      recursive: recursiveWordOf(BindOptions),
     }),
     volume: compact({ nocopy: NoCopy, subpath: Subpath, labels: isExternal ? Labels : undefined }),
     tmpfs: compact({ size: TmpfsOptions.SizeBytes, mode: TmpfsOptions.Mode }),

@@ -168,6 +168,9 @@ class ServiceCheck {
           `${path}: there is no volume ${source} under the top-level volumes`,
         );
       }
+      if (volume.bind?.recursive === "readonly" && volume.read_only !== true) {
+        this.#problems.warn(location, `${path}.bind.recursive is ignored: set read_only too`);
+      }
       for (const kind of ["bind", "volume", "tmpfs"] as const) {
         if (kind === type || volume[kind] === undefined) continue;
         this.#problems.error(location, `${path}.${kind} cannot be used with type ${type}`);

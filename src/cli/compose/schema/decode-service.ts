@@ -10,6 +10,7 @@ import {
 } from "../../../fields/compose-service-keys.ts";
 import { decodersOf } from "../../fields/field-keys.ts";
 import { containerFields } from "../../fields/service-fields.ts";
+import { recursiveWords } from "../../input/bind-recursive.ts";
 import { privilegeDecoders } from "../../privileges/decode-privileges.ts";
 import {
   anyText,
@@ -74,6 +75,7 @@ const volume = record(
       {
         propagation: choice("shared", "slave", "private", "rshared", "rslave", "rprivate"),
         create_host_path: flag,
+        recursive: choice(...recursiveWords),
       },
       bindKeys,
     ),

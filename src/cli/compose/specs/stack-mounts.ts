@@ -1,6 +1,7 @@
 import { must } from "../../../base/assert.ts";
 import { defined } from "../../../base/defined.ts";
 import type { MountJson } from "../../../rest/wire/service.ts";
+import { recursiveOptions } from "../../input/bind-recursive.ts";
 import { objectName, stackLabels } from "../names.ts";
 import type { VolumeFields } from "../schema/decode-service.ts";
 import { readTmpfsItem } from "../schema/tmpfs-item.ts";
@@ -17,6 +18,9 @@ export function mountOf(stack: string, volume: VolumeFields, model: StackModel):
       mount.BindOptions = {
         ...defined({ Propagation: bind.propagation }),
         ...(bind.create_host_path === true ? { CreateMountpoint: true } : {}),
+        ...(bind.recursive === "readonly" && read_only !== true
+          ? {}
+          : recursiveOptions(bind.recursive ?? "enabled")),
       };
     }
   } else if (type === "tmpfs") {
@@ -51,8 +55,9 @@ function setVolumeSource(
           Options: definition.driver_opts,
         });
       }
-    } else if (volume?.labels !== undefined) options.Labels = { ...volume.labels };
+    }
   }
+  if (volume?.labels !== undefined) options.Labels ??= { ...volume.labels };
   if (Object.keys(options).length > 0) mount.VolumeOptions = options;
 }
 

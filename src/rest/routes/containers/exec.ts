@@ -8,6 +8,7 @@ import { parseDetachKeys } from "../../http/detach-keys.ts";
 import { badRequest, HttpError, notFound } from "../../http/http-error.ts";
 import { created, empty, ok, type Reply } from "../../http/reply.ts";
 import { param, type RestContext, type RestRequest, type Route } from "../../http/request.ts";
+import { readConsoleSize } from "../../translate/containers/console-size.ts";
 import { JsonObject } from "../../translate/fields/json-object.ts";
 import { orNull } from "../../translate/images/image.ts";
 import { getTask } from "../tasks.ts";
@@ -160,20 +161,6 @@ async function inspect(request: RestRequest, context: RestContext): Promise<Repl
     DetachKeys: record.detachKeys,
     Pid: record.session?.pid ?? 0,
   });
-}
-
-// [height, width] (Docker API v1.42).
-function readConsoleSize(object: JsonObject): { height: number; width: number } | undefined {
-  const sizes = object.list("ConsoleSize", (value, path) => {
-    if (Number.isInteger(value) && Number(value) >= 0 && Number(value) <= 65535) {
-      return Number(value);
-    }
-    throw badRequest(`invalid ${path}: ${JSON.stringify(value)} is not a size from 0 to 65535`);
-  });
-  if (sizes.length === 0) return undefined;
-  const [height = 0, width = 0] = sizes;
-  if (sizes.length !== 2) throw badRequest("invalid ConsoleSize: give [height, width]");
-  return height === 0 || width === 0 ? undefined : { height, width };
 }
 
 function getExec(request: RestRequest, { execs }: RestContext): ExecRecord {

@@ -10,6 +10,7 @@ import { badRequest } from "../../http/http-error.ts";
 import type { JsonObject } from "../fields/json-object.ts";
 import { omitUndefined } from "../fields/omit-empty.ts";
 import { orNull } from "../images/image.ts";
+import { readConsoleSize } from "./console-size.ts";
 import { deviceRequestsJson, readDeviceRequests } from "./device-requests.ts";
 import { readLinks } from "./links.ts";
 import { readSecurityOptions } from "./security-options.ts";
@@ -26,6 +27,7 @@ export function readHostOptions(host: JsonObject): HostSettings {
   const swappiness = host.integer("MemorySwappiness", { min: -1, max: 100, absent: -1 });
   const deviceRules = host.texts("DeviceCgroupRules").map(readDeviceRule);
   const throttles = readThrottles(host);
+  const annotations = host.textMap("Annotations");
   const paths = (name: string) => host.texts(name).map((path) => absolute(host, name, path));
   const hostOptions: HostOptions = {
     ...profiles,
@@ -38,6 +40,8 @@ export function readHostOptions(host: JsonObject): HostSettings {
     ...(swappiness < 0 ? {} : { swappiness }),
     ...(deviceRules.length === 0 ? {} : { deviceRules }),
     ...(throttles.length === 0 ? {} : { throttles }),
+    ...omitUndefined({ consoleSize: readConsoleSize(host) }),
+    ...(Object.keys(annotations).length === 0 ? {} : { annotations }),
   };
   return { hostOptions, securityOptions, noNewPrivileges, ...readLinks(host) };
 }
@@ -57,6 +61,8 @@ export function hostOptionsJson(settings: TaskSettings): object {
     UsernsMode: options.hostUsers ? "host" : "",
     SecurityOpt: orNull(settings.securityOptions ?? (noNewPrivileges ? ["no-new-privileges"] : [])),
     DeviceRequests: deviceRequestsJson(options),
+    ConsoleSize: [options.consoleSize?.height ?? 0, options.consoleSize?.width ?? 0],
+    ...omitUndefined({ Annotations: options.annotations }),
     MemorySwappiness: options.swappiness ?? null,
     DeviceCgroupRules: orNull(
       deviceRules.map(

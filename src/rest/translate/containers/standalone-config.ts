@@ -50,7 +50,6 @@ export function standaloneHostConfigJson(settings: ContainerConfig, name: string
     AutoRemove: settings.autoRemove,
     VolumeDriver: settings.volumeDriver ?? "",
     VolumesFrom: orNull(settings.volumesFrom ?? []),
-    ConsoleSize: [0, 0],
     CapAdd: orNull(settings.capabilityAdd),
     CapDrop: orNull(settings.capabilityDrop),
     ...commonHostConfigJson({ ...settings, mounts: mountFlags }),

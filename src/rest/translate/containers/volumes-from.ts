@@ -48,7 +48,7 @@ export function withVolumesFrom(
 function mountsOf(container: ContainerData, readOnly: boolean): Mount[] {
   const { settings, startedAtMs, name, mounts } = container;
   if (startedAtMs > 0 || settings === undefined) {
-    return mounts.flatMap((mount) => inheritedMount(mount, readOnly));
+    return mounts.flatMap((mount) => inheritedMount(mount, readOnly, settings?.mounts ?? []));
   }
   if (settings.volumes.length > 0 || settings.mounts.some(isAnonymous)) {
     throw new HttpError(
@@ -65,7 +65,11 @@ function isAnonymous({ type, source }: Mount): boolean {
   return type === "VOLUME" && source === "";
 }
 
-function inheritedMount(mount: ContainerMountData, readOnly: boolean): Mount[] {
+function inheritedMount(
+  mount: ContainerMountData,
+  readOnly: boolean,
+  requested: readonly Mount[],
+): Mount[] {
   if (mount.type === "tmpfs") return [];
   const common = {
     target: mount.target,
@@ -75,8 +79,9 @@ function inheritedMount(mount: ContainerMountData, readOnly: boolean): Mount[] {
   };
   if (mount.type === "bind") {
     const bind = {
-      propagation: mount.propagation,
       nonRecursive: false,
+      ...requested.find(({ target }) => target === mount.target)?.bind,
+      propagation: mount.propagation,
       createMountpoint: false,
     };
     return [{ ...common, type: "BIND", source: mount.source, bind, volume: null }];

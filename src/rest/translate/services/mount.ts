@@ -42,7 +42,7 @@ export function readMount(object: JsonObject): Mount {
     target: object.text("Target"),
     readOnly: object.flag("ReadOnly"),
     consistency: object.text("Consistency"),
-    bind: readBind(object.object("BindOptions")),
+    bind: readBind(object.object("BindOptions"), object.flag("ReadOnly")),
     volume: readVolume(object.object("VolumeOptions")),
     tmpfs: readTmpfs(object.object("TmpfsOptions")),
   };
@@ -53,6 +53,8 @@ function bindJson(bind: BindOptions): NonNullable<MountJson["BindOptions"]> {
     Propagation: bind.propagation,
     NonRecursive: bind.nonRecursive,
     CreateMountpoint: bind.createMountpoint,
+    ReadOnlyNonRecursive: bind.submounts === "writable",
+    ReadOnlyForceRecursive: bind.submounts === "readonly",
   });
 }
 
@@ -65,12 +67,21 @@ function volumeJson(volume: VolumeOptions): NonNullable<MountJson["VolumeOptions
   });
 }
 
-function readBind(object: JsonObject | undefined): BindOptions | null {
+function readBind(object: JsonObject | undefined, readOnly: boolean): BindOptions | null {
   if (object === undefined) return null;
+  const isWritable = object.flag("ReadOnlyNonRecursive");
+  const isForced = object.flag("ReadOnlyForceRecursive");
+  if (isForced && (isWritable || !readOnly)) {
+    throw object.refusal(
+      "ReadOnlyForceRecursive",
+      "bind-recursive=readonly needs a read-only mount, and excludes bind-recursive=writable",
+    );
+  }
   return {
     propagation: object.text("Propagation"),
     nonRecursive: object.flag("NonRecursive"),
     createMountpoint: object.flag("CreateMountpoint"),
+    ...(isWritable || isForced ? { submounts: isForced ? "readonly" : "writable" } : {}),
   };
 }
 
