@@ -1,5 +1,6 @@
 import { containerFields, containerUpdateFields } from "../../src/fields/container-fields.ts";
 import { type Row, rowsOf, type Table } from "../../src/fields/field.ts";
+import { queryParameters } from "../../src/fields/query-parameters.ts";
 import { serviceFields } from "../../src/fields/service-fields.ts";
 import { code, literal, page, table } from "./markdown.ts";
 
@@ -28,14 +29,25 @@ export function fieldsReference(): string {
     rowsTable("field", containerFields),
     "## An update of a container",
     rowsTable("field", containerUpdateFields),
+    "## Parameters of the query",
+    "Docker's other parameters are applied without a limit. Warnings are in the answer's header `Warning`.",
+    table(
+      ["route", "parameter", "treatment", "note"],
+      [...queryParameters].flatMap(([route, parameters]) =>
+        rowsOf(parameters)
+          .filter(([, row]) => noteOf(row) !== "")
+          .map(([path, row]) => [code(route.replace("*", "")), ...cells(path, row)]),
+      ),
+    ),
   ]);
 }
 
 /** Pure: the note of a row, with the values that it treats differently. */
-export function noteOf({ note, only, except = [] }: Row): string {
+export function noteOf({ note, only, except = [], idleKeys }: Row): string {
   const harmless = except.filter((value) => value !== "").join(" or ");
   const parts = [
     literal(note),
+    idleKeys === undefined ? "" : `some options get a warning: ${idleKeys.note}`,
     only === undefined ? "" : `only ${only.join(" or ")}`,
     harmless === "" ? "" : `${harmless} is accepted`,
   ];

@@ -1,5 +1,5 @@
 import { applied, each, type Fields, refused, table, warned } from "./field.ts";
-import { healthFields, mountFields } from "./shared-fields.ts";
+import { healthFields, idleLogOptions, mountFields } from "./shared-fields.ts";
 
 const forWindows = "it is for Windows";
 const rateNames = "BlkioDeviceReadBps BlkioDeviceWriteBps BlkioDeviceReadIOps BlkioDeviceWriteIOps";
@@ -47,7 +47,7 @@ const hostFields = table({
     "list",
   ),
   Ulimits: table(each("Name Soft Hard", applied()), "list"),
-  LogConfig: table(each("Type Config", applied())),
+  LogConfig: table({ Type: applied(), Config: applied("", { idleKeys: idleLogOptions }) }),
   PortBindings: applied("with HostIp and HostPort"),
   Mounts: mountFields,
   Cgroup: refused("containers cannot share a cgroup"),
@@ -58,10 +58,16 @@ const hostFields = table({
 
 const reported = "the daemon chooses it";
 
+const idleEndpointOptions = {
+  pattern: /^(?!com\.docker\.network\.endpoint\.(ifname|sysctls)$)/,
+  note: "only com.docker.network.endpoint.ifname and .sysctls have an effect",
+};
+
 const endpointFields = table(
   {
     IPAMConfig: table(each("IPv4Address IPv6Address LinkLocalIPs", applied())),
-    ...each("Links MacAddress Aliases DriverOpts GwPriority", applied()),
+    ...each("Links MacAddress Aliases GwPriority", applied()),
+    DriverOpts: applied("", { idleKeys: idleEndpointOptions }),
     // Compose puts the addresses of IPAMConfig here too.
     ...each(
       "IPAddress GlobalIPv6Address IPv6Gateway",

@@ -14,6 +14,8 @@ export interface Row {
   readonly evenEmpty?: true;
   /** A field beside this one whose value clients repeat here. With it, this one gets no warning. */
   readonly repeats?: string;
+  /** The keys of an applied map that have no effect, and get a warning that ends with `note`. */
+  readonly idleKeys?: { readonly pattern: RegExp; readonly note: string };
   /**
    * Whether users with only `deploy=STACK` may set this field of a service: always, or as the text says, which
    * `rest/access/stack` then has to check. Without a value, the field needs `admin`.

@@ -1,5 +1,5 @@
 import { applied, each, refused, table, warned } from "./field.ts";
-import { free, healthFields, mountFields } from "./shared-fields.ts";
+import { free, healthFields, idleLogOptions, mountFields } from "./shared-fields.ts";
 
 const fileFields = table(each("Name UID GID Mode", free));
 
@@ -73,11 +73,16 @@ const resourceFields = table({
   }),
 });
 
+const idleEndpointOptions = {
+  pattern: /^(?!com\.docker\.network\.endpoint\.sysctls$)/,
+  note: "for tasks on overlay networks, only com.docker.network.endpoint.sysctls has an effect",
+};
+
 const networkFields = table(
   {
     Target: applied("", { deployers: "the stack's networks; others with `network=NAME`" }),
     Aliases: applied("", { deployers: "except another stack's service on a shared network" }),
-    DriverOpts: free,
+    DriverOpts: applied("", { idleKeys: idleEndpointOptions, deployers: true }),
   },
   "list",
 );
@@ -94,7 +99,7 @@ const taskFields = table({
   Networks: networkFields,
   LogDriver: table({
     Name: applied("", { deployers: "json-file, local and none" }),
-    Options: applied("", { deployers: "except `syslog-*`" }),
+    Options: applied("", { idleKeys: idleLogOptions, deployers: "except `syslog-*`" }),
   }),
   ForceUpdate: free,
   Runtime: refused("use container", { except: ["container"], deployers: true }),

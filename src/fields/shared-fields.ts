@@ -3,6 +3,11 @@ import { applied, each, refused, table } from "./field.ts";
 /** An applied field that reaches nothing outside the service's stack. */
 export const free = applied("", { deployers: true });
 
+export const idleLogOptions = {
+  pattern: /^((labels|env)(-regex)?|(cache-)?compress)$/,
+  note: "log files are not compressed, and their lines carry no labels or variables",
+};
+
 export const healthFields = table(
   each("Test Interval Timeout Retries StartPeriod StartInterval", free),
 );
@@ -18,7 +23,7 @@ export const mountFields = table(
     }),
     BindOptions: table({
       ...each("Propagation NonRecursive CreateMountpoint", applied()),
-      ...each("ReadOnlyNonRecursive ReadOnlyForceRecursive", refused("")),
+      ...each("ReadOnlyNonRecursive ReadOnlyForceRecursive", applied()),
     }),
     VolumeOptions: table({
       ...each("NoCopy Subpath", free),

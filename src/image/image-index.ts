@@ -132,6 +132,11 @@ export function blobsOf(images: readonly StoredImage[]): Set<string> {
   );
 }
 
+/** The image alone, as it is pushed or saved for one platform. */
+export function withoutList({ list: _, ...image }: StoredImage): StoredImage {
+  return image;
+}
+
 /** The digests of everything that belongs to the manifest list of an image. */
 export function listContent({ list }: StoredImage): string[] {
   return list === undefined ? [] : [list.digest, ...list.manifests, ...list.blobs];

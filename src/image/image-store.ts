@@ -16,7 +16,13 @@ import { ContentStore } from "./content-store.ts";
 import { withDiskFull } from "./disk-full.ts";
 import { GarbageCollector } from "./garbage-collector.ts";
 import type { Image, LoadedImage, OnProgress } from "./image.ts";
-import { type StoredImage, type TagOrigin, withImage, withTag } from "./image-index.ts";
+import {
+  type StoredImage,
+  type TagOrigin,
+  withImage,
+  withoutList,
+  withTag,
+} from "./image-index.ts";
 import { ImageList } from "./image-list.ts";
 import { findStored, mustFind, planRemoval, planSave } from "./image-lookup.ts";
 import { ImageUpkeep } from "./image-upkeep.ts";
@@ -254,8 +260,9 @@ export class ImageStore {
   }
 
   /** Writes images to an archive for `docker load` and OCI tools. Throws NOT_FOUND when one of them does not exist. */
-  save(references: readonly string[]): Readable {
-    const planned = planSave(this.#list.stored, references);
+  save(references: readonly string[], { onePlatform } = { onePlatform: false }): Readable {
+    const { stored } = this.#list;
+    const planned = planSave(onePlatform ? stored.map(withoutList) : stored, references);
     const ended = new AbortController();
     for (const { image } of planned) this.#garbage.hold(image, ended.signal);
     return writeArchive(planned, this.#content).once("close", () => ended.abort());

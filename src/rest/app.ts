@@ -10,10 +10,11 @@ import type { Backend } from "./backend.ts";
 import { ExecRegistry } from "./exec-registry.ts";
 import { apiVersionMax, apiVersionText, splitVersion } from "./http/api-version.ts";
 import { fromCluster, fromLocal, HttpError, notManagerError } from "./http/http-error.ts";
-import type { Reply } from "./http/reply.ts";
+import { type Reply, withWarnings } from "./http/reply.ts";
 import type { RestContext, RestRequest, Route } from "./http/request.ts";
 import { Router } from "./http/router.ts";
 import { allRoutes } from "./routes/all-routes.ts";
+import { admitQuery } from "./translate/fields/admit-query.ts";
 
 /** An HTTP request, independent of the connection that it came from. */
 export interface AppRequest {
@@ -99,11 +100,13 @@ export class RestApp {
 
   async #serve(caller: Caller, route: Route, request: RestRequest): Promise<Reply> {
     const context = this.#gate.admit(caller, route, request, this.#context);
-    if (route.cluster !== true) return route.handler(request, context);
+    const ignored = admitQuery(`${route.method} ${route.pattern}`, request.query);
+    const handle = async () => withWarnings(await route.handler(request, context), ignored);
+    if (route.cluster !== true) return handle();
     const refusal = notManagerError(this.#context.backend.node.swarmState());
     if (refusal !== undefined) throw refusal;
     try {
-      return await route.handler(request, context);
+      return await handle();
     } catch (error) {
       throw fromCluster(error);
     }

@@ -93,8 +93,11 @@ export class NodeImages implements LocalImages {
     return removed;
   }
 
-  async save(references: readonly string[]): Promise<Readable> {
-    return this.#images.save(references);
+  async save(
+    references: readonly string[],
+    options?: { readonly onePlatform: boolean },
+  ): Promise<Readable> {
+    return this.#images.save(references, options);
   }
 
   async resolveDigest(

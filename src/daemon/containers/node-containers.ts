@@ -207,7 +207,7 @@ export class NodeContainers implements LocalContainers {
     id: string,
     path: string,
     archive: Readable,
-    options: { readonly noOverwriteDirNonDir: boolean },
+    options: { readonly noOverwriteDirNonDir: boolean; readonly asUser: boolean },
     signal: AbortSignal,
   ): Promise<void> {
     const { runtime, copies } = this.#deps;

@@ -1,7 +1,8 @@
 import { ClusterError } from "../../base/errors.ts";
+import { checkHasPlatforms, type Platform } from "../../model/images/image-platform.ts";
 import type { RegistryAuth } from "../../model/images/registry-auth.ts";
 import type { OnProgress } from "../image.ts";
-import type { StoredImage } from "../image-index.ts";
+import { type StoredImage, withoutList } from "../image-index.ts";
 import { mustFind, tagsNamed } from "../image-lookup.ts";
 import type { ImageStore } from "../image-store.ts";
 import type { ManifestBytes } from "../manifest.ts";
@@ -16,6 +17,8 @@ import { hasBlob, putManifest, uploadBlob } from "./uploads.ts";
 
 export interface PushOptions {
   readonly auth?: RegistryAuth | undefined;
+  /** With any, each image must have them, and is pushed without its manifest list. */
+  readonly platforms?: readonly Platform[];
   readonly onProgress: OnProgress;
   readonly signal?: AbortSignal;
 }
@@ -31,7 +34,7 @@ export interface PushedTag {
 export async function pushImages(
   store: ImageStore,
   text: string,
-  { auth, onProgress, signal }: PushOptions,
+  { auth, platforms = [], onProgress, signal }: PushOptions,
 ): Promise<PushedTag[]> {
   const { registry, repository, digest } = parseReference(text);
   if (digest !== undefined)
@@ -40,11 +43,16 @@ export async function pushImages(
     const names = tagsNamed(store.storedImages(), text);
     if (names.length === 0)
       throw new ClusterError("NOT_FOUND", `An image does not exist locally with the tag: ${text}`);
+    for (const name of names) {
+      const found = store.find(name);
+      if (found !== undefined) checkHasPlatforms(name, found, platforms);
+    }
     onProgress({ id: "", status: `The push refers to repository [${registry}/${repository}]` });
     const pushed: PushedTag[] = [];
     for (const name of names) {
       const images = store.storedImages();
-      const image = mustFind(images, name);
+      const stored = mustFind(images, name);
+      const image = platforms.length === 0 ? stored : withoutList(stored);
       const reference = parseReference(name);
       const onWait = (status: string) => onProgress({ id: "", status });
       const client = new RegistryClient(reference, { action: "push", auth, signal, onWait }, parts);

@@ -68,6 +68,23 @@ export function platformDistance(image: Platform, wanted: Platform): number | un
   return distance >= 0 ? distance : undefined;
 }
 
+/** Whether two platforms are the same. A variant that one of them does not name does not count. */
+export function isSamePlatform(one: Platform, other: Platform): boolean {
+  const [a, b] = [normalizePlatform(one), normalizePlatform(other)];
+  const isSameVariant = (a.variant ?? b.variant) === (b.variant ?? a.variant);
+  return a.os === b.os && a.architecture === b.architecture && isSameVariant;
+}
+
+/** Throws NOT_FOUND unless the image has each of the platforms. */
+export function checkHasPlatforms(name: string, image: Platform, asked: readonly Platform[]): void {
+  const lacking = asked.find((platform) => !isSamePlatform(image, platform));
+  if (lacking === undefined) return;
+  throw new ClusterError(
+    "NOT_FOUND",
+    `image ${name} does not provide the platform ${platformText(lacking)}: this node has it for ${platformText(image)}`,
+  );
+}
+
 /** "linux/arm64/v8" */
 export function platformText(platform: Platform | undefined): string {
   if (platform === undefined) return "unknown";

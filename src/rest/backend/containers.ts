@@ -351,7 +351,7 @@ export interface LocalContainers {
     id: string,
     path: string,
     archive: Readable,
-    options: { readonly noOverwriteDirNonDir: boolean },
+    options: { readonly noOverwriteDirNonDir: boolean; readonly asUser: boolean },
     signal: AbortSignal,
   ): Promise<void>;
 }

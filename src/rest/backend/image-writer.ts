@@ -1,9 +1,12 @@
 import type { Readable } from "node:stream";
+import type { Platform } from "../../model/images/image-platform.ts";
 import type { RegistryAuth } from "../../model/images/registry-auth.ts";
 import type { ImageData, ImageProgress } from "./images.ts";
 
 export interface PushOptions {
   readonly auth: RegistryAuth | undefined;
+  /** With any, the image must have them, and is pushed without its manifest list. */
+  readonly platforms: readonly Platform[];
   readonly onProgress: (progress: ImageProgress) => void;
   readonly signal: AbortSignal;
 }

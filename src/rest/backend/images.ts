@@ -93,8 +93,11 @@ export interface LocalImages {
     reference: string,
     options: { readonly force: boolean },
   ): Promise<{ readonly untagged: readonly string[]; readonly deleted: readonly string[] }>;
-  /** Returns a `docker save` archive. Throws NOT_FOUND when an image is missing. */
-  save(references: readonly string[]): Promise<Readable>;
+  /** Returns a `docker save` archive, with `onePlatform` without manifest lists. Throws NOT_FOUND. */
+  save(
+    references: readonly string[],
+    options?: { readonly onePlatform: boolean },
+  ): Promise<Readable>;
   /** Checks the credentials with their registry. Throws UNAUTHENTICATED; UNAVAILABLE when it does not answer. */
   login(auth: RegistryAuth, signal: AbortSignal): Promise<void>;
   /** Asks the registry for the digest of a reference. Throws the errors of the registry like `pull`. */

@@ -50,13 +50,14 @@ export function ok(body: unknown): Reply {
 
 /** Like `ok`. Docker's clients expect the usual body, so warnings are sent in a header. */
 export function okWithWarnings(body: unknown, warnings: readonly string[]): Reply {
-  if (warnings.length === 0) return ok(body);
-  return {
-    kind: "json",
-    status: 200,
-    body,
-    headers: { [warningHeader]: encodeWarnings(warnings) },
-  };
+  return withWarnings(ok(body), warnings);
+}
+
+/** Adds warnings to the header of a reply. */
+export function withWarnings(reply: Reply, warnings: readonly string[]): Reply {
+  if (warnings.length === 0 || reply.kind === "upgrade") return reply;
+  const all = [reply.headers?.[warningHeader] ?? [], encodeWarnings(warnings)].flat().join(", ");
+  return { ...reply, headers: { ...reply.headers, [warningHeader]: all } };
 }
 
 /** 201 with a JSON body. */

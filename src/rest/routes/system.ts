@@ -6,6 +6,7 @@ import type { VolumeData } from "../backend/volumes.ts";
 import type { LocalNode } from "../backend.ts";
 import { apiVersionMax, apiVersionMin, apiVersionText } from "../http/api-version.ts";
 import { readJson } from "../http/body.ts";
+import { badRequest } from "../http/http-error.ts";
 import { ok, type Reply } from "../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../http/request.ts";
 import { noFilters } from "../translate/cluster/list-filters.ts";
@@ -110,25 +111,33 @@ async function auth(request: RestRequest, { backend }: RestContext): Promise<Rep
   return ok({ Status: "Login Succeeded", IdentityToken: "" });
 }
 
-async function diskUsage(_: RestRequest, context: RestContext): Promise<Reply> {
+const usageTypes = ["container", "image", "volume", "build-cache"];
+
+async function diskUsage({ query }: RestRequest, context: RestContext): Promise<Reply> {
+  const types = query.has("type") ? query.getAll("type") : usageTypes;
+  const unknown = types.find((type) => !usageTypes.includes(type));
+  if (unknown !== undefined) {
+    throw badRequest(`unknown object type: ${unknown}; use ${usageTypes.join(", ")}`);
+  }
   const { node } = context.backend;
-  const [{ images, totalBytes }, containers, volumes, cache] = await Promise.all([
-    node.images.measure(),
+  const [measured, containers, volumes, cache] = await Promise.all([
+    types.includes("image") ? node.images.measure() : undefined,
     node.containers.list(),
-    measureVolumes(node),
-    node.builder.cacheUsage(),
+    types.includes("volume") ? measureVolumes(node) : undefined,
+    types.includes("build-cache") ? node.builder.cacheUsage() : undefined,
   ]);
-  const shared = sharedSizes(images);
+  const shared = sharedSizes(measured?.images ?? []);
+  const imageRows = measured?.images.map((image) => ({
+    ...imageSummaryJson(image, containers.filter(({ imageId }) => imageId === image.id).length),
+    SharedSize: shared.get(image.id) ?? 0,
+  }));
   return ok({
-    LayersSize: totalBytes,
-    Images: images.map((image) => ({
-      ...imageSummaryJson(image, containers.filter(({ imageId }) => imageId === image.id).length),
-      SharedSize: shared.get(image.id) ?? 0,
-    })),
-    Containers: await measureContainers(containers, context),
-    Volumes: volumes.map((volume) => volumeJson(volume, true)),
-    BuildCache: cache.bytes === 0 ? [] : [buildCacheJson(cache)],
-    BuilderSize: cache.bytes,
+    LayersSize: measured?.totalBytes ?? 0,
+    Images: imageRows ?? null,
+    Containers: types.includes("container") ? await measureContainers(containers, context) : null,
+    Volumes: volumes?.map((volume) => volumeJson(volume, true)) ?? null,
+    BuildCache: cache === undefined ? null : cache.bytes === 0 ? [] : [buildCacheJson(cache)],
+    BuilderSize: cache?.bytes ?? 0,
   });
 }
 

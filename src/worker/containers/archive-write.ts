@@ -19,6 +19,8 @@ import type { RootedPath } from "./container-path.ts";
 export interface WriteArchiveOptions {
   /** Whether to refuse to replace a folder by a file, and a file by a folder. */
   readonly noOverwriteDirNonDir: boolean;
+  /** Replaces the owners in the archive. */
+  readonly owner?: Owner | undefined;
 }
 
 /**
@@ -30,7 +32,7 @@ export interface WriteArchiveOptions {
 export async function writeArchive(
   { root, path, isReadOnly, users }: RootedPath,
   source: Readable,
-  { noOverwriteDirNonDir }: WriteArchiveOptions,
+  { noOverwriteDirNonDir, owner }: WriteArchiveOptions,
 ): Promise<void> {
   if (isReadOnly) {
     throw new ClusterError("PERMISSION_DENIED", "container rootfs is marked read-only");
@@ -42,6 +44,7 @@ export async function writeArchive(
       if (name === "") continue;
       const parent = posix.join(path, posix.dirname(name));
       await makeFolders(root, path, posix.dirname(name), users && hostOwner(users));
+      Object.assign(header, owner);
       if (users !== undefined) Object.assign(header, hostOwner(users, header));
       await withFolder(root, parent, async (folder) => {
         const target = `${folder}/${posix.basename(name)}`;

@@ -1,4 +1,5 @@
 import type { Readable } from "node:stream";
+import { resolveUser } from "../../runtime/container/make-container.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import { folderSize } from "../volumes/folder-size.ts";
 import { readArchive } from "./archive-read.ts";
@@ -37,15 +38,21 @@ export class ContainerFiles {
     return readArchive(root, "/", signal, { mounts: false });
   }
 
-  /** See `writeArchive`. */
+  /** See `writeArchive`. With `asUser`, the files belong to the container's user, if it names one. */
   async write(
     id: string,
     path: string,
     archive: Readable,
-    options: WriteArchiveOptions,
+    { noOverwriteDirNonDir, asUser }: WriteArchiveOptions & { readonly asUser: boolean },
     signal: AbortSignal,
   ): Promise<void> {
     const rooted = await rootedPath(this.#runtime, id, path);
+    const { user } = this.#runtime.spec(id);
+    const found =
+      asUser && user !== ""
+        ? resolveUser(await this.#runtime.reusable.rootfs(id), user, [])
+        : undefined;
+    const options = { noOverwriteDirNonDir, owner: found && { uid: found.uid, gid: found.gid } };
     if (rooted.mayBlock) await this.#remote.write(rooted, archive, options, signal);
     else await writeArchive(rooted, archive, options);
   }

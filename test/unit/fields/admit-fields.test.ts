@@ -37,6 +37,14 @@ describe("the fields of a request", () => {
       inTask({ Mounts: [{}, { BindOptions: { Later: true } }] }),
       [`TaskTemplate.ContainerSpec.Mounts[1].BindOptions.Later ${unknown}`],
     ],
+    [
+      "an option of a map",
+      containerFields,
+      endpoint({ DriverOpts: { mtu: "9", "com.docker.network.endpoint.ifname": "a" } }),
+      [
+        "NetworkingConfig.EndpointsConfig.n.DriverOpts.mtu is ignored: only com.docker.network.endpoint.ifname and .sysctls have an effect",
+      ],
+    ],
     ["names of Object", serviceFields, { constructor: 1 }, [`constructor ${unknown}`]],
     ["escape codes in a name", serviceFields, { "\x1b[2J": 1 }, [`?[2J ${unknown}`]],
     [

@@ -9,9 +9,11 @@ import type { Shape } from "../../../src/cli/compose/schema/shape.ts";
 import { composeKeys } from "../../../src/fields/compose-keys.ts";
 import { containerFields, containerUpdateFields } from "../../../src/fields/container-fields.ts";
 import { isRow, rowsOf, type Table } from "../../../src/fields/field.ts";
+import { queryParameters } from "../../../src/fields/query-parameters.ts";
 import { serviceFields } from "../../../src/fields/service-fields.ts";
 import { setFields } from "../../../src/fields/set-fields.ts";
 import type { ServiceSpec } from "../../../src/gen/skep/ServiceSpec.ts";
+import { allRoutes } from "../../../src/rest/routes/all-routes.ts";
 import { serviceSpecJson } from "../../../src/rest/translate/services/service-spec.ts";
 import { releasedFolder } from "../../support/testdata.ts";
 
@@ -41,6 +43,21 @@ describe("the table of fields", () => {
       assert.deepEqual(missing, []);
     });
   }
+
+  it("has every parameter of the query, for routes that exist", () => {
+    const lines = readFileSync(join(root, "test/testdata/fields/query.txt"), "utf8").trim();
+    const missing = lines.split("\n").flatMap((line) => {
+      const [method, pattern, ...names] = line.split(" ");
+      const fields = queryParameters.get(`${method} ${pattern}`)?.fields ?? {};
+      return names.filter((name) => !(name in fields)).map((name) => `${pattern}?${name}`);
+    });
+    assert.deepEqual(missing, []);
+    const routes = allRoutes.map(({ method, pattern }) => `${method} ${pattern}`);
+    assert.deepEqual(
+      [...queryParameters.keys()].filter((route) => !routes.includes(route)),
+      [],
+    );
+  });
 
   it("does not take a part of an applied field for granted", () => {
     assert.equal(covers(serviceFields, "Mode.Global.Nodes"), false);

@@ -61,9 +61,7 @@ async function write(request: RestRequest, context: RestContext): Promise<Reply>
       container.id,
       pathOf(request),
       detachedBody(request),
-      {
-        noOverwriteDirNonDir,
-      },
+      { noOverwriteDirNonDir, asUser: queryFlag(request.query, "copyUIDGID") },
       request.signal,
     ),
   );

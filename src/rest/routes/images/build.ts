@@ -1,11 +1,14 @@
 import { PassThrough } from "node:stream";
 import { errorMessage, isClusterError } from "../../../base/errors.ts";
 import { detachedBody } from "../../http/body.ts";
-import { queryFlag } from "../../http/query.ts";
+import { filterList, labelsAllow, parseFilters } from "../../http/filters.ts";
+import { queryFlag, queryInteger } from "../../http/query.ts";
 import { ok, type Reply, stream } from "../../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../../http/request.ts";
+import { untilFilterMs } from "../../http/until-filter.ts";
 import { writeChunk } from "../../http/write-reply.ts";
 import { jsonLine } from "../../streams.ts";
+import { admitQuery } from "../../translate/fields/admit-query.ts";
 import { readBuildRequest, readBuildSource } from "../../translate/images/build-request.ts";
 import { withTag } from "../../translate/images/image-name.ts";
 import type { BuildLineJson } from "../../wire/build.ts";
@@ -35,6 +38,11 @@ async function build(request: RestRequest, { backend }: RestContext): Promise<Re
     begin();
     if (!isQuiet && text !== "") await writeChunk(lines, jsonLine({ stream: text }));
   };
+  // Clients show no header of a build.
+  const cacheFrom = request.query.get("cachefrom") ?? "";
+  for (const text of isQuiet ? [] : admitQuery("POST /build", [["cachefrom", cacheFrom]])) {
+    lines.write(jsonLine({ stream: `WARNING: ${text}\n` }));
+  }
   const built = backend.node.builder
     .build(settings, source, { onOutput, signal })
     .finally(() => archive.destroy());
@@ -63,6 +71,16 @@ function errorLines(error: unknown): BuildLineJson[] {
   return [{ errorDetail: { ...code, message }, error: message }];
 }
 
-async function prune(_: RestRequest, { backend }: RestContext): Promise<Reply> {
-  return ok({ CachesDeleted: null, SpaceReclaimed: await backend.node.builder.prune() });
+// The whole cache is one record, without labels.
+async function prune({ query }: RestRequest, { backend, clock }: RestContext): Promise<Reply> {
+  const filters = parseFilters(query, ["until", "unused-for", "label", "label!"]);
+  const until = [...filterList(filters, "until"), ...filterList(filters, "unused-for")];
+  const beforeMs = untilFilterMs(new Map([["until", until]]), clock.now());
+  const sizeNames = ["keep-storage", "reserved-space", "max-used-space"];
+  const keptBytes = Math.max(...sizeNames.map((name) => queryInteger(query, name, 0)));
+  const { builder } = backend.node;
+  const { bytes, lastUsedMs } = await builder.cacheUsage();
+  const isKept =
+    lastUsedMs > beforeMs || (keptBytes > 0 && bytes <= keptBytes) || !labelsAllow(filters, {});
+  return ok({ CachesDeleted: null, SpaceReclaimed: isKept ? 0 : await builder.prune() });
 }

@@ -1,10 +1,23 @@
 import {
+  type Platform,
   parsePlatformText,
   platformDistance,
   platformText,
 } from "../../../model/images/image-platform.ts";
 import type { LocalNode } from "../../backend.ts";
-import { notFound } from "../../http/http-error.ts";
+import { badRequest, notFound } from "../../http/http-error.ts";
+import { JsonObject } from "../../translate/fields/json-object.ts";
+
+/** Reads a parameter that may be repeated, each time with a platform as JSON or as text. Throws status 400. */
+export function queryPlatforms(query: URLSearchParams, name: string, node: LocalNode): Platform[] {
+  const values = query.getAll(name).filter((value) => value !== "");
+  return values.map((value) =>
+    parsePlatformText(
+      value.startsWith("{") ? textOfJson(name, value) : value,
+      node.version().architecture,
+    ),
+  );
+}
 
 /**
  * Compares the image of a new container with the platform that was asked for, and returns warnings. Throws status 404
@@ -34,4 +47,16 @@ export async function checkImagePlatform(
   return [
     `The requested image's platform (${has}) does not match the detected host platform (${wants}) and no specific platform was requested`,
   ];
+}
+
+function textOfJson(name: string, json: string): string {
+  let parsed: unknown;
+  try {
+    parsed = JSON.parse(json);
+  } catch {
+    throw badRequest(`invalid ${name}: write it as {"os":"linux","architecture":"amd64"}`);
+  }
+  const platform = new JsonObject(parsed, name);
+  const parts = ["os", "architecture", "variant"].map((part) => platform.text(part));
+  return parts.filter((part) => part !== "").join("/");
 }

@@ -14,7 +14,7 @@ import type { ProgressJson } from "../../wire/image.ts";
 export async function* pullLines(
   images: LocalImages,
   reference: string,
-  options: Omit<PullOptions, "onProgress">,
+  { notes, ...options }: Omit<PullOptions, "onProgress"> & { readonly notes: readonly string[] },
   log: Logger,
 ): AsyncGenerator<string, void, void> {
   const lines = progressLines(async (report) => {
@@ -22,6 +22,7 @@ export async function* pullLines(
     const image = await images.pull(reference, { ...options, onProgress: report });
     const isNew = before?.id !== image.id;
     return [
+      ...notes.map((note) => ({ status: `WARNING: ${note}` })),
       {
         status: isNew
           ? `Status: Downloaded newer image for ${reference}`

@@ -9,13 +9,16 @@ import { commitConfig, emptyImageConfig } from "../../translate/images/commit-co
 import { applyChanges } from "../../translate/images/config-changes.ts";
 import { imageConfigJson } from "../../translate/images/image.ts";
 import { findContainer } from "../containers/find-container.ts";
+import { queryPlatforms } from "./image-platform.ts";
 import { importLines, pushLines, startStream } from "./image-progress.ts";
 
 /** POST /images/{name}/push */
 export async function pushImage(request: RestRequest, { backend }: RestContext): Promise<Reply> {
   const name = tagged(param(request, "name"), request.query);
   const auth = parseRegistryAuth(request.headers["x-registry-auth"]);
-  const lines = pushLines(backend.node.imageWriter, name, { auth, signal: request.signal });
+  const platforms = queryPlatforms(request.query, "platform", backend.node);
+  const options = { auth, platforms, signal: request.signal };
+  const lines = pushLines(backend.node.imageWriter, name, options);
   return stream("application/json", await startStream(lines));
 }
 

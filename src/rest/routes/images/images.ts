@@ -1,4 +1,9 @@
 import { isClusterError } from "../../../base/errors.ts";
+import {
+  checkHasPlatforms,
+  isSamePlatform,
+  platformText,
+} from "../../../model/images/image-platform.ts";
 import { parseRegistryAuth } from "../../../model/images/registry-auth.ts";
 import type { ImageData } from "../../backend/images.ts";
 import { detachedBody } from "../../http/body.ts";
@@ -14,6 +19,7 @@ import { withTag } from "../../translate/images/image-name.ts";
 import { layersSize, sharedSizes } from "../../translate/images/image-sizes.ts";
 import { imageConflict } from "./image-conflict.ts";
 import { createdAtMs, type ImageAge, matchesImage } from "./image-filters.ts";
+import { queryPlatforms } from "./image-platform.ts";
 import { loadLines, pullLines, startStream } from "./image-progress.ts";
 import { commitContainer, importImage, pushImage } from "./image-writes.ts";
 import { resolveName } from "./resolve-name.ts";
@@ -77,14 +83,14 @@ async function ageOf(context: RestContext, filters: Filters): Promise<ImageAge> 
 }
 
 async function inspect(request: RestRequest, context: RestContext): Promise<Reply> {
-  const image = await findImage(context, param(request, "name"));
+  const image = await findForPlatform(request, context, param(request, "name"));
   const [, parent] = await context.backend.node.images.history(image.id);
   return ok(imageInspectJson(image, parent?.id.startsWith("sha256:") ? parent.id : ""));
 }
 
 async function history(request: RestRequest, context: RestContext): Promise<Reply> {
   const name = param(request, "name");
-  await findImage(context, name);
+  await findForPlatform(request, context, name);
   return ok((await context.backend.node.images.history(name)).map(historyJson));
 }
 
@@ -108,12 +114,24 @@ async function pull(request: RestRequest, { backend, log }: RestContext): Promis
   const reference = tag === "" ? withTag(name) : `${name}${separator}${tag}`;
   const auth = parseRegistryAuth(request.headers["x-registry-auth"]);
   const platform = query.get("platform") || undefined;
-  const lines = pullLines(backend.node.images, reference, { auth, platform, signal }, log);
+  // Without a tag, Docker would pull all of them.
+  const notes =
+    reference === name || tag !== "" ? [] : [`Only ${reference} is pulled, not all tags`];
+  const lines = pullLines(backend.node.images, reference, { auth, platform, signal, notes }, log);
   return stream("application/json", await startStream(lines));
 }
 
 async function load(request: RestRequest, { backend }: RestContext): Promise<Reply> {
   const quiet = queryFlag(request.query, "quiet");
+  const own = { os: "linux", architecture: backend.node.version().architecture };
+  const platforms = queryPlatforms(request.query, "platform", backend.node);
+  const other = platforms.find((platform) => !isSamePlatform(own, platform));
+  if (other !== undefined) {
+    throw new HttpError(
+      400,
+      `this node loads only images for ${platformText(own)}: load ${platformText(other)} on a node of that platform`,
+    );
+  }
   const lines = loadLines(backend.node.images, detachedBody(request), quiet, request.signal);
   return stream("application/json", await startStream(lines));
 }
@@ -122,7 +140,10 @@ async function save(request: RestRequest, context: RestContext): Promise<Reply> 
   const named = param(request, "name");
   const names = named === "" ? request.query.getAll("names").flatMap((x) => x.split(",")) : [named];
   if (names.length === 0) throw new HttpError(400, "no image is given: set names");
-  return stream("application/x-tar", await context.backend.node.images.save(names));
+  const onePlatform = Boolean(request.query.get("platform"));
+  for (const name of onePlatform ? names : []) await findForPlatform(request, context, name);
+  const archive = await context.backend.node.images.save(names, { onePlatform });
+  return stream("application/x-tar", archive);
 }
 
 async function tag(request: RestRequest, context: RestContext): Promise<Reply> {
@@ -144,6 +165,10 @@ async function search(): Promise<Reply> {
 async function remove(request: RestRequest, context: RestContext): Promise<Reply> {
   const name = param(request, "name");
   const image = await findImage(context, name);
+  const platforms = queryPlatforms(request.query, "platforms", context.backend.node);
+  if (!platforms.some((platform) => isSamePlatform(image, platform))) {
+    checkHasPlatforms(name, image, platforms);
+  }
   const force = queryFlag(request.query, "force");
   const containers = await context.backend.node.containers.list();
 
@@ -204,6 +229,16 @@ async function distribution(request: RestRequest, { backend }: RestContext): Pro
     Descriptor: { mediaType: found.mediaType, digest: found.digest, size: found.sizeBytes },
     Platforms: found.platforms.map(({ os, architecture }) => ({ architecture, os })),
   });
+}
+
+async function findForPlatform(
+  { query }: RestRequest,
+  context: RestContext,
+  name: string,
+): Promise<ImageData> {
+  const image = await findImage(context, name);
+  checkHasPlatforms(name, image, queryPlatforms(query, "platform", context.backend.node));
+  return image;
 }
 
 async function findImage({ backend }: RestContext, reference: string): Promise<ImageData> {

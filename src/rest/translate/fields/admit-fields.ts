@@ -5,7 +5,7 @@ import { fieldWithFlag } from "./flag-names.ts";
 
 /** Further fields are only counted. */
 const warningsMax = 20;
-const shownLengthMax = 120;
+const shownLengthMax = 160;
 
 /**
  * Pure: the warnings about the fields of a request that have no effect. Throws status 501 for a refused field. Some
@@ -14,18 +14,24 @@ const shownLengthMax = 120;
 export function admitFields(table: Table, body: unknown, query = new URLSearchParams()): string[] {
   const warnings: string[] = [];
   let count = 0;
+  const warn = (field: string, why: string): void => {
+    count += 1;
+    if (count <= warningsMax) warnings.push(`${field} is ignored${why}`);
+  };
   for (const { path, value, row, isIdle } of setFields(table, body)) {
     if (isIdle) continue;
-    const treatment = row === undefined ? "warned" : treatmentOf(row, value);
-    if (treatment === "applied" || (row === undefined && query.has(path))) continue;
-    if (row !== undefined && treatment === "refused") throw refusal(path, row, value);
-    count += 1;
-    if (count > warningsMax) continue;
-    warnings.push(
-      row === undefined
-        ? `${shown(path)} is ignored: this daemon does not know it`
-        : `${fieldWithFlag(shown(path))} is ignored${noteSuffix(row)}`,
-    );
+    if (row === undefined) {
+      if (!query.has(path)) warn(shown(path), ": this daemon does not know it");
+      continue;
+    }
+    const treatment = treatmentOf(row, value);
+    if (treatment === "refused") throw refusal(path, row, value);
+    if (treatment === "warned") warn(fieldWithFlag(shown(path)), noteSuffix(row));
+    const { idleKeys } = row;
+    if (idleKeys === undefined || typeof value !== "object") continue;
+    for (const key of Object.keys(value ?? {})) {
+      if (idleKeys.pattern.test(key)) warn(shown(`${path}.${key}`), `: ${idleKeys.note}`);
+    }
   }
   return count > warningsMax ? [...warnings, `${count - warningsMax} more are ignored`] : warnings;
 }

@@ -1,6 +1,6 @@
 /**
  * The docker CLI's flags for fields whose values it does not check. Errors mention them, because users know the flag
- * and not the field. Fields of services, nodes and the swarm come first, then those of containers (Docker CLI 28,
+ * and not the field. Fields of services, nodes and the swarm come first, then those of containers and builds (Docker CLI 28,
  * reference).
  */
 const flags: Readonly<Record<string, string>> = {
@@ -79,6 +79,12 @@ const flags: Readonly<Record<string, string>> = {
   StorageOpt: "--storage-opt",
   UsernsMode: "--userns",
   UTSMode: "--uts",
+
+  cachefrom: "--cache-from",
+  cgroupparent: "--cgroup-parent",
+  outputs: "--output",
+  securityopt: "--security-opt",
+  squash: "--squash",
 };
 
 /** Pure: the name of a field in errors, with its flag if there is one: "--update-order (UpdateConfig.Order)". */

@@ -6,15 +6,14 @@ import type {
   BuildSource,
 } from "../../../model/images/build-request.ts";
 import type { RegistryAuth } from "../../../model/images/registry-auth.ts";
-import { badRequest, HttpError, notImplemented } from "../../http/http-error.ts";
+import { badRequest } from "../../http/http-error.ts";
 import { queryFlag, queryInteger } from "../../http/query.ts";
 import type { RestRequest } from "../../http/request.ts";
 import { buildSecretsHeader, secretIdPattern, sentDockerfile } from "../../wire/build.ts";
 import { JsonObject } from "../fields/json-object.ts";
 
-/** Reads the settings of POST /build. Throws status 400 for invalid ones, and 501 for those that Skep lacks. */
+/** Reads the settings of POST /build. Throws status 400 for invalid ones. */
 export function readBuildRequest({ query }: Pick<RestRequest, "query">): BuildRequest {
-  refuseUnsupported(query);
   return {
     dockerfile: query.get("dockerfile") ?? "",
     isDockerfileAdded: query.get("dockerfile") === sentDockerfile,
@@ -49,20 +48,6 @@ export function readBuildSource(headers: RestRequest["headers"], archive: Readab
 function registryOf({ serverAddress }: RegistryAuth): string | undefined {
   const [host] = serverAddress.replace(/^https?:\/\//, "").split("/");
   return host === "index.docker.io" ? "docker.io" : host;
-}
-
-function refuseUnsupported(query: URLSearchParams): void {
-  if (query.get("version") === "2") {
-    throw new HttpError(
-      501,
-      "this daemon serves BuildKit only to buildx; install that plugin, or build with DOCKER_BUILDKIT=0",
-    );
-  }
-  if (query.get("remote")) {
-    throw new HttpError(501, "this daemon does not fetch build contexts; build from a directory");
-  }
-  if (queryFlag(query, "squash")) throw notImplemented("--squash for builds");
-  if (query.get("cgroupparent")) throw notImplemented("--cgroup-parent for builds");
 }
 
 function readLimits(query: URLSearchParams): BuildLimits {

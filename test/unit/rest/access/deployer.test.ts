@@ -109,6 +109,13 @@ describe("the deployer of a stack", () => {
       },
       container({ CapabilityDrop: ["ALL"], CapabilityAdd: ["chown", "CAP_SETUID"] }),
       labelled("skep.autoscale", "max=2,connections=10"),
+      volume("shop_d", { NoCopy: true, Subpath: "a", DriverConfig: { Name: "local" } }),
+      container({
+        Isolation: "default",
+        Sysctls: { "net.core.somaxconn": "9" },
+        Mounts: [{ Type: "tmpfs", Target: "/t", Consistency: "cached", TmpfsOptions: { Mode: 1 } }],
+      }),
+      task({ Resources: { Reservations: { Pids: 9 } }, LogDriver: { Options: { env: "A" } } }),
     ])
       await api.allowed("ci", await update("shop_x"), service(fields));
   });

@@ -1,0 +1,96 @@
+import { applied, each, type Fields, refused, type Table, table, warned } from "./field.ts";
+
+const off = { except: ["0", "false"] };
+const logNames = "follow stdout stderr since until timestamps tail";
+const onePlatform = applied("fails unless the image has this platform");
+const oneManifest = warned("an image has one platform", off);
+const all = (names: string): Fields => each(names, applied());
+
+const buildParameters: Fields = {
+  ...all("dockerfile t extrahosts q nocache pull buildargs labels networkmode platform target"),
+  ...all("memory memswap cpushares cpusetcpus cpusetmems cpuperiod cpuquota shmsize ulimits"),
+  ...each("rm forcerm", applied("no build leaves a container")),
+  cachefrom: warned("builds use only the node's own cache", { except: ["[]", "null"] }),
+  version: refused("BuildKit is served only to buildx; install it, or set DOCKER_BUILDKIT=0", {
+    except: ["1"],
+  }),
+  remote: refused("it does not fetch build contexts; build from a directory"),
+  squash: refused("copy the files into a new stage instead", off),
+  outputs: refused("a build makes an image", { except: ["[]", "null"] }),
+  cgroupparent: refused("the daemon's option of that name holds for all builds"),
+  securityopt: refused("it is for Windows"),
+  isolation: refused("it is for Windows", { except: ["default"] }),
+};
+
+const byRoutes: Readonly<Record<string, Fields>> = {
+  "GET /containers/json": all("all limit size filters"),
+  "POST /containers/create": all("name platform"),
+  "GET /containers/{id}/json": all("size"),
+  "GET /containers/{id}/top": all("ps_args"),
+  "GET /containers/{id}/logs": { ...all(logNames), details: warned("lines have none", off) },
+  "GET /containers/{id}/stats": all("stream one-shot"),
+  "POST /containers/{id}/resize, POST /exec/{id}/resize": all("h w"),
+  "POST /containers/{id}/start": {
+    detachKeys: warned("give them to attach"),
+    ...each("checkpoint checkpoint-dir", refused("containers have no checkpoints")),
+  },
+  "POST /containers/{id}/stop, POST /containers/{id}/restart": all("signal t"),
+  "POST /containers/{id}/kill": all("signal"),
+  "POST /containers/{id}/rename": all("name"),
+  "POST /containers/{id}/attach": all("detachKeys logs stream stdin stdout stderr"),
+  "POST /containers/{id}/wait": all("condition"),
+  "DELETE /containers/{id}": all("v force link"),
+  "HEAD /containers/{id}/archive, GET /containers/{id}/archive": all("path"),
+  "PUT /containers/{id}/archive": all("path noOverwriteDirNonDir copyUIDGID"),
+  "GET /images/json": {
+    ...all("filters shared-size"),
+    ...each("all digests", applied("the list always has them")),
+    manifests: oneManifest,
+    identity: warned("signatures are not checked", off),
+  },
+  "POST /build": buildParameters,
+  "POST /build/prune": {
+    ...each(
+      "all filters keep-storage reserved-space max-used-space",
+      applied("the cache is kept or removed as a whole"),
+    ),
+    "min-free-space": refused("limit the cache with max-used-space", off),
+  },
+  "POST /images/create": {
+    ...all("fromImage fromSrc repo message changes platform"),
+    tag: applied("without one, only latest is pulled, which the output says"),
+  },
+  "GET /images/{name*}/json": { platform: onePlatform, manifests: oneManifest },
+  "GET /images/{name*}/history, GET /images/{name*}/get": { platform: onePlatform },
+  "GET /images/get": { names: applied(), platform: onePlatform },
+  "POST /images/{name*}/push": { tag: applied(), platform: onePlatform },
+  "POST /images/{name*}/tag": all("repo tag"),
+  "DELETE /images/{name*}": {
+    force: applied(),
+    noprune: applied("the parents of an image are never removed with it"),
+    platforms: onePlatform,
+  },
+  "POST /images/load": { quiet: applied(), platform: applied("only that of the node") },
+  "POST /commit": all("container repo tag comment author pause changes"),
+  "GET /events": all("since until filters"),
+  "GET /system/df": { type: applied(), verbose: applied("the answer always has the details") },
+  "GET /networks/{id}": all("verbose scope"),
+  "DELETE /volumes/{name}, DELETE /nodes/{id}, POST /swarm/leave": all("force"),
+  "POST /swarm/update": all("version rotateWorkerToken rotateManagerToken rotateManagerUnlockKey"),
+  "GET /services": all("filters status"),
+  "GET /services/{id}": all("insertDefaults"),
+  "POST /services/{id}/update": all("version registryAuthFrom rollback"),
+  "GET /services/{id}/logs, GET /tasks/{id}/logs": all(`${logNames} details`),
+  "POST /nodes/{id}/update, POST /secrets/{id}/update, POST /configs/{id}/update": all("version"),
+  "GET /volumes, GET /networks, GET /plugins": all("filters"),
+  "GET /nodes, GET /tasks, GET /secrets, GET /configs": all("filters"),
+  "POST /containers/prune, POST /images/prune": all("filters"),
+  "POST /volumes/prune, POST /networks/prune": all("filters"),
+};
+
+/** The parameters of the query for those of Docker's routes that have any, by method and pattern. */
+export const queryParameters: ReadonlyMap<string, Table> = new Map(
+  Object.entries(byRoutes).flatMap(([routes, fields]) =>
+    routes.split(", ").map((route) => [route, table(fields)] as const),
+  ),
+);
