@@ -147,6 +147,7 @@ describe(`standalone containers on overlay networks, by the docker CLI${dockerNo
     await run(worker, "rm -f open");
   });
 
+  // Effect of container: IPv4Address
   it("assigns the requested address, and frees it with the container", async () => {
     const { body } = await manager.api("GET", "/networks/net");
     const subnet = must((body as NetworkJson).IPAM.Config?.[0]?.Subnet, "subnet");

@@ -141,6 +141,7 @@ describe("options of standalone containers", function () {
     await assert.rejects(client.post("guest", "restart?t=0"), /not running/);
   });
 
+  // Effect of container: IpcMode, CgroupnsMode, MaskedPaths, ReadonlyPaths, SecurityOpt
   it("applies namespaces and paths", async () => {
     await runWith("open", {
       IpcMode: "none",
@@ -172,6 +173,7 @@ describe("options of standalone containers", function () {
     );
   });
 
+  // Effect of container: MemorySwappiness, DeviceCgroupRules
   it("sets and lifts limits in the cgroup", async () => {
     await runWith("limited", {
       Memory: 2 ** 26,
@@ -227,6 +229,7 @@ describe("options of standalone containers", function () {
     assert.equal(await client.sh("unlimited", "ulimit -f"), stdout.trim());
   });
 
+  // Effect of container: HostConfig.Links
   it("links containers on the default network by hosts entries and variables", async () => {
     const bridge = { NetworkMode: "bridge" };
     const address = async () => (await client.inspect("db")).NetworkSettings["IPAddress"];
@@ -258,6 +261,7 @@ describe("options of standalone containers", function () {
     assert.equal(await client.sh("web", "grep -c my-db /etc/hosts"), "0");
   });
 
+  // Effect of container: EndpointsConfig.NAME.Links
   it("links containers on other networks by a name that only the linking one knows", async () => {
     await daemon.api("POST", "/networks/create", { Name: "app", Internal: true });
     await client.run(

@@ -89,6 +89,7 @@ describe(`standalone containers, by the docker CLI${dockerNote}`, function () {
     return new Promise((resolve) => child.on("close", (code) => resolve({ code, out })));
   }
 
+  // Effect of container: AttachStdout, AttachStderr, AutoRemove
   it("runs a command, and returns its output and exit code", async () => {
     const both = await failing("run", "--rm", image, "sh", "-c", "echo out; echo err >&2; exit 7");
     assert.deepEqual([both.exitCode, both.stdout, both.stderr], [7, "out\n", "err\n"]);
@@ -107,6 +108,7 @@ describe(`standalone containers, by the docker CLI${dockerNote}`, function () {
     assert.deepEqual(await names(), []);
   });
 
+  // Effect of container: AttachStdin, OpenStdin, StdinOnce
   it("passes on input and its end, with and without a terminal", async () => {
     const piped = await typed("one\ntwo\n", "run", "--rm", "-i", image, "wc", "-l");
     assert.deepEqual(piped, { code: 0, out: "2\n" });
@@ -178,6 +180,7 @@ describe(`standalone containers, by the docker CLI${dockerNote}`, function () {
     await run("rm", "full");
   });
 
+  // Effect of container: Devices[].{PathOnHost,PathInContainer}, PidMode, Privileged
   it("shares the host's devices, processes, memory and name, and gives all privileges", async () => {
     const out = (...args: string[]) => run("run", "--rm", ...args);
     assert.match(
@@ -199,7 +202,7 @@ describe(`standalone containers, by the docker CLI${dockerNote}`, function () {
   it("refuses unsupported options by name", async () => {
     const table: [string[], RegExp][] = [
       [["--device", "/etc/passwd"], /"\/etc\/passwd": not a device node/],
-      [["--pid", "container:x"], /--pid container:x/],
+      [["--pid", "container:x"], /--pid .*"container:x" is not supported/],
       [["--security-opt", "label=type:web_t"], /SELinux label/],
       [["--log-driver", "fluentd"], /log driver fluentd/],
       [["--memory", "1m"], /Minimum memory limit/],
@@ -253,6 +256,7 @@ describe(`standalone containers, by the docker CLI${dockerNote}`, function () {
     assert.deepEqual(await names(), []);
   });
 
+  // Effect of container: RestartPolicy.{Name,MaximumRetryCount}
   it("restarts by policy, and reports events", async () => {
     const sinceMs = Date.now();
     await run(
@@ -294,6 +298,7 @@ describe(`standalone containers, by the docker CLI${dockerNote}`, function () {
     ]);
   });
 
+  // Effect of container: Aliases
   it("connects to networks, keeps volumes, and copies files", async () => {
     await run("network", "create", "net1");
     await run(

@@ -163,6 +163,7 @@ print(sender.recv(99).decode(), caller.makefile().read())`;
     await answers(outside, `${node6}:8091/cgi-bin/peer`, outside6);
   });
 
+  // Effect of container: IPv6Address, LinkLocalIPs, NAME.MacAddress, DriverOpts, GwPriority
   it("honours the options of an endpoint, and shows them for a stopped container", async () => {
     await createNetwork("first", {}, "10.9.0.0/24");
     const requested = {

@@ -160,6 +160,7 @@ describe("local networks", function () {
     assert.equal(await ask(inside.netnsPath, addressIn(near), 80), `near ${addressIn(inside)}`);
   });
 
+  // Effect of container: PortBindings
   it("publish ports to other hosts, the node itself and containers on other networks", async () => {
     const open80: PortBinding = { containerPort: 80, protocol: "tcp", hostIp: "", hostPort: 8080 };
     const own: PortBinding = { ...open80, hostIp: "127.0.0.1", hostPort: 8081 };

@@ -58,6 +58,7 @@ describe("log drivers", function () {
     return () => text;
   }
 
+  // Effect of container: LogConfig.Config
   it("keeps three files while a container runs, and reads across them", async () => {
     const id = (await run("-d --name steady", "sleep 1000")).trim();
     const path = join(daemon.host.stateDir, "d/containers/containers", id, "container.log");
@@ -97,6 +98,7 @@ describe("log drivers", function () {
     assert.deepEqual((await inspect(id)).HostConfig.LogConfig, { Type: "json-file", Config });
   });
 
+  // Effect of container: LogConfig.Type
   it("attaches to a container with the driver none, but shows no log", async () => {
     assert.equal(await run("--name mute --log-driver none", "echo hi"), "hi\n");
     assert.match((await daemon.docker("logs", "mute")).stderr, /does not support reading/);

@@ -36,6 +36,7 @@ describe("a stack behind the load balancers", function () {
 
   after(() => cluster?.destroy());
 
+  // Effect of compose: ports[].source
   it("sees the client's address on nodes that have a task, and is reached through the mesh on others", async () => {
     const seen = (from: TestDaemon, to: TestDaemon) =>
       until("an answer", waitMs, () =>

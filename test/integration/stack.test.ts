@@ -88,6 +88,7 @@ describe("skep stack on a real cluster", function () {
     assert.match(await stack("ls"), /^NAME +SERVICES\n?$/);
   });
 
+  // Effect of compose: depends_on.NAME.condition
   it("deploys in the order of dependencies, and waits", async () => {
     const text = await stack("deploy", "--detach=false", ...files("first.yml"), "shop");
     assert.match(

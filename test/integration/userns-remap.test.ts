@@ -45,7 +45,13 @@ describe("a daemon with --userns-remap", function () {
       {
         NetworkMode: "bridge",
         IpcMode: "shareable",
-        Binds: ["data:/data", `${shared}:/shared`, "bound:/bound"],
+        Binds: [
+          "data:/data",
+          `${shared}:/shared`,
+          "bound:/bound",
+          `${shared}:/ro:ro`,
+          "data:/kept:ro",
+        ],
       },
       { Cmd: ["sh", "-c", "echo up >/dev/stderr && exec httpd -f -p 80"] },
     );
@@ -59,6 +65,10 @@ describe("a daemon with --userns-remap", function () {
       "id -u; touch /shared/new; cat /shared/of-root /bound/of-root",
     );
     assert.match(output, /^0(\n.*Permission denied){2}$/);
+    assert.match(
+      await client.sh("box", "touch /ro/a /kept/a"),
+      /^(.*Read-only file system\n?){2}$/,
+    );
     assert.equal(statSync(join(shared, "new")).uid, remappedRoot);
     const { SecurityOptions } = await getJson<{ SecurityOptions: string[] }>(daemon, "/info");
     assert.ok(SecurityOptions.includes("name=userns"));
@@ -94,6 +104,7 @@ describe("a daemon with --userns-remap", function () {
     await daemon.api("DELETE", "/containers/built?force=1");
   });
 
+  // Effect of container: UsernsMode
   it("needs --userns host for the host's privileges", async () => {
     for (const option of [
       { Privileged: true },

@@ -102,6 +102,7 @@ describe("volume plugins", function () {
     }
   });
 
+  // Effect of container: VolumeDriver
   it("ends a mount that a killed daemon has made", async () => {
     await create("kept");
     await docker(

@@ -104,6 +104,7 @@ export const containerSteps: readonly StepGroup[] = [
       { run: "run --rm -v a/b:/x skep-web:1 true", exit: 125, err: /includes invalid characters/ },
       { run: "run --rm -v /:/ skep-web:1 true", exit: 125, err: /destination can't be '\/'/ },
       { run: "run --name giver -v plain:/x skep-web:1 touch /x/given" },
+      // Effect of container: VolumesFrom
       { run: "run --rm --volumes-from giver skep-web:1 ls /x", out: /^given$/m },
       {
         run: "run --rm --volumes-from giver:ro skep-web:1 touch /x/y",
