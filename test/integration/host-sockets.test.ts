@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
-import { mkdirSync } from "node:fs";
-import { createServer } from "node:http";
+import { once } from "node:events";
+import { mkdirSync, readFileSync } from "node:fs";
+import { createServer, get } from "node:http";
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { docker } from "../support/test-cluster.ts";
@@ -71,6 +72,25 @@ describe("the sockets in a host's /run", function () {
     );
     const { CONTAINER_NAME, SYSLOG_IDENTIFIER, PRIORITY } = must(entries[0], "an entry");
     assert.deepEqual([CONTAINER_NAME, SYSLOG_IDENTIFIER, PRIORITY], ["talk", "talk", "6"]);
+  });
+
+  it("lets Traefik finish its poll before the daemon stops", async () => {
+    const headers = { "user-agent": "Traefik 3.7.1" };
+    const ask = () =>
+      once(
+        get({ socketPath: daemon.socket, path: "/networks", headers, agent: false }, (answer) =>
+          answer.resume(),
+        ),
+        "response",
+      );
+    await ask();
+    const stopped = daemon.stop();
+    await until("the signal", 30_000, () =>
+      readFileSync(daemon.logFile, "utf8").includes('"stopping"'),
+    );
+    for (let request = 0; request < 20; request += 1)
+      assert.equal((await ask())[0].statusCode, 200);
+    await stopped;
   });
 
   it("keeps skep away from Docker's socket while skepd is stopped", async () => {
