@@ -70,7 +70,10 @@ function serviceFields(
     ...containerKeys(container),
     ports: portsOf(spec),
     networks,
-    volumes: container.Mounts?.map((mount) => volumeOf(mount, declare)),
+    volumes: container.Mounts?.flatMap((mount) =>
+      tmpfsItemOf(mount) ? [] : [volumeOf(mount, declare)],
+    ),
+    tmpfs: container.Mounts?.flatMap((mount) => tmpfsItemOf(mount) ?? []),
     ...filesOf(container, fileNames, declare),
     logging: compact({ driver: LogDriver?.Name, options: LogDriver?.Options }),
     deploy: deployFields(spec),
@@ -99,6 +102,19 @@ function filesOf(
       reference(declare("configs", names.get(ConfigID) ?? ConfigName), File),
     ),
   };
+}
+
+// Only the key `tmpfs` has a place for further options.
+function tmpfsItemOf({ Target, ReadOnly, TmpfsOptions = {} }: MountJson): string | undefined {
+  const { SizeBytes, Mode, Options = [] } = TmpfsOptions;
+  if (Options.length === 0) return undefined;
+  const options = [
+    ...(ReadOnly ? ["ro"] : []),
+    ...(SizeBytes ? [`size=${SizeBytes}`] : []),
+    ...(Mode ? [`mode=${Mode.toString(8)}`] : []),
+    ...Options.map((words) => words.join("=")),
+  ];
+  return `${Target}:${options.join(",")}`;
 }
 
 function volumeOf(mount: MountJson, declare: Declare): object | undefined {

@@ -110,6 +110,10 @@ volumes:
     assertRoundTrip(model);
   });
 
+  it("keeps the options of a tmpfs", () => {
+    assertRoundTrip(read(web('tmpfs: ["/a:ro,size=1m,mode=700,exec,uid=7", /b]')).model);
+  });
+
   it("keeps values that YAML or variables could change", () => {
     assertRoundTrip(
       read(web('environment: [A=$$HOME, B=, C, D=010, E=no, "F=a=\\nb", G=null]')).model,
