@@ -13,13 +13,15 @@ export const templateLimits = {
   variables: { steps: 20_000, characters: 2 * 1024 * 1024 },
   /** Secrets and configs, whose own size comes on top. */
   files: { steps: 200_000, characters: 4 * 1024 * 1024 },
+  /** The specs of one dry run together. */
+  dryRun: { steps: 400_000, characters: 32 * 1024 * 1024 },
 } as const satisfies Record<string, TemplateLimits>;
 
 /** The steps that an error costs, because callers may go on after one. */
 const failureSteps = 100;
 
 export const overBudgetAdvice =
-  "the templates of a service share this limit, so use fewer or simpler ones";
+  "the templates of a service or a dry run share this limit, so use fewer or simpler ones";
 
 /**
  * The values of the placeholders in a service, such as {{.Service.Name}} and {{.Task.Slot}} (`docker service create`).
@@ -38,17 +40,23 @@ export interface PlaceholderContext {
   readonly Task: { readonly ID: string; readonly Name: string; readonly Slot: string };
 }
 
+export interface FillerOptions {
+  /** Further functions that the texts may call. */
+  readonly functions?: Readonly<Record<string, TemplateFunction>>;
+  /** A budget that the texts share with those of other specs. */
+  readonly whole?: Budget | undefined;
+}
+
 /**
  * Returns a function that fills in the placeholders of hostnames, environment variables, mounts, or secrets and configs
- * with a template driver. All its calls share `limits`. `functions` adds functions that the texts may call. It throws
- * INVALID_ARGUMENT.
+ * with a template driver. All its calls share `limits`. It throws INVALID_ARGUMENT.
  */
 export function placeholderFiller(
   context: PlaceholderContext,
   limits: TemplateLimits,
-  functions: Readonly<Record<string, TemplateFunction>> = {},
+  { functions = {}, whole }: FillerOptions = {},
 ): (text: string) => string {
-  const budget = new Budget(limits);
+  const budget = new Budget(limits, whole);
   // In a service, Docker's `join` takes the separator and then the texts. In `--format` it takes a list first.
   const join: TemplateFunction = (first, ...rest) =>
     typeof first === "string" ? joinTexts(rest, first, budget) : joinTexts(first, rest[0], budget);

@@ -26,11 +26,14 @@ export function isOverBudget(error: unknown): boolean {
 /** Counts the work and output of templates. Its methods throw INVALID_ARGUMENT at a limit. */
 export class Budget {
   readonly #limits: TemplateLimits;
+  readonly #whole: Budget | undefined;
   #steps = 0;
   #characters = 0;
 
-  constructor(limits: TemplateLimits) {
+  /** What this budget pays for is also taken from `whole`. */
+  constructor(limits: TemplateLimits, whole?: Budget) {
     this.#limits = limits;
+    this.#whole = whole;
   }
 
   work(steps: number): void {
@@ -38,6 +41,7 @@ export class Budget {
     if (this.#steps > this.#limits.steps) {
       throw new OverBudget(`it does not come to an end within ${this.#limits.steps} steps`);
     }
+    this.#whole?.work(steps);
   }
 
   /** Counts the work of going through a value with all its items. */
@@ -50,6 +54,7 @@ export class Budget {
   write(length: number): void {
     this.checkRoom(length);
     this.#characters += length;
+    this.#whole?.write(length);
   }
 
   /** To be called before a text is made that may be much longer than its parts. */

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { errorMessage } from "../../base/errors.ts";
+import { Budget } from "../../base/template/budget.ts";
 import type { DryRunResponse } from "../../gen/skep/DryRunResponse.ts";
 import type { DryRunService } from "../../gen/skep/DryRunService.ts";
 import type { DryRunTask } from "../../gen/skep/DryRunTask.ts";
@@ -10,6 +11,7 @@ import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { scheduleOf } from "../../model/job-schedule.ts";
 import { proxyGapWarnings } from "../../model/networks/proxy-gap.ts";
+import { templateLimits } from "../../model/placeholder.ts";
 import { privilegeWarnings } from "../../model/privileges/withheld-keys.ts";
 import { isJob } from "../../model/service-mode.ts";
 import { atLeast } from "../../model/task-state.ts";
@@ -68,8 +70,9 @@ export function dryRun(
   for (const service of [...removed].flatMap((id) => view.get("service", id) ?? [])) {
     view.update("service", { ...service, pendingDelete: true, spec: withFreedName(service) });
   }
+  const templates = new Budget(templateLimits.dryRun);
   const previews = input.services.map((spec) => {
-    const preview = previewOf(view, spec, context);
+    const preview = previewOf(view, spec, context, templates);
     if (preview.service) previewService(view, preview.service, preview.waiting, context);
     return preview;
   });
@@ -100,11 +103,16 @@ export function dryRun(
   };
 }
 
-function previewOf(view: StoreView, requested: ServiceSpec, context: DecisionContext): Preview {
+function previewOf(
+  view: StoreView,
+  requested: ServiceSpec,
+  context: DecisionContext,
+  templates: Budget,
+): Preview {
   const name = requested.annotations?.name ?? "";
   const existing = view.byName("service", name);
   const nothing = { name, warnings: [], kept: [], waiting: [], stopping: [] };
-  const refusal = refusalOf(view, requested, existing?.id ?? "");
+  const refusal = refusalOf(view, requested, existing?.id ?? "", templates);
   if (refusal !== "") return { ...nothing, refusal };
   const spec = withNetworkIds(view, requested);
   const nodes = nodesOf(view);
@@ -187,9 +195,9 @@ function serviceOf(
   return codec.decode(codec.encode({ id: context.newId(), spec, specVersion, jobStatus }));
 }
 
-function refusalOf(view: StoreView, spec: ServiceSpec, ownId: string): string {
+function refusalOf(view: StoreView, spec: ServiceSpec, ownId: string, templates: Budget): string {
   try {
-    validateServiceSpec(withFileIds(spec));
+    validateServiceSpec(withFileIds(spec), templates);
     admitService(view, spec, view.get("service", ownId)?.spec);
     checkFileNames(view, spec, view.get("service", ownId)?.spec);
     checkPublishedPorts(view, spec, ownId);

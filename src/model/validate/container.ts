@@ -1,4 +1,5 @@
 import { isIP } from "node:net";
+import type { Budget } from "../../base/template/budget.ts";
 import type { ConfigReference } from "../../gen/skep/ConfigReference.ts";
 import type { ContainerSpec } from "../../gen/skep/ContainerSpec.ts";
 import type { Duration } from "../../gen/skep/Duration.ts";
@@ -18,6 +19,7 @@ import { checkProcess } from "./process.ts";
 export function checkContainer(
   container: ContainerSpec,
   labels: Readonly<Record<string, string>> = {},
+  whole?: Budget,
 ): void {
   checkImageReference("image", container.image);
   checkMounts("mount", container.mounts);
@@ -28,23 +30,24 @@ export function checkContainer(
   if (container.healthcheck) checkHealth(container.healthcheck);
   checkSecrets(container.secrets);
   checkConfigs(container.configs);
-  checkPlaceholders(container, labels);
+  checkPlaceholders(container, labels, whole);
 }
 
 // Finds errors in placeholders that would otherwise only appear when a task starts.
 function checkPlaceholders(
   { hostname, env, mounts }: ContainerSpec,
   labels: Readonly<Record<string, string>>,
+  whole: Budget | undefined,
 ): void {
   const context = probeContext(labels);
-  const fill = placeholderFiller(context, templateLimits.variables);
+  const fill = placeholderFiller(context, templateLimits.variables, { whole });
   for (const text of env) fillVariable(text, fill);
   const ofMounts = mounts.flatMap(({ source, target, volume }) => [
     ...[source, target],
     ...Object.values(volume?.labels ?? {}),
     ...Object.values(volume?.driverOptions ?? {}),
   ]);
-  [hostname, ...ofMounts].forEach(placeholderFiller(context, templateLimits.names));
+  [hostname, ...ofMounts].forEach(placeholderFiller(context, templateLimits.names, { whole }));
 }
 
 function checkNames(container: ContainerSpec): void {

@@ -1,3 +1,4 @@
+import type { Budget } from "../../base/template/budget.ts";
 import type { NetworkAttachmentConfig } from "../../gen/skep/NetworkAttachmentConfig.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { checkAutoscale } from "../autoscale.ts";
@@ -19,16 +20,17 @@ const replicasMax = 1_000_000;
 
 /**
  * Validates the spec of a service by itself. Throws INVALID_ARGUMENT; UNIMPLEMENTED for mount types of other platforms.
- * The control API checks references to other objects and conflicts with other services.
+ * The control API checks references to other objects and conflicts with other services. The work of its templates is
+ * also taken from `whole`.
  */
-export function validateServiceSpec(spec: ServiceSpec): void {
+export function validateServiceSpec(spec: ServiceSpec, whole?: Budget): void {
   checkDnsName("service", spec.annotations);
   checkSize(`service ${spec.annotations?.name}`, spec);
   const task = spec.task;
   if (!task?.container) throw invalid("service", "it needs a container: name an image");
   const mode = serviceModeOf(spec);
   checkMode(spec);
-  checkContainer(task.container, spec.annotations?.labels);
+  checkContainer(task.container, spec.annotations?.labels, whole);
   checkResources(task.resources);
   checkRestartPolicy(task.restart);
   checkPlacement(task.placement);

@@ -52,7 +52,7 @@ export function planFiles(input: PlanFilesInput): FileSpec[] {
   const ownSize = 2 * payloads.reduce((sum, { data }) => sum + data.length, 0);
   const { steps, characters } = templateLimits.files;
   const limits = { steps, characters: characters + ownSize };
-  const fill = placeholderFiller(input.context, limits, functions);
+  const fill = placeholderFiller(input.context, limits, { functions });
   return payloads.map((payload) => ({
     path: payload.path,
     content: payload.templated ? filled(payload, fill) : payload.data,
