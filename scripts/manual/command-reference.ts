@@ -1,4 +1,4 @@
-import { flags, ignoredFlags } from "../../src/daemon/config/flags.ts";
+import { flags } from "../../src/fields/daemon-flags.ts";
 import {
   type CommandHelp,
   daemonTerm,
@@ -34,23 +34,18 @@ export function skepdReference(): string {
   return page([
     "# Options of skepd",
     "`skepd --help` and `man skepd` show the same. In `/etc/skep/daemon.json`, an option has the name of its long flag,\n" +
-      "unless the table gives a key. A flag that may be repeated is a list there, but `log-opts` is a map. The\n" +
+      "unless the table gives a key. A flag that may be repeated is a list there, but `log-opts` and `default-ulimits` are maps. The\n" +
       "three proxy options may also stand in a map `proxies`.\n" +
       "[operations.md](../operations.md#configuring-the-daemon) says how to change them.",
     table(
       ["flag", "key", "meaning"],
       flags.map((flag) => [
         code(daemonTerm(flag)),
-        flag.key === undefined ? "" : code(flag.key),
+        [flag.key, flag.otherKey].flatMap((key) => (key ? code(key) : [])).join(" or "),
         literal(flag.kind === "list" ? `${flag.help}; may be repeated` : flag.help),
       ]),
     ),
-    "## Options without effect",
-    "These options of dockerd are accepted with a warning, so that existing units start.",
-    `${ignoredFlags
-      .map(({ name }) => code(`--${name}`))
-      .sort()
-      .join(", ")}.`,
+    "[fields.md](fields.md#the-daemon) says what happens to the other options of dockerd.",
   ]);
 }
 

@@ -2,7 +2,7 @@ import type { Command } from "commander";
 import { must } from "../../src/base/assert.ts";
 import { examples } from "../../src/cli/help/examples.ts";
 import { makeProgram } from "../../src/cli/program.ts";
-import type { Flag } from "../../src/daemon/config/flags.ts";
+import type { Flag } from "../../src/fields/daemon-flags.ts";
 
 /** A flag, variable or file, and what it means. */
 export interface Entry {

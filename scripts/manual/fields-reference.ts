@@ -1,4 +1,5 @@
 import { containerFields, containerUpdateFields } from "../../src/fields/container-fields.ts";
+import { daemonOptions, keysOf } from "../../src/fields/daemon-options.ts";
 import { type Row, rowsOf, type Table } from "../../src/fields/field.ts";
 import { queryParameters } from "../../src/fields/query-parameters.ts";
 import { serviceFields } from "../../src/fields/service-fields.ts";
@@ -9,6 +10,9 @@ const introduction = `Whatever Skep accepts, it does. Each field is *applied*, *
 
 \`[]\` stands for each item of a list, and \`NAME\` for a key of your choice. A row holds for all parts of its field.
 [compose.md](compose.md) lists the keys of compose files in the same way.`;
+
+const daemonIntroduction = `These are the options of dockerd 20.10 to 29, and those of [skepd](skepd.md). The warnings are in the output of
+\`skepd --validate\` and \`skep info\`, and in the log. With a refused or an unknown option, the daemon does not start.`;
 
 const treatmentNames = { applied: "applied", warned: "warned of", refused: "refused" };
 
@@ -38,6 +42,19 @@ export function fieldsReference(): string {
           .filter(([, row]) => noteOf(row) !== "")
           .map(([path, row]) => [code(route.replace("*", "")), ...cells(path, row)]),
       ),
+    ),
+    "## The daemon",
+    daemonIntroduction,
+    table(
+      ["flag", "key in daemon.json", "treatment", "note"],
+      daemonOptions
+        .toSorted((a, b) => (a.name < b.name ? -1 : 1))
+        .map((option) => [
+          option.isKeyOnly ? "" : code(`--${option.name}`),
+          keysOf(option).map(code).join(" or "),
+          `${treatmentNames[option.row.treatment]}${option.protects ? ", also by the doctor" : ""}`,
+          option.row.treatment === "applied" ? "" : noteOf(option.row),
+        ]),
     ),
   ]);
 }

@@ -6,6 +6,7 @@ import type { Logger } from "../base/log.ts";
 import type { Random } from "../base/random.ts";
 import { DnsServer } from "../dns/server.ts";
 import { ImageStore } from "../image/image-store.ts";
+import { splitBip } from "../local-networks/bridge-defaults.ts";
 import { LocalNetworks } from "../local-networks/local-networks.ts";
 import { readResolvConf } from "../local-networks/resolver-files.ts";
 import { HostFirewall } from "../network/firewall/host-firewall.ts";
@@ -75,6 +76,7 @@ export async function openHostParts(
       }
     },
     logDefaults: config.logDefaults,
+    defaults: config.containerDefaults,
     clock,
     random,
     log: log.child({ module: "runtime" }),
@@ -100,12 +102,16 @@ export async function openHostParts(
     log: log.child({ module: "firewall" }),
   });
   await firewall.start();
+  const bip = config.bridgeSubnet === "" ? undefined : splitBip(config.bridgeSubnet);
   const overlay: Overlay = new Overlay({
     userNamespace: runtime.remap?.namespacePath,
     execRoot: config.execRoot,
     instance,
     dataPathAddress: () => swarm.dataPathAddress,
-    bridgeSubnet: config.bridgeSubnet,
+    bridgeSubnet: bip?.egress ?? "",
+    defaultHostIp: config.bridgeDefaults.hostIp,
+    mtuMax: config.bridgeDefaults.mtu,
+    hostGatewayIps: config.hostGatewayIps,
     userlandProxy: config.userlandProxy,
     fastPath: config.fastPath,
     isRouter,
@@ -131,6 +137,8 @@ export async function openHostParts(
     dataFolder: state.networks,
     instance,
     pools: config.addressPools,
+    defaults: config.bridgeDefaults,
+    bip,
     userlandProxy: config.userlandProxy,
     forwardIpv6: () => firewall.check(),
     avoided: () => [overlay.bridgeSubnet, ...swarmSubnets(swarmAddresses(swarm.member))],
@@ -151,6 +159,7 @@ export async function openHostParts(
     clock,
     dns,
     nameServers: config.dns,
+    hostGatewayIps: config.hostGatewayIps,
     swarmNetworks: () => swarmAddresses(swarm.member).networks,
     emit: (action, id, attributes) => events.emit("network", action, id, attributes),
     log: networkLog,

@@ -26,11 +26,14 @@ async function main(): Promise<void> {
     level: config.logLevel,
     redact: ["token", "key", "unlockKey", "*.token", "*.privateKeyPem", "*.caKey"],
   });
-  for (const warning of warnings) log.warn({}, warning);
   if (config.validateOnly) {
-    process.stdout.write("configuration OK\n");
+    const verdict = config.unapplied.some(({ protects }) => protects)
+      ? "skepd starts with this configuration, but the options above are not in force"
+      : "configuration OK";
+    process.stdout.write(`${warnings.map((text) => `WARNING: ${text}\n`).join("")}${verdict}\n`);
     return;
   }
+  for (const warning of warnings) log.warn({}, warning);
   const refusal = refusalOfUser(process.geteuid?.() ?? 0);
   if (refusal !== undefined) {
     process.stderr.write(`skepd: ${refusal}\n`);

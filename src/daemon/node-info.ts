@@ -66,8 +66,11 @@ export function nodeInfo(input: {
     hasApparmor: input.hasApparmor,
     cdiFolders: config.cdiFolders,
     remapsUsers: config.usernsRemap !== "",
+    seccompProfile: config.containerDefaults.seccomp?.source ?? "builtin",
+    noNewPrivileges: config.containerDefaults.noNewPrivileges,
     warnings: [
       ...host.lackingControllers.map((name) => `WARNING: No ${name} limit support`),
+      ...config.unapplied.map(({ text }) => `WARNING: ${text}`),
       ...input.warnings,
     ],
     genericResources: config.genericResources.flatMap(

@@ -28,13 +28,16 @@ export function withOutwardMtu(
 }
 
 /** Reads Docker's options of the bridge driver. Throws INVALID_ARGUMENT for an unsupported option or a wrong value. */
-export function readBridgeOptions(options: Readonly<Record<string, string>>): BridgeOptions {
+export function readBridgeOptions(
+  options: Readonly<Record<string, string>>,
+  hostAddress = "0.0.0.0",
+): BridgeOptions {
   const read = {
     name: "",
     mtu: usualMtu,
     interContainerTraffic: true,
     masquerade: true,
-    hostAddress: "0.0.0.0",
+    hostAddress,
   };
   for (const [key, value] of Object.entries(options)) {
     switch (key) {

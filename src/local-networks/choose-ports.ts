@@ -21,6 +21,20 @@ export function portsClash(a: BoundPort, b: BoundPort): boolean {
   );
 }
 
+/** Pure: moves those ports that are open on all addresses although their request named none to `hostAddress`. */
+export function narrowPorts(
+  ports: readonly BoundPort[],
+  requests: readonly PortRequest[],
+  hostAddress: string,
+): BoundPort[] {
+  return ports.map((port, index) => {
+    if (hostAddress === "0.0.0.0" || port.hostIp !== "0.0.0.0" || requests[index]?.hostIp)
+      return port;
+    const { isDualStack: _, ...single } = port;
+    return { ...single, hostIp: hostAddress };
+  });
+}
+
 /** Pure: all ephemeral ports, beginning after the last one that was assigned. */
 export function* portCandidates(lastAssigned: number): Generator<number> {
   const { first, last } = ephemeralPorts;

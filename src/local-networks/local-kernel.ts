@@ -36,7 +36,7 @@ import {
   subnetsOf,
 } from "./local-state.ts";
 import { planOwnParent } from "./parent-links.ts";
-import { planBridge, planEndpoint } from "./plan-local-links.ts";
+import { planBridge, planEndpoint, planReconfiguration } from "./plan-local-links.ts";
 
 /** What decides with which sources a sandbox may send, besides its endpoints. */
 export interface LocalSourceOptions extends RouterOptions {
@@ -50,6 +50,8 @@ export interface LocalKernelOptions extends Ipv6Options, LocalSourceOptions {
   readonly folder: string;
   /** Path of the user namespace that owns the sandboxes; the host's when absent. */
   readonly userNamespace?: string | undefined;
+  /** The highest MTU of bridges whose options name none. */
+  readonly mtuMax?: number | undefined;
   readonly networks: () => readonly LocalNetwork[];
   /** All sandboxes, including those that are being created. */
   readonly sandboxes: () => readonly LocalSandbox[];
@@ -129,7 +131,7 @@ export class LocalKernel {
   ensureBridge(network: LocalNetwork): Promise<void> {
     return this.#mutex.run(network.bridge, async () => {
       if (this.#bridges.has(network.bridge)) return;
-      this.#outwardMtu = await narrowOutwardMtu();
+      this.#outwardMtu = await narrowOutwardMtu(this.#options.mtuMax);
       await this.#makeBridge(network, (await this.#linkNames()).has(network.bridge));
       await this.#rules.request();
     });
@@ -161,14 +163,14 @@ export class LocalKernel {
       await makeSandboxNamespace(this.#pathOf(sandbox), this.#options.userNamespace);
     }
     await Promise.all([this.sources.sync(), this.#link(sandbox, sandbox.endpoints)]);
-    if (sandbox.ports.length > 0) await this.#rules.request();
+    if (hasRules(sandbox)) await this.#rules.request();
   }
 
   /** Removes the sandbox's links and namespace, whichever of them exist. */
   async close(sandbox: LocalSandbox): Promise<void> {
     await this.unlink(sandbox, sandbox.endpoints);
     removeNamespaceFile(this.path(sandbox.containerId));
-    if (sandbox.ports.length > 0) await this.#rules.request();
+    if (hasRules(sandbox)) await this.#rules.request();
   }
 
   /** Creates the link of an endpoint that was added to the sandbox. */
@@ -195,7 +197,7 @@ export class LocalKernel {
   async repair(bridges: readonly LocalNetwork[]): Promise<ReadonlyMap<string, string>> {
     const links = await this.#linkNames();
     await this.#removeLeftovers(links);
-    if (bridges.length > 0) this.#outwardMtu = await narrowOutwardMtu();
+    if (bridges.length > 0) this.#outwardMtu = await narrowOutwardMtu(this.#options.mtuMax);
     for (const network of bridges) {
       await this.#mutex.run(network.bridge, () =>
         this.#makeBridge(network, links.has(network.bridge)),
@@ -223,8 +225,36 @@ export class LocalKernel {
         return network === undefined ? [] : planEndpoint(endpoint, network, path).portLines;
       });
     await ipBatch(undefined, again);
-    if (sandbox.ports.length > 0) await this.#rules.request();
+    if (hasRules(sandbox)) await this.#rules.request();
     return missing.length > 0;
+  }
+
+  /** Applies changed options of a network to its bridge and to the links that are on it. */
+  async reconfigure(network: LocalNetwork): Promise<void> {
+    if (!this.hasBridge(network)) return;
+    // This comes first too, because it isolates the links for which the former rules stood in.
+    await this.applyRules();
+    const wanted = withOutwardMtu(network, this.#outwardMtu);
+    for (const sandbox of this.#options.sandboxes()) {
+      for (const endpoint of sandbox.endpoints.filter(
+        ({ networkId }) => networkId === network.id,
+      )) {
+        const { hostLines, lines } = planReconfiguration(endpoint, wanted);
+        await ipBatch(undefined, hostLines)
+          .then(() => ipBatch(this.#pathOf(sandbox), lines))
+          .catch((err: unknown) => {
+            const { containerId } = sandbox;
+            this.#options.log.warn({ containerId, err }, "cannot change a container's link");
+          });
+      }
+    }
+    await this.#mutex.run(network.bridge, () => this.#makeBridge(network, true));
+    await this.applyRules();
+  }
+
+  /** Call this after the ports or links of a sandbox have changed. */
+  applyRules(): Promise<void> {
+    return this.#rules.request();
   }
 
   /** Removes namespaces that belong to no sandbox. */
@@ -321,4 +351,8 @@ export class LocalKernel {
     const links = await listLinks(undefined);
     return new Map(links.map(({ ifname, master }) => [ifname, master ?? ""]));
   }
+}
+
+function hasRules({ ports, linkedIds = [] }: LocalSandbox): boolean {
+  return ports.length > 0 || linkedIds.length > 0;
 }

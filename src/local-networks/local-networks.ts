@@ -3,6 +3,7 @@ import type { Random } from "../base/random.ts";
 import { hostNames } from "../network/names.ts";
 import type { Ipv6Options } from "../network/ports/ipv6-options.ts";
 import { RepairTimer } from "../network/repair-timer.ts";
+import type { BipHalves, BridgeDefaults } from "./bridge-defaults.ts";
 import { LocalKernel, type LocalSourceOptions } from "./local-kernel.ts";
 import { LocalStore } from "./local-store.ts";
 import { NetworkRegistry } from "./network-registry.ts";
@@ -20,6 +21,8 @@ export interface LocalNetworksOptions extends Ipv6Options, LocalSourceOptions {
   /** Unique per daemon on this machine. */
   readonly instance: string;
   readonly pools: readonly AddressPool[];
+  readonly defaults?: BridgeDefaults;
+  readonly bip?: BipHalves | undefined;
   /** Subnets (CIDR) of the swarm; read at each use. */
   readonly avoided: () => readonly string[];
   /** Whether the swarm has published the port on this node; read at each use. */
@@ -41,7 +44,7 @@ export class LocalNetworks {
 
   constructor(options: LocalNetworksOptions) {
     const { execRoot, dataFolder, instance, isPublished, log } = options;
-    const { pools, avoided, clock, random } = options;
+    const { pools, avoided, clock, random, defaults = {}, bip } = options;
     const names = hostNames(instance);
     this.#timer = new RepairTimer(clock, () =>
       this.repair().catch((err: unknown) =>
@@ -53,6 +56,7 @@ export class LocalNetworks {
       ...options,
       names,
       folder: join(execRoot, "netns-local"),
+      mtuMax: defaults.mtu,
       networks: () => this.networks.all(),
       sandboxes: () => this.sandboxes.all(),
     });
@@ -61,6 +65,7 @@ export class LocalNetworks {
     const networks = () => this.networks;
     this.sandboxes = new SandboxRegistry({
       userlandProxy: options.userlandProxy ?? true,
+      defaultHostIp: defaults.hostIp,
       names,
       isPublished,
       networks,
@@ -73,6 +78,8 @@ export class LocalNetworks {
     this.networks = new NetworkRegistry({
       names,
       pools,
+      defaults,
+      bip,
       avoided,
       sandboxes,
       kernel,
@@ -94,6 +101,7 @@ export class LocalNetworks {
     await this.networks.load(networks);
     this.#kernel.removeStrayNamespaces();
     await this.repair();
+    await this.networks.followOptions();
     this.#timer.start();
   }
 

@@ -17,6 +17,7 @@ import { readBridgeOptions } from "./bridge-options.ts";
 import {
   type BoundPort,
   bindingsOf,
+  defaultNetworkName,
   type LocalNetwork,
   type LocalSandbox,
   publishingEndpoint,
@@ -70,7 +71,7 @@ export function planLocalRules(
   });
 }
 
-/** Pure: the links of containers with published ports on networks with `enable_icc=false`. */
+/** Pure: the links of containers with published ports or `--link` on networks with `enable_icc=false`. */
 export function planHairpinPorts(
   networks: readonly LocalNetwork[],
   sandboxes: readonly LocalSandbox[],
@@ -80,13 +81,21 @@ export function planHairpinPorts(
       .filter(({ options }) => !readBridgeOptions(options).interContainerTraffic)
       .map(({ id }) => id),
   );
-  return sandboxes
-    .filter(({ ports }) => ports.length > 0)
-    .flatMap(({ containerId, endpoints }) =>
-      endpoints
-        .filter(({ networkId }) => isolating.has(networkId))
-        .map(({ port }) => ({ link: port, containerId })),
-    );
+  const defaultId = networks.find(({ name }) => name === defaultNetworkName)?.id;
+  const onDefault = (ids: readonly string[]) =>
+    sandboxes
+      .filter(({ containerId }) => ids.includes(containerId))
+      .flatMap(({ endpoints }) => endpoints.filter(({ networkId }) => networkId === defaultId))
+      .map(({ port }) => port);
+  return sandboxes.flatMap(({ containerId, endpoints, ports, linkedIds }) =>
+    endpoints
+      .filter(({ networkId }) => isolating.has(networkId))
+      .flatMap(({ networkId, port: link }): HairpinPort[] => {
+        const peers = linkedIds && networkId === defaultId ? onDefault(linkedIds) : [];
+        if (peers.length > 0) return [{ link, containerId, peers }];
+        return ports.length > 0 ? [{ link, containerId }] : [];
+      }),
+  );
 }
 
 /** Pure: the containers behind each published UDP port. */
@@ -143,12 +152,16 @@ function forwardOf({ port, address }: Publication): PortForward {
 }
 
 function sourceRules(network: LocalNetwork, family: IpFamily): string[] {
-  const { bridge, internal, options } = network;
+  const { name, bridge, internal, options, ipRange } = network;
   const subnet = subnetsOf(network, family)[0]?.subnet;
   if (internal || subnet === undefined) return [];
+  // The rest of the default network's subnet belongs to the tasks' egress bridge.
+  const sources = name === defaultNetworkName && ipRange !== "" ? ipRange : subnet;
   return [
-    hairpinRule(bridge, subnet, family),
-    ...(readBridgeOptions(options).masquerade ? [outboundRule(`"${bridge}"`, subnet, family)] : []),
+    hairpinRule(bridge, sources, family),
+    ...(readBridgeOptions(options).masquerade
+      ? [outboundRule(`"${bridge}"`, sources, family)]
+      : []),
   ];
 }
 

@@ -97,6 +97,8 @@ export interface LocalSandbox {
   readonly taskNamespace?: string;
   readonly endpoints: readonly LocalEndpoint[];
   readonly ports: readonly BoundPort[];
+  /** The containers that it names in `--link` on the default network, and reaches even if that isolates the others. */
+  readonly linkedIds?: readonly string[];
 }
 
 /** Name of the network for containers that name none. */

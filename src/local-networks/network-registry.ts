@@ -1,3 +1,5 @@
+import { isDeepStrictEqual } from "node:util";
+import { must } from "../base/assert.ts";
 import { KeyedMutex } from "../base/async/keyed-mutex.ts";
 import type { Clock } from "../base/clock.ts";
 import { ClusterError } from "../base/errors.ts";
@@ -8,6 +10,7 @@ import type { Random } from "../base/random.ts";
 import { hostRoutes, hostSubnets6, overlappingRoute } from "../network/kernel/host-routes.ts";
 import { listLinks } from "../network/kernel/list-links.ts";
 import type { HostNames } from "../network/names.ts";
+import { type BipHalves, type BridgeDefaults, defaultNetworkOptions } from "./bridge-defaults.ts";
 import { freeLinkName } from "./free-link-name.ts";
 import type { LocalKernel } from "./local-kernel.ts";
 import {
@@ -17,13 +20,16 @@ import {
   type LocalSandbox,
 } from "./local-state.ts";
 import type { LocalStore } from "./local-store.ts";
+import { bipWarning, foreignRoutes, planBip } from "./plan-bip.ts";
 import { planNewNetwork, type ResourcesInUse, withConfiguration } from "./plan-new-network.ts";
 import { anySubnet, planAddresses } from "./plan-subnets.ts";
-import type { AddressPool } from "./subnet-pool.ts";
+import { type AddressPool, avoidable } from "./subnet-pool.ts";
 
 export interface NetworkRegistryDeps {
   readonly names: HostNames;
   readonly pools: readonly AddressPool[];
+  readonly defaults: BridgeDefaults;
+  readonly bip: BipHalves | undefined;
   /** Subnets (CIDR) of the swarm; read at each use. */
   readonly avoided: () => readonly string[];
   readonly sandboxes: () => readonly LocalSandbox[];
@@ -79,6 +85,26 @@ export class NetworkRegistry {
             : "",
       });
     }
+  }
+
+  /** Gives the default network, and the containers that run on it, the daemon's present options. */
+  followOptions(): Promise<void> {
+    const { defaults, kernel } = this.#deps;
+    return this.#mutex.run(networksKey, async () => {
+      const before = await this.#withBip(this.#defaultNetwork());
+      const network = { ...before, options: defaultNetworkOptions(defaults) };
+      if (isDeepStrictEqual(network, before)) return;
+      // It is saved last, so that the next start completes a change that was interrupted.
+      this.#networks.set(network.id, network);
+      await kernel.reconfigure(network);
+      await this.#keep(network);
+    });
+  }
+
+  /** A warning while the default network does not have the subnet of `--bip`. */
+  warnings(): readonly string[] {
+    const network = this.#defaultNetwork();
+    return bipWarning(network, this.#deps.bip, this.usersOf(network.id).length > 0);
   }
 
   all(): readonly LocalNetwork[] {
@@ -192,6 +218,7 @@ export class NetworkRegistry {
         );
       }
       const { kernel } = this.#deps;
+      if (isPredefined(network)) network = await this.#withBip(network);
       if (kernel.hasBridge(network)) return;
       if (isPredefined(network)) network = await this.#refreshed(network);
       await kernel.ensureBridge(network);
@@ -212,7 +239,7 @@ export class NetworkRegistry {
     const routes = await hostRoutes((link) => bridges.has(link));
     for (const network of this.bridged()) {
       const { id, name, subnet } = network;
-      const route = overlappingRoute(subnet, routes);
+      const route = overlappingRoute(subnet, foreignRoutes(network, this.#deps.bip, routes));
       if (route === undefined) {
         this.#warned.delete(id);
         continue;
@@ -247,13 +274,30 @@ export class NetworkRegistry {
     const inUse = await this.#resourcesInUse(network);
     const { subnet, gateway, ipRange, reserved } = network;
     try {
-      planAddresses({ subnet, gateway, ipRange, reserved }, [], inUse);
+      const routes = foreignRoutes(network, this.#deps.bip, inUse.routes);
+      planAddresses({ subnet, gateway, ipRange, reserved }, [], { ...inUse, routes });
       return network;
     } catch {
       const moved = { ...network, ...planAddresses(anySubnet, this.#deps.pools, inUse) };
       await this.#keep(moved);
       return moved;
     }
+  }
+
+  async #withBip(network: LocalNetwork): Promise<LocalNetwork> {
+    const { bip, kernel } = this.#deps;
+    const isUsed = () => this.usersOf(network.id).length > 0;
+    if (bipWarning(network, bip, false).length === 0 || isUsed()) return network;
+    const moved = planBip(network, bip, await this.#resourcesInUse(network));
+    if (moved === undefined || isUsed()) return network;
+    this.#networks.set(moved.id, moved);
+    await kernel.removeBridge(network);
+    await this.#keep(moved);
+    return moved;
+  }
+
+  #defaultNetwork(): LocalNetwork {
+    return must(this.find(defaultNetworkName), "the default network");
   }
 
   async #keep(network: LocalNetwork): Promise<void> {
@@ -276,7 +320,7 @@ export class NetworkRegistry {
     return {
       networks: this.all().filter(({ id }) => id !== except?.id),
       routes,
-      avoided: this.#deps.avoided().map(parseSubnet),
+      avoided: avoidable(this.#deps.avoided().map(parseSubnet), this.#deps.pools),
       links: new Set(links.map(({ ifname }) => ifname)),
     };
   }

@@ -63,6 +63,21 @@ export function planEndpoint(
   };
 }
 
+/** Pure: the commands that give an existing link the present options of its network. */
+export function planReconfiguration(
+  { port, link }: LocalEndpoint,
+  network: LocalNetwork,
+): Pick<EndpointLines, "hostLines" | "lines"> {
+  const { mtu, interContainerTraffic } = readBridgeOptions(network.options);
+  return {
+    hostLines: [
+      `link set ${port} mtu ${mtu}`,
+      `link set ${port} type bridge_slave isolated ${interContainerTraffic ? "off" : "on"}`,
+    ],
+    lines: [`link set ${link} mtu ${mtu}`],
+  };
+}
+
 /**
  * Pure: the command that sets a sandbox's default route; none without a gateway, since the route was removed with its
  * link.

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { forEachLimited } from "../base/async/for-each-limited.ts";
 import { KeyedMutex } from "../base/async/keyed-mutex.ts";
 import { ClusterError, errorMessage, isClusterError } from "../base/errors.ts";
@@ -7,7 +8,7 @@ import { portsOverlap } from "../base/port-addresses/port-uses.ts";
 import type { Random } from "../base/random.ts";
 import type { HostNames } from "../network/names.ts";
 import { readBridgeOptions } from "./bridge-options.ts";
-import type { PortRequest } from "./choose-ports.ts";
+import { narrowPorts, type PortRequest } from "./choose-ports.ts";
 import type { LocalKernel } from "./local-kernel.ts";
 import {
   bindingsOf,
@@ -28,6 +29,7 @@ export interface LocalSandboxRequest {
   readonly taskNamespace?: string;
   readonly endpoints: readonly LocalEndpointRequest[];
   readonly ports: readonly PortRequest[];
+  readonly linkedIds?: readonly string[];
 }
 
 export interface SandboxRegistryDeps {
@@ -37,6 +39,8 @@ export interface SandboxRegistryDeps {
   readonly networks: () => NetworkRegistry;
   /** Whether IPv6 clients can reach the ports of containers without an IPv6 address. */
   readonly userlandProxy: boolean;
+  /** The address of ports for which neither the container nor its network names one. */
+  readonly defaultHostIp?: string | undefined;
   readonly kernel: LocalKernel;
   readonly store: LocalStore;
   readonly random: Random;
@@ -98,7 +102,7 @@ export class SandboxRegistry {
     return this.#mutex.run(request.containerId, async () => {
       const existing = this.#sandboxes.get(request.containerId);
       if (existing !== undefined) {
-        if (kernel.isOpen(existing)) return existing;
+        if (kernel.isOpen(existing)) return await this.#followOptions(existing, request);
         await this.#close(existing);
       }
       for (const { networkId } of request.endpoints) await networks().prepare(networkId);
@@ -226,6 +230,35 @@ export class SandboxRegistry {
     });
   }
 
+  // A container may have been started before the daemon got its options `ip` and `icc`.
+  async #followOptions(before: LocalSandbox, request: LocalSandboxRequest): Promise<LocalSandbox> {
+    const { kernel, store, networks } = this.#deps;
+    const way = publishingEndpoint(
+      before,
+      new Map(
+        networks()
+          .all()
+          .map((one) => [one.id, one]),
+      ),
+    );
+    const ports =
+      way === undefined
+        ? before.ports
+        : narrowPorts(before.ports, request.ports, this.#hostAddress(way));
+    const { linkedIds } = request;
+    const after = { ...before, ports, ...(linkedIds && { linkedIds }) };
+    if (isDeepStrictEqual(after, before)) return before;
+    this.#sandboxes.set(after.containerId, after);
+    await kernel.applyRules();
+    await store.saveSandbox(after);
+    return after;
+  }
+
+  #hostAddress({ networkId }: LocalEndpoint): string {
+    const { options } = this.#deps.networks().get(networkId);
+    return readBridgeOptions(options, this.#deps.defaultHostIp).hostAddress;
+  }
+
   async #close(sandbox: LocalSandbox): Promise<void> {
     const { containerId } = sandbox;
     await this.#deps.store.removeSandbox(containerId);
@@ -247,7 +280,7 @@ export class SandboxRegistry {
     const way = publishingEndpoint(sandbox, byId);
     if (way === undefined || request.ports.length === 0) return sandbox;
     try {
-      const { hostAddress } = readBridgeOptions(networks.get(way.networkId).options);
+      const hostAddress = this.#hostAddress(way);
       const servesIpv6 =
         this.#deps.userlandProxy || publishingEndpoint(sandbox, byId, 6) !== undefined;
       const ports = await this.#ports.bind(request.ports, hostAddress, servesIpv6);

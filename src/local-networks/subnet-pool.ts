@@ -70,6 +70,13 @@ export function nextSubnet(pools: readonly AddressPool[], taken: readonly Subnet
   );
 }
 
+/** Pure: the subnets that leave some room in the pools. The swarm's own pool, 10.0.0.0/8, may contain all of them. */
+export function avoidable(subnets: readonly Subnet[], pools: readonly AddressPool[]): Subnet[] {
+  return subnets.filter((subnet) =>
+    pools.some(({ base }) => base.prefix < subnet.prefix || !subnetsOverlap(base, subnet)),
+  );
+}
+
 /** Pure: the network's lowest free address. Throws RESOURCE_EXHAUSTED if there is none. */
 export function nextAddress(
   network: LocalNetwork,

@@ -18,6 +18,10 @@ export interface OverlayOptions extends Ipv6Options, FastPathOptions, RouterOpti
   readonly isPortHeld?: (protocol: PortProtocol, port: number, hostIp?: string) => boolean;
   /** The address of ports that name none; all addresses if absent. */
   readonly defaultHostIp?: string | undefined;
+  /** The addresses at which tasks shall reach their host, if not at that of the egress bridge. */
+  readonly hostGatewayIps?: readonly string[];
+  /** The highest MTU of the egress bridge. */
+  readonly mtuMax?: number | undefined;
   /** Path of the user namespace that owns the sandboxes; the host's when absent. */
   readonly userNamespace?: string | undefined;
 }

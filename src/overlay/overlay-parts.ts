@@ -44,6 +44,7 @@ export function createParts(options: OverlayOptions, hooks: OverlayHooks): Overl
   const bridge = new EgressBridge({
     names,
     configuredSubnet: options.bridgeSubnet,
+    mtuMax: options.mtuMax,
     subnetFile: options.bridgeSubnetFile ?? "",
     isUsed: (): boolean => sandboxes.usesBridge,
     log,

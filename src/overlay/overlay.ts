@@ -22,6 +22,8 @@ export class Overlay {
   readonly tunnel: Tunnel;
   /** The folder where namespaces are mounted. */
   readonly folder: string;
+  /** See `OverlayOptions`. */
+  readonly hostGatewayIps: readonly string[];
   readonly #parts: OverlayParts;
   readonly #reconciler: Reconciler;
   readonly #timer: RepairTimer;
@@ -37,6 +39,7 @@ export class Overlay {
       reconcile: () => this.#reconciler.run(),
       isPublished: (protocol, port) => this.isPublished(protocol, port),
     });
+    this.hostGatewayIps = options.hostGatewayIps ?? [];
     this.#defaultHostIp = options.defaultHostIp;
     this.#reconciler = new Reconciler(options, this.#parts);
     this.#timer = new RepairTimer(options.clock, () =>

@@ -128,6 +128,8 @@ export interface ContainerSpec {
   readonly hostNamespaces?: readonly ("pid" | "ipc" | "uts")[];
   /** Size of /dev/shm; 64 MiB when absent. */
   readonly shmBytes?: number;
+  /** Whether it gets the built-in seccomp profile even if the daemon has another default. */
+  readonly hasBuiltinSeccomp?: boolean;
   readonly hostOptions?: HostOptions;
 }
 

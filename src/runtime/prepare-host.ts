@@ -9,7 +9,8 @@ import { readHostFacts } from "./host-facts.ts";
 import { mountSecrets } from "./rootfs/mount-secrets.ts";
 import { UserRemap } from "./userns/user-remap.ts";
 
-export interface RuntimeHostOptions extends Pick<MakerDeps, "socketToKeep" | "beforeRun"> {
+export interface RuntimeHostOptions
+  extends Pick<MakerDeps, "defaults" | "socketToKeep" | "beforeRun"> {
   /** Holds specs, writable layers and logs. Must survive a restart of the host. */
   readonly dataRoot: string;
   /** Holds runtime state that may be lost when the host restarts. runc refuses a path with symbolic links. */
@@ -41,6 +42,7 @@ export async function prepareHost(options: RuntimeHostOptions): Promise<MakerDep
   await mountSecrets(layout.secrets);
   const cdi = new CdiRegistry(options.cdiFolders ?? []);
   return {
+    defaults: options.defaults,
     layout,
     host,
     runcPath,

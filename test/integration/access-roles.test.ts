@@ -147,6 +147,7 @@ describe("roles with real clients", function () {
     assert.equal((await daemon.api("GET", "/swarm")).status, 200);
   });
 
+  // Effect of dockerd: access-file, audit-log
   it("has recorded who did what from where, and no secrets", () => {
     const text = readFileSync(at("audit"), "utf8");
     assert.doesNotMatch(text, /hunter2|aHVudGVy|SWMTKN/);

@@ -362,8 +362,7 @@ describe("bad input", function () {
 
   it("accepts dockerd's flags with a warning, and refuses unknown flags", function () {
     this.timeout(120_000); // There are five processes, each with its own timeout.
-    const ignored =
-      "--storage-driver overlay2 --live-restore --iptables=false --log-opt max-size=1m";
+    const ignored = "--storage-driver zfs --live-restore --experimental --log-opt max-size=1m";
     const good = skepd("--validate", ...ignored.split(" "));
     assert.equal(good.status, 0, good.stderr);
     assert.match(good.stdout, /configuration OK/);

@@ -50,6 +50,7 @@ describe("builds and tags in a swarm", function () {
     return await manager.api("POST", "/services/create", { Name, TaskTemplate });
   }
 
+  // Effect of dockerd: build-cache-size
   it("leaves nothing in an image store that fills up, and empties a cache above its limit", async () => {
     const inData = (path: string): string => join(worker.host.stateDir, "d", path);
     const stored = () =>

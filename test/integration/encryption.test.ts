@@ -141,6 +141,7 @@ describe("encrypted networks", function () {
     await answers("secure");
   });
 
+  // Effect of dockerd: wireguard-port
   it("follow a node to another port, and name it when a firewall closes it", async () => {
     await worker.stop();
     worker = new TestDaemon(worker.host, "skepd", ["--wireguard-port", "51999"]);

@@ -120,6 +120,7 @@ describe("the images of a service that is deployed again and again", function ()
     assert.equal(await runningVersions(), "0,1");
   });
 
+  // Effect of dockerd: gc-age
   it("removes old versions by their age, but not those of the service and its rollback", async () => {
     await update();
     await untilRunning("2,2");
@@ -175,5 +176,16 @@ describe("the images of a service that is deployed again and again", function ()
     for (const daemon of [manager, small]) assert.equal((await imagesOn(daemon)).length, 2);
     await skep(manager, "service", "rollback", "--detach", "app");
     await untilRunning("2,2");
+  });
+
+  // Effect of dockerd: gc-min-free
+  it("removes old versions earlier on a node that wants more free space", async () => {
+    await update();
+    await untilRunning("4,4");
+    assert.equal(await versionsOn(small), "2,3,4");
+    await small.stop();
+    small = new TestDaemon(small.host, "skepd", ["--gc-min-free=99MB"]);
+    await small.start();
+    await untilVersions(small, "2,4");
   });
 });

@@ -88,6 +88,7 @@ describe("log drivers", function () {
     assert.deepEqual((await logged("burst")).slice(-380), numbers(4621, 5000));
   });
 
+  // Effect of dockerd: log-opt
   it("applies the daemon's options to tasks", async () => {
     const ContainerSpec = { Image: image, Args: ["sh", "-c", `${print(1, 300)}; sleep 1000`] };
     await daemon.api("POST", "/services/create", { Name: "talk", TaskTemplate: { ContainerSpec } });

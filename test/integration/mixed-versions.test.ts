@@ -52,6 +52,7 @@ describe("a cluster of mixed versions", function () {
       ["network", "create", "--ipv6", "six"],
       create("--autoscale", "min=1,max=2,cpu=70"),
       create("--network", "host"),
+      create("--publish", "127.0.0.1:8080:80"),
       create("--mount", "src=a,dst=/a,volume-label=skep.volume=follow"),
     ]) {
       assert.match(await refusal(...args), /manager h2 runs a version of Skep without .*upgrade/);

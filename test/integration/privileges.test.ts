@@ -124,6 +124,7 @@ describe("devices and privileges of services", function () {
   // Effect of compose: services.NAME.privileged, services.NAME.devices, services.NAME.pid
   // Effect of compose: gpus[].driver, gpus[].count, gpus[].device_ids, gpus[].capabilities
   // Effect of compose: devices[].driver, devices[].count, devices[].device_ids, devices[].capabilities
+  // Effect of dockerd: allow-privileged, allow-devices, cdi-spec-dir
   it("applies them on the node that allows them and has the devices", async () => {
     await worker.stop();
     const switches = `--allow-privileged --allow-devices --cdi-spec-dir ${folder}/cdi`;

@@ -102,6 +102,7 @@ describe("the API from another machine", function () {
     });
   }
 
+  // Effect of dockerd: tlsverify, tlscacert, tlscert, tlskey
   it("refuses a server's certificate from a client, and logs why", async () => {
     assert.match(await sh(`docker ${as("server")} ps`), /exit 1$/);
     await until("the reason", 30_000, async () =>

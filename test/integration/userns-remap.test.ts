@@ -59,6 +59,7 @@ describe("a daemon with --userns-remap", function () {
 
   after(() => network?.destroy());
 
+  // Effect of dockerd: userns-remap
   it("makes root in a container an unprivileged user of the host", async () => {
     const output = await client.sh(
       "box",

@@ -1,4 +1,4 @@
-import { flags, ignoredFlags } from "../../src/daemon/config/flags.ts";
+import { keysOf, daemonOptions as options } from "../../src/fields/daemon-options.ts";
 import { allRoutes } from "../../src/rest/routes/all-routes.ts";
 import { allCommands } from "./cli-commands.ts";
 
@@ -22,10 +22,11 @@ export async function interfacesOfThisVersion(): Promise<Interfaces> {
       .filter((flag) => flag !== "")
       .map((flag) => `${path} ${flag}`),
   ]);
-  const options = [...flags, ...ignoredFlags];
   const daemonOptions = [
-    ...options.flatMap(({ name, short }) => [`--${name}`, ...(short ? [`-${short}`] : [])]),
-    ...options.map(({ name, key }) => `daemon.json: ${key ?? name}`),
+    ...options
+      .filter(({ isKeyOnly }) => !isKeyOnly)
+      .flatMap(({ name, short }) => [`--${name}`, ...(short ? [`-${short}`] : [])]),
+    ...options.flatMap(keysOf).map((key) => `daemon.json: ${key}`),
   ];
   // Clients do not see the names of path parameters.
   const routes = allRoutes.map(

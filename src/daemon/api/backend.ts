@@ -34,7 +34,7 @@ import { NodeImageWriter } from "./image-writer.ts";
 import type { LocalEvents } from "./local-events.ts";
 import { NodeImages } from "./local-images.ts";
 import { NodeVolumes } from "./local-volumes.ts";
-import { portWarnings } from "./port-warnings.ts";
+import { defaultAddressWarnings, portWarnings } from "./port-warnings.ts";
 import { swarmImages } from "./swarm-images.ts";
 
 export interface BackendDeps {
@@ -129,6 +129,7 @@ function makeLocalNode(deps: BackendDeps): Omit<LocalNode, "carryOutDiskOrder"> 
           ...host.firewall.problems().map(warningText),
           ...host.pressure.shortages.map(pressureProblem).map(warningText),
           ...host.overlay.warnings(),
+          ...host.localNetworks.warnings(),
           ...repository.warnings().map((text) => `WARNING: ${text}`),
         ],
       }),
@@ -140,6 +141,7 @@ function makeLocalNode(deps: BackendDeps): Omit<LocalNode, "carryOutDiskOrder"> 
         swarm: swarm.state(),
         dataRoot: config.dataRoot,
         execRoot: config.execRoot,
+        unappliedOptions: config.unapplied.flatMap(({ text, protects }) => (protects ? text : [])),
         imagePort: swarm.member()?.worker()?.sharing.port ?? 0,
         certificateFile: join(new StateDir(config.dataRoot).certificates, "swarm-node.crt"),
       }),
@@ -148,7 +150,10 @@ function makeLocalNode(deps: BackendDeps): Omit<LocalNode, "carryOutDiskOrder"> 
     initSwarm: (options) => swarm.init(options),
     joinSwarm: (options, signal) => swarm.join(options, signal),
     swarmWarnings: () => swarm.warnings(),
-    portWarnings: (ports) => portWarnings(ports, clusterApi(swarm)).catch(() => []),
+    portWarnings: async (ports) => [
+      ...defaultAddressWarnings(ports, config.bridgeDefaults.hostIp),
+      ...(await portWarnings(ports, clusterApi(swarm)).catch(() => [])),
+    ],
     leaveSwarm: async (force) => {
       await swarm.leave(force);
       await host.firewall.trackVxlan();

@@ -2,7 +2,7 @@ import { hostname } from "node:os";
 import { portName } from "../../base/port-addresses/port-uses.ts";
 import type { PortConfig } from "../../gen/skep/PortConfig.ts";
 import { heldPortNote } from "../../model/held-port-note.ts";
-import { portUseOf } from "../../model/networks/service-ports.ts";
+import { isBound, portUseOf } from "../../model/networks/service-ports.ts";
 import type { Backend } from "../../rest/backend.ts";
 import { findHeldPorts } from "../../worker/agent/held-ports.ts";
 
@@ -25,4 +25,15 @@ export async function portWarnings(
   ]);
   if (survey !== undefined && survey.warnings.length > 0) return survey.warnings;
   return own.length === 0 ? [] : [heldPortNote(own.map((one) => ({ ...one, node: hostname() })))];
+}
+
+/** Each node has its own option `ip`, so a port without an address may be closed here and open elsewhere. */
+export function defaultAddressWarnings(
+  configs: readonly PortConfig[],
+  hostIp: string | undefined,
+): string[] {
+  if (hostIp === undefined || configs.every(isBound)) return [];
+  return [
+    `${hostname()} serves ports without an address on ${hostIp} only (option --ip), and nodes without that option on all addresses: give the port an address to decide it for all nodes`,
+  ];
 }

@@ -4,6 +4,7 @@ import type { BuildNetwork } from "../../image/build/buildah/build-flags.ts";
 import { buildHostname } from "../../image/build/buildah/buildah.ts";
 import { hostsText } from "../../local-networks/resolver-files.ts";
 import type { BuildRequest } from "../../model/images/build-request.ts";
+import { withHostGateway } from "../../model/networks/host-network.ts";
 import type { ContainerNetworks } from "../../worker/containers/container-networks.ts";
 import { networkKind } from "../../worker/containers/launch-network.ts";
 
@@ -13,9 +14,10 @@ import { networkKind } from "../../worker/containers/launch-network.ts";
  */
 export async function openBuildNetwork(
   id: string,
-  { networkMode, extraHosts }: BuildRequest,
-  networks: Pick<ContainerNetworks, "find" | "open">,
+  { networkMode, extraHosts: given }: BuildRequest,
+  networks: Pick<ContainerNetworks, "find" | "open" | "hostGatewayIps">,
 ): Promise<BuildNetwork> {
+  const extraHosts = withHostGateway(given, networks.hostGatewayIps);
   const kind = networkKind(networkMode);
   const name = `build-${id.slice(0, 12)}`;
   if (kind === "container") {

@@ -14,7 +14,7 @@ import type { ApiTls } from "../../rest/tls-server.ts";
 import { type AccessOptions, accessWarnings, readAccessOptions } from "../access/access-options.ts";
 import { type CollectorOptions, collectorOptions } from "../disk/free-marks.ts";
 import { apiTlsWarnings, readApiTls } from "./api-tls.ts";
-import { ignoredFlags } from "./flags.ts";
+import { type ContainerOptions, readContainerOptions } from "./container-options.ts";
 import { parseGenericResources } from "./generic-resources.ts";
 import { readLogDefaults } from "./log-defaults.ts";
 import {
@@ -35,9 +35,10 @@ import {
 } from "./option-values.ts";
 import { realFolder } from "./real-folder.ts";
 import { registrySettings } from "./registry-options.ts";
+import { type Unapplied, unappliedOptions } from "./unapplied-options.ts";
 
 /** The validated configuration of the daemon. */
-export interface DaemonConfig {
+export interface DaemonConfig extends ContainerOptions {
   readonly hosts: readonly string[];
   /** Applies to all TCP sockets among `hosts`. */
   readonly tls: ApiTls | undefined;
@@ -61,10 +62,7 @@ export interface DaemonConfig {
   readonly allowsDevices: boolean;
   readonly cdiFolders: readonly string[];
   readonly dns: readonly string[];
-  /**
-   * Subnet (CIDR) of the bridge through which containers reach the outside; "" chooses one that conflicts
-   * with no route of the host.
-   */
+  /** The value of `--bip`; "" chooses subnets that conflict with no route of the host. */
   readonly bridgeSubnet: string;
   /** Whether the daemon relays IPv6 clients of published ports to IPv4. */
   readonly userlandProxy: boolean;
@@ -79,6 +77,7 @@ export interface DaemonConfig {
   /** The host:port of the metrics; "" disables them. */
   readonly metricsAddress: string;
   readonly validateOnly: boolean;
+  readonly unapplied: readonly Unapplied[];
 }
 
 /** The length of sockaddr_un.sun_path without its terminating null byte (unix(7)). */
@@ -101,23 +100,32 @@ const logLevels: ReadonlyMap<string, DaemonConfig["logLevel"]> = new Map([
  * or the error has been printed already. `warnings` lists options that are accepted but ignored.
  */
 export function readConfig(argv: readonly string[]): { config: DaemonConfig; warnings: string[] } {
-  const values = readOptionValues(argv);
+  const { values, repeated } = readOptionValues(argv);
   const log = readLogDefaults(textOf(values, "log-driver", "json-file"), listOf(values, "log-opt"));
-  const config = checkedConfig(values, log.defaults);
-  const ignored = ignoredFlags
-    .filter(({ name }) => values.has(name) && !(name === "tls" && config.tls !== undefined))
-    .map(({ name }) => `option --${name} of dockerd has no effect in skepd and is ignored`);
+  // --tlsverify implies --tls.
+  if (isEnabled(values, "tlsverify")) values.delete("tls");
+  const ofContainers = readContainerOptions(values);
+  const unapplied = [
+    ...repeated.map((name) => ({
+      text: `option ${name} is given more than once, and only its last value counts`,
+      protects: true,
+    })),
+    ...ofContainers.unapplied,
+    ...unappliedOptions(values),
+    ...log.warnings.map((text) => ({ text, protects: false })),
+  ];
+  const config = { ...checkedConfig(values, log.defaults), ...ofContainers.options, unapplied };
   const ofApi = [
     ...apiTlsWarnings(config.tls),
     ...accessWarnings(config.access, config.validateOnly),
   ];
-  return { config, warnings: [...ignored, ...log.warnings, ...ofApi] };
+  return { config, warnings: [...unapplied.map(({ text }) => text), ...ofApi] };
 }
 
 function checkedConfig(
   values: ReadonlyMap<string, RawValue>,
   logDefaults: LogConfig,
-): DaemonConfig {
+): Omit<DaemonConfig, keyof ContainerOptions | "unapplied"> {
   const level = textOf(values, "log-level", "info");
   const logLevel = logLevels.get(level.toLowerCase());
   if (logLevel === undefined) {
@@ -126,7 +134,6 @@ function checkedConfig(
   const logFormat = textOf(values, "log-format", "json");
   if (!["text", "json"].includes(logFormat))
     throw badOption("log-format", logFormat, "text or json");
-  checkIgnored(values);
   const hosts = listOf(values, "host");
   const tls = readApiTls(isEnabled(values, "tlsverify"), (name) => textOf(values, name, ""));
   for (const host of hosts) checkHost(host, tls !== undefined);
@@ -238,17 +245,5 @@ function folderOf(values: ReadonlyMap<string, RawValue>, name: string, fallback:
     return realFolder(path);
   } catch (error) {
     throw badOption(name, path, `a folder that can be reached (${errorMessage(error)})`);
-  }
-}
-
-// Ignored options are checked too, because a wrong value there is probably a typing error in another option.
-function checkIgnored(values: ReadonlyMap<string, RawValue>): void {
-  for (const { name, kind } of ignoredFlags) {
-    const value = values.get(name);
-    if (value === undefined) continue;
-    if (kind === "bool") isEnabled(values, name);
-    if (kind === "int" && !/^-?\d+$/.test(String(value))) {
-      throw badOption(name, String(value), "a whole number");
-    }
   }
 }

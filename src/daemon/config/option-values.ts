@@ -3,10 +3,11 @@ import { Command, Option } from "commander";
 import { decodeText } from "../../base/decode-text.ts";
 import { ClusterError, errnoCode, errorMessage } from "../../base/errors.ts";
 import { skepVersion } from "../../base/version.ts";
+import { type DaemonOption, daemonOptions, keysOf } from "../../fields/daemon-options.ts";
 import { withoutCredentials } from "../../image/registry/http/choose-proxy.ts";
-import { type Flag, flags, ignoredFlags } from "./flags.ts";
 import { badOption, duplicateOptions } from "./option-checks.ts";
 import { spreadProxies } from "./registry-options.ts";
+import { repeatedKeys } from "./repeated-keys.ts";
 
 /** An option as the user wrote it, before it is checked. */
 export type RawValue = string | boolean | readonly string[];
@@ -14,9 +15,14 @@ export type RawValue = string | boolean | readonly string[];
 export const defaultConfigFile = "/etc/skep/daemon.json";
 
 /** The options of the command line and of the configuration file, by the names of their flags. */
-export function readOptionValues(argv: readonly string[]): Map<string, RawValue> {
-  const flags = parseFlags(argv);
-  const fromFile = readConfigFile(flags);
+export function readOptionValues(argv: readonly string[]): {
+  values: Map<string, RawValue>;
+  /** The flags and keys that are given more than once, of which only the last counts. */
+  repeated: string[];
+} {
+  const repeated = new Set<string>();
+  const flags = parseFlags(argv, repeated);
+  const fromFile = readConfigFile(flags, repeated);
   const clashes = [...flags.keys()].filter((name) => fromFile.has(name));
   if (clashes.length > 0) {
     const shown = clashes.map((name) => ({
@@ -26,7 +32,7 @@ export function readOptionValues(argv: readonly string[]): Map<string, RawValue>
     }));
     throw duplicateOptions(shown, textOf(flags, "config-file", defaultConfigFile));
   }
-  return new Map([...fromFile, ...flags]);
+  return { values: new Map([...fromFile, ...flags]), repeated: [...repeated] };
 }
 
 export function textOf(
@@ -46,25 +52,27 @@ export function listOf(values: ReadonlyMap<string, RawValue>, name: string): rea
 
 export function isEnabled(values: ReadonlyMap<string, RawValue>, name: string): boolean {
   const value = values.get(name);
-  if (value === undefined || value === false || value === "false" || value === "0") return false;
-  if (value === true || value === "true" || value === "1") return true;
+  if (value === undefined || /^(false|f|0)$/i.test(String(value))) return false;
+  if (/^(true|t|1)$/i.test(String(value))) return true;
   throw badOption(name, String(value), "true or false");
 }
 
-function parseFlags(argv: readonly string[]): Map<string, RawValue> {
+function parseFlags(argv: readonly string[], repeated: Set<string>): Map<string, RawValue> {
   const command = new Command("skepd")
     .description("The Skep daemon: cluster node and Docker Engine API server")
     .version(`skepd ${skepVersion}`, "-v, --version", "show the version and exit")
     .allowExcessArguments(false)
     .exitOverride();
-  for (const flag of [...flags, ...ignoredFlags]) {
-    if (flag.name !== "no-new-privileges") command.addOption(toOption(flag));
+  const seen = new Set<string>();
+  for (const option of daemonOptions.filter(({ isKeyOnly }) => !isKeyOnly)) {
+    const { name, kind } = option;
+    command.addOption(toOption(option)).on(`option:${name}`, () => {
+      if (kind !== "list" && seen.has(name)) repeated.add(`--${name}`);
+      seen.add(name);
+    });
   }
-  // commander would take this for the negation of an option "new-privileges".
-  const rest = argv.filter((text) => !/^--no-new-privileges(=|$)/.test(text));
-  command.parse(rest, { from: "user" });
+  command.parse(argv, { from: "user" });
   const values = new Map<string, RawValue>();
-  if (rest.length < argv.length) values.set("no-new-privileges", true);
   for (const option of command.options) {
     const value = command.getOptionValue(option.attributeName()) as RawValue | undefined;
     if (value !== undefined) values.set((option.long ?? "").slice(2), value);
@@ -72,10 +80,10 @@ function parseFlags(argv: readonly string[]): Map<string, RawValue> {
   return values;
 }
 
-function toOption(flag: Flag): Option {
+function toOption(flag: DaemonOption): Option {
   const short = flag.short === undefined ? "" : `-${flag.short}, `;
   const argument = flag.kind === "bool" ? "[true|false]" : "<value>";
-  const option = new Option(`${short}--${flag.name} ${argument}`, flag.help);
+  const option = new Option(`${short}--${flag.name} ${argument}`, helpOf(flag));
   // commander would take --no-proxy for the negation of --proxy.
   option.negate = false;
   if (flag.kind === "list") {
@@ -87,13 +95,17 @@ function toOption(flag: Flag): Option {
   return option;
 }
 
-function readConfigFile(fromArgv: ReadonlyMap<string, RawValue>): Map<string, RawValue> {
+function readConfigFile(
+  fromArgv: ReadonlyMap<string, RawValue>,
+  repeated: Set<string>,
+): Map<string, RawValue> {
   const path = textOf(fromArgv, "config-file", defaultConfigFile);
   let parsed: unknown;
   try {
     const text = decodeText(readFileSync(path), path);
     // Like dockerd, this accepts an empty file.
     parsed = text.trim() === "" ? {} : JSON.parse(text);
+    for (const key of repeatedKeys(text)) repeated.add(`"${key}"`);
   } catch (error) {
     if (errnoCode(error) === "ENOENT" && !fromArgv.has("config-file")) return new Map();
     throw new ClusterError(
@@ -107,7 +119,9 @@ function readConfigFile(fromArgv: ReadonlyMap<string, RawValue>): Map<string, Ra
       `the configuration file ${path} is not a JSON object`,
     );
   }
-  const byKey = new Map([...flags, ...ignoredFlags].map((flag) => [flag.key ?? flag.name, flag]));
+  const byKey = new Map(
+    daemonOptions.flatMap((one) => keysOf(one).map((key) => [key, one] as const)),
+  );
   const values = new Map<string, RawValue>();
   for (const [key, value] of Object.entries(parsed).flatMap(spreadProxies)) {
     const flag = byKey.get(key);
@@ -117,25 +131,36 @@ function readConfigFile(fromArgv: ReadonlyMap<string, RawValue>): Map<string, Ra
         `option "${key}" in ${path} is not known; correct or remove it`,
       );
     }
-    if (key === "log-opts" && typeof value === "object" && !Array.isArray(value)) {
-      const pairs = Object.entries(value ?? {}).map((pair) => pair.join("="));
-      values.set(flag.name, pairs);
-      continue;
-    }
-    values.set(
-      flag.name,
-      Array.isArray(value)
-        ? value.map(itemText)
-        : typeof value === "boolean"
-          ? value
-          : String(value),
-    );
+    if (value === null) continue;
+    if (values.has(flag.name)) repeated.add(`"${key}"`);
+    values.set(flag.name, rawValue(flag, value));
   }
   return values;
 }
 
+function helpOf({ row }: DaemonOption): string {
+  if (row.treatment === "applied") return row.note;
+  return `${row.treatment === "warned" ? "has no effect" : "is not supported"}: ${row.note}`;
+}
+
+// A map becomes the list that the repeated flag would give.
+function rawValue({ key, kind }: DaemonOption, value: unknown): RawValue {
+  if (Array.isArray(value)) return value.map(itemText);
+  if (typeof value === "boolean") return value;
+  if (kind !== "list" || typeof value !== "object" || value === null) return String(value);
+  return Object.entries(value).map(
+    ([name, item]) => `${name}=${key === "default-ulimits" ? ulimitText(item) : itemText(item)}`,
+  );
+}
+
+// Go reads the names of fields in any case.
+function ulimitText(limit: unknown): string {
+  const fields = new Map(Object.entries(limit ?? {}).map(([name, n]) => [name.toLowerCase(), n]));
+  return `${fields.get("soft") ?? ""}:${fields.get("hard") ?? ""}`;
+}
+
 function keyOf(name: string): string {
-  return [...flags, ...ignoredFlags].find((flag) => flag.name === name)?.key ?? name;
+  return daemonOptions.find((flag) => flag.name === name)?.key ?? name;
 }
 
 function shownValue(value: RawValue | undefined): string {

@@ -42,6 +42,8 @@ export interface HostState {
   readonly cdiFaults?: readonly string[];
   /** Routes to other managers whose path MTU is smaller than the MTU of this node's link. */
   readonly narrowPaths: readonly NarrowPath[];
+  /** Says of each option that should protect this host why it is not in force. */
+  readonly unappliedOptions?: readonly string[];
 }
 
 export interface NarrowPath {
@@ -162,6 +164,12 @@ const checks: Readonly<Record<string, (host: HostState) => readonly Problem[]>> 
       problem,
       effect: "Containers cannot have its devices.",
       remedy: "correct or remove the file",
+    })),
+  options: ({ unappliedOptions = [] }) =>
+    unappliedOptions.map((problem) => ({
+      problem,
+      effect: "This host may be less protected than its configuration says.",
+      remedy: "correct or remove the option, then: skepd --validate && systemctl restart skepd",
     })),
   mtu: ({ narrowPaths }) =>
     narrowPaths.map(({ to, link, linkMtu, pathMtu }) => ({

@@ -20,6 +20,7 @@ export interface ExamineHostDeps {
   readonly execRoot: string;
   readonly certificateFile: string;
   readonly imagePort: number;
+  readonly unappliedOptions: readonly string[];
   readonly swarm: SwarmStateData;
   readonly clock: Clock;
   readonly random: Random;
@@ -48,6 +49,7 @@ export async function examineHost(deps: ExamineHostDeps): Promise<HostReportData
     tunnelProblem: host.overlay.tunnel.problem,
     heldPorts: swarm.state === "inactive" ? await heldPorts() : [],
     imagePort: deps.imagePort,
+    unappliedOptions: deps.unappliedOptions,
     shortages: await host.pressure.check(),
     nowMs: clock.now(),
     certificate: await certificateDates(certificateFile),

@@ -42,6 +42,7 @@ export interface NodeNetworksDeps {
   readonly dns: DnsServer;
   /** The name servers of the --dns option; empty = those of the host. */
   readonly nameServers: readonly string[];
+  readonly hostGatewayIps?: readonly string[];
   /** The swarm's networks that this node knows of. */
   readonly swarmNetworks: () => readonly { readonly id: string; readonly name: string }[];
   /** Whether the node is in a swarm. Its worker may not have started yet. */
@@ -75,6 +76,15 @@ export class NodeNetworks implements ContainerNetworks {
     const { swarm } = this;
     this.#gateway = new Gateway({ local, swarm, create: (request) => this.create(request) });
     this.#names = new SandboxNames({ local, dns, nameServers, swarm });
+  }
+
+  get hostGatewayIps(): readonly string[] {
+    return this.#deps.hostGatewayIps ?? [];
+  }
+
+  /** Says which of the daemon's options for the default network are not in force yet. */
+  warnings(): readonly string[] {
+    return this.#deps.local.networks.warnings();
   }
 
   /** The networks of this node, the predefined ones first. */

@@ -49,6 +49,7 @@ export async function openSandbox(
     return network === undefined ? [] : { ...network, options: swarmEndpoints[index]?.options };
   });
   const gateway = needsGateway(networks, ofSwarm) ? [await deps.gateway.request(hasIpv6)] : [];
+  const linkedIds = container.links?.flatMap(({ target }) => target?.id ?? []) ?? [];
   await local.sandboxes.open({
     containerId: id,
     name,
@@ -60,6 +61,7 @@ export async function openSandbox(
       ...gateway,
     ].map((request) => ({ ...request, takenLinks: takenFor(request) })),
     ports,
+    ...(linkedIds.length > 0 && { linkedIds }),
   });
   for (const [index, grant] of grants.entries()) {
     const link = must(links[index], "the name of a link");

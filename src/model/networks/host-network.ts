@@ -13,3 +13,14 @@ export const hostGateway = "host-gateway";
 export function usesHostNetwork(spec: TaskSpec | null | undefined): boolean {
   return spec?.networks.some(({ target }) => target === hostNetwork) ?? false;
 }
+
+/** Pure: the entries "name:address", with one for each of the daemon's `ips`, if it has any, in place of `hostGateway`. */
+export function withHostGateway(
+  extraHosts: readonly string[],
+  ips: readonly string[] = [],
+): string[] {
+  return extraHosts.flatMap((text) => {
+    const [, name, address] = /^([^:=]+)[:=](.*)$/.exec(text) ?? [];
+    return address === hostGateway && ips.length > 0 ? ips.map((ip) => `${name}:${ip}`) : text;
+  });
+}

@@ -11,17 +11,21 @@ interface Route {
   readonly metrics?: readonly { readonly mtu?: number }[];
 }
 
-/** The MTU of the host's default route, if it has one and that is below 1500, as in many clouds and VPNs. */
-export async function narrowOutwardMtu(): Promise<number | undefined> {
+/** The MTU of the host's default route or `mtuMax`, if one of them is below 1500, as in many clouds and VPNs. */
+export async function narrowOutwardMtu(mtuMax = usualMtu): Promise<number | undefined> {
+  const mtu = Math.min(mtuMax, await defaultRouteMtu());
+  return mtu < usualMtu ? mtu : undefined;
+}
+
+async function defaultRouteMtu(): Promise<number> {
   const list = <T>(...args: string[]) => listJson<T>(undefined, "ip", args).catch(() => []);
   for (const address of farAddresses) {
     const [route] = await list<Route>("route", "get", address);
     if (route?.dev === undefined) continue;
     const [link] = await list<{ mtu?: number }>("link", "show", "dev", route.dev);
-    const mtu = Math.min(route.metrics?.[0]?.mtu || usualMtu, link?.mtu ?? usualMtu);
-    return mtu < usualMtu ? mtu : undefined;
+    return Math.min(route.metrics?.[0]?.mtu || usualMtu, link?.mtu ?? usualMtu);
   }
-  return undefined;
+  return usualMtu;
 }
 
 /** Pure: the MTU of a bridge's link, lowered to the outward MTU, but not so far that the link loses IPv6. */

@@ -8,6 +8,8 @@ export interface HairpinPort {
   readonly link: string;
   /** A link's name may return with another container. */
   readonly containerId: string;
+  /** The links of neighbours with which it may exchange all frames. */
+  readonly peers?: readonly string[];
 }
 
 /**
@@ -43,7 +45,7 @@ export class HairpinPorts {
     this.#opened = links;
     try {
       if (verify) await this.#table.check();
-      await (links.length === 0 ? this.#table.remove() : this.#table.show(planHairpinRules(links)));
+      await (links.length === 0 ? this.#table.remove() : this.#table.show(planHairpinRules(ports)));
     } catch (err) {
       if (!this.#hasWarned)
         this.#log.warn({ err }, "containers may not reach the ports that their neighbours publish");
@@ -56,11 +58,21 @@ export class HairpinPorts {
   }
 }
 
-/** Pure: only frames that a container has sent to the host itself may be bridged from or to these links. */
-export function planHairpinRules(links: readonly string[]): Chain[] {
-  const set = `{ ${links.map((link) => `"${link}"`).join(", ")} }`;
+/** Pure: only frames that a container has sent to the host itself may be bridged from or to these links, and those of peers. */
+export function planHairpinRules(ports: readonly HairpinPort[]): Chain[] {
+  const between = (a: string, b: string) => `iifname "${a}" oifname "${b}" accept`;
+  const ofPeers = ports.flatMap(({ link, peers = [] }) =>
+    peers.flatMap((peer) => [between(link, peer), between(peer, link)]),
+  );
+  const set = `{ ${ports.map(({ link }) => `"${link}"`).join(", ")} }`;
   const rules = ["iifname", "oifname"].map((side) => `${side} ${set} meta pkttype != host drop`);
-  return [{ name: "isolate", hook: "type filter hook forward priority -200", rules }];
+  return [
+    {
+      name: "isolate",
+      hook: "type filter hook forward priority -200",
+      rules: [...ofPeers, ...rules],
+    },
+  ];
 }
 
 /** Resolves with whether all the links exist. */

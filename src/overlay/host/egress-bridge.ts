@@ -15,8 +15,9 @@ import { chooseEgressSubnet, overlapWarning } from "./egress-subnet.ts";
 
 export interface EgressBridgeOptions {
   readonly names: HostNames;
-  /** The subnet given by --bip; "" chooses one that overlaps no route of the host. */
+  /** The part of --bip for this bridge; "" chooses one that overlaps no route of the host. */
   readonly configuredSubnet: string;
+  readonly mtuMax?: number | undefined;
   /** Path of the file that keeps the chosen subnet across reboots; "" for none. */
   readonly subnetFile: string;
   /** Whether any container has an address on the bridge. */
@@ -57,8 +58,11 @@ export class EgressBridge {
     const { configuredSubnet, isUsed, names } = this.#options;
     const link = await this.#link();
     const current = addressesOf(link)[0] ?? "";
-    if (configuredSubnet !== "") this.#subnet = subnetOf(configuredSubnet);
-    else if (current !== "" && isUsed()) this.#subnet = subnetOf(current);
+    const isCurrent = addressesOf(link).some(
+      (one) => configuredSubnet !== "" && subnetOf(one) === subnetOf(configuredSubnet),
+    );
+    if (current !== "" && isUsed() && !isCurrent) this.#subnet = subnetOf(current);
+    else if (configuredSubnet !== "") this.#subnet = subnetOf(configuredSubnet);
     else {
       const saved = (await this.#remembered()) || (current === "" ? "" : subnetOf(current));
       this.#subnet = chooseEgressSubnet(saved, await this.#routes()) || saved || "172.18.0.0/16";
@@ -74,8 +78,16 @@ export class EgressBridge {
    * Checks whether the subnet overlaps a route that the host has got since, and moves to another subnet if possible.
    */
   async review(): Promise<void> {
-    const { configuredSubnet, isUsed, log } = this.#options;
-    this.#outwardMtu = await narrowOutwardMtu();
+    const { configuredSubnet, mtuMax, isUsed, log } = this.#options;
+    this.#outwardMtu = await narrowOutwardMtu(mtuMax);
+    if (configuredSubnet !== "" && this.#subnet !== subnetOf(configuredSubnet)) {
+      if (isUsed()) {
+        this.#warning = `WARNING: option --bip is not in force for tasks yet: their bridge keeps ${this.#subnet} until none of them runs on this node`;
+        return;
+      }
+      this.#subnet = subnetOf(configuredSubnet);
+      await this.#show(await this.#link());
+    }
     const routes = await this.#routes();
     const hidden = overlappingRoute(this.#subnet, routes);
     const next = configuredSubnet === "" ? chooseEgressSubnet(this.#subnet, routes) : "";
@@ -124,8 +136,13 @@ export class EgressBridge {
   }
 
   #routes() {
-    const { bridge, ingress, formerIngress } = this.#options.names;
-    return hostRoutes((link) => [bridge, ingress, formerIngress].includes(link));
+    const { bridge, ingress, formerIngress, localBridgePrefix } = this.#options.names;
+    // The network `bridge` has a route to all of --bip.
+    const sharesSubnet = (link: string) =>
+      this.#options.configuredSubnet !== "" && link.startsWith(localBridgePrefix);
+    return hostRoutes(
+      (link) => [bridge, ingress, formerIngress].includes(link) || sharesSubnet(link),
+    );
   }
 
   async #remembered(): Promise<string> {

@@ -52,6 +52,9 @@ export interface NodeInfoData {
   /** The cgroup controllers that the host does not have, such as "memory". */
   readonly lackingControllers?: readonly string[];
   readonly remapsUsers?: boolean;
+  /** The default of containers: a file, "unconfined" or "builtin". */
+  readonly seccompProfile?: string;
+  readonly noNewPrivileges?: boolean;
   readonly warnings: readonly string[];
   readonly genericResources: readonly { readonly kind: string; readonly value: string | number }[];
 }

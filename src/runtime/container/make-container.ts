@@ -9,6 +9,7 @@ import { applyCdiEdits, findCdiNodes } from "../devices/apply-edits.ts";
 import type { CdiRegistry } from "../devices/cdi-registry.ts";
 import type { HostFacts } from "../host-facts.ts";
 import { prepareLog } from "../logs/prepare-log.ts";
+import { type ContainerDefaults, withDefaults } from "../oci/container-defaults.ts";
 import { devicesOf, distinctDevices, findThrottled } from "../oci/devices.ts";
 import { ociJson } from "../oci/limits.ts";
 import { buildOciSpec } from "../oci/oci-spec.ts";
@@ -34,6 +35,7 @@ export interface MakerDeps {
   readonly runcPath: string;
   readonly conmonPath: string;
   readonly cgroupParent: string;
+  readonly defaults?: ContainerDefaults | undefined;
   readonly apparmor: Apparmor;
   readonly cdi: CdiRegistry;
   readonly clock: Clock;
@@ -67,7 +69,7 @@ export async function makeContainer(
     writeSpec(folders, spec),
   ]);
   const built = buildOciSpec({
-    spec,
+    spec: withDefaults(spec, deps.defaults),
     rootfsPath: folders.rootfs,
     cgroupsPath: `${deps.cgroupParent}/${spec.id}`,
     user,

@@ -74,6 +74,8 @@ export interface OpenSandbox {
  * restart of the daemon, it is called again for each running container.
  */
 export interface ContainerNetworks {
+  /** The daemon's option `host-gateway-ip`. */
+  readonly hostGatewayIps?: readonly string[];
   /**
    * Finds a network by name or id, including "bridge", "host" and "none". In a swarm, the result may exist only on the
    * managers. Throws NOT_FOUND.

@@ -2,7 +2,7 @@ import { readFile } from "node:fs/promises";
 import { hostname as hostsName } from "node:os";
 import { ClusterError } from "../../base/errors.ts";
 import type { ContainerConfig, PortBinding } from "../../model/containers/container-config.ts";
-import { hostGateway } from "../../model/networks/host-network.ts";
+import { hostGateway, withHostGateway } from "../../model/networks/host-network.ts";
 import type { ContainerNetworks, SandboxRequest } from "./container-networks.ts";
 import { linkedHosts } from "./links.ts";
 import type { LaunchNetwork } from "./plan-launch.ts";
@@ -27,7 +27,8 @@ export async function openNetwork(
   record: StandaloneRecord,
   { networks, owner }: LaunchNetworkDeps,
 ): Promise<LaunchNetwork> {
-  const { config } = record;
+  const extraHosts = withHostGateway(record.config.extraHosts, networks.hostGatewayIps);
+  const config = { ...record.config, extraHosts };
   const mode = networkKind(config.networkMode);
   // A container that shares the host's network or UTS namespace has no hostname of its own.
   const ownHostname = config.hostname || hostsName();

@@ -68,7 +68,10 @@ export function planLaunch({
     },
     labels: { [standaloneLabel]: "" },
     stopSignal: config.stopSignal || "SIGTERM",
-    ...(config.noNewPrivileges ? { noNewPrivileges: true } : {}),
+    ...(config.noNewPrivileges || hasOption(config, /^no-new-privileges\b/)
+      ? { noNewPrivileges: config.noNewPrivileges }
+      : {}),
+    ...(hasOption(config, /^seccomp[=:]builtin$/) ? { hasBuiltinSeccomp: true } : {}),
     ...(config.privileged === true ? { privileged: true } : {}),
     ...(config.devices === undefined ? {} : { devices: config.devices }),
     ...(config.hostNamespaces === undefined ? {} : { hostNamespaces: config.hostNamespaces }),
@@ -76,6 +79,11 @@ export function planLaunch({
     ...(config.shmBytes > 0 ? { shmBytes: config.shmBytes } : {}),
     log: { driver: config.logDriver, options: config.logOptions, image: config.image },
   };
+}
+
+// These options matter although they name the usual value, because the daemon may have other defaults.
+function hasOption({ securityOptions = [] }: ContainerConfig, pattern: RegExp): boolean {
+  return securityOptions.some((text) => pattern.test(text));
 }
 
 /** Pure: converts limits for the runtime. */

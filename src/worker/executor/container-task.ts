@@ -211,7 +211,7 @@ export class ContainerTasks implements TaskController {
         secrets: assignments.secret,
         configs: assignments.config,
         isComplete: assignments.isComplete,
-        host: readHostNames(task, () => networking.gateway),
+        host: readHostNames(task, () => networking.gateway, networking.gatewayIps),
       });
       signal.throwIfAborted();
       await runtime.create(spec);

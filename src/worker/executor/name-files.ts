@@ -11,16 +11,22 @@ export interface HostNames {
   readonly resolvConf: string;
   /** The address at which the task reaches its host. */
   readonly gateway: string;
+  /** The daemon's option `host-gateway-ip`, which replaces `gateway` if it has addresses. */
+  readonly gatewayIps?: readonly string[];
 }
 
 const loopbackHosts = "127.0.0.1\tlocalhost\n::1\tlocalhost ip6-localhost ip6-loopback";
 
 /** Reads the host's files for a task. `gateway` is the host's address as seen from sandboxes. */
-export function readHostNames(task: Task, gateway: () => string): HostNames {
+export function readHostNames(
+  task: Task,
+  gateway: () => string,
+  gatewayIps: readonly string[],
+): HostNames {
   const resolvConf = readHostFile("/etc/resolv.conf");
   return usesHostNetwork(task.spec)
-    ? { hosts: readHostFile("/etc/hosts"), resolvConf, gateway: "127.0.0.1" }
-    : { hosts: loopbackHosts, resolvConf, gateway: gateway() };
+    ? { hosts: readHostFile("/etc/hosts"), resolvConf, gateway: "127.0.0.1", gatewayIps }
+    : { hosts: loopbackHosts, resolvConf, gateway: gateway(), gatewayIps };
 }
 
 /** The text of a file that hosts need not have; "" if it cannot be read. */
@@ -34,9 +40,12 @@ export function readHostFile(path: "/etc/hosts" | "/etc/resolv.conf"): string {
 
 /** Pure: the /etc/hosts of a task's container. */
 export function hostsFile(task: Task, hostname: string, host: HostNames): string {
-  const extraLines = (task.spec?.container?.hosts ?? []).map((entry) => {
+  const gateways = host.gatewayIps?.length ? host.gatewayIps : [host.gateway];
+  const extraLines = (task.spec?.container?.hosts ?? []).flatMap((entry) => {
     const [address, ...names] = entry.trim().split(/\s+/);
-    return `${address === hostGateway ? host.gateway : address}\t${names.join(" ")}`;
+    return (address === hostGateway ? gateways : [address]).map(
+      (ip) => `${ip}\t${names.join(" ")}`,
+    );
   });
   const taskLines = task.networks.flatMap(({ addresses }) =>
     addresses.map((address) => `${addressOf(address)}\t${hostname}`),

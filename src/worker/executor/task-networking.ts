@@ -49,6 +49,10 @@ export class TaskNetworking {
     return bridgeGateway(this.#deps.overlay.bridgeSubnet);
   }
 
+  get gatewayIps(): readonly string[] {
+    return this.#deps.overlay.hostGatewayIps;
+  }
+
   /** Applies new assignments. Resolves when DNS and load balancers of this node are up to date. */
   apply(set: AssignmentSet): Promise<void> {
     this.#set = set;

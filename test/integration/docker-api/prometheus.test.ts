@@ -83,6 +83,7 @@ describe(`Prometheus with a cluster${title}`, function () {
     assert.deepEqual(values(found, "node_platform_os"), ["linux", "linux"]);
   });
 
+  // Effect of dockerd: metrics-addr
   it("scrapes every daemon's metrics", async () => {
     await until("both nodes are up", 20_000, async () => {
       const up = await prometheus.query('up{job="nodes"} == 1');

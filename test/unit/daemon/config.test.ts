@@ -4,8 +4,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { isClusterError } from "../../../src/base/errors.ts";
 import { type DaemonConfig, readConfig } from "../../../src/daemon/config/config.ts";
-import { flags, ignoredFlags } from "../../../src/daemon/config/flags.ts";
-
 import { refusalOfUser } from "../../../src/daemon/config/option-checks.ts";
 
 describe("the daemon's configuration", () => {
@@ -200,8 +198,8 @@ describe("the daemon's configuration", () => {
       argv: ["--default-address-pool", text],
       want: /--default-address-pool: ".*" is not a pool such as base=/,
     })),
-    { name: "a number that is ignored", argv: ["--mtu", "x"], want: /--mtu: "x" is not a whole/ },
-    { name: "a switch that is ignored", argv: ["--icc=x"], want: /--icc: "x" is not true or/ },
+    { name: "a number that is ignored", argv: ["--cpu-rt-period=x"], want: /"x" is not a whole/ },
+    { name: "a switch that is ignored", argv: ["--ipv6=x"], want: /--ipv6: "x" is not true or/ },
     {
       name: "a host that others can reach",
       argv: ["-H", "tcp://0.0.0.0:2375"],
@@ -231,17 +229,4 @@ describe("the daemon's configuration", () => {
       assert.throws(() => read([`--${name}=x`]), new RegExp(`--${name} needs --tlsverify`));
     });
   }
-
-  for (const { name, kind } of ignoredFlags) {
-    it(`warns that --${name} is ignored`, () => {
-      const { warnings } = read([kind === "bool" ? `--${name}` : `--${name}=1`]);
-      assert.equal(warnings.length, 1);
-      assert.match(warnings[0] ?? "", new RegExp(`--${name} `));
-    });
-  }
-
-  it("defines each flag only once", () => {
-    const names = [...flags, ...ignoredFlags].map(({ name }) => name);
-    assert.equal(new Set(names).size, names.length);
-  });
 });

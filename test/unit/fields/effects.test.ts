@@ -3,6 +3,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { composeKeys } from "../../../src/fields/compose-keys.ts";
 import { containerFields, containerUpdateFields } from "../../../src/fields/container-fields.ts";
+import { daemonFields } from "../../../src/fields/daemon-options.ts";
 import { rowsOf } from "../../../src/fields/field.ts";
 import { serviceFields } from "../../../src/fields/service-fields.ts";
 import { releasedFolder } from "../../support/testdata.ts";
@@ -12,6 +13,7 @@ const tables = {
   container: containerFields,
   update: containerUpdateFields,
   compose: composeKeys,
+  dockerd: daemonFields,
 };
 
 describe("the tests with real daemons", () => {

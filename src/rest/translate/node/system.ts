@@ -147,9 +147,10 @@ export function infoJson(parts: InfoParts): InfoJson {
     InitCommit: { ID: "" },
     SecurityOptions: [
       ...(data.hasApparmor ? ["name=apparmor"] : []),
-      "name=seccomp,profile=builtin",
+      `name=seccomp,profile=${data.seccompProfile ?? "builtin"}`,
       ...(data.remapsUsers ? ["name=userns"] : []),
       "name=cgroupns",
+      ...(data.noNewPrivileges ? ["name=no-new-privileges"] : []),
     ],
     CDISpecDirs: [...(data.cdiFolders ?? [])],
     Warnings: data.warnings.length === 0 ? null : [...data.warnings],

@@ -8,9 +8,11 @@ export interface Flag {
   readonly help: string;
   /** Key in daemon.json where it differs from the flag's name. */
   readonly key?: string;
+  /** Another key that means the same. */
+  readonly otherKey?: string;
 }
 
-/** The flags of dockerd 28 that skepd supports. */
+/** The flags that skepd applies: those of dockerd, and its own. */
 export const flags: readonly Flag[] = [
   {
     name: "host",
@@ -63,7 +65,6 @@ export const flags: readonly Flag[] = [
     kind: "string",
     help: "debug, info, warn, error or fatal (default info)",
   },
-  { name: "log-format", kind: "string", help: "text or json; skepd always writes json" },
   { name: "debug", short: "D", kind: "bool", help: "the same as --log-level debug" },
   {
     name: "label",
@@ -150,7 +151,45 @@ export const flags: readonly Flag[] = [
   {
     name: "bip",
     kind: "string",
-    help: "subnet of the bridge through which containers reach the outside (default 172.18.0.0/16, unless the host has a route there)",
+    help: "address and subnet of the network 'bridge', such as 172.30.0.1/16; tasks reach the outside from half of it",
+  },
+  {
+    name: "ip",
+    kind: "string",
+    help: "address of this node for published ports that name none, also those of services (default: all)",
+  },
+  {
+    name: "icc",
+    kind: "bool",
+    help: "let containers on the network 'bridge' reach each other (default true)",
+  },
+  {
+    name: "mtu",
+    kind: "int",
+    help: "MTU of the network 'bridge', and the highest default of other bridges",
+  },
+  {
+    name: "host-gateway-ip",
+    kind: "list",
+    help: "address for which host-gateway stands in --add-host and --host (default: that of the bridge)",
+    key: "host-gateway-ips",
+    otherKey: "host-gateway-ip",
+  },
+  {
+    name: "default-ulimit",
+    kind: "list",
+    help: "limit of containers and tasks that do not set it, such as nofile=1024:4096",
+    key: "default-ulimits",
+  },
+  {
+    name: "seccomp-profile",
+    kind: "string",
+    help: "file with the seccomp profile of containers and tasks that name none, or 'unconfined' (default builtin)",
+  },
+  {
+    name: "no-new-privileges",
+    kind: "bool",
+    help: "keep containers and tasks from gaining privileges, unless they have no-new-privileges=false",
   },
   {
     name: "wireguard-port",
@@ -172,76 +211,3 @@ export const flags: readonly Flag[] = [
   },
   { name: "validate", kind: "bool", help: "check the configuration and exit" },
 ];
-
-/** Keys in daemon.json that differ from the flag's name. */
-const ignoredKeys: Readonly<Record<string, string>> = {
-  "storage-opt": "storage-opts",
-  "exec-opt": "exec-opts",
-  "add-runtime": "runtimes",
-  "default-ulimit": "default-ulimits",
-  "dns-opt": "dns-opts",
-  "authorization-plugin": "authorization-plugins",
-  "default-network-opt": "default-network-opts",
-};
-
-/** Flags of dockerd that are accepted with a warning but have no effect. */
-export const ignoredFlags: readonly Flag[] = (
-  [
-    ["storage-driver", "string"],
-    ["storage-opt", "list"],
-    ["containerd", "string"],
-    ["containerd-namespace", "string"],
-    ["containerd-plugins-namespace", "string"],
-    ["userland-proxy-path", "string"],
-    ["iptables", "bool"],
-    ["ip6tables", "bool"],
-    ["ip-forward", "bool"],
-    ["ip-masq", "bool"],
-    ["ip", "string"],
-    ["bridge", "string"],
-    ["exec-opt", "list"],
-    ["live-restore", "bool"],
-    ["add-runtime", "list"],
-    ["default-runtime", "string"],
-    ["init", "bool"],
-    ["init-path", "string"],
-    ["selinux-enabled", "bool"],
-    ["seccomp-profile", "string"],
-    ["experimental", "bool"],
-    ["ipv6", "bool"],
-    ["fixed-cidr", "string"],
-    ["fixed-cidr-v6", "string"],
-    ["icc", "bool"],
-    ["mtu", "int"],
-    ["oom-score-adjust", "int"],
-    ["max-concurrent-downloads", "int"],
-    ["max-concurrent-uploads", "int"],
-    ["max-download-attempts", "int"],
-    ["default-ulimit", "list"],
-    ["default-shm-size", "string"],
-    ["default-ipc-mode", "string"],
-    ["default-cgroupns-mode", "string"],
-    ["default-gateway", "string"],
-    ["default-network-opt", "list"],
-    ["network-control-plane-mtu", "int"],
-    ["no-new-privileges", "bool"],
-    ["raw-logs", "bool"],
-    ["allow-nondistributable-artifacts", "list"],
-    ["authorization-plugin", "list"],
-    ["cluster-store", "string"],
-    ["api-cors-header", "string"],
-    ["dns-opt", "list"],
-    ["dns-search", "list"],
-    ["tls", "bool"],
-    ["rootless", "bool"],
-    ["shutdown-timeout", "int"],
-    ["cpu-rt-period", "int"],
-    ["cpu-rt-runtime", "int"],
-    ["firewall-backend", "string"],
-  ] as const
-).map(([name, kind]) => ({
-  name,
-  kind,
-  help: "accepted for compatibility, has no effect",
-  key: ignoredKeys[name] ?? name,
-}));

@@ -1,0 +1,108 @@
+import { readFileSync } from "node:fs";
+import { isIP } from "node:net";
+import { errorMessage } from "../../base/errors.ts";
+import { canonicalIp } from "../../base/ip.ts";
+import { readPortAddress } from "../../base/port-addresses/port-address.ts";
+import type { BridgeDefaults } from "../../local-networks/bridge-defaults.ts";
+import { parseSeccompProfile } from "../../model/containers/seccomp-profile.ts";
+import type { UlimitSpec } from "../../runtime/container-spec.ts";
+import type { ContainerDefaults } from "../../runtime/oci/container-defaults.ts";
+import { badOption } from "./option-checks.ts";
+import { isEnabled, listOf, type RawValue, textOf } from "./option-values.ts";
+import type { Unapplied } from "./unapplied-options.ts";
+
+/** What containers, tasks and their networks get unless they say otherwise. */
+export interface ContainerOptions {
+  readonly containerDefaults: ContainerDefaults;
+  readonly bridgeDefaults: BridgeDefaults;
+  /** The addresses for which "host-gateway" stands; if there are none, that of the container's bridge. */
+  readonly hostGatewayIps: readonly string[];
+}
+
+const ulimitNames =
+  "as core cpu data fsize locks memlock msgqueue nice nofile nproc rss rtprio rttime sigpending stack".split(
+    " ",
+  );
+
+/**
+ * Reads these options. Earlier versions ignored them, so a wrong value must not keep the daemon from starting: it is
+ * left out and reported. Only `--validate` throws INVALID_ARGUMENT for it.
+ */
+export function readContainerOptions(values: ReadonlyMap<string, RawValue>): {
+  options: ContainerOptions;
+  unapplied: Unapplied[];
+} {
+  const unapplied: Unapplied[] = [];
+  const read = <T>(name: string, parse: (text: string) => T, text = textOf(values, name, "")) => {
+    try {
+      return text === "" ? undefined : parse(text);
+    } catch (error) {
+      if (isEnabled(values, "validate")) throw error;
+      unapplied.push({ text: `${errorMessage(error)}, so it is ignored`, protects: true });
+      return undefined;
+    }
+  };
+  const limits = listOf(values, "default-ulimit").flatMap(
+    (text) => read("default-ulimit", parseUlimit, text) ?? [],
+  );
+  const options = {
+    containerDefaults: {
+      ulimits: [...new Map(limits.map((limit) => [limit.name, limit])).values()],
+      seccomp: read("seccomp-profile", readSeccomp),
+      noNewPrivileges: isEnabled(values, "no-new-privileges"),
+    },
+    bridgeDefaults: {
+      hostIp: read("ip", parseHostIp),
+      mtu: read("mtu", parseMtu),
+      isolates: values.has("icc") && !isEnabled(values, "icc"),
+    },
+    hostGatewayIps: listOf(values, "host-gateway-ip")
+      .filter((text) => text !== "")
+      .map(parseGatewayIp),
+  };
+  return { options, unapplied };
+}
+
+function parseUlimit(text: string): UlimitSpec {
+  const [, name = "", soft = "", hard = soft] =
+    /^(\w+)=(-1|\d{1,19})(?::(-1|\d{1,19}))?$/.exec(text) ?? [];
+  const size = (limit: string) => (limit === "-1" ? Number.POSITIVE_INFINITY : Number(limit));
+  if (!ulimitNames.includes(name) || size(soft) > size(hard)) {
+    throw badOption(
+      "default-ulimit",
+      text,
+      "a limit such as nofile=1024:4096, the lower number first",
+    );
+  }
+  const value = (limit: string) => (Number.isSafeInteger(size(limit)) ? size(limit) : -1);
+  return { name, soft: value(soft), hard: value(hard) };
+}
+
+function readSeccomp(path: string): ContainerDefaults["seccomp"] {
+  if (path === "builtin") return undefined;
+  if (path === "unconfined") return { source: path, profile: path };
+  try {
+    return { source: path, profile: parseSeccompProfile(readFileSync(path, "utf8")) };
+  } catch (error) {
+    throw badOption("seccomp-profile", path, `a file with a profile (${errorMessage(error)})`);
+  }
+}
+
+// 0.0.0.0 is dockerd's default, with which ports are open on both families.
+function parseHostIp(text: string): string | undefined {
+  const address = isIP(text) === 0 ? undefined : readPortAddress(text);
+  if (address === undefined) throw badOption("ip", text, "an address of a host");
+  return address === "0.0.0.0" ? undefined : address;
+}
+
+function parseMtu(text: string): number | undefined {
+  const mtu = Number(text);
+  if (/^\d+$/.test(text) && (mtu === 0 || (mtu >= 68 && mtu <= 65_535))) return mtu || undefined;
+  throw badOption("mtu", text, "a whole number from 68 to 65535");
+}
+
+function parseGatewayIp(text: string): string {
+  const address = canonicalIp(text);
+  if (address === undefined) throw badOption("host-gateway-ip", text, "an IP address");
+  return address;
+}

@@ -1,0 +1,28 @@
+import type { SeccompProfile } from "../../model/containers/host-options.ts";
+import type { ContainerSpec, UlimitSpec } from "../container-spec.ts";
+
+/** What the daemon's options give each container that does not say otherwise. */
+export interface ContainerDefaults {
+  readonly ulimits: readonly UlimitSpec[];
+  /** Undefined for the built-in profile. `source` is the value of the option. */
+  readonly seccomp:
+    | { readonly source: string; readonly profile: SeccompProfile | "unconfined" }
+    | undefined;
+  readonly noNewPrivileges: boolean;
+}
+
+/** Pure: the spec for one start of a container. As in Docker, a privileged one gets no default seccomp profile. */
+export function withDefaults(
+  spec: ContainerSpec,
+  defaults: ContainerDefaults | undefined,
+): ContainerSpec {
+  if (defaults === undefined) return spec;
+  const own = new Set(spec.ulimits.map(({ name }) => name.toLowerCase()));
+  const seccomp = spec.privileged || spec.hasBuiltinSeccomp ? undefined : defaults.seccomp?.profile;
+  return {
+    ...spec,
+    ulimits: [...defaults.ulimits.filter(({ name }) => !own.has(name)), ...spec.ulimits],
+    noNewPrivileges: spec.noNewPrivileges ?? defaults.noNewPrivileges,
+    ...(seccomp !== undefined && { hostOptions: { seccomp, ...spec.hostOptions } }),
+  };
+}
