@@ -12,6 +12,7 @@ import type {
   Attachment,
   ContainerAttachment,
   NetworkState,
+  OverlayEndpoint,
   SandboxOptions,
 } from "./state/network-state.ts";
 import { planPublishedPorts } from "./state/published-ports.ts";
@@ -134,6 +135,14 @@ export class Overlay {
   /** Attached containers by id, including those restored after a restart. */
   attachedContainers(): ReadonlyMap<string, AttachedContainer> {
     return this.#parts.attached.all();
+  }
+
+  /** Whether the network is encrypted, and the first handshake with one of its nodes is still under way. */
+  isConnecting(networkId: string): boolean {
+    const { handshakes } = this.tunnel;
+    const isAwaited = ({ networkId: id, peer }: OverlayEndpoint) =>
+      id === networkId && peer !== undefined && handshakes.awaits(peer.publicKey);
+    return handshakes.isBusy && this.#parts.networks.state.endpoints.some(isAwaited);
   }
 
   /** The namespace of an overlay network, if this node is on it. */

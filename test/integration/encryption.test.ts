@@ -57,6 +57,10 @@ describe("encrypted networks", function () {
     await cluster?.destroy();
   });
 
+  it("carry traffic as soon as their tasks run", async () => {
+    await inside(client, `busybox ping -c 1 -W 2 ${server.addresses["secure"]}`);
+  });
+
   it("carry requests and packets of the full size between nodes", async () => {
     assert.equal(await answers("secure"), "1\n");
     assert.match(await inside(client, "ip link show eth1"), /mtu 1370 /);

@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import { CoalescedRun } from "../../base/async/coalesced-run.ts";
+import type { Timer } from "../../base/clock.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import type { HostProblem } from "../../network/firewall/describe-refusal.ts";
@@ -9,12 +10,14 @@ import {
   namespaceExists,
   removeNamespaceFile,
 } from "../../network/kernel/namespace-file.ts";
-import type { DeviceSettings, TunnelState } from "./plan-tunnel.ts";
+import { FirstHandshakes } from "./first-handshakes.ts";
+import type { DeviceSettings, Peers, TunnelState } from "./plan-tunnel.ts";
 import { TunnelObstacle } from "./tunnel-obstacle.ts";
 import { WireguardDevice, type WireguardDeviceOptions } from "./wireguard-device.ts";
 
 /** The pause before wireguard-go is started again after it has ended. */
 const restartMs = 500;
+const handshakePollMs = 100;
 
 export interface TunnelOptions extends WireguardDeviceOptions {
   /** Whether a service or a container publishes this UDP port, and would get the packets of other nodes. */
@@ -27,17 +30,20 @@ export interface TunnelOptions extends WireguardDeviceOptions {
  * so packets are dropped, and never sent in the clear, while that device or a key is missing.
  */
 export class Tunnel {
+  readonly handshakes: FirstHandshakes;
   readonly #options: TunnelOptions;
   readonly #device: WireguardDevice;
   readonly #run = new CoalescedRun(() => this.#sync());
   #wanted: TunnelState | undefined;
   #applied: TunnelState | undefined;
   #verify = false;
+  #poll: Timer | undefined;
   #problem: HostProblem | undefined;
 
   constructor(options: TunnelOptions) {
     this.#options = options;
     this.#device = new WireguardDevice(options);
+    this.handshakes = new FirstHandshakes({ ...options, device: this.#device });
   }
 
   get path(): string {
@@ -92,7 +98,13 @@ export class Tunnel {
       const isKept = observed !== undefined && isDeepStrictEqual(observed.device, wanted.device);
       if (!isKept) await this.#create(wanted.device);
       this.#device.watch(() => this.#restart());
-      await this.#device.changePeers(wanted.peers, isKept ? observed.peers : new Map());
+      const before: Peers = isKept ? observed.peers : new Map();
+      await this.#device.changePeers(wanted.peers, before);
+      await this.handshakes.follow(wanted, before);
+      this.#poll?.cancel();
+      if (this.handshakes.isBusy) {
+        this.#poll = this.#options.clock.setTimer(handshakePollMs, () => void this.#run.request());
+      }
       this.#applied = wanted;
       this.#problem = undefined;
     } catch (error) {

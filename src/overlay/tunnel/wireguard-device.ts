@@ -91,6 +91,13 @@ export class WireguardDevice {
     }
   }
 
+  /** The public keys of the peers with which a handshake has succeeded. */
+  async connectedPeers(): Promise<string[]> {
+    const { namespace, link } = this.#options;
+    const { stdout } = await runIn(namespace, "wg", ["show", link, "latest-handshakes"]);
+    return stdout.match(/^\S+(?=\t[1-9])/gm) ?? [];
+  }
+
   /** Calls `onExit` when wireguard-go ends unasked, also one that an earlier daemon started. */
   watch(onExit: () => void): void {
     if (this.#control !== undefined || !existsSync(this.#controlPath)) return;

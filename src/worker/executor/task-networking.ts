@@ -14,6 +14,7 @@ import { stackLabel } from "../../model/validate/annotations.ts";
 import { drainConnections } from "../../overlay/flows/drain.ts";
 import type { Overlay } from "../../overlay/overlay.ts";
 import { bridgeGateway } from "../../overlay/state/bridge-addresses.ts";
+import { handshakeWaitMs } from "../../overlay/tunnel/first-handshakes.ts";
 import type { AssignmentSet } from "../agent/assignment-set.ts";
 import { emptyAssignmentSet } from "../agent/assignment-set.ts";
 import { planHostPorts, planNetworkState } from "./network-state.ts";
@@ -125,9 +126,9 @@ export class TaskNetworking {
     await this.#deps.dns.addSandbox(containerId, namespacePath, zone, upstreams);
   }
 
-  /** Resolves when the task's networks are set up on this node. Throws FAILED_PRECONDITION after 30 s. */
+  /** Resolves when the task's networks carry traffic. Throws FAILED_PRECONDITION if one is missing for 30 s. */
   async networksReady(task: Task, signal: AbortSignal): Promise<void> {
-    const { clock } = this.#deps;
+    const { clock, overlay } = this.#deps;
     if (task.networks.length === 0) return;
     // Stored assignments from before a restart may be out of date, so this waits for new ones.
     while (this.#applied === undefined) await sleep(clock, pollMs, signal);
@@ -144,6 +145,11 @@ export class TaskNetworking {
       await sleep(clock, pollMs, signal);
     }
     await this.#applied;
+    // Further nodes may keep joining.
+    const connectedByMs = clock.monotonic() + handshakeWaitMs;
+    const isConnecting = () =>
+      task.networks.some(({ networkId }) => overlay.isConnecting(networkId));
+    while (isConnecting() && clock.monotonic() < connectedByMs) await sleep(clock, pollMs, signal);
   }
 
   #zoneOf(task: Task, containerId: string): Zone {
