@@ -24,6 +24,7 @@ import { subscribeLogs } from "./logs/log-server.ts";
 import type { ManagerDeps, ManagerOptions } from "./manager-options.ts";
 import { addManagerServices } from "./manager-services.ts";
 import { leaveRaft } from "./membership/leave-raft.ts";
+import { announceAddress } from "./membership/move-member.ts";
 import { leaderAddressOf, type RaftControl } from "./membership/raft-control.ts";
 import { joinRaft } from "./membership/raft-membership.ts";
 import { effectiveRole, refusalOf, removedRaftIds } from "./membership/removed-members.ts";
@@ -173,6 +174,12 @@ export class Manager {
    */
   async leaveRaft(): Promise<void> {
     await leaveRaft(this.#options.nodeId, this.#mustRaft(), this.#deps);
+  }
+
+  /** Makes the other managers reach this one at a new "host:port". It needs a leader. */
+  async announceAddress(address: string): Promise<void> {
+    const self = { nodeId: this.#options.nodeId, address };
+    await announceAddress(self, this.#mustRaft(), this.#deps.channels);
   }
 
   /** Transfers the leadership if possible, and stops. The daemon's server continues without the manager's services. */

@@ -139,6 +139,7 @@ function makeLocalNode(deps: BackendDeps): Omit<LocalNode, "carryOutDiskOrder"> 
         clock,
         random,
         swarm: swarm.state(),
+        member: swarm.member(),
         dataRoot: config.dataRoot,
         execRoot: config.execRoot,
         unappliedOptions: config.unapplied.flatMap(({ text, protects }) => (protects ? text : [])),

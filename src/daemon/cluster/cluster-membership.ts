@@ -7,6 +7,7 @@ import { readBackup } from "../../manager/recovery/backup.ts";
 import type { SwarmStateData } from "../../rest/backend/node-info.ts";
 import type { RestoredSwarm, RestoreSwarmOptions } from "../../rest/backend/swarm-backup.ts";
 import type { InitSwarmOptions, JoinSwarmOptions } from "../../rest/backend.ts";
+import { originsOf, type StoredAddresses } from "../config/address-origins.ts";
 import { addressWarnings, type ChosenAddresses, chooseAddresses } from "../config/addresses.ts";
 import { type FirstStart, firstManager, joinedNode, restoredManager } from "./first-start.ts";
 import { checkWasManager, forcedAddresses } from "./force-new-cluster.ts";
@@ -124,9 +125,14 @@ export class ClusterMembership {
     const identity = this.#member?.identity() ?? (await this.#deps.vault.loadIdentity());
     checkWasManager(state, identity);
     const { advertise, listen, dataPath } = forcedAddresses(state, options);
+    const addresses = this.#addresses(advertise, listen, dataPath);
+    const namesNone =
+      `${options.advertiseAddress}${options.dataPathAddress}` === "" &&
+      listen === state.listenAddress;
     const onlyManager: MemberState = {
       ...state,
-      ...this.#addresses(advertise, listen, dataPath),
+      ...addresses,
+      ...(namesNone && { origins: state.origins }),
       // With a new id, messages that the other managers still send to the old one are refused.
       raftId: newRaftId(new Set([state.raftId]), random),
       takingOver: "force-new-cluster",
@@ -297,9 +303,15 @@ export class ClusterMembership {
     this.#deps.view.left();
   }
 
-  #addresses(advertise: string, listen: string, dataPath: string) {
-    const wanted = advertise || this.#deps.config.defaultAdvertiseAddress;
-    return chooseAddresses({ advertise: wanted, listen, dataPath }, networkInterfaces());
+  #addresses(advertise: string, listen: string, dataPath: string): StoredAddresses {
+    const wanted = {
+      advertise: advertise || this.#deps.config.defaultAdvertiseAddress,
+      listen,
+      dataPath,
+    };
+    const interfaces = networkInterfaces();
+    const chosen = chooseAddresses(wanted, interfaces);
+    return { ...chosen, origins: originsOf(wanted, chosen, interfaces) };
   }
 
   #checkNoMember(): void {

@@ -2,6 +2,7 @@ import { crc32 } from "node:zlib";
 import { ClusterError } from "../../base/errors.ts";
 import { replaceNode } from "../../ca/node/replace-node.ts";
 import { formatFor, refusalOfFeatures } from "../../model/features/stored-features.ts";
+import type { AddressOrigins } from "../config/address-origins.ts";
 
 /**
  * Why this manager goes on as the only one of its cluster: an operator forced a new cluster, or restored a
@@ -21,6 +22,10 @@ export interface MemberState {
   readonly advertiseAddress: string;
   /** The IP address that other nodes send VXLAN traffic to. */
   readonly dataPathAddress: string;
+  /** Whether the two addresses above follow the host's. */
+  readonly origins?: AddressOrigins | undefined;
+  /** The former `advertiseAddress` of a manager, until the swarm has followed it. */
+  readonly movedFrom?: string | undefined;
   /** 0 on a node that is not in the Raft group. */
   readonly raftId: number;
   /** The host:port of each manager that this node knew last. */

@@ -28,6 +28,15 @@ export class MemberRecord {
     return this.#state;
   }
 
+  get listenAddress(): string {
+    return this.#state.listenAddress;
+  }
+
+  /** It changes with the host's address. */
+  get advertiseAddress(): string {
+    return this.#state.advertiseAddress;
+  }
+
   async change(change: Partial<MemberState>): Promise<void> {
     this.#state = { ...this.#state, ...change };
     await this.#deps.stateDir.writeMember(this.#state);

@@ -11,6 +11,7 @@ import { Worker } from "../../worker/worker.ts";
 import { localAddress } from "../config/addresses.ts";
 import { CurrentIdentity } from "../keys/current-identity.ts";
 import { IdentityUpdater } from "../keys/identity-updater.ts";
+import { AddressFollower } from "./address-follower.ts";
 import { describeThisNode } from "./describe-this-node.ts";
 import { ManagerRole } from "./manager-role.ts";
 import type { MemberState } from "./member-file.ts";
@@ -29,6 +30,7 @@ export class NodeRunner {
   readonly #renewer: CertificateRenewer;
   readonly #record: MemberRecord;
   readonly #role: ManagerRole;
+  readonly #addresses: AddressFollower;
   #worker: Worker | undefined;
   #session: SessionMessage | undefined;
   readonly #stopping = new AbortController();
@@ -40,6 +42,8 @@ export class NodeRunner {
     const { clock, random, log } = deps;
     this.#deps = deps;
     this.#record = new MemberRecord(state, deps);
+    const [record, stopping] = [this.#record, this.#stopping.signal];
+    this.#addresses = new AddressFollower({ node: this, record, stopping, clock, log });
     this.#identity = new CurrentIdentity(identity);
     this.#channels = new ChannelPool({
       identity: this.#identity,
@@ -98,6 +102,7 @@ export class NodeRunner {
     const member = new NodeRunner(state, identity, deps);
     try {
       await deps.vault.open(state);
+      await member.#addresses.start();
       // A locked manager only runs the tasks that it already knows of, without contact to the cluster.
       if (!member.isLocked) await member.#resumeRole(bootstrap);
       await member.#startWorker();
@@ -204,6 +209,7 @@ export class NodeRunner {
     this.#stopping.abort();
     await runAll([
       () => this.#reserving,
+      () => this.#addresses.idle(),
       () => this.#renewer.stop(),
       () => this.#worker?.stop(),
       () => this.#role.host?.stop(),
@@ -215,6 +221,7 @@ export class NodeRunner {
   async leave(): Promise<void> {
     this.#stopping.abort();
     await this.#reserving;
+    await this.#addresses.idle();
     // Comes first, because a renewal would make a manager that has left the Raft group join it again.
     await this.#renewer.stop();
     // Telling the other managers is optional: without it they notice later that this one is gone.
@@ -267,7 +274,7 @@ export class NodeRunner {
         onRefused: (reason) => this.#onRefused(reason),
         carryOutDiskOrder: this.#deps.carryOutDiskOrder,
         identity: this.#identity,
-        addresses: this.state,
+        addresses: this.#record,
         images: host.images,
         runtime: host.runtime,
         overlay: host.overlay,

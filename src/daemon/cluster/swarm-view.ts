@@ -42,7 +42,7 @@ export class SwarmView {
 
   /** The IP address that other nodes send this node's VXLAN traffic to; "" while it is in no swarm. */
   get dataPathAddress(): string {
-    return this.#dataPathAddress;
+    return this.#member?.state.dataPathAddress ?? this.#dataPathAddress;
   }
 
   /** The node is starting in a swarm: its networks need the address before `started` is called. */

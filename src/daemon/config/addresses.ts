@@ -129,7 +129,7 @@ export function localAddress(listenAddress: string): string {
  * The addresses at which other hosts may reach this one. IPv6 addresses only count without IPv4, since a host
  * often has several.
  */
-function ownAddresses(interfaces: Interfaces): { name: string; address: string }[] {
+export function ownAddresses(interfaces: Interfaces): { name: string; address: string }[] {
   const found = Object.entries(interfaces).flatMap(([name, entries]) =>
     isForContainers(name)
       ? []
@@ -145,7 +145,7 @@ function hasAddress(interfaces: Interfaces, ip: string): boolean {
   );
 }
 
-function isWildcard(ip: string): boolean {
+export function isWildcard(ip: string): boolean {
   return ip === "0.0.0.0" || ip === "::";
 }
 
@@ -192,7 +192,10 @@ function noAddress(text: string, kind: string): ClusterError {
   );
 }
 
-function usable(entries: readonly NetworkInterfaceInfo[] | undefined): NetworkInterfaceInfo[] {
+/** The addresses of an interface that are neither link-local nor special. */
+export function usable(
+  entries: readonly NetworkInterfaceInfo[] | undefined,
+): NetworkInterfaceInfo[] {
   return (entries ?? []).filter(({ address }) => {
     const isLinkLocal = address.startsWith("169.254.");
     return !isLinkLocal && isHostAddress(address);

@@ -1,5 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
+import { networkInterfaces } from "node:os";
 import { join } from "node:path";
 import type { Clock } from "../../base/clock.ts";
 import { tryCommand } from "../../base/command.ts";
@@ -10,7 +11,9 @@ import { listJson } from "../../network/kernel/commands.ts";
 import { bindFailure } from "../../network/ports/port-check.ts";
 import type { HostReportData } from "../../rest/backend/host-report.ts";
 import type { SwarmStateData } from "../../rest/backend/node-info.ts";
+import type { NodeRunner } from "../cluster/node-runner.ts";
 import type { HostParts } from "../host-parts.ts";
+import { addressFactsOf, addressProblems } from "./address-problems.ts";
 import { diagnose, type NarrowPath, neededPrograms, type ProgramFact } from "./diagnose.ts";
 import { tryKernel } from "./try-kernel.ts";
 
@@ -22,6 +25,7 @@ export interface ExamineHostDeps {
   readonly imagePort: number;
   readonly unappliedOptions: readonly string[];
   readonly swarm: SwarmStateData;
+  readonly member: NodeRunner | undefined;
   readonly clock: Clock;
   readonly random: Random;
 }
@@ -47,6 +51,9 @@ export async function examineHost(deps: ExamineHostDeps): Promise<HostReportData
     isForwarding: readForwarding() !== "off",
     refusals: host.firewall.problems(),
     tunnelProblem: host.overlay.tunnel.problem,
+    addressProblems: deps.member
+      ? addressProblems(addressFactsOf(deps.member, networkInterfaces()))
+      : [],
     heldPorts: swarm.state === "inactive" ? await heldPorts() : [],
     imagePort: deps.imagePort,
     unappliedOptions: deps.unappliedOptions,

@@ -17,6 +17,7 @@ import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import type { RoleRule } from "../../rpc/roles.ts";
 import type { Store } from "../../store/store.ts";
 import { notLeader } from "../common/not-leader.ts";
+import { moveMember } from "./move-member.ts";
 import { leaderAddressOf, type RaftControl } from "./raft-control.ts";
 import { removedRaftIds } from "./removed-members.ts";
 
@@ -35,11 +36,12 @@ export interface RaftMembershipDeps {
 
 export const raftMembershipRoles = {
   Join: "manager",
+  Move: "manager",
   Leave: "manager",
   ResolveAddress: "manager",
 } as const satisfies Readonly<Record<string, RoleRule>>;
 
-/** Handles the RaftMembership service, with which managers ask the leader to join or leave. */
+/** Handles the RaftMembership service, with which managers ask the leader to join, move or leave. */
 export function raftMembershipHandlers(
   deps: RaftMembershipDeps,
 ): ServiceHandlers<RaftMembershipHandlers> {
@@ -57,6 +59,12 @@ export function raftMembershipHandlers(
       checkDesiredRole(deps.store, joiner.nodeId);
       await connectBack(deps.channels, joiner.address);
       const raftId = await addMember(raft, joiner, deps);
+      return { raftId, members: [...raft.status().members] };
+    },
+    async move({ address }, context) {
+      const raft = leading();
+      await connectBack(deps.channels, address);
+      const raftId = await moveMember({ nodeId: nodeIdOf(context), address }, raft);
       return { raftId, members: [...raft.status().members] };
     },
     async leave({ nodeId }, context) {

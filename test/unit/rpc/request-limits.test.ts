@@ -61,6 +61,7 @@ describe("the size of requests", function () {
     };
     const membership: ServiceHandlers<RaftMembershipHandlers> = {
       join: async () => ({}),
+      move: async () => ({}),
       leave: async () => ({}),
       resolveAddress: async () => ({}),
     };

@@ -1,0 +1,114 @@
+import { canonicalIp, formatHostPort, splitHostPort } from "../../base/ip.ts";
+import { linkWith } from "../../overlay/state/underlay.ts";
+import {
+  type ChosenAddresses,
+  defaultSwarmPort,
+  type Interfaces,
+  isWildcard,
+  ownAddresses,
+  usable,
+  type WantedAddresses,
+} from "./addresses.ts";
+
+/** Where an address of a node came from. One that its host never had, as behind NAT, has no origin. */
+export interface AddressOrigin {
+  /** The interface that had the address. */
+  readonly link: string;
+  /** What the user named: nothing, the interface, or the address itself, which then never changes. */
+  readonly named: "nothing" | "link" | "address";
+}
+
+export interface AddressOrigins {
+  readonly advertise?: AddressOrigin | undefined;
+  readonly dataPath?: AddressOrigin | undefined;
+}
+
+/** The addresses of a node. Earlier versions did not store their origins. */
+export interface StoredAddresses extends ChosenAddresses {
+  readonly origins?: AddressOrigins | undefined;
+}
+
+/** What the host has now. `interfaces` lacks the links that are down or have no address. */
+export interface HostLinks {
+  readonly interfaces: Interfaces;
+  readonly exists: (link: string) => boolean;
+}
+
+/** Pure: the origins of addresses that have just been chosen. */
+export function originsOf(
+  wanted: WantedAddresses,
+  { listenAddress, advertiseAddress, dataPathAddress }: ChosenAddresses,
+  interfaces: Interfaces,
+): AddressOrigins {
+  const origin = (ip: string, named: AddressOrigin["named"]) => {
+    const link = linkWith(ip, interfaces);
+    return link === "" ? undefined : { link, named };
+  };
+  // A node that listens on one address cannot be reached at another.
+  const isFree = isWildcard(hostOf(listenAddress));
+  const advertise = origin(
+    hostOf(advertiseAddress),
+    isFree ? namedBy(wanted.advertise) : "address",
+  );
+  const isSame = wanted.dataPath === "";
+  return {
+    advertise,
+    dataPath: isSame ? advertise : origin(dataPathAddress, namedBy(wanted.dataPath)),
+  };
+}
+
+/** Pure: the node's addresses, of which those that the host has lost are detected again, if the user did not name them. */
+export function detectAgain(node: StoredAddresses, host: HostLinks): StoredAddresses {
+  const { listenAddress, advertiseAddress, dataPathAddress } = node;
+  const origins = node.origins ?? guessOrigins(node, host.interfaces);
+  const { host: advertised, port } = splitHostPort(advertiseAddress, defaultSwarmPort);
+  const advertise = follow(advertised, origins?.advertise, host);
+  const dataPath = follow(dataPathAddress, origins?.dataPath, host);
+  return {
+    listenAddress,
+    advertiseAddress: formatHostPort(advertise.ip, port),
+    dataPathAddress: dataPath.ip,
+    origins: origins && { advertise: advertise.origin, dataPath: dataPath.origin },
+  };
+}
+
+/** Pure: the node's addresses that its host once had, and has no longer. */
+export function lostAddresses(node: StoredAddresses, interfaces: Interfaces): string[] {
+  const own = [
+    ...(node.origins?.advertise ? [hostOf(node.advertiseAddress)] : []),
+    ...(node.origins?.dataPath ? [node.dataPathAddress] : []),
+  ];
+  return [...new Set(own)].filter((ip) => linkWith(ip, interfaces) === "");
+}
+
+// The node stays on its interface while that exists: at a boot, a VPN may have its address before the network card.
+function follow(ip: string, origin: AddressOrigin | undefined, { interfaces, exists }: HostLinks) {
+  if (origin === undefined || origin.named === "address" || linkWith(ip, interfaces) !== "") {
+    return { ip, origin };
+  }
+  const all = ownAddresses(interfaces);
+  const isRenamed = origin.named === "nothing" && !exists(origin.link) && all.length === 1;
+  const link = (isRenamed && all[0]?.name) || origin.link;
+  const next = usable(interfaces[link]).find(
+    ({ address }) => address.includes(":") === ip.includes(":"),
+  );
+  return next === undefined ? { ip, origin } : { ip: next.address, origin: { ...origin, link } };
+}
+
+/** An address counts as detected if detection would choose it now. Undefined until the host has the address. */
+function guessOrigins(node: StoredAddresses, interfaces: Interfaces): AddressOrigins | undefined {
+  const advertised = hostOf(node.advertiseAddress);
+  if (linkWith(advertised, interfaces) === "") return undefined;
+  const isOnly = String(ownAddresses(interfaces).map(({ address }) => address)) === advertised;
+  const dataPath = node.dataPathAddress === advertised ? "" : node.dataPathAddress;
+  return originsOf({ advertise: isOnly ? "" : advertised, listen: "", dataPath }, node, interfaces);
+}
+
+function namedBy(text: string): AddressOrigin["named"] {
+  if (text === "") return "nothing";
+  return canonicalIp(hostOf(text)) === undefined ? "link" : "address";
+}
+
+function hostOf(address: string): string {
+  return splitHostPort(address, defaultSwarmPort).host;
+}

@@ -1,0 +1,52 @@
+import { ClusterError } from "../../base/errors.ts";
+import type { JoinRaftRequestInput } from "../../gen/skep/JoinRaftRequest.ts";
+import type { JoinRaftResponse } from "../../gen/skep/JoinRaftResponse.ts";
+import type { ChannelPool } from "../../rpc/channel-pool.ts";
+import type { RaftControl } from "./raft-control.ts";
+
+const moveCallMs = 8_000;
+
+type Mover = { readonly nodeId: string; readonly address: string };
+
+/** Asks the leader to reach this manager at another address. Any other manager may lead, so all are asked. */
+export async function announceAddress(
+  self: Mover,
+  raft: RaftControl,
+  channels: Pick<ChannelPool, "unary">,
+): Promise<void> {
+  const { isLeader, members } = raft.status();
+  if (isLeader) return void (await moveMember(self, raft));
+  await Promise.any(
+    members
+      .filter(({ nodeId }) => nodeId !== self.nodeId)
+      .map(({ address }) =>
+        channels.unary<JoinRaftRequestInput, JoinRaftResponse>(
+          address,
+          "RaftMembership",
+          "Move",
+          { address: self.address },
+          { timeoutMs: moveCallMs },
+        ),
+      ),
+  );
+}
+
+/** Changes a member's address, on the leader, and returns its raft id. It keeps its log and its vote. */
+export async function moveMember(
+  { nodeId, address }: Mover,
+  raft: Pick<RaftControl, "status" | "reachable" | "addMember">,
+): Promise<number> {
+  const { members, raftId: ownId } = raft.status();
+  const member = members.find((one) => one.nodeId === nodeId);
+  if (member === undefined) throw new ClusterError("NOT_FOUND", `node ${nodeId} is no raft member`);
+  const { raftId } = member;
+  // The caller would be a copy of a manager, and the two could vote twice in one term.
+  if (raftId !== ownId && member.address !== address && raft.reachable(raftId)) {
+    throw new ClusterError(
+      "FAILED_PRECONDITION",
+      `node ${nodeId} still answers at ${member.address}`,
+    );
+  }
+  await raft.addMember({ raftId, nodeId, address });
+  return raftId;
+}
