@@ -114,6 +114,7 @@ export async function openHostParts(
     hostGatewayIps: config.hostGatewayIps,
     userlandProxy: config.userlandProxy,
     fastPath: config.fastPath,
+    closeVxlanPort: () => firewall.wall.sync(),
     isRouter,
     forwardIpv6: () => firewall.check(),
     bridgeSubnetFile: join(state.networks, "egress-subnet"),

@@ -14,6 +14,8 @@ export interface OverlayOptions extends Ipv6Options, FastPathOptions, RouterOpti
   readonly bridgeSubnetFile?: string;
   /** The address to which other nodes send VXLAN traffic for this node; read at each use, "" while unknown. */
   readonly dataPathAddress: () => string;
+  /** Brings up to date the rules that keep containers from the nodes' VXLAN port. It must not reject. */
+  readonly closeVxlanPort?: () => Promise<void>;
   /** Whether a standalone container has published this port of the node; read at each use. */
   readonly isPortHeld?: (protocol: PortProtocol, port: number, hostIp?: string) => boolean;
   /** The address of ports that name none; all addresses if absent. */

@@ -131,7 +131,7 @@ export class Reconciler {
       throw new ClusterError("UNAVAILABLE", "this node's data path address is not known yet");
     }
     networks.underlay = await this.#underlay.find(local);
-    await networks.syncTunnel(verify);
+    await Promise.all([this.#options.closeVxlanPort?.(), networks.syncTunnel(verify)]);
     if (verify) this.#verifyPresence();
     const errors = [
       ...(await forEachLimited(networks.state.networks, concurrencyMax, async ({ id }) => {
