@@ -1,4 +1,5 @@
 import { defined } from "../../base/defined.ts";
+import { ClusterError } from "../../base/errors.ts";
 import {
   deviceSyntax,
   gpuSyntax,
@@ -8,6 +9,8 @@ import {
   readGpuRequest,
 } from "../../base/privileges/device-requests.ts";
 import type { ContainerSpecJson } from "../../rest/wire/service.ts";
+import type { ApiClient } from "../connection/client.ts";
+import { daemonHas } from "../connection/daemon-features.ts";
 import { readFlagFile } from "../input/flag-file.ts";
 import { invalid, parseBytes, parseChoice } from "../input/values.ts";
 import type { FlagRow, ListFlags } from "../service/list-flags.ts";
@@ -61,6 +64,17 @@ export function applyPrivilegeFlags(container: ContainerSpecJson, flags: Privile
         (options ?? securityOptRm) &&
         changedList(before.security_opt, options, securityOptRm, optionName),
     }),
+  );
+}
+
+/** Throws FAILED_PRECONDITION if the flags add a privilege, whose label the daemon would store and ignore. */
+export async function checkDaemonHasFlags(client: ApiClient, flags: PrivilegeFlags): Promise<void> {
+  const { privileged, gpus, pid, shmSize, device, deviceAdd, securityOpt, securityOptAdd } = flags;
+  const given = [privileged, gpus, pid, shmSize, device, deviceAdd, securityOpt, securityOptAdd];
+  if (!given.some(Boolean) || (await daemonHas(client, "privileges"))) return;
+  throw new ClusterError(
+    "FAILED_PRECONDITION",
+    `the daemon at ${client.host} has no devices, privileges or security options for services: upgrade it first`,
   );
 }
 

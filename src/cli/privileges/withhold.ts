@@ -1,19 +1,18 @@
 import { privilegeKeys } from "../../base/privileges/privilege-labels.ts";
 import { privilegesDryRunPath, type WithheldKeysJson } from "../../rest/wire/privileges.ts";
 import type { ServiceSpecJson } from "../../rest/wire/service.ts";
-import { ApiError } from "../connection/client.ts";
-import type { Session } from "../session.ts";
+import { type ApiClient, ApiError } from "../connection/client.ts";
 import { privilegeSettingsOf, removePrivilege } from "./settings.ts";
 
 type Withheld = WithheldKeysJson["Withheld"];
 
 /** Removes the privileges from the specs of a stack that the cluster would not grant, and returns a warning for each. */
 export async function withholdPrivileges(
-  session: Session,
+  client: ApiClient,
   specs: readonly ServiceSpecJson[],
 ): Promise<string[]> {
   const asking = specs.filter((spec) => keysOf(spec).length > 0);
-  const withheld = asking.length === 0 ? [] : await askDaemon(session, asking);
+  const withheld = asking.length === 0 ? [] : await askDaemon(client, asking);
   return withheld.map(({ Service, Key, Reason }) => {
     const container = specs.find(({ Name }) => Name === Service)?.TaskTemplate.ContainerSpec;
     if (container !== undefined) removePrivilege(container, Key);
@@ -21,10 +20,10 @@ export async function withholdPrivileges(
   });
 }
 
-async function askDaemon(session: Session, Services: ServiceSpecJson[]): Promise<Withheld> {
+async function askDaemon(client: ApiClient, Services: ServiceSpecJson[]): Promise<Withheld> {
   try {
     const body = { Services };
-    return (await session.client.post<WithheldKeysJson>(privilegesDryRunPath, { body })).Withheld;
+    return (await client.post<WithheldKeysJson>(privilegesDryRunPath, { body })).Withheld;
   } catch (error) {
     if (!(error instanceof ApiError) || ![404, 405].includes(error.status)) throw error;
     const Reason = "this daemon does not support it for services";

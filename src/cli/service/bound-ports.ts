@@ -3,6 +3,7 @@ import { addressLabel } from "../../base/port-addresses/address-label.ts";
 import { addressesOverlap } from "../../base/port-addresses/port-address.ts";
 import type { PortJson, ServiceSpecJson } from "../../rest/wire/service.ts";
 import type { ApiClient } from "../connection/client.ts";
+import { daemonHas } from "../connection/daemon-features.ts";
 
 /** Throws FAILED_PRECONDITION if a spec has ports with addresses, and the daemon would open them on all addresses. */
 export async function requirePortAddresses(
@@ -10,9 +11,7 @@ export async function requirePortAddresses(
   specs: readonly ServiceSpecJson[],
 ): Promise<void> {
   const bound = specs.find((spec) => hasAddresses(spec) || addressLabel in (spec.Labels ?? {}));
-  if (bound === undefined) return;
-  const { headers } = (await client.stream("GET", "/_ping")).resume();
-  if (String(headers["skep-features"]).split(",").includes("port-addresses")) return;
+  if (bound === undefined || (await daemonHas(client, "port-addresses"))) return;
   throw new ClusterError(
     "FAILED_PRECONDITION",
     `service ${bound.Name} has a port with an address, which the daemon at ${client.host} would publish on all addresses: upgrade it first`,

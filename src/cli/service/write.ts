@@ -12,7 +12,7 @@ import type {
 import { registryAuthHeaders } from "../connection/registry-auth.ts";
 import { readFlagFile } from "../input/flag-file.ts";
 import { invalid, parseCount } from "../input/values.ts";
-import { withSeccompFiles } from "../privileges/privilege-flags.ts";
+import { checkDaemonHasFlags, withSeccompFiles } from "../privileges/privilege-flags.ts";
 import type { Session } from "../session.ts";
 import { requirePortAddresses, withNamedAddresses } from "./bound-ports.ts";
 import { specOfFlags } from "./create-spec.ts";
@@ -48,6 +48,7 @@ export async function createService(
   const auth = await registryAuthHeaders(image);
   const spec = specOfFlags(image, args, complete, files);
   await requirePortAddresses(session.client, [spec]);
+  await checkDaemonHasFlags(session.client, flags);
   const { ID, Warnings } = await session.client.post<ServiceCreateResponseJson>(
     "/services/create",
     {
@@ -75,6 +76,7 @@ export async function changeService(
     ...flags,
     ...defined({ envAdd, networkRm, securityOptAdd }),
   };
+  await checkDaemonHasFlags(session.client, flags);
   const files = await resolveFiles(session, "-add", flags.secretAdd, flags.configAdd);
   const service = await putSpec(session, name, flags, (spec) => {
     for (const warning of unusedRemovals(spec, complete)) session.warn(warning);

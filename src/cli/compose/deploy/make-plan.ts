@@ -23,7 +23,7 @@ export async function makePlan(
   await warnOfMissingVolumes(session, model);
   const ids = fileIds(state);
   const specs = model.services.map((service) => serviceSpecOf(stack, service, model, ids));
-  const withheld = await withholdPrivileges(session, specs);
+  const withheld = await withholdPrivileges(session.client, specs);
   const resolved = await resolveImages(session, specs, state.services, resolveImage);
   const plan = planStack(stack, model, resolved, state);
   return await withFailedJobs(session, { ...plan, warnings: [...plan.warnings, ...withheld] });
