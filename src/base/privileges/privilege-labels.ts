@@ -25,7 +25,7 @@ export function labelItems(value = ""): string[] {
 
 /** Whether this is an item of `io.skep.security-opt`: an option that `Privileges` of API 1.44 cannot express. */
 export function isLabelledOption(text: string): boolean {
-  return /^(apparmor=[^,\p{Cc}]{1,255}|no-new-privileges=false|systempaths=unconfined)$/u.test(
+  return /^(apparmor=[^,\p{Cc}]{1,255}|no-new-privileges=false|seccomp=builtin|systempaths=unconfined)$/u.test(
     text,
   );
 }

@@ -43,7 +43,7 @@ export function divideOptions(texts: readonly string[]): {
   const options = texts.flatMap((text) => normalOption(text) ?? []);
   for (const [name, option] of new Map(options.map((one) => [optionName(one), one]))) {
     const value = option.slice(name.length + 1);
-    if (name === "seccomp") fields.Seccomp = seccompJson(value);
+    if (name === "seccomp" && value !== "builtin") fields.Seccomp = seccompJson(value);
     else if (option === "no-new-privileges=true") fields.NoNewPrivileges = true;
     else if (option === "apparmor=unconfined") fields.AppArmor = { Mode: "disabled" };
     else if (name === "apparmor" && isDefault(value)) fields.AppArmor = { Mode: "default" };
@@ -65,7 +65,6 @@ export function optionsOf({ Seccomp, AppArmor, NoNewPrivileges }: PrivilegesJson
 
 function seccompJson(value: string): NonNullable<PrivilegesJson["Seccomp"]> {
   if (value === "unconfined" || value === "default") return { Mode: value };
-  if (value === "builtin") return { Mode: "default" };
   return { Mode: "custom", Profile: Buffer.from(value).toString("base64") };
 }
 

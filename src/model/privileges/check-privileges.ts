@@ -29,7 +29,7 @@ const syntax: Readonly<Record<PrivilegeKey, readonly [(text: string) => boolean,
   shm_size: [(text) => readPositiveBytes(text) !== undefined, "a size such as 256m"],
   security_opt: [
     listOf(isLabelledOption),
-    "a list of apparmor=PROFILE, no-new-privileges=false and systempaths=unconfined",
+    "a list of apparmor=PROFILE, no-new-privileges=false, seccomp=builtin and systempaths=unconfined",
   ],
 };
 
@@ -55,8 +55,12 @@ export function privilegeFault(container: PrivilegeSource, key: PrivilegeKey): s
 function securityFault(container: PrivilegeSource): string | undefined {
   if (!container?.privileges) return undefined;
   const { seccompMode, seccompProfile, apparmorMode, noNewPrivileges } = container.privileges;
-  const { apparmorProfile, newPrivileges } = privilegesOf(container);
-  if ((apparmorMode !== "" && apparmorProfile) || (noNewPrivileges && newPrivileges)) {
+  const { apparmorProfile, newPrivileges, builtinSeccomp } = privilegesOf(container);
+  const isSetTwice =
+    (apparmorMode !== "" && apparmorProfile !== undefined) ||
+    (seccompMode !== "" && builtinSeccomp) ||
+    (noNewPrivileges && newPrivileges);
+  if (isSetTwice) {
     return `Privileges and the container label ${privilegeLabels.security_opt} set the same option: remove one`;
   }
   if ((seccompMode === "custom") !== seccompProfile.length > 0) {

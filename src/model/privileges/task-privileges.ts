@@ -29,6 +29,8 @@ export interface TaskPrivileges {
   readonly apparmorProfile: string | undefined;
   /** Whether the task is exempt from a daemon's `--no-new-privileges`. */
   readonly newPrivileges: boolean;
+  /** Whether it is exempt from a daemon's `--seccomp-profile`. */
+  readonly builtinSeccomp: boolean;
   /** Whether no paths in /proc and /sys are masked or read-only. */
   readonly openSystemPaths: boolean;
 }
@@ -47,6 +49,7 @@ export function privilegesOf(container: PrivilegeSource): TaskPrivileges {
     shmBytes: readPositiveBytes(label("shm_size")),
     apparmorProfile: options.findLast((text) => text.startsWith("apparmor="))?.slice(9),
     newPrivileges: options.includes("no-new-privileges=false"),
+    builtinSeccomp: options.includes("seccomp=builtin"),
     openSystemPaths: options.includes("systempaths=unconfined"),
   };
 }

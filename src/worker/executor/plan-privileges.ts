@@ -12,16 +12,11 @@ import { offersOf, unmetRequirements } from "../../model/privileges/requirements
 import { privilegesOf, usedPrivilegeKeys } from "../../model/privileges/task-privileges.ts";
 import type { ContainerSpec } from "../../runtime/container-spec.ts";
 
-type PrivilegeSettings = Pick<
-  ContainerSpec,
-  "privileged" | "devices" | "hostNamespaces" | "shmBytes" | "noNewPrivileges" | "hostOptions"
->;
-
 /**
  * Pure: the settings of a task's container for its devices and security options. Throws FAILED_PRECONDITION for what
  * this node does not allow or have, whatever the scheduler believed.
  */
-export function planPrivileges(task: Task, node: NodeDescription): PrivilegeSettings {
+export function planPrivileges(task: Task, node: NodeDescription): Partial<ContainerSpec> {
   const container = task.spec?.container;
   if (usedPrivilegeKeys(container).length === 0) return {};
   const wanted = privilegesOf(container);
@@ -47,6 +42,7 @@ export function planPrivileges(task: Task, node: NodeDescription): PrivilegeSett
     hostNamespaces: wanted.hostPid ? (["pid"] as const) : undefined,
     shmBytes: wanted.shmBytes,
     noNewPrivileges: wanted.newPrivileges ? false : fields?.noNewPrivileges || undefined,
+    hasBuiltinSeccomp: wanted.builtinSeccomp,
     hostOptions,
   });
 }

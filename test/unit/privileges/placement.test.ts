@@ -124,6 +124,16 @@ describe("the container of a task with privileges", () => {
     );
   });
 
+  it("has the daemon's defaults unless it is exempt from them", () => {
+    const defaults = (options: Record<string, string>) => {
+      const plan = planPrivileges(task("t", asking(options)), on({}));
+      return [plan.noNewPrivileges, plan.hasBuiltinSeccomp];
+    };
+    assert.deepEqual(defaults({ "shm-size": "1g" }), [undefined, false]);
+    const exempt = { "security-opt": "no-new-privileges=false,seccomp=builtin" };
+    assert.deepEqual(defaults(exempt), [false, true]);
+  });
+
   it("gets the GPU that it has reserved", () => {
     const offers = on({ allowsDevices: true, devices: ["a.com/gpu=0", "a.com/gpu=GPU-b"] });
     const shared = task("t", asking({ gpus: "1" }));

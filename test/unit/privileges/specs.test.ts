@@ -49,6 +49,7 @@ describe("privileges in compose files", () => {
     ["security_opt: [apparmor=web]", { "security-opt": "apparmor=web" }, "admin"],
     ["security_opt: [seccomp:unconfined]", { Seccomp: { Mode: "unconfined" } }, "admin"],
     ["security_opt: [seccomp=s.json]", { Seccomp: { Mode: "custom", Profile: encoded } }, "admin"],
+    ["security_opt: [seccomp=builtin]", { "security-opt": "seccomp=builtin" }, "admin"],
     ["privileged: true", { privileged: "true" }, "admin"],
     ["pid: host", { pid: "host" }, "admin"],
     ["devices: [/dev/a:rw, {source: /b, target: /c}]", { devices: "/dev/a:rw,/b:/c" }, "admin"],
