@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
-import { answers, call, peerImage, runPeer, shell } from "../support/dual-stack-hosts.ts";
-import { httpGet, joinSwarm, serviceOf, skep, tasksOf } from "../support/test-cluster.ts";
+import { answers, call, inspect, peerImage, runPeer, shell } from "../support/dual-stack-hosts.ts";
+import { getJson, httpGet, joinSwarm, serviceOf, skep, tasksOf } from "../support/test-cluster.ts";
 import { TestDaemon } from "../support/test-daemon.ts";
 import { createHosts, type TestHost, type TestNetwork } from "../support/test-hosts.ts";
 import { buildTestImage } from "../support/test-image.ts";
@@ -119,6 +119,67 @@ describe("integration: ports that are bound to addresses", function () {
     await assert.rejects(runPeer(manager, "taken", { bridge: {} }, on("127.0.0.1")), /allocated/);
     await runPeer(manager, "beside", { bridge: {} }, on("127.0.0.2"));
     await answers(manager.host, "127.0.0.2:5432", "beside");
+  });
+
+  it("binds UDP ports, and those that the kernel forwards with the client's address", async () => {
+    await call(manager, "POST", "/networks/create", {
+      Name: "six",
+      Driver: "overlay",
+      EnableIPv6: true,
+    });
+    const ports = [
+      "192.0.2.1:7000:7/udp",
+      "host_ip=192.0.2.0/24,published=7001,target=7,protocol=udp,source=keep",
+      "host_ip=2001:db8::/64,published=7002,target=7,protocol=udp,mode=host",
+    ];
+    const flags = [
+      "--network",
+      "six",
+      "--constraint",
+      "node.role==manager",
+      ...ports.flatMap((port) => ["-p", port]),
+    ];
+    await skep(
+      manager,
+      "service",
+      "create",
+      "-d",
+      "--name",
+      "peer",
+      ...flags,
+      "-p",
+      "7003:80",
+      "--hostname",
+      "peer",
+      peerImage,
+    );
+    await answers(manager.host, "127.0.0.1:7003", "peer");
+    const containers = await getJson<{ Id: string; Names: string[] }[]>(
+      manager,
+      "/containers/json",
+    );
+    const task = must(
+      containers.find(({ Names }) => Names[0]?.startsWith("/peer.")),
+      "the task",
+    );
+    const { Pid } = (await inspect(manager, task.Id)).State;
+    // One process is the client on the other host and the server in the task. It prints the source of each datagram.
+    const script = `import ctypes, os, socket
+sender = socket.socket(socket.AF_INET6, socket.SOCK_DGRAM)
+assert ctypes.CDLL(None).setns(os.open("/proc/${Pid}/ns/net", os.O_RDONLY), 0) == 0
+receiver = socket.socket(socket.AF_INET6, socket.SOCK_DGRAM)
+receiver.bind(("::", 7))
+receiver.settimeout(20)
+for port in 7000, 7001, 7002:
+  for ip in "::ffff:${manager.host.ip}", "${manager.host.ipv6}": sender.sendto(b"wrong", (ip, port))
+for to in ("::ffff:192.0.2.1", 7000), ("::ffff:192.0.2.1", 7001), ("2001:db8::1", 7002):
+  sender.sendto(b"right", to)
+  data, source = receiver.recvfrom(99)
+  print(data.decode(), source[0])`;
+    assert.match(
+      await outside.exec(["python3", "-c", script]),
+      /^right ::ffff:10\.255\.\S+\nright ::ffff:192\.0\.2\.3\nright 2001:db8::3\n$/,
+    );
   });
 
   it("keeps the addresses and the tasks when Docker's CLI updates or deploys the service", async () => {
