@@ -2,6 +2,7 @@ import { isIPv4 } from "node:net";
 import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
 import { canonicalIp, isLoopback } from "../../base/ip.ts";
 import { tryIn } from "../../network/kernel/commands.ts";
+import { listLinks } from "../../network/kernel/list-links.ts";
 import { usualMtu } from "../../network/kernel/outward-mtu.ts";
 
 /** The host's side of VXLAN traffic. The underlay is the network that carries the VXLAN packets. */
@@ -64,8 +65,9 @@ async function endAt(local: string, link: string): Promise<Underlay> {
 }
 
 async function mtuOf(link: string): Promise<number> {
-  const [found] = await listed<{ mtu?: number }>(["link", "show", "dev", link]);
-  return found?.mtu ?? usualMtu;
+  // Node names an address that has a label by that label, such as "eth0:1".
+  const [name] = link.split(":");
+  return (await listLinks(undefined)).find(({ ifname }) => ifname === name)?.mtu ?? usualMtu;
 }
 
 /** The output of `ip`; empty if there is no such link or route. */
