@@ -89,6 +89,7 @@ export const slowFiles = [
   "failover",
   "consensus-disk",
   "consensus-clock",
+  "field-effects",
   "docker-cli/compatibility",
   "docker-cli/current-cli",
   "docker-api/docker-compose",
