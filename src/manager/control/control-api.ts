@@ -8,6 +8,7 @@ import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import { createLeaderApi } from "../../rpc/leader-forward.ts";
 import type { EventHistory } from "../events/event-history.ts";
 import { type WatchedStore, watchStore } from "../events/watch.ts";
+import { listConfigsInParts } from "./config-lists.ts";
 import { completeRequests } from "./local-control.ts";
 import type { ControlMethods } from "./methods.ts";
 
@@ -75,8 +76,11 @@ export function createControlApi(deps: ControlApiDeps): ControlApi {
     key,
     explainMissingLeader(method, hasLeader),
   ]);
+  const unary = Object.fromEntries(methods) as UnaryApi<ControlClient>;
   return {
-    ...(Object.fromEntries(methods) as UnaryApi<ControlClient>),
+    ...unary,
+    listConfigs: (request) =>
+      deps.local() === undefined ? listConfigsInParts(unary, request) : unary.listConfigs(request),
     watch: (signal, sinceMs) =>
       watchStore(deps.store, clock, signal, () =>
         sinceMs === undefined ? [] : deps.history.since(sinceMs),

@@ -9,6 +9,7 @@ import type { InputOf, ObjectOf } from "../../store/objects.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { checkVersion, nameConflict, required, resolve } from "../common/resolve.ts";
 import { checkNotForRepository } from "../repository/spec.ts";
+import { withDataUpTo } from "./config-lists.ts";
 import { matchesAnnotated } from "./filters.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 import { servicesThatNeed, type User } from "./needed-objects.ts";
@@ -43,7 +44,9 @@ export function configMethods(deps: ControlDeps): ConfigMethods {
   const configs = fileOperations("config", validateConfigSpec, deps);
   return {
     getConfig: async ({ ref }) => ({ config: await configs.get(ref) }),
-    listConfigs: async ({ filters }) => ({ configs: await configs.list(filters) }),
+    listConfigs: async ({ filters, dataBytesMax }) => ({
+      configs: withDataUpTo(await configs.list(filters), dataBytesMax),
+    }),
     createConfig: async ({ spec }) => ({ config: await configs.create(spec) }),
     updateConfig: async ({ configId, version, spec }) => ({
       config: await configs.update(configId, version, spec),

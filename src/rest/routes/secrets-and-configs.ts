@@ -10,7 +10,7 @@ import { readJson } from "../http/body.ts";
 import { parseFilters } from "../http/filters.ts";
 import { clusterGet } from "../http/http-error.ts";
 import { queryVersion } from "../http/query.ts";
-import { created, empty, ok } from "../http/reply.ts";
+import { created, empty, ok, stream } from "../http/reply.ts";
 import { param, type RestContext, type Route } from "../http/request.ts";
 import { configJson, readConfigSpec } from "../translate/cluster/config.ts";
 import { acceptedFilters, commonFilters } from "../translate/cluster/list-filters.ts";
@@ -69,7 +69,8 @@ function routesOf<T extends { readonly id: string }, Spec>(kind: Kind<T, Spec>):
       cluster: true,
       handler: async ({ query }, { backend }) => {
         const filters = commonFilters(parseFilters(query, acceptedFilters[noun]));
-        return ok((await kind.list(backend.cluster, filters)).map(kind.toJson));
+        const objects = await kind.list(backend.cluster, filters);
+        return stream("application/json", jsonList(objects, kind.toJson));
       },
     },
     {
@@ -112,4 +113,13 @@ function routesOf<T extends { readonly id: string }, Spec>(kind: Kind<T, Spec>):
       },
     },
   ];
+}
+
+// One object at a time, because the data of all configs would be in memory several times over.
+async function* jsonList<T>(objects: readonly T[], toJson: (object: T) => object) {
+  yield "[";
+  for (const [index, object] of objects.entries()) {
+    yield `${index === 0 ? "" : ","}${JSON.stringify(toJson(object))}`;
+  }
+  yield "]\n";
 }
