@@ -32,8 +32,8 @@ export interface WorkerDeps extends Pick<ImageSharingDeps, "identity" | "address
   /** Called when `assigned` has changed. */
   readonly onAssignments: () => void;
   /** Called when a manager refuses this node, for example because it was removed from the cluster. */
-  readonly onRefused: (reason: string) => void;
   readonly carryOutDiskOrder: DiskReporterDeps["carryOutDiskOrder"];
+  readonly onRefused: (reason: string, isFinal: boolean) => void;
   readonly images: ImageStore;
   readonly runtime: ContainerRuntime;
   readonly overlay: Overlay;

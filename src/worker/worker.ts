@@ -278,8 +278,8 @@ export class Worker implements SessionListener {
     this.#leaderWatch?.abort();
   }
 
-  refused(reason: string): void {
-    this.#deps.onRefused(reason);
+  refused(reason: string, isFinal: boolean): void {
+    this.#deps.onRefused(reason, isFinal);
   }
 
   message(message: SessionMessage): void {

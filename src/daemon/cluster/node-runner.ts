@@ -271,8 +271,12 @@ export class NodeRunner {
           }),
         onSession: (message) => this.#onSession(message),
         onAssignments: () => this.#followFeatures(),
-        onRefused: (reason) => this.#onRefused(reason),
         carryOutDiskOrder: this.#deps.carryOutDiskOrder,
+        onRefused: (reason, isFinal) => {
+          this.#onRefused(reason);
+          // A copy of a node must not get certificates in its name.
+          if (isFinal) void this.#renewer.stop();
+        },
         identity: this.#identity,
         addresses: this.#record,
         images: host.images,

@@ -1,3 +1,4 @@
+import { checkIsNoCopy } from "./copied-manager.ts";
 import { NodeRunner } from "./node-runner.ts";
 import type { NodeRunnerDeps } from "./node-runner-deps.ts";
 import type { SwarmView } from "./swarm-view.ts";
@@ -22,5 +23,7 @@ export async function resumeMember(deps: MemberDeps): Promise<NodeRunner | undef
   }
   deps.view.starting(state);
   await vault.open(state);
-  return await NodeRunner.start(state, await vault.loadIdentity(), deps);
+  const identity = await vault.loadIdentity();
+  await checkIsNoCopy(state, identity.rootCaPem);
+  return await NodeRunner.start(state, identity, deps);
 }

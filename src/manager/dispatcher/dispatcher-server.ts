@@ -44,19 +44,22 @@ export function dispatcherHandlers(
     return dispatcher;
   };
   return {
-    async session({ description }, context, stream) {
+    async session({ description, sessionId }, context, stream) {
       const address = splitHostPort(context.remoteAddress, 0).host;
       const write = stream.write.bind(stream);
       checkDescription(nodeIdOf(context), description);
+      await active().rollCalls.admit(nodeIdOf(context), { sessionId, address });
+      if (context.signal.aborted) return;
       active().watchHost(nodeIdOf(context), context.remoteAddress);
       await active().session(nodeIdOf(context), { description, address }, write, context.signal);
     },
-    async heartbeat({ sessionId, leaving }, context) {
+    async heartbeat({ sessionId, leaving, rollCall }, context) {
       if (leaving) {
         await active().left(nodeIdOf(context), sessionId);
         return { period: null };
       }
       const periodMs = active().heartbeat(nodeIdOf(context), sessionId);
+      if (rollCall) active().rollCalls.answer(nodeIdOf(context), rollCall);
       return { period: toDuration(periodMs), takesStream: true };
     },
     async streamHeartbeats(heartbeats, context) {

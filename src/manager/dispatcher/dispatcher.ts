@@ -32,6 +32,7 @@ import { NetworkAttacher } from "./network-attacher.ts";
 import { NodeLiveness } from "./node-liveness.ts";
 import { afterLeaderChange, leaveMessage, registered } from "./node-states.ts";
 import type { AttachmentRequest } from "./plan-attachment.ts";
+import { RollCalls } from "./roll-calls.ts";
 import { SessionRateLimit } from "./session-rate-limit.ts";
 import { SilentNodes } from "./silent-nodes.ts";
 import { StatusIntake } from "./status-intake.ts";
@@ -65,6 +66,7 @@ export class Dispatcher {
   readonly execRelay: ExecRelay;
   readonly probeOrders: ProbeOrders;
   readonly diskOrders: DiskOrders;
+  readonly rollCalls: RollCalls;
   readonly metrics: ClusterMetrics;
   readonly #deps: DispatcherDeps;
   readonly #log: Logger;
@@ -94,6 +96,10 @@ export class Dispatcher {
     this.probeOrders = new ProbeOrders(deps, wakeSession);
     this.diskOrders = new DiskOrders(deps, wakeSession);
     this.execRelay = new ExecRelay(deps, wakeSession);
+    this.rollCalls = new RollCalls({ ...deps, log: this.#log }, (nodeId) => {
+      this.#liveness.beat(nodeId); // One of the two machines is alive.
+      wakeSession(nodeId);
+    });
     this.metrics = new ClusterMetrics(deps);
     this.#sessionLimit = new SessionRateLimit(deps.clock);
     this.#liveness = new NodeLiveness({
@@ -158,6 +164,7 @@ export class Dispatcher {
   ): Promise<void> {
     const session = await this.#open(nodeId, request.description, request.address);
     const either = AbortSignal.any([signal, session.ended.signal]);
+    this.rollCalls.hold(nodeId, { sessionId: session.id, address: request.address }, either);
     let last: SessionMessageInput | undefined;
     while (!either.aborted) {
       const message = this.#sessionMessage(session);
@@ -302,6 +309,7 @@ export class Dispatcher {
       ...this.diskOrders.ordersFor(session.nodeId),
       ...this.execRelay.offersFor(session.nodeId),
       ...this.probeOrders.orderFor(session.nodeId),
+      ...this.rollCalls.questionFor(session.nodeId),
     };
   }
 

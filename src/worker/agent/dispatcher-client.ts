@@ -21,7 +21,7 @@ import type { UpdateNodeDescriptionRequestInput } from "../../gen/skep/UpdateNod
 import type { UpdateTaskStatusRequestInput } from "../../gen/skep/UpdateTaskStatusRequest.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import { ManagerPicker } from "./manager-picker.ts";
-import { type HeartbeatDeps, sendHeartbeats } from "./send-heartbeats.ts";
+import { answerRollCall, type HeartbeatDeps, sendHeartbeats } from "./send-heartbeats.ts";
 
 const callTimeoutMs = 5_000;
 /** Short, because a node that leaves must not wait for an unavailable leader. */
@@ -47,8 +47,8 @@ export interface SessionListener {
     attach: (request: AttachNetworkRequestInput) => Promise<AttachNetworkResponse>,
   ): void;
   disconnected(): void;
-  /** A manager refuses this node, for example because it was removed. The client keeps trying to connect. */
-  refused(reason: string): void;
+  /** A manager refuses this node, for example because it was removed. Unless that `isFinal`, the client keeps trying. */
+  refused(reason: string, isFinal: boolean): void;
   /** The node object, managers and root certificates: at the start of a session and after each change. */
   message(message: SessionMessage): void;
   /**
@@ -150,7 +150,9 @@ export class DispatcherClient {
         } catch (error) {
           if (this.#stop.signal.aborted) return;
           if (isClusterError(error, "PERMISSION_DENIED") && error.details["refused"] === "node") {
-            this.#deps.listener.refused(error.message);
+            const isFinal = error.details["final"] === "yes";
+            this.#deps.listener.refused(error.message, isFinal);
+            if (isFinal) return;
           }
           this.#warnOfRefusal(error);
           if (isClusterError(error, "RESOURCE_EXHAUSTED")) backoff = this.#busyBackoff;
@@ -210,6 +212,7 @@ export class DispatcherClient {
         { signal, onAccepted },
       );
       for await (const message of messages) {
+        if (message.rollCall) answerRollCall(address, message, this.#deps);
         listener.message(message);
         if (parallel.length > 0) continue;
         firstTimer.cancel();

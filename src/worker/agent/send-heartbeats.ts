@@ -3,6 +3,7 @@ import { type Clock, sleep } from "../../base/clock.ts";
 import { isClusterError } from "../../base/errors.ts";
 import type { HeartbeatRequestInput } from "../../gen/skep/HeartbeatRequest.ts";
 import type { HeartbeatResponse } from "../../gen/skep/HeartbeatResponse.ts";
+import type { SessionMessage } from "../../gen/skep/SessionMessage.ts";
 import type { StreamedHeartbeatInput } from "../../gen/skep/StreamedHeartbeat.ts";
 import { durationMs, toDuration } from "../../model/time.ts";
 import { usageIntervalMs, usagesPerHeartbeatMax } from "../../model/usage.ts";
@@ -53,6 +54,17 @@ export async function sendHeartbeats(
       await sleep(deps.clock, retryMs, signal);
     }
   }
+}
+
+/** Tells the leader that this node still runs, when another machine claims to be it. */
+export function answerRollCall(
+  address: string,
+  { sessionId, rollCall = "" }: Pick<SessionMessage, "sessionId" | "rollCall">,
+  { channels }: Pick<HeartbeatDeps, "channels">,
+): void {
+  const request: HeartbeatRequestInput = { sessionId, rollCall };
+  // If this fails, the session ends too.
+  channels.unary(address, "Dispatcher", "Heartbeat", request, { timeoutMs }).catch(() => {});
 }
 
 /** Resolves when the leader wants another period. */

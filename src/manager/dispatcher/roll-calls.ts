@@ -1,0 +1,100 @@
+import { setPatientTimer } from "../../base/async/patient-timer.ts";
+import type { Clock } from "../../base/clock.ts";
+import { ClusterError } from "../../base/errors.ts";
+import { newId } from "../../base/ids.ts";
+import type { Logger } from "../../base/log.ts";
+import type { Random } from "../../base/random.ts";
+import { copiedNodeText } from "../../model/copied-node.ts";
+import type { Store } from "../../store/store.ts";
+
+/** An agent that does not answer in this time counts as gone. */
+const answerMs = 5_000;
+
+export interface RollCallDeps {
+  readonly store: Pick<Store, "view">;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Logger;
+}
+
+/** The agent that has a node's session, or wants one. */
+export interface Caller {
+  readonly sessionId: string;
+  /** Its IP address. */
+  readonly address: string;
+}
+
+interface Holder extends Caller {
+  call?: { readonly id: string; readonly isPresent: Promise<boolean> } | undefined;
+  settle?: (isPresent: boolean) => void;
+}
+
+/**
+ * Keeps a copy of a node's machine from taking over its session. While the session's stream is open, a newcomer waits
+ * until its holder has been asked whether it still runs (decision 0074).
+ */
+export class RollCalls {
+  readonly #deps: RollCallDeps;
+  readonly #onCall: (nodeId: string) => void;
+  readonly #holders = new Map<string, Holder>();
+
+  /** `onCall` must have the node sent a session message. */
+  constructor(deps: RollCallDeps, onCall: (nodeId: string) => void) {
+    this.#deps = deps;
+    this.#onCall = onCall;
+  }
+
+  /** Records who has the node's session, until `closed`. */
+  hold(nodeId: string, caller: Caller, closed: AbortSignal): void {
+    if (closed.aborted) return;
+    const holder: Holder = { ...caller };
+    this.#holders.set(nodeId, holder);
+    closed.addEventListener("abort", () => {
+      if (this.#holders.get(nodeId) === holder) this.#holders.delete(nodeId);
+      holder.settle?.(false);
+    });
+  }
+
+  /** Resolves when the caller may open a session. Throws PERMISSION_DENIED if the node runs on another machine. */
+  async admit(nodeId: string, { sessionId, address }: Caller): Promise<void> {
+    const holder = this.#holders.get(nodeId);
+    if (holder === undefined) return;
+    if (holder.sessionId === sessionId && holder.address === address) return;
+    holder.call ??= this.#call(holder);
+    const { isPresent } = holder.call;
+    this.#onCall(nodeId);
+    if (!(await isPresent)) return;
+    const { store, log } = this.#deps;
+    log.warn(
+      { nodeId, address },
+      "refused a machine that has a copy of a running node's data root",
+    );
+    const there = store.view().get("node", nodeId)?.status?.addr || holder.address;
+    // If the copy went on asking, it would take over at the next restart of the original.
+    const details = { refused: "node", final: "yes" };
+    throw new ClusterError("PERMISSION_DENIED", copiedNodeText(nodeId, there), { details });
+  }
+
+  /** The part of the node's session message that asks it. */
+  questionFor(nodeId: string): { rollCall?: string } {
+    const call = this.#holders.get(nodeId)?.call;
+    return call === undefined ? {} : { rollCall: call.id };
+  }
+
+  answer(nodeId: string, id: string): void {
+    const holder = this.#holders.get(nodeId);
+    if (holder?.call?.id === id) holder.settle?.(true);
+  }
+
+  #call(holder: Holder): NonNullable<Holder["call"]> {
+    const isPresent = new Promise<boolean>((resolve) => {
+      const timer = setPatientTimer(this.#deps.clock, answerMs, 5, () => holder.settle?.(false));
+      holder.settle = (hasAnswered) => {
+        timer.cancel();
+        holder.call = undefined;
+        resolve(hasAnswered);
+      };
+    });
+    return { id: newId(this.#deps.random), isPresent };
+  }
+}
