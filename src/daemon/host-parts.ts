@@ -11,6 +11,7 @@ import { LocalNetworks } from "../local-networks/local-networks.ts";
 import { readResolvConf } from "../local-networks/resolver-files.ts";
 import { HostFirewall } from "../network/firewall/host-firewall.ts";
 import { Overlay } from "../overlay/overlay.ts";
+import { SystemReserve } from "../runtime/cgroups/system-reserve.ts";
 import { copyKeptSocket } from "../runtime/container/kept-socket.ts";
 import { ContainerRuntime } from "../runtime/container-runtime.ts";
 import { readHostFile } from "../worker/executor/name-files.ts";
@@ -182,6 +183,15 @@ export async function openHostParts(
   await volumes.sweep();
   // A node that cannot read its membership may still be a member.
   if ((await state.readMember().catch(() => null)) === undefined) await volumes.forgetOrders();
+  const reserve = new SystemReserve({
+    host: runtime.host,
+    cgroupParent: config.cgroupParent,
+    execRoot: config.execRoot,
+    memoryBytes: config.systemReserved.memoryBytes,
+    clock,
+    log: log.child({ module: "runtime" }),
+  });
+  await reserve.start();
   const pressure = new PressureWatch({
     read: () =>
       readResources({
@@ -204,6 +214,7 @@ export async function openHostParts(
     pressure,
     async close() {
       pressure.stop();
+      await reserve.stop();
       await dns.stop();
       await local?.stop();
       await overlay.stop();

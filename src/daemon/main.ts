@@ -3,6 +3,7 @@ import { pino } from "pino";
 import { errorMessage, isClusterError } from "../base/errors.ts";
 import { returnFreedMemory } from "../base/freed-memory.ts";
 import { limitMajorCollections, shortenMinorCollections } from "../base/heap.ts";
+import { protectFromOomKiller } from "../base/kernel/oom-protection.ts";
 import { fileStepArgument, serveFileStep } from "../base/user-paths/file-step.ts";
 import { remountArgument, remountSocket } from "./api/mounted-sockets.ts";
 import { remapStep, remapStepArgument } from "./builds/remap-step.ts";
@@ -38,6 +39,12 @@ async function main(): Promise<void> {
   if (refusal !== undefined) {
     process.stderr.write(`skepd: ${refusal}\n`);
     process.exit(1);
+  }
+  if (!protectFromOomKiller()) {
+    log.info(
+      {},
+      "without CAP_SYS_RESOURCE, only the limits of containers keep the OOM killer from the daemon",
+    );
   }
   let daemon: Daemon | undefined;
   const starting = Daemon.start(config, log);

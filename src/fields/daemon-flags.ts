@@ -119,6 +119,16 @@ export const flags: readonly Flag[] = [
     kind: "string",
     help: "free space below which they are removed at once; 0 = never (default 20%, at most 10GB)",
   },
+  {
+    name: "system-reserved-memory",
+    kind: "string",
+    help: "memory that containers cannot use and tasks cannot reserve; 0 for none (default: containers cannot use the last 256MiB)",
+  },
+  {
+    name: "system-reserved-cpus",
+    kind: "string",
+    help: "CPUs that tasks cannot reserve, such as 0.5",
+  },
   { name: "cgroup-parent", kind: "string", help: "parent cgroup of containers (default /skep)" },
   {
     name: "userns-remap",

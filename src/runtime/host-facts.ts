@@ -19,6 +19,8 @@ export interface HostFacts {
   readonly cgroupVersion: CgroupVersion;
   /** The limits of these are discarded, because runc would not start the container. */
   readonly lackingControllers: readonly LimitController[];
+  /** The limit of a container that has none of its own; absent for no limit. */
+  readonly pidsDefault?: number;
   /** Whether the kernel can limit swap. If not, a memory limit does not include swap. */
   readonly swapLimit: boolean;
   /** Path of a statically linked init program on the host; absent when none is installed. */

@@ -1,11 +1,12 @@
 import { mkdir } from "node:fs/promises";
 import type { Clock } from "../base/clock.ts";
 import { Apparmor, hostApparmor } from "./apparmor/apparmor.ts";
+import { capacityOf, pidsOfOneContainer } from "./cgroups/allowance.ts";
 import { FolderLayout } from "./container/container-paths.ts";
 import type { MakerDeps } from "./container/make-container.ts";
 import { CdiRegistry } from "./devices/cdi-registry.ts";
 import { findProgram } from "./find-program.ts";
-import { readHostFacts } from "./host-facts.ts";
+import { type HostFacts, readHostFacts } from "./host-facts.ts";
 import { mountSecrets } from "./rootfs/mount-secrets.ts";
 import { UserRemap } from "./userns/user-remap.ts";
 
@@ -31,7 +32,7 @@ export async function prepareHost(options: RuntimeHostOptions): Promise<MakerDep
   const [runcPath, conmonPath, host, apparmor] = await Promise.all([
     findProgram("runc"),
     findProgram("conmon"),
-    readHostFacts(),
+    readHost(cgroupParent),
     Apparmor.open(hostApparmor()),
   ]);
   const folders = [layout.containers, layout.bundles, layout.exits, layout.runcRoot];
@@ -55,4 +56,10 @@ export async function prepareHost(options: RuntimeHostOptions): Promise<MakerDep
     socketToKeep,
     beforeRun,
   };
+}
+
+async function readHost(cgroupParent: string): Promise<HostFacts> {
+  const host = await readHostFacts();
+  const capacity = await capacityOf("pids", host.cgroupVersion, cgroupParent);
+  return Number.isFinite(capacity) ? { ...host, pidsDefault: pidsOfOneContainer(capacity) } : host;
 }

@@ -16,6 +16,8 @@ export interface NodeDescriptionOptions {
   /** Whether the machine is shutting down. */
   readonly isShuttingDown?: boolean;
   readonly lackingControllers?: readonly string[];
+  /** What the node keeps for its system. */
+  readonly reserved?: { readonly nanoCpus: number; readonly memoryBytes: number | undefined };
   readonly shortages?: readonly Shortage[];
   readonly volumeDrivers?: readonly string[];
   /** The generic resources that the daemon was started with. */
@@ -36,8 +38,8 @@ export function describeNode(options: NodeDescriptionOptions): NodeDescription {
     hostname: options.hostname === "" ? hostname() : options.hostname,
     platform: { architecture: machineArchitecture(), os: "linux" },
     resources: {
-      nanoCpus: cpus().length * 1e9,
-      memoryBytes: totalmem(),
+      nanoCpus: Math.max(0, cpus().length * 1e9 - (options.reserved?.nanoCpus ?? 0)),
+      memoryBytes: Math.max(0, totalmem() - (options.reserved?.memoryBytes ?? 0)),
       pids: 0,
       generic: [...options.genericResources],
     },

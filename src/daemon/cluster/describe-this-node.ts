@@ -11,7 +11,10 @@ import type { DaemonConfig } from "../config/config.ts";
 
 /** What the node reports about itself to the manager. */
 export function describeThisNode(node: {
-  readonly config: Pick<DaemonConfig, "execRoot" | "labels" | "genericResources" | "wireguardPort">;
+  readonly config: Pick<
+    DaemonConfig,
+    "execRoot" | "labels" | "genericResources" | "wireguardPort" | "systemReserved"
+  >;
   readonly identity: Pick<TlsIdentity, "certificatePem" | "rootCaPem">;
   readonly dataPathAddress: string;
   readonly isShuttingDown: boolean;
@@ -30,6 +33,7 @@ export function describeThisNode(node: {
     isShuttingDown,
     lackingControllers: node.lackingControllers,
     shortages: node.shortages,
+    reserved: config.systemReserved,
     genericResources: config.genericResources,
     volumeDrivers: volumeDriverNames(config.execRoot),
     trust: { rootPem: rootCaPem, ...issuerInfo(issuer) },

@@ -1,4 +1,5 @@
 import { isIP } from "node:net";
+import { cpus, totalmem } from "node:os";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
 import { parseSubnet } from "../../base/ip.ts";
 import type { GenericResource } from "../../gen/skep/GenericResource.ts";
@@ -35,6 +36,7 @@ import {
 } from "./option-values.ts";
 import { realFolder } from "./real-folder.ts";
 import { registrySettings } from "./registry-options.ts";
+import { checkedReserve, type SystemReserved } from "./system-reserved.ts";
 import { type Unapplied, unappliedOptions } from "./unapplied-options.ts";
 
 /** The validated configuration of the daemon. */
@@ -55,6 +57,7 @@ export interface DaemonConfig extends ContainerOptions {
   readonly buildCacheBytes: number;
   readonly collector: CollectorOptions;
   readonly cgroupParent: string;
+  readonly systemReserved: SystemReserved;
   /** "default", USER or USER:GROUP; "" = containers have the host's users. */
   readonly usernsRemap: string;
   /** Whether tasks of services may be privileged, and may have devices. */
@@ -162,6 +165,13 @@ function checkedConfig(
     buildCacheBytes: checkedSize("build-cache-size", textOf(values, "build-cache-size", "10GB")),
     collector: collectorOptions(textOf(values, "gc-age", "72h"), textOf(values, "gc-min-free", "")),
     cgroupParent: checkedCgroup(textOf(values, "cgroup-parent", "/skep")),
+    systemReserved: checkedReserve(
+      {
+        memory: textOf(values, "system-reserved-memory", ""),
+        cpus: textOf(values, "system-reserved-cpus", ""),
+      },
+      { memoryBytes: totalmem(), cpus: cpus().length },
+    ),
     usernsRemap: checkedRemap(textOf(values, "userns-remap", "")),
     allowsPrivileged: isEnabled(values, "allow-privileged"),
     allowsDevices: isEnabled(values, "allow-devices"),

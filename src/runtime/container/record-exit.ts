@@ -26,7 +26,9 @@ export async function recordExit(container: Container, deps: RecordExitDeps): Pr
   // Checked before the exit file is read, because conmon writes that file before it exits.
   const isRunning = await isConmonOrProcessAlive(container.record);
   const written = await readExitFile(container.folders.exitFile);
-  const reportedKills = written !== undefined && (await wasOomKilled(container.folders)) ? 1 : 0;
+  // With cgroup v1, conmon also reports it when the limit of all containers has killed a process of another one.
+  const mayReport = written !== undefined && deps.cgroupVersion === "v2";
+  const reportedKills = mayReport && (await wasOomKilled(container.folders)) ? 1 : 0;
   const countedKills = readOomKills(deps.cgroupVersion, deps.cgroupOf(container.spec.id));
   const oomKills = Math.max(reportedKills, countedKills);
   const hasNewKills = container.setOomKills(oomKills);

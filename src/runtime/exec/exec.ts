@@ -6,6 +6,7 @@ import { ReadStream } from "node:tty";
 import type { Clock } from "../../base/clock.ts";
 import { sleep } from "../../base/clock.ts";
 import { ClusterError } from "../../base/errors.ts";
+import { dropOomProtection } from "../../base/kernel/oom-protection.ts";
 import { signalNumber } from "../../model/containers/signal.ts";
 import { ociJson } from "../oci/limits.ts";
 import type { OciProcess } from "../oci/oci-types.ts";
@@ -53,6 +54,8 @@ export async function launchExec(launch: ExecLaunch): Promise<ExecSession> {
     ? spawnWithTerminal(launch.runcPath, args, launch.process.consoleSize, launch.clock)
     : spawnWithPipes(launch.runcPath, args, launch.openStdin);
   const { child } = streams;
+  // runc sets the container's score, but a container of an earlier version has none.
+  dropOomProtection(child.pid);
   let exited = false;
   const done = new Promise<number>((resolve, reject) => {
     child.on("error", (error) => {

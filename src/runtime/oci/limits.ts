@@ -9,7 +9,7 @@ const cpuQuotaMinUs = 1000;
 /** The number that is nearest to RLIM_INFINITY, which is 2^64 - 1. `ociJson` writes the exact value. */
 const unlimited = 2 ** 64;
 
-type LimitingHost = Pick<HostFacts, "swapLimit" | "lackingControllers">;
+type LimitingHost = Pick<HostFacts, "swapLimit" | "lackingControllers" | "pidsDefault">;
 
 /** Serializes config.json, or the process of an exec. */
 export function ociJson(value: OciSpec | OciProcess): string {
@@ -54,7 +54,7 @@ export function buildLimits(
   return {
     ...(Object.keys(memory).length > 0 && has("memory") ? { memory } : {}),
     ...(Object.keys(cpu).length > 0 ? { cpu } : {}),
-    ...(has("pids") ? { pids: { limit: pids > 0 ? pids : -1 } } : {}),
+    ...(has("pids") ? { pids: { limit: pids > 0 ? pids : (host.pidsDefault ?? -1) } } : {}),
   };
 }
 

@@ -205,7 +205,8 @@ function buildEnv(spec: ContainerSpec, user: ProcessUser): string[] {
  * allowed.
  */
 function allowedOomScore(wanted: number | undefined, host: HostFacts): number | undefined {
-  if (wanted === undefined) return undefined;
+  // A container must not inherit the daemon's protection.
+  if (wanted === undefined) return host.oomScoreAdj < 0 ? 0 : undefined;
   const bounded = Math.max(oomScoreRange.min, Math.min(oomScoreRange.max, wanted));
   if (host.capabilities.has("CAP_SYS_RESOURCE")) return bounded;
   return Math.max(bounded, host.oomScoreAdj);

@@ -28,6 +28,19 @@ describe("OCI spec", () => {
     assert.match(ociJson((JSON.parse(text) as OciSpec).process), infinity);
   });
 
+  it("keeps the daemon's OOM score from a container, and gives it the host's limit of pids", () => {
+    const settingsOf = ({ process, linux }: OciSpec) => [
+      process.oomScoreAdj,
+      linux.resources.pids?.limit,
+    ];
+    const facts = { oomScoreAdj: -999, pidsDefault: 100 };
+    assert.deepEqual(settingsOf(build({}, facts)), [0, 100]);
+    assert.deepEqual(
+      settingsOf(build({ oomScoreAdj: -5, resources: { pids: 500 } }, facts)),
+      [-5, 500],
+    );
+  });
+
   it("leaves out the memory settings that the host lacks", () => {
     const spec = { resources: { memoryBytes: 10 }, hostOptions: { swappiness: 0 } };
     assert.deepEqual(build(spec).linux.resources.memory, { limit: 10, swap: 20, swappiness: 0 });

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { KeyedMutex } from "../../../base/async/keyed-mutex.ts";
 import { tryCommand } from "../../../base/command.ts";
 import { ClusterError } from "../../../base/errors.ts";
+import { dropOomProtectionLine } from "../../../base/kernel/oom-protection.ts";
 import type { OnBuildOutput } from "../../../model/images/build-request.ts";
 import { diskBytes, removeFolder } from "../../folders.ts";
 import { isAtLeast } from "../dockerfile/check-syntax.ts";
@@ -24,6 +25,7 @@ const contained = [
   ...["--pdeathsig", "KILL", "unshare", "--pid", "--kill-child", "--mount-proc"],
   ...["--propagation", "slave", "--uts", "sh", "-c"],
   `exec 2>&1; echo ${buildHostname} > /proc/sys/kernel/hostname
+  ${dropOomProtectionLine}
   [ -z "$0" ] || [ -x "$0" ] || { mount --bind "$0" "$0" && mount -o remount,bind,exec "$0"; } || exit
   exec buildah "$@"`,
 ];

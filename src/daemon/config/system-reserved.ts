@@ -1,0 +1,32 @@
+import { formatMemory, readBytes } from "../../base/size.ts";
+import { badOption } from "./option-checks.ts";
+
+const containerBytesMin = 64 * 1024 * 1024;
+
+/** What the node keeps for its system, and does not offer to tasks. */
+export interface SystemReserved {
+  /** Undefined without the option. */
+  readonly memoryBytes: number | undefined;
+  readonly nanoCpus: number;
+}
+
+/** Checks the options `--system-reserved-…`, which are "" when absent, against this machine. Throws INVALID_ARGUMENT. */
+export function checkedReserve(
+  given: { readonly memory: string; readonly cpus: string },
+  machine: { readonly memoryBytes: number; readonly cpus: number },
+): SystemReserved {
+  const memoryBytes = readBytes(given.memory);
+  const bytesMax = machine.memoryBytes - containerBytesMin;
+  if (given.memory !== "" && (memoryBytes === undefined || memoryBytes > bytesMax)) {
+    const wanted = `a size such as 512MB, of at most ${formatMemory(bytesMax)} on this machine`;
+    throw badOption("system-reserved-memory", given.memory, wanted);
+  }
+  if (
+    !/^(\d*\.?\d+)?$/.test(given.cpus) ||
+    (given.cpus !== "" && Number(given.cpus) >= machine.cpus)
+  ) {
+    const wanted = `a number such as 0.5, below the ${machine.cpus} CPUs of this machine`;
+    throw badOption("system-reserved-cpus", given.cpus, wanted);
+  }
+  return { memoryBytes, nanoCpus: Math.round(Number(given.cpus) * 1e9) };
+}
