@@ -85,7 +85,7 @@ describe("the walls between stacks", function () {
   });
 
   it("let only containers with NET_ADMIN send with other addresses, and not on ingress", async () => {
-    const create = `service create -d --name vpn --network shared -p 7000:7000/udp --cap-add NET_ADMIN --constraint node.role==manager --no-resolve-image ${image.tag}`;
+    const create = `service create -d --name vpn --network shared -p 7000:7000/udp --cap-add NET_ADMIN --stop-signal KILL --constraint node.role==manager --no-resolve-image ${image.tag}`;
     await docker(daemons[0], ...create.split(" "));
     await docker(daemons[0], "network", "create", "local");
     const [target, plain, router, helped, vpn] = await Promise.all([
@@ -167,10 +167,16 @@ describe("the walls between stacks", function () {
     }
   });
 
-  it("go with the stacks and the swarm", async () => {
+  it("stay on a worker without networks, and go when it leaves", async () => {
     await docker(daemons[0], "service", "rm", "vpn");
     await docker(daemons[0], "network", "disconnect", "shared", "plain");
     await stacks.remove();
+    await until("the end of ingress", timeoutMs, async () => {
+      return (await daemons[0].api("DELETE", "/networks/ingress")).status === 204;
+    });
+    const namespaces = join(hosts[1].execRoot, "netns");
+    await until("a worker without networks", timeoutMs, () => readdirSync(namespaces).length === 0);
+    assert.match(await hosts[1].run("nft list ruleset"), /udp dport 7789 iifname "sk\S+ drop/);
     await docker(daemons[1], "swarm", "leave");
     assert.doesNotMatch(await hosts[1].run("nft list tables"), /_wall|_sources/);
   });

@@ -66,12 +66,17 @@ export async function joinedNode(
   { stateDir, clock, random }: NodeRunnerDeps,
 ): Promise<FirstStart> {
   const { listenAddress } = addresses;
-  const identity = await requestMembership(options, { clock, random, listenAddress }, work);
+  const { identity, vxlanPort } = await requestMembership(
+    options,
+    { clock, random, listenAddress },
+    work,
+  );
   const state: MemberState = {
     formatVersion: 1,
     nodeId: identity.nodeId,
     clusterId: identity.clusterId,
     ...addresses,
+    vxlanPort,
     raftId: 0,
     managers: options.remoteAddresses.map(withSwarmPort),
   };

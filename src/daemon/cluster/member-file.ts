@@ -26,6 +26,8 @@ export interface MemberState {
   readonly origins?: AddressOrigins | undefined;
   /** The former `advertiseAddress` of a manager, until the swarm has followed it. */
   readonly movedFrom?: string | undefined;
+  /** The data path port, as a node learnt it at its join. A worker without networks is not told it again. */
+  readonly vxlanPort?: number;
   /** 0 on a node that is not in the Raft group. */
   readonly raftId: number;
   /** The host:port of each manager that this node knew last. */

@@ -27,10 +27,11 @@ export async function requestMembership(
   options: JoinSwarmOptions,
   deps: MembershipDeps,
   { signal, waitsFor }: JoinWork,
-): Promise<TlsIdentity> {
+): Promise<{ readonly identity: TlsIdentity; readonly vxlanPort: number }> {
   const { remoteAddresses, joinToken: token, availability } = options;
   const backoff = new Backoff({ initialMs: 500, maxMs: 5_000, random: deps.random });
   let isSilent = false;
+  let vxlanPort = 0;
   for (;;) {
     let last: unknown = new ClusterError(
       "INVALID_ARGUMENT",
@@ -47,12 +48,13 @@ export async function requestMembership(
         managerObstacle,
         checkVxlanPort: async (port: number) => {
           await checkVxlanPort(port);
+          vxlanPort = port;
           // Without this, the manager would create a node for an attempt that was aborted.
           signal.throwIfAborted();
         },
       };
       try {
-        return await orAborted(joinCluster(request, deps), signal);
+        return { identity: await orAborted(joinCluster(request, deps), signal), vxlanPort };
       } catch (error) {
         last = apiError(error, address);
         if (isTransportError(error) && looksBlocked(error)) {

@@ -5,7 +5,7 @@ import type { MemberState } from "./member-file.ts";
 
 /** The node running in its swarm, as far as the parts of the host need it. */
 export interface SwarmMember {
-  readonly state: Pick<MemberState, "nodeId" | "dataPathAddress" | "listenAddress">;
+  readonly state: Pick<MemberState, "nodeId" | "dataPathAddress" | "listenAddress" | "vxlanPort">;
   /** Whether the manager's keys wait for the unlock key. */
   readonly isLocked: boolean;
   /** Undefined on a worker. */
@@ -23,6 +23,7 @@ export interface SwarmMember {
 export class SwarmView {
   #member: SwarmMember | undefined;
   #isMember: boolean;
+  #hasLeft = false;
   #dataPathAddress = "";
 
   /** `isMember` says whether this node was in a swarm when the daemon last ended. */
@@ -40,6 +41,11 @@ export class SwarmView {
     return this.#isMember;
   }
 
+  /** Whether the node is known to be in no swarm. One that cannot start in its swarm may still have tasks. */
+  get hasLeft(): boolean {
+    return this.#hasLeft;
+  }
+
   /** The IP address that other nodes send this node's VXLAN traffic to; "" while it is in no swarm. */
   get dataPathAddress(): string {
     return this.#member?.state.dataPathAddress ?? this.#dataPathAddress;
@@ -47,6 +53,7 @@ export class SwarmView {
 
   /** The node is starting in a swarm: its networks need the address before `started` is called. */
   starting({ dataPathAddress }: Pick<MemberState, "dataPathAddress">): void {
+    this.#hasLeft = false;
     this.#dataPathAddress = dataPathAddress;
   }
 
@@ -65,6 +72,7 @@ export class SwarmView {
   left(): void {
     this.#member = undefined;
     this.#isMember = false;
+    this.#hasLeft = true;
     this.#dataPathAddress = "";
   }
 }

@@ -1,5 +1,5 @@
 import { strict as assert } from "node:assert";
-import { clusterTraffic } from "../../../src/daemon/cluster/cluster-traffic.ts";
+import { clusterTraffic, dataPathOf } from "../../../src/daemon/cluster/cluster-traffic.ts";
 import { type SwarmMember, SwarmView } from "../../../src/daemon/cluster/swarm-view.ts";
 import { swarmAddresses } from "../../../src/daemon/networks/swarm-networks.ts";
 
@@ -38,6 +38,14 @@ describe("the swarm view", () => {
     assert.deepEqual(shown(view), [true, "10.0.0.1", ""]);
     view.stopped(false);
     assert.deepEqual(shown(view), [false, "10.0.0.1", ""]);
+  });
+
+  it("keeps the VXLAN port closed until the node has left", () => {
+    const view = new SwarmView(true);
+    view.stopped(false);
+    assert.equal(dataPathOf(view), "unknown");
+    view.left();
+    assert.equal(dataPathOf(view), "none");
   });
 
   it("shows nothing after the node has left", () => {
