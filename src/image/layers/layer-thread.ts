@@ -7,8 +7,7 @@ import type { UnpackOptions } from "./unpack.ts";
 
 const slotBytes = 256 * 1024;
 /** How far the source of an archive may be ahead of the disk. Beyond it, the source is not read. */
-const slots = 16;
-const assembledSlots = 4;
+const slots = 8;
 /** The bundle of the daemon has that of the thread beside it. */
 const program = new URL(`layer-thread-main${extname(import.meta.url)}`, import.meta.url);
 
@@ -20,6 +19,8 @@ const program = new URL(`layer-thread-main${extname(import.meta.url)}`, import.m
  */
 export class LayerThread {
   readonly #thread: CallThread<LayerThreadMethods>;
+  /** Shared memory does not make V8 collect garbage, so that of many layers would pile up unless it is reused. */
+  readonly #unused: WeakRef<SharedArrayBuffer>[] = [];
 
   constructor(idleMs = 2_000) {
     this.#thread = new CallThread(program, idleMs);
@@ -32,7 +33,7 @@ export class LayerThread {
     options: UnpackOptions = {},
   ): Promise<number> {
     const { port1, port2: port } = new MessageChannel();
-    const shared = new SharedArrayBuffer(slots * slotBytes);
+    const shared = this.#memory();
     const memory = Buffer.from(shared);
     const unpacked = this.#thread.call("unpack", { shared, port, root, options }, [port]);
     const send = (message: ArchiveMessage): void => port1.postMessage(message);
@@ -71,12 +72,13 @@ export class LayerThread {
       send("abort");
       await ended;
       port1.close();
+      this.#unused.push(new WeakRef(shared));
     }
   }
 
   /** Puts an archive together again, from byte `start` on. */
   async *assemble(paths: OutlinePaths, start: number): AsyncGenerator<Buffer, void, void> {
-    const shared = new SharedArrayBuffer(assembledSlots * slotBytes);
+    const shared = this.#memory();
     const first = { position: sizeBytes, skip: start };
     for (let filled = this.#thread.call("assemble", { paths, cursor: first, shared }); ; ) {
       const { length, next: cursor } = await filled;
@@ -85,10 +87,17 @@ export class LayerThread {
         const part = Buffer.from(shared, at, Math.min(slotBytes, length - at));
         chunks.push(Buffer.allocUnsafe(part.length).fill(part));
       }
-      if (length < shared.byteLength) return yield* chunks;
+      if (length < shared.byteLength) {
+        this.#unused.push(new WeakRef(shared));
+        return yield* chunks;
+      }
       filled = this.#thread.call("assemble", { paths, cursor, shared });
       filled.catch(() => {}); // The reader may leave before it needs the next bytes.
       yield* chunks;
     }
+  }
+
+  #memory(): SharedArrayBuffer {
+    return this.#unused.pop()?.deref() ?? new SharedArrayBuffer(slots * slotBytes);
   }
 }

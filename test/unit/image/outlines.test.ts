@@ -88,6 +88,15 @@ describe("uncompressed layers", function () {
     assert.equal(await next.has(lost.digest), false);
   });
 
+  it("reads and keeps the whole blob that an earlier version has stored beside a layer", async () => {
+    const { archive, digest } = await add([{ name: "earlier", content: "text" }]);
+    await content.remove(digest);
+    await content.writeBytes(archive);
+    await layers.add(Readable.from([archive]));
+    assert.equal(content.outlined.has(digest), false);
+    assert.deepEqual(await buffer(content.stream(digest, 100)), archive.subarray(100));
+  });
+
   it("leaves nothing of an archive that breaks off or is refused", async () => {
     const before = await readdir(root, { recursive: true });
     const archive = await packTar([{ name: "f", content: large }, { name: "../outside" }]);
