@@ -126,7 +126,7 @@ export const otherOptions: readonly DaemonOption[] = [
 
   option("log-format", "string", warned("skepd always writes JSON", { except: ["json"] })),
   option("raw-logs", "bool", warned("skepd always writes JSON")),
-  option("oom-score-adjust", "int", warned("set OOMScoreAdjust in the unit of systemd")),
+  option("oom-score-adjust", "int", warned("skepd always protects itself from the OOM killer")),
   option("api-cors-header", "string", warned("the API sends no CORS headers")),
   option("min-api-version", "string", warned("skepd accepts all versions from 1.24"), {
     isKeyOnly,

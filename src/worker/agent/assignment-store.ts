@@ -41,6 +41,9 @@ const barrier = { key: "service/barrier", value: barrierForOldest(7) };
 export class AssignmentStore {
   readonly #db: Level<string, Buffer>;
   #tail: Promise<void> = Promise.resolve();
+  /** The last operation for each key of the writes that have failed, as they do on a full disk. */
+  readonly #unwritten = new Map<string, Operation>();
+  #isClosed = false;
 
   private constructor(db: Level<string, Buffer>) {
     this.#db = db;
@@ -121,16 +124,33 @@ export class AssignmentStore {
   }
 
   async close(): Promise<void> {
-    await this.#tail.catch(() => {});
+    await this.#tail;
+    if (this.#unwritten.size > 0) await this.#writeNow([]).catch(() => {});
+    this.#isClosed = true;
     await this.#db.close();
   }
 
   // Writes one batch after the other, because LevelDB may reorder overlapping batches.
   #write(operations: Operation[]): Promise<void> {
     if (operations.length === 0) return Promise.resolve();
-    const written = this.#tail.then(() => this.#db.batch(operations));
+    const written = this.#tail.then(() => this.#writeNow(operations));
     this.#tail = written.catch(() => {});
     return written;
+  }
+
+  async #writeNow(operations: Operation[]): Promise<void> {
+    try {
+      // After a torn write, LevelDB takes further ones, and drops them when it is next opened.
+      if (this.#unwritten.size > 0 && !this.#isClosed) {
+        await this.#db.close();
+        await this.#db.open();
+      }
+      await this.#db.batch([...this.#unwritten.values(), ...operations]);
+      this.#unwritten.clear();
+    } catch (error) {
+      for (const operation of operations) this.#unwritten.set(operation.key, operation);
+      throw error;
+    }
   }
 
   async #read<T>(prefix: string, codec: MessageCodec<never, T>): Promise<Map<string, T>> {
