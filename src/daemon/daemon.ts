@@ -22,6 +22,7 @@ import { spendStartReserve } from "./cluster/start-reserve.ts";
 import { SwarmView } from "./cluster/swarm-view.ts";
 import type { DaemonConfig } from "./config/config.ts";
 import { instanceOf } from "./config/instance.ts";
+import { settleIpReach } from "./config/ip-reach.ts";
 import { StateDir } from "./config/state-dir.ts";
 import { openStandalone } from "./containers/open-standalone.ts";
 import { type HostParts, openHostParts } from "./host-parts.ts";
@@ -66,6 +67,7 @@ export class Daemon {
     await spendStartReserve(stateDir.reserve);
     if (config.pidFile !== "") await claimPidFile(config.pidFile);
     const sockets = await openApiSockets(config);
+    const otherPorts = await settleIpReach(config.dataRoot, config.bridgeDefaults.hostIp);
     const engineId = await stateDir.engineId(() => newId(random));
     const member = await stateDir.readMember().catch(() => undefined); // `resume` reports the error
     const view = new SwarmView(member !== undefined);
@@ -77,6 +79,7 @@ export class Daemon {
         instance: await instanceOf(config.execRoot, engineId),
         swarm: view,
         events,
+        otherPorts,
       },
       { clock, random, log },
     );

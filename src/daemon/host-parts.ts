@@ -25,6 +25,7 @@ import type { LocalEvents } from "./api/local-events.ts";
 import { clusterTraffic, dataPathOf } from "./cluster/cluster-traffic.ts";
 import type { SwarmView } from "./cluster/swarm-view.ts";
 import type { DaemonConfig } from "./config/config.ts";
+import type { OtherPortsDefault } from "./config/ip-reach.ts";
 import type { StateDir } from "./config/state-dir.ts";
 import { NodeNetworks } from "./networks/node-networks.ts";
 import { RouterNamespaces } from "./networks/router-namespaces.ts";
@@ -40,6 +41,7 @@ export interface HostParts {
   readonly dns: DnsServer;
   readonly volumes: Volumes;
   readonly pressure: PressureWatch;
+  readonly otherPorts: OtherPortsDefault;
   /** Stops the parts. Containers and their networks keep running. */
   close(): Promise<void>;
 }
@@ -51,11 +53,12 @@ export interface HostPartsOptions {
   readonly instance: string;
   readonly swarm: SwarmView;
   readonly events: LocalEvents;
+  readonly otherPorts: OtherPortsDefault;
 }
 
 /** Opens all parts. Containers that an earlier daemon left running are adopted with their networks. */
 export async function openHostParts(
-  { config, state, instance, swarm, events }: HostPartsOptions,
+  { config, state, instance, swarm, events, otherPorts }: HostPartsOptions,
   { clock, random, log }: { clock: Clock; random: Random; log: Logger },
 ): Promise<HostParts> {
   await mkdir(config.execRoot, { recursive: true, mode: 0o700 });
@@ -110,7 +113,7 @@ export async function openHostParts(
     instance,
     dataPathAddress: () => swarm.dataPathAddress,
     bridgeSubnet: bip?.egress ?? "",
-    defaultHostIp: config.bridgeDefaults.hostIp,
+    defaultHostIp: otherPorts.hostIp,
     mtuMax: config.bridgeDefaults.mtu,
     hostGatewayIps: config.hostGatewayIps,
     userlandProxy: config.userlandProxy,
@@ -140,6 +143,7 @@ export async function openHostParts(
     instance,
     pools: config.addressPools,
     defaults: config.bridgeDefaults,
+    otherHostIp: otherPorts.hostIp,
     bip,
     userlandProxy: config.userlandProxy,
     forwardIpv6: () => firewall.check(),
@@ -212,6 +216,7 @@ export async function openHostParts(
     dns,
     volumes,
     pressure,
+    otherPorts,
     async close() {
       pressure.stop();
       await reserve.stop();

@@ -3,7 +3,7 @@ import type { LocalSubnet } from "./local-state.ts";
 
 /** The daemon's options for bridge networks. */
 export interface BridgeDefaults {
-  /** The address of published ports that name none, on all networks; all addresses if undefined. */
+  /** The address of published ports that name none; all addresses if undefined. */
   readonly hostIp?: string | undefined;
   /** The MTU of the default network, and the highest one of other bridges that name none. */
   readonly mtu?: number | undefined;

@@ -5,6 +5,7 @@ import type { Ipv6Options } from "../network/ports/ipv6-options.ts";
 import { RepairTimer } from "../network/repair-timer.ts";
 import type { BipHalves, BridgeDefaults } from "./bridge-defaults.ts";
 import { LocalKernel, type LocalSourceOptions } from "./local-kernel.ts";
+import { defaultNetworkName } from "./local-state.ts";
 import { LocalStore } from "./local-store.ts";
 import { NetworkRegistry } from "./network-registry.ts";
 import { SandboxRegistry } from "./sandbox-registry.ts";
@@ -22,6 +23,8 @@ export interface LocalNetworksOptions extends Ipv6Options, LocalSourceOptions {
   readonly instance: string;
   readonly pools: readonly AddressPool[];
   readonly defaults?: BridgeDefaults;
+  /** The address of ports that have none, on the other bridges. */
+  readonly otherHostIp?: string | undefined;
   readonly bip?: BipHalves | undefined;
   /** Subnets (CIDR) of the swarm; read at each use. */
   readonly avoided: () => readonly string[];
@@ -65,7 +68,8 @@ export class LocalNetworks {
     const networks = () => this.networks;
     this.sandboxes = new SandboxRegistry({
       userlandProxy: options.userlandProxy ?? true,
-      defaultHostIp: defaults.hostIp,
+      defaultHostIp: (name) =>
+        name === defaultNetworkName ? defaults.hostIp : options.otherHostIp,
       names,
       isPublished,
       networks,

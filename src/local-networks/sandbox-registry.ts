@@ -40,7 +40,7 @@ export interface SandboxRegistryDeps {
   /** Whether IPv6 clients can reach the ports of containers without an IPv6 address. */
   readonly userlandProxy: boolean;
   /** The address of ports for which neither the container nor its network names one. */
-  readonly defaultHostIp?: string | undefined;
+  readonly defaultHostIp: (networkName: string) => string | undefined;
   readonly kernel: LocalKernel;
   readonly store: LocalStore;
   readonly random: Random;
@@ -255,8 +255,8 @@ export class SandboxRegistry {
   }
 
   #hostAddress({ networkId }: LocalEndpoint): string {
-    const { options } = this.#deps.networks().get(networkId);
-    return readBridgeOptions(options, this.#deps.defaultHostIp).hostAddress;
+    const { name, options } = this.#deps.networks().get(networkId);
+    return readBridgeOptions(options, this.#deps.defaultHostIp(name)).hostAddress;
   }
 
   async #close(sandbox: LocalSandbox): Promise<void> {

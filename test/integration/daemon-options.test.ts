@@ -4,6 +4,7 @@ import {
   readdirSync,
   readFileSync,
   readlinkSync,
+  rmSync,
   statSync,
   writeFileSync,
 } from "node:fs";
@@ -91,6 +92,19 @@ describe("integration: the daemon's options", function () {
     assert.ok(await isClosed(pids.open, await addressOf("db")));
     await answers(pids.linked, await addressOf("db"), "db");
     assert.match(await shell(pids.db, "ip link show eth0"), /mtu 1400 /);
+  });
+
+  it("leave the services of a node open that had `ip` before it was in force", async () => {
+    await daemon.stop();
+    rmSync(path("d/ip-reach"));
+    await daemon.start();
+    await answers(outside, `${host.ip}:8080`, "web");
+    assert.ok(await isClosed(outside, `${host.ip}:8081`));
+    const wayOut = /--ip is in force only for the network bridge.*"(echo all > \S+)"/;
+    await host.exec(["sh", "-c", must(wayOut.exec(await infoWarnings())?.[1], "the way out")]);
+    await daemon.stop();
+    await daemon.start();
+    await until("the port to close", 20_000, () => isClosed(outside, `${host.ip}:8080`));
   });
 
   // Effect of dockerd: validate, help, version

@@ -128,6 +128,7 @@ function makeLocalNode(deps: BackendDeps): Omit<LocalNode, "carryOutDiskOrder"> 
           ...apparmorProblems(host.runtime.apparmor.fault).map(warningText),
           ...host.firewall.problems().map(warningText),
           ...host.pressure.shortages.map(pressureProblem).map(warningText),
+          ...host.otherPorts.warnings,
           ...host.overlay.warnings(),
           ...host.localNetworks.warnings(),
           ...repository.warnings().map((text) => `WARNING: ${text}`),
@@ -152,7 +153,7 @@ function makeLocalNode(deps: BackendDeps): Omit<LocalNode, "carryOutDiskOrder"> 
     joinSwarm: (options, signal) => swarm.join(options, signal),
     swarmWarnings: () => swarm.warnings(),
     portWarnings: async (ports) => [
-      ...defaultAddressWarnings(ports, config.bridgeDefaults.hostIp),
+      ...defaultAddressWarnings(ports, host.otherPorts.hostIp),
       ...(await portWarnings(ports, clusterApi(swarm)).catch(() => [])),
     ],
     leaveSwarm: async (force) => {
