@@ -124,7 +124,7 @@ export class ReusableContainers {
     return isFrozenText(await readFile(path, "utf8").catch(() => ""));
   }
 
-  /** Changes the limits of a running container. Absent limits of processor time and processes are lifted. */
+  /** Changes the limits of a running container. Absent limits of processor time and processes return to their defaults. */
   async limit(id: string, limits: ContainerResources): Promise<void> {
     const { runcPath, layout, host } = this.#parts;
     const args = ["--root", layout.runcRoot, "update", "--resources", "-", id];
