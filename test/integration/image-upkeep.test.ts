@@ -32,7 +32,7 @@ describe("the images of a service that is deployed again and again", function ()
     (await imagesOn(daemon))
       .map(({ Id }) => versions.indexOf(Id))
       .filter((at) => at >= 0)
-      .sort()
+      .sort((a, b) => (a < b ? -1 : Number(a > b)))
       .join();
   const untilVersions = (daemon: TestDaemon, want: string) =>
     until(`the versions ${want}`, patienceMs, async () => (await versionsOn(daemon)) === want);
@@ -40,7 +40,7 @@ describe("the images of a service that is deployed again and again", function ()
     (await tasksOf(manager, "app"))
       .filter(({ Status }) => Status.State === "running")
       .map(({ Spec }) => versions.indexOf(Spec.ContainerSpec?.Image?.split("@")[1] ?? ""))
-      .sort()
+      .sort((a, b) => (a < b ? -1 : Number(a > b)))
       .join();
   const untilRunning = (want: string) =>
     until(

@@ -49,7 +49,7 @@ export function divideOptions(texts: readonly string[]): {
     else if (name === "apparmor" && isDefault(value)) fields.AppArmor = { Mode: "default" };
     else labelled.push(option);
   }
-  return { fields, labelled: labelled.sort() };
+  return { fields, labelled: labelled.sort((a, b) => (a < b ? -1 : Number(a > b))) };
 }
 
 /** Pure: the options that the fields of the API stand for. */

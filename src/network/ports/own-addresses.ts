@@ -7,7 +7,7 @@ export function hostAddresses(isWanted: (link: string) => boolean = () => true):
   const ips = Object.entries(networkInterfaces())
     .flatMap(([link, entries = []]) => (isWanted(link) ? entries : []))
     .flatMap(({ address }) => canonicalIp(address) ?? []);
-  return [...new Set(ips.filter(isHostAddress))].sort();
+  return [...new Set(ips.filter(isHostAddress))].sort((a, b) => (a < b ? -1 : Number(a > b)));
 }
 
 /** Pure: the addresses on which sockets must listen for a port with `hostIp`. A subnet stands for those of `own` in it. */

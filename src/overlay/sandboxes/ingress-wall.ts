@@ -32,7 +32,7 @@ export function ingressPorts(
       defaultIp === undefined ? served : served.map((port) => ({ hostIp: defaultIp, ...port })),
     );
   }
-  return { networkId, nodes: nodes.sort(), byAddress };
+  return { networkId, nodes: nodes.sort((a, b) => (a < b ? -1 : Number(a > b))), byAddress };
 }
 
 /**

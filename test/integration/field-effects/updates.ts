@@ -112,7 +112,9 @@ export function describeUpdates(host: EffectsHost): void {
       await outlastDefault(first?.Status.Timestamp ?? "");
       const others = ["s_never", "s_twice", "s_late", "s_done"];
       const states = others.map(async (name) =>
-        (await tasksOf(host.daemon, name)).map(({ Status }) => Status.State).sort(),
+        (await tasksOf(host.daemon, name))
+          .map(({ Status }) => Status.State)
+          .sort((a, b) => String(a).localeCompare(String(b))),
       );
       assert.deepEqual(await Promise.all(states), [
         ["failed"],

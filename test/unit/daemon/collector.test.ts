@@ -95,7 +95,7 @@ describe("the collector", function () {
     });
   }
 
-  async function after(hours: number, working: Collector) {
+  async function leftAfter(hours: number, working: Collector) {
     clock.advance(hours * hourMs);
     await working.check();
     return stored();
@@ -147,14 +147,14 @@ describe("the collector", function () {
     it(`${want ? "takes" : "leaves"} an image that ${name}`, async () => {
       for (const step of steps) await add(...step);
       node.isFull = true;
-      assert.equal((await after(0, collector())).includes("a"), !want);
+      assert.equal((await leftAfter(0, collector())).includes("a"), !want);
     });
   }
 
   it("leaves an image of a task that a person has tagged", async () => {
     await images.tag(await add("a", "copied", "app:1"), "mine:1");
     node.isFull = true;
-    assert.deepEqual(await after(0, collector()), ["a"]);
+    assert.deepEqual(await leftAfter(0, collector()), ["a"]);
   });
 
   it("takes of an earlier version's images only the copies", async () => {
@@ -178,16 +178,16 @@ describe("the collector", function () {
     node.needed = [await add("service", "copied")];
     node.cache = { ...node.cache, bytes: 1, lastUsedMs: clock.now() };
     let working = collector();
-    await after(1, working);
+    await leftAfter(1, working);
     images.layerPaths(must(images.find(used), "an image"));
-    await after(40, working);
+    await leftAfter(40, working);
     assert.equal(node.cache.bytes, 1);
     node.needed = [];
     images = await open();
     working = collector();
-    assert.deepEqual(await after(33, working), ["service", "used"]);
+    assert.deepEqual(await leftAfter(33, working), ["service", "used"]);
     assert.equal(node.cache.bytes, 0);
-    assert.deepEqual(await after(40, working), []);
+    assert.deepEqual(await leftAfter(40, working), []);
   });
 
   it("frees a filling disk from the oldest image on, and the cache last", async () => {
@@ -195,12 +195,12 @@ describe("the collector", function () {
     node.cache = { ...node.cache, bytes: 1, lastUsedMs: clock.now() };
     for (const name of ["c", "b", "a"]) {
       await add(name, "copied");
-      await after(1, working);
+      await leftAfter(1, working);
     }
     node.imagesMax = 1;
-    assert.deepEqual([await after(0, working), node.cache.bytes], [["a"], 1]);
+    assert.deepEqual([await leftAfter(0, working), node.cache.bytes], [["a"], 1]);
     images.upkeep.noteFullDisk();
-    assert.deepEqual([await after(0, working), node.cache.bytes], [[], 0]);
+    assert.deepEqual([await leftAfter(0, working), node.cache.bytes], [[], 0]);
   });
 
   it("leaves on a full disk what a service, a container or a build needs, and all without a leader", async () => {
@@ -213,9 +213,9 @@ describe("the collector", function () {
     await add("none", "copied");
     Object.assign(node, { isFull: true, hasLeader: false });
     const working = collector();
-    assert.equal((await after(100, working)).length, 4);
+    assert.equal((await leftAfter(100, working)).length, 4);
     node.hasLeader = true;
-    assert.deepEqual(await after(1, working), ["build", "container", "service"]);
+    assert.deepEqual(await leftAfter(1, working), ["build", "container", "service"]);
   });
 
   it("leaves the image of a task's container whose tag has moved", async () => {
@@ -224,7 +224,7 @@ describe("the collector", function () {
       { id: "c", image: "app:1", imageId: await add("new", "made", "app:1"), isTask: true },
     ];
     node.isFull = true;
-    assert.deepEqual(await after(0, collector()), ["new", "old"]);
+    assert.deepEqual(await leftAfter(0, collector()), ["new", "old"]);
   });
 
   it("removes nothing when it is turned off", async () => {
@@ -232,8 +232,8 @@ describe("the collector", function () {
     node.isFull = true;
     images.upkeep.noteFullDisk();
     const working = collector("0", "0");
-    await after(1, working);
-    assert.deepEqual(await after(1000, working), ["a"]);
+    await leftAfter(1, working);
+    assert.deepEqual(await leftAfter(1000, working), ["a"]);
   });
 });
 

@@ -40,7 +40,7 @@ describe("the tests with real daemons", () => {
           return rows.length === 1 ? rows[0] : `${file}: ${path} names ${rows.length} applied rows`;
         });
       // src/fields/README.md says how a test claims a row.
-      assert.deepEqual([...new Set(seen)].sort(), applied.sort());
+      assert.deepEqual(new Set(seen), new Set(applied));
     });
   }
 });

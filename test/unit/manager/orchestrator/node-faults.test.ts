@@ -20,7 +20,7 @@ describe("tasks that are rejected for a fault of their node", function () {
     leader.tasks
       .filter(isServing)
       .map(({ nodeId, spec }) => `${nodeId} ${spec?.container?.image}`)
-      .sort();
+      .sort((a, b) => (a < b ? -1 : Number(a > b)));
 
   async function runFor(seconds: number, beforeStep?: () => void): Promise<void> {
     const untilMs = leader.memory.clock.now() + seconds * 1000;
