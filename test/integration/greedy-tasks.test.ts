@@ -47,6 +47,7 @@ describe("tasks without limits on a small machine", function () {
     await network?.destroy();
   });
 
+  // Effect of dockerd: system-reserved-memory, system-reserved-cpus
   it("offers tasks only what the system does not keep", async () => {
     const [node] = await nodesOf(daemon);
     const { MemoryBytes, NanoCPUs } = node?.Description.Resources ?? {};
