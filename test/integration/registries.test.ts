@@ -236,7 +236,7 @@ describe("registries behind other servers", function () {
     const lies = [
       { layer: { ...describe(blob), size: 10 }, sent: blob, want: /more than 10 bytes/ },
       { layer: { ...describe(blob), size: 9999 }, sent: blob, want: /expected 9999/ },
-      { layer: describe(blob), sent: Buffer.alloc(blob.length), want: /content \S+ is damaged/ },
+      { layer: describe(blob), sent: Buffer.alloc(blob.length), want: /layer \S+ arrived damaged/ },
       { layer: describe(other), sent: other, want: /layer \S+ is damaged/ },
       { layer: { ...describe(layer), size: 1 }, sent: layer, want: /expected 1$/ },
       { layer: describe(blob), sent: blob, claimed: sha256(blob), want: /reports the digest/ },
