@@ -6,6 +6,7 @@ import type { PortConfig } from "../../gen/skep/PortConfig.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { hasFeature } from "../../model/features/features.ts";
+import { usesHostNetwork } from "../../model/networks/host-network.ts";
 import { hasAddressFor, isBound, portUseOf } from "../../model/networks/service-ports.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { isPendingDelete } from "../common/resolve.ts";
@@ -45,6 +46,23 @@ export function boundPortWarnings(view: StoreView, spec: ServiceSpec | null): st
     warnings.push(`ports with an address stay closed on ${names} until you upgrade Skep there`);
   }
   return warnings;
+}
+
+/** Pure: a warning if a port with host mode will not be served as it is written. */
+export function hostModeWarnings(spec: ServiceSpec | null): string[] {
+  const ports = spec?.endpoint?.ports.filter(({ publishMode }) => publishMode === "HOST") ?? [];
+  if (usesHostNetwork(spec?.task)) {
+    const bound = ports.find(isBound);
+    if (bound === undefined) return [];
+    return [
+      `the address ${bound.hostIp} of target port ${bound.targetPort} closes nothing on the host's network: let the program itself listen on that address only`,
+    ];
+  }
+  const unnumbered = ports.find(({ publishedPort }) => publishedPort === 0);
+  if (unnumbered === undefined) return [];
+  return [
+    `target port ${unnumbered.targetPort} is not published, because nodes choose no port with mode=host: give it a published port`,
+  ];
 }
 
 function portsOf(service: Service): readonly PortConfig[] {

@@ -21,7 +21,7 @@ import { volumeWarnings } from "../volumes/spec-warnings.ts";
 import { matchesService } from "./filters.ts";
 import { limitWarnings } from "./limit-warnings.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
-import { boundPortWarnings, checkPublishedPorts } from "./published-ports.ts";
+import { boundPortWarnings, checkPublishedPorts, hostModeWarnings } from "./published-ports.ts";
 import { withFreedName } from "./removed-name.ts";
 import { countTasks } from "./service-counts.ts";
 import { checkFileNames, resolveReferences } from "./service-references.ts";
@@ -52,7 +52,8 @@ export function serviceMethods(deps: ControlDeps): ServiceMethods {
       ...(isNew ? tagWarnings(context, image) : []),
       ...(service === null ? [] : unmountedVolumeWarnings(context, service)),
     ];
-    const portWarnings = boundPortWarnings(view, service?.spec ?? null);
+    const spec = service?.spec ?? null;
+    const portWarnings = [...boundPortWarnings(view, spec), ...hostModeWarnings(spec)];
     return { service, warnings: [...specWarnings, ...imageWarnings, ...portWarnings] };
   }
   return {

@@ -3,6 +3,7 @@ import type { PortConfigInput } from "../../../src/gen/skep/PortConfig.ts";
 import {
   boundPortWarnings,
   checkPublishedPorts,
+  hostModeWarnings,
 } from "../../../src/manager/control/published-ports.ts";
 import { serviceItem } from "../../../src/manager/dispatcher/assignment-items.ts";
 import { nodeInfoOf } from "../../../src/scheduler/node-info.ts";
@@ -81,4 +82,19 @@ describe("bound ports in a cluster", () => {
     assert.doesNotMatch(warnings("10.0.0.0/24"), /no node/);
     assert.equal(warnings(""), "");
   });
+
+  const unnumbered = { ...port(""), publishedPort: 0 };
+  for (const [name, given, network, want] of [
+    ["in host mode without a number", unnumbered, "web", /^target port 80 is not published/],
+    ["of the mesh without a number", { ...unnumbered, publishMode: "INGRESS" }, "web", /^$/],
+    ["in host mode with an address", port("127.0.0.1"), "web", /^$/],
+    ["with an address on the host's network", port("127.0.0.1"), "host", /closes nothing/],
+    ["without a number on the host's network", unnumbered, "host", /^$/],
+  ] as const) {
+    it(`the user is ${want.test("") ? "not warned" : "warned"} of a port ${name}`, () => {
+      const task = { networks: [{ target: network }] };
+      const spec = aServiceSpec({ task, endpoint: { ports: [given] } });
+      assert.match(hostModeWarnings(spec).join(), want);
+    });
+  }
 });
