@@ -6,6 +6,7 @@ import { ApiClient } from "../../src/cli/connection/client.ts";
 import { exitCodeOf } from "../../src/cli/exit-code.ts";
 import { makeProgram } from "../../src/cli/program.ts";
 import { problemText, type Session } from "../../src/cli/session.ts";
+import type { ClusterInput } from "../../src/gen/skep/Cluster.ts";
 import { createControlApi } from "../../src/manager/control/control-api.ts";
 import { createControl } from "../../src/manager/control/local-control.ts";
 import { ClusterMetrics } from "../../src/manager/metrics/cluster-metrics.ts";
@@ -67,9 +68,9 @@ export class ControlDaemon {
   }
 
   /** Starts a single manager. */
-  static async start(): Promise<ControlDaemon> {
+  static async start(cluster: ClusterInput = {}): Promise<ControlDaemon> {
     const daemon = new ControlDaemon(new FakeClock());
-    daemon.memory.seed("cluster", aCluster({}));
+    daemon.memory.seed("cluster", aCluster(cluster));
     daemon.memory.seed("node", aNode({ id: "nodeabcdefghijklmnopqrstu" }));
     await daemon.#server.listen({ kind: "unix", path: join(daemon.#folder, "s") });
     return daemon;

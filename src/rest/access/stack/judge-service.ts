@@ -38,6 +38,7 @@ export async function judgeSpec(
   deployer.requireOwn("deploy the service", spec);
   const names = await readStackNames(cluster, deployer);
   deployer.require(serviceNeeds(spec, names));
+  await judgeDataPathPort(cluster, deployer, spec);
   if (spec.task === null) return spec;
   const use = (kind: string, used: Annotated): void => {
     if (deployer.owns(used)) return;
@@ -112,6 +113,20 @@ export async function judgeUpdate(
     : await judgeSpec(cluster, deployer, request.spec);
   const source = request.registryAuthFrom === "previous-spec" ? service.previousSpec : current;
   return { ...pinned, spec: withoutForeignCredentials(spec, source) };
+}
+
+// `serviceNeeds` knows only the default port, and a swarm may have another.
+async function judgeDataPathPort(
+  cluster: ClusterApi,
+  deployer: Deployer,
+  { endpoint }: ServiceSpec,
+): Promise<void> {
+  const udp = endpoint?.ports.filter(({ protocol }) => protocol === "UDP") ?? [];
+  if (udp.length === 0) return;
+  const port = (await cluster.getCluster({})).cluster?.networkDefaults?.vxlanPort;
+  if (port && udp.some(({ publishedPort }) => publishedPort === port)) {
+    deployer.require([{ right: `port=${port}`, action: `publish the port ${port}` }]);
+  }
 }
 
 // A service to which an administrator gave a bind mount or the like may still be scaled.

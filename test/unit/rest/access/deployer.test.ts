@@ -26,7 +26,7 @@ describe("the deployer of a stack", () => {
   const bank = new Map<string, string>();
 
   before(async () => {
-    daemon = await ControlDaemon.start();
+    daemon = await ControlDaemon.start({ networkDefaults: { vxlanPort: 7789 } });
     api = new GuardedApi(
       daemon,
       "ci: deploy=shop network=proxy volume=media port=25\neu: deploy=shop_eu",
@@ -84,6 +84,11 @@ describe("the deployer of a stack", () => {
       { EndpointSpec: { Ports: [{ TargetPort: 1, PublishedPort: 22 }] } },
       "port=22",
     ],
+    [
+      "the swarm's data path port",
+      { EndpointSpec: { Ports: [{ Protocol: "udp", TargetPort: 1, PublishedPort: 7789 }] } },
+      "port=7789",
+    ],
     ["a Prometheus server", labelled("skep.autoscale.prometheus", "http://localhost"), "admin"],
     ["a Prometheus query", labelled("skep.autoscale", "max=2,query=up,query-target=1"), "read"],
   ] as const) {
@@ -104,7 +109,7 @@ describe("the deployer of a stack", () => {
       task({ Networks: [{ Target: "proxy", Aliases: ["x"] }] }),
       {
         EndpointSpec: {
-          Ports: [25, 443, 8080].map((PublishedPort) => ({ TargetPort: 1, PublishedPort })),
+          Ports: [25, 443, 7789, 8080].map((PublishedPort) => ({ TargetPort: 1, PublishedPort })),
         },
       },
       container({ CapabilityDrop: ["ALL"], CapabilityAdd: ["chown", "CAP_SETUID"] }),
