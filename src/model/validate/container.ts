@@ -1,5 +1,5 @@
 import { isIP } from "node:net";
-import type { Budget } from "../../base/template/budget.ts";
+import { type Budget, isOverBudget } from "../../base/template/budget.ts";
 import type { ConfigReference } from "../../gen/skep/ConfigReference.ts";
 import type { ContainerSpec } from "../../gen/skep/ContainerSpec.ts";
 import type { Duration } from "../../gen/skep/Duration.ts";
@@ -42,12 +42,21 @@ function checkPlaceholders(
   const context = probeContext(labels);
   const fill = placeholderFiller(context, templateLimits.variables, { whole });
   for (const text of env) fillVariable(text, fill);
-  const ofMounts = mounts.flatMap(({ source, target, volume }) => [
-    ...[source, target],
+  const fillName = placeholderFiller(context, templateLimits.names, { whole });
+  for (const text of [hostname, ...mounts.map(({ source }) => source)]) fillName(text);
+  const others = mounts.flatMap(({ target, volume }) => [
+    target,
     ...Object.values(volume?.labels ?? {}),
     ...Object.values(volume?.driverOptions ?? {}),
   ]);
-  [hostname, ...ofMounts].forEach(placeholderFiller(context, templateLimits.names, { whole }));
+  for (const text of others) {
+    try {
+      fillName(text);
+    } catch (error) {
+      // Stored services may have texts here that work only with real values, such as a part of a node's name.
+      if (isOverBudget(error)) throw error;
+    }
+  }
 }
 
 function checkNames(container: ContainerSpec): void {

@@ -55,6 +55,9 @@ describe("the budget of a spec's templates", () => {
       mounts: many(200, (at) => ({ type: "VOLUME", source: "v{{.Task.Slot}}", target: `/${at}` })),
     },
     "a long text with a placeholder": variables(1, `${"x".repeat(900_000)}{{.Task.Slot}}`),
+    "an option that works only with a real hostname": volume({
+      driverOptions: { device: ':/{{index (split .Node.Hostname "-") 1}}' },
+    }),
     "all labels": variables(5, "{{range $k, $v := .Service.Labels}}{{$k}}={{$v | upper}}{{end}}"),
   };
   for (const [name, container] of Object.entries(accepted)) {
