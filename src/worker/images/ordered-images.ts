@@ -1,9 +1,13 @@
 import { type Clock, sleep } from "../../base/clock.ts";
+import { isShortage } from "../../base/errors.ts";
 import { Limiter } from "../../runtime/limiter.ts";
 import type { TaskImages } from "./task-images.ts";
 
 /** The pause before a node looks again whether it has the image, and fetches it otherwise. */
 const retryMs = 20_000;
+/** An image that does not fit fills the disk at each try, which harms the node's tasks. So the pauses grow then. */
+const fullDiskFactor = 4;
+const retryMsMax = 3_600_000;
 /** Further orders wait, so that the images of tasks get most of the link. */
 const fetchesMax = 2;
 
@@ -38,9 +42,11 @@ export class OrderedImages {
     const obtain = async (): Promise<void> => {
       if (!signal.aborted) await this.#images.obtain(reference, "", signal);
     };
-    while (!signal.aborted) {
-      await this.#limiter.run(obtain).catch(() => {}); // `obtain` has logged the reason.
-      await sleep(this.#clock, retryMs, signal).catch(() => {});
+    for (let pauseMs = retryMs; !signal.aborted; ) {
+      // `obtain` has logged the reason of an error.
+      const isFull = await this.#limiter.run(obtain).then(() => false, isShortage);
+      await sleep(this.#clock, pauseMs, signal).catch(() => {});
+      pauseMs = isFull ? Math.min(fullDiskFactor * pauseMs, retryMsMax) : retryMs;
     }
   }
 }

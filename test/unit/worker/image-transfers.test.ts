@@ -5,6 +5,7 @@ import { ClusterError } from "../../../src/base/errors.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import { isPullNote, pullNote, type Transfer } from "../../../src/base/pull-note.ts";
 import { EarlyFetches } from "../../../src/worker/images/early-fetches.ts";
+import { OrderedImages } from "../../../src/worker/images/ordered-images.ts";
 import { PullNotes } from "../../../src/worker/images/pull-notes.ts";
 import { aTask } from "../../support/builders.ts";
 import { FakeClock } from "../../support/fake-clock.ts";
@@ -121,4 +122,29 @@ describe("EarlyFetches", () => {
       [true],
     );
   });
+});
+
+describe("OrderedImages", () => {
+  const rows = [
+    { reason: "no node answers", want: 30 },
+    { reason: "no space left on device", want: 4 },
+  ];
+  for (const { reason, want } of rows) {
+    it(`tries ${want} times in ten minutes after "${reason}"`, async () => {
+      const clock = new FakeClock();
+      let tries = 0;
+      const obtain = async () => {
+        tries += 1;
+        throw new Error(reason);
+      };
+      const ordered = new OrderedImages({ obtain }, clock);
+      ordered.follow(["app"]);
+      for (let second = 0; second < 600; second += 10) {
+        await setImmediate();
+        clock.advance(10_000);
+      }
+      ordered.follow([]);
+      assert.equal(tries, want);
+    });
+  }
 });
