@@ -13,7 +13,7 @@ export interface MountSpec {
   readonly options: readonly string[];
   /** "writable" or "readonly", as `BindOptions.submounts` in proto/types.proto. */
   readonly submounts?: string;
-  /** The name of the volume that contains the source. The runtime stores it but does not use it. */
+  /** The name of the volume that contains the source. */
   readonly volume?: string;
   /** The plugin of that volume; absent for the local driver. */
   readonly volumeDriver?: string;

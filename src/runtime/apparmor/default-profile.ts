@@ -1,6 +1,6 @@
 import { posix } from "node:path";
 import { defaultApparmorProfile } from "../../base/privileges/privilege-labels.ts";
-import type { ContainerSpec } from "../container-spec.ts";
+import type { ContainerSpec, MountSpec } from "../container-spec.ts";
 import type { OciSeccomp, OciSpec } from "../oci/oci-types.ts";
 
 /** With these, a container mounts file systems or manages AppArmor itself. */
@@ -49,10 +49,14 @@ export function isDefeatedByProfile(spec: ContainerSpec, { process, linux }: Oci
     (spec.hostOptions?.seccomp !== undefined && allowsMount(linux.seccomp)) ||
     !linux.readonlyPaths.includes("/proc/sys") ||
     !linux.maskedPaths.includes("/sys/firmware") ||
-    spec.mounts.some(
-      ({ target, readOnly }) => !readOnly && /^\/(proc|sys)(\/|$)/.test(posix.normalize(target)),
-    )
+    spec.mounts.some(opensSystemPath)
   );
+}
+
+// A tmpfs or a volume does not count, because deployers and images may put one anywhere.
+function opensSystemPath({ type, volume, target, readOnly }: MountSpec): boolean {
+  const isOfHost = type === "bind" && volume === undefined;
+  return isOfHost && !readOnly && /^\/(proc|sys)(\/|$)/.test(posix.normalize(target));
 }
 
 function allowsMount(filter: OciSeccomp | undefined): boolean {

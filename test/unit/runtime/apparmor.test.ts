@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { capabilityNames } from "../../../src/base/kernel/capability-names.ts";
 import { parseSeccompProfile } from "../../../src/model/containers/seccomp-profile.ts";
 import { Apparmor, type ApparmorKernel } from "../../../src/runtime/apparmor/apparmor.ts";
-import type { ContainerSpec } from "../../../src/runtime/container-spec.ts";
+import type { ContainerSpec, MountSpec } from "../../../src/runtime/container-spec.ts";
 import { buildTestConfig, plainSpec } from "../../support/oci-fixtures.ts";
 
 class FakeKernel implements ApparmorKernel {
@@ -27,8 +27,12 @@ async function confined(apparmor: Apparmor, more: Partial<ContainerSpec> = {}) {
 }
 
 const adding = (...add: string[]) => ({ capabilities: { add, drop: [] } });
-const mounting = (target: string, readOnly: boolean): Partial<ContainerSpec> => ({
-  mounts: [{ type: "bind", source: "/sys", target, readOnly, options: [] }],
+const mounting = (
+  target: string,
+  readOnly: boolean,
+  more: Partial<MountSpec> = {},
+): Partial<ContainerSpec> => ({
+  mounts: [{ type: "bind", source: "/sys", target, readOnly, options: [], ...more }],
 });
 const allowing = (...names: string[]) => {
   const syscalls = [{ names, action: "SCMP_ACT_ALLOW" }];
@@ -51,6 +55,8 @@ describe("the AppArmor profile", () => {
     ["writable system paths", { hostOptions: { readonlyPaths: [] } }, undefined],
     ["a writable mount in /sys", mounting("//sys/class/gpio", false), undefined],
     ["a read-only mount of /sys", mounting("/sys", true), own],
+    ["a tmpfs in /sys", mounting("/sys/fs/cgroup", false, { type: "tmpfs" }), own],
+    ["a volume in /sys", mounting("/sys/fs/cgroup", false, { volume: "data" }), own],
     ["a mount at /system", mounting("/system", false), own],
     ["SYS_ADMIN that asks for it", { ...adding("SYS_ADMIN"), hostOptions: { apparmor: own } }, own],
     ["Docker's name for it", { hostOptions: { apparmor: "docker-default" } }, own],
