@@ -1,4 +1,4 @@
-import type { PrivilegeKey } from "../../base/privileges/privilege-labels.ts";
+import { type PrivilegeKey, privilegeLabels } from "../../base/privileges/privilege-labels.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { matchesConstraints, parseConstraint } from "../constraint.ts";
@@ -26,9 +26,14 @@ export interface Deployment {
  */
 export function withheldKeys(deployment: Deployment): { key: PrivilegeKey; reason: string }[] {
   const present = usedPrivilegeKeys(deployment.present?.task?.container);
-  return usedPrivilegeKeys(deployment.spec.task?.container).flatMap((key) => {
-    const reason = present.includes(key) ? undefined : reasonToWithhold(key, deployment);
-    return reason === undefined ? [] : [{ key, reason }];
+  let { spec } = deployment;
+  return usedPrivilegeKeys(spec.task?.container).flatMap((key) => {
+    if (present.includes(key)) return [];
+    const reason = reasonToWithhold(key, { ...deployment, spec });
+    if (reason === undefined) return [];
+    // Later keys are judged without it: `pid` asks more of a node once `privileged` is gone.
+    spec = withoutLabel(spec, privilegeLabels[key]);
+    return [{ key, reason }];
   });
 }
 
@@ -54,6 +59,12 @@ function reasonToWithhold(key: PrivilegeKey, deployment: Deployment): string | u
   if (obstacle !== undefined) return obstacle;
   const isForbidden = !isAdmin && adminPrivilegeKeys(container).includes(key);
   return isForbidden && present ? "it needs the right admin" : undefined;
+}
+
+function withoutLabel(spec: ServiceSpec, label: string): ServiceSpec {
+  if (!spec.task?.container) return spec;
+  const { [label]: _removed, ...labels } = spec.task.container.labels;
+  return { ...spec, task: { ...spec.task, container: { ...spec.task.container, labels } } };
 }
 
 // Says why none of the nodes that match the constraints can run a task; with `needsAll`, why some cannot.

@@ -92,6 +92,14 @@ describe("the keys that a stack is deployed without", () => {
     ["a deployer loosens", { isAdmin: false, present: plain, spec: loose }, /^security_opt: /],
     ["a deployer creates, and is refused", { isAdmin: false }, /^$/],
     [
+      "one key works only with another that is left out",
+      {
+        spec: service(asking({ privileged: "true", pid: "host" })),
+        nodes: [node("a", { remapsUsers: true })],
+      },
+      /^privileged: .*\npid: --userns-remap .* on a$/,
+    ],
+    [
       "the profile is not loaded",
       { spec: service(asking({ "security-opt": "apparmor=web" })) },
       /^security_opt: the AppArmor profile web is not loaded on a, b$/,
