@@ -14,8 +14,11 @@ export interface HostMounts {
   readonly hasSetattr: boolean;
 }
 
-/** runc applies `ro` by a remount, which would lift these. */
-const keptFlags = ["nosuid", "nodev", "noexec", "nosymfollow"];
+/**
+ * runc applies `ro` by a remount, which lifts all other flags of the source. Containers rely on that for `noexec`,
+ * `nodev` and `nosymfollow`, as when they run a script from a hardened /tmp.
+ */
+const keptFlags = ["nosuid"];
 
 /** Makes the read-only ones of a user's bind mounts read-only throughout. Throws like `planReadOnlyBinds`. */
 export async function withReadOnlyBinds(

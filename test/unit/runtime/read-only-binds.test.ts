@@ -7,7 +7,7 @@ import { planReadOnlyBinds } from "../../../src/runtime/oci/read-only-binds.ts";
 const table = parseMountTable(
   [
     "/ rw - ext4",
-    "/srv rw,nosuid,noatime - ext4",
+    "/srv rw,nosuid,nodev,noexec,noatime - ext4",
     "/srv/b/deep rw - tmpfs",
     "/srv/a rw - tmpfs",
     "/srv/locked ro - tmpfs",
@@ -49,7 +49,7 @@ function plan(given: Partial<MountSpec>, hasSetattr: boolean) {
 
 describe("a read-only bind mount", () => {
   const cases: [name: string, Partial<MountSpec>, hasSetattr: boolean, want: string[]][] = [
-    ["is recursive, with the flags of its source", {}, true, ["rbind,nosuid,rro"]],
+    ["is recursive, with nosuid of its source, and without noexec", {}, true, ["rbind,nosuid,rro"]],
     ["may insist on that", { submounts: "readonly" }, true, ["rbind,nosuid,rro"]],
     ["may leave its submounts", { submounts: "writable" }, true, ["rbind,nosuid"]],
     ["may have none", { options: ["bind"] }, false, ["bind,nosuid"]],
