@@ -1,9 +1,12 @@
 import { type PrivilegeKey, privilegeLabels } from "../../base/privileges/privilege-labels.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
-import { matchesConstraints, parseConstraint } from "../constraint.ts";
+import type { VolumeInfo } from "../../gen/skep/VolumeInfo.ts";
 import { isManager } from "../features/availability.ts";
 import { hasFeature } from "../features/features.ts";
+import { allows } from "../volumes/allowed-nodes.ts";
+import { isDown } from "../volumes/copies.ts";
+import { nameTestsOf } from "../volumes/task-volumes.ts";
 import { privilegeFault } from "./check-privileges.ts";
 import { type Requirement, unmetRequirements } from "./requirements.ts";
 import { adminPrivilegeKeys, privilegesOf, usedPrivilegeKeys } from "./task-privileges.ts";
@@ -17,6 +20,7 @@ export interface Deployment {
   /** Absent for a new service. */
   readonly present: ServiceSpec | null | undefined;
   readonly nodes: readonly Node[];
+  readonly volumes: readonly Pick<VolumeInfo, "name" | "policy" | "nodeId">[];
   readonly isAdmin: boolean;
 }
 
@@ -57,8 +61,24 @@ function reasonToWithhold(key: PrivilegeKey, deployment: Deployment): string | u
   const needsAll = isGlobal(spec) && Boolean(present);
   const obstacle = obstacleOf(spec, nodes, needsAll, (one) => one.key === key && !one.isHardware);
   if (obstacle !== undefined) return obstacle;
+  const homes = homesOf(deployment);
+  const atHome = obstacleOf(spec, homes, true, (one) => one.key === key);
+  if (atHome !== undefined) return `${atHome}, where the service has a volume`;
   const isForbidden = !isAdmin && adminPrivilegeKeys(container).includes(key);
   return isForbidden && present ? "it needs the right admin" : undefined;
+}
+
+// The nodes with data of the service. Its tasks do not leave them for a node that has more to offer.
+function homesOf({ spec, nodes, volumes }: Deployment): Node[] {
+  if (isGlobal(spec)) return [];
+  const nameTestOf = nameTestsOf({ id: "\0", spec });
+  const tests = (spec.task?.container?.mounts ?? [])
+    .filter(({ type, source }) => type === "VOLUME" && source !== "")
+    .map(({ source }) => nameTestOf(source));
+  const ids = volumes
+    .filter(({ policy }) => policy !== "external" && policy !== "cache")
+    .flatMap(({ name, nodeId }) => (tests.some((isNamed) => isNamed(name)) ? nodeId : []));
+  return nodes.filter((node) => ids.includes(node.id) && allows(spec.task, node));
 }
 
 function withoutLabel(spec: ServiceSpec, label: string): ServiceSpec {
@@ -74,20 +94,29 @@ function obstacleOf(
   needsAll: boolean,
   counts: (requirement: Requirement) => boolean,
 ): string | undefined {
-  const constraints = (spec.task?.placement?.constraints ?? []).map(parseConstraint);
-  const matching = nodes.filter((node) => matchesConstraints(constraints, node));
+  const matching = nodes.filter((node) => allows(spec.task, node));
+  const candidates = matching.length > 0 ? matching : nodes;
+  // While no node takes tasks, the service waits with any keys.
+  const needsOpenNode = !needsAll && candidates.some(takesTasks);
   const wanted = privilegesOf(spec.task?.container);
   const lacking = new Map<string, Node[]>();
-  for (const node of matching.length > 0 ? matching : nodes) {
-    if (node.description === null || (needsAll && node.spec?.availability === "DRAIN")) continue;
+  for (const node of candidates) {
+    const isSkipped = needsAll && isGlobal(spec) && node.spec?.availability === "DRAIN";
+    if (node.description === null || isSkipped) continue;
+    const closed = needsOpenNode && !takesTasks(node) ? "no task can start" : undefined;
     const lack = isOld(node)
       ? "Skep is too old"
-      : unmetRequirements(wanted, node.description).find(counts)?.lack(wanted);
+      : (unmetRequirements(wanted, node.description).find(counts)?.lack(wanted) ?? closed);
     if (lack !== undefined) lacking.set(lack, [...(lacking.get(lack) ?? []), node]);
     else if (!needsAll) return undefined;
   }
   const reasons = [...lacking].map(([lack, where]) => `${lack} on ${namesOf(where)}`);
   return reasons.length === 0 ? undefined : reasons.join("; ");
+}
+
+function takesTasks(node: Node): boolean {
+  const isActive = (node.spec?.availability ?? "ACTIVE") === "ACTIVE";
+  return isActive && node.description !== null && !isDown(node);
 }
 
 function isOld({ description }: Node): boolean {

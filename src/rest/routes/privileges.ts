@@ -1,3 +1,4 @@
+import { isClusterError } from "../../base/errors.ts";
 import { withheldKeys } from "../../model/privileges/withheld-keys.ts";
 import { readJson } from "../http/body.ts";
 import { ok, type Reply } from "../http/reply.ts";
@@ -16,12 +17,17 @@ async function withheld(request: RestRequest, { backend, identity }: RestContext
   const specs = new JsonObject(await readJson(request)).list("Services", readServiceSpec);
   const { nodes } = await backend.cluster.listNodes({ filters: noFilters });
   const { services } = await backend.cluster.listServices({ filters: noFilters });
+  const { volumes } = await backend.cluster.listVolumes({ ref: "" }).catch((error: unknown) => {
+    // A leader without this request has no privileges either.
+    if (!isClusterError(error, "UNIMPLEMENTED")) throw error;
+    return { volumes: [] };
+  });
   const byName = new Map(services.map(({ spec }) => [spec?.annotations?.name, spec]));
   const isAdmin = identity?.Rights.includes("admin") ?? true;
   const answer: WithheldKeysJson = {
     Withheld: specs.flatMap((spec) => {
       const Service = spec.annotations?.name ?? "";
-      const keys = withheldKeys({ spec, present: byName.get(Service), nodes, isAdmin });
+      const keys = withheldKeys({ spec, present: byName.get(Service), nodes, volumes, isAdmin });
       return keys.map(({ key, reason }) => ({ Service, Key: key, Reason: reason }));
     }),
   };

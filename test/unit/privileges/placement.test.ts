@@ -78,9 +78,42 @@ describe("the keys that a stack is deployed without", () => {
   const global = service(privileged, { mode: "global", global: {}, replicated: null });
   const allowing = node("b", { allowsPrivileged: true, allowsDevices: true });
   const loose = service({ image: "x", privileges: { seccompMode: "unconfined" } });
+  const closed = (more: NodeInput) => [node("a"), node("b", { allowsPrivileged: true }, more)];
+  const mounts = [{ type: "VOLUME" as const, source: "data-{{.Task.Slot}}", target: "/v" }];
+  const stored = (nodeId: string, policy = "follow", container = privileged, constraint = "") => ({
+    spec: service({ ...container, mounts }, {}, constraint),
+    volumes: [
+      { name: "data-2", policy, nodeId },
+      { name: "other", policy, nodeId: "a" },
+    ],
+  });
   const rows: [string, Partial<Deployment>, RegExp][] = [
     ["one node allows it", {}, /^$/],
     ["no node does", { nodes: [node("a")] }, /^privileged: .* --allow-privileged on a$/],
+    [
+      "that node is down",
+      { nodes: closed({ status: { state: "DOWN" } }) },
+      /^privileged: .* a; no task can start on b$/,
+    ],
+    [
+      "it is drained",
+      { nodes: closed({ spec: { availability: "DRAIN" } }) },
+      /^privileged: .* on b$/,
+    ],
+    ["all are paused", { nodes: closed({ spec: { availability: "PAUSE" } }).slice(1) }, /^$/],
+    [
+      "its volume is elsewhere",
+      stored("a"),
+      /^privileged: .* on a, where the service has a volume$/,
+    ],
+    ["its volume is there", stored("b"), /^$/],
+    ["its volume is a share", stored("a", "external"), /^$/],
+    ["a constraint moves its volume", stored("a", "follow", privileged, "node.id==b"), /^$/],
+    [
+      "its volume's node lacks the device",
+      stored("b", "follow", asking({ devices: "/dev/x" })),
+      /^devices: .* missing on b, where/,
+    ],
     ["the service has it already", { nodes: [node("a")], present: service(privileged) }, /^$/],
     ["its nodes do not", { spec: service(privileged, {}, "node.id==a") }, /^privileged: .* on a$/],
     ["a global service is new", { spec: global }, /^$/],
@@ -107,7 +140,7 @@ describe("the keys that a stack is deployed without", () => {
   ];
   for (const [name, given, want] of rows) {
     it(`when ${name}`, () => {
-      const usual = { spec: service(privileged), present: undefined, isAdmin: true };
+      const usual = { spec: service(privileged), present: undefined, volumes: [], isAdmin: true };
       const keys = withheldKeys({ ...usual, nodes: [node("a"), allowing], ...given });
       assert.match(keys.map(({ key, reason }) => `${key}: ${reason}`).join("\n"), want);
     });
