@@ -6,7 +6,7 @@ import {
   privilegeLabels,
 } from "../../base/privileges/privilege-labels.ts";
 import type { ContainerSpecJson } from "../../rest/wire/service.ts";
-import { divideOptions, optionsOf } from "./security-options.ts";
+import { divideOptions, optionName, optionsOf } from "./security-options.ts";
 
 /** The privileges of a service under their compose keys. An empty value means that it has none. */
 export interface PrivilegeSettings {
@@ -57,8 +57,17 @@ export function privilegeSettingsOf(container: ContainerSpecJson = {}): Privileg
   });
 }
 
-/** Removes a key from the container. */
-export function removePrivilege(container: ContainerSpecJson, key: PrivilegeKey): void {
-  delete container.Labels?.[privilegeLabels[key]];
-  if (key === "security_opt") delete container.Privileges;
+/** Removes a key from the container, or only the security option with the name `option`. */
+export function removePrivilege(
+  container: ContainerSpecJson,
+  key: PrivilegeKey,
+  option?: string,
+): void {
+  if (key !== "security_opt") {
+    delete container.Labels?.[privilegeLabels[key]];
+    return;
+  }
+  const { security_opt = [] } = privilegeSettingsOf(container);
+  const kept = security_opt.filter((text) => option !== undefined && optionName(text) !== option);
+  setPrivileges(container, { security_opt: kept });
 }

@@ -13,10 +13,10 @@ export async function withholdPrivileges(
 ): Promise<string[]> {
   const asking = specs.filter((spec) => keysOf(spec).length > 0);
   const withheld = asking.length === 0 ? [] : await askDaemon(client, asking);
-  return withheld.map(({ Service, Key, Reason }) => {
+  return withheld.map(({ Service, Key, Option, Reason }) => {
     const container = specs.find(({ Name }) => Name === Service)?.TaskTemplate.ContainerSpec;
-    if (container !== undefined) removePrivilege(container, Key);
-    return `service ${Service}: ${Key} is ignored: ${Reason}`;
+    if (container !== undefined) removePrivilege(container, Key, Option);
+    return `service ${Service}: ${Key}${Option === undefined ? "" : ` ${Option}`} is ignored: ${Reason}`;
   });
 }
 

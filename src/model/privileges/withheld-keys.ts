@@ -9,6 +9,7 @@ import { isDown } from "../volumes/copies.ts";
 import { nameTestsOf } from "../volumes/task-volumes.ts";
 import { privilegeFault } from "./check-privileges.ts";
 import { type Requirement, unmetRequirements } from "./requirements.ts";
+import { securityNamesOf, withOnlySecurityOption } from "./security-names.ts";
 import { adminPrivilegeKeys, privilegesOf, usedPrivilegeKeys } from "./task-privileges.ts";
 
 /** Further nodes are only counted. */
@@ -24,14 +25,22 @@ export interface Deployment {
   readonly isAdmin: boolean;
 }
 
+/** A key to leave out, or of `security_opt` the option with this name. */
+export interface Withheld {
+  readonly key: PrivilegeKey;
+  readonly option?: string;
+  readonly reason: string;
+}
+
 /**
  * Pure: the keys that `stack deploy` leaves out with a warning, because the service would not run with them. Stack
  * files had these keys long before they had an effect. A key that the service has already is never taken away.
  */
-export function withheldKeys(deployment: Deployment): { key: PrivilegeKey; reason: string }[] {
+export function withheldKeys(deployment: Deployment): Withheld[] {
   const present = usedPrivilegeKeys(deployment.present?.task?.container);
   let { spec } = deployment;
   return usedPrivilegeKeys(spec.task?.container).flatMap((key) => {
+    if (key === "security_opt") return withheldOptions({ ...deployment, spec });
     if (present.includes(key)) return [];
     const reason = reasonToWithhold(key, { ...deployment, spec });
     if (reason === undefined) return [];
@@ -48,6 +57,21 @@ export function privilegeWarnings(spec: ServiceSpec | null, nodes: Iterable<Node
   return reason === undefined
     ? []
     : [`tasks of service ${spec.annotations?.name} wait for a node: ${reason}`];
+}
+
+// Each is judged by itself, so that one that cannot be used does not take the hardening of the others with it.
+function withheldOptions(deployment: Deployment): Withheld[] {
+  const { task } = deployment.spec;
+  const container = task?.container;
+  if (!task || !container) return [];
+  const present = securityNamesOf(deployment.present?.task?.container);
+  return securityNamesOf(container).flatMap((option): Withheld[] => {
+    if (present.includes(option)) return [];
+    const alone = { ...task, container: withOnlySecurityOption(container, option) };
+    const spec = { ...deployment.spec, task: alone };
+    const reason = reasonToWithhold("security_opt", { ...deployment, spec });
+    return reason === undefined ? [] : [{ key: "security_opt", option, reason }];
+  });
 }
 
 function reasonToWithhold(key: PrivilegeKey, deployment: Deployment): string | undefined {

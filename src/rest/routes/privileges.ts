@@ -1,3 +1,4 @@
+import { defined } from "../../base/defined.ts";
 import { isClusterError } from "../../base/errors.ts";
 import { withheldKeys } from "../../model/privileges/withheld-keys.ts";
 import { readJson } from "../http/body.ts";
@@ -28,7 +29,12 @@ async function withheld(request: RestRequest, { backend, identity }: RestContext
     Withheld: specs.flatMap((spec) => {
       const Service = spec.annotations?.name ?? "";
       const keys = withheldKeys({ spec, present: byName.get(Service), nodes, volumes, isAdmin });
-      return keys.map(({ key, reason }) => ({ Service, Key: key, Reason: reason }));
+      return keys.map(({ key, option, reason }) => ({
+        Service,
+        Key: key,
+        ...defined({ Option: option }),
+        Reason: reason,
+      }));
     }),
   };
   return ok(answer);

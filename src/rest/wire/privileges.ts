@@ -13,5 +13,6 @@ export const privilegesDryRunPath = "/services/privileges/dry-run";
 
 /** Its response: the keys without which a stack should be deployed. */
 export interface WithheldKeysJson {
-  Withheld: { Service: string; Key: PrivilegeKey; Reason: string }[];
+  /** With `Option`, only the security option of that name is meant. */
+  Withheld: { Service: string; Key: PrivilegeKey; Option?: string; Reason: string }[];
 }

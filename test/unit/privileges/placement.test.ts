@@ -1,5 +1,10 @@
 import assert from "node:assert/strict";
 import { must } from "../../../src/base/assert.ts";
+import {
+  privilegeSettingsOf,
+  removePrivilege,
+  setPrivileges,
+} from "../../../src/cli/privileges/settings.ts";
 import type { ContainerSpecInput } from "../../../src/gen/skep/ContainerSpec.ts";
 import type { NodeInput } from "../../../src/gen/skep/Node.ts";
 import type { NodeOffersInput } from "../../../src/gen/skep/NodeOffers.ts";
@@ -77,7 +82,10 @@ describe("the keys that a stack is deployed without", () => {
   const plain = service(asking({}));
   const global = service(privileged, { mode: "global", global: {}, replicated: null });
   const allowing = node("b", { allowsPrivileged: true, allowsDevices: true });
-  const loose = service({ image: "x", privileges: { seccompMode: "unconfined" } });
+  const privileges = { noNewPrivileges: true };
+  const hardened = service({ image: "x", privileges });
+  const loose = service({ image: "x", privileges: { ...privileges, seccompMode: "unconfined" } });
+  const confined = service({ ...asking({ "security-opt": "apparmor=web" }), privileges });
   const closed = (more: NodeInput) => [node("a"), node("b", { allowsPrivileged: true }, more)];
   const mounts = [{ type: "VOLUME" as const, source: "data-{{.Task.Slot}}", target: "/v" }];
   const stored = (nodeId: string, policy = "follow", container = privileged, constraint = "") => ({
@@ -122,7 +130,7 @@ describe("the keys that a stack is deployed without", () => {
     ["a manager is old", { nodes: [allowing, oldNode("m", "MANAGER")] }, /shm_size: .* old on m$/],
     ["a worker is old", { nodes: [allowing, oldNode("w", "WORKER")] }, /^$/],
     ["a deployer updates", { isAdmin: false, present: plain }, /^privileged: .* admin$/],
-    ["a deployer loosens", { isAdmin: false, present: plain, spec: loose }, /^security_opt: /],
+    ["a deployer loosens", { isAdmin: false, present: plain, spec: loose }, /^seccomp: .* admin$/],
     ["a deployer creates, and is refused", { isAdmin: false }, /^$/],
     [
       "one key works only with another that is left out",
@@ -134,17 +142,39 @@ describe("the keys that a stack is deployed without", () => {
     ],
     [
       "the profile is not loaded",
-      { spec: service(asking({ "security-opt": "apparmor=web" })) },
-      /^security_opt: the AppArmor profile web is not loaded on a, b$/,
+      { spec: confined },
+      /^apparmor: the AppArmor profile web is not loaded on a, b$/,
     ],
+    ["the service got only the other option", { spec: confined, present: hardened }, /^apparmor: /],
+    ["it has the profile already", { spec: confined, present: confined }, /^$/],
   ];
   for (const [name, given, want] of rows) {
     it(`when ${name}`, () => {
       const usual = { spec: service(privileged), present: undefined, volumes: [], isAdmin: true };
       const keys = withheldKeys({ ...usual, nodes: [node("a"), allowing], ...given });
-      assert.match(keys.map(({ key, reason }) => `${key}: ${reason}`).join("\n"), want);
+      assert.match(
+        keys.map(({ key, option, reason }) => `${option ?? key}: ${reason}`).join("\n"),
+        want,
+      );
     });
   }
+});
+
+describe("a security option that is left out", () => {
+  it("leaves the others in the spec", () => {
+    const container = {};
+    const security_opt = [
+      "no-new-privileges",
+      "seccomp={}",
+      "apparmor=web",
+      "systempaths=unconfined",
+    ];
+    setPrivileges(container, { security_opt });
+    removePrivilege(container, "security_opt", "apparmor");
+    assert.deepEqual(privilegeSettingsOf(container), {
+      security_opt: ["no-new-privileges=true", "seccomp={}", "systempaths=unconfined"],
+    });
+  });
 });
 
 describe("the container of a task with privileges", () => {

@@ -1,0 +1,38 @@
+import { labelItems, privilegeLabels } from "../../base/privileges/privilege-labels.ts";
+import type { ContainerSpec } from "../../gen/skep/ContainerSpec.ts";
+import type { PrivilegeSource } from "./task-privileges.ts";
+
+const label = privilegeLabels.security_opt;
+
+const nameOf = (item: string): string => item.split("=", 1).join("");
+
+/** Pure: the names of a container's security options, such as "apparmor", whether they are fields or in the label. */
+export function securityNamesOf(container: PrivilegeSource): string[] {
+  const { noNewPrivileges, seccompMode, apparmorMode } = container?.privileges ?? {};
+  const names = [
+    ...(noNewPrivileges ? ["no-new-privileges"] : []),
+    ...(seccompMode ? ["seccomp"] : []),
+    ...(apparmorMode ? ["apparmor"] : []),
+    ...labelItems(container?.labels[label]).map(nameOf),
+  ];
+  // The label is not validated yet, and may be long.
+  return ["no-new-privileges", "seccomp", "apparmor", "systempaths"].filter((name) =>
+    names.includes(name),
+  );
+}
+
+/** Pure: the container without its other security options. */
+export function withOnlySecurityOption(container: ContainerSpec, name: string): ContainerSpec {
+  const { [label]: text, ...others } = container.labels;
+  const items = labelItems(text).filter((item) => nameOf(item) === name);
+  const labels = items.length === 0 ? others : { ...others, [label]: items.join(",") };
+  if (!container.privileges) return { ...container, labels };
+  const { noNewPrivileges, seccompMode, seccompProfile, apparmorMode } = container.privileges;
+  const privileges = {
+    noNewPrivileges: name === "no-new-privileges" && noNewPrivileges,
+    seccompMode: name === "seccomp" ? seccompMode : "",
+    seccompProfile: name === "seccomp" ? seccompProfile : Buffer.alloc(0),
+    apparmorMode: name === "apparmor" ? apparmorMode : "",
+  };
+  return { ...container, labels, privileges };
+}
