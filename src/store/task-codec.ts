@@ -1,4 +1,5 @@
 import type { Annotations, AnnotationsInput } from "../gen/skep/Annotations.ts";
+import type { AppliedVolumes, AppliedVolumesInput } from "../gen/skep/AppliedVolumes.ts";
 import type { ContainerStatus } from "../gen/skep/ContainerStatus.ts";
 import type { Driver, DriverInput } from "../gen/skep/Driver.ts";
 import type { Endpoint, EndpointInput } from "../gen/skep/Endpoint.ts";
@@ -26,6 +27,7 @@ const endpointCodec = messageCodec<EndpointInput, Endpoint>("Endpoint");
 const driverCodec = messageCodec<DriverInput, Driver>("Driver");
 const genericCodec = messageCodec<GenericResourceInput, GenericResource>("GenericResource");
 const trialCodec = messageCodec<TrialInput, Trial>("Trial");
+const appliedCodec = messageCodec<AppliedVolumesInput, AppliedVolumes>("AppliedVolumes");
 const portsCodec = messageCodec<PortStatusInput, PortStatus>("PortStatus");
 
 const stateOf: ReadonlyMap<number, TaskState> = new Map(
@@ -52,6 +54,7 @@ export function writeTask(writer: FieldWriter, task: Task, spec: Uint8Array | un
   writeVersion(writer, 16, task.jobIteration);
   writer.number(17, task.moving ? 1 : 0);
   if (task.trial) writer.bytes(30, trialCodec.encode(task.trial));
+  if (task.appliedVolumes) writer.bytes(31, appliedCodec.encode(task.appliedVolumes));
 }
 
 function writeMeta(writer: FieldWriter, field: number, meta: Meta): void {
@@ -121,6 +124,7 @@ export function readTask(
   let endpoint: Endpoint | null = null;
   let logDriver: Driver | null = null;
   let trial: Trial | undefined;
+  let appliedVolumes: AppliedVolumes | undefined;
   const networks: NetworkAttachment[] = [];
   const assignedGenericResources: GenericResource[] = [];
   while (reader.next()) {
@@ -143,6 +147,7 @@ export function readTask(
     else if (field === 16) jobIteration = readVersion(reader.inner());
     else if (field === 17) moving = reader.value !== 0;
     else if (field === 30) trial = trialCodec.decode(reader.content());
+    else if (field === 31) appliedVolumes = appliedCodec.decode(reader.content());
   }
   // This must be one object literal. An object that grows field by field takes twice the memory, and four times when it
   // is frozen.
@@ -165,7 +170,9 @@ export function readTask(
     jobIteration,
     moving,
   };
-  return trial === undefined ? task : { ...task, trial, _trial: "trial" };
+  const tried: Task = trial === undefined ? task : { ...task, trial, _trial: "trial" };
+  if (appliedVolumes === undefined) return tried;
+  return { ...tried, appliedVolumes, _appliedVolumes: "appliedVolumes" };
 }
 
 function readMeta(reader: FieldReader): Meta {

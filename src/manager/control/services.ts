@@ -16,7 +16,7 @@ import { admitService } from "../features/admit.ts";
 import { Holdings } from "../images/holdings.ts";
 import { tagWarnings } from "../images/tag-warnings.ts";
 import { unmountedVolumeWarnings } from "../images/unmounted-volumes.ts";
-import { checkChangedDrivers } from "../volumes/changed-drivers.ts";
+import { appliedVolumesOf, checkChangedDrivers } from "../volumes/changed-drivers.ts";
 import { volumeWarnings } from "../volumes/spec-warnings.ts";
 import { matchesService } from "./filters.ts";
 import { limitWarnings } from "./limit-warnings.ts";
@@ -81,7 +81,8 @@ export function serviceMethods(deps: ControlDeps): ServiceMethods {
         checkChangedDrivers(tx, { id, spec: resolved }, null);
         const jobStatus = jobStatusOf(resolved, undefined, clock.now());
         const ofVolumes = volumeWarnings(tx, { id, spec: resolved }, null);
-        tx.create("service", { id, spec: resolved, specVersion: null, jobStatus });
+        const applied = appliedVolumesOf(resolved, undefined);
+        tx.create("service", { id, spec: resolved, specVersion: null, jobStatus, ...applied });
         return [...warnings, ...ofVolumes, ...limitWarnings(tx, resolved)];
       });
       return written(id, warnings);
@@ -97,7 +98,7 @@ export function serviceMethods(deps: ControlDeps): ServiceMethods {
             ? { updated: rolledBack(tx, service, clock.now()), warnings: [] }
             : changed(tx, service, wanted, request, clock.now());
         const ofVolumes = volumeWarnings(tx, updated, service.spec);
-        tx.update("service", updated);
+        tx.update("service", { ...updated, ...appliedVolumesOf(updated.spec, service) });
         const ofLimits = limitWarnings(tx, updated.spec);
         return { id: service.id, warnings: [...warnings, ...ofVolumes, ...ofLimits] };
       });

@@ -54,6 +54,7 @@ export function createTask(
       assignedGenericResources: [],
       moving: false,
       jobIteration: isJob(service) ? { index: jobIterationOf(service) } : null,
+      ...(service.appliedVolumes && { appliedVolumes: service.appliedVolumes }),
     },
   };
 }

@@ -7,6 +7,7 @@ import { mayStillRun } from "../../model/may-still-run.ts";
 import { stackLabel } from "../../model/validate/annotations.ts";
 import { allows } from "../../model/volumes/allowed-nodes.ts";
 import { type HeldCopy, hostnameOf, inventoryOf } from "../../model/volumes/copies.ts";
+import { hasOtherOptions } from "../../model/volumes/other-options.ts";
 import { namedVolumesOf, nameTestsOf } from "../../model/volumes/task-volumes.ts";
 import type { StoreView } from "../../store/store-view.ts";
 
@@ -24,7 +25,7 @@ export function checkChangedDrivers(
   for (const mount of namedMountsOf(service.spec)) {
     const earlier = mountsBefore.filter(({ source }) => source === mount.source);
     const wanted = storageOf(mount);
-    if (earlier.some((one) => isDeepStrictEqual(storageOf(one), wanted))) continue;
+    if (earlier.some((one) => isSameStorage(one, mount))) continue;
     if (wanted.isPlain && earlier.length === 0) continue;
     const isNamed = nameTestOf(mount.source);
     for (const node of view.all("node")) {
@@ -39,6 +40,31 @@ export function checkChangedDrivers(
       }
     }
   }
+}
+
+/**
+ * Pure: what a service must store with a new spec, so that nodes apply the options which that spec sets or changes.
+ * Options that an older version has stored stay without effect until then.
+ */
+export function appliedVolumesOf(
+  spec: ServiceSpec | null,
+  before: Service | undefined,
+): Pick<Service, "appliedVolumes"> {
+  const mountsBefore = namedMountsOf(before?.spec ?? null);
+  const changed = namedMountsOf(spec)
+    .filter((mount) => hasOtherOptions({}, mount.volume?.driverOptions ?? {}))
+    .filter((mount) => !mountsBefore.some((one) => isSameStorage(one, mount)))
+    .map(({ source }) => source);
+  // Those that the new spec lacks are kept for a rollback.
+  const kept = (before?.appliedVolumes?.sources ?? []).filter((source) =>
+    [...mountsBefore, ...namedMountsOf(spec)].some((mount) => mount.source === source),
+  );
+  const sources = [...new Set([...kept, ...changed])];
+  return sources.length === 0 ? {} : { appliedVolumes: { sources } };
+}
+
+function isSameStorage(a: Mount, b: Mount): boolean {
+  return a.source === b.source && isDeepStrictEqual(storageOf(a), storageOf(b));
 }
 
 const rename = "give the new volume another name";

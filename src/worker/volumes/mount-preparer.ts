@@ -2,7 +2,6 @@ import { join } from "node:path";
 import { defined } from "../../base/defined.ts";
 import { pathAnswers, tellingWait, type Waiter } from "../../base/user-paths/path-answers.ts";
 import type { Mount } from "../../gen/skep/Mount.ts";
-import { hasOtherOptions } from "../../model/volumes/other-options.ts";
 import { checkPolicy } from "../../model/volumes/volume-policy.ts";
 import type { MountSpec } from "../../runtime/container-spec.ts";
 import { bindSourceOf, checkBindSource } from "./bind-source.ts";
@@ -11,7 +10,7 @@ import { isMountPoint } from "./driver-mount.ts";
 import { checkStandaloneUse } from "./guards.ts";
 import type { PlannedMount, PlannedVolume } from "./plan-mounts.ts";
 import { useVolume, type VolumeUse } from "./use-volume.ts";
-import { checkVolumeName, driverOf, needsMount, type Volume } from "./volume.ts";
+import { changedOptions, checkVolumeName, driverOf, needsMount, type Volume } from "./volume.ts";
 import type { NewVolume, VolumeDrivers } from "./volume-drivers.ts";
 import type { VolumeRecords } from "./volume-records.ts";
 import type { VolumeUser, VolumeUsers } from "./volume-users.ts";
@@ -37,6 +36,8 @@ export interface PrepareMounts {
   readonly waiter?: Waiter;
   /** Set for tasks. Called for each volume while nothing else can change it, and throws if the task must not have it. */
   readonly admit?: (name: string) => { readonly mayFill: boolean };
+  /** Set for tasks. The volumes that get the options of their mounts also if they exist with others. */
+  readonly appliedVolumes?: readonly string[];
 }
 
 export interface MountPreparerDeps {
@@ -102,19 +103,16 @@ export class MountPreparer {
   }
 
   // Waits without the volume's lock, which the containers that are stopping need. Returns whether it has a device.
-  async #untilStorageAnswers(
-    mount: PlannedVolume,
-    { waiter, admit }: PrepareMounts,
-  ): Promise<boolean> {
+  async #untilStorageAnswers(mount: PlannedVolume, request: PrepareMounts): Promise<boolean> {
     const present = await this.#deps.records.find(mount.name);
     // A task that brings other options may be the way out from a server that is gone.
-    const isChanged = admit && present && hasOtherOptions(present.options, mount.driverOptions);
-    const volume = isChanged && present.plugin === undefined ? undefined : present;
-    const device = (volume?.options ?? mount.driverOptions)["device"];
+    const changed = changeFor(request, mount, present);
+    const volume = changed && present?.plugin === undefined ? undefined : present;
+    const device = (volume?.options ?? changed ?? mount.driverOptions)["device"];
     const isMounted = volume && needsMount(volume) && (await isMountPoint(volume.mountpoint));
     // "//host/share" is no path of this host.
     const path = isMounted ? volume.mountpoint : device?.match(/^\/(?!\/).*/s)?.[0];
-    if (path !== undefined) await pathAnswers(path, waiter);
+    if (path !== undefined) await pathAnswers(path, request.waiter);
     return path !== undefined || device !== undefined;
   }
 
@@ -130,14 +128,15 @@ export class MountPreparer {
     this.#deps.users.hold(containerId, name);
     const bindTarget = join(this.#deps.execRoot, containerId, String(index));
     return await this.#changeUnlessAborted(name, signal, async () => {
+      const changed = changeFor(request, mount, await this.#deps.records.find(name));
       const { mayFill } =
         request.admit?.(name) ?? (await this.#admitStandalone(containerId, mount));
       const stopped = this.#deps.users.of(name).filter(({ standaloneName }) => standaloneName);
       const ensured = await this.#deps.ensure(name, {
         driver: mount.driver,
         labels: mount.labels,
-        options: mount.driverOptions,
-        mayChange: request.admit !== undefined,
+        options: changed ?? mount.driverOptions,
+        mayChange: changed !== undefined,
         notFor: stopped.length === 0 ? undefined : stopped.map((user) => user.containerId),
         ...(mount.isAnonymous ? { madeFor: containerId } : {}),
       });
@@ -215,4 +214,14 @@ export class MountPreparer {
       .of(name)
       .some((user) => user.isActive && user.containerId !== containerId);
   }
+}
+
+// Only a task changes the options of a volume that exists.
+function changeFor(
+  { appliedVolumes }: PrepareMounts,
+  { name, driverOptions }: PlannedVolume,
+  present: Volume | undefined,
+): Volume["options"] | undefined {
+  if (appliedVolumes === undefined || present === undefined) return undefined;
+  return changedOptions(present, driverOptions, appliedVolumes.includes(name));
 }

@@ -54,7 +54,11 @@ export class TaskVolumes {
       isFilled &&= mayFill;
       return { mayFill };
     };
-    const specs = await this.#deps.volumes.prepare({ ...request, admit });
+    // The mounts of the request are those of the spec, with their templates filled in.
+    const appliedVolumes = (task.spec?.container?.mounts ?? []).flatMap(({ source }, index) =>
+      task.appliedVolumes?.sources.includes(source) ? (request.mounts[index]?.source ?? []) : [],
+    );
+    const specs = await this.#deps.volumes.prepare({ ...request, admit, appliedVolumes });
     if (isFilled) this.#filled.add(request.containerId);
     return specs;
   }

@@ -100,7 +100,7 @@ export class VolumeDrivers {
    */
   async remount(volume: Volume, options: Volume["options"]): Promise<Volume> {
     checkVolumeOptions(volume.name, options);
-    const changed = { ...volume, options };
+    const changed = { ...volume, options, firstOptions: volume.firstOptions ?? volume.options };
     const wasMounted = await isMountPoint(volume.mountpoint);
     await unmountAll(volume.mountpoint);
     // Recorded first, so that after a crash the record never differs from what is mounted.

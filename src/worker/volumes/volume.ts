@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { ClusterError } from "../../base/errors.ts";
+import { hasOtherOptions } from "../../model/volumes/other-options.ts";
 
 /** A volume of Docker's "local" driver or of a plugin. The fields are stored on disk. */
 export interface Volume {
@@ -10,6 +11,8 @@ export interface Volume {
    * The driver's options. `type`, `device` and `o` describe a file system that is mounted while the volume is in use.
    */
   readonly options: Readonly<Record<string, string>>;
+  /** The options that it had before a task first changed them. */
+  readonly firstOptions?: Readonly<Record<string, string>>;
   readonly createdAtMs: number;
   /** Tells this folder from other copies of a named volume. It is absent in the records of older versions. */
   readonly copyId?: string;
@@ -112,6 +115,20 @@ export function checkVolumeOptions(name: string, options: Readonly<Record<string
  */
 export function anonymousVolumeName(containerId: string, target: string): string {
   return createHash("sha256").update(`volume ${containerId} ${target}`).digest("hex");
+}
+
+/**
+ * Pure: the options that a volume must get for a task; undefined if it stays as it is. Unless those of the task are
+ * applied, it gets what it has always got: the options that the volume was created with.
+ */
+export function changedOptions(
+  { options, firstOptions = options }: Pick<Volume, "options" | "firstOptions">,
+  asked: Volume["options"],
+  isApplied: boolean,
+): Volume["options"] | undefined {
+  if (!hasOtherOptions(options, asked)) return undefined;
+  if (isApplied) return asked;
+  return hasOtherOptions(options, firstOptions) ? firstOptions : undefined;
 }
 
 /** Whether a file system must be mounted before the volume can be used. */

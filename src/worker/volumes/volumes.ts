@@ -237,7 +237,7 @@ export class Volumes {
         return await this.#drivers.remount(existing, options);
       }
       if (!this.#isUnused(name)) {
-        // The leader refuses such a change, but a service that is older than that rule must go on running.
+        // The leader refuses such a change, unless it has not heard of the data or the user yet.
         this.#deps.log.warn({ volume: name }, "a volume keeps other options than a task asks for");
         return existing;
       }

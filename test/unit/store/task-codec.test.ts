@@ -58,7 +58,8 @@ const taskFields = {
   jobIteration: version,
   moving: fc.boolean(),
   trial: fc.record({ id: text, nodeId: text, passed: fc.boolean() }),
-} satisfies Record<Exclude<keyof TaskInput, "_trial">, fc.Arbitrary<unknown>>;
+  appliedVolumes: fc.record({ sources: fc.array(text) }),
+} satisfies Record<Exclude<keyof TaskInput, "_trial" | "_appliedVolumes">, fc.Arbitrary<unknown>>;
 const tasks: fc.Arbitrary<TaskInput> = fc.record(taskFields, { requiredKeys: [] });
 
 describe("the task codec", () => {

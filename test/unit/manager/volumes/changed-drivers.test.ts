@@ -1,8 +1,11 @@
 import assert from "node:assert/strict";
+import { must } from "../../../../src/base/assert.ts";
+import type { ServiceSpec } from "../../../../src/gen/skep/ServiceSpec.ts";
 import type { VolumeCopy } from "../../../../src/gen/skep/VolumeCopy.ts";
 import type { VolumeOptionsInput } from "../../../../src/gen/skep/VolumeOptions.ts";
+import { createTask } from "../../../../src/manager/orchestrator/new-task.ts";
 import { checkChangedDrivers } from "../../../../src/manager/volumes/changed-drivers.ts";
-import { aServiceSpec } from "../../../support/builders.ts";
+import { aService, aServiceSpec } from "../../../support/builders.ts";
 import { VolumeCluster } from "../../../support/volume-cluster.ts";
 
 const plain = { labels: { "com.docker.stack.namespace": "shop" } };
@@ -87,4 +90,44 @@ describe("a change of a volume's driver or options", () => {
       else assert.doesNotThrow(check);
     });
   }
+});
+
+describe("the volumes whose options nodes apply", () => {
+  const specOf = (device: string, image = "db") =>
+    aServiceSpec({
+      annotations: { name: "db" },
+      task: {
+        container: {
+          image,
+          mounts: [{ type: "VOLUME", source: "data", target: "/v", volume: share(device) }],
+        },
+      },
+    });
+
+  it("are those of a new service", async () => {
+    const cluster = new VolumeCluster();
+    const { service } = await cluster.control.createService({ spec: specOf(":/a") });
+    assert.deepEqual(service?.appliedVolumes, { sources: ["data"] });
+  });
+
+  it("are not those that an older version has stored, until they change", async () => {
+    const cluster = new VolumeCluster();
+    cluster.memory.seed("service", aService({ id: "s", spec: specOf(":/a") }));
+    const afterUpdate = async (spec: ServiceSpec) => {
+      const version = cluster.view.get("service", "s")?.meta?.version ?? null;
+      const { service } = await cluster.control.updateService({
+        serviceId: "s",
+        version,
+        spec,
+        rollback: false,
+        registryAuthFrom: "",
+      });
+      const context = { nowMs: 0, newId: () => "t" };
+      const key = { slot: 1, nodeId: "" };
+      return createTask(must(service, "a service"), key, "RUNNING", context).task.appliedVolumes;
+    };
+    assert.equal(await afterUpdate(specOf(":/a", "db:2")), undefined);
+    assert.deepEqual(await afterUpdate(specOf(":/b")), { sources: ["data"] });
+    assert.deepEqual(await afterUpdate(specOf(":/b", "db:3")), { sources: ["data"] });
+  });
 });
