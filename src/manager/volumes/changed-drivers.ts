@@ -63,7 +63,8 @@ export function appliedVolumesOf(
   return sources.length === 0 ? {} : { appliedVolumes: { sources } };
 }
 
-function isSameStorage(a: Mount, b: Mount): boolean {
+/** Whether two mounts name the same volume, driver and options. */
+export function isSameStorage(a: Mount, b: Mount): boolean {
   return a.source === b.source && isDeepStrictEqual(storageOf(a), storageOf(b));
 }
 
@@ -101,12 +102,12 @@ function objection(
     : undefined;
 }
 
-function namedMountsOf(spec: ServiceSpec | null): Mount[] {
+export function namedMountsOf(spec: ServiceSpec | null): Mount[] {
   const mounts = spec?.task?.container?.mounts ?? [];
   return mounts.filter(({ type, source }) => type === "VOLUME" && source !== "");
 }
 
-function storageOf({ volume }: Mount) {
+export function storageOf({ volume }: Mount) {
   const driver = (volume?.driver ?? "").replace(/:latest$/, "");
   const plugin = driver === "" || driver === "local" ? undefined : driver;
   const options = { ...volume?.driverOptions };

@@ -13,6 +13,7 @@ import { listOf } from "../../model/volumes/volume-notes.ts";
 import { policyLabel } from "../../model/volumes/volume-policy.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { backupWarnings } from "./backup-warnings.ts";
+import { optionWarnings } from "./option-warnings.ts";
 import { volumeFor } from "./users.ts";
 
 /** Pure: what a user should know about the volumes of a spec. `view` does not have the spec yet. */
@@ -34,6 +35,7 @@ export function volumeWarnings(
     ),
     ...(isSame ? [] : twoWriters(view, service)),
     ...separateVolumes(view, service),
+    ...optionWarnings(view, service),
     ...backupWarnings(view, service),
     ...unseenCopies(view, service),
   ];

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { cpSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { optionsDigestOf } from "../../../src/model/volumes/other-options.ts";
 import { anonymousLabel } from "../../../src/worker/volumes/volume.ts";
 import { until } from "../../support/until.ts";
 import { anOrder, VolumeNode } from "../../support/volume-node.ts";
@@ -45,6 +46,7 @@ describe("a node's inventory of volumes", function () {
     const options = { type: "tmpfs", device: "tmpfs" };
     const { copyId } = await node.volumes.ensure("share", { options });
     await node.untilReported(`share ${copyId} COPY_EXTERNAL`);
+    assert.deepEqual(first()?.storage, { place: "tmpfs", optionsDigest: optionsDigestOf(options) });
     await node.volumes.remove("abcdef");
     assert.deepEqual(node.volumes.copies.removedIds, []);
   });

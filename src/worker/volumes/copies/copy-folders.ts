@@ -3,11 +3,14 @@ import { mkdir, readdir, stat, utimes } from "node:fs/promises";
 import { join } from "node:path";
 import { syncFolder } from "../../../base/atomic-file.ts";
 import { bytesToBase36 } from "../../../base/ids.ts";
+import { optionsDigestOf } from "../../../model/volumes/other-options.ts";
 import { isAnonymous, isVolumeName, needsMount, type Volume } from "../volume.ts";
 import { readRecord, writeRecord } from "../volume-records.ts";
 import { type Copy, isCopyId, isUnderName, type NewCopy } from "./copy.ts";
 import { ifPresent, isEmptyFolder, moveFolder, setMarker, syncFileSystemOf } from "./files.ts";
 import type { Trash } from "./trash.ts";
+
+const placeLengthMax = 120;
 
 /**
  * The copies on disk: `<root>/<name>` is the active one, and `<root>/.copies/<id>` are the others. Each change takes
@@ -54,7 +57,19 @@ export class CopyFolders {
     const dataPath = record.mountpoint;
     // A file server that does not answer would block each look at the data.
     if (needsMount(record)) {
-      return { ...common, state: "COPY_EXTERNAL", dataPath, isEmpty: false, isSealed: false };
+      const place = (record.plugin?.name ?? record.options["device"] ?? "").slice(
+        0,
+        placeLengthMax,
+      );
+      const storage = { place, optionsDigest: optionsDigestOf(record.options) };
+      return {
+        ...common,
+        state: "COPY_EXTERNAL",
+        dataPath,
+        isEmpty: false,
+        isSealed: false,
+        storage,
+      };
     }
     const isEmpty = await ifPresent(isEmptyFolder(dataPath));
     if (isEmpty === undefined) return undefined;

@@ -1,4 +1,5 @@
 import type { CopyState } from "../../../gen/skep/CopyState.ts";
+import type { CopyStorage } from "../../../gen/skep/CopyStorage.ts";
 
 /** A folder on this node with the data of a named volume, as it was at the last look. */
 export interface Copy {
@@ -14,6 +15,8 @@ export interface Copy {
   readonly isSealed: boolean;
   /** When it was created, or set aside. */
   readonly sinceMs: number;
+  /** Set if the volume has a device or a plugin. */
+  readonly storage?: CopyStorage;
 }
 
 /** A copy that a transfer is about to fill. */

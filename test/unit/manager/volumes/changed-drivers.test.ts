@@ -5,6 +5,8 @@ import type { VolumeCopy } from "../../../../src/gen/skep/VolumeCopy.ts";
 import type { VolumeOptionsInput } from "../../../../src/gen/skep/VolumeOptions.ts";
 import { createTask } from "../../../../src/manager/orchestrator/new-task.ts";
 import { checkChangedDrivers } from "../../../../src/manager/volumes/changed-drivers.ts";
+import { volumeWarnings } from "../../../../src/manager/volumes/spec-warnings.ts";
+import { optionsDigestOf } from "../../../../src/model/volumes/other-options.ts";
 import { aService, aServiceSpec } from "../../../support/builders.ts";
 import { VolumeCluster } from "../../../support/volume-cluster.ts";
 
@@ -130,4 +132,46 @@ describe("the volumes whose options nodes apply", () => {
     assert.deepEqual(await afterUpdate(specOf(":/b")), { sources: ["data"] });
     assert.deepEqual(await afterUpdate(specOf(":/b", "db:3")), { sources: ["data"] });
   });
+});
+
+describe("the warning about a volume that a node has on a share", () => {
+  const storage = { place: ":/a", optionsDigest: optionsDigestOf({ device: ":/a", type: "nfs" }) };
+  const rows: [
+    string,
+    before: VolumeOptionsInput | undefined,
+    after: VolumeOptionsInput,
+    RegExp,
+  ][] = [
+    [
+      "a new stack without options",
+      undefined,
+      plain,
+      /^on node n1, volume data is on :\/a, and stays .* volume rm --cluster data`$/,
+    ],
+    ["one that declares it as external", undefined, {}, /^$/],
+    ["one with the same options", undefined, share(":/a"), /^$/],
+    ["one with others", undefined, share(":/b"), /no data is copied/],
+    ["one with a template", undefined, share(":/{{.Service.Name}}"), /^$/],
+    ["a change from that share", share(":/a"), share(":/b"), /^$/],
+    ["a change from one that was ignored", share(":/b"), share(":/c"), /no data is copied/],
+    ["options that are still ignored", share(":/b"), share(":/b"), /and keeps them/],
+  ];
+  for (const [name, before, after, want] of rows) {
+    it(`for ${name}`, async () => {
+      const cluster = new VolumeCluster();
+      await cluster.addCopy("n1", "data", { ...external, storage });
+      const specOf = (volume: VolumeOptionsInput) =>
+        aServiceSpec({
+          task: {
+            container: { mounts: [{ type: "VOLUME", source: "data", target: "/v", volume }] },
+          },
+        });
+      if (before) cluster.memory.seed("service", aService({ id: "s", spec: specOf(before) }));
+      const service = { id: "s", spec: specOf(after) };
+      assert.match(
+        volumeWarnings(cluster.view, service, before ? specOf(before) : null).join("\n"),
+        want,
+      );
+    });
+  }
 });
