@@ -1,5 +1,7 @@
 import { join } from "node:path";
+import { type Clock, sleep } from "../../base/clock.ts";
 import { defined } from "../../base/defined.ts";
+import { ClusterError } from "../../base/errors.ts";
 import { pathAnswers, tellingWait, type Waiter } from "../../base/user-paths/path-answers.ts";
 import type { Mount } from "../../gen/skep/Mount.ts";
 import { checkPolicy } from "../../model/volumes/volume-policy.ts";
@@ -14,6 +16,12 @@ import { changedOptions, checkVolumeName, driverOf, needsMount, type Volume } fr
 import type { NewVolume, VolumeDrivers } from "./volume-drivers.ts";
 import type { VolumeRecords } from "./volume-records.ts";
 import type { VolumeUser, VolumeUsers } from "./volume-users.ts";
+
+/** How long a task waits to change a volume's options. Two tasks with two volumes could wait for each other. */
+const turnTimeoutMs = 60_000;
+const turnPollMs = 50;
+
+type PreparedVolume = Pick<MountSpec, "source" | "isManaged" | "volumeDriver">;
 
 /** Receives the volume events of the Docker API. */
 export type OnVolume = (
@@ -50,6 +58,7 @@ export interface MountPreparerDeps {
   readonly execRoot: string;
   readonly apiSocket: string | undefined;
   readonly onVolume: OnVolume;
+  readonly clock: Clock;
 }
 
 /** Prepares single mounts of containers: creates, mounts and fills their volumes. */
@@ -78,7 +87,7 @@ export class MountPreparer {
         const prepared = await tellingWait(
           `volume ${mount.name}`,
           isExternal ? request.waiter : undefined,
-          this.#prepareVolume(request, { ...mount, driver }, index),
+          this.#prepareInTurn(request, { ...mount, driver }, index),
         );
         return { type: "bind", ...prepared, target, readOnly, options: [], volume: mount.name };
       }
@@ -116,11 +125,28 @@ export class MountPreparer {
     return path !== undefined || device !== undefined;
   }
 
+  // Waits without the volume's lock, which the other container needs if it mounts the volume twice.
+  async #prepareInTurn(
+    request: PrepareMounts,
+    mount: PlannedVolume,
+    index: number,
+  ): Promise<PreparedVolume> {
+    const { clock } = this.#deps;
+    for (let waitedMs = 0; waitedMs < turnTimeoutMs; waitedMs += turnPollMs) {
+      const prepared = await this.#prepareVolume(request, mount, index);
+      if (prepared !== undefined) return prepared;
+      await sleep(clock, turnPollMs, request.waiter?.signal);
+    }
+    const message = `volume ${mount.name}: a container is still being created with other options; give each device its own volume name`;
+    throw new ClusterError("ABORTED", message);
+  }
+
+  // Undefined if it would change what another container is about to mount.
   async #prepareVolume(
     request: PrepareMounts,
     mount: PlannedVolume,
     index: number,
-  ): Promise<Pick<MountSpec, "source" | "isManaged" | "volumeDriver">> {
+  ): Promise<PreparedVolume | undefined> {
     const { containerId } = request;
     const { name, target, subpath } = mount;
     const signal = request.waiter?.signal;
@@ -128,7 +154,12 @@ export class MountPreparer {
     this.#deps.users.hold(containerId, name);
     const bindTarget = join(this.#deps.execRoot, containerId, String(index));
     return await this.#changeUnlessAborted(name, signal, async () => {
-      const changed = changeFor(request, mount, await this.#deps.records.find(name));
+      const present = await this.#deps.records.find(name);
+      const changed = changeFor(request, mount, present);
+      const isRemount = changed && present && needsMount(present) && present.plugin === undefined;
+      if (isRemount && this.#deps.users.aboutToMount(name).some((id) => id !== containerId)) {
+        return undefined;
+      }
       const { mayFill } =
         request.admit?.(name) ?? (await this.#admitStandalone(containerId, mount));
       const stopped = this.#deps.users.of(name).filter(({ standaloneName }) => standaloneName);
@@ -148,6 +179,7 @@ export class MountPreparer {
         { containerId, subpath, fill, bindTarget },
         signal,
       );
+      this.#deps.users.markGiven(containerId, name);
       this.#deps.onVolume("mount", name, {
         container: containerId,
         destination: target,

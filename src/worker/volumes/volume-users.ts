@@ -23,6 +23,8 @@ export class VolumeUsers {
   readonly #held = new Map<string, Set<string>>();
   /** The containers among those whose program may have been started. */
   readonly #started = new Set<string>();
+  /** Those of their reserved volumes whose folder the containers have been given. */
+  readonly #given = new Map<string, Set<string>>();
 
   add(source: () => Iterable<VolumeUser>): void {
     this.#sources.push(source);
@@ -39,11 +41,26 @@ export class VolumeUsers {
     if (this.#held.has(containerId)) this.#started.add(containerId);
   }
 
+  /** Records that the container is about to be created with what is mounted in the volume's folder. */
+  markGiven(containerId: string, volume: string): void {
+    this.#given.set(containerId, (this.#given.get(containerId) ?? new Set()).add(volume));
+  }
+
+  /** The ids of the containers that have been given a volume's folder, and do not have their own mount of it yet. */
+  aboutToMount(volume: string): string[] {
+    const known = this.#sources.flatMap((source) => [...source()]);
+    const created = new Set(known.flatMap((user) => (user.isActive ? user.containerId : [])));
+    return [...this.#given].flatMap(([id, names]) =>
+      names.has(volume) && !created.has(id) ? id : [],
+    );
+  }
+
   /** Ends the reservations of a container, and returns their volumes. */
   drop(containerId: string): string[] {
     const volumes = this.#held.get(containerId);
     this.#held.delete(containerId);
     this.#started.delete(containerId);
+    this.#given.delete(containerId);
     return [...(volumes ?? [])];
   }
 

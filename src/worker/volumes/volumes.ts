@@ -76,6 +76,7 @@ export class Volumes {
       execRoot: options.execRoot,
       apiSocket: options.apiSocket,
       onVolume: deps.onVolume,
+      clock: deps.clock,
     });
     this.#execRoot = options.execRoot;
     this.#deps = deps;

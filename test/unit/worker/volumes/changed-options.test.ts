@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
 import { must } from "../../../../src/base/assert.ts";
 import { systemClock } from "../../../../src/base/clock.ts";
 import { mount, unmount } from "../../../../src/base/kernel/linux.ts";
@@ -71,4 +72,21 @@ describe("a task with other options than its volume has", () => {
       assert.equal(shown(), want, `step ${index}`);
     }
   });
+
+  for (const [name, end] of [
+    ["is created", create],
+    ["is given up", (id: string) => volumes.release(id)],
+  ] as const) {
+    it(`waits until the container of another task ${name}`, async () => {
+      await prepare("first", "a", true);
+      const second = prepare("second", "b", true);
+      await Promise.race([second, setTimeout(200)]);
+      assert.equal(shown(), "a");
+      // The waiting task must not keep the first one from its other mounts of the volume.
+      await prepare("first", "a", true);
+      await end("first");
+      await second;
+      assert.equal(shown(), "b");
+    });
+  }
 });
