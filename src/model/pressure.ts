@@ -1,9 +1,7 @@
+import { nodeFaultMessage } from "../base/node-fault-message.ts";
 import type { Node } from "../gen/skep/Node.ts";
 import type { Shortage } from "../gen/skep/Shortage.ts";
 import type { Task } from "../gen/skep/Task.ts";
-
-/** The status message by which a node says that it has rejected a task for a fault of its own, such as a full disk. */
-export const nodeFaultMessage = "rejected for a fault of its node";
 
 /** Whether the task was rejected for a fault of its node. It has never run, and says nothing about its spec. */
 export function isNodeFault({ status }: Pick<Task, "status">): boolean {

@@ -1,5 +1,6 @@
 import { must } from "../../src/base/assert.ts";
 import { silentLogger } from "../../src/base/log.ts";
+import { nodeFaultMessage } from "../../src/base/node-fault-message.ts";
 import type { ServiceSpecInput } from "../../src/gen/skep/ServiceSpec.ts";
 import type { Task } from "../../src/gen/skep/Task.ts";
 import type { TaskState } from "../../src/gen/skep/TaskState.ts";
@@ -13,7 +14,6 @@ import {
   observedState,
   shouldRun,
 } from "../../src/manager/orchestrator/task-facts.ts";
-import { nodeFaultMessage } from "../../src/model/pressure.ts";
 import { toTimestamp } from "../../src/model/time.ts";
 import { SchedulerLoop } from "../../src/scheduler/scheduler-loop.ts";
 import { aCluster, aNode, aService, aServiceSpec } from "./builders.ts";

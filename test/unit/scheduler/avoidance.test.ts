@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
+import { nodeFaultMessage } from "../../../src/base/node-fault-message.ts";
 import type { TaskInput } from "../../../src/gen/skep/Task.ts";
-import { nodeFaultMessage } from "../../../src/model/pressure.ts";
 import { nodeInfoOf } from "../../../src/scheduler/node-info.ts";
 import { schedule } from "../../../src/scheduler/schedule.ts";
 import { aNode, aTask, aTaskSpec } from "../../support/builders.ts";

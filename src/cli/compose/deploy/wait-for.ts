@@ -1,3 +1,4 @@
+import { nodeFaultMessage } from "../../../base/node-fault-message.ts";
 import { pullNoteOf } from "../../../base/pull-note.ts";
 import { isVolumeNote } from "../../../base/volume-note.ts";
 import type { NodeJson } from "../../../rest/wire/node.ts";
@@ -117,7 +118,11 @@ function isEmptyOnPurpose({ Spec: { Mode } }: ServiceJson): boolean {
 // Whether the service is still waiting for its tasks, or has failed because a failed task gets no replacement.
 function waitingOrFailed(service: ServiceJson, tasks: readonly TaskJson[]): Progress {
   const { Condition, MaxAttempts = 0 } = service.Spec.TaskTemplate.RestartPolicy ?? {};
-  const failed = tasks.filter(({ Status }) => ["failed", "rejected"].includes(Status.State ?? ""));
+  // A task that was rejected for a fault of its node is replaced whatever the policy says.
+  const failed = tasks.filter(
+    ({ Status: { State, Message } }) =>
+      State === "failed" || (State === "rejected" && Message !== nodeFaultMessage),
+  );
   const slotted = hasSlots(service);
   const slotOf = ({ Slot = 0, NodeID = "" }: TaskJson): string => (slotted ? String(Slot) : NodeID);
   const last = failed.find((task) => {

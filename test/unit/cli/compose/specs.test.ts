@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { nodeFaultMessage } from "../../../../src/base/node-fault-message.ts";
 import { compareSpecs } from "../../../../src/cli/compose/deploy/compare-specs.ts";
 import {
   hasChanges,
@@ -684,6 +685,10 @@ describe("waiting for dependencies", () => {
     DesiredState: State === "running" || State === "starting" ? "running" : "complete",
     Volumes: null,
   });
+  const nodeFault: TaskJson = {
+    ...task("rejected"),
+    Status: { ...task("rejected").Status, Message: nodeFaultMessage },
+  };
   const table: { name: string; given: Parameters<typeof conditionProgress>; want: unknown }[] = [
     {
       name: "started: none yet",
@@ -759,6 +764,16 @@ describe("waiting for dependencies", () => {
       name: "completed: a service failed for good",
       given: ["service_completed_successfully", once, [task("failed")], []],
       want: { failed: "task t1 failed: boom" },
+    },
+    {
+      name: "completed: a service was rejected for good",
+      given: ["service_completed_successfully", once, [task("rejected")], []],
+      want: { failed: "task t1 failed: boom" },
+    },
+    {
+      name: "completed: a service runs elsewhere after a fault of a node",
+      given: ["service_completed_successfully", once, [nodeFault, task("running")], []],
+      want: "waiting",
     },
   ];
   for (const { name, given, want } of table) {
