@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { nodeFaultMessage } from "../../../../src/base/node-fault-message.ts";
 import type { Task, TaskInput } from "../../../../src/gen/skep/Task.ts";
 import type { TaskState } from "../../../../src/gen/skep/TaskState.ts";
 import {
@@ -21,6 +22,22 @@ function made(at: number, state: TaskState, until: number, given: TaskInput = {}
     ...given,
   });
 }
+
+describe("mayRestart after a fault of the node, with the policy none", () => {
+  const cases = [
+    { name: "the task has never run", runningAt: null, want: true },
+    { name: "the task has run", runningAt: toTimestamp(t0), want: false },
+  ];
+  for (const { name, runningAt, want } of cases) {
+    it(name, () => {
+      const task = aTask({
+        spec: aTaskSpec({ restart: { condition: "RESTART_NONE" } }),
+        status: { state: "REJECTED", message: nodeFaultMessage, runningAt },
+      });
+      assert.equal(mayRestart(task, [task]), want);
+    });
+  }
+});
 
 describe("mayRestart", () => {
   const any = {};
