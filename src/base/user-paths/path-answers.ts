@@ -31,6 +31,8 @@ export async function pathAnswers(path: string, waiter?: Waiter): Promise<boolea
   if (exitCode === 0) return true;
   const reason = stderr.trim().split(": ").at(-1) ?? "";
   if (/^(No such file or directory|Not a directory)$/.test(reason)) return false;
+  // Some FUSE programs have no statfs(2). That is an answer too.
+  if (/^(Function not implemented|Operation not supported)$/.test(reason)) return true;
   throw new ClusterError("INTERNAL", `cannot access ${path}: ${reason}`);
 }
 
