@@ -5,7 +5,7 @@ import type { Task } from "../gen/skep/Task.ts";
 
 /** Whether the task was rejected for a fault of its node. It has never run, and says nothing about its spec. */
 export function isNodeFault({ status }: Pick<Task, "status">): boolean {
-  // A node that could not store a task's progress prepares it again after a restart, although it has run.
+  // Whatever its node says, a task that was seen running must not be replaced against its restart policy.
   return status?.state === "REJECTED" && status.message === nodeFaultMessage && !status.runningAt;
 }
 

@@ -2,6 +2,7 @@ import type { TaskStatus } from "../gen/skep/TaskStatus.ts";
 import { containerIdOf } from "../model/task-name.ts";
 import type { AssignmentSet } from "./agent/assignment-set.ts";
 import type { Executor } from "./executor/executor.ts";
+import { planResumption } from "./executor/resume-task.ts";
 import type { TaskNetworking } from "./executor/task-networking.ts";
 import type { WorkerDeps } from "./worker-options.ts";
 
@@ -22,12 +23,14 @@ export async function adoptTasks(
   for (const task of set.task.values()) {
     const containerId = containerIdOf(task.id);
     const sandbox = sandboxes.get(containerId);
-    const state = runtime.find(containerId)?.state;
+    const container = runtime.find(containerId);
+    const state = container?.state;
     // A created container needs the resolver, too, because its start does not create one.
     if (sandbox !== undefined && (state === "running" || state === "created")) {
       await networking.adopt(task, containerId, sandbox);
     }
-    executor.assign(task, statuses.get(task.id));
+    const stored = statuses.get(task.id) ?? task.status;
+    if (stored !== null) executor.assign(task, planResumption(stored, container));
   }
   await removeUnknown(new Set([...set.task.keys()].map(containerIdOf)), deps);
 }

@@ -2,6 +2,7 @@ import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
+import type { Resumption } from "./resume-task.ts";
 import { type TaskController, TaskRunner } from "./task-runner.ts";
 
 export interface ExecutorDeps {
@@ -24,16 +25,16 @@ export class Executor {
     this.#deps = deps;
   }
 
-  /** Starts or updates a task. `status` is its status before a restart of the daemon. */
-  assign(task: Task, status?: TaskStatus): void {
+  /** Starts or updates a task. `resumption` is for one from before a restart of the daemon. */
+  assign(task: Task, resumption?: Resumption): void {
     const existing = this.#runners.get(task.id);
     if (existing !== undefined) {
       existing.update(task);
       return;
     }
-    const first = status ?? task.status;
+    const first = resumption?.status ?? task.status;
     if (first === null) return;
-    const runner = new TaskRunner(task, first, this.#deps);
+    const runner = new TaskRunner(task, first, this.#deps, resumption?.isInDoubt);
     this.#runners.set(task.id, runner);
     runner.start();
   }

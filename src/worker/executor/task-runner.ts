@@ -7,9 +7,10 @@ import type { ContainerStatus } from "../../gen/skep/ContainerStatus.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskState } from "../../gen/skep/TaskState.ts";
 import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
-import { taskStateOrder } from "../../model/task-state.ts";
+import { isTerminal, taskStateOrder } from "../../model/task-state.ts";
 import { toTimestamp } from "../../model/time.ts";
 import { nextTaskStep, type TaskStep } from "./next-task-step.ts";
+import { settleDoubt } from "./resume-task.ts";
 
 const retryMs = 1_000;
 
@@ -54,13 +55,16 @@ export class TaskRunner {
   readonly #deps: TaskRunnerDeps;
   #task: Task;
   #status: TaskStatus;
+  #isInDoubt: boolean;
   #step = new AbortController();
   #wake: () => void = () => {};
   #removed = false;
   #stopped = false;
   #done: Promise<void> = Promise.resolve();
 
-  constructor(task: Task, status: TaskStatus, deps: TaskRunnerDeps) {
+  /** For `isInDoubt`, see `Resumption`. */
+  constructor(task: Task, status: TaskStatus, deps: TaskRunnerDeps, isInDoubt = false) {
+    this.#isInDoubt = isInDoubt;
     this.#task = task;
     this.#status = status;
     this.#deps = deps;
@@ -91,6 +95,10 @@ export class TaskRunner {
     const { desiredState } = this.#task;
     const isLower = taskStateOrder(task.desiredState) < taskStateOrder(desiredState);
     this.#task = isLower ? { ...task, desiredState } : task;
+    if (this.#isInDoubt && !isTerminal(this.#status.state)) {
+      const settled = settleDoubt(this.#task, this.#status);
+      [this.#task, this.#status, this.#isInDoubt] = [settled.task, settled.status, false];
+    }
     if (this.#nextStep().kind !== before.kind) this.#interrupt();
   }
 
@@ -116,7 +124,8 @@ export class TaskRunner {
 
   #nextStep(): TaskStep {
     const desired: TaskState = this.#removed ? "REMOVE" : this.#task.desiredState;
-    return nextTaskStep(desired, this.#status.state);
+    const step = nextTaskStep(desired, this.#status.state);
+    return this.#isInDoubt && step.kind !== "shutdown" ? { kind: "idle" } : step;
   }
 
   #interrupt(): void {

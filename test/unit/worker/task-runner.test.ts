@@ -5,6 +5,7 @@ import type { Task } from "../../../src/gen/skep/Task.ts";
 import type { TaskState } from "../../../src/gen/skep/TaskState.ts";
 import type { TaskStatus } from "../../../src/gen/skep/TaskStatus.ts";
 import { Executor } from "../../../src/worker/executor/executor.ts";
+import { planResumption } from "../../../src/worker/executor/resume-task.ts";
 import type { TaskController, TaskExit } from "../../../src/worker/executor/task-runner.ts";
 import { TaskRunner } from "../../../src/worker/executor/task-runner.ts";
 import { aTask } from "../../support/builders.ts";
@@ -337,9 +338,50 @@ describe("Executor", () => {
     const { executor } = make(controller);
     const { status } = assigned("RUNNING", "RUNNING");
     assert.ok(status);
-    executor.assign(assigned("RUNNING", "ASSIGNED"), status);
+    executor.assign(assigned("RUNNING", "ASSIGNED"), planResumption(status, undefined));
     await settle();
     assert.deepEqual(controller.calls, ["wait"]);
+  });
+
+  const [created, started] = [{ startedAtMs: 0 }, { startedAtMs: 1 }];
+  const resumed: {
+    stored: TaskState;
+    container?: typeof created;
+    leader: TaskState;
+    want: [alone: Step[], withLeader: Step[]];
+  }[] = [
+    { stored: "PREPARING", leader: "PREPARING", want: [[], ["prepare", "start", "wait"]] },
+    { stored: "PREPARING", leader: "READY", want: [[], ["prepare", "start", "wait"]] },
+    { stored: "ASSIGNED", leader: "RUNNING", want: [[], ["wait"]] },
+    { stored: "STARTING", leader: "RUNNING", want: [[], ["wait"]] },
+    { stored: "PREPARING", leader: "COMPLETE", want: [[], ["shutdown"]] },
+    { stored: "PREPARING", container: created, leader: "STARTING", want: [[], ["start", "wait"]] },
+    { stored: "PREPARING", container: started, leader: "ASSIGNED", want: [["start", "wait"], []] },
+    { stored: "READY", container: created, leader: "READY", want: [["start", "wait"], []] },
+    { stored: "RUNNING", container: started, leader: "ORPHANED", want: [["wait"], []] },
+  ];
+  for (const { stored, container, leader, want } of resumed) {
+    const what = container === undefined ? "no" : container === created ? "a created" : "a started";
+    it(`resumes from ${stored} with ${what} container, when the leader has ${leader}`, async () => {
+      const controller = new FakeController("wait");
+      const { executor } = make(controller);
+      const task = assigned("RUNNING", stored);
+      executor.assign(task, planResumption(task.status ?? assert.fail(), container));
+      await settle();
+      const alone = controller.calls.splice(0);
+      executor.assign(assigned("RUNNING", leader));
+      await settle();
+      assert.deepEqual([alone, controller.calls], want);
+    });
+  }
+
+  it("removes a task that waits for the leader", async () => {
+    const controller = new FakeController();
+    const { executor } = make(controller);
+    const task = assigned("RUNNING", "PREPARING");
+    executor.assign(task, planResumption(task.status ?? assert.fail(), undefined));
+    await executor.clear();
+    assert.deepEqual(controller.calls, ["shutdown", "remove"]);
   });
 
   it("removes all tasks when the node leaves", async () => {

@@ -1,0 +1,36 @@
+import type { Task } from "../../gen/skep/Task.ts";
+import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
+import { atLeast, isTerminal } from "../../model/task-state.ts";
+import type { ContainerInfo } from "../../runtime/container-spec.ts";
+
+// After a full disk or a power loss, the stored status of a task may be behind. To prepare the task again would remove
+// its container and run its program a second time.
+
+/** From where a task goes on after a restart of the daemon. */
+export interface Resumption {
+  readonly status: TaskStatus;
+  /** Whether only the leader knows if the task has run. Until it sends the task again, that can only be stopped. */
+  readonly isInDoubt: boolean;
+}
+
+/** Pure: compares the stored status of a task with its container. */
+export function planResumption(
+  stored: TaskStatus,
+  container: Pick<ContainerInfo, "startedAtMs"> | undefined,
+): Resumption {
+  if (atLeast(stored.state, "RUNNING")) return { status: stored, isInDoubt: false };
+  if (container !== undefined && container.startedAtMs > 0) {
+    const status: TaskStatus = { ...stored, state: "STARTING", message: "starting", err: "" };
+    return { status, isInDoubt: false };
+  }
+  return { status: stored, isInDoubt: container === undefined || !atLeast(stored.state, "READY") };
+}
+
+/** Pure: how a task that was in doubt goes on when the leader has sent it. */
+export function settleDoubt(task: Task, own: TaskStatus): { task: Task; status: TaskStatus } {
+  const { status } = task;
+  if (status === null || !atLeast(status.state, "STARTING")) return { task, status: own };
+  if (!isTerminal(status.state)) return { task, status };
+  // It is over, but its container may still hold addresses and volumes.
+  return { task: { ...task, desiredState: "SHUTDOWN" }, status: own };
+}
