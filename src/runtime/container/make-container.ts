@@ -94,7 +94,8 @@ export async function makeContainer(
 }
 
 /** Whether the container's creation touches paths that may lie on a file server. */
-export function hasUserPaths({ mounts, devices = [] }: ContainerSpec): boolean {
+export function hasUserPaths({ mounts, devices = [], log }: ContainerSpec): boolean {
+  if (log?.options["syslog-address"]?.startsWith("unix")) return true;
   return devices.length > 0 || mounts.some(({ type, isManaged }) => type === "bind" && !isManaged);
 }
 
@@ -119,7 +120,7 @@ async function launchProcess(
       tty: spec.tty,
       openStdin: spec.openStdin,
       keepStdinOpen: spec.keepStdinOpen === true,
-      logMaxBytes: prepareLog(spec, folders.log, deps.clock.now()),
+      logMaxBytes: await prepareLog(spec, folders.log, deps.clock.now()),
     },
     { clock: deps.clock, timeoutMs: createTimeoutMs },
   );

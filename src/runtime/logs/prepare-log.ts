@@ -4,20 +4,22 @@ import { logLimits } from "../../model/containers/log-config.ts";
 import type { ContainerSpec } from "../container-spec.ts";
 import { beginCursor } from "./forward/log-cursor.ts";
 import { logTargetOf } from "./forward/log-target.ts";
+import { socketExists } from "./forward/syslog-connection.ts";
 import { conmonLimit, replaceIfFull } from "./log-rotator.ts";
 
 /**
  * Prepares the log at `path` for a run of its container, and returns the size limit for conmon. Throws INVALID_ARGUMENT
- * for wrong options, and FAILED_PRECONDITION when the socket of the driver does not exist.
+ * for wrong options, FAILED_PRECONDITION when the socket of the driver does not exist, and DEADLINE_EXCEEDED when its
+ * file system does not answer.
  */
-export function prepareLog(
+export async function prepareLog(
   spec: Pick<ContainerSpec, "id" | "name" | "log">,
   path: string,
   nowMs: number,
-): number {
+): Promise<number> {
   const { log = { driver: "none", options: {} } } = spec;
   const address = logTargetOf(spec, 0)?.address;
-  if (address?.protocol === "unix" && !existsSync(address.path)) {
+  if (address?.protocol === "unix" && !(await socketExists(address.path))) {
     throw new ClusterError(
       "FAILED_PRECONDITION",
       `log driver ${log.driver} needs the socket ${address.path}, which does not exist; start ${log.driver} on this host, or choose another --log-driver`,

@@ -1,12 +1,18 @@
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import {
   checkLogConfig,
   logLimits,
   withLogDefaults,
 } from "../../../src/model/containers/log-config.ts";
 import { syslogSettings } from "../../../src/model/containers/syslog-settings.ts";
+import { prepareSyslog } from "../../../src/runtime/logs/forward/syslog-connection.ts";
 import { syslogMessage } from "../../../src/runtime/logs/forward/syslog-message.ts";
 import { planPrune } from "../../../src/runtime/logs/kept-files.ts";
+import { prepareLog } from "../../../src/runtime/logs/prepare-log.ts";
 
 describe("log settings", () => {
   const mebibyte = 2 ** 20;
@@ -81,4 +87,37 @@ describe("syslogMessage", () => {
       assert.match(String(syslogMessage(entry, syslogSettings(options), sender)), want);
     });
   }
+});
+
+describe("the paths of the driver syslog", () => {
+  let folder = "";
+  before(() => {
+    folder = mkdtempSync(join(tmpdir(), "skep-syslog-"));
+  });
+  after(() => rmSync(folder, { recursive: true }));
+
+  const withFile = (option: string, name: string) =>
+    syslogSettings({ "syslog-address": "tcp+tls://127.0.0.1", [option]: join(folder, name) });
+
+  for (const option of ["syslog-tls-ca-cert", "syslog-tls-cert", "syslog-tls-key"]) {
+    it(`can give up ${option} while reading it blocks`, async () => {
+      execFileSync("mkfifo", [join(folder, option)]);
+      const attempt = new AbortController();
+      const prepared = prepareSyslog(withFile(option, option), attempt.signal);
+      attempt.abort(new Error("given up"));
+      await assert.rejects(prepared, /given up/);
+    });
+  }
+
+  it("names a TLS file that is missing", async () => {
+    const { signal } = new AbortController();
+    await assert.rejects(prepareSyslog(withFile("syslog-tls-key", "lost"), signal), /\/lost/);
+  });
+
+  it("names a socket that is missing", async () => {
+    const options = { "syslog-address": `unix://${folder}/lost` };
+    const log = { driver: "syslog", options, image: "web:1" };
+    const prepared = prepareLog({ id: "c1", name: "web", log }, join(folder, "log"), 0);
+    await assert.rejects(prepared, /needs the socket .*\/lost, which does not exist/);
+  });
 });

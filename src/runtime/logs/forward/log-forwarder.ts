@@ -27,6 +27,8 @@ export class LogForwarder {
   readonly #cursor: LogCursor;
   readonly #stopping = new AbortController();
   readonly #done: Promise<void>;
+  /** Is aborted after a failure, so that an attempt that was given up opens no connection later. */
+  #attempt = new AbortController();
   #connection: Writable | undefined;
   #saveTimer: Timer | undefined;
   #isDetached = false;
@@ -82,9 +84,11 @@ export class LogForwarder {
     for (;;) {
       signal.throwIfAborted();
       try {
-        const sent = untilAborted(this.#send(message), signal);
+        const sent = untilAborted(this.#send(message, this.#attempt.signal), signal);
         return await withDeadline(clock, sendTimeoutMs, "sending a line", sent);
       } catch (error) {
+        this.#attempt.abort();
+        this.#attempt = new AbortController();
         this.#connection?.destroy();
         signal.throwIfAborted();
         const fields = { ...this.#target.address, err: errorMessage(error) };
@@ -98,10 +102,12 @@ export class LogForwarder {
     }
   }
 
-  async #send(message: Buffer): Promise<void> {
+  async #send(message: Buffer, signal: AbortSignal): Promise<void> {
     if (!this.#connection?.writable) {
+      const connect = await this.#target.prepare(signal);
+      signal.throwIfAborted();
       // Errors are reported by the write that they affect.
-      this.#connection = this.#target.connect(this.#source.clock).on("error", () => {});
+      this.#connection = connect(this.#source.clock).on("error", () => {});
     }
     const connection = this.#connection;
     await new Promise<void>((resolve, reject) => {

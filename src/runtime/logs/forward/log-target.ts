@@ -7,7 +7,7 @@ import { openPacketSocket } from "../../container/packet-socket.ts";
 import type { ContainerSpec } from "../../container-spec.ts";
 import type { LogEntry } from "../log-parser.ts";
 import { journalMessage } from "./journal-message.ts";
-import { connectSyslog } from "./syslog-connection.ts";
+import { type Connect, prepareSyslog } from "./syslog-connection.ts";
 import { syslogMessage } from "./syslog-message.ts";
 
 const journalSocket = "/run/systemd/journal/socket";
@@ -15,8 +15,8 @@ const journalSocket = "/run/systemd/journal/socket";
 /** Where a log driver sends a container's output. */
 export interface LogTarget {
   readonly address: SyslogSettings["address"];
-  /** Each write is one message, and fails if the connection does. */
-  connect(clock: Clock): Writable;
+  /** Must come before each connection, because files and servers change. */
+  prepare(signal: AbortSignal): Promise<Connect>;
   message(line: LogEntry): Buffer;
 }
 
@@ -31,7 +31,7 @@ export function logTargetOf(
   if (log.driver === "journald") {
     return {
       address: { protocol: "unix", path: journalSocket },
-      connect: connectJournal,
+      prepare: async () => connectJournal,
       message: (line) => journalMessage(line, { ...container, tag }),
     };
   }
@@ -39,7 +39,7 @@ export function logTargetOf(
   const sender = { tag, hostname: hostname(), pid };
   return {
     address: settings.address,
-    connect: (clock) => connectSyslog(settings, clock),
+    prepare: (signal) => prepareSyslog(settings, signal),
     message: (line) => syslogMessage(line, settings, sender),
   };
 }

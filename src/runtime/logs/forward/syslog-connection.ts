@@ -1,16 +1,47 @@
 import { createSocket } from "node:dgram";
-import { readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { connect, isIP, isIPv6 } from "node:net";
 import { Writable } from "node:stream";
 import { connect as connectTls } from "node:tls";
 import type { Clock } from "../../../base/clock.ts";
+import { runCommand } from "../../../base/command.ts";
 import { dialOptions } from "../../../base/dial-options.ts";
+import { pathAnswers, type Waiter } from "../../../base/user-paths/path-answers.ts";
 import type { SyslogSettings } from "../../../model/containers/syslog-settings.ts";
 import { openPacketSocket } from "../../container/packet-socket.ts";
 
-/** Begins to connect to a syslog server. Each write is one message, and fails if the connection does. */
-export function connectSyslog(
-  { address, tlsFiles, verifiesServer }: SyslogSettings,
+/** Begins to connect to a server. Each write is one message, and fails if the connection does. */
+export type Connect = (clock: Clock) => Writable;
+
+type TlsFiles = readonly (Buffer | undefined)[];
+
+/**
+ * Does what may wait for a file server, in other processes: it reads the TLS files, or waits until the socket's file
+ * system answers. Rejects with the signal's reason.
+ */
+export async function prepareSyslog(
+  settings: SyslogSettings,
+  signal: AbortSignal,
+): Promise<Connect> {
+  const { address, tlsFiles } = settings;
+  if (address.protocol === "unix") await socketExists(address.path, { signal, onWait: () => {} });
+  const read = async (path: string | undefined) =>
+    path ? Buffer.from((await runCommand("cat", ["--", path], { signal })).stdout) : undefined;
+  const paths = address.protocol === "tcp+tls" ? [tlsFiles.ca, tlsFiles.cert, tlsFiles.key] : [];
+  const files = await Promise.all(paths.map(read));
+  return (clock) => connectSyslog(settings, files, clock);
+}
+
+/** Whether the socket of a log driver exists. Throws the errors of `pathAnswers`. */
+export async function socketExists(path: string, waiter?: Waiter): Promise<boolean> {
+  // The sockets of the system are on no file server.
+  const isOfSystem = path === "/dev/log" || path.startsWith("/run/systemd/journal/");
+  return isOfSystem ? existsSync(path) : await pathAnswers(path, waiter);
+}
+
+function connectSyslog(
+  { address, verifiesServer }: SyslogSettings,
+  [ca, cert, key]: TlsFiles,
   clock: Clock,
 ): Writable {
   if (address.protocol === "unix") {
@@ -20,9 +51,6 @@ export function connectSyslog(
   if (protocol === "udp") return openUdp(host, port);
   // The sockets are read, so that they notice when the server closes them.
   if (protocol === "tcp") return connect({ ...dialOptions, host, port }).resume();
-  const [ca, cert, key] = [tlsFiles.ca, tlsFiles.cert, tlsFiles.key].map((path) =>
-    path ? readFileSync(path) : undefined,
-  );
   const name = isIP(host) === 0 ? { servername: host } : {};
   return connectTls({
     ...dialOptions,
