@@ -17,6 +17,11 @@ export function lastNodeFaults(tasksOfSlot: readonly Task[], specVersion: number
   return ended.slice(from).slice(-pausesMs.length);
 }
 
+/** Whether nodes have rejected so many of these tasks that the next one probably has nowhere else to go. */
+export function keepGettingRejected(tasks: readonly Task[]): boolean {
+  return tasks.filter(isNodeFault).length >= pausesMs.length;
+}
+
 /**
  * When the slot may get its next task after faults of nodes; 0 without any. It goes to another node at once. Only when
  * the rejections repeat, because the task has nowhere else to go, are there pauses.

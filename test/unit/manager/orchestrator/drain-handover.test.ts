@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { nodeFaultMessage } from "../../../../src/base/node-fault-message.ts";
 import type { NodeInput } from "../../../../src/gen/skep/Node.ts";
 import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
 import type { TaskInput } from "../../../../src/gen/skep/Task.ts";
@@ -9,7 +10,11 @@ interface Given {
   readonly spec?: ServiceSpecInput;
   readonly node?: NodeInput;
   readonly next?: TaskInput;
+  /** How many earlier replacements were rejected for faults of their nodes. */
+  readonly faults?: number;
 }
+
+const nodeFault = { state: "REJECTED", message: nodeFaultMessage } as const;
 
 describe("the only task of a service behind a proxy, on a drained node", () => {
   const cases: { name: string; given: Given; want: string[] }[] = [
@@ -28,6 +33,21 @@ describe("the only task of a service behind a proxy, on a drained node", () => {
     {
       name: "stops if that has failed",
       given: { next: { status: { state: "FAILED" } } },
+      want: ["task1 SHUTDOWN", "task2 SHUTDOWN", "create READY"],
+    },
+    {
+      name: "runs on and gets another if a node has rejected that for its own fault",
+      given: { next: { status: nodeFault } },
+      want: ["task2 SHUTDOWN", "create RUNNING"],
+    },
+    {
+      name: "runs on while that starts after four such rejections",
+      given: { faults: 4, next: { status: { state: "STARTING" } } },
+      want: [],
+    },
+    {
+      name: "stops after the fifth",
+      given: { faults: 4, next: { status: nodeFault } },
       want: ["task1 SHUTDOWN", "task2 SHUTDOWN", "create READY"],
     },
     ...Object.entries<Given>({
@@ -53,6 +73,14 @@ describe("the only task of a service behind a proxy, on a drained node", () => {
       ];
       const tasks = [
         aTask(),
+        ...Array.from({ length: given.faults ?? 0 }, (_, index) =>
+          aTask({
+            id: `task1${index}`,
+            nodeId: "node2",
+            desiredState: "SHUTDOWN",
+            status: nodeFault,
+          }),
+        ),
         ...(given.next ? [aTask({ id: "task2", nodeId: "node2", ...given.next })] : []),
       ];
       const actions = reconcileService(
