@@ -16,7 +16,7 @@ import { openAccess } from "./access/access-options.ts";
 import { openApiSockets, serveApi, socketPathsOf } from "./api/api-sockets.ts";
 import { makeBackend } from "./api/backend.ts";
 import { LocalEvents } from "./api/local-events.ts";
-import { renewMountedSockets } from "./api/mounted-sockets.ts";
+import { awaitRenewal, renewMountedSockets } from "./api/mounted-sockets.ts";
 import { ClusterMembership } from "./cluster/cluster-membership.ts";
 import { spendStartReserve } from "./cluster/start-reserve.ts";
 import { SwarmView } from "./cluster/swarm-view.ts";
@@ -150,7 +150,8 @@ export class Daemon {
     collector.start();
     daemon.#stopCollector = () => collector.stop();
     host.dns.resume();
-    await remounted; // A proxy must be able to see each change that the API accepts.
+    // A proxy should be able to see each change that the API accepts.
+    await awaitRenewal(remounted, clock, log);
     await serveApi(rest, sockets);
     if (config.metricsAddress !== "") {
       daemon.#closeMetrics = await serveMetrics(config.metricsAddress, metrics);

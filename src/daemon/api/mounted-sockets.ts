@@ -1,6 +1,8 @@
 import { basename, resolve } from "node:path";
 import { must } from "../../base/assert.ts";
+import { withDeadline } from "../../base/async/deadline.ts";
 import { forEachLimited } from "../../base/async/for-each-limited.ts";
+import type { Clock } from "../../base/clock.ts";
 import { runCommand } from "../../base/command.ts";
 import { errorMessage } from "../../base/errors.ts";
 import { type LiveMount, replaceMount } from "../../base/kernel/replace-mount.ts";
@@ -16,11 +18,13 @@ const timeoutMs = 60_000;
 const statTimeoutMs = 10_000;
 /** Each replacement is a child process. */
 const concurrencyMax = 2;
+/** After this time the API is served, and the remaining replacements go on beside it. */
+const startWaitMs = 5_000;
 
 /** Gives the running containers that mount one of these sockets its present file. Failures are logged. */
 export async function renewMountedSockets(
   sockets: readonly string[],
-  runtime: Pick<ContainerRuntime, "list" | "spec">,
+  runtime: Pick<ContainerRuntime, "list" | "find" | "spec">,
   log: Logger,
 ): Promise<void> {
   // Other sources are not looked at, because that would hang on a file server that is down.
@@ -39,12 +43,29 @@ export async function renewMountedSockets(
   await forEachLimited(binds, concurrencyMax, async ({ id, mount }) => {
     const identity = await identityOf(mount.source);
     if (identity === undefined || !own.includes(identity)) return;
+    // It may have ended while it waited for its turn, and another process may have its pid.
+    if (runtime.find(id)?.pid !== mount.pid) return;
     const args = [program, remountArgument, JSON.stringify(mount)];
     await runCommand(process.execPath, args, { timeoutMs }).catch((error: unknown) => {
       const fields = { containerId: id, target: mount.target, err: errorMessage(error) };
       log.error(fields, "a container has lost the API's socket: restart it");
     });
   });
+}
+
+/** Waits for `renewMountedSockets`, but only for a few seconds. */
+export async function awaitRenewal(
+  renewed: Promise<void>,
+  clock: Clock,
+  log: Logger,
+): Promise<void> {
+  await withDeadline(clock, startWaitMs, "renewing mounted sockets", renewed).catch(
+    (error: unknown) =>
+      log.warn(
+        { err: errorMessage(error) },
+        "serving the API before all containers have its socket",
+      ),
+  );
 }
 
 /** Carries out the command with `remountArgument`. */
