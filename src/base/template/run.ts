@@ -3,6 +3,7 @@ import type { TemplateFunction } from "./functions.ts";
 import type { ParsedTemplate, TemplateNode } from "./parse.ts";
 import type { Command, Operand, Pipeline } from "./pipeline.ts";
 import { problem, short } from "./problem.ts";
+import type { ShownValues } from "./shown-values.ts";
 import { goText, isTrue, isWhole, sortedEntries } from "./values.ts";
 
 /** The steps that `break` and `continue` cost, because they are thrown. */
@@ -23,7 +24,7 @@ class Jump extends Error {
 export interface RunSettings {
   readonly functions: Readonly<Record<string, TemplateFunction>>;
   readonly missing: "error" | "no value";
-  readonly shown: (text: string) => string;
+  readonly shown: ShownValues | undefined;
   readonly budget: Budget;
 }
 
@@ -100,8 +101,7 @@ export class Run {
     const value = this.#pipeline(pipeline, dot);
     if (pipeline.variables.length > 0) return;
     if (typeof value === "object") this.#budget.read(value);
-    const isLiteral = pipeline.commands.at(-1)?.first.kind === "literal";
-    this.#write(isLiteral ? goText(value) : this.#settings.shown(goText(value)));
+    this.#write(this.#settings.shown?.text(value) ?? goText(value));
   }
 
   #write(text: string): void {
@@ -194,6 +194,7 @@ export class Run {
       case "dot":
         return dot;
       case "literal":
+        this.#settings.shown?.own(operand.value);
         return operand.value;
       case "variable":
         return this.#scopeOf(operand.name).get(operand.name);
@@ -226,7 +227,8 @@ export class Run {
     this.#budget.work(1);
     // `index` finds an item without going through the others.
     for (const arg of args) if (name !== "index" || typeof arg === "string") this.#budget.read(arg);
-    const value = fn(...args);
+    const { shown } = this.#settings;
+    const value = shown === undefined ? fn(...args) : shown.call(name, fn, args);
     if (typeof value === "string") this.#budget.write(value.length);
     else if (name === "split") this.#budget.read(value);
     return value;

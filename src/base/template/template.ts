@@ -4,6 +4,7 @@ import { type ParsedTemplate, parseTemplate, type TemplateNode } from "./parse.t
 import type { Operand, Pipeline } from "./pipeline.ts";
 import { problem } from "./problem.ts";
 import { Run, type RunSettings } from "./run.ts";
+import { ShownValues } from "./shown-values.ts";
 
 /** For a template that its author runs, as with `--format`. */
 const generous = { steps: 2_000_000, characters: 64 * 1024 * 1024 };
@@ -13,7 +14,7 @@ export interface TemplateOptions {
   readonly functions?: Readonly<Record<string, TemplateFunction>>;
   /** How a missing field is handled: as an error, which is the default, or as `<no value>`. */
   readonly missing?: "error" | "no value";
-  /** Changes each printed value, but not the template's own text. */
+  /** Changes each printed value, but not the template's own text, nor the codes in its literals. */
   readonly shown?: (text: string) => string;
   /** Pays for parsing and all runs. Without it, each has a generous one of its own. */
   readonly budget?: Budget;
@@ -42,9 +43,9 @@ export class Template {
   }
 
   #settings(): RunSettings {
-    const { missing = "error", shown = String, budget = new Budget(generous) } = this.#options;
+    const { missing = "error", shown, budget = new Budget(generous) } = this.#options;
     const functions = { ...commonFunctions(budget), ...this.#options.functions };
-    return { functions, missing, shown, budget };
+    return { functions, missing, shown: shown && new ShownValues(shown), budget };
   }
 }
 

@@ -4,7 +4,7 @@ import {
   escapeControlInLines,
   escapeOutput,
 } from "../../../src/cli/output/escape-control.ts";
-import { formatList } from "../../../src/cli/output/list.ts";
+import { formatList, formatTemplate } from "../../../src/cli/output/list.ts";
 import { outline } from "../../../src/cli/output/outline.ts";
 import { formatTable } from "../../../src/cli/output/table.ts";
 import { problemText } from "../../../src/cli/session.ts";
@@ -53,4 +53,28 @@ describe("untrusted texts on the terminal", () => {
     assert.deepEqual(JSON.parse(formatList(columns, [[evil]], "json")), { Name: evil });
     assert.equal(JSON.parse(formatList(columns, [[evil]], "{{json .Name}}")), evil);
   });
+});
+
+describe("codes in the user's own --format", () => {
+  const [red, name] = ["\u001b[31m", "a\\x1b[2J"];
+  const Name = "a\u001b[2J";
+  const data = { Name, Args: [Name, "b"], Labels: { [Name]: Name }, Lines: "a\r\nb" };
+  const table: [given: string, want: string][] = [
+    ['{{printf "\\x1b[31m%s" .Name}}', red + name],
+    ['{{.Name | printf "\\033[31m%s"}}', red + name],
+    ['{{printf "%c[31m%s" 27 .Name}}', red + name],
+    ['{{$red := "\\x1b[31m"}}{{$red}}{{print $red .Name}}', red + red + name],
+    ['{{printf "%s|%s" (printf "\\x1b[31m%s" .Name) .Name}}', `${red}${name}|${name}`],
+    ['{{join .Args "\\x1b[31m"}}', `${name}${red}b`],
+    ['{{printf "\\x1b[31m%v" .Labels}}', `${red}map[${name}:${name}]`],
+    ['{{printf "\\x1b[31m%s" (json .Name)}}', `${red}"a\\u001b[2J"`],
+    ['{{printf "\\x1b[31m%.2s" .Lines}}', `${red}a\\`],
+    ['{{"\\x1b[31m"}}{{printf "%s %q" .Name .Name}}', `${red}${name} "${name}"`],
+    ['{{or .Name "\\x1b[31m"}} {{len (split .Name "\\x1b")}}', `${name} 2`],
+  ];
+  for (const [given, want] of table) {
+    it(`keep their meaning in ${given}, and the data is escaped`, () => {
+      assert.equal(formatTemplate(given).render(data), want);
+    });
+  }
 });
