@@ -38,25 +38,30 @@ export async function readArchive(
     const images = await readDockerArchive(archive, listDigest, content);
     if (indexDigest === undefined) return images;
     // The index only adds the manifests, which keep the digests of the images. It may name platforms that are absent.
-    const indexed = await readOciArchive(indexDigest, content, platform).catch(() => []);
+    const indexed = await readOciArchive(archive, indexDigest, content, platform).catch(() => []);
     const blobs = ({ config, layers }: ArchivedImage) =>
       [config, ...layers.map(({ blob }) => blob)].join();
     const twins = new Map(indexed.map((image) => [blobs(image), image]));
     return images.map((image) => ({ ...(twins.get(blobs(image)) ?? image), names: image.names }));
   }
-  if (indexDigest !== undefined) return await readOciArchive(indexDigest, content, platform);
+  if (indexDigest !== undefined)
+    return await readOciArchive(archive, indexDigest, content, platform);
   throw new ClusterError(
     "INVALID_ARGUMENT",
     "the archive contains no image: it has neither manifest.json nor index.json",
   );
 }
 
-/** Returns the digest of a file. Follows links, because `docker save` may write a repeated layer as a link. */
+/**
+ * Returns the digest of a file. Follows links, because `docker save` may write a repeated layer as a link. Throws the
+ * reason if the file was refused.
+ */
 function findFile(archive: Archive, name: string): string | undefined {
   let path = posix.normalize(name);
   for (let hop = 0; hop < linkHopsMax; hop += 1) {
     const digest = archive.files.get(path);
     if (digest !== undefined) return digest;
+    if (archive.refused.has(path)) throw archive.refused.get(path);
     const next = archive.links.get(path);
     if (next === undefined) return undefined;
     path = next;
@@ -119,6 +124,7 @@ function checkCount(images: number): void {
 }
 
 async function readOciArchive(
+  archive: Archive,
   indexDigest: string,
   content: ContentStore,
   platform: Platform,
@@ -136,6 +142,9 @@ async function readOciArchive(
         "the archive is not supported: it nests image indexes too deeply",
       );
     }
+    // A layer may be absent if the node has it already, but it must not be one that was refused.
+    for (const layer of manifest.layers)
+      findFile(archive, `blobs/${layer.digest.replace(":", "/")}`);
     images.push({
       config: manifest.config.digest,
       manifest: digest,

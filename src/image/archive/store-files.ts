@@ -1,6 +1,6 @@
 import { posix } from "node:path";
 import type { Readable } from "node:stream";
-import { ClusterError, isClusterError } from "../../base/errors.ts";
+import { ClusterError, isClusterError, isShortage } from "../../base/errors.ts";
 import type { ContentStore } from "../content-store.ts";
 import { decompress, peek } from "../layers/decompress.ts";
 import type { LayerStore } from "../layers/layer-store.ts";
@@ -16,6 +16,8 @@ export interface Archive {
   readonly files: ReadonlyMap<string, string>;
   /** Maps the path of each symbolic or hard link to the path that it points to. */
   readonly links: ReadonlyMap<string, string>;
+  /** Maps the path of each tar file that is no valid layer to the reason. Such a file is not stored. */
+  readonly refused: ReadonlyMap<string, Error>;
 }
 
 export interface ArchiveStores {
@@ -27,6 +29,7 @@ export interface ArchiveStores {
 export async function storeFiles(source: Readable, stores: ArchiveStores): Promise<Archive> {
   const files = new Map<string, string>();
   const links = new Map<string, string>();
+  const refused = new Map<string, Error>();
   try {
     for await (const entry of readTar(decompress(source))) {
       const { name, type, linkname } = entry.header;
@@ -37,17 +40,20 @@ export async function storeFiles(source: Readable, stores: ArchiveStores): Promi
         );
       }
       const path = posix.normalize(name).replace(/^\.?\//, "");
-      if (files.size + links.size > entriesMax) {
+      if (files.size + links.size + refused.size > entriesMax) {
         throw new ClusterError(
           "RESOURCE_EXHAUSTED",
           `the archive has more than ${entriesMax} files: save fewer images in one archive`,
         );
       }
-      if (type === "file") files.set(path, await storeFile(entry, stores));
-      else if (type === "symlink") links.set(path, posix.join(posix.dirname(path), linkname));
+      if (type === "file") {
+        const stored = await storeFile(entry, stores);
+        if (typeof stored === "string") files.set(path, stored);
+        else refused.set(path, stored);
+      } else if (type === "symlink") links.set(path, posix.join(posix.dirname(path), linkname));
       else if (type === "link") links.set(path, posix.normalize(linkname));
     }
-    return { files, links };
+    return { files, links, refused };
   } catch (error) {
     source.destroy();
     // A system error, such as a full disk, does not mean that the archive is damaged.
@@ -60,10 +66,29 @@ export async function storeFiles(source: Readable, stores: ArchiveStores): Promi
 }
 
 // The manifest may come last, so a layer is known by its first bytes, and unpacked while it arrives. One with the size
-// of a stored layer is probably that layer, which its digest shows at less cost.
-async function storeFile(entry: TarEntry, { content, layers }: ArchiveStores): Promise<string> {
+// of a stored layer is probably that layer, which its digest shows at less cost. Resolves with the digest, or with the
+// reason for a refusal, which matters only if an image needs the file.
+async function storeFile(
+  entry: TarEntry,
+  { content, layers }: ArchiveStores,
+): Promise<string | Error> {
   const { head, whole } = await peek(entry.content, blockBytes);
   const isNewLayer =
     isTarHeader(head) && ![...content.outlined.values()].includes(entry.header.size);
-  return (await (isNewLayer ? layers.add(whole) : content.write(whole, {}))).digest;
+  if (!isNewLayer) return (await content.write(whole, {})).digest;
+  let hasSourceFailed = false;
+  async function* watched(): AsyncIterable<Uint8Array> {
+    try {
+      yield* whole;
+    } catch (error) {
+      hasSourceFailed = true;
+      throw error;
+    }
+  }
+  try {
+    return (await layers.add(watched())).digest;
+  } catch (error) {
+    if (hasSourceFailed || isShortage(error) || !(error instanceof Error)) throw error;
+    return error;
+  }
 }
