@@ -4,6 +4,7 @@ import { parseRegistryAuth } from "../../../model/images/registry-auth.ts";
 import type { DistributionData } from "../../backend/images.ts";
 import type { MadeImage } from "../../backend/swarm-images.ts";
 import type { Backend } from "../../backend.ts";
+import { HttpError } from "../../http/http-error.ts";
 import type { RestRequest } from "../../http/request.ts";
 import { withTag } from "../../translate/images/image-name.ts";
 
@@ -19,9 +20,14 @@ export async function resolveName(
   backend: Backend,
   name: string,
 ): Promise<DistributionData> {
-  const made = await backend.node.swarmImages.resolve(withTag(name));
-  if (made === undefined) return await askRegistry(request, backend, name, request.signal);
-  return made.yieldsToRegistry ? await preferRegistry(request, backend, name, made) : made;
+  try {
+    const made = await backend.node.swarmImages.resolve(withTag(name));
+    if (made === undefined) return await askRegistry(request, backend, name, request.signal);
+    return made.yieldsToRegistry ? await preferRegistry(request, backend, name, made) : made;
+  } catch (error) {
+    // Clients warn and go on without a digest, unless the status 409 tells them of a conflict.
+    throw isClusterError(error, "FAILED_PRECONDITION") ? new HttpError(400, error.message) : error;
+  }
 }
 
 /** Throws ALREADY_EXISTS for such a conflict. Docker's clients go on without a digest when `resolveName` fails. */
