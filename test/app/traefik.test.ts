@@ -112,6 +112,7 @@ describe("the shop behind Traefik", function () {
         (await cluster.containersOf(service).catch(() => [])).length === count;
       await until(`the end of the old tasks of ${service}`, waitMs, hasNoOld, 500);
     }
+    await Promise.all(visitors.map((one) => one.pendingEnded()));
     // A proxy that still knew a task that has just ended would now lose a request.
     const counts = visitors.map((one) => ({ one, lost: one.take().lost, since: 0 }));
     await until("further answers", waitMs, () => {
@@ -136,13 +137,19 @@ describe("the shop behind Traefik", function () {
     await assertNothingLost(2, () => deploy(2, "stop-first"));
   });
 
+  const setSecondWorker = (availability: string) =>
+    run(`node update --availability ${availability} ${hostnameOf(must(cluster.workers[1], "h3"))}`);
+
   it("loses none in a rollback", async () => {
+    // All tasks go to the first worker, which is the hardest case for the drain.
+    await setSecondWorker("pause");
     await assertNothingLost(1, () =>
       Promise.all(Object.keys(replicas).map((name) => run(`service rollback ${name}`))),
     );
   });
 
-  it("loses none in a drain, not even of a service's only task", async () => {
+  it("loses none in a drain, not even of a node with all tasks of a service", async () => {
+    await setSecondWorker("active");
     const { daemon } = must((await cluster.containersOf("shop_single"))[0], "the task");
     await assertNothingLost(1, async () => {
       await run(`node update --availability drain ${hostnameOf(daemon)}`);

@@ -12,6 +12,7 @@ export class Visitors {
   page = "";
   #answered = 0;
   #lost: string[] = [];
+  readonly #pending = new Set<Promise<void>>();
   readonly #agent: Agent;
   readonly #timer: NodeJS.Timeout;
 
@@ -37,6 +38,11 @@ export class Visitors {
     return counts;
   }
 
+  /** Waits for the requests that are under way. One that went to a task that is gone fails only after 30 s. */
+  async pendingEnded(): Promise<void> {
+    await Promise.all(this.#pending);
+  }
+
   stop(): void {
     clearInterval(this.#timer);
     this.#agent.destroy();
@@ -54,5 +60,8 @@ export class Visitors {
       });
     });
     call.on("timeout", () => call.destroy(new Error("no answer"))).on("error", lose);
+    const ended = new Promise<void>((resolve) => call.on("close", resolve));
+    this.#pending.add(ended);
+    void ended.then(() => this.#pending.delete(ended));
   }
 }

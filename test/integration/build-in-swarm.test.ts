@@ -74,8 +74,7 @@ describe("builds and tags in a swarm", function () {
     const file = join(manager.host.stateDir, "stack.yml");
     const services = { app: { image, deploy: { replicas: 0 } } };
     writeFileSync(file, JSON.stringify({ version: "3.8", services }));
-    const deploy = (cli: "docker" | "skep") =>
-      manager[cli]("stack", "deploy", "-c", file, "s");
+    const deploy = (cli: "docker" | "skep") => manager[cli]("stack", "deploy", "-c", file, "s");
     await loadRandomImage(manager, image, 10);
     assert.equal((await deploy("docker")).exitCode, 0);
     await loadRandomImage(worker, image, 10);

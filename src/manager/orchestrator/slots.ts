@@ -14,7 +14,7 @@ import {
   specVersionOf,
 } from "./task-facts.ts";
 import { dirtyTest } from "./updates/dirty.ts";
-import { awaitsReplacement } from "./updates/drain-handover.ts";
+import { awaitsReplacement, lastToLeave } from "./updates/drain-handover.ts";
 
 /**
  * A slot of a service holds one task at a time, or two during a start-first update. It is a number in a replicated
@@ -53,7 +53,13 @@ export function slotsOf(
     else group.tasks.push(task);
   }
   const isDirty = dirtyTest(service, nodes);
-  return [...groups.values()].map((group) => describeSlot(service, group, nodes, isDirty));
+  const slots = [...groups.values()];
+  const last = lastToLeave(
+    service,
+    slots.map((slot) => slot.tasks),
+    nodes,
+  );
+  return slots.map((group) => describeSlot(service, group, nodes, isDirty, last));
 }
 
 /** The slot of a replicated service's task, which is independent of its node. */
@@ -96,6 +102,7 @@ function describeSlot(
   group: { readonly key: SlotKey; readonly tasks: readonly Task[] },
   nodes: NodeLookup,
   isDirty: (task: Task) => boolean,
+  staying: Task | undefined,
 ): Slot {
   const tasks = [...group.tasks].sort(byAge);
   const lost: Task[] = [];
@@ -104,6 +111,7 @@ function describeSlot(
   for (const task of tasks) {
     if (!shouldRun(task)) continue;
     if (awaitsReplacement(service, task, tasks, nodes)) dirty.push({ ...task, moving: true });
+    else if (task === staying) clean.push(task);
     else if (hasEnded(task) || isOnLostNode(task, nodes)) lost.push(task);
     else if (task.moving || isDirty(task)) dirty.push(task);
     else clean.push(task);

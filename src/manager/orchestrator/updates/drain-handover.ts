@@ -6,8 +6,10 @@ import { isNodeFault } from "../../../model/pressure.ts";
 import { isReplicated } from "../../../model/service-mode.ts";
 import { keepGettingRejected } from "../node-faults.ts";
 import {
+  byAge,
   endedByItself,
   isOnDrainedNode,
+  isOnLostNode,
   type NodeLookup,
   observedState,
   shouldRun,
@@ -36,6 +38,28 @@ export function awaitsReplacement(
     stopDelayOf(service.spec?.annotations?.labels).ms > 0 &&
     !haveFailed(slot.slice(slot.indexOf(task) + 1))
   );
+}
+
+/**
+ * The task that runs on when a drain would take all tasks of a stop-first service with a stop delay. It goes once another
+ * slot runs elsewhere, or once none can be expected to. So each slot still stops first, and the proxy always has a task.
+ */
+export function lastToLeave(
+  service: Service,
+  slots: readonly (readonly Task[])[],
+  nodes: NodeLookup,
+): Task | undefined {
+  if (!isReplicated(service) || stopDelayOf(service.spec?.annotations?.labels).ms === 0) return;
+  if (updateConfigOf(service).order === "START_FIRST") return;
+  const running = slots.flat().filter((one) => shouldRun(one) && observedState(one) === "RUNNING");
+  if (running.some((one) => !isOnLostNode(one, nodes))) return;
+  const [last] = running.filter((one) => isOnDrainedNode(one, nodes)).sort(byAge);
+  if (last === undefined) return;
+  const isComing = (slot: readonly Task[]) => {
+    const since = slot.findLastIndex((one) => one.nodeId === last.nodeId) + 1;
+    return !slot.includes(last) && slot.some(shouldRun) && !haveFailed(slot.slice(since));
+  };
+  return slots.map((slot) => slot.toSorted(byAge)).some(isComing) ? last : undefined;
 }
 
 function haveFailed(replacements: readonly Task[]): boolean {

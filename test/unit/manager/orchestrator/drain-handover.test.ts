@@ -97,3 +97,46 @@ describe("the only task of a service behind a proxy, on a drained node", () => {
     });
   }
 });
+
+describe("a drain of all tasks of a stop-first service behind a proxy", () => {
+  const elsewhere = (status: TaskInput["status"]): TaskInput[] => [
+    { id: "task2", slot: 2, desiredState: "SHUTDOWN" },
+    { id: "task3", slot: 2, nodeId: "node2", ...(status && { status }) },
+  ];
+  const cases: { name: string; others: TaskInput[]; want: string[] }[] = [
+    { name: "stops all but one", others: [{ id: "task2", slot: 2 }], want: ["task2"] },
+    { name: "keeps that while another starts", others: elsewhere({ state: "STARTING" }), want: [] },
+    { name: "stops it once another runs", others: elsewhere(undefined), want: ["task1"] },
+    {
+      name: "stops it if the other fits nowhere",
+      others: [
+        { id: "task3", slot: 2, nodeId: "", status: { state: "PENDING", err: "no suitable node" } },
+      ],
+      want: ["task1"],
+    },
+    {
+      name: "stops it if the other has failed",
+      others: elsewhere({ state: "FAILED" }),
+      want: ["task1", "task3"],
+    },
+  ];
+  for (const { name, others, want } of cases) {
+    it(name, () => {
+      const spec = aServiceSpec({
+        annotations: { name: "web", labels: { "traefik.enable": "true" } },
+        replicated: { replicas: 2 },
+      });
+      const nodes = [aNode({ spec: { availability: "DRAIN" } }), aNode({ id: "node2" })];
+      const actions = reconcileService(
+        aService({ spec }),
+        [aTask(), ...others.map((task) => aTask(task))],
+        { get: (id) => nodes.find((node) => node.id === id), all: () => nodes },
+        { nowMs: 1_800_000_000_000, newId: () => "new" },
+      );
+      const stopped = actions.flatMap((action) =>
+        action.kind === "setDesired" && action.desired === "SHUTDOWN" ? action.taskId : [],
+      );
+      assert.deepEqual(stopped, want);
+    });
+  }
+});
