@@ -71,7 +71,7 @@ function assigned(
   now: Timestamp,
 ): Task {
   const before = task.assignedGenericResources;
-  return {
+  const placed: Task = {
     id: task.id,
     meta: task.meta,
     spec: task.spec,
@@ -91,6 +91,7 @@ function assigned(
     jobIteration: task.jobIteration,
     moving: task.moving,
   };
+  return task.appliedVolumes ? { ...placed, appliedVolumes: task.appliedVolumes } : placed;
 }
 
 function statusOf(
