@@ -7,15 +7,19 @@ import type { DecisionContext } from "./new-task.ts";
 import { isOccupied, numberedSlot, slotsOf } from "./slots.ts";
 import { superviseSlot } from "./supervise-slot.ts";
 import type { NodeLookup } from "./task-facts.ts";
+import { keepsLastTask } from "./updates/drain-handover.ts";
 import { isUpdating, planUpdate } from "./updates/update.ts";
 
 /**
  * Whether a change of a task can only affect its own slot. That is true for replicated services that are not being
- * updated or removed.
+ * updated or removed, unless a drain may keep one of their tasks for the sake of the others.
  */
 export function isDecidedBySlot(service: Service): boolean {
   return (
-    serviceModeOf(service.spec) === "replicated" && !service.pendingDelete && !isUpdating(service)
+    serviceModeOf(service.spec) === "replicated" &&
+    !service.pendingDelete &&
+    !isUpdating(service) &&
+    !keepsLastTask(service)
   );
 }
 

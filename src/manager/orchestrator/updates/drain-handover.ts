@@ -49,8 +49,7 @@ export function lastToLeave(
   slots: readonly (readonly Task[])[],
   nodes: NodeLookup,
 ): Task | undefined {
-  if (!isReplicated(service) || stopDelayOf(service.spec?.annotations?.labels).ms === 0) return;
-  if (updateConfigOf(service).order === "START_FIRST") return;
+  if (!keepsLastTask(service)) return;
   const running = slots.flat().filter((one) => shouldRun(one) && observedState(one) === "RUNNING");
   if (running.some((one) => !isOnLostNode(one, nodes))) return;
   const [last] = running.filter((one) => isOnDrainedNode(one, nodes)).sort(byAge);
@@ -60,6 +59,15 @@ export function lastToLeave(
     return !slot.includes(last) && slot.some(shouldRun) && !haveFailed(slot.slice(since));
   };
   return slots.map((slot) => slot.toSorted(byAge)).some(isComing) ? last : undefined;
+}
+
+/** Whether `lastToLeave` applies to the service. */
+export function keepsLastTask(service: Service): boolean {
+  return (
+    isReplicated(service) &&
+    updateConfigOf(service).order !== "START_FIRST" &&
+    stopDelayOf(service.spec?.annotations?.labels).ms > 0
+  );
 }
 
 function haveFailed(replacements: readonly Task[]): boolean {
