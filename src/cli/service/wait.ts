@@ -3,14 +3,13 @@ import type { ServiceJson } from "../../rest/wire/service.ts";
 import type { TaskJson } from "../../rest/wire/task.ts";
 import { Progress } from "../output/progress.ts";
 import { patiently } from "../patiently.ts";
-import { pause } from "../pause.ts";
+import { pacedPause } from "../pause.ts";
 import { filterQuery, type Session } from "../session.ts";
 import { type Convergence, convergenceOf } from "./convergence.ts";
 import { isScheduled } from "./skep-labels.ts";
 import { taskFailure } from "./task-failure.ts";
 
 const pollMs = 200;
-const pollMsMax = 2_000;
 const defaultMonitorMs = 5_000;
 
 export interface WaitOptions {
@@ -36,11 +35,9 @@ export async function waitForService(
   const progress = new Progress(session);
   let stableSince: number | undefined;
   let rolledBackFor: string | undefined;
+  const pause = pacedPause(session.interrupted, pollMs);
   for (;;) {
-    const startMs = performance.now();
     const { service, state } = await patiently(session, () => observe(session, serviceId));
-    // A slow manager is asked less often, so that it has time for the tasks.
-    const pauseMs = Math.min(pollMsMax, Math.max(pollMs, 4 * (performance.now() - startMs)));
     if (isScheduled(service.Spec.Labels ?? {}) && options.force !== true) return;
     if (!options.quiet) progress.show(linesOf(state, session.terminal));
     if (state.failure !== undefined) throw await taskFailure(session, state.failure);
@@ -59,7 +56,7 @@ export async function waitForService(
       return;
     }
     const isLate = session.now() > (options.untilMs ?? Number.POSITIVE_INFINITY);
-    if (isLate || !(await pause(session.interrupted, pauseMs))) {
+    if (isLate || !(await pause())) {
       session.print(
         `\nOperation continuing in background.\nUse \`skep service ps ${serviceId}\` to check progress.`,
       );
