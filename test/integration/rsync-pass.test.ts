@@ -1,12 +1,24 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { sleep, systemClock } from "../../src/base/clock.ts";
 import { Jail } from "../../src/worker/volumes/transfer/rsync/jail.ts";
-import { type PassOptions, runPass } from "../../src/worker/volumes/transfer/rsync/pass.ts";
+import {
+  type PassOptions,
+  runPass,
+  takeInventory,
+} from "../../src/worker/volumes/transfer/rsync/pass.ts";
 import { folderSender } from "../../src/worker/volumes/transfer/rsync/sender.ts";
 import { describeFiles, makeAwkwardFiles } from "../support/awkward-files.ts";
 
@@ -75,6 +87,74 @@ memory = mmap.mmap(os.open("mapped", os.O_RDWR), 0); memory[0] = 54; print(flush
     sh("rm -r folder file gone link; mkdir file link; touch folder file/f link/sh");
     await pass(false);
     assertEqualTrees();
+  });
+
+  describe("after an inventory of the copy", () => {
+    const work = () => join(root, "work");
+    const changes = () => readFileSync(join(work(), "changes"), "utf8").split("\0").slice(0, -1);
+    const lastPass = async () => {
+      await takeInventory({ to: copy, workFolder: work(), signal: new AbortController().signal });
+      await pass(false);
+    };
+    // Each row has a folder of its own: what is there first, and what happens to it after the live pass.
+    const rows = [
+      ["echo 1 > f; touch -d @1000 f", "echo 2 > f; touch -d @1000 f"],
+      [
+        "mkdir -p a/s b/s; echo 1 > a/s/f; echo 2 > b/s/f; touch -d @1 ?/s/f",
+        "mv a c; mv b a; mv c b",
+      ],
+      ["mkdir -p d/e; touch f d/e/f", "rm -r d f; mkdir f; touch d f/f"],
+      ["mkdir e; echo 1 > e/f; ln -s e d", "rm d; mkdir d; echo 2 > d/f"],
+      ["mkdir d e; echo 1 > d/f; echo 2 > e/f", "rm -r d; ln -s e d"],
+      ["mkdir a b; echo 1 > a/f; ln a/f b/f", "mv a c"],
+      ["echo 1 > f; ln f g; touch -d @1 f", "rm g; echo 2 > g; touch -d @1 g"],
+      ["echo 1 > f; mkdir d", "ln f d/g"],
+      ["touch f; mkdir d; ln -s a l; mkfifo p", "chmod 700 f d p; chown -h 7:8 f d l p"],
+      [
+        "touch f; mkdir d",
+        `python3 -c 'import os; [os.setxattr(n, "user.a", b"1") for n in "fd"]'`,
+      ],
+      [
+        "touch 'a b=c' '#d' '[e]*\\'",
+        "for name in *; do echo 1 > \"$name\"; done; touch 'f\ng' ./-h",
+      ],
+      ["mkdir -p d/e; touch d/e/f", "rm d/e/f"],
+    ] as const;
+
+    it("gives rsync only what has changed, and misses nothing", async () => {
+      makeAwkwardFiles(source);
+      sh("mkdir still hidden hidden/d; touch removed still/a still/b hidden/d/f");
+      for (const [index, [first]] of rows.entries()) sh(`mkdir ${index}; cd ${index}; ${first}`);
+      await letFilesAge();
+      await pass(true);
+      // The copy is like this if the folder had another name while rsync came by.
+      rmSync(join(copy, "hidden"), { recursive: true });
+      mkdirSync(join(copy, "other/d"), { recursive: true });
+      for (const [index, [, then]] of rows.entries()) sh(`cd ${index}; ${then}`);
+      sh("rm removed; chmod 711 .");
+      await lastPass();
+      assertEqualTrees();
+      assert.deepEqual(
+        changes().filter((path) => path === "." || path.startsWith("./still")),
+        [],
+      );
+    });
+
+    it("copies the mode of an empty folder", async () => {
+      await pass(true);
+      sh("chmod 750 .");
+      await lastPass();
+      assertEqualTrees();
+    });
+
+    it("walks through the whole tree if the changes are too many for a list", async () => {
+      sh("touch old");
+      await pass(true);
+      sh(`mv old new; python3 -c 'import os; [os.link("new", str(n)) for n in range(20000)]'`);
+      await lastPass();
+      assert.equal(existsSync(join(work(), "changes")), false);
+      assert.deepEqual(readdirSync(copy).sort(), readdirSync(source).sort());
+    });
   });
 
   it("bears files that come and go during a live pass", async () => {

@@ -9,7 +9,7 @@ import { dataEntry } from "../../../model/backups/backup-series.ts";
 import type { VolumeFreezer } from "../../../runtime/freezer/volume-freezer.ts";
 import type { Copy } from "../copies/copy.ts";
 import { diskUsage } from "../copies/copy-sizes.ts";
-import { type PassOptions, runPass } from "../transfer/rsync/pass.ts";
+import { type PassOptions, runPass, takeInventory } from "../transfer/rsync/pass.ts";
 import { roomOf } from "../transfer/rsync/room.ts";
 import { folderSender } from "../transfer/rsync/sender.ts";
 
@@ -38,9 +38,8 @@ export async function makeInstantCopy(
 ): Promise<{ atMs: number; pauseMs: number }> {
   const passOverAll = async (options: Pick<PassOptions, "isLive" | "signal" | "onProgress">) => {
     for (const { copy, folder } of parts) {
-      const [to, workFolder] = [join(folder, dataEntry), join(folder, "passes")];
       const from = folderSender(copy.dataPath, clock);
-      await runPass({ from, to, workFolder, clock, ...options }).catch((error: unknown) => {
+      await runPass({ from, ...foldersIn(folder), clock, ...options }).catch((error: unknown) => {
         signal.throwIfAborted();
         throw copyFailure(error);
       });
@@ -55,6 +54,7 @@ export async function makeInstantCopy(
     if (tookMs < passes.shortMs || tookMs > passes.gain * beforeMs) break;
     beforeMs = tookMs;
   }
+  for (const { folder } of parts) await takeInventory({ ...foldersIn(folder), signal });
   let atMs = 0;
   const lastPass = async (frozen: AbortSignal) => {
     atMs = clock.now();
@@ -71,6 +71,10 @@ export async function makeInstantCopy(
       `the last changes could not be copied in a pause of ${maxPauseMs / 1000} s, because the volume has too many files or too much is written: allow more with the label ${backupLabels.maxPause} on the service's mount, such as ${backupLabels.maxPause}=${Math.min(Math.ceil(maxPauseMs / 6_000), 60)}m`,
     );
   }
+}
+
+function foldersIn(folder: string): Pick<PassOptions, "to" | "workFolder"> {
+  return { to: join(folder, dataEntry), workFolder: join(folder, "passes") };
 }
 
 function copyFailure(cause: unknown): ClusterError {

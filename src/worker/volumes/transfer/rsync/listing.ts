@@ -1,7 +1,17 @@
 // rsync skips a file whose size and time of modification are the same, and so misses some changes. Each pass therefore
-// begins with a listing of the source's files, as records "SIZE:INODE:CTIME PATH". No program can set the ctime, and the
-// inode shows that a folder above the file was exchanged. The target makes rsync compare the content of each file whose
-// record is new. The listings lie on the target's disk, since the source's may be full.
+// begins with a listing of the source, as records "SIZE:INODE:CTIME=LOOK PATH", where only regular files have a SIZE. No
+// program can set the ctime, and the inode shows that a folder above the file was exchanged. The target makes rsync
+// compare the content of each file whose record is new. The listings lie on the target's disk, since the source's may be
+// full.
+
+/** Makes `find` print "LOOK PATH". The look is what an entry shares with its copy: type, links, size and time. */
+const printLook = `\\( -type d -printf 'd:%T@ %p\\0' -o -printf '%y:%n:%s:%T@ %p\\0' \\)`;
+
+/** rsync holds a list of names in memory, so with more changes it walks through the whole tree instead. */
+const changesMax = 20_000;
+
+/** The file in the work folder that names all entries which rsync must look at. Without it, that is every entry. */
+export const changesFile = "changes";
 
 /**
  * Prints the listing of /data; $1 is "live" while programs may write there.
@@ -14,7 +24,32 @@ export const listScript = `
 recent=$(($(date +%s) - 2))
 case $(stat -f -c %T .) in tmpfs | ramfs) recent=0 ;; esac
 [ "$1" != live ] || sync -f .
-find . -type f \\( -newerct "@$recent" -printf '%s:recent %p\\0' -o -printf '%s:%i:%C@ %p\\0' \\) || [ "$1" = live ]
+find . \\( -type f -printf %s -o -true \\) \\
+  \\( -newerct "@$recent" -printf ':recent %p\\0' -o -printf ':%i:%C@=' ${printLook} \\) || [ "$1" = live ]
+`;
+
+/** Records the looks of all entries of the copy in /data. The next pass uses this inventory up. */
+export const inventoryScript = `
+find . ${printLook} > /work/looks
+sort -z -S 8M -o /work/looks /work/looks
+mv /work/looks /work/inventory
+`;
+
+// An unchanged record does not prove that the copy has the entry: its folder may have been elsewhere while rsync came by.
+const compareWithInventory = `
+sed -z '/^[0-9]*:recent /d' listing | cut -z -d = -f 2- | sort -z -S 8M -o looks
+comm -z -23 looks copied | sed -z 's/^f/0:f/; t; s/^/:/' >> new
+cut -z -d ' ' -f 2- new | sort -zu -S 8M -o changed
+comm -z -13 looks copied | cut -z -d ' ' -f 2- | sort -z -S 8M | comm -z -23 - changed > gone
+(cd /data; xargs -0r rm -rf -- < /work/gone)
+`;
+
+// rsync links only those names of a file that it is given. The name "." would make it read the whole top folder, and any
+// other name implies it, so the last look stands in.
+const writeChanges = `
+{ grep -zaE '^[^d]:([2-9]|[0-9]{2,}):' looks || :; tail -zn 1 looks; } | cut -z -d ' ' -f 2- >> changed
+sed -z 's,^/data,.,' paths | sort -zu -S 8M - changed | sed -z '1{$!{/^\\.$/d}}' > gone
+[ "$(tr -cd '\\0' < gone | wc -c)" -gt ${changesMax} ] || mv gone ${changesFile}
 `;
 
 /**
@@ -23,21 +58,27 @@ find . -type f \\( -newerct "@$recent" -printf '%s:recent %p\\0' -o -printf '%s:
  *
  * The mark is a time that no real file has, so it outlasts an interrupted pass. A file with several names loses this one
  * instead: they may be separate files by now, which rsync would write into one.
+ *
+ * After an inventory, it also removes what the source no longer has, and writes `changesFile`.
  */
 export const markScript = `
 cd /work
+rm -f ${changesFile} copied
+[ ! -e inventory ] || mv inventory copied
 touch "known-$2"
 sort -z -S 8M -o listing
 comm -z -13 "known-$2" listing > new
-cut -z -d ' ' -f 2- new > paths
+if [ -e copied ]; then ${compareWithInventory} fi
+sed -z '/^:/d' new | cut -z -d ' ' -f 2- > paths
 (cd /data; xargs -0r realpath -zqe -- < /work/paths || [ $? = 123 ]) > found
 sed -zn '\\,^/data/,p' found > paths
 sort -zu -S 8M -o paths paths
 xargs -0r sh -c 'find "$@" -maxdepth 0 -type f \\( -links +1 -delete -o -exec touch -md @123456789 {} + \\)' sh < paths
+if [ -e copied ]; then ${writeChanges} fi
 if [ "$1" = live ]; then
   sed -z '/^[0-9]*:recent /d' listing > kept
   mv kept "known-$2"
 fi
 cut -z -d : -f 1 new | tr '\\0' '\\n' >&2
-rm -f listing new paths found sort*
+rm -f listing new paths found copied looks changed gone sort*
 `;

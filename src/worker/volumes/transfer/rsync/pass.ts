@@ -1,12 +1,14 @@
+import { existsSync } from "node:fs";
 import { mkdir, readFile } from "node:fs/promises";
+import { join } from "node:path";
 import { PassThrough } from "node:stream";
 import { anySignal } from "../../../../base/async/any-signal.ts";
 import { type Clock, sleep } from "../../../../base/clock.ts";
 import { ClusterError } from "../../../../base/errors.ts";
 import { Jail } from "./jail.ts";
-import { markScript } from "./listing.ts";
+import { changesFile, inventoryScript, markScript } from "./listing.ts";
 import { Messages, progressOf } from "./messages.ts";
-import { receiverArguments } from "./options.ts";
+import { receiverArguments, transportOf } from "./options.ts";
 import { checkRoom, watchRoom } from "./room.ts";
 import type { Sender, SendRequest } from "./sender.ts";
 import { writeTo } from "./write-to.ts";
@@ -47,24 +49,49 @@ export async function runPass(options: PassOptions): Promise<void> {
     },
   });
   onProgress?.(0, totalBytes);
+  const changesFolder = existsSync(join(workFolder, changesFile)) ? workFolder : undefined;
   await runStep(options, {
     step: "rsync",
+    changesFolder,
     script: '/rsync "$@" 3<&0 4>&1 >&2',
-    args: receiverArguments(from.isRemote),
+    args: receiverArguments(transportOf(from.isRemote, changesFolder)),
     onNumber: (bytes) => onProgress?.(Math.min(bytes, totalBytes), totalBytes),
   });
   onProgress?.(totalBytes, totalBytes);
 }
 
+/**
+ * Lists the copy, so that the next pass gives rsync only the entries that differ, and takes little longer than a listing
+ * of the source. That pass must be a last one from a folder of this node.
+ */
+export async function takeInventory({
+  to,
+  workFolder,
+  signal,
+}: Pick<PassOptions, "to" | "workFolder" | "signal">): Promise<void> {
+  signal.throwIfAborted();
+  const script = { script: inventoryScript, args: [], onMessage: () => {} };
+  const jail = new Jail({ folder: to, access: "ro", workFolder, ...script });
+  const kill = () => jail.kill();
+  signal.addEventListener("abort", kill);
+  jail.output.resume();
+  await jail.ended; // If it has failed, there is no inventory, and the pass compares everything.
+  signal.removeEventListener("abort", kill);
+  signal.throwIfAborted();
+}
+
 /** The receiver's part of a step. */
-interface Step extends Pick<SendRequest, "step"> {
+interface Step extends Pick<SendRequest, "step" | "changesFolder"> {
   readonly script: string;
   readonly args: readonly string[];
   /** Called with each count of bytes that the script prints. */
   readonly onNumber: (bytes: number) => void;
 }
 
-async function runStep(options: PassOptions, { step, onNumber, ...script }: Step): Promise<void> {
+async function runStep(
+  options: PassOptions,
+  { step, changesFolder, onNumber, ...script }: Step,
+): Promise<void> {
   const { from, to, workFolder, isLive, clock } = options;
   options.signal.throwIfAborted();
   await checkRoom(to);
@@ -88,7 +115,7 @@ async function runStep(options: PassOptions, { step, onNumber, ...script }: Step
     return writeTo(jail.input, data);
   };
   const answers = jail.output.pipe(new PassThrough());
-  const sent = from.send({ step, isLive, input: answers, write, signal }).then(
+  const sent = from.send({ step, isLive, changesFolder, input: answers, write, signal }).then(
     () => void jail.input.end(),
     // A listing that was cut off must not pass for a whole one, so the input stays open.
     fail,

@@ -4,7 +4,7 @@ import { ClusterError } from "../../../../base/errors.ts";
 import { Jail } from "./jail.ts";
 import { listScript } from "./listing.ts";
 import { Messages } from "./messages.ts";
-import { senderArguments } from "./options.ts";
+import { senderArguments, transportOf } from "./options.ts";
 
 const signOfLifeMs = 1_000;
 
@@ -13,6 +13,8 @@ export interface SendRequest {
   readonly step: "list" | "rsync";
   /** Whether programs may write to the source. */
   readonly isLive: boolean;
+  /** The receiver's work folder, if rsync shall send only the changes that are listed there. */
+  readonly changesFolder?: string | undefined;
   /** What the receiving rsync says. */
   readonly input: AsyncIterable<Buffer> | Iterable<Buffer>;
   /** Takes the output. An empty buffer means that the sender is at work. */
@@ -31,15 +33,16 @@ export interface Sender {
 export function folderSender(folder: string, clock: Clock, isRemote = false): Sender {
   return {
     isRemote,
-    async send({ step, isLive, input, write, signal }) {
+    async send({ step, isLive, changesFolder, input, write, signal }) {
       signal.throwIfAborted();
       const messages = new Messages();
       const jail = new Jail({
         folder,
         access: "ro",
+        workFolder: changesFolder ?? "",
         ...(step === "list"
           ? { script: listScript, args: [isLive ? "live" : "last"] }
-          : { script: '/rsync "$@"', args: senderArguments(isRemote) }),
+          : { script: '/rsync "$@"', args: senderArguments(transportOf(isRemote, changesFolder)) }),
         onMessage: (line) => messages.add(line),
       });
       const kill = () => jail.kill();
