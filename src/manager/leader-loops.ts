@@ -10,6 +10,7 @@ import { rotationReconciler } from "./ca/ca-rotation.ts";
 import { networkReaper } from "./control/network-reaper.ts";
 import { tunnelKeysReconciler } from "./encryption/tunnel-keys.ts";
 import { featureRecorder } from "./features/record-features.ts";
+import { versionCollector } from "./file-versions/collector.ts";
 import { copyReconciler } from "./images/copy-reconciler.ts";
 import { tagUpgrader } from "./images/tag-records.ts";
 import type { RaftControl } from "./membership/raft-control.ts";
@@ -31,6 +32,7 @@ export function startLeaderLoops(deps: LeaderLoopDeps): { stop(): Promise<void> 
   const allocator = startAllocator(deps);
   const scheduler = new SchedulerLoop(deps);
   const reaper = new ReconcileLoop(networkReaper, deps);
+  const versions = new ReconcileLoop(versionCollector, { ...deps, debounceMs: 500 });
   const orchestration = startOrchestration(deps);
   const rotation = new ReconcileLoop(rotationReconciler(deps.random), { ...deps, debounceMs: 100 });
   const tunnelKeys = new ReconcileLoop(tunnelKeysReconciler(deps.random), deps);
@@ -47,6 +49,7 @@ export function startLeaderLoops(deps: LeaderLoopDeps): { stop(): Promise<void> 
   backups.start();
   scheduler.start();
   reaper.start();
+  versions.start();
   rotation.start();
   tunnelKeys.start();
   roles.start();
@@ -56,6 +59,7 @@ export function startLeaderLoops(deps: LeaderLoopDeps): { stop(): Promise<void> 
         roles.stop(),
         orchestration.stop(),
         reaper.stop(),
+        versions.stop(),
         rotation.stop(),
         tunnelKeys.stop(),
         features.stop(),

@@ -74,7 +74,7 @@ const innerLayers: Readonly<Record<string, readonly (readonly string[])[]>> = {
     ],
     ["metrics", "recovery"],
     ["autoscaler", "repository"],
-    ["volumes"],
+    ["file-versions", "volumes"],
     ["backups", "images"],
     ["dispatcher"],
     ["control"],

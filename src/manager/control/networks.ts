@@ -8,10 +8,10 @@ import { validateNetworkSpec } from "../../model/validate/network.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { isPendingDelete, nameConflict, required, resolve } from "../common/resolve.ts";
 import { admitNetwork } from "../features/admit.ts";
+import { servicesThatNeed, specToReturnTo } from "../orchestrator/needed-objects.ts";
 import { checkSubnetsFree } from "./check-subnets.ts";
 import { matchesAnnotated } from "./filters.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
-import { servicesThatNeed, specToReturnTo } from "./needed-objects.ts";
 import { withFreedName } from "./removed-name.ts";
 
 type NetworkMethods = Pick<

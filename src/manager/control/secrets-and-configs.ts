@@ -8,11 +8,13 @@ import { validateSecretSpec } from "../../model/validate/secret.ts";
 import type { InputOf, ObjectOf } from "../../store/objects.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { checkVersion, nameConflict, required, resolve } from "../common/resolve.ts";
+import { type FileTable, usesFile } from "../file-versions/references.ts";
+import { type FileObject, fileName, versionsOf } from "../file-versions/versions.ts";
+import { servicesThatNeed, type User } from "../orchestrator/needed-objects.ts";
 import { checkNotForRepository } from "../repository/spec.ts";
 import { withDataUpTo } from "./config-lists.ts";
 import { matchesAnnotated } from "./filters.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
-import { servicesThatNeed, type User } from "./needed-objects.ts";
 
 type SecretMethods = Pick<
   ControlMethods,
@@ -55,8 +57,6 @@ export function configMethods(deps: ControlDeps): ConfigMethods {
   };
 }
 
-type FileTable = "secret" | "config";
-type FileObject = ObjectOf[FileTable];
 type SpecOf<T extends FileTable> = NonNullable<ObjectOf[T]["spec"]>;
 
 interface FileOperations<T extends FileTable> {
@@ -67,7 +67,6 @@ interface FileOperations<T extends FileTable> {
   remove(ref: string): Promise<object>;
 }
 
-/** Secrets and configs are both files for containers, with the same rules. */
 function fileOperations<T extends FileTable>(
   table: T,
   validateSpec: (spec: SpecOf<T>) => void,
@@ -81,8 +80,9 @@ function fileOperations<T extends FileTable>(
     },
     async list(filters) {
       await readBarrier();
-      return [...store.view().all(table)].filter(({ id, spec }) =>
-        matchesAnnotated(filters, id, spec?.annotations),
+      return [...store.view().all(table)].filter(
+        ({ id, spec, superseded }) =>
+          !superseded && matchesAnnotated(filters, id, spec?.annotations),
       );
     },
     async create(requested) {
@@ -109,10 +109,14 @@ function fileOperations<T extends FileTable>(
     },
     async remove(ref) {
       await store.update((tx) => {
-        const { id, spec }: FileObject = resolve(tx, table, ref);
-        checkUnused(table, spec?.annotations?.name ?? id, usersOf(tx, table, id));
-        if (table === "secret") checkNotForRepository(tx, spec?.annotations?.name ?? id);
-        tx.remove(table, id);
+        const object: FileObject = resolve(tx, table, ref);
+        const name = fileName(object);
+        const ids = (object.superseded ? [object] : versionsOf(tx, table, name)).map(
+          ({ id }) => id,
+        );
+        checkUnused(table, name, usersOf(tx, table, ids));
+        if (table === "secret" && !object.superseded) checkNotForRepository(tx, name);
+        for (const id of ids) tx.remove(table, id);
       });
       return {};
     },
@@ -124,14 +128,12 @@ function withoutData<S extends Secret | null>(secret: S): S {
   return { ...secret, spec: { ...secret.spec, data: Buffer.alloc(0) } };
 }
 
-function usersOf(view: StoreView, table: FileTable, id: string): User[] {
-  if (table === "secret") {
-    return servicesThatNeed(view, view.servicesUsingSecret(id), ({ container }) =>
-      (container?.secrets ?? []).some(({ secretId }) => secretId === id),
-    );
-  }
-  return servicesThatNeed(view, view.servicesUsingConfig(id), ({ container }) =>
-    (container?.configs ?? []).some(({ configId }) => configId === id),
+function usersOf(view: StoreView, table: FileTable, ids: readonly string[]): User[] {
+  const named = ids.flatMap((id) =>
+    table === "secret" ? view.servicesUsingSecret(id) : view.servicesUsingConfig(id),
+  );
+  return servicesThatNeed(view, [...new Set(named)], (spec) =>
+    ids.some((id) => usesFile(spec, table, id)),
   );
 }
 

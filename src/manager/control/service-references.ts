@@ -3,10 +3,12 @@ import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { hostNetwork } from "../../model/networks/host-network.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { tryResolve } from "../common/resolve.ts";
-
-const fileTables = ["secret", "config"] as const;
-type FileTable = (typeof fileTables)[number];
-type FileReference = readonly [id: string, name: string];
+import {
+  type FileReference,
+  type FileTable,
+  filesOf,
+  fileTables,
+} from "../file-versions/references.ts";
 
 /**
  * Replaces the names of networks by their ids. Throws NOT_FOUND for unknown networks, and INVALID_ARGUMENT for the
@@ -15,7 +17,7 @@ type FileReference = readonly [id: string, name: string];
 export function resolveReferences(view: StoreView, spec: ServiceSpec): ServiceSpec {
   const task = spec.task;
   if (task === null) return spec;
-  for (const table of fileTables) checkFiles(view, table, filesOf(spec, table));
+  for (const table of fileTables) checkFiles(view, table, filesOf(task, table));
   const networks = task.networks.map((attachment) => {
     if (attachment.target === hostNetwork) return attachment;
     const network = tryResolve(view, "network", attachment.target);
@@ -48,8 +50,8 @@ export function checkFileNames(
   stored?: ServiceSpec | null,
 ): void {
   for (const table of fileTables) {
-    const kept = new Set(filesOf(stored, table).map((reference) => reference.join("/")));
-    for (const [id, name] of filesOf(spec, table)) {
+    const kept = new Set(filesOf(stored?.task, table).map((reference) => reference.join("/")));
+    for (const [id, name] of filesOf(spec.task, table)) {
       const real = view.get(table, id)?.spec?.annotations?.name ?? name;
       if (real.toLowerCase() === name.toLowerCase() || kept.has(`${id}/${name}`)) continue;
       throw new ClusterError(
@@ -58,13 +60,6 @@ export function checkFileNames(
       );
     }
   }
-}
-
-function filesOf(spec: ServiceSpec | null | undefined, table: FileTable): FileReference[] {
-  const { secrets = [], configs = [] } = spec?.task?.container ?? {};
-  return table === "secret"
-    ? secrets.map(({ secretId, secretName }) => [secretId, secretName])
-    : configs.map(({ configId, configName }) => [configId, configName]);
 }
 
 function checkFiles(view: StoreView, table: FileTable, references: readonly FileReference[]): void {

@@ -2,6 +2,7 @@ import { isFeatureAvailable, isManager } from "../../model/features/availability
 import { type Feature, featureNames, hasFeature } from "../../model/features/features.ts";
 import {
   featuresOfCluster,
+  featuresOfFile,
   featuresOfNetwork,
   featuresOfService,
   featuresOfTable,
@@ -50,6 +51,9 @@ function mayConcern(event: StoreEvent): readonly Feature[] {
       return featuresOfNetwork(event.object.spec);
     case "service":
       return featuresOfService(event.object.spec);
+    case "secret":
+    case "config":
+      return featuresOfFile(event.object);
     default:
       return featuresOfTable(event.table);
   }
@@ -59,5 +63,6 @@ function* usedIn(view: StoreView): Generator<Feature> {
   for (const cluster of view.all("cluster")) yield* featuresOfCluster(cluster);
   for (const { spec } of view.all("network")) yield* featuresOfNetwork(spec);
   for (const { spec } of view.all("service")) yield* featuresOfService(spec);
+  for (const file of [...view.all("secret"), ...view.all("config")]) yield* featuresOfFile(file);
   for (const table of tableNames) if (view.count(table) > 0) yield* featuresOfTable(table);
 }

@@ -52,9 +52,10 @@ export function digestOf(view: StoreView): string {
   for (const table of ["service", "node"] as const) {
     for (const { id, specVersion } of view.all(table)) lines.push(`${id} ${specVersion?.index}`);
   }
-  for (const table of ["secret", "config", "network"] as const) {
-    for (const { id } of view.all(table)) lines.push(id);
+  for (const table of ["secret", "config"] as const) {
+    for (const { id, superseded } of view.all(table)) if (!superseded) lines.push(id);
   }
+  for (const { id } of view.all("network")) lines.push(id);
   for (const { id, home } of view.all("volume"))
     lines.push(`${id} ${home?.nodeId} ${home?.copyId}`);
   return createHash("sha256")

@@ -1,8 +1,10 @@
 import { familyOf } from "../../base/cidr.ts";
 import type { Cluster } from "../../gen/skep/Cluster.ts";
+import type { Config } from "../../gen/skep/Config.ts";
 import type { EndpointSpec } from "../../gen/skep/EndpointSpec.ts";
 import type { NetworkSpec } from "../../gen/skep/NetworkSpec.ts";
 import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
+import type { Secret } from "../../gen/skep/Secret.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
 import { policyTextOf, prometheusUrlOf } from "../autoscale.ts";
@@ -30,6 +32,8 @@ export interface FeatureRow {
   readonly endpoint?: (spec: EndpointSpec | null | undefined) => boolean;
   readonly service?: (spec: ServiceSpec) => boolean;
   readonly cluster?: (cluster: Cluster) => boolean;
+  /** For secrets and configs. */
+  readonly file?: (file: Secret | Config) => boolean;
   /** Each object in this table of the store uses the feature. */
   readonly table?: string;
 }
@@ -85,6 +89,11 @@ const rows = {
     title: "devices, privileges and security options of services",
     since: "0.3.0",
     task: (spec) => usedPrivilegeKeys(spec?.container).length > 0,
+  },
+  "file-versions": {
+    title: "secrets and configs that change under their name",
+    since: "0.3.0",
+    file: ({ superseded }) => Boolean(superseded),
   },
   submounts: {
     title: "bind-recursive=writable and readonly",

@@ -1,6 +1,8 @@
 import type { Cluster } from "../../gen/skep/Cluster.ts";
+import type { Config } from "../../gen/skep/Config.ts";
 import type { FeatureList } from "../../gen/skep/FeatureList.ts";
 import type { NetworkSpec } from "../../gen/skep/NetworkSpec.ts";
+import type { Secret } from "../../gen/skep/Secret.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { type Feature, type FeatureRow, featureNames, features } from "./features.ts";
@@ -20,6 +22,10 @@ export function featuresOfService(spec: ServiceSpec | null | undefined): Feature
 
 export function featuresOfCluster(cluster: Cluster): Feature[] {
   return where((row) => row.cluster?.(cluster));
+}
+
+export function featuresOfFile(file: Secret | Config): Feature[] {
+  return where((row) => row.file?.(file));
 }
 
 export function featuresOfTable(table: string): Feature[] {

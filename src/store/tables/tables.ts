@@ -29,8 +29,8 @@ export function createTables(): Tables {
     service: new ServiceTable(),
     task: new TaskTable(),
     network: new Table<Network>({ nameOf: specName }),
-    secret: new Table<Secret>({ nameOf: specName }),
-    config: new Table<Config>({ nameOf: specName }),
+    secret: new Table<Secret>({ nameOf: currentName }),
+    config: new Table<Config>({ nameOf: currentName }),
     volume: new VolumeTable(),
   };
 }
@@ -39,6 +39,11 @@ export function createTables(): Tables {
 export function tableOf<T extends TableName>(tables: Tables, name: T): Table<ObjectOf[T]> {
   const byName: { readonly [K in TableName]: Table<ObjectOf[K]> } = tables;
   return byName[name];
+}
+
+// Earlier versions have the name of the current one.
+function currentName(file: Secret | Config): string {
+  return file.superseded ? "" : specName(file);
 }
 
 function specName(object: {

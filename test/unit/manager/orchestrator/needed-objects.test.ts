@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { ServiceInput } from "../../../../src/gen/skep/Service.ts";
 import type { TaskInput } from "../../../../src/gen/skep/Task.ts";
-import { servicesThatNeed } from "../../../../src/manager/control/needed-objects.ts";
+import { servicesThatNeed } from "../../../../src/manager/orchestrator/needed-objects.ts";
 import { aNode, aService, aServiceSpec, aTask } from "../../../support/builders.ts";
 import { createMemoryStore } from "../../../support/memory-proposer.ts";
 import { specWith } from "../../../support/toy-cluster.ts";

@@ -4,11 +4,11 @@ import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
 import { isJob } from "../../model/service-mode.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { isPendingDelete } from "../common/resolve.ts";
-import { nodesOf } from "../orchestrator/service-reconciler.ts";
-import { slotKeysOf, slotsOf } from "../orchestrator/slots.ts";
-import { fallbackOf } from "../orchestrator/updates/stand-in.ts";
-import { isUpdating } from "../orchestrator/updates/update.ts";
-import { isPaused } from "../orchestrator/updates/update-status.ts";
+import { nodesOf } from "./service-reconciler.ts";
+import { slotKeysOf, slotsOf } from "./slots.ts";
+import { fallbackOf } from "./updates/stand-in.ts";
+import { isUpdating } from "./updates/update.ts";
+import { isPaused } from "./updates/update-status.ts";
 
 /** A service that keeps a secret, config or network from being removed. */
 export interface User {
