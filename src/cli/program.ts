@@ -45,6 +45,10 @@ const groups: readonly Group[] = [
     load: async () => (await import("./commands/network.ts")).addNetworkCommands,
   },
   {
+    words: { route: "Show the host names that lead to services" },
+    load: async () => (await import("./commands/route.ts")).addRouteCommands,
+  },
+  {
     words: { secret: "Manage secrets" },
     load: async () => (await import("./commands/secrets-and-configs.ts")).addSecretCommands,
   },

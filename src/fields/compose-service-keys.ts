@@ -96,6 +96,8 @@ export const serviceKeys = table(
     ...each("hostname dns dns_opt dns_search extra_hosts tty stdin_open init", applied()),
     ...each("read_only tmpfs cap_add cap_drop sysctls oom_score_adj", applied()),
     ...each("stop_signal stop_grace_period stop_delay stop_drain_period x-autoscale", applied()),
+    routes: applied(),
+    "x-routes": applied("the same, in a file that Docker Compose must accept too"),
     restart: applied("a warning says if it is `no`, or stands beside deploy.restart_policy"),
     ulimits: applied("each a number, or a map with soft and hard"),
     extends: applied("a name, or a map with service and file"),

@@ -3,9 +3,9 @@ import type { AssignmentChange } from "../../src/gen/skep/AssignmentChange.ts";
 import {
   endpointsOfNode,
   endpointsOfTask,
-  hasIngressPorts,
   type ItemKey,
   isAllocated,
+  isOnIngress,
   networkItem,
   networksOfService,
   serviceItem,
@@ -53,7 +53,7 @@ export function assignmentSet(
   }
   for (const service of view.all("service")) {
     const concerns = [...networksOfService(service)].some((id) => networks.has(id));
-    if (concerns || hasIngressPorts(service)) {
+    if (concerns || isOnIngress(service)) {
       items.set(`service/${service.id}`, { service: serviceItem(service), item: "service" });
     }
   }

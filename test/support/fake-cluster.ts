@@ -163,6 +163,11 @@ export class FakeCluster implements ClusterApi {
     points: [],
   });
 
+  readonly listRoutes: ClusterApi["listRoutes"] = async () => ({
+    routes: [],
+    proxies: [],
+    warnings: [],
+  });
   readonly checkDisks: ClusterApi["checkDisks"] = async () => ({ isComplete: true, reports: [] });
   readonly checkNetwork: ClusterApi["checkNetwork"] = async () => ({
     paths: [],

@@ -10,6 +10,7 @@ import { addBackupCommand } from "./swarm-backup.ts";
 import { addCaCommand, type CaFlags, readCaFlags } from "./swarm-ca.ts";
 import { addRepositoryCommands } from "./swarm-repository.ts";
 import { addRestoreCommand } from "./swarm-restore.ts";
+import { withProxySettings } from "./swarm-routes.ts";
 import { updateSwarm } from "./swarm-settings.ts";
 import { addUnlockCommands, parseAutolock, printUnlockKey } from "./swarm-unlock.ts";
 
@@ -23,6 +24,8 @@ interface SettingFlags {
   snapshotInterval?: string;
   maxSnapshots?: string;
   autoscalePrometheus?: string;
+  routeNodes?: string;
+  routeProxyProtocol?: string;
   autolock?: string | boolean;
 }
 
@@ -128,6 +131,11 @@ export function addSwarmCommands(program: Command, open: OpenSession): void {
     .option(
       "--autoscale-prometheus <url>",
       "Prometheus server for the queries of autoscaling, or off",
+    )
+    .option("--route-nodes <label>", "serve routes only on nodes with this KEY[=VALUE], or on all")
+    .option(
+      "--route-proxy-protocol <subnets>",
+      "addresses of outer balancers that send the PROXY protocol, with commas between them, or off",
     )
     .option("--autolock [true|false]", "lock managers after a restart until they are given a key")
     .option(
@@ -276,6 +284,7 @@ function withSettings(before: SwarmSpecJson, flags: SettingFlags): SwarmSpecJson
   const prometheus = flags.autoscalePrometheus;
   if (prometheus === "off" || prometheus === "") delete spec.Labels[prometheusLabel];
   else if (prometheus !== undefined) spec.Labels[prometheusLabel] = prometheus;
+  spec.Labels = withProxySettings(spec.Labels, flags);
   if (flags.taskHistoryLimit !== undefined) {
     const limit = parseCount("--task-history-limit", flags.taskHistoryLimit);
     spec.Orchestration.TaskHistoryRetentionLimit = limit;

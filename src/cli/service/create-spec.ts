@@ -15,6 +15,7 @@ import {
 } from "./items.ts";
 import { withKeepSource } from "./keep-source.ts";
 import { modeOf } from "./mode.ts";
+import { withRoutes } from "./route-flags.ts";
 import { checkNewSchedule, withSkepLabels } from "./skep-labels.ts";
 import { applyTaskFlags, updateConfigOf } from "./task-flags.ts";
 
@@ -40,6 +41,7 @@ export function specOfFlags(
       Ports: ports.map(({ port }) => port),
     },
   };
+  spec.Labels = withRoutes(spec.Labels, "--route", flags.route);
   applyContainerFlags(container, flags);
   applyContainerLists(container, flags);
   if (files.secrets.length > 0) container.Secrets = [...files.secrets];

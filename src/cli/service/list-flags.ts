@@ -66,6 +66,13 @@ const lists = {
     ],
     remove: ["target-port", "published port"],
   },
+  route: {
+    add: [
+      "route",
+      "host name to serve by HTTPS: HOST[/PATH]:PORT[,sticky][,protocol=grpc][,http=serve][,allow=SUBNET]",
+    ],
+    remove: ["host[/path]", "route"],
+  },
   secret: {
     add: ["secret", "secret to mount: NAME or source=NAME,target=FILE,uid=,gid=,mode="],
     remove: ["secret", "secret"],

@@ -1,4 +1,5 @@
 import { isIP } from "node:net";
+import { routeNameIn, routesLabel, routeTexts } from "../../base/routes/route-text.ts";
 import type { PortJson, ServiceSpecJson } from "../../rest/wire/service.ts";
 import { parsePublish } from "../input/ports.ts";
 import { invalid } from "../input/values.ts";
@@ -17,6 +18,8 @@ interface Removal {
   readonly wanted: string;
   /** The keys that the service has. Absent for networks, which the daemon resolves. */
   readonly present?: (spec: ServiceSpecJson) => readonly (string | undefined)[];
+  /** The key in a value that may say more. */
+  readonly keyOf?: (text: string) => string;
 }
 
 const key = { pattern: /^[^=\s]+$/, wanted: "a key, without =value" };
@@ -85,6 +88,7 @@ const removals: Readonly<Record<Exclude<RemovalFlag, "publishRm">, Removal>> = {
     pattern: /^[^:=\s]+([:=].*)?$/,
     wanted: "a host's name",
     present: (spec) => containerOf(spec).Hosts?.flatMap((line) => line.split(" ").slice(1)) ?? [],
+    keyOf: hostNameOf,
   },
   labelRm: { flag: "--label-rm", ...key, present: ({ Labels }) => Object.keys(Labels) },
   mountRm: {
@@ -105,6 +109,13 @@ const removals: Readonly<Record<Exclude<RemovalFlag, "publishRm">, Removal>> = {
       TaskTemplate.Placement?.Preferences?.map(
         ({ Spread }) => `spread=${Spread?.SpreadDescriptor ?? ""}`,
       ) ?? [],
+  },
+  routeRm: {
+    flag: "--route-rm",
+    pattern: /^[\w.*-]+([/:]\S*)?$/,
+    wanted: "HOST or HOST/PATH",
+    present: ({ Labels }) => routeTexts(Labels[routesLabel]).map(routeNameIn),
+    keyOf: routeNameIn,
   },
   secretRm: {
     flag: "--secret-rm",
@@ -147,11 +158,11 @@ export function unusedRemovals(before: ServiceSpecJson, flags: ServiceFlags): st
   const warn = (flag: string, text: string): void => {
     warnings.push(`${flag} ${text}: the service has no such item, so nothing was removed`);
   };
-  for (const [{ flag, present }, texts] of usedRemovals(flags)) {
+  for (const [{ flag, present, keyOf }, texts] of usedRemovals(flags)) {
     const values = present?.(before);
     if (values === undefined) continue;
     for (const text of texts) {
-      if (!values.includes(flag === "--host-rm" ? hostNameOf(text) : text)) warn(flag, text);
+      if (!values.includes(keyOf?.(text) ?? text)) warn(flag, text);
     }
   }
   const ports = before.EndpointSpec?.Ports ?? [];

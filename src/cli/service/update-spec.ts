@@ -18,6 +18,7 @@ import { withKeepSource } from "./keep-source.ts";
 import { changedLabels, changedOptional } from "./lists.ts";
 import { setMaxConcurrent, setReplicas } from "./mode.ts";
 import { checkRemovals, hostNameOf, isRemovedPort } from "./removals.ts";
+import { withRoutes } from "./route-flags.ts";
 import { withSkepLabels } from "./skep-labels.ts";
 import { applyTaskFlags, updateConfigOf } from "./task-flags.ts";
 
@@ -49,6 +50,7 @@ export function updatedSpec(
     changedLabels(spec.Labels, "label", flags.labelAdd, flags.labelRm),
     flags,
   );
+  spec.Labels = withRoutes(spec.Labels, "--route-add", flags.routeAdd, flags.routeRm);
   if (flags.replicas !== undefined) setReplicas(spec, parseCount("--replicas", flags.replicas));
   changeEndpoint(spec, flags);
   const update = updateConfigOf("update", flags, spec.UpdateConfig);

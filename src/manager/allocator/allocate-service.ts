@@ -8,6 +8,7 @@ import type { VirtualIp } from "../../gen/skep/VirtualIp.ts";
 import { fullSubnetsReason } from "../../model/networks/full-subnets.ts";
 import { hostNetwork } from "../../model/networks/host-network.ts";
 import { portUseOf } from "../../model/networks/service-ports.ts";
+import { isRouted } from "../../model/routes/service-routes.ts";
 import type { Outcome } from "./allocate-network.ts";
 import type { Ledger } from "./ledger.ts";
 import { dynamicPorts } from "./port-ledger.ts";
@@ -22,8 +23,12 @@ export interface NetworkDirectory {
   isOverlay(network: Network): boolean;
 }
 
-/** Whether the service publishes a port through the routing mesh. */
-export function hasIngressPorts(service: Service): boolean {
+/** Whether nodes reach the service's tasks on the ingress network, for published ports or for routes. */
+export function usesIngress(service: Service): boolean {
+  return hasIngressPorts(service) || isRouted(service.spec);
+}
+
+function hasIngressPorts(service: Service): boolean {
   return (service.spec?.endpoint?.ports ?? []).some((port) => port.publishMode === "INGRESS");
 }
 

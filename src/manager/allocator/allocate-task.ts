@@ -5,13 +5,14 @@ import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { needsOfNetwork } from "../../model/features/uses.ts";
 import { hostNetwork } from "../../model/networks/host-network.ts";
+import { routesOf } from "../../model/routes/service-routes.ts";
 import { atLeast } from "../../model/task-state.ts";
 import type { Outcome } from "./allocate-network.ts";
 import {
   familiesOf,
-  hasIngressPorts,
   missingAddressReason,
   type NetworkDirectory,
+  usesIngress,
 } from "./allocate-service.ts";
 import type { Ledger } from "./ledger.ts";
 
@@ -22,7 +23,7 @@ export function awaitsAllocation(task: Task): boolean {
 
 /**
  * Allocates one address per family on each of the task's networks, and on the ingress network if its service publishes
- * ports there.
+ * ports there or has routes.
  */
 export function allocateAttachments(
   task: Task,
@@ -62,7 +63,8 @@ export function allocateAttachments(
     const refused = attach(network, aliases, addresses);
     if (refused !== undefined) return { refused };
   }
-  if (service !== undefined && hasIngressPorts(service)) {
+  const hasRoutes = routesOf(task.serviceAnnotations?.labels).length > 0;
+  if (hasRoutes || (service !== undefined && usesIngress(service))) {
     if (networks.ingress === undefined) return { refused: "there is no ingress network" };
     const refused = attach(networks.ingress, []);
     if (refused !== undefined) return { refused };

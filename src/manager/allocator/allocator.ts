@@ -6,7 +6,7 @@ import type { Service } from "../../gen/skep/Service.ts";
 import { isOverlay } from "../../model/networks/network-drivers.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { allocateNetwork, isAllocated } from "./allocate-network.ts";
-import { allocateEndpoint, hasIngressPorts, ingressIsFull } from "./allocate-service.ts";
+import { allocateEndpoint, ingressIsFull, usesIngress } from "./allocate-service.ts";
 import { allocateAttachments, awaitsAllocation } from "./allocate-task.ts";
 import { allocationsIn } from "./allocations.ts";
 import { Ledger } from "./ledger.ts";
@@ -58,7 +58,7 @@ export class Allocator {
   };
   /** The last reported reason for each waiting object. */
   readonly #reported = new Map<string, string>();
-  /** Services that publish ports through the routing mesh. */
+  /** Services that publish ports through the routing mesh, or have routes. */
   readonly #publishing = new Set<string>();
   readonly #report: (object: { table: AllocatedTable; id: string; reason: string }) => void;
 
@@ -146,7 +146,7 @@ export class Allocator {
     const before = this.#publishing.size;
     for (const id of this.#dirty.service) {
       const service = view.get("service", id);
-      if (service !== undefined && !service.pendingDelete && hasIngressPorts(service)) {
+      if (service !== undefined && !service.pendingDelete && usesIngress(service)) {
         this.#publishing.add(id);
       } else this.#publishing.delete(id);
     }

@@ -26,6 +26,8 @@ import type { DecisionContext } from "../orchestrator/new-task.ts";
 import { reconcileService } from "../orchestrator/reconcile-service.ts";
 import { nodesOf } from "../orchestrator/service-reconciler.ts";
 import { dirtyTest } from "../orchestrator/updates/dirty.ts";
+import { checkRouteClaims } from "../routes/claims.ts";
+import { routeWarnings } from "../routes/route-warnings.ts";
 import { checkChangedDrivers } from "../volumes/changed-drivers.ts";
 import { pinForPreview, previewNotes, previewService } from "../volumes/preview.ts";
 import { volumeWarnings } from "../volumes/spec-warnings.ts";
@@ -124,6 +126,7 @@ function previewOf(
     ...limitWarnings(view, spec),
     ...privilegeWarnings(spec, view.all("node")),
     ...proxyGapWarnings(spec, existing?.spec ?? null),
+    ...routeWarnings(view, changed, existing?.spec ?? null),
   ];
   const facts = { name, refusal, service: changed, warnings };
   const isSame = isDeepStrictEqual(withoutLogin(spec), withoutLogin(existing?.spec));
@@ -201,6 +204,7 @@ function refusalOf(view: StoreView, spec: ServiceSpec, ownId: string, templates:
     admitService(view, spec, view.get("service", ownId)?.spec);
     checkFileNames(view, spec, view.get("service", ownId)?.spec);
     checkPublishedPorts(view, spec, ownId);
+    checkRouteClaims(view, spec, ownId);
     checkChangedDrivers(view, { id: ownId, spec }, view.get("service", ownId)?.spec ?? null);
     return "";
   } catch (error) {

@@ -10,6 +10,7 @@ import { networkMethods } from "./networks.ts";
 import { nodeMethods } from "./nodes.ts";
 import { pauseUpdateMethods } from "./pause-update.ts";
 import { repositoryMethods } from "./repository.ts";
+import { routeMethods } from "./routes.ts";
 import { configMethods, secretMethods } from "./secrets-and-configs.ts";
 import { withServiceNotes } from "./service-notes.ts";
 import { serviceMethods } from "./services.ts";
@@ -26,6 +27,7 @@ export function createControl(deps: ControlDeps): ControlMethods {
     ...networkMethods(deps),
     ...networkCheckMethods(deps),
     ...diskMethods(deps),
+    ...routeMethods(deps),
     ...secretMethods(deps),
     ...configMethods(deps),
     ...clusterMethods(deps),

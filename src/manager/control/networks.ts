@@ -3,6 +3,7 @@ import { newId } from "../../base/ids.ts";
 import type { Network } from "../../gen/skep/Network.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { isAttachment } from "../../model/networks/attachment.ts";
+import { isRouted } from "../../model/routes/service-routes.ts";
 import { atLeast, isTerminal } from "../../model/task-state.ts";
 import { validateNetworkSpec } from "../../model/validate/network.ts";
 import type { StoreView } from "../../store/store-view.ts";
@@ -106,7 +107,8 @@ function checkUnused(view: StoreView, network: Network): void {
   for (const service of view.all("service")) {
     const specs = [service.spec, specToReturnTo(service)];
     const ports = specs.flatMap((spec) => spec?.endpoint?.ports ?? []);
-    if (!isPendingDelete(service) && ports.some((port) => port.publishMode === "INGRESS")) {
+    const isUser = specs.some(isRouted) || ports.some((port) => port.publishMode === "INGRESS");
+    if (!isPendingDelete(service) && isUser) {
       throw new ClusterError(
         "FAILED_PRECONDITION",
         `ingress network cannot be removed because service ${service.id} depends on it`,

@@ -3,9 +3,9 @@ import { idleSettingWarnings } from "../../model/idle-settings.ts";
 import { proxyGapWarnings } from "../../model/networks/proxy-gap.ts";
 import { privilegeWarnings } from "../../model/privileges/withheld-keys.ts";
 import { rollbackWarnings } from "../../model/rollback-settings.ts";
-import type { StoreView } from "../../store/store-view.ts";
 import { withJobFailure } from "../orchestrator/modes/job-failure.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
+import { awaitRouteWarnings } from "./routes.ts";
 
 type NotedMethods = Pick<
   ControlMethods,
@@ -13,7 +13,8 @@ type NotedMethods = Pick<
 >;
 
 /** Adds to the answers about services what is not stored: that a job has failed, and warnings about settings. */
-export function withServiceNotes<M extends NotedMethods>(methods: M, { store }: ControlDeps): M {
+export function withServiceNotes<M extends NotedMethods>(methods: M, deps: ControlDeps): M {
+  const { store } = deps;
   const noted = (service: Service) => withJobFailure(service, store.view());
   const notes: NotedMethods = {
     async getService(request) {
@@ -24,20 +25,21 @@ export function withServiceNotes<M extends NotedMethods>(methods: M, { store }: 
       const answer = await methods.listServices(request);
       return { ...answer, services: answer.services.map(noted) };
     },
-    createService: async (request) => warned(await methods.createService(request), store.view()),
-    updateService: async (request) => warned(await methods.updateService(request), store.view()),
+    createService: async (request) => warned(await methods.createService(request), deps),
+    updateService: async (request) => warned(await methods.updateService(request), deps),
   };
   return { ...methods, ...notes };
 }
 
-function warned<A extends { service: Service | null; warnings: string[] }>(
+async function warned<A extends { service: Service | null; warnings: string[] }>(
   answer: A,
-  view: StoreView,
-): A {
+  deps: ControlDeps,
+): Promise<A> {
   const { spec = null, previousSpec = null } = answer.service ?? {};
   const more = [rollbackWarnings, idleSettingWarnings, proxyGapWarnings].flatMap((warningsOf) =>
     spec === null ? [] : warningsOf(spec, previousSpec),
   );
-  const ofPrivileges = privilegeWarnings(spec, view.all("node"));
-  return { ...answer, warnings: [...answer.warnings, ...more, ...ofPrivileges] };
+  const ofPrivileges = privilegeWarnings(spec, deps.store.view().all("node"));
+  const ofRoutes = await awaitRouteWarnings(answer.service, deps);
+  return { ...answer, warnings: [...answer.warnings, ...more, ...ofPrivileges, ...ofRoutes] };
 }

@@ -16,6 +16,7 @@ import { admitService } from "../features/admit.ts";
 import { Holdings } from "../images/holdings.ts";
 import { tagWarnings } from "../images/tag-warnings.ts";
 import { unmountedVolumeWarnings } from "../images/unmounted-volumes.ts";
+import { checkRouteClaims } from "../routes/claims.ts";
 import { appliedVolumesOf, checkChangedDrivers } from "../volumes/changed-drivers.ts";
 import { volumeWarnings } from "../volumes/spec-warnings.ts";
 import { matchesService } from "./filters.ts";
@@ -78,6 +79,7 @@ export function serviceMethods(deps: ControlDeps): ServiceMethods {
         checkFileNames(tx, resolved);
         admitService(tx, resolved);
         checkPublishedPorts(tx, resolved, id);
+        checkRouteClaims(tx, resolved, id);
         checkChangedDrivers(tx, { id, spec: resolved }, null);
         const jobStatus = jobStatusOf(resolved, undefined, clock.now());
         const ofVolumes = volumeWarnings(tx, { id, spec: resolved }, null);
@@ -155,6 +157,7 @@ function changed(
   checkFileNames(tx, resolved, service.spec);
   admitService(tx, resolved, service.spec);
   checkPublishedPorts(tx, resolved, service.id);
+  checkRouteClaims(tx, resolved, service.id);
   checkChangedDrivers(tx, { id: service.id, spec: resolved }, service.spec);
   const complete = withRegistryAuth(service, resolved, request.registryAuthFrom);
   const { spec, warnings } = admitSpec(tx, complete, service);
@@ -181,6 +184,7 @@ function rolledBack(tx: Transaction, service: Service, nowMs: number): Service {
   }
   checkReferences(tx, name, service.previousSpec);
   checkPublishedPorts(tx, service.previousSpec, service.id);
+  checkRouteClaims(tx, service.previousSpec, service.id);
   return {
     ...service,
     spec: withAutoscaledReplicas(service.previousSpec, desiredReplicas(service)),

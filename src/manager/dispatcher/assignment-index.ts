@@ -1,25 +1,27 @@
 import { isDeepStrictEqual } from "node:util";
 import type { EndpointAssignment } from "../../gen/skep/EndpointAssignment.ts";
 import type { Node } from "../../gen/skep/Node.ts";
+import type { RouteAssignment } from "../../gen/skep/RouteAssignment.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceAssignment } from "../../gen/skep/ServiceAssignment.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { rekeyedNetworks, TunnelAssignments } from "../encryption/tunnel-assignments.ts";
+import { routeItem } from "../routes/route-items.ts";
 import { reorderedVolumes } from "../volumes/orders.ts";
 import {
   endpointsOfNode,
   endpointsOfTask,
-  hasIngressPorts,
   type ItemKey,
+  isOnIngress,
   networksOfService,
   serviceItem,
 } from "./assignment-items.ts";
 import { Trials } from "./trials.ts";
 
-/** Whom an assignment concerns: the nodes of a network, one node, or all nodes. */
-export type Scope = `network/${string}` | `node/${string}` | "all";
+/** Whom an assignment concerns: the nodes of a network, one node, those that run the proxy, or all nodes. */
+export type Scope = `network/${string}` | `node/${string}` | "proxy" | "all";
 
 /** An assignment that may have changed for the nodes of a scope. */
 export interface DirtyItem {
@@ -32,6 +34,9 @@ interface IndexedService {
   readonly scopes: ReadonlySet<Scope>;
 }
 
+/** Whether a node runs the proxy is decided anew with each of its messages, so this key also makes it start or stop. */
+export const proxyKey: ItemKey = "proxy/proxy";
+
 const noKeys: ReadonlySet<ItemKey> = new Set();
 
 /**
@@ -43,6 +48,7 @@ export class AssignmentIndex {
   readonly trials = new Trials();
   readonly #endpoints = new Map<string, EndpointAssignment>();
   readonly #services = new Map<string, IndexedService>();
+  readonly #routes = new Map<string, RouteAssignment>();
   readonly #keysOfScope = new Map<Scope, Set<ItemKey>>();
   readonly #ingressNetworks = new Set<string>();
 
@@ -51,6 +57,7 @@ export class AssignmentIndex {
     this.trials.clear();
     this.#endpoints.clear();
     this.#services.clear();
+    this.#routes.clear();
     this.#keysOfScope.clear();
     this.#ingressNetworks.clear();
     const dirty: DirtyItem[] = [];
@@ -73,11 +80,16 @@ export class AssignmentIndex {
     return this.#services.get(id);
   }
 
+  /** The routes of each service that has any. */
+  get routes(): ReadonlyMap<string, RouteAssignment> {
+    return this.#routes;
+  }
+
   get ingressNetworks(): ReadonlySet<string> {
     return this.#ingressNetworks;
   }
 
-  /** The endpoints and services that nodes of this scope must know. */
+  /** The endpoints, services, routes and certificates that nodes of this scope must know. */
   keysOf(scope: Scope): ReadonlySet<ItemKey> {
     return this.#keysOfScope.get(scope) ?? noKeys;
   }
@@ -115,6 +127,8 @@ export class AssignmentIndex {
         dirty.push({ scope: "all", key: `${event.table}/${event.object.id}` });
         break;
       case "cluster":
+        if (this.#routes.size > 0) dirty.push({ scope: "all", key: proxyKey });
+        break;
       case "volume":
         break;
     }
@@ -142,6 +156,7 @@ export class AssignmentIndex {
         this.#swap([], this.#endpointsOf(task, node), dirty);
       }
     }
+    if (this.#routes.size > 0) dirty.push({ scope: `node/${object.id}`, key: proxyKey });
     for (const { networkId } of [...(previous?.attachments ?? []), ...object.attachments]) {
       dirty.push({ scope: `node/${object.id}`, key: `network/${networkId}` });
     }
@@ -174,9 +189,14 @@ export class AssignmentIndex {
     const scopes = new Set<Scope>(
       [...networksOfService(service)].map((id): Scope => `network/${id}`),
     );
-    if (hasIngressPorts(service)) scopes.add("all");
+    if (isOnIngress(service)) scopes.add("all");
     this.#services.set(service.id, { item: serviceItem(service), scopes });
     for (const scope of scopes) this.#link(scope, `service/${service.id}`, dirty);
+    const routes = routeItem(service);
+    if (routes === undefined) return;
+    if (this.#routes.size === 0) dirty.push({ scope: "all", key: proxyKey });
+    this.#routes.set(service.id, routes);
+    this.#link("proxy", `route/${service.id}`, dirty);
   }
 
   #removeService(id: string, dirty: DirtyItem[]): void {
@@ -184,6 +204,7 @@ export class AssignmentIndex {
       this.#unlink(scope, `service/${id}`, dirty);
     }
     this.#services.delete(id);
+    if (this.#routes.delete(id)) this.#unlink("proxy", `route/${id}`, dirty);
   }
 
   #link(scope: Scope, key: ItemKey, dirty: DirtyItem[]): void {

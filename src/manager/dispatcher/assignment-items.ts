@@ -22,6 +22,7 @@ import { isServing } from "../../model/networks/endpoint-assignments.ts";
 import { isOverlay } from "../../model/networks/network-drivers.ts";
 import { isBound } from "../../model/networks/service-ports.ts";
 import { taskHostname } from "../../model/networks/task-hostname.ts";
+import { isRouted, routedPorts } from "../../model/routes/service-routes.ts";
 import { taskName } from "../../model/task-name.ts";
 import { atLeast } from "../../model/task-state.ts";
 import { toDuration } from "../../model/time.ts";
@@ -29,7 +30,7 @@ import { stackLabel } from "../../model/validate/annotations.ts";
 
 /** The key of an assignment within a node's set: "task/ID", "endpoint/NETWORK/TASK" and so on. */
 export type ItemKey = `${ItemKind}/${string}`;
-export type ItemKind = "network" | "secret" | "config" | "service" | "endpoint" | "volume" | "task";
+export type ItemKind = NonNullable<Assignment["item"]>;
 
 /** The order of kinds in a message: items come after those that they refer to. */
 export const itemKinds: readonly ItemKind[] = [
@@ -40,6 +41,9 @@ export const itemKinds: readonly ItemKind[] = [
   "endpoint",
   "volume",
   "task",
+  "certificate",
+  "route",
+  "proxy",
 ];
 
 /** Splits a key into kind and id. */
@@ -103,6 +107,8 @@ export function endpointsOfTask(
   return task.networks.flatMap((attachment) => {
     const [address, address6] = attachment.addresses;
     if (address === undefined) return [];
+    const isIngress = ingressNetworks.has(attachment.networkId);
+    const routed = isIngress ? routedPorts(task.serviceAnnotations?.labels) : [];
     return {
       id: `${attachment.networkId}/${task.id}`,
       networkId: attachment.networkId,
@@ -118,7 +124,8 @@ export function endpointsOfTask(
       aliases: attachment.aliases,
       hostname,
       serving: isServing(task),
-      ports: ingressNetworks.has(attachment.networkId) ? ingressPorts(task.endpoint) : [],
+      ports: isIngress ? ingressPorts(task.endpoint) : [],
+      ...(routed.length > 0 && { routed: { ports: routed } }),
     };
   });
 }
@@ -178,9 +185,9 @@ export function networksOfService(service: Service): Set<string> {
   ]);
 }
 
-/** Whether the service has published ports on every node. */
-export function hasIngressPorts(service: Service): boolean {
-  return ingressPorts(service.endpoint).length > 0;
+/** Whether the service has published ports on every node, or routes. */
+export function isOnIngress(service: Service): boolean {
+  return ingressPorts(service.endpoint).length > 0 || isRouted(service.spec);
 }
 
 function ingressPorts(endpoint: Endpoint | null): PortConfig[] {

@@ -76,7 +76,8 @@ function bytesOf({ assignment, action }: AssignmentChange): number {
   // A removal contains only the item's id.
   if (action === "ASSIGNMENT_REMOVE") return removalBytes;
   if (!assignment.endpoint) return roughBytes(assignment[assignment.item]);
-  let bytes = endpointBytes + 3 * assignment.endpoint.hostname.length;
+  const { hostname, routed } = assignment.endpoint;
+  let bytes = endpointBytes + 3 * (hostname.length + (routed?.ports.length ?? 0));
   for (const alias of assignment.endpoint.aliases) bytes += 4 + 3 * alias.length;
   return bytes;
 }

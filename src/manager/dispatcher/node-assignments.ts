@@ -4,8 +4,9 @@ import type { Task } from "../../gen/skep/Task.ts";
 import { hasFeature } from "../../model/features/features.ts";
 import { featuresOfNetwork } from "../../model/features/uses.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { getsRoutes, proxyItem } from "../routes/route-items.ts";
 import { orderFor } from "../volumes/orders.ts";
-import type { AssignmentIndex, Scope } from "./assignment-index.ts";
+import { type AssignmentIndex, proxyKey, type Scope } from "./assignment-index.ts";
 import {
   type ItemKey,
   isAllocated,
@@ -42,6 +43,7 @@ export class NodeAssignments {
   #interests: NodeInterests = noInterests;
   #trials: readonly Task[] = [];
   #interestsDirty = true;
+  #runsProxy = false;
   #sequence = 0;
   #isComplete = false;
 
@@ -71,6 +73,7 @@ export class NodeAssignments {
   /** Whether the node belongs to a scope. */
   isIn(scope: Scope): boolean {
     if (scope === "all" || scope === `node/${this.nodeId}`) return true;
+    if (scope === "proxy") return this.#runsProxy;
     return (
       scope.startsWith("network/") && this.#interests.networks.has(scope.slice("network/".length))
     );
@@ -88,6 +91,7 @@ export class NodeAssignments {
   /** Returns the changes since the last message, and records them as sent. The first call returns the complete set. */
   collect(source: AssignmentSource): AssignmentChange[] {
     if (this.#interestsDirty) this.#updateInterests(source);
+    this.#updateProxy(source);
     if (!this.#isComplete) {
       for (const key of source.index.keysOf("all")) this.#dirty.add(key);
       for (const { id } of source.view.all("volume")) this.#dirty.add(`volume/${id}`);
@@ -125,6 +129,13 @@ export class NodeAssignments {
     }
   }
 
+  #updateProxy({ view, index }: AssignmentSource): void {
+    const runsProxy = index.routes.size > 0 && getsRoutes(view, view.get("node", this.nodeId));
+    if (runsProxy === this.#runsProxy) return;
+    this.#runsProxy = runsProxy;
+    for (const key of [proxyKey, ...index.keysOf("proxy")]) this.#dirty.add(key);
+  }
+
   #itemOf(
     key: ItemKey,
     { view, index, held, outOfRotation }: AssignmentSource,
@@ -149,6 +160,14 @@ export class NodeAssignments {
         const volume = orderFor(view, id, this.nodeId);
         return volume && { volume, item: "volume" };
       }
+      case "proxy":
+        return this.#runsProxy ? { proxy: proxyItem(view), item: "proxy" } : undefined;
+      case "route": {
+        const route = this.#runsProxy ? index.routes.get(id) : undefined;
+        return route && { route, item: "route" };
+      }
+      case "certificate":
+        return undefined;
       case "network":
         return this.#networkItem(id, view, index);
       case "endpoint": {

@@ -14,6 +14,7 @@ import { usesHostNetwork } from "../networks/host-network.ts";
 import { isOverlay } from "../networks/network-drivers.ts";
 import { hasBoundPorts } from "../networks/service-ports.ts";
 import { usedPrivilegeKeys } from "../privileges/task-privileges.ts";
+import { routesOf } from "../routes/service-routes.ts";
 import { policyLabel } from "../volumes/volume-policy.ts";
 
 type Labels = Readonly<Record<string, string>>;
@@ -100,6 +101,7 @@ const rows = {
     since: "0.3.0",
     task: (spec) => (spec?.container?.mounts ?? []).some(({ bind }) => bind?.submounts),
   },
+  routes: { title: "routes", since: "0.4.0", task: (_, labels) => routesOf(labels).length > 0 },
   "stop-delay": {
     title: "--stop-delay",
     since: "0.3.0",

@@ -17,7 +17,12 @@ export function proxyGapWarnings(spec: ServiceSpec, before: ServiceSpec | null):
 }
 
 function hasGap(spec: ServiceSpec): boolean {
-  if (isJob({ spec }) || !traefikSendsToTasks(spec.annotations?.labels ?? {})) return false;
+  return traefikSendsToTasks(spec.annotations?.labels ?? {}) && stopsAllAtOnce(spec);
+}
+
+/** Whether an update leaves the service without a running task for a moment. */
+export function stopsAllAtOnce(spec: ServiceSpec): boolean {
+  if (isJob({ spec })) return false;
   const { order, parallelism } = updateConfigOf({ spec });
   const tasks = spec.global ? Number.POSITIVE_INFINITY : desiredReplicas({ spec });
   return order === "STOP_FIRST" && tasks > 0 && (parallelism === 0 || parallelism >= tasks);

@@ -4,6 +4,7 @@ import type { ClusterSpec } from "../../gen/skep/ClusterSpec.ts";
 import type { ExternalCa } from "../../gen/skep/ExternalCa.ts";
 import { checkPrometheusUrl } from "../autoscale.ts";
 import { defaultAddressPools, defaultSubnetSize } from "../defaults.ts";
+import { parseProxySettings } from "../routes/proxy-nodes.ts";
 import { durationMs } from "../time.ts";
 import { checkLabels } from "./annotations.ts";
 import { checkInteger, checkSize, invalid } from "./common-checks.ts";
@@ -18,6 +19,7 @@ export function validateClusterSpec(spec: ClusterSpec): void {
   checkLabels("cluster", spec.annotations);
   checkSize("cluster", spec);
   checkPrometheusUrl(spec);
+  parseProxySettings(spec);
   const heartbeatMs = durationMs(spec.dispatcher?.heartbeatPeriod, 0);
   if (heartbeatMs !== 0 && !(heartbeatMs >= heartbeatMinMs)) {
     throw invalid("dispatcher-heartbeat", "give at least 1s");

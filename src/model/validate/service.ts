@@ -6,6 +6,7 @@ import { checkSchedule } from "../job-schedule.ts";
 import { checkBalancerLabels } from "../networks/balancer-labels.ts";
 import { usesHostNetwork } from "../networks/host-network.ts";
 import { checkRebalance } from "../rebalance-label.ts";
+import { checkRoutes } from "../routes/service-routes.ts";
 import { serviceModeOf } from "../service-mode.ts";
 import { checkDnsName } from "./annotations.ts";
 import { checkInteger, checkSize, firstDuplicate, invalid } from "./common-checks.ts";
@@ -46,6 +47,7 @@ export function validateServiceSpec(spec: ServiceSpec, whole?: Budget): void {
   checkSchedule(spec);
   checkRebalance(spec);
   checkAutoscale(spec);
+  checkRoutes(spec);
   checkBalancerLabels(spec.annotations?.labels);
 }
 

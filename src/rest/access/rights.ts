@@ -8,7 +8,7 @@ export type Rights = ReadonlySet<string>;
 export type Policy = ReadonlyMap<string, Rights>;
 
 const rightForm =
-  /^(admin|read|deploy=[a-zA-Z0-9][\w-]*|(network|secret|config|volume)=[a-zA-Z0-9][\w.-]*|port=[1-9]\d{0,4})$/;
+  /^(admin|read|deploy=[a-zA-Z0-9][\w-]*|(network|secret|config|volume)=[a-zA-Z0-9][\w.-]*|port=[1-9]\d{0,4}|route=(\*|(\*\.)?[a-z\d-]+(\.[a-z\d-]+)*))$/;
 
 /** Pure: parses lines such as "ci: read, deploy=shop". Throws INVALID_ARGUMENT with the file and the line. */
 export function parsePolicy(text: string, file: string): Policy {
@@ -31,7 +31,7 @@ export function parsePolicy(text: string, file: string): Policy {
     const unknown = rights.find((right) => !rightForm.test(right));
     if (unknown !== undefined) {
       throw fail(
-        `"${unknown.slice(0, 80)}" is not a right; use admin, read, deploy=STACK, network=NAME, secret=NAME, config=NAME, volume=NAME or port=NUMBER`,
+        `"${unknown.slice(0, 80)}" is not a right; use admin, read, deploy=STACK, network=NAME, secret=NAME, config=NAME, volume=NAME, port=NUMBER or route=HOST in lower case`,
       );
     }
     policy.set(user, new Set(rights));

@@ -26,6 +26,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
           "/info",
           "/access/whoami",
           "/networks/",
+          "/routes",
           "/services/{id}/logs",
           "/tasks/{id}/logs",
           "/services/{id}/metrics",

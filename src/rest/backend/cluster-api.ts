@@ -21,6 +21,7 @@ type ControlMethod =
   | "RemoveNetwork"
   | "CheckNetwork"
   | "CheckDisks"
+  | "ListRoutes"
   | "GetSecret"
   | "ListSecrets"
   | "CreateSecret"

@@ -18,6 +18,7 @@ import { nodeRoutes } from "./nodes.ts";
 import { privilegeRoutes } from "./privileges.ts";
 import { secretAndConfigRoutes } from "./secrets-and-configs.ts";
 import { serviceRoutes } from "./services.ts";
+import { siteRoutes } from "./site-routes.ts";
 import { swarmRoutes } from "./swarm.ts";
 import { swarmBackupRoutes } from "./swarm-backup.ts";
 import { swarmRepositoryRoutes } from "./swarm-repository.ts";
@@ -39,6 +40,7 @@ export const allRoutes: readonly Route[] = [
   ...volumeBackupRoutes,
   ...nodeRoutes,
   ...serviceRoutes,
+  ...siteRoutes,
   ...dryRunRoutes,
   ...privilegeRoutes,
   ...taskRoutes,

@@ -1,9 +1,12 @@
 import { assert, must } from "../../base/assert.ts";
 import type { Assignment } from "../../gen/skep/Assignment.ts";
 import type { AssignmentsMessage } from "../../gen/skep/AssignmentsMessage.ts";
+import type { CertificateAssignment } from "../../gen/skep/CertificateAssignment.ts";
 import type { Config } from "../../gen/skep/Config.ts";
 import type { EndpointAssignment } from "../../gen/skep/EndpointAssignment.ts";
 import type { NetworkAssignment } from "../../gen/skep/NetworkAssignment.ts";
+import type { ProxyAssignment } from "../../gen/skep/ProxyAssignment.ts";
+import type { RouteAssignment } from "../../gen/skep/RouteAssignment.ts";
 import type { Secret } from "../../gen/skep/Secret.ts";
 import type { ServiceAssignment } from "../../gen/skep/ServiceAssignment.ts";
 import type { Task } from "../../gen/skep/Task.ts";
@@ -18,6 +21,9 @@ export interface AssignmentItems {
   endpoint: EndpointAssignment;
   service: ServiceAssignment;
   volume: VolumeOrder;
+  proxy: ProxyAssignment;
+  route: RouteAssignment;
+  certificate: CertificateAssignment;
 }
 
 export type AssignmentKind = keyof AssignmentItems;
@@ -30,6 +36,9 @@ export const assignmentKinds: readonly AssignmentKind[] = [
   "endpoint",
   "service",
   "volume",
+  "proxy",
+  "route",
+  "certificate",
 ];
 
 /** All objects that are assigned to this node, by kind and id. */
@@ -37,8 +46,8 @@ export type AssignmentSet = {
   readonly [K in AssignmentKind]: ReadonlyMap<string, AssignmentItems[K]>;
 } & {
   /**
-   * Whether the leader has sent the complete set since the daemon started. Before, secrets, configs and the orders
-   * for volumes are missing: they are not on disk.
+   * Whether the leader has sent the complete set since the daemon started. Before, secrets, configs, the orders
+   * for volumes and all that the proxy needs are missing: they are not on disk.
    */
   readonly isComplete: boolean;
 };
@@ -51,6 +60,9 @@ export const emptyAssignmentSet: AssignmentSet = {
   endpoint: new Map(),
   service: new Map(),
   volume: new Map(),
+  proxy: new Map(),
+  route: new Map(),
+  certificate: new Map(),
   isComplete: false,
 };
 
@@ -79,6 +91,9 @@ export function applyAssignments(
     endpoint: new Map(from.endpoint),
     service: new Map(from.service),
     volume: new Map(from.volume),
+    proxy: new Map(from.proxy),
+    route: new Map(from.route),
+    certificate: new Map(from.certificate),
     isComplete: complete || before.isComplete,
   };
   const deltas: AssignmentDelta[] = [];

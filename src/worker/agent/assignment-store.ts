@@ -23,7 +23,7 @@ import { type AssignmentDelta, type AssignmentSet, emptyAssignmentSet } from "./
 type Operation = { type: "put"; key: string; value: Buffer } | { type: "del"; key: string };
 
 // Keys are "<kind>/<id>", values are encoded messages. Secrets, configs and tunnel keys are never written to disk.
-// Nor are the orders for volumes, which only a leader can confirm.
+// Nor are the sites' keys, or routes and the orders for volumes, which only a leader can confirm.
 const taskCodec = messageCodec<TaskInput, Task>("Task");
 const networkCodec = messageCodec<NetworkAssignmentInput, NetworkAssignment>("NetworkAssignment");
 const endpointCodec = messageCodec<EndpointAssignmentInput, EndpointAssignment>(
@@ -100,7 +100,8 @@ export class AssignmentStore {
    */
   save(deltas: readonly AssignmentDelta[], set: AssignmentSet): Promise<void> {
     const operations = deltas.flatMap(({ kind, id, item }): Operation[] => {
-      if (kind === "secret" || kind === "config" || kind === "volume") return [];
+      if (kind !== "task" && kind !== "network" && kind !== "endpoint" && kind !== "service")
+        return [];
       const key = `${kind}/${id}`;
       if (item === undefined) return [{ type: "del", key }];
       return [{ type: "put", key, value: encodeItem(kind, id, set) }];

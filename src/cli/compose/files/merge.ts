@@ -1,4 +1,5 @@
 import { readDeviceMapping } from "../../../base/privileges/device-requests.ts";
+import { routeNameIn } from "../../../base/routes/route-text.ts";
 import {
   child,
   type Entry,
@@ -19,6 +20,8 @@ const identities: Readonly<Record<string, (item: Tree) => string | undefined>> =
   secrets: (item) => textOf(child(item, "target")) ?? textOf(child(item, "source")),
   configs: (item) => textOf(child(item, "target")) ?? textOf(child(item, "source")),
   devices: deviceIdentity,
+  routes: routeIdentity,
+  "x-routes": routeIdentity,
   env_file: (item) => textOf(child(item, "path")),
 };
 
@@ -136,4 +139,9 @@ function hasOtherDriver(base: Tree, later: Tree): boolean {
 
 function isKept(tree: Tree): boolean {
   return tree.tag !== "reset";
+}
+
+function routeIdentity(item: Tree): string | undefined {
+  const text = textOf(item);
+  return text && routeNameIn(text);
 }

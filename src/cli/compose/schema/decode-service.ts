@@ -34,6 +34,7 @@ import {
 } from "./decode.ts";
 import { autoscale } from "./decode-autoscale.ts";
 import { deploy, healthcheck } from "./decode-deploy.ts";
+import { routes } from "./decode-routes.ts";
 import { readTmpfsItem } from "./tmpfs-item.ts";
 
 const absolutePath: Decode<string> = decoder("an absolute path", (tree, path, problems) => {
@@ -168,6 +169,7 @@ export const service = record(
     ),
     ports: list(port),
     restart: text,
+    routes,
     secrets: list(fileReference),
     stop_delay: duration,
     stop_drain_period: duration,
@@ -176,6 +178,7 @@ export const service = record(
     ulimits: mapOf(limit),
     volumes: list(volume),
     "x-autoscale": autoscale,
+    "x-routes": routes,
   },
   serviceKeys,
 );

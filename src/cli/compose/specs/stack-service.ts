@@ -19,6 +19,7 @@ import {
 } from "../../fields/service-fields.ts";
 import type { PortRequest } from "../../input/ports.ts";
 import { withKeepSource } from "../../service/keep-source.ts";
+import { withRoutes } from "../../service/route-flags.ts";
 import { withSkepLabels } from "../../service/skep-labels.ts";
 import { imageLabel, objectName, scopedName, stackLabels } from "../names.ts";
 import type { ServiceFields } from "../schema/decode-service.ts";
@@ -65,6 +66,8 @@ export function serviceSpecOf(
     Mode: modeOf(deploy),
     EndpointSpec: { Mode: deploy.endpoint_mode ?? "vip", Ports: ports.map(({ port }) => port) },
   };
+  const routes = [...(fields.routes ?? []), ...(fields["x-routes"] ?? [])];
+  spec.Labels = withRoutes(spec.Labels, "routes", routes);
   if (deploy.update_config !== undefined) {
     spec.UpdateConfig = {
       ...updateDefaults,

@@ -1,9 +1,11 @@
 import { isDeepStrictEqual } from "node:util";
+import { routesLabel } from "../../../base/routes/route-text.ts";
 import type { EndpointSpec } from "../../../gen/skep/EndpointSpec.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import type { TaskSpec } from "../../../gen/skep/TaskSpec.ts";
 import { matchesConstraints, parseConstraint } from "../../../model/constraint.ts";
+import { routedPorts } from "../../../model/routes/service-routes.ts";
 import { taskStateOrder } from "../../../model/task-state.ts";
 import { type NodeLookup, observedState, specVersionOf } from "../task-facts.ts";
 
@@ -27,6 +29,7 @@ export function dirtyTest(service: Service, nodes: NodeLookup): (task: Task) => 
     const version = specVersionOf(task);
     if (version === specVersionOf(service)) return false;
     if (!sameEndpoint(service.spec?.endpoint ?? null, task)) return true;
+    if (lacksRoutedPort(service, task)) return true;
     let isSame = sameSpecs.get(version);
     if (isSame === undefined) {
       isSame = isDeepStrictEqual(wanted, task.spec);
@@ -47,6 +50,14 @@ function differsRelevantly(wanted: TaskSpec | null, task: Task, nodes: NodeLooku
 /** Whether two tasks were created from equal specs, even if the service's version differs. */
 export function sameTaskSpec(a: Task, b: Task): boolean {
   return specVersionOf(a) === specVersionOf(b) || isDeepStrictEqual(a.spec, b.spec);
+}
+
+// A task opens to the proxy only the ports that had routes when it was created.
+function lacksRoutedPort({ spec }: Service, { serviceAnnotations }: Task): boolean {
+  const [wanted, own] = [spec?.annotations?.labels, serviceAnnotations?.labels];
+  if (wanted?.[routesLabel] === own?.[routesLabel]) return false;
+  const open = routedPorts(own);
+  return routedPorts(wanted).some((port) => !open.includes(port));
 }
 
 function sameEndpoint(wanted: EndpointSpec | null, task: Task): boolean {

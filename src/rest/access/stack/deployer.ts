@@ -27,6 +27,13 @@ export class Deployer {
     return this.#rights.has(`deploy=${stack}`);
   }
 
+  /** Whether a right names the host, or a wildcard above it. */
+  mayRoute(host: string): boolean {
+    const labels = host.split(".");
+    const wildcards = labels.map((_, index) => ["*", ...labels.slice(index + 1)].join("."));
+    return [host, ...wildcards].some((name) => this.#rights.has(`route=${name}`));
+  }
+
   owns(spec: Annotated): boolean {
     return this.deploys(stackOf(spec));
   }

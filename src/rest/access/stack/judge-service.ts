@@ -6,6 +6,7 @@ import type { Service } from "../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { UpdateServiceRequestInput } from "../../../gen/skep/UpdateServiceRequest.ts";
 import { hostNetwork } from "../../../model/networks/host-network.ts";
+import { routesOf } from "../../../model/routes/service-routes.ts";
 import type { ClusterApi } from "../../backend/cluster-api.ts";
 import { noFilters } from "../../translate/cluster/list-filters.ts";
 import { withDefaults } from "../../translate/services/service-defaults.ts";
@@ -38,6 +39,10 @@ export async function judgeSpec(
   deployer.requireOwn("deploy the service", spec);
   const names = await readStackNames(cluster, deployer);
   deployer.require(serviceNeeds(spec, names));
+  for (const { host } of routesOf(spec.annotations?.labels)) {
+    if (deployer.mayRoute(host)) continue;
+    deployer.require([{ right: `route=${host}`, action: `route ${host} to ${nameOf(spec)}` }]);
+  }
   await judgeDataPathPort(cluster, deployer, spec);
   if (spec.task === null) return spec;
   const use = (kind: string, used: Annotated): void => {

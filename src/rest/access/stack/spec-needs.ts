@@ -20,9 +20,9 @@ import type { StackNames } from "./stack-names.ts";
 
 /** The other drivers make the daemon write to the host's journal, or connect to an address. */
 const fileLogDrivers = ["", "json-file", "local", "none"];
-/** Labels that begin with "skep." are settings. These affect only their own service. */
+/** Labels that begin with "skep." are settings. These affect only their own service; `judgeSpec` checks routes. */
 const harmlessSetting =
-  /^skep\.(schedule(\.timezone|\.overlap)?|autoscale|rebalance|stop-(delay|drain-period)|keep-source|host-ip)$/;
+  /^skep\.(schedule(\.timezone|\.overlap)?|autoscale|rebalance|stop-(delay|drain-period)|keep-source|routes|host-ip)$/;
 const harmlessNetworkOptions = ["encrypted", "com.docker.network.driver.mtu"];
 const daemonPorts = [2375, 2376, 2377, defaultVxlanPort, workerImagePort, defaultWireguardPort];
 

@@ -45,6 +45,10 @@ export function stackReads(cluster: ClusterApi, deployer: Deployer): Partial<Clu
       if (named !== undefined) checkVisible("service", named.spec);
       return { ...answer, services: answer.services.filter(({ spec }) => deployer.owns(spec)) };
     },
+    async listRoutes(request) {
+      const answer = await cluster.listRoutes(request);
+      return { ...answer, routes: answer.routes.filter(({ stack }) => deployer.deploys(stack)) };
+    },
     async getTask(request) {
       const answer = await cluster.getTask(request);
       checkVisible("tasks of the service", serviceOf(answer.task));

@@ -141,6 +141,8 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
     rest: [],
     rows: {
       ...settings,
+      "--route-nodes": [bad("--route-nodes", "node.labels.edge==true", "KEY=VALUE")],
+      "--route-proxy-protocol": [bad("--route-proxy-protocol", "10.0.0.1 #", "subnets")],
       "--autoscale-prometheus": [
         bad("--autoscale-prometheus", "localhost:9090", "base URL", "daemon"),
         bad("--autoscale-prometheus", "http://a:b@localhost", "omit the credentials", "daemon"),
@@ -320,6 +322,7 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
     rows: { "--filter": [bad("--filter", "web", "key=value")] },
   },
   "image prune": { rest: [], rows: { "--filter": [bad("--filter", "old", "key=value")] } },
+  "route ls": { rest: [], rows: inspect },
   "system df": { rest: [], rows: inspect },
   "image ls": { rest: [], rows: list },
   "image load": { rest: [], rows: { "--input": input } },

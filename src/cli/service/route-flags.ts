@@ -1,0 +1,16 @@
+import { parseRoute, routeNameIn, routesLabel, routeTexts } from "../../base/routes/route-text.ts";
+import { changedList } from "./lists.ts";
+
+/** Pure: the labels of a service after routes were added by `flag`, and removed. A route replaces one of its name. */
+export function withRoutes(
+  labels: Readonly<Record<string, string>>,
+  flag: string,
+  added: readonly string[] = [],
+  removed: readonly string[] = [],
+): Record<string, string> {
+  if (added.length === 0 && removed.length === 0) return labels;
+  for (const text of added) parseRoute(text, flag);
+  const { [routesLabel]: label, ...others } = labels;
+  const texts = changedList(routeTexts(label), added, removed.map(routeNameIn), routeNameIn);
+  return texts.length === 0 ? others : { ...others, [routesLabel]: texts.join(";") };
+}

@@ -1,0 +1,35 @@
+import { sleep } from "../../base/clock.ts";
+import type { Service } from "../../gen/skep/Service.ts";
+import { isRouted } from "../../model/routes/service-routes.ts";
+import { listRoutes } from "../routes/list-routes.ts";
+import { listProxies, routeWarnings } from "../routes/route-warnings.ts";
+import type { ControlDeps, ControlMethods } from "./methods.ts";
+
+/** The answer to a cluster's first route waits this long for the nodes to say whether they can serve it. */
+const reportWaitMs = 2_000;
+const pollMs = 50;
+
+/** The control method behind `skep route ls`. */
+export function routeMethods({
+  store,
+  readBarrier,
+}: ControlDeps): Pick<ControlMethods, "listRoutes"> {
+  return {
+    async listRoutes() {
+      await readBarrier();
+      return listRoutes(store.view());
+    },
+  };
+}
+
+/** The warnings about the routes of a service that has just been written. */
+export async function awaitRouteWarnings(
+  service: Service | null,
+  { store, clock }: ControlDeps,
+): Promise<string[]> {
+  if (service === null || !isRouted(service.spec)) return [];
+  const isAwaited = () => listProxies(store.view()).some(({ status }) => status === null);
+  const endMs = clock.monotonic() + (isRouted(service.previousSpec) ? 0 : reportWaitMs);
+  while (clock.monotonic() < endMs && isAwaited()) await sleep(clock, pollMs);
+  return routeWarnings(store.view(), service, service.previousSpec);
+}

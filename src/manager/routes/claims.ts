@@ -1,0 +1,56 @@
+import { ClusterError } from "../../base/errors.ts";
+import { routeName } from "../../base/routes/route-text.ts";
+import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
+import { routesOf } from "../../model/routes/service-routes.ts";
+import { stackLabel } from "../../model/validate/annotations.ts";
+import type { StoreView } from "../../store/store-view.ts";
+import { specToReturnTo } from "../orchestrator/needed-objects.ts";
+
+/** Every proxy has all routes in memory. Further ones are refused. */
+const clusterRoutesMax = 10_000;
+
+/**
+ * Throws INVALID_ARGUMENT if another stack has one of the hosts, also in a spec that it may yet roll back to. Services
+ * without a stack may share a host, but no route. Those of one stack may, so that a deployment can move it.
+ */
+export function checkRouteClaims(view: StoreView, spec: ServiceSpec, ownId: string): void {
+  const wanted = routesOf(spec.annotations?.labels);
+  if (wanted.length === 0) return;
+  const hosts = new Set(wanted.map(({ host }) => host));
+  const names = new Set(wanted.map(routeName));
+  const stack = stackOf(spec);
+  let count = wanted.length;
+  for (const service of view.all("service")) {
+    if (service.id === ownId || service.pendingDelete) continue;
+    const name = service.spec?.annotations?.name;
+    const routes = routesOf(service.spec?.annotations?.labels);
+    count += routes.length;
+    const earlier = routesOf(specToReturnTo(service)?.annotations?.labels);
+    const other = stackOf(service.spec);
+    const shared = [...routes, ...earlier].find(({ host }) => hosts.has(host));
+    if (shared !== undefined && other !== stack) {
+      const owner = other === "" ? `the service ${name}` : `the stack ${other} (service ${name})`;
+      const until = routes.includes(shared)
+        ? "remove its routes there first"
+        : "wait until its update has ended";
+      throw refused(`host ${shared.host} belongs to ${owner}: use another name, or ${until}`);
+    }
+    const same = stack === "" ? routes.find((route) => names.has(routeName(route))) : undefined;
+    if (same !== undefined) {
+      throw refused(
+        `route ${routeName(same)} leads to the service ${name}: use another name or path, or remove it there first`,
+      );
+    }
+  }
+  if (count > clusterRoutesMax) {
+    throw refused(`a swarm may have at most ${clusterRoutesMax} routes: use wildcards`);
+  }
+}
+
+function stackOf(spec: ServiceSpec | null): string {
+  return spec?.annotations?.labels[stackLabel] ?? "";
+}
+
+function refused(text: string): ClusterError {
+  return new ClusterError("INVALID_ARGUMENT", text);
+}

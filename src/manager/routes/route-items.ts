@@ -1,0 +1,42 @@
+import type { Node } from "../../gen/skep/Node.ts";
+import type { ProxyAssignment } from "../../gen/skep/ProxyAssignment.ts";
+import type { RouteAssignment } from "../../gen/skep/RouteAssignment.ts";
+import type { Service } from "../../gen/skep/Service.ts";
+import { hasFeature } from "../../model/features/features.ts";
+import { isProxyNode, proxySettingsOf } from "../../model/routes/proxy-nodes.ts";
+import { routesOf } from "../../model/routes/service-routes.ts";
+import { timestampMs } from "../../model/time.ts";
+import { stackLabel } from "../../model/validate/annotations.ts";
+import type { StoreView } from "../../store/store-view.ts";
+
+/** The routes of a service as the proxies get them; undefined if it has none. */
+export function routeItem({ id, meta, spec, pendingDelete }: Service): RouteAssignment | undefined {
+  const routes = pendingDelete ? [] : routesOf(spec?.annotations?.labels);
+  if (routes.length === 0) return undefined;
+  return {
+    id,
+    serviceName: spec?.annotations?.name ?? "",
+    stack: spec?.annotations?.labels[stackLabel] ?? "",
+    createdMs: Math.floor(timestampMs(meta?.createdAt ?? null)),
+    routes,
+    weights: {},
+  };
+}
+
+export function proxyItem(view: StoreView): ProxyAssignment {
+  const cluster = view.cluster();
+  return {
+    id: "proxy",
+    proxyProtocolFrom: proxySettingsOf(cluster?.spec).proxyProtocolFrom,
+    acmeThumbprint: "",
+  };
+}
+
+/** Whether the node gets these assignments. An older version would fail on them. */
+export function getsRoutes(view: StoreView, node: Node | undefined): boolean {
+  return (
+    node !== undefined &&
+    hasFeature(node.description, "routes") &&
+    isProxyNode(node, proxySettingsOf(view.cluster()?.spec))
+  );
+}

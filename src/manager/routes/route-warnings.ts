@@ -1,0 +1,83 @@
+import { isDeepStrictEqual } from "node:util";
+import { routeName } from "../../base/routes/route-text.ts";
+import type { ListedProxy } from "../../gen/skep/ListedProxy.ts";
+import type { Service } from "../../gen/skep/Service.ts";
+import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
+import { hasFeature } from "../../model/features/features.ts";
+import { stopsAllAtOnce } from "../../model/networks/proxy-gap.ts";
+import { isProxyNode, proxySettingsOf } from "../../model/routes/proxy-nodes.ts";
+import { isRouted, routesOf } from "../../model/routes/service-routes.ts";
+import type { StoreView } from "../../store/store-view.ts";
+
+/** A warning names this many nodes, and counts the others. */
+const namedMax = 5;
+const tooOld = { ports: [], problems: ["this version of Skep has no routes: upgrade it"] };
+
+/** The nodes that should run the proxy. The status of one that has not reported yet is null. */
+export function listProxies(view: StoreView): ListedProxy[] {
+  const settings = proxySettingsOf(view.cluster()?.spec);
+  return [...view.all("node")]
+    .filter((node) => node.status?.state !== "DOWN" && isProxyNode(node, settings))
+    .flatMap(({ id, description }) => {
+      if (description === null) return [];
+      const status = hasFeature(description, "routes") ? (description.proxy ?? null) : tooOld;
+      return { nodeId: id, hostname: description.hostname || id, status };
+    })
+    .sort((a, b) => a.hostname.localeCompare(b.hostname, "en", { numeric: true }));
+}
+
+/** Pure: what keeps nodes from serving the routes. Nodes with the same problem share a warning. */
+export function proxyWarnings(view: StoreView): string[] {
+  const proxies = listProxies(view);
+  const selector = proxySettingsOf(view.cluster()?.spec).nodes;
+  if (proxies.length === 0 && selector !== undefined) {
+    const label = `${selector.key}=${selector.value ?? "true"}`;
+    return [
+      `no node serves routes, because none that is up has the label of --route-nodes: run skep node update --label-add ${label} NODE`,
+    ];
+  }
+  const nodesOf = new Map<string, string[]>();
+  for (const { hostname, status } of proxies) {
+    for (const problem of status?.problems ?? []) {
+      const names = nodesOf.get(problem) ?? [];
+      names.push(hostname);
+      nodesOf.set(problem, names);
+    }
+  }
+  return [...nodesOf].map(([problem, names]) => {
+    const more = names.length > namedMax ? ` and ${names.length - namedMax} more` : "";
+    return `routes on ${names.slice(0, namedMax).join(", ")}${more}: ${problem}`;
+  });
+}
+
+/** Pure: warnings about the routes of a spec that replaces `before`. */
+export function routeWarnings(
+  view: StoreView,
+  { id, spec }: Pick<Service, "id" | "spec">,
+  before: ServiceSpec | null,
+): string[] {
+  if (spec === null || !isRouted(spec)) return [];
+  return [...proxyWarnings(view), ...gapWarnings(spec, before), ...twinWarnings(view, id, spec)];
+}
+
+function gapWarnings(spec: ServiceSpec, before: ServiceSpec | null): string[] {
+  const hadGap = before !== null && isRouted(before) && stopsAllAtOnce(before);
+  if (!stopsAllAtOnce(spec) || (hadGap && isDeepStrictEqual(before.task, spec.task))) return [];
+  return [
+    `an update of service ${spec.annotations?.name} stops all its tasks before new ones run, and its routes answer 503 meanwhile; use the update order start-first, or more replicas than an update replaces at a time`,
+  ];
+}
+
+function twinWarnings(view: StoreView, id: string, spec: ServiceSpec): string[] {
+  const names = new Set(routesOf(spec.annotations?.labels).map(routeName));
+  for (const other of view.all("service")) {
+    if (other.id === id || other.pendingDelete) continue;
+    const { name, labels } = other.spec?.annotations ?? {};
+    const twin = routesOf(labels).find((route) => names.has(routeName(route)));
+    if (twin === undefined) continue;
+    return [
+      `service ${name} has the route ${routeName(twin)} too: the older of the two gets its requests until you remove it from one`,
+    ];
+  }
+  return [];
+}

@@ -1,0 +1,43 @@
+import {
+  type NodeSelector,
+  parseBalancers,
+  parseNodeSelector,
+  proxyNodesLabel,
+  proxyProtocolLabel,
+} from "../../base/routes/proxy-settings.ts";
+import type { ClusterSpec } from "../../gen/skep/ClusterSpec.ts";
+import type { Node } from "../../gen/skep/Node.ts";
+
+export interface ProxySettings {
+  /** Undefined for all nodes. */
+  readonly nodes: NodeSelector | undefined;
+  readonly proxyProtocolFrom: string[];
+}
+
+/** Reads the labels of the swarm. Throws INVALID_ARGUMENT. */
+export function parseProxySettings(spec: ClusterSpec | null | undefined): ProxySettings {
+  const { [proxyNodesLabel]: nodes, [proxyProtocolLabel]: from } = spec?.annotations?.labels ?? {};
+  return {
+    nodes: nodes ? parseNodeSelector(nodes, `route-nodes (label ${proxyNodesLabel})`) : undefined,
+    proxyProtocolFrom: from
+      ? parseBalancers(from, `route-proxy-protocol (label ${proxyProtocolLabel})`)
+      : [],
+  };
+}
+
+/** Like `parseProxySettings`. Malformed labels, which only an earlier version can have stored, mean the defaults. */
+export function proxySettingsOf(spec: ClusterSpec | null | undefined): ProxySettings {
+  try {
+    return parseProxySettings(spec);
+  } catch {
+    return parseProxySettings(undefined);
+  }
+}
+
+/** Whether the node should run the proxy. Labels of the engine do not count, or a worker could ask for the sites' keys. */
+export function isProxyNode(node: Node, { nodes }: ProxySettings): boolean {
+  if (nodes === undefined) return true;
+  const labels = node.spec?.annotations?.labels ?? {};
+  const { key, value = labels[key] } = nodes;
+  return Object.hasOwn(labels, key) && labels[key] === value;
+}

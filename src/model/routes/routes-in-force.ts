@@ -1,0 +1,30 @@
+import { routeName } from "../../base/routes/route-text.ts";
+import type { Route } from "../../gen/skep/Route.ts";
+import type { RouteAssignment } from "../../gen/skep/RouteAssignment.ts";
+
+export interface OwnedRoute {
+  readonly route: Route;
+  readonly service: RouteAssignment;
+  /** The older service that has this route too, or has its host for another stack. Undefined if the route is in force. */
+  readonly lostTo: RouteAssignment | undefined;
+}
+
+/**
+ * Pure: all routes, those of the oldest service first. Two services of a stack have the same route while a deployment
+ * moves it from one to the other.
+ */
+export function rankRoutes(services: Iterable<RouteAssignment>): OwnedRoute[] {
+  const byHost = new Map<string, RouteAssignment>();
+  const byName = new Map<string, RouteAssignment>();
+  return [...services]
+    .sort((a, b) => a.createdMs - b.createdMs || (a.id < b.id ? -1 : 1))
+    .flatMap((service) =>
+      service.routes.map((route) => {
+        const owner = byHost.get(route.host) ?? service;
+        const lostTo = owner.stack === service.stack ? byName.get(routeName(route)) : owner;
+        byHost.set(route.host, owner);
+        if (lostTo === undefined) byName.set(routeName(route), service);
+        return { route, service, lostTo };
+      }),
+    );
+}

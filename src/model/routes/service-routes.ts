@@ -1,0 +1,55 @@
+import { parseRoutes, routesLabel } from "../../base/routes/route-text.ts";
+import type { Route } from "../../gen/skep/Route.ts";
+import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
+import { usesHostNetwork } from "../networks/host-network.ts";
+import { isJob } from "../service-mode.ts";
+import { invalid } from "../validate/common-checks.ts";
+
+type Labels = Readonly<Record<string, string>>;
+
+/** The routes in the labels of a service. A malformed label, which only an earlier version can have stored, has none. */
+export function routesOf(labels: Labels | undefined): Route[] {
+  const label = labels?.[routesLabel];
+  if (label === undefined) return [];
+  try {
+    return parseRoutes(label);
+  } catch {
+    return [];
+  }
+}
+
+export function isRouted(spec: ServiceSpec | null | undefined): boolean {
+  return routesOf(spec?.annotations?.labels).length > 0;
+}
+
+/** The ports to which the routes lead, in ascending order. For a task, pass the labels of its `serviceAnnotations`. */
+export function routedPorts(labels: Labels | undefined): number[] {
+  return [...new Set(routesOf(labels).map(({ port }) => port))].sort((a, b) => a - b);
+}
+
+/** Throws INVALID_ARGUMENT for a malformed route, and for a service that cannot have one. */
+export function checkRoutes(spec: ServiceSpec): void {
+  if (parseRoutes(spec.annotations?.labels[routesLabel] ?? "").length === 0) return;
+  const subject = `route (label ${routesLabel})`;
+  if (isJob({ spec })) throw invalid(subject, "a job serves no requests: remove its routes");
+  if (usesHostNetwork(spec.task)) {
+    throw invalid(
+      subject,
+      "the proxy does not reach tasks on the host's network: remove that network or the routes",
+    );
+  }
+}
+
+/**
+ * Where a task with the routed ports `own` serves a route to `port`; undefined if it does not. While an update moves the
+ * service from one port to another, the old tasks go on at theirs.
+ */
+export function portOnTask(
+  port: number,
+  own: readonly number[],
+  routes: readonly Route[],
+): number | undefined {
+  if (own.includes(port)) return port;
+  const given = own.filter((one) => routes.every((route) => route.port !== one));
+  return given.length === 1 ? given[0] : undefined;
+}

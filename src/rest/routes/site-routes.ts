@@ -1,0 +1,38 @@
+import { must } from "../../base/assert.ts";
+import { routeOptions } from "../../base/routes/route-text.ts";
+import type { ListedRoute } from "../../gen/skep/ListedRoute.ts";
+import { ok, type Reply } from "../http/reply.ts";
+import type { RestContext, RestRequest, Route } from "../http/request.ts";
+import type { RouteJson, RouteListJson } from "../wire/route.ts";
+
+/** Lists the routes from host names to services. Docker's API has no such path. */
+export const siteRoutes: readonly Route[] = [{ method: "GET", pattern: "/routes", handler: list }];
+
+async function list(_: RestRequest, { backend }: RestContext): Promise<Reply> {
+  const { routes, proxies, warnings } = await backend.cluster.listRoutes({});
+  return ok({
+    Routes: routes.map(routeJson),
+    Proxies: proxies.map(({ nodeId, hostname, status }) => ({
+      NodeID: nodeId,
+      Hostname: hostname,
+      Ports: status?.ports ?? [],
+      Problems: status?.problems ?? [],
+    })),
+    Warnings: warnings,
+  } satisfies RouteListJson);
+}
+
+function routeJson(listed: ListedRoute): RouteJson {
+  const route = must(listed.route, "a listed route");
+  return {
+    Host: route.host,
+    Path: route.path,
+    Port: route.port,
+    Options: routeOptions(route),
+    ServiceID: listed.serviceId,
+    ServiceName: listed.serviceName,
+    Stack: listed.stack,
+    ServingTasks: listed.servingTasks,
+    Problem: listed.problem,
+  };
+}
