@@ -10,6 +10,7 @@ export const objectCodecs: { readonly [T in TableName]: MessageCodec<InputOf[T],
   network: messageCodec("Network"),
   secret: messageCodec("Secret"),
   config: messageCodec("Config"),
+  certificate: messageCodec("SiteCertificate"),
   volume: messageCodec("Volume"),
 };
 
@@ -25,6 +26,7 @@ export const objectField: Readonly<Record<TableName, number>> = {
   secret: 8,
   config: 9,
   volume: 10,
+  certificate: 14,
 };
 
 /** The table of each field of `objectField`. */

@@ -4,6 +4,7 @@ import type { Network, NetworkInput } from "../gen/skep/Network.ts";
 import type { Node, NodeInput } from "../gen/skep/Node.ts";
 import type { Secret, SecretInput } from "../gen/skep/Secret.ts";
 import type { Service, ServiceInput } from "../gen/skep/Service.ts";
+import type { SiteCertificate, SiteCertificateInput } from "../gen/skep/SiteCertificate.ts";
 import type { Task, TaskInput } from "../gen/skep/Task.ts";
 import type { Volume, VolumeInput } from "../gen/skep/Volume.ts";
 
@@ -16,6 +17,7 @@ export interface ObjectOf {
   network: Network;
   secret: Secret;
   config: Config;
+  certificate: SiteCertificate;
   volume: Volume;
 }
 
@@ -28,6 +30,7 @@ export interface InputOf {
   network: NetworkInput;
   secret: SecretInput;
   config: ConfigInput;
+  certificate: SiteCertificateInput;
   volume: VolumeInput;
 }
 
@@ -41,6 +44,7 @@ export const tableNames = [
   "network",
   "secret",
   "config",
+  "certificate",
   "service",
   "task",
   "volume",

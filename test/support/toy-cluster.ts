@@ -44,6 +44,7 @@ export class ToyCluster implements ActionStore {
     network: new Map(),
     secret: new Map(),
     config: new Map(),
+    certificate: new Map(),
     volume: new Map(),
   };
   readonly behaviours = new Map<string, Behaviour>();

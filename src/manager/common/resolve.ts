@@ -1,10 +1,10 @@
 import { ClusterError } from "../../base/errors.ts";
 import type { Version } from "../../gen/skep/Version.ts";
 import { type ObjectOf, versionOf } from "../../store/objects.ts";
-import type { StoreView } from "../../store/store-view.ts";
+import type { NamedTable, StoreView } from "../../store/store-view.ts";
 
 /** Tables whose objects can be named in commands. */
-export type ReferableTable = Exclude<keyof ObjectOf, "cluster" | "volume">;
+export type ReferableTable = NamedTable | "node" | "task";
 
 /**
  * Finds an object by its id, its name (for nodes: the host name) or a unique prefix of its id. Objects that are being

@@ -65,6 +65,8 @@ export function withoutKeys(cluster: Cluster): Cluster {
     unlockKey: "",
     ...(cluster.tunnelKeys ? { tunnelKeys: null } : {}),
     ...(cluster.repository ? { repository: { ...cluster.repository, nodePassword: "" } } : {}),
+    ...(cluster.acme ? { acme: { ...cluster.acme, accountKey: "" } } : {}),
+    ...(cluster.siteCa ? { siteCa: { ...cluster.siteCa, key: "" } } : {}),
     spec: spec?.ca ? { ...spec, ca: { ...spec.ca, signingCaKey: noBytes } } : spec,
     rootCa: rootCa && {
       ...rootCa,

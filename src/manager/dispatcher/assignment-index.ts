@@ -126,6 +126,7 @@ export class AssignmentIndex {
       case "config":
         dirty.push({ scope: "all", key: `${event.table}/${event.object.id}` });
         break;
+      case "certificate":
       case "cluster":
         if (this.#routes.size > 0) dirty.push({ scope: "all", key: proxyKey });
         break;

@@ -98,10 +98,12 @@ export function describeEvent(event: StoreEvent, nowMs: number): WatchMessage | 
   };
 }
 
-type ShownEvent = Exclude<StoreEvent, { table: "task" | "cluster" | "volume" }>;
+const shownTables = ["node", "service", "network", "secret", "config"] as const;
+
+type ShownEvent = Extract<StoreEvent, { table: (typeof shownTables)[number] }>;
 
 function isShown(event: StoreEvent): event is ShownEvent {
-  return event.table !== "task" && event.table !== "cluster" && event.table !== "volume";
+  return shownTables.some((table) => table === event.table);
 }
 
 // All managers use the time of the write, even if they apply it later. A removed object has no such time.

@@ -85,6 +85,12 @@ const rows = {
         .some((key) => key.startsWith("skep.backup")),
     cluster: ({ repository }) => Boolean(repository),
   },
+  certificates: {
+    title: "certificates of sites",
+    since: "0.4.0",
+    cluster: ({ acme, siteCa }) => Boolean(acme ?? siteCa),
+    table: "certificate",
+  },
   "port-addresses": { title: "ports on chosen addresses", since: "0.3.0", endpoint: hasBoundPorts },
   privileges: {
     title: "devices, privileges and security options of services",

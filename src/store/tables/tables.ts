@@ -3,6 +3,7 @@ import type { Cluster } from "../../gen/skep/Cluster.ts";
 import type { Config } from "../../gen/skep/Config.ts";
 import type { Network } from "../../gen/skep/Network.ts";
 import type { Secret } from "../../gen/skep/Secret.ts";
+import type { SiteCertificate } from "../../gen/skep/SiteCertificate.ts";
 import type { ObjectOf, TableName } from "../objects.ts";
 import { NodeTable } from "./node-table.ts";
 import { ServiceTable } from "./service-table.ts";
@@ -19,6 +20,7 @@ export interface Tables {
   readonly network: Table<Network>;
   readonly secret: Table<Secret>;
   readonly config: Table<Config>;
+  readonly certificate: Table<SiteCertificate>;
   readonly volume: VolumeTable;
 }
 
@@ -31,6 +33,7 @@ export function createTables(): Tables {
     network: new Table<Network>({ nameOf: specName }),
     secret: new Table<Secret>({ nameOf: currentName }),
     config: new Table<Config>({ nameOf: currentName }),
+    certificate: new Table<SiteCertificate>(),
     volume: new VolumeTable(),
   };
 }
