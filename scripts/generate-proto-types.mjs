@@ -1,12 +1,15 @@
 // Generates TypeScript types from proto/ into src/gen, which git ignores. Decoded messages have the plain name
-// (`Task`). Messages to encode, whose fields are optional, have a suffix (`TaskInput`).
+// (`Task`). Messages to encode, whose fields are optional, have a suffix (`TaskInput`). It also writes the
+// tables by which messages are encoded; the options below describe what src/rpc/proto-codec.ts makes of them.
 import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { schemaSource } from "./proto-schema.mjs";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 const out = join(root, "src/gen");
+const files = readdirSync(join(root, "proto")).filter((name) => name.endsWith(".proto")).sort();
 rmSync(out, { recursive: true, force: true });
 execFileSync(
   join(root, "node_modules/.bin/proto-loader-gen-types"),
@@ -22,10 +25,11 @@ execFileSync(
     "--outputTemplate=%s",
     `--includeDirs=${join(root, "proto")}`,
     `--outDir=${out}`,
-    ...readdirSync(join(root, "proto")).filter((name) => name.endsWith(".proto")).sort(),
+    ...files,
   ],
   { cwd: root, stdio: ["ignore", "ignore", "inherit"] },
 );
+writeFileSync(join(out, "schema.ts"), schemaSource(files.map((name) => join(root, "proto", name))));
 
 // The generated files have unused names, which the compiler settings would refuse.
 for (const name of readdirSync(out).filter((entry) => entry.endsWith(".ts"))) {
