@@ -1,10 +1,21 @@
-import forge from "node-forge";
+/** A value in DER (X.690): its tag, its length and its content. */
+export type Asn1 = { readonly der: Buffer };
 
-/** A value of forge's ASN.1 builder. No other part of forge is used (decision 0005). */
-export type Asn1 = forge.asn1.Asn1;
-
-const { asn1 } = forge;
-const universal = asn1.Class.UNIVERSAL;
+const tags = {
+  boolean: 0x01,
+  integer: 0x02,
+  bitString: 0x03,
+  octetString: 0x04,
+  null: 0x05,
+  oid: 0x06,
+  utf8: 0x0c,
+  utcTime: 0x17,
+  generalizedTime: 0x18,
+  sequence: 0x30,
+  set: 0x31,
+  implicit: 0x80,
+  explicit: 0xa0,
+} as const;
 
 /** Object identifiers of certificates and requests. */
 export const oids = {
@@ -25,15 +36,19 @@ export const oids = {
 } as const;
 
 export function sequence(...items: Asn1[]): Asn1 {
-  return asn1.create(universal, asn1.Type.SEQUENCE, true, items);
+  return tagged(tags.sequence, ...items.map(encode));
 }
 
 export function set(...items: Asn1[]): Asn1 {
-  return asn1.create(universal, asn1.Type.SET, true, items);
+  return tagged(tags.set, ...items.map(encode));
 }
 
 export function oid(dotted: string): Asn1 {
-  return asn1.create(universal, asn1.Type.OID, false, asn1.oidToDer(dotted).getBytes());
+  const [first = 0, second = 0, ...rest] = dotted.split(".").map(Number);
+  const bytes = [40 * first + second, ...rest].flatMap((arc) =>
+    digits(arc, 128).map((digit, at, all) => (at < all.length - 1 ? digit | 0x80 : digit)),
+  );
+  return tagged(tags.oid, Buffer.from(bytes));
 }
 
 /** A non-negative integer given as big-endian bytes. */
@@ -41,61 +56,56 @@ export function integer(bytes: Uint8Array): Asn1 {
   let start = 0;
   while (start < bytes.length - 1 && bytes[start] === 0) start += 1;
   const body = bytes.subarray(start);
-  const padded = (body[0] ?? 0) >= 0x80 ? Buffer.concat([Buffer.from([0]), body]) : body;
-  return asn1.create(universal, asn1.Type.INTEGER, false, binary(padded));
+  return tagged(tags.integer, Buffer.from((body[0] ?? 0) >= 0x80 ? [0] : []), body);
 }
 
 export function boolean(value: boolean): Asn1 {
-  return asn1.create(universal, asn1.Type.BOOLEAN, false, value ? "\xff" : "\x00");
+  return tagged(tags.boolean, Buffer.from([value ? 0xff : 0]));
 }
 
 export function nothing(): Asn1 {
-  return asn1.create(universal, asn1.Type.NULL, false, "");
+  return tagged(tags.null);
 }
 
 export function octetString(bytes: Uint8Array): Asn1 {
-  return asn1.create(universal, asn1.Type.OCTETSTRING, false, binary(bytes));
+  return tagged(tags.octetString, bytes);
 }
 
 /** The last `unusedBits` bits of the last byte are not part of the value. */
 export function bitString(bytes: Uint8Array, unusedBits = 0): Asn1 {
-  return asn1.create(
-    universal,
-    asn1.Type.BITSTRING,
-    false,
-    String.fromCharCode(unusedBits) + binary(bytes),
-  );
+  return tagged(tags.bitString, Buffer.from([unusedBits]), bytes);
 }
 
 export function utf8(text: string): Asn1 {
-  return asn1.create(universal, asn1.Type.UTF8, false, binary(Buffer.from(text)));
+  return tagged(tags.utf8, Buffer.from(text));
 }
 
 /** UTCTime until 2049, GeneralizedTime from 2050 on (RFC 5280 section 4.1.2.5). */
 export function time(ms: number): Asn1 {
-  const date = new Date(Math.floor(ms / 1000) * 1000);
+  const date = new Date(ms);
+  const text = date.toISOString().replace(/[-T:]|\.\d+/g, "");
   return date.getUTCFullYear() < 2050
-    ? asn1.create(universal, asn1.Type.UTCTIME, false, asn1.dateToUtcTime(date))
-    : asn1.create(universal, asn1.Type.GENERALIZEDTIME, false, asn1.dateToGeneralizedTime(date));
+    ? tagged(tags.utcTime, Buffer.from(text.slice(2)))
+    : tagged(tags.generalizedTime, Buffer.from(text));
 }
 
-/** `[number]` around items. */
+/** `[number]` around items. The number is at most 30. */
 export function explicit(number: number, ...items: Asn1[]): Asn1 {
-  return asn1.create(asn1.Class.CONTEXT_SPECIFIC, number, true, items);
+  return tagged(tags.explicit | number, ...items.map(encode));
 }
 
-/** `[number]` in place of a primitive value's own tag. */
+/** `[number]` in place of a primitive value's own tag. The number is at most 30. */
 export function implicit(number: number, bytes: Uint8Array): Asn1 {
-  return asn1.create(asn1.Class.CONTEXT_SPECIFIC, number, false, binary(bytes));
+  return tagged(tags.implicit | number, bytes);
 }
 
-/** Wraps a value that is already in DER. Only for trusted bytes, because forge's parser is not safe for others. */
+/** Wraps a value that is already in DER. It is not checked. */
 export function embed(trustedDer: Uint8Array): Asn1 {
-  return asn1.fromDer(binary(trustedDer));
+  return { der: Buffer.from(trustedDer) };
 }
 
 export function encode(value: Asn1): Buffer {
-  return Buffer.from(asn1.toDer(value).getBytes(), "binary");
+  return value.der;
 }
 
 /** A distinguished name with one attribute in each set. */
@@ -103,6 +113,14 @@ export function distinguishedName(...attributes: readonly (readonly [string, str
   return sequence(...attributes.map(([type, value]) => set(sequence(oid(type), utf8(value)))));
 }
 
-function binary(bytes: Uint8Array): string {
-  return Buffer.from(bytes).toString("binary");
+function tagged(tag: number, ...parts: Uint8Array[]): Asn1 {
+  const size = parts.reduce((sum, { length }) => sum + length, 0);
+  const length = digits(size, 256);
+  const head = size < 0x80 ? [tag, size] : [tag, 0x80 | length.length, ...length];
+  return { der: Buffer.concat([Buffer.from(head), ...parts]) };
+}
+
+/** The digits of a number, the highest first. */
+function digits(value: number, base: number): number[] {
+  return value < base ? [value] : [...digits(Math.floor(value / base), base), value % base];
 }
