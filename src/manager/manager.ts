@@ -33,7 +33,7 @@ import { meterTasks } from "./task-meter.ts";
 import { timedStateMachine } from "./timed-state-machine.ts";
 
 const catchUpMaxMs = 10_000;
-const pollMs = 20;
+const pollMs = 5;
 
 /**
  * The parts that run on every manager: the raft member, the store and the gRPC services. On the leader it also runs all

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { networkInterfaces } from "node:os";
-import { sleep } from "../../base/clock.ts";
+import { untilAborted, withDeadline } from "../../base/async/deadline.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
 import { newRaftId } from "../../manager/membership/raft-membership.ts";
 import { readBackup } from "../../manager/recovery/backup.ts";
@@ -31,7 +31,6 @@ import { stateOfMember, stateWithoutMember } from "./swarm-state.ts";
 const joinWaitMs = 20_000;
 /** After this time `init` answers, although the node is not ready yet. */
 const registerWaitMs = 5000;
-const pollMs = 20;
 
 /** Starts this node in its swarm, and lets it join, leave and unlock one. Only one such change runs at a time. */
 export class ClusterMembership {
@@ -107,11 +106,9 @@ export class ClusterMembership {
         options.dataPathAddress,
       );
       const member = await firstManager(options, addresses, this.#deps);
-      await this.#begin(member);
+      const { registration } = await this.#begin(member);
       // Registering changes the node's version. A client that read the node before could not update it.
-      for (let ms = 0; ms < registerWaitMs && !this.#member?.registered; ms += pollMs) {
-        await sleep(this.#deps.clock, pollMs);
-      }
+      await withDeadline(this.#deps.clock, registerWaitMs, "init", registration).catch(() => {});
       return member.state.nodeId;
     });
   }
@@ -198,10 +195,9 @@ export class ClusterMembership {
   }
 
   async #join(options: JoinSwarmOptions, addresses: ChosenAddresses, work: JoinWork) {
-    const { clock } = this.#deps;
     try {
-      await this.#begin(await joinedNode(options, addresses, work, this.#deps));
-      while (this.#member?.registered !== true) await sleep(clock, pollMs, work.signal);
+      const member = await this.#begin(await joinedNode(options, addresses, work, this.#deps));
+      await untilAborted(member.registration, work.signal);
     } finally {
       this.#attempt = undefined;
     }
@@ -268,15 +264,20 @@ export class ClusterMembership {
   }
 
   /** Writes the new membership to disk and starts the node with it. If that fails, it deletes the membership again. */
-  async #begin({ state, identity, bootstrap, save }: FirstStart): Promise<void> {
+  async #begin({ state, identity, bootstrap, save }: FirstStart): Promise<NodeRunner> {
     const { stateDir } = this.#deps;
     try {
       await stateDir.writeMember({ ...state, isBeginning: true });
       await save();
       if (!state.isBeginning) await stateDir.writeMember(state);
       this.#deps.view.starting(state);
-      this.#started(await NodeRunner.start(state, identity, this.#deps, bootstrap));
+      const member = await NodeRunner.start(state, identity, this.#deps, {
+        bootstrap,
+        isNew: true,
+      });
+      this.#started(member);
       for (const warning of this.warnings()) this.#deps.log.warn({}, warning);
+      return member;
     } catch (error) {
       this.#left();
       await stateDir.clearMember();

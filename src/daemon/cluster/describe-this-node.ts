@@ -1,13 +1,11 @@
 import { hostname } from "node:os";
-import { readCertificate } from "../../ca/x509/certificate.ts";
-import { issuerInfo, issuerOf } from "../../ca/x509/trust.ts";
 import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
 import type { NodeOffers } from "../../gen/skep/NodeOffers.ts";
 import type { Shortage } from "../../gen/skep/Shortage.ts";
-import type { TlsIdentity } from "../../rpc/credentials.ts";
 import { describeNode } from "../../worker/node-description.ts";
 import { volumeDriverNames } from "../../worker/volumes/plugins/plugin-files.ts";
 import type { DaemonConfig } from "../config/config.ts";
+import type { CurrentIdentity } from "../keys/current-identity.ts";
 
 /** What the node reports about itself to the manager. */
 export function describeThisNode(node: {
@@ -15,7 +13,7 @@ export function describeThisNode(node: {
     DaemonConfig,
     "execRoot" | "labels" | "genericResources" | "wireguardPort" | "systemReserved"
   >;
-  readonly identity: Pick<TlsIdentity, "certificatePem" | "rootCaPem">;
+  readonly identity: Pick<CurrentIdentity, "trust">;
   readonly dataPathAddress: string;
   readonly isShuttingDown: boolean;
   readonly lackingControllers: readonly string[];
@@ -23,8 +21,6 @@ export function describeThisNode(node: {
   readonly offers: NodeOffers;
 }): NodeDescription {
   const { config, identity, dataPathAddress, isShuttingDown } = node;
-  const { rootCaPem, certificatePem } = identity;
-  const issuer = issuerOf(certificatePem, rootCaPem) ?? readCertificate(rootCaPem, "the root");
   const description = describeNode({
     hostname: hostname(),
     labels: config.labels,
@@ -36,7 +32,7 @@ export function describeThisNode(node: {
     reserved: config.systemReserved,
     genericResources: config.genericResources,
     volumeDrivers: volumeDriverNames(config.execRoot),
-    trust: { rootPem: rootCaPem, ...issuerInfo(issuer) },
+    trust: identity.trust(),
   });
   return { ...description, offers: node.offers };
 }

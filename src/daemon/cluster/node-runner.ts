@@ -37,6 +37,12 @@ export class NodeRunner {
   #refusal = "";
   #isShuttingDown = false;
   #reserving: Promise<void> = Promise.resolve();
+  #joining: Promise<void> = Promise.resolve();
+  #onRegistered = (): void => {};
+  /** Resolves when `registered` is true for the first time. */
+  readonly registration = new Promise<void>((resolve) => {
+    this.#onRegistered = resolve;
+  });
 
   private constructor(state: MemberState, identity: TlsIdentity, deps: NodeRunnerDeps) {
     const { clock, random, log } = deps;
@@ -91,13 +97,13 @@ export class NodeRunner {
 
   /**
    * Starts the manager, if the node is one, and the worker. `bootstrap` makes this node the first manager of
-   * a new cluster.
+   * a new cluster. `isNew` says that the certificate has just been issued.
    */
   static async start(
     state: MemberState,
     identity: TlsIdentity,
     deps: NodeRunnerDeps,
-    bootstrap?: NewCluster,
+    { bootstrap, isNew = false }: { bootstrap?: NewCluster | undefined; isNew?: boolean } = {},
   ): Promise<NodeRunner> {
     const member = new NodeRunner(state, identity, deps);
     try {
@@ -106,7 +112,7 @@ export class NodeRunner {
       // A locked manager only runs the tasks that it already knows of, without contact to the cluster.
       if (!member.isLocked) await member.#resumeRole(bootstrap);
       await member.#startWorker();
-      if (!member.isLocked) member.#startRenewer();
+      if (!member.isLocked) member.#startRenewer(isNew);
     } catch (error) {
       await member.stop().catch((err: unknown) => {
         deps.log.warn({ err }, "could not clean up after a failed start");
@@ -211,6 +217,7 @@ export class NodeRunner {
       () => this.#reserving,
       () => this.#addresses.idle(),
       () => this.#renewer.stop(),
+      () => this.#joining,
       () => this.#worker?.stop(),
       () => this.#role.host?.stop(),
       async () => this.#channels.stop(),
@@ -224,6 +231,7 @@ export class NodeRunner {
     await this.#addresses.idle();
     // Comes first, because a renewal would make a manager that has left the Raft group join it again.
     await this.#renewer.stop();
+    await this.#joining;
     // Telling the other managers is optional: without it they notice later that this one is gone.
     await this.manager()
       ?.leaveRaft()
@@ -243,9 +251,17 @@ export class NodeRunner {
   }
 
   // Joining the Raft group can take long or fail: neither tasks nor the API may wait for a new manager.
-  #startRenewer(): void {
+  // The renewer retries that, and learns of a role that has changed since the certificate was issued.
+  #startRenewer(hasNewCertificate = false): void {
     this.#renewer.start();
-    if (this.#isNewManager) this.#renewer.renewNow();
+    if (!this.#isNewManager) return;
+    if (hasNewCertificate) this.#joining = this.#takeRole().catch(() => this.#renewer.renewNow());
+    else this.#renewer.renewNow();
+  }
+
+  async #takeRole(): Promise<void> {
+    await this.#role.take();
+    if (this.registered) this.#onRegistered();
   }
 
   get #isNewManager(): boolean {
@@ -262,7 +278,7 @@ export class NodeRunner {
         describe: () =>
           describeThisNode({
             config: this.#deps.config,
-            identity: this.#identity.current(),
+            identity: this.#identity,
             dataPathAddress: this.state.dataPathAddress,
             isShuttingDown: this.#isShuttingDown,
             lackingControllers: host.runtime.host.lackingControllers,
@@ -310,6 +326,7 @@ export class NodeRunner {
     this.#session = message;
     // A cluster that was restored from a backup may accept this node again.
     if (this.#identity.current().role === "worker") this.#refusal = "";
+    if (this.registered) this.#onRegistered();
     this.#record.followManagers(message);
     const current = { role: this.#identity.current().role, raftId: this.state.raftId };
     // A locked node has no key to request a certificate with.
@@ -350,7 +367,7 @@ export class NodeRunner {
     if (now !== role) this.#deps.log.info({ role: now }, "role changed");
     // A role that arrived during the renewal was compared with the old certificate.
     if (this.#session !== before && hasOtherRole(this.#session, now)) this.#renewer.renewNow();
-    await this.#role.take();
+    await this.#takeRole();
   }
 
   #followFeatures(): void {

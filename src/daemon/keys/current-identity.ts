@@ -1,9 +1,12 @@
+import { readCertificate } from "../../ca/x509/certificate.ts";
+import { type IssuerInfo, issuerInfo, issuerOf } from "../../ca/x509/trust.ts";
 import type { IdentitySource, TlsIdentity } from "../../rpc/credentials.ts";
 
 /** The certificate and key that the node uses now. Renewals and changes of role replace them. */
 export class CurrentIdentity implements IdentitySource {
   readonly #listeners = new Set<(identity: TlsIdentity) => void>();
   #identity: TlsIdentity;
+  #issuer: { readonly of: TlsIdentity; readonly info: IssuerInfo } | undefined;
 
   constructor(identity: TlsIdentity) {
     this.#identity = identity;
@@ -16,6 +19,17 @@ export class CurrentIdentity implements IdentitySource {
   replace(identity: TlsIdentity): void {
     this.#identity = identity;
     for (const listener of this.#listeners) listener(identity);
+  }
+
+  /** The trusted roots, and the issuer of the certificate. Each task's start asks, and parsing takes a millisecond. */
+  trust(): IssuerInfo & { readonly rootPem: string } {
+    const identity = this.current();
+    const { certificatePem, rootCaPem } = identity;
+    if (this.#issuer?.of !== identity) {
+      const issuer = issuerOf(certificatePem, rootCaPem) ?? readCertificate(rootCaPem, "the root");
+      this.#issuer = { of: identity, info: issuerInfo(issuer) };
+    }
+    return { rootPem: rootCaPem, ...this.#issuer.info };
   }
 
   onChange(listener: (identity: TlsIdentity) => void): () => void {

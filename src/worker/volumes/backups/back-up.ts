@@ -1,3 +1,4 @@
+import { lstat } from "node:fs/promises";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import type { Clock } from "../../../base/clock.ts";
@@ -22,6 +23,7 @@ import { toTimestamp } from "../../../model/time.ts";
 import type { VolumeFreezer } from "../../../runtime/freezer/volume-freezer.ts";
 import type { Copies } from "../copies/copies.ts";
 import { diskUsage } from "../copies/copy-sizes.ts";
+import { ifPresent } from "../copies/files.ts";
 import { makeInstantCopy } from "./instant-copy.ts";
 
 /** Removing snapshots needs the repository for itself. After this wait it is left to the next backup. */
@@ -77,6 +79,7 @@ export async function backUp(job: BackupJob, deps: BackUpDeps): Promise<BackupRe
 
 /** Removes the copy that a backup has made beside its volume. `rm` keeps a large tree out of this process. */
 export async function removeScratch(copies: Pick<Copies, "root">): Promise<void> {
+  if ((await ifPresent(lstat(scratchOf(copies)))) === undefined) return;
   await runCommand("rm", ["-rf", "--", scratchOf(copies)], { timeoutMs: treeTimeoutMs });
 }
 
