@@ -2,11 +2,12 @@
 // (docs/decisions/0019-one-file-for-the-cli.md), and copies the native code that it loads, so that dist/skep needs no
 // node_modules. If the bundle is missing or older than the build, bin/skepd runs the modules.
 import { execFileSync } from "node:child_process";
-import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 import { writeLicences } from "./licences.mjs";
+import { loadOnFirstUse, packageEntryPoints } from "./late-packages.mjs";
 import { copyNativeParts, loaders } from "./native-parts.mjs";
 
 const dist = join(dirname(dirname(fileURLToPath(import.meta.url))), "dist");
@@ -18,6 +19,7 @@ const { metafile, outputFiles } = await build({
   entryPoints: {
     skepd: join(dist, "src/daemon/main.js"),
     "layer-thread-main": join(dist, "src/image/layers/layer-thread-main.js"),
+    ...packageEntryPoints,
   },
   outdir: dirname(bundle),
   outExtension: { ".js": ".cjs" },
@@ -26,15 +28,23 @@ const { metafile, outputFiles } = await build({
   platform: "node",
   target: "node20",
   format: "cjs",
+  // The source stays in the daemon's memory. Names are kept, so that stack traces remain readable.
+  minifyWhitespace: true,
+  lineLimit: 200,
+  legalComments: "none",
   define: { "import.meta.url": "bundleUrl", "import.meta.dirname": "__dirname" },
   // A script from the code cache cannot use `import()`.
   supported: { "dynamic-import": false },
-  plugins: [{ name: "native-code-beside", setup: loadNativeCodeBeside }],
+  plugins: [
+    { name: "native-code-beside", setup: loadNativeCodeBeside },
+    { name: "late-packages", setup: loadOnFirstUse },
+  ],
   banner: { js: '"use strict"; const bundleUrl = require("node:url").pathToFileURL(__filename).href;' },
   metafile: true,
   logLevel: "warning",
 });
 copyNativeParts(process.arch, join(dist, "skep/native"));
+mkdirSync(join(dist, "skep/lib"), { recursive: true });
 for (const { path, text } of outputFiles) writeFileSync(path, inAscii(text));
 writeLicences(metafile, `${bundle}.licences`);
 execFileSync(process.execPath, [fileURLToPath(new URL("cache-daemon-code.mjs", import.meta.url)), bundle]);

@@ -61,7 +61,7 @@ function copyProgram() {
     "dist/skep/skepd.cjs",
     "dist/skep/layer-thread-main.cjs",
     "dist/skep/console",
-    "proto",
+    "dist/skep/lib",
     "package.json",
   ]) {
     cpSync(join(root, path), join(program, path), { recursive: true });

@@ -7,6 +7,7 @@ import { ClusterError, errorMessage } from "../base/errors.ts";
 import { newId } from "../base/ids.ts";
 import { holdAlone } from "../base/kernel/linux.ts";
 import type { Logger } from "../base/log.ts";
+import { noMeter } from "../base/meter.ts";
 import { systemRandom } from "../base/random.ts";
 import { RestApp } from "../rest/app.ts";
 import { RestServer } from "../rest/server.ts";
@@ -85,14 +86,7 @@ export class Daemon {
     );
     // This takes a process for each such container, so the start goes on meanwhile.
     const remounted = renewMountedSockets(socketPathsOf(config), host.runtime, log);
-    const metrics = new DaemonMetrics({
-      version: versionData().version,
-      nodeId: () => (view.member?.isLocked === false ? view.member.state.nodeId : ""),
-      manager: () => view.member?.manager(),
-      raft: () => view.member?.raftStatus(),
-      runtime: host.runtime,
-      eventCount: () => events.count,
-    });
+    const metrics = config.metricsAddress === "" ? undefined : metricsOf(view, host, events);
     const { certificates, raftLog } = stateDir;
     const swarm: ClusterMembership = new ClusterMembership({
       config,
@@ -106,7 +100,7 @@ export class Daemon {
         process.exit(1);
       },
       carryOutDiskOrder: (order) => backend.node.carryOutDiskOrder(order),
-      meter: metrics,
+      meter: metrics ?? noMeter,
       clock,
       random,
       log,
@@ -153,7 +147,7 @@ export class Daemon {
     // A proxy should be able to see each change that the API accepts.
     await awaitRenewal(remounted, clock, log);
     await serveApi(rest, sockets);
-    if (config.metricsAddress !== "") {
+    if (metrics !== undefined) {
       daemon.#closeMetrics = await serveMetrics(config.metricsAddress, metrics);
     }
     log.info({ hosts: config.hosts, pid: process.pid }, "serving the API");
@@ -190,6 +184,17 @@ export class Daemon {
     if (this.#config.pidFile !== "") rmSync(this.#config.pidFile, { force: true });
     this.#log.info({}, "stopped");
   }
+}
+
+function metricsOf(view: SwarmView, { runtime }: HostParts, events: LocalEvents): DaemonMetrics {
+  return new DaemonMetrics({
+    version: versionData().version,
+    nodeId: () => (view.member?.isLocked === false ? view.member.state.nodeId : ""),
+    manager: () => view.member?.manager(),
+    raft: () => view.member?.raftStatus(),
+    runtime,
+    eventCount: () => events.count,
+  });
 }
 
 function isRejected(result: PromiseSettledResult<void>): result is PromiseRejectedResult {

@@ -1,0 +1,29 @@
+// Keeps packages that most daemons never use out of the daemon's bundle (docs/decisions/0088). Each gets a bundle of its
+// own in dist/skep/lib, which is loaded when one of its exports is first read. The code imports them as usual, but must
+// not use them at the top level of a module.
+import { createRequire } from "node:module";
+
+const require = createRequire(import.meta.url);
+const names = ["croner", "prom-client", "tar-stream", "yaml"];
+/** grpc-js needs it only for its services of channelz and ORCA, which Skep does not offer. */
+const unused = "@grpc/proto-loader";
+
+/** For `entryPoints` of esbuild. */
+export const packageEntryPoints = Object.fromEntries(
+  names.map((name) => [`lib/${name}`, require.resolve(name)]),
+);
+
+/** An esbuild plugin that replaces each package by getters for its exports. */
+export function loadOnFirstUse({ onResolve, onLoad }) {
+  onResolve({ filter: new RegExp(`^(${names.join("|")})$`) }, ({ path }) => ({ path, namespace: "late" }));
+  onResolve({ filter: new RegExp(`^(${unused}|\\./lib/.*\\.cjs)$`) }, ({ path, namespace }) =>
+    path === unused || namespace === "late" ? { external: true } : undefined,
+  );
+  onLoad({ filter: /./, namespace: "late" }, ({ path }) => ({
+    contents: `let loaded;
+      for (const key of ${JSON.stringify(Object.keys(require(path)))}) {
+        const get = () => (loaded ??= require("./lib/${path}.cjs"))[key];
+        Object.defineProperty(exports, key, { get, enumerable: true });
+      }`,
+  }));
+}
