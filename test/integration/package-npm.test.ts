@@ -93,7 +93,7 @@ describe("the npm package", function () {
     const [{ filename, files }] = JSON.parse(told) as [
       { filename: string; files: { path: string }[] },
     ];
-    const strange = files.filter(({ path }) => !/^(bin|proto|dist\/skep)\/|^[^/]+$/.test(path));
+    const strange = files.filter(({ path }) => !/^(bin|dist\/skep)\/|^[^/]+$/.test(path));
     assert.deepEqual(strange, []);
     await works(await install("from-tarball", "--offline", join(packed, filename)));
   });
