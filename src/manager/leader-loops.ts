@@ -8,6 +8,7 @@ import { startAllocator } from "./allocator/allocator-loop.ts";
 import { backupReconciler } from "./backups/backup-reconciler.ts";
 import { rotationReconciler } from "./ca/ca-rotation.ts";
 import { networkReaper } from "./control/network-reaper.ts";
+import { releaseWrites } from "./control/release-writes.ts";
 import { tunnelKeysReconciler } from "./encryption/tunnel-keys.ts";
 import { featureRecorder } from "./features/record-features.ts";
 import { versionCollector } from "./file-versions/collector.ts";
@@ -16,6 +17,7 @@ import { tagUpgrader } from "./images/tag-records.ts";
 import type { RaftControl } from "./membership/raft-control.ts";
 import { RoleManager } from "./membership/role-manager.ts";
 import { startOrchestration } from "./orchestrator/orchestration.ts";
+import { releaseReconciler } from "./releases/release-reconciler.ts";
 import { volumeReconciler } from "./volumes/volume-reconciler.ts";
 
 export interface LeaderLoopDeps {
@@ -42,9 +44,14 @@ export function startLeaderLoops(deps: LeaderLoopDeps): { stop(): Promise<void> 
   const tags = new ReconcileLoop(tagUpgrader(), deps);
   // By then the tasks of a new service have their nodes, which may fetch the image anyway.
   const copies = new ReconcileLoop(copyReconciler(), { ...deps, debounceMs: 2_000 });
+  const releases = new ReconcileLoop(releaseReconciler(releaseWrites()), {
+    ...deps,
+    debounceMs: 10,
+  });
   features.start();
   tags.start();
   copies.start();
+  releases.start();
   volumes.start();
   backups.start();
   scheduler.start();
@@ -65,6 +72,7 @@ export function startLeaderLoops(deps: LeaderLoopDeps): { stop(): Promise<void> 
         features.stop(),
         tags.stop(),
         copies.stop(),
+        releases.stop(),
         volumes.stop(),
         backups.stop(),
         scheduler.stop(),

@@ -12,6 +12,7 @@ import { Dispatcher } from "./dispatcher/dispatcher.ts";
 import { startLeaderLoops } from "./leader-loops.ts";
 import { LogBroker } from "./logs/log-broker.ts";
 import type { RaftControl } from "./membership/raft-control.ts";
+import { startFailureLogs } from "./releases/failure-logs.ts";
 
 const retryMs = { initialMs: 100, maxMs: 1_000 };
 
@@ -36,6 +37,7 @@ export interface LeadershipDeps {
 interface LeaderParts {
   readonly dispatcher: Dispatcher;
   readonly logBroker: LogBroker;
+  readonly releaseLogs: { stop(): Promise<void> };
   readonly autoscaler: Autoscaler;
   readonly loops: { stop(): Promise<void> };
 }
@@ -144,10 +146,12 @@ export class Leadership {
     }
     const autoscaler = new Autoscaler({ ...this.#deps, samples: dispatcher.metrics });
     autoscaler.start();
+    const logBroker = new LogBroker({ store, clock, random });
     this.#parts = {
       autoscaler,
       dispatcher,
-      logBroker: new LogBroker({ store, clock, random }),
+      logBroker,
+      releaseLogs: startFailureLogs({ ...this.#deps, logBroker }),
       loops: startLeaderLoops(this.#deps),
     };
     this.#deps.onLeading();
@@ -159,7 +163,12 @@ export class Leadership {
     if (parts === undefined) return;
     this.#parts = undefined;
     parts.logBroker.stop();
-    await Promise.all([parts.dispatcher.stop(), parts.autoscaler.stop(), parts.loops.stop()]);
+    await Promise.all([
+      parts.dispatcher.stop(),
+      parts.autoscaler.stop(),
+      parts.loops.stop(),
+      parts.releaseLogs.stop(),
+    ]);
     this.#log.info({}, "this manager is no longer the leader");
   }
 

@@ -12,6 +12,7 @@ export const objectCodecs: { readonly [T in TableName]: MessageCodec<InputOf[T],
   config: messageCodec("Config"),
   certificate: messageCodec("SiteCertificate"),
   volume: messageCodec("Volume"),
+  release: messageCodec("Release"),
 };
 
 /**
@@ -27,6 +28,7 @@ export const objectField: Readonly<Record<TableName, number>> = {
   config: 9,
   volume: 10,
   certificate: 14,
+  release: 15,
 };
 
 /** The table of each field of `objectField`. */

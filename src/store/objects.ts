@@ -2,6 +2,7 @@ import type { Cluster, ClusterInput } from "../gen/skep/Cluster.ts";
 import type { Config, ConfigInput } from "../gen/skep/Config.ts";
 import type { Network, NetworkInput } from "../gen/skep/Network.ts";
 import type { Node, NodeInput } from "../gen/skep/Node.ts";
+import type { Release, ReleaseInput } from "../gen/skep/Release.ts";
 import type { Secret, SecretInput } from "../gen/skep/Secret.ts";
 import type { Service, ServiceInput } from "../gen/skep/Service.ts";
 import type { SiteCertificate, SiteCertificateInput } from "../gen/skep/SiteCertificate.ts";
@@ -19,6 +20,7 @@ export interface ObjectOf {
   config: Config;
   certificate: SiteCertificate;
   volume: Volume;
+  release: Release;
 }
 
 /** New objects, as callers may pass them. Missing fields get their defaults. */
@@ -32,6 +34,7 @@ export interface InputOf {
   config: ConfigInput;
   certificate: SiteCertificateInput;
   volume: VolumeInput;
+  release: ReleaseInput;
 }
 
 /** One of the store's tables. */
@@ -48,6 +51,7 @@ export const tableNames = [
   "service",
   "task",
   "volume",
+  "release",
 ] as const satisfies readonly TableName[];
 
 /** A committed change. `previous` is the object before an update or removal. */

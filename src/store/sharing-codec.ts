@@ -40,6 +40,7 @@ export class SharingCodec {
     config: objectCodecs.config.encode,
     certificate: objectCodecs.certificate.encode,
     volume: objectCodecs.volume.encode,
+    release: objectCodecs.release.encode,
     service: objectCodecs.service.encode,
     task: (task) => this.#encodeTask(task),
   };
@@ -51,6 +52,7 @@ export class SharingCodec {
     config: objectCodecs.config.decode,
     certificate: objectCodecs.certificate.decode,
     volume: objectCodecs.volume.decode,
+    release: objectCodecs.release.decode,
     service: objectCodecs.service.decode,
     task: (bytes) => this.#decodeTask(bytes),
   };

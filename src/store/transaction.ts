@@ -227,6 +227,7 @@ function noChanges(): Record<TableName, Map<string, StoreChange | null>> {
     config: new Map(),
     certificate: new Map(),
     volume: new Map(),
+    release: new Map(),
   };
 }
 

@@ -186,6 +186,12 @@ export class FakeCluster implements ClusterApi {
   readonly removeVolume: ClusterApi["removeVolume"] = noVolume;
   readonly pruneVolumes: ClusterApi["pruneVolumes"] = async () => ({ copies: [] });
 
+  readonly createRelease: ClusterApi["createRelease"] = noReleases;
+  readonly cancelRelease: ClusterApi["cancelRelease"] = noReleases;
+  readonly listReleases: ClusterApi["listReleases"] = async () => ({ releases: [], progress: [] });
+  readonly removeReleases: ClusterApi["removeReleases"] = async () => ({});
+  readonly listBuiltImages: ClusterApi["listBuiltImages"] = async () => ({ images: [] });
+
   readonly dryRun: ClusterApi["dryRun"] = async ({ services }) => ({
     services: (services ?? []).map(({ annotations }) => ({
       name: annotations?.name ?? "",
@@ -444,4 +450,8 @@ function matches(
 
 function anyOf<T>(wanted: readonly T[] | undefined, matches: (value: T) => boolean): boolean {
   return wanted === undefined || wanted.length === 0 || wanted.some(matches);
+}
+
+async function noReleases(): Promise<never> {
+  throw new ClusterError("UNIMPLEMENTED", "this cluster makes no releases");
 }

@@ -46,6 +46,7 @@ export class ToyCluster implements ActionStore {
     config: new Map(),
     certificate: new Map(),
     volume: new Map(),
+    release: new Map(),
   };
   readonly behaviours = new Map<string, Behaviour>();
   #index = 1;

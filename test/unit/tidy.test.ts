@@ -75,7 +75,7 @@ const innerLayers: Readonly<Record<string, readonly (readonly string[])[]>> = {
     ["metrics", "recovery"],
     ["autoscaler", "repository"],
     ["file-versions", "volumes"],
-    ["backups", "routes", "images"],
+    ["backups", "releases", "routes", "images"],
     ["dispatcher"],
     ["control"],
   ],

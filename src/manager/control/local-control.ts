@@ -9,6 +9,7 @@ import { networkCheckMethods } from "./network-check.ts";
 import { networkMethods } from "./networks.ts";
 import { nodeMethods } from "./nodes.ts";
 import { pauseUpdateMethods } from "./pause-update.ts";
+import { releaseMethods } from "./releases.ts";
 import { repositoryMethods } from "./repository.ts";
 import { routeMethods } from "./routes.ts";
 import { configMethods, secretMethods } from "./secrets-and-configs.ts";
@@ -34,6 +35,7 @@ export function createControl(deps: ControlDeps): ControlMethods {
     ...repositoryMethods(deps),
     ...volumeMethods(deps),
     ...dryRunMethods(deps),
+    ...releaseMethods(deps),
     ...metricsMethods(deps),
   };
 }

@@ -1,12 +1,13 @@
 import { ClusterError } from "../../base/errors.ts";
 import { newId } from "../../base/ids.ts";
 import type { Network } from "../../gen/skep/Network.ts";
+import type { NetworkSpec } from "../../gen/skep/NetworkSpec.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { isAttachment } from "../../model/networks/attachment.ts";
 import { isRouted } from "../../model/routes/service-routes.ts";
 import { atLeast, isTerminal } from "../../model/task-state.ts";
 import { validateNetworkSpec } from "../../model/validate/network.ts";
-import type { StoreView } from "../../store/store-view.ts";
+import type { StoreView, Transaction } from "../../store/store-view.ts";
 import { isPendingDelete, nameConflict, required, resolve } from "../common/resolve.ts";
 import { admitNetwork } from "../features/admit.ts";
 import { servicesThatNeed, specToReturnTo } from "../orchestrator/needed-objects.ts";
@@ -40,14 +41,7 @@ export function networkMethods({ store, readBarrier, random }: ControlDeps): Net
       const wanted = required(spec, "the network's spec");
       validateNetworkSpec(wanted);
       const id = newId(random);
-      await store.update((tx) => {
-        const name = wanted.annotations?.name ?? "";
-        if (tx.byName("network", name) !== undefined) throw nameConflict("network", name);
-        if (wanted.ingress) checkNoIngress(tx);
-        admitNetwork(tx, wanted);
-        checkSubnetsFree(tx, { id, spec: wanted });
-        tx.create("network", { id, spec: wanted });
-      });
+      await store.update((tx) => writeNewNetwork(tx, id, wanted));
       return { network: store.view().get("network", id) ?? null };
     },
     async removeNetwork({ ref }) {
@@ -64,6 +58,16 @@ export function networkMethods({ store, readBarrier, random }: ControlDeps): Net
       return {};
     },
   };
+}
+
+/** Takes a valid spec. */
+export function writeNewNetwork(tx: Transaction, id: string, wanted: NetworkSpec): void {
+  const name = wanted.annotations?.name ?? "";
+  if (tx.byName("network", name) !== undefined) throw nameConflict("network", name);
+  if (wanted.ingress) checkNoIngress(tx);
+  admitNetwork(tx, wanted);
+  checkSubnetsFree(tx, { id, spec: wanted });
+  tx.create("network", { id, spec: wanted });
 }
 
 /** Whether any task on the network has not ended yet. */

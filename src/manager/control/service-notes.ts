@@ -3,6 +3,7 @@ import { idleSettingWarnings } from "../../model/idle-settings.ts";
 import { proxyGapWarnings } from "../../model/networks/proxy-gap.ts";
 import { privilegeWarnings } from "../../model/privileges/withheld-keys.ts";
 import { rollbackWarnings } from "../../model/rollback-settings.ts";
+import type { StoreView } from "../../store/store-view.ts";
 import { withJobFailure } from "../orchestrator/modes/job-failure.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 import { awaitRouteWarnings } from "./routes.ts";
@@ -35,11 +36,16 @@ async function warned<A extends { service: Service | null; warnings: string[] }>
   answer: A,
   deps: ControlDeps,
 ): Promise<A> {
-  const { spec = null, previousSpec = null } = answer.service ?? {};
+  const more = settingWarnings(deps.store.view(), answer.service);
+  const ofRoutes = await awaitRouteWarnings(answer.service, deps);
+  return { ...answer, warnings: [...answer.warnings, ...more, ...ofRoutes] };
+}
+
+/** The warnings about settings that do not work together, or that no node allows. */
+export function settingWarnings(view: StoreView, service: Service | null): string[] {
+  const { spec = null, previousSpec = null } = service ?? {};
   const more = [rollbackWarnings, idleSettingWarnings, proxyGapWarnings].flatMap((warningsOf) =>
     spec === null ? [] : warningsOf(spec, previousSpec),
   );
-  const ofPrivileges = privilegeWarnings(spec, deps.store.view().all("node"));
-  const ofRoutes = await awaitRouteWarnings(answer.service, deps);
-  return { ...answer, warnings: [...answer.warnings, ...more, ...ofPrivileges, ...ofRoutes] };
+  return [...more, ...privilegeWarnings(spec, view.all("node"))];
 }

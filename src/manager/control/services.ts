@@ -1,31 +1,19 @@
-import { ClusterError, errorMessage } from "../../base/errors.ts";
+import { ClusterError } from "../../base/errors.ts";
 import { newId } from "../../base/ids.ts";
-import type { JobStatus } from "../../gen/skep/JobStatus.ts";
 import type { Service } from "../../gen/skep/Service.ts";
-import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
-import type { UpdateServiceRequest } from "../../gen/skep/UpdateServiceRequest.ts";
-import { withAutoscaledReplicas } from "../../model/autoscale.ts";
-import { scheduleOf } from "../../model/job-schedule.ts";
-import { desiredReplicas, isJob, isReplicated, serviceModeOf } from "../../model/service-mode.ts";
-import { toTimestamp } from "../../model/time.ts";
+import { isReplicated } from "../../model/service-mode.ts";
 import { validateServiceSpec } from "../../model/validate/service.ts";
-import type { Transaction } from "../../store/store-view.ts";
-import { admitSpec } from "../autoscaler/admit-spec.ts";
 import { checkVersion, isPendingDelete, required, resolve } from "../common/resolve.ts";
-import { admitService } from "../features/admit.ts";
 import { Holdings } from "../images/holdings.ts";
-import { tagWarnings } from "../images/tag-warnings.ts";
-import { unmountedVolumeWarnings } from "../images/unmounted-volumes.ts";
-import { checkRouteClaims } from "../routes/claims.ts";
-import { appliedVolumesOf, checkChangedDrivers } from "../volumes/changed-drivers.ts";
-import { volumeWarnings } from "../volumes/spec-warnings.ts";
 import { matchesService } from "./filters.ts";
-import { limitWarnings } from "./limit-warnings.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
-import { boundPortWarnings, checkPublishedPorts, hostModeWarnings } from "./published-ports.ts";
-import { withFreedName } from "./removed-name.ts";
 import { countTasks } from "./service-counts.ts";
-import { checkFileNames, resolveReferences } from "./service-references.ts";
+import {
+  imageAndPortWarnings,
+  writeNewService,
+  writeRemoval,
+  writeUpdate,
+} from "./write-service.ts";
 
 type ServiceMethods = Pick<
   ControlMethods,
@@ -46,16 +34,8 @@ export function serviceMethods(deps: ControlDeps): ServiceMethods {
   function written(id: string, specWarnings: readonly string[]) {
     const view = store.view();
     const service = view.get("service", id) ?? null;
-    const image = service?.spec?.task?.container?.image ?? "";
-    const isNew = image !== service?.previousSpec?.task?.container?.image;
     const context = { view, holdings, nowMs: clock.now() };
-    const imageWarnings = [
-      ...(isNew ? tagWarnings(context, image) : []),
-      ...(service === null ? [] : unmountedVolumeWarnings(context, service)),
-    ];
-    const spec = service?.spec ?? null;
-    const portWarnings = [...boundPortWarnings(view, spec), ...hostModeWarnings(spec)];
-    return { service, warnings: [...specWarnings, ...imageWarnings, ...portWarnings] };
+    return { service, warnings: [...specWarnings, ...imageAndPortWarnings(context, service)] };
   }
   return {
     async getService({ ref }) {
@@ -73,20 +53,7 @@ export function serviceMethods(deps: ControlDeps): ServiceMethods {
       const wanted = required(spec, "the service's spec");
       validateServiceSpec(wanted);
       const id = newId(random);
-      const warnings = await store.update((tx) => {
-        const { spec: resolved, warnings } = admitSpec(tx, resolveReferences(tx, wanted));
-        checkName(tx, resolved);
-        checkFileNames(tx, resolved);
-        admitService(tx, resolved);
-        checkPublishedPorts(tx, resolved, id);
-        checkRouteClaims(tx, resolved, id);
-        checkChangedDrivers(tx, { id, spec: resolved }, null);
-        const jobStatus = jobStatusOf(resolved, undefined, clock.now());
-        const ofVolumes = volumeWarnings(tx, { id, spec: resolved }, null);
-        const applied = appliedVolumesOf(resolved, undefined);
-        tx.create("service", { id, spec: resolved, specVersion: null, jobStatus, ...applied });
-        return [...warnings, ...ofVolumes, ...limitWarnings(tx, resolved)];
-      });
+      const warnings = await store.update((tx) => writeNewService(tx, id, wanted, clock.now()));
       return written(id, warnings);
     },
     async updateService(request) {
@@ -95,23 +62,13 @@ export function serviceMethods(deps: ControlDeps): ServiceMethods {
       const { id, warnings } = await store.update((tx) => {
         const service = resolve(tx, "service", request.serviceId);
         checkVersion(service, request.version);
-        const { updated, warnings } =
-          wanted === null
-            ? { updated: rolledBack(tx, service, clock.now()), warnings: [] }
-            : changed(tx, service, wanted, request, clock.now());
-        const ofVolumes = volumeWarnings(tx, updated, service.spec);
-        tx.update("service", { ...updated, ...appliedVolumesOf(updated.spec, service) });
-        const ofLimits = limitWarnings(tx, updated.spec);
-        return { id: service.id, warnings: [...warnings, ...ofVolumes, ...ofLimits] };
+        const change = { spec: wanted, registryAuthFrom: request.registryAuthFrom };
+        return { id: service.id, warnings: writeUpdate(tx, service, change, clock.now()) };
       });
       return written(id, warnings);
     },
     async removeService({ ref }) {
-      await store.update((tx) => {
-        const service = resolve(tx, "service", ref);
-        // The orchestrator removes the tasks and then the service. The name can be used again immediately.
-        tx.update("service", { ...service, pendingDelete: true, spec: withFreedName(service) });
-      });
+      await store.update((tx) => writeRemoval(tx, resolve(tx, "service", ref)));
       return {};
     },
     async rebalanceService({ ref }) {
@@ -129,122 +86,6 @@ export function serviceMethods(deps: ControlDeps): ServiceMethods {
       return { counts: services.map((service) => countTasks(view, service)) };
     },
   };
-}
-
-function checkName(tx: Transaction, spec: ServiceSpec): void {
-  const name = spec.annotations?.name ?? "";
-  if (tx.byName("service", name) === undefined) return;
-  throw new ClusterError(
-    "ALREADY_EXISTS",
-    `name conflicts with an existing object: service ${name} already exists`,
-  );
-}
-
-function changed(
-  tx: Transaction,
-  service: Service,
-  wanted: ServiceSpec,
-  request: UpdateServiceRequest,
-  nowMs: number,
-): { readonly updated: Service; readonly warnings: string[] } {
-  if (wanted.annotations?.name !== service.spec?.annotations?.name) {
-    throw new ClusterError("UNIMPLEMENTED", "renaming services is not supported");
-  }
-  if (serviceModeOf(wanted) !== serviceModeOf(service.spec)) {
-    throw new ClusterError("UNIMPLEMENTED", "service mode change is not allowed");
-  }
-  const resolved = resolveReferences(tx, wanted);
-  checkFileNames(tx, resolved, service.spec);
-  admitService(tx, resolved, service.spec);
-  checkPublishedPorts(tx, resolved, service.id);
-  checkRouteClaims(tx, resolved, service.id);
-  checkChangedDrivers(tx, { id: service.id, spec: resolved }, service.spec);
-  const complete = withRegistryAuth(service, resolved, request.registryAuthFrom);
-  const { spec, warnings } = admitSpec(tx, complete, service);
-  const updated = {
-    ...service,
-    spec,
-    specVersion: null, // The store sets the version of this write.
-    previousSpec: service.spec,
-    previousSpecVersion: service.specVersion,
-    updateStatus: null,
-    jobStatus: jobStatusOf(resolved, service, nowMs),
-  };
-  return { updated, warnings };
-}
-
-/** Swaps the current and the previous spec, so that a second rollback undoes the first. */
-function rolledBack(tx: Transaction, service: Service, nowMs: number): Service {
-  const name = service.spec?.annotations?.name ?? service.id;
-  if (service.previousSpec === null) {
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
-      `service ${name} does not have a previous spec to roll back to`,
-    );
-  }
-  checkReferences(tx, name, service.previousSpec);
-  checkPublishedPorts(tx, service.previousSpec, service.id);
-  checkRouteClaims(tx, service.previousSpec, service.id);
-  return {
-    ...service,
-    spec: withAutoscaledReplicas(service.previousSpec, desiredReplicas(service)),
-    specVersion: null,
-    previousSpec: service.spec,
-    previousSpecVersion: service.specVersion,
-    updateStatus: {
-      state: "ROLLBACK_STARTED",
-      startedAt: toTimestamp(nowMs),
-      completedAt: null,
-      message: "manually requested rollback",
-    },
-    jobStatus: jobStatusOf(service.previousSpec, service, nowMs),
-  };
-}
-
-// Objects that only the previous spec uses may have been removed, because only current specs protect them.
-function checkReferences(tx: Transaction, name: string, previousSpec: ServiceSpec): void {
-  try {
-    resolveReferences(tx, previousSpec);
-  } catch (error) {
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
-      `service ${name} cannot be rolled back: ${errorMessage(error)}; create what is missing and name it in an update of the service`,
-      { cause: error },
-    );
-  }
-}
-
-/** Keeps the service's registry credentials if the client did not send them again. */
-function withRegistryAuth(service: Service, spec: ServiceSpec, from: string): ServiceSpec {
-  const container = spec.task?.container;
-  if (container?.registryAuth !== "" || spec.task === null) return spec;
-  const source = from === "previous-spec" ? service.previousSpec : service.spec;
-  const registryAuth = source?.task?.container?.registryAuth ?? "";
-  if (registryAuth === "") return spec;
-  return { ...spec, task: { ...spec.task, container: { ...container, registryAuth } } };
-}
-
-/**
- * Every change of a job starts a new run. A scheduled job runs at its next time, or immediately with a forced update.
- */
-function jobStatusOf(
-  spec: ServiceSpec,
-  service: Service | undefined,
-  nowMs: number,
-): JobStatus | null {
-  if (!isJob({ spec })) return null;
-  const before = service?.jobStatus;
-  const now = toTimestamp(nowMs);
-  const forced = (service?.spec?.task?.forceUpdate ?? 0) !== (spec.task?.forceUpdate ?? 0);
-  const none = { maxConcurrent: 0, totalCompletions: 0 };
-  const started = { lastExecution: now, lastScheduled: now, startedAs: null };
-  if (scheduleOf({ spec }) !== undefined && !(service !== undefined && forced)) {
-    if (!before) return { ...started, jobIteration: { index: 0 }, lastExecution: null };
-    const startedAs = before.startedAs ?? service?.spec?.replicatedJob ?? none;
-    return { ...before, lastScheduled: now, startedAs };
-  }
-  const index = before ? (before.jobIteration?.index ?? 0) + 1 : 0;
-  return { ...started, jobIteration: { index } };
 }
 
 // Other services cannot be moved: a global one has a task on each node, and tasks of a job end by themselves.

@@ -11,6 +11,11 @@ interface Holder<T extends TableName> {
 
 const holders: { readonly [T in TableName]?: Holder<T> } = {
   service: { specsOf: ({ spec, previousSpec }) => [spec, previousSpec] },
+  release: {
+    specsOf: ({ steps }) => steps.flatMap(({ spec, before }) => [spec, before]),
+    idsOf: ({ files }, table) =>
+      files.flatMap((file) => (file.table === table ? [file.id, file.beforeId] : [])),
+  },
 };
 
 export const holderTables = Object.keys(holders) as TableName[];

@@ -4,6 +4,7 @@ import type { HeldImage } from "../../gen/skep/HeldImage.ts";
 import type { LocateImageRequest } from "../../gen/skep/LocateImageRequest.ts";
 import type { LocateImageResponse } from "../../gen/skep/LocateImageResponse.ts";
 import { imageKey } from "../../model/images/image-key.ts";
+import { imagesOfRelease } from "../../model/releases.ts";
 import { taskStateOrder } from "../../model/task-state.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { upcomingImages } from "../common/upcoming-images.ts";
@@ -92,6 +93,12 @@ export class ImageCatalog {
         keys.slice(0, 1).some(({ digest, tag }) => scarceNames.has(digest || tag)) &&
         ownImagesOf(context, service).some((own) => own.image.id === image.id);
       if (isUser || isSecondCopy) return spec?.annotations?.name || id;
+    }
+    for (const release of view.all("release")) {
+      const isUser = imagesOfRelease(release)
+        .map(imageKey)
+        .some(({ digest, tag }) => lostNames.has(digest || tag));
+      if (isUser) return `${release.stack} (release ${release.number})`;
     }
     if (copies.some(({ node }) => node.id === nodeId)) {
       this.#released.set(`${nodeId}/${image.id}`, nowMs + releaseMs);

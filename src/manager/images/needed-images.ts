@@ -1,18 +1,20 @@
 import type { HeldImage } from "../../gen/skep/HeldImage.ts";
 import { imageKey } from "../../model/images/image-key.ts";
+import { imagesOfRelease } from "../../model/releases.ts";
 import { atLeast } from "../../model/task-state.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { namesOf } from "./holdings.ts";
 
 /**
- * Pure: the ids of the images that a service runs or would roll back to, or that a task of an older spec still has.
- * Every copy counts, because such a task may come to any node.
+ * Pure: the ids of the images that a service runs or would roll back to, that a kept release has, or that a task of
+ * an older spec still has. Every copy counts, because such a task may come to any node.
  */
 export function neededImages(view: StoreView, images: readonly HeldImage[]): string[] {
   const references = new Set<string | undefined>();
   for (const { spec, previousSpec } of view.all("service")) {
     references.add(spec?.task?.container?.image).add(previousSpec?.task?.container?.image);
   }
+  for (const image of [...view.all("release")].flatMap(imagesOfRelease)) references.add(image);
   for (const { spec, desiredState } of view.all("task")) {
     if (!atLeast(desiredState, "SHUTDOWN")) references.add(spec?.container?.image);
   }

@@ -108,6 +108,7 @@ const rows = {
     task: (spec) => (spec?.container?.mounts ?? []).some(({ bind }) => bind?.submounts),
   },
   routes: { title: "routes", since: "0.4.0", task: (_, labels) => routesOf(labels).length > 0 },
+  releases: { title: "releases of stacks", since: "0.3.0", table: "release" },
   "stop-delay": {
     title: "--stop-delay",
     since: "0.3.0",

@@ -11,7 +11,7 @@ export interface Subject {
 /** Other parameters, such as the arguments of a build, may hold secrets. */
 const shownParameters = [
   ..."call name names fromImage repo tag t platform container path signal force v".split(" "),
-  ..."rollback node copy at empty alone stale all dryRun".split(" "),
+  ..."rollback to stack node copy at empty alone stale all dryRun".split(" "),
   ..."rotateWorkerToken rotateManagerToken rotateManagerUnlockKey".split(" "),
 ];
 /** Routes read only the first value of the others. */

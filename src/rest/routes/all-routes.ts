@@ -16,6 +16,7 @@ import { networkEndpointRoutes } from "./networks/network-endpoints.ts";
 import { networkRoutes } from "./networks/networks.ts";
 import { nodeRoutes } from "./nodes.ts";
 import { privilegeRoutes } from "./privileges.ts";
+import { releaseRoutes } from "./releases.ts";
 import { secretAndConfigRoutes } from "./secrets-and-configs.ts";
 import { serviceRoutes } from "./services.ts";
 import { siteRoutes } from "./site-routes.ts";
@@ -41,6 +42,7 @@ export const allRoutes: readonly Route[] = [
   ...nodeRoutes,
   ...serviceRoutes,
   ...siteRoutes,
+  ...releaseRoutes,
   ...dryRunRoutes,
   ...privilegeRoutes,
   ...taskRoutes,

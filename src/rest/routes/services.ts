@@ -176,8 +176,11 @@ async function getService({ backend }: RestContext, ref: string): Promise<Servic
   return must(service, `service ${ref}`);
 }
 
-// Clients that choose from the list of networks send this node's ID of the host's network, which no other node knows.
-async function readSpec(body: unknown, { node }: RestContext["backend"]): Promise<ServiceSpec> {
+/** Clients that choose from the list of networks send this node's ID of the host's network, which no other node knows. */
+export async function readSpec(
+  body: unknown,
+  { node }: RestContext["backend"],
+): Promise<ServiceSpec> {
   const spec = readServiceSpec(body);
   if (!spec.task?.networks.length) return spec;
   const local = (await node.networks.list()).find(({ name }) => name === hostNetwork);

@@ -2,6 +2,7 @@ import type { Annotations } from "../../gen/skep/Annotations.ts";
 import type { Cluster } from "../../gen/skep/Cluster.ts";
 import type { Config } from "../../gen/skep/Config.ts";
 import type { Network } from "../../gen/skep/Network.ts";
+import type { Release } from "../../gen/skep/Release.ts";
 import type { Secret } from "../../gen/skep/Secret.ts";
 import type { SiteCertificate } from "../../gen/skep/SiteCertificate.ts";
 import type { ObjectOf, TableName } from "../objects.ts";
@@ -22,6 +23,7 @@ export interface Tables {
   readonly config: Table<Config>;
   readonly certificate: Table<SiteCertificate>;
   readonly volume: VolumeTable;
+  readonly release: Table<Release>;
 }
 
 export function createTables(): Tables {
@@ -35,6 +37,7 @@ export function createTables(): Tables {
     config: new Table<Config>({ nameOf: currentName }),
     certificate: new Table<SiteCertificate>(),
     volume: new VolumeTable(),
+    release: new Table<Release>(),
   };
 }
 

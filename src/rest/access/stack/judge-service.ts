@@ -5,6 +5,7 @@ import type { NetworkAttachmentConfig } from "../../../gen/skep/NetworkAttachmen
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { UpdateServiceRequestInput } from "../../../gen/skep/UpdateServiceRequest.ts";
+import { withStoredLogin } from "../../../model/images/stored-login.ts";
 import { hostNetwork } from "../../../model/networks/host-network.ts";
 import { routesOf } from "../../../model/routes/service-routes.ts";
 import type { ClusterApi } from "../../backend/cluster-api.ts";
@@ -14,9 +15,6 @@ import { serviceSpecJson } from "../../translate/services/service-spec.ts";
 import { type Annotated, type Deployer, nameOf } from "./deployer.ts";
 import { serviceNeeds } from "./spec-needs.ts";
 import { StackNames } from "./stack-names.ts";
-
-/** An X-Registry-Auth header without credentials. An empty one would keep those of the service. */
-const noCredentials = Buffer.from("{}").toString("base64");
 
 /** Reads the services, whose stacks and volumes limit the names that a deployer may use. */
 export async function readStackNames(cluster: ClusterApi, deployer: Deployer): Promise<StackNames> {
@@ -117,7 +115,7 @@ export async function judgeUpdate(
     ? request.spec
     : await judgeSpec(cluster, deployer, request.spec);
   const source = request.registryAuthFrom === "previous-spec" ? service.previousSpec : current;
-  return { ...pinned, spec: withoutForeignCredentials(spec, source) };
+  return { ...pinned, spec: withStoredLogin(spec, source) };
 }
 
 // `serviceNeeds` knows only the default port, and a swarm may have another.
@@ -134,18 +132,8 @@ async function judgeDataPathPort(
   }
 }
 
-// A service to which an administrator gave a bind mount or the like may still be scaled.
-function onlyScales(current: ServiceSpec, wanted: ServiceSpec): boolean {
+/** A service to which an administrator gave a bind mount or the like may still be scaled. */
+export function onlyScales(current: ServiceSpec, wanted: ServiceSpec): boolean {
   const rest = (spec: ServiceSpec) => ({ ...serviceSpecJson(withDefaults(spec)), Mode: {} });
   return Boolean(wanted.replicated) && isDeepStrictEqual(rest(current), rest(wanted));
-}
-
-// The stored credentials may be an administrator's, so they must not go to a registry of the deployer's choice.
-function withoutForeignCredentials(spec: ServiceSpec, source: ServiceSpec | null): ServiceSpec {
-  const [wanted, stored] = [spec.task?.container, source?.task?.container];
-  if (!spec.task || wanted?.registryAuth !== "" || !stored?.registryAuth) return spec;
-  const registry = (image: string) =>
-    /^([^/]*[.:][^/]*|localhost)\//.exec(image)?.[1] ?? "docker.io";
-  if (registry(wanted.image) === registry(stored.image)) return spec;
-  return { ...spec, task: { ...spec.task, container: { ...wanted, registryAuth: noCredentials } } };
 }

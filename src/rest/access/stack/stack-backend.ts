@@ -2,6 +2,7 @@ import type { Backend } from "../../backend.ts";
 import { lacks } from "../refusal.ts";
 import type { Deployer } from "./deployer.ts";
 import { stackReads } from "./stack-reads.ts";
+import { stackReleases } from "./stack-releases.ts";
 import { ownVolume, stackVolumes } from "./stack-volumes.ts";
 import { stackWrites } from "./stack-writes.ts";
 
@@ -67,6 +68,7 @@ export function stackBackend({ cluster, node }: Backend, deployer: Deployer): Ba
     ...stackReads(cluster, deployer),
     ...stackWrites(cluster, deployer),
     ...stackVolumes(cluster, deployer),
+    ...stackReleases(cluster, deployer),
   };
   return {
     cluster: only(cluster, calls, "manage the cluster"),

@@ -1,0 +1,166 @@
+import { createHash } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
+import { ClusterError, isClusterError } from "../../base/errors.ts";
+import type { CreateReleaseRequest } from "../../gen/skep/CreateReleaseRequest.ts";
+import type { CreateReleaseResponse } from "../../gen/skep/CreateReleaseResponse.ts";
+import type { Release } from "../../gen/skep/Release.ts";
+import type { ReleaseStep } from "../../gen/skep/ReleaseStep.ts";
+import { requireFeature } from "../../model/features/availability.ts";
+import { hasSucceeded, isUnderWay, releaseId, releasesOf } from "../../model/releases.ts";
+import { objectCodecs } from "../../store/object-codecs.ts";
+import type { StoreView, Transaction } from "../../store/store-view.ts";
+import { type FileTable, filesOf, fileTables } from "../file-versions/references.ts";
+import type { MoveContext } from "./apply-move.ts";
+import { contentOf } from "./content.ts";
+import { dropSurplus } from "./kept.ts";
+import { otherServices, serviceSteps, trySteps } from "./plan-steps.ts";
+import { putObjects } from "./put-objects.ts";
+
+/** A release is written again with each move, in one entry of the log. */
+const releaseBytesMax = 4 * 1024 * 1024;
+const defaultTimeoutMs = 600_000;
+
+export interface AcceptContext extends MoveContext {
+  /** Begins another transaction on the same state, which is never committed. */
+  begin(): Transaction;
+}
+
+/** Writes a release with the objects that its services need. Throws if the cluster would refuse any part of it. */
+export function acceptRelease(
+  tx: Transaction,
+  request: CreateReleaseRequest,
+  context: AcceptContext,
+): CreateReleaseResponse {
+  const { stack } = request;
+  requireFeature(tx, "releases", `stack ${stack}`);
+  const releases = releasesOf(tx, stack);
+  const requestId = request.origin?.requestId;
+  const repeated = releases.find(({ origin }) => requestId && origin?.requestId === requestId);
+  if (repeated) return { release: repeated, isUnchanged: false, warnings: [], basis: "" };
+  const [newest] = releases;
+  if (newest !== undefined && isUnderWay(newest)) throw oneAtATime(newest);
+
+  const content = contentOf(request, releases);
+  const ids = new Map<string, string>();
+  const idOf = (key: string) => ids.set(key, ids.get(key) ?? context.newId()).get(key) ?? "";
+  const put = (into: Transaction) => putObjects(into, content, { ...context, stack, idOf });
+  const objects = put(tx);
+  const { removals, strays } = otherServices(tx, request, content, releases.find(hasSucceeded));
+  const { steps, warnings } = inOrder(
+    serviceSteps(tx, request, content, objects),
+    removals,
+    (tried) => {
+      const trial = context.begin();
+      put(trial);
+      return trySteps(trial, tried, request.isRollback, context);
+    },
+  );
+  const number = (newest?.number ?? 0) + 1;
+  const release: Release = {
+    ...objects,
+    id: releaseId(stack, number),
+    meta: null,
+    stack,
+    number,
+    origin: content.origin,
+    rollbackTo: content.rollbackTo,
+    steps,
+    timeoutMs: request.timeoutMs || defaultTimeoutMs,
+    isLimited: request.isLimited,
+    state: "RELEASE_DEPLOYING",
+    failure: null,
+    endedAt: null,
+  };
+  const basis = basisOf(context.begin(), release);
+  if (request.basis !== "" && request.basis !== basis) {
+    throw new ClusterError("OUT_OF_DATE", `stack ${stack} was changed a moment ago; try again`);
+  }
+  warnings.push(
+    ...strays.map(
+      (name) => `service ${name} is not part of this release and stays; --prune removes it`,
+    ),
+    ...outsiderWarnings(tx, release, context),
+  );
+  if (newest !== undefined && changesNothing(release, newest)) {
+    return { release: newest, isUnchanged: true, warnings, basis };
+  }
+  checkSize(release);
+  tx.create("release", release);
+  dropSurplus(tx, stack);
+  return { release, isUnchanged: false, warnings, basis };
+}
+
+function oneAtATime({ stack, number, origin }: Release): ClusterError {
+  const message = `release ${number} of stack ${stack}, by ${origin?.user}, is being deployed; try again when it has ended, or undo it with \`skep stack rollback ${stack}\``;
+  return new ClusterError("FAILED_PRECONDITION", message);
+}
+
+// Services are removed last, unless one has a port or the like that a step needs.
+function inOrder(
+  services: readonly ReleaseStep[],
+  removals: readonly ReleaseStep[],
+  tryOut: (steps: readonly ReleaseStep[]) => string[],
+): { steps: ReleaseStep[]; warnings: string[] } {
+  const tried = (steps: ReleaseStep[]) => ({ steps, warnings: tryOut(steps) });
+  try {
+    return tried([...services, ...removals]);
+  } catch (error) {
+    if (!isClusterError(error) || removals.length === 0) throw error;
+    return tried([...removals, ...services]);
+  }
+}
+
+// It names the existing objects that the release uses or changes, on which the rights of a deployer were judged.
+function basisOf(before: StoreView, { number, steps, networks }: Release): string {
+  const facts = [
+    number,
+    networks.map(({ id, isNew }) => (isNew ? "" : id)),
+    steps.map(({ name, action, serviceId, spec }) => [
+      name,
+      action,
+      action === "STEP_KEEP" ? 0 : before.get("service", serviceId)?.specVersion?.index,
+      fileTables.map((table) =>
+        filesOf(spec?.task, table).map(([id]) => before.get(table, id)?.id),
+      ),
+    ]),
+  ];
+  return createHash("sha256").update(JSON.stringify(facts)).digest("hex");
+}
+
+function outsiderWarnings(tx: Transaction, release: Release, { writes }: MoveContext): string[] {
+  const own = new Set(release.steps.map(({ serviceId }) => serviceId));
+  const fate = release.isLimited
+    ? "keeps the former content"
+    : "is updated when the release has succeeded";
+  return release.files.flatMap(({ table, name, id, outcome }) => {
+    if (outcome !== "changed") return [];
+    const users = writes.rollOutFile(tx, table as FileTable, id, () => false).kept;
+    return users
+      .filter((user) => !own.has(user.id))
+      .map(
+        ({ spec }) =>
+          `service ${spec?.annotations?.name} also uses the ${table} ${name}, and ${fate}`,
+      );
+  });
+}
+
+// A stack that was changed by other means gets a release, so that a later rollback returns to what really ran.
+function changesNothing(release: Release, newest: Release): boolean {
+  const contentOfRelease = ({ steps, files }: Release) => [
+    steps.flatMap(({ spec, dependsOn, buildKey }) => (spec ? { spec, dependsOn, buildKey } : [])),
+    files.map(({ id }) => id),
+  ];
+  return (
+    hasSucceeded(newest) &&
+    release.steps.every(({ action }) => action === "STEP_KEEP") &&
+    release.files.every(({ outcome }) => outcome === "unchanged") &&
+    !release.networks.some(({ isNew }) => isNew) &&
+    isDeepStrictEqual(contentOfRelease(release), contentOfRelease(newest))
+  );
+}
+
+function checkSize(release: Release): void {
+  if (objectCodecs.release.encode(release).length <= releaseBytesMax) return;
+  const message = `the specs and files of stack ${release.stack} are larger than 4 MiB; split it, or use \`skep stack deploy\``;
+  throw new ClusterError("INVALID_ARGUMENT", message);
+}

@@ -1,0 +1,178 @@
+import { must, unreachable } from "../../base/assert.ts";
+import { isClusterError } from "../../base/errors.ts";
+import type { Release } from "../../gen/skep/Release.ts";
+import type { ReleaseStep } from "../../gen/skep/ReleaseStep.ts";
+import type { Service } from "../../gen/skep/Service.ts";
+import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
+import { toTimestamp } from "../../model/time.ts";
+import type { Transaction } from "../../store/store-view.ts";
+import type { FileTable } from "../file-versions/references.ts";
+import { makeCurrent } from "../file-versions/versions.ts";
+import { type Failure, hasSpec, runsOnce, serviceOf } from "./judge-step.ts";
+import type { Move } from "./next-move.ts";
+import type { Writes } from "./writes.ts";
+
+export interface MoveContext {
+  readonly writes: Writes;
+  readonly nowMs: number;
+  newId(): string;
+}
+
+/** Makes a move. The release records it in the same transaction, so no leader makes it twice. */
+export function applyMove(
+  tx: Transaction,
+  release: Release,
+  move: Exclude<Move, { kind: "wait" }>,
+  context: MoveContext,
+): void {
+  tx.update("release", moved(tx, release, move, context));
+}
+
+/** Pure: the release as it begins to go back. */
+export function failed(release: Release, { message, taskId }: Failure, nowMs: number): Release {
+  const failure = { message, taskId, at: toTimestamp(nowMs), log: "", isLogRead: false };
+  return { ...release, state: "RELEASE_UNDOING", failure };
+}
+
+/** Does to the service what the step says, and returns its id with the warnings. Throws the cluster's refusal. */
+export function writeStep(
+  tx: Transaction,
+  step: ReleaseStep,
+  isRollback: boolean,
+  { writes, nowMs, newId }: MoveContext,
+): { readonly serviceId: string; readonly warnings: string[] } {
+  const service = serviceOf(tx, step);
+  const { serviceId, spec } = step;
+  if (spec === null) {
+    if (service !== undefined) writes.removeService(tx, service);
+    return { serviceId, warnings: [] };
+  }
+  if (service === undefined) {
+    const id = newId();
+    return { serviceId: id, warnings: writes.createService(tx, id, spec, nowMs) };
+  }
+  if (step.action === "STEP_RECORD") return { serviceId, warnings: record(tx, service, spec) };
+  const write = isRollback ? writes.returnService : writes.updateService;
+  return { serviceId, warnings: write(tx, service, spec, nowMs) };
+}
+
+function moved(
+  tx: Transaction,
+  release: Release,
+  move: Exclude<Move, { kind: "wait" }>,
+  context: MoveContext,
+): Release {
+  switch (move.kind) {
+    case "begin":
+      return begun(tx, release, move.step, context);
+    case "fail":
+      return failed(release, move, context.nowMs);
+    case "undo":
+      return undone(tx, release, move.step, context);
+    case "end":
+      return ended(tx, release, context);
+    default:
+      return unreachable(move);
+  }
+}
+
+function begun(
+  tx: Transaction,
+  release: Release,
+  step: ReleaseStep,
+  context: MoveContext,
+): Release {
+  const before = serviceOf(tx, step)?.spec ?? null;
+  try {
+    const { serviceId } = writeStep(tx, step, release.rollbackTo > 0, context);
+    // The service may have got something on the way, such as stored credentials.
+    const spec = step.spec && must(tx.get("service", serviceId), "the service").spec;
+    return withStep(release, step, {
+      serviceId,
+      spec,
+      before,
+      begunAt: toTimestamp(context.nowMs),
+    });
+  } catch (error) {
+    if (!isClusterError(error)) throw error;
+    const message = `service ${step.name} was refused: ${error.message}`;
+    return failed(release, { message, taskId: "" }, context.nowMs);
+  }
+}
+
+function undone(
+  tx: Transaction,
+  release: Release,
+  step: ReleaseStep,
+  context: MoveContext,
+): Release {
+  const undoneAt = toTimestamp(context.nowMs);
+  try {
+    return withStep(release, step, { undoneAt, serviceId: undoStep(tx, release, step, context) });
+  } catch (error) {
+    if (!isClusterError(error)) throw error;
+    const failure = must(release.failure, "the failure");
+    const message = `${failure.message}; service ${step.name} could not go back: ${error.message}`;
+    return { ...withStep(release, step, { undoneAt }), failure: { ...failure, message } };
+  }
+}
+
+// Returns the id of the service.
+function undoStep(
+  tx: Transaction,
+  { steps }: Release,
+  step: ReleaseStep,
+  { writes, nowMs, newId }: MoveContext,
+): string {
+  const { action, before, serviceId } = step;
+  if (action === "STEP_REMOVE" && before !== null) {
+    const id = newId();
+    writes.createService(tx, id, before, nowMs);
+    return id;
+  }
+  const service = serviceOf(tx, step);
+  // The service has rolled back by itself, or somebody else has changed it.
+  if (service === undefined || !hasSpec(service, step.spec)) return serviceId;
+  if (before === null) writes.removeService(tx, service);
+  else if (runsOnce(steps, step)) record(tx, service, before);
+  else if (action !== "STEP_RETRY") writes.returnService(tx, service, before, nowMs);
+  return serviceId;
+}
+
+// The version of the spec stays, so the orchestrator sees no reason for a new task.
+function record(tx: Transaction, service: Service, spec: ServiceSpec): string[] {
+  tx.update("service", { ...service, spec });
+  return [];
+}
+
+function ended(tx: Transaction, release: Release, { writes, nowMs }: MoveContext): Release {
+  const hasFailed = release.state === "RELEASE_UNDOING";
+  const own = new Set(release.steps.map(({ serviceId }) => serviceId));
+  for (const { name, id, beforeId, ...file } of release.files) {
+    const table = file.table as FileTable;
+    if (beforeId === "" || tx.byName(table, name)?.id !== id) continue;
+    if (hasFailed) restoreVersion(tx, table, beforeId, nowMs);
+    else if (!release.isLimited) writes.rollOutFile(tx, table, id, (user) => !own.has(user.id));
+  }
+  return {
+    ...release,
+    state: hasFailed ? "RELEASE_FAILED" : "RELEASE_DEPLOYED",
+    endedAt: toTimestamp(nowMs),
+    steps: release.steps.map((step) => ({ ...step, before: null })),
+    files: release.files.map((file) => ({ ...file, beforeId: "" })),
+  };
+}
+
+function restoreVersion(tx: Transaction, table: FileTable, id: string, nowMs: number): void {
+  try {
+    makeCurrent(tx, table, id, nowMs);
+  } catch (error) {
+    // A user has removed the version, or the name has come into a use in which it cannot change.
+    if (!isClusterError(error)) throw error;
+  }
+}
+
+function withStep(release: Release, step: ReleaseStep, change: Partial<ReleaseStep>): Release {
+  const steps = release.steps.map((one) => (one === step ? { ...one, ...change } : one));
+  return { ...release, steps };
+}

@@ -1,0 +1,89 @@
+import { type Clock, sleep } from "../../base/clock.ts";
+import type { Logger } from "../../base/log.ts";
+import type { Release } from "../../gen/skep/Release.ts";
+import type { Store } from "../../store/store.ts";
+import type { LogBroker } from "../logs/log-broker.ts";
+import { logWaitMs } from "./next-move.ts";
+
+const linesMax = 20;
+const lengthMax = 8 * 1024;
+const retryMs = 500;
+
+export interface FailureLogDeps {
+  readonly store: Store;
+  readonly logBroker: Pick<LogBroker, "subscribe">;
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+/** Copies the last lines of the task that has failed a release into that release, where they outlive the task. */
+export function startFailureLogs(deps: FailureLogDeps): { stop(): Promise<void> } {
+  const stopping = new AbortController();
+  const reading = new Map<string, Promise<void>>();
+  const look = ({ id, state, failure }: Release): void => {
+    if (state !== "RELEASE_UNDOING" || !failure?.taskId || failure.isLogRead) return;
+    if (reading.has(id)) return;
+    const copied = copyLog(id, failure.taskId, stopping.signal, deps)
+      .catch((err: unknown) =>
+        deps.log.debug({ err, release: id }, "a failed task's log is missing"),
+      )
+      .finally(() => reading.delete(id));
+    reading.set(id, copied);
+  };
+  const unsubscribe = deps.store.subscribe((events) => {
+    for (const event of events) {
+      if (event.table === "release" && event.kind !== "remove") look(event.object);
+    }
+  });
+  for (const release of deps.store.view().all("release")) look(release);
+  return {
+    async stop() {
+      unsubscribe();
+      stopping.abort();
+      await Promise.all(reading.values());
+    },
+  };
+}
+
+async function copyLog(
+  id: string,
+  taskId: string,
+  signal: AbortSignal,
+  deps: FailureLogDeps,
+): Promise<void> {
+  const log = await lastLines(taskId, signal, deps);
+  signal.throwIfAborted();
+  await deps.store.update((tx) => {
+    const release = tx.get("release", id);
+    if (release?.failure?.taskId !== taskId) return;
+    tx.update("release", { ...release, failure: { ...release.failure, log, isLogRead: true } });
+  });
+}
+
+async function lastLines(
+  taskId: string,
+  signal: AbortSignal,
+  { logBroker, clock, store }: FailureLogDeps,
+): Promise<string> {
+  const selector = { taskIds: [taskId], serviceIds: [], nodeIds: [] };
+  const options = { streams: [], follow: false, tail: linesMax, since: null, until: null };
+  const untilMs = clock.monotonic() + logWaitMs;
+  while (store.view().get("task", taskId)?.nodeId) {
+    let text = "";
+    try {
+      await logBroker.subscribe(
+        { selector, options },
+        async (messages) => {
+          for (const { data } of messages) text = (text + data.toString()).slice(-lengthMax);
+        },
+        signal,
+      );
+      return text.replaceAll("\r\n", "\n").trimEnd();
+    } catch (error) {
+      // The node may not have found a new leader yet.
+      if (clock.monotonic() >= untilMs) throw error;
+      await sleep(clock, retryMs, signal);
+    }
+  }
+  return "";
+}

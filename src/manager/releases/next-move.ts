@@ -1,0 +1,97 @@
+import type { Release } from "../../gen/skep/Release.ts";
+import type { ReleaseStep } from "../../gen/skep/ReleaseStep.ts";
+import { timestampMs } from "../../model/time.ts";
+import type { StoreView } from "../../store/store-view.ts";
+import {
+  completion,
+  type Failure,
+  judgeService,
+  judgeStep,
+  serviceOf,
+  type Verdict,
+} from "./judge-step.ts";
+
+/** How long a failed task is kept for its log to be read. Its node may not answer. */
+export const logWaitMs = 10_000;
+
+export type Move =
+  | { readonly kind: "begin" | "undo"; readonly step: ReleaseStep }
+  | ({ readonly kind: "fail" } & Failure)
+  | { readonly kind: "end" }
+  | { readonly kind: "wait"; readonly untilMs: number };
+
+/** Pure: what the leader does next for a release that is under way. */
+export function nextMove(release: Release, view: StoreView, nowMs: number): Move {
+  if (release.state === "RELEASE_UNDOING") return nextUndo(release, nowMs);
+  const verdicts = release.steps.flatMap((step) => verdictOn(release, step, view, nowMs) ?? []);
+  const step = release.steps.find(({ action, begunAt }) => action !== "STEP_KEEP" && !begunAt);
+  const gates =
+    step === undefined ? [] : gatesOf(release, step, view, nowMs).map((one) => one.verdict);
+  const all = [...verdicts, ...gates];
+  const failure = all.find((verdict) => verdict.kind === "failed");
+  if (failure !== undefined) return { ...failure, kind: "fail" };
+  // A service is removed only when the release no longer needs to go back to it.
+  const awaited = step === undefined || step.action === "STEP_REMOVE" ? verdicts : gates;
+  if (awaited.every(({ kind }) => kind === "done")) {
+    return step === undefined ? { kind: "end" } : { kind: "begin", step };
+  }
+  const times = all.flatMap((verdict) => (verdict.kind === "working" ? verdict.untilMs : []));
+  return { kind: "wait", untilMs: Math.min(...times) };
+}
+
+/** Pure: undefined for a step that has started no tasks. */
+export function verdictOn(
+  release: Release,
+  step: ReleaseStep,
+  view: StoreView,
+  nowMs: number,
+): Verdict | undefined {
+  if (step.action === "STEP_REMOVE" || step.serviceId === "") return undefined;
+  const service = serviceOf(view, step);
+  if (service === undefined) {
+    const message = `service ${step.name} was removed during the deploy`;
+    return { kind: "failed", message, taskId: "" };
+  }
+  if (step.begunAt === null || step.action === "STEP_RECORD") return undefined;
+  return judgeStep(view, release, step, service, nowMs);
+}
+
+/** Pure: the conditions that a step waits for, also those that reach it through unchanged services before it. */
+export function gatesOf(
+  release: Release,
+  step: ReleaseStep,
+  view: StoreView,
+  nowMs: number,
+): { readonly service: string; readonly verdict: Verdict }[] {
+  const { steps, meta, timeoutMs, rollbackTo } = release;
+  const byName = new Map(steps.map((one) => [one.name, one]));
+  const inherited = steps
+    .slice(0, steps.indexOf(step))
+    .filter(({ action }) => action === "STEP_KEEP")
+    .flatMap(({ dependsOn }) => dependsOn)
+    .filter(({ service }) => byName.get(service)?.begunAt);
+  const reachedMs = Math.max(
+    timestampMs(meta?.createdAt),
+    ...steps.map(({ begunAt }) => timestampMs(begunAt)),
+  );
+  return [...inherited, ...step.dependsOn].flatMap(({ service: name, condition }) => {
+    const other = byName.get(name);
+    const service = other && serviceOf(view, other);
+    // A rollback runs no job, so it waits for none.
+    if (!other || !service || (rollbackTo > 0 && condition === completion)) return [];
+    const sinceMs = other.begunAt ? timestampMs(other.begunAt) : reachedMs;
+    const verdict = judgeService(view, service, condition, { sinceMs, timeoutMs, nowMs });
+    return { service: name, verdict };
+  });
+}
+
+// In reverse order, each service finds its ports free again.
+function nextUndo({ steps, failure }: Release, nowMs: number): Move {
+  const step = steps.findLast(({ begunAt, undoneAt }) => begunAt && !undoneAt);
+  const untilMs = timestampMs(failure?.at) + logWaitMs;
+  const needsLog = failure !== null && failure.taskId !== "" && !failure.isLogRead;
+  // A service takes the logs of its tasks with it.
+  const mayLoseLog = step === undefined || step.action === "STEP_CREATE";
+  if (needsLog && mayLoseLog && nowMs < untilMs) return { kind: "wait", untilMs };
+  return step === undefined ? { kind: "end" } : { kind: "undo", step };
+}

@@ -1,0 +1,129 @@
+import { isDeepStrictEqual } from "node:util";
+import { must } from "../../base/assert.ts";
+import { ClusterError, isClusterError } from "../../base/errors.ts";
+import type { CreateReleaseRequest } from "../../gen/skep/CreateReleaseRequest.ts";
+import type { Release } from "../../gen/skep/Release.ts";
+import type { ReleaseStep } from "../../gen/skep/ReleaseStep.ts";
+import type { Service } from "../../gen/skep/Service.ts";
+import type { ServiceSpec, ServiceSpecInput } from "../../gen/skep/ServiceSpec.ts";
+import type { StepAction } from "../../gen/skep/StepAction.ts";
+import { withAutoscaledReplicas } from "../../model/autoscale.ts";
+import { withStoredLogin } from "../../model/images/stored-login.ts";
+import { stackOfSpec } from "../../model/releases.ts";
+import { desiredReplicas, serviceModeOf } from "../../model/service-mode.ts";
+import { messageCodec } from "../../rpc/load-proto.ts";
+import type { StoreView, Transaction } from "../../store/store-view.ts";
+import { filesOf, fileTables } from "../file-versions/references.ts";
+import { isPaused } from "../orchestrator/updates/update-status.ts";
+import { type MoveContext, writeStep } from "./apply-move.ts";
+import type { Content } from "./content.ts";
+import { runsOnce } from "./judge-step.ts";
+import { checkOwner, type Objects, withObjectIds } from "./put-objects.ts";
+import { standingOf } from "./standing.ts";
+
+const codec = messageCodec<ServiceSpecInput, ServiceSpec>("ServiceSpec");
+const notBegun = { begunAt: null, undoneAt: null };
+
+/** Pure: a step for each service of the content. `view` has the objects of the release. */
+export function serviceSteps(
+  view: StoreView,
+  request: CreateReleaseRequest,
+  content: Content,
+  objects: Objects,
+): ReleaseStep[] {
+  return content.services.flatMap((wanted): ReleaseStep | [] => {
+    const service = view.byName("service", wanted.name);
+    checkOwner(request.stack, "service", service?.spec);
+    const bound = withObjectIds(view, must(wanted.spec, "the spec"), objects);
+    const spec = codec.decode(codec.encode(service ? withStateOf(service, bound) : bound));
+    checkFiles(view, spec);
+    const isOnce = runsOnce(content.services, wanted);
+    // A job runs when it is created, so a rollback leaves out one that is gone.
+    if (service === undefined && isOnce && request.isRollback) return [];
+    const isKept = service !== undefined && request.keptServices.includes(wanted.name);
+    const action = isKept
+      ? "STEP_KEEP"
+      : actionFor(view, service, spec, isOnce, request.isRollback);
+    const image = spec.task?.container?.image ?? "";
+    const before = action === "STEP_KEEP" ? null : (service?.spec ?? null);
+    return { ...wanted, ...notBegun, spec, image, action, before, serviceId: service?.id ?? "" };
+  });
+}
+
+/** Pure: the removals of the stack's other services, and the names of those that stay. */
+export function otherServices(
+  view: StoreView,
+  { stack, prune }: CreateReleaseRequest,
+  content: Content,
+  present: Release | undefined,
+): { readonly removals: ReleaseStep[]; readonly strays: string[] } {
+  const wanted = new Set(content.services.map(({ name }) => name.toLowerCase()));
+  const released = new Set(present?.steps.flatMap(({ name, spec }) => (spec ? name : [])));
+  const removals: ReleaseStep[] = [];
+  const strays: string[] = [];
+  for (const { id: serviceId, spec: before, pendingDelete } of view.all("service")) {
+    const name = before?.annotations?.name ?? "";
+    if (pendingDelete || stackOfSpec(before) !== stack || wanted.has(name.toLowerCase())) continue;
+    if (prune === "all" || (prune === "released" && released.has(name))) {
+      const nothing = { spec: null, image: "", buildKey: "", dependsOn: [] };
+      removals.push({ ...nothing, ...notBegun, name, action: "STEP_REMOVE", serviceId, before });
+    } else strays.push(name);
+  }
+  return { removals, strays: strays.sort() };
+}
+
+/** Makes all changes in a transaction that must not be committed, and returns the warnings. Throws the first refusal. */
+export function trySteps(
+  trial: Transaction,
+  steps: readonly ReleaseStep[],
+  isRollback: boolean,
+  context: MoveContext,
+): string[] {
+  return steps.flatMap((step) => {
+    if (step.action === "STEP_KEEP") return [];
+    try {
+      return writeStep(trial, step, isRollback, context).warnings;
+    } catch (cause) {
+      if (!isClusterError(cause)) throw cause;
+      const message = `service ${step.name} would be refused: ${cause.message}`;
+      throw new ClusterError("INVALID_ARGUMENT", message, { cause });
+    }
+  });
+}
+
+function actionFor(
+  view: StoreView,
+  service: Service | undefined,
+  spec: ServiceSpec,
+  isOnce: boolean,
+  isRollback: boolean,
+): StepAction {
+  if (service === undefined) return "STEP_CREATE";
+  if (serviceModeOf(spec) !== serviceModeOf(service.spec)) {
+    const name = spec.annotations?.name;
+    const message = `service ${name} cannot change its mode; remove it first with \`skep service rm ${name}\``;
+    throw new ClusterError("FAILED_PRECONDITION", message);
+  }
+  const isSame = isDeepStrictEqual(spec, service.spec);
+  if (isOnce && isRollback) return isSame ? "STEP_KEEP" : "STEP_RECORD";
+  if (!isSame) return "STEP_UPDATE";
+  const isStuck = isOnce ? standingOf(view, service).failed !== undefined : isPaused(service);
+  return isStuck ? "STEP_RETRY" : "STEP_KEEP";
+}
+
+// These parts of a spec are no settings of a stack. Another count of forced updates would replace all tasks.
+function withStateOf(service: Service, wanted: ServiceSpec): ServiceSpec {
+  const scaled = withAutoscaledReplicas(wanted, desiredReplicas(service));
+  const spec = withStoredLogin(scaled, service.spec);
+  const forceUpdate = service.spec?.task?.forceUpdate ?? 0;
+  return { ...spec, task: spec.task && { ...spec.task, forceUpdate } };
+}
+
+function checkFiles(view: StoreView, spec: ServiceSpec): void {
+  for (const table of fileTables) {
+    const [, name] = filesOf(spec.task, table).find(([id]) => !view.get(table, id)) ?? [];
+    if (name === undefined) continue;
+    const message = `service ${spec.annotations?.name} needs the ${table} ${name}, which is missing or was removed; create it, or deploy files that define it`;
+    throw new ClusterError("FAILED_PRECONDITION", message);
+  }
+}

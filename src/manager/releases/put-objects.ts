@@ -1,0 +1,102 @@
+import { ClusterError } from "../../base/errors.ts";
+import type { ReleaseFile } from "../../gen/skep/ReleaseFile.ts";
+import type { ReleaseNetwork } from "../../gen/skep/ReleaseNetwork.ts";
+import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
+import { hostNetwork } from "../../model/networks/host-network.ts";
+import { stackOfSpec } from "../../model/releases.ts";
+import type { StoreView, Transaction } from "../../store/store-view.ts";
+import { tryResolve } from "../common/resolve.ts";
+import { fileTables, withFileIds } from "../file-versions/references.ts";
+import { makeCurrent, putVersion } from "../file-versions/versions.ts";
+import { type Content, type FileContent, withNetworks } from "./content.ts";
+import type { Writes } from "./writes.ts";
+
+export interface PutContext {
+  readonly stack: string;
+  readonly writes: Writes;
+  readonly nowMs: number;
+  /** Gives the same id whenever it gets the same key, so that a trial has the ids of the real thing. */
+  idOf(key: string): string;
+}
+
+/** What the services of a release need. */
+export interface Objects {
+  readonly networks: ReleaseNetwork[];
+  readonly files: ReleaseFile[];
+}
+
+/** Creates the missing networks, and makes the content of secrets and configs the current one. No service changes. */
+export function putObjects(tx: Transaction, content: Content, context: PutContext): Objects {
+  const { stack, writes, idOf } = context;
+  const networks = new Map<string, ReleaseNetwork>();
+  for (const spec of content.networks) {
+    const name = spec.annotations?.name ?? "";
+    const present = tx.byName("network", name);
+    const id = present?.id ?? idOf(`network/${name}`);
+    if (present === undefined) writes.createNetwork(tx, id, spec);
+    // As with `stack deploy`, a network that exists is used as it is.
+    const kept = present === undefined ? spec : present.spec;
+    networks.set(id, {
+      id,
+      name,
+      spec: stackOfSpec(kept) === stack ? kept : null,
+      isNew: !present,
+    });
+  }
+  for (const { target } of content.services.flatMap(({ spec }) => spec?.task?.networks ?? [])) {
+    const found = target === hostNetwork ? undefined : tryResolve(tx, "network", target);
+    if (found === undefined || networks.has(found.id)) continue;
+    const name = found.spec?.annotations?.name ?? "";
+    networks.set(found.id, { id: found.id, name, spec: null, isNew: false });
+  }
+  const files = content.files.map((file) => putFile(tx, file, context));
+  return { networks: [...networks.values()], files };
+}
+
+/** Pure: the spec with the ids of the release's own objects, and with the current versions of all others. */
+export function withObjectIds(view: StoreView, spec: ServiceSpec, { files }: Objects): ServiceSpec {
+  let bound = withNetworks(spec, (target) =>
+    target === hostNetwork ? target : (tryResolve(view, "network", target)?.id ?? target),
+  );
+  for (const table of fileTables) {
+    bound = withFileIds(bound, table, ([given, name]) => {
+      const isOwn = (file: ReleaseFile) =>
+        file.table === table && file.name.toLowerCase() === name.toLowerCase();
+      return files.find(isOwn)?.id ?? view.byName(table, name)?.id ?? given;
+    });
+  }
+  return bound;
+}
+
+/** Throws FAILED_PRECONDITION if a name belongs to an object outside the stack. */
+export function checkOwner(
+  stack: string,
+  noun: string,
+  spec: Parameters<typeof stackOfSpec>[0],
+): void {
+  if (!spec || stackOfSpec(spec) === stack) return;
+  const owner = stackOfSpec(spec) === "" ? "no stack" : `the stack ${stackOfSpec(spec)}`;
+  const way =
+    noun === "service" ? "remove it, or rename yours" : "declare it as external, or rename yours";
+  const message = `${noun} ${spec.annotations?.name} exists and belongs to ${owner}; ${way}`;
+  throw new ClusterError("FAILED_PRECONDITION", message);
+}
+
+function putFile(tx: Transaction, file: FileContent, context: PutContext): ReleaseFile {
+  const { table, name } = file;
+  const { stack, nowMs, idOf } = context;
+  const current = tx.byName(table, name);
+  checkOwner(stack, table, current?.spec);
+  const result = (id: string, outcome: string): ReleaseFile => {
+    const beforeId = outcome === "changed" ? (current?.id ?? "") : "";
+    return { table, name, id, outcome, beforeId };
+  };
+  if ("spec" in file) {
+    const newId = () => idOf(`${table}/${name}`);
+    const { id, outcome } = putVersion(tx, table, file.spec, { nowMs, newId });
+    return result(id, outcome);
+  }
+  // A version that a user has removed matters only if a service uses it, and then that service is refused.
+  const isChanged = tx.get(table, file.id) !== undefined && makeCurrent(tx, table, file.id, nowMs);
+  return result(file.id, isChanged ? "changed" : "unchanged");
+}

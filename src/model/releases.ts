@@ -1,0 +1,40 @@
+import type { Annotations } from "../gen/skep/Annotations.ts";
+import type { Release } from "../gen/skep/Release.ts";
+import { stackLabel } from "./validate/annotations.ts";
+
+/** The part of the store that has the releases. */
+export interface ReleaseView {
+  all(table: "release"): Iterable<Release>;
+}
+
+export function releaseId(stack: string, number: number): string {
+  return `${stack}/${number}`;
+}
+
+/** The kept releases of a stack, newest first. */
+export function releasesOf(view: ReleaseView, stack: string): Release[] {
+  return [...view.all("release")]
+    .filter((release) => release.stack === stack)
+    .sort((a, b) => b.number - a.number);
+}
+
+/** Whether the leader still has to change services for the release. */
+export function isUnderWay({ state }: Release): boolean {
+  return state === "RELEASE_DEPLOYING" || state === "RELEASE_UNDOING";
+}
+
+export function hasSucceeded({ state }: Release): boolean {
+  return state === "RELEASE_DEPLOYED";
+}
+
+/** The stack that an object belongs to by its label, or "". */
+export function stackOfSpec(spec: { annotations: Annotations | null } | null | undefined): string {
+  return spec?.annotations?.labels[stackLabel] ?? "";
+}
+
+/** The images to which a rollback or a failed deploy may return, and those that a deploy is about to use. */
+export function imagesOfRelease({ steps }: Release): string[] {
+  return steps
+    .flatMap(({ image, before }) => [image, before?.task?.container?.image ?? ""])
+    .filter(Boolean);
+}

@@ -1,0 +1,178 @@
+import { must } from "../../base/assert.ts";
+import { isClusterError } from "../../base/errors.ts";
+import { field } from "../../base/json-field.ts";
+import { serviceFields } from "../../fields/service-fields.ts";
+import type { CreateReleaseRequestInput } from "../../gen/skep/CreateReleaseRequest.ts";
+import type { ReleaseStepInput } from "../../gen/skep/ReleaseStep.ts";
+import { readJson, readOptionalJson } from "../http/body.ts";
+import { badRequest, fromLocal, HttpError } from "../http/http-error.ts";
+import { queryFlag, queryInteger } from "../http/query.ts";
+import { created, empty, ok, type Reply } from "../http/reply.ts";
+import {
+  type Handler,
+  param,
+  type RestContext,
+  type RestRequest,
+  type Route,
+} from "../http/request.ts";
+import { readConfigSpec } from "../translate/cluster/config.ts";
+import {
+  progressJson,
+  readReleaseOptions,
+  readStep,
+  releaseJson,
+} from "../translate/cluster/release.ts";
+import { readSecretSpec } from "../translate/cluster/secret.ts";
+import { admitFields } from "../translate/fields/admit-fields.ts";
+import { JsonObject } from "../translate/fields/json-object.ts";
+import { readNetworkSpec } from "../translate/networks/network.ts";
+import { addressLabelWarnings } from "../translate/services/port-addresses.ts";
+import type { ReleaseCreatedJson } from "../wire/release.ts";
+import { readSpec } from "./services.ts";
+
+const handlers: readonly (readonly [method: string, pattern: string, handler: Handler])[] = [
+  ["GET", "/releases", list],
+  ["GET", "/stacks/{name}/releases", list],
+  ["GET", "/stacks/{name}/releases/{number}", inspect],
+  ["POST", "/stacks/{name}/releases", deploy],
+  ["POST", "/stacks/{name}/releases/dry-run", deploy],
+  ["POST", "/stacks/{name}/rollback", rollback],
+  ["POST", "/stacks/{name}/rollback/dry-run", rollback],
+  ["POST", "/stacks/{name}/cancel", cancel],
+  ["DELETE", "/stacks/{name}/releases", remove],
+];
+
+/** The releases of stacks, which are not part of Docker's API. */
+export const releaseRoutes: readonly Route[] = handlers.map(([method, pattern, handler]) => ({
+  method,
+  pattern,
+  cluster: true,
+  handler: (request, context) => handler(request, context).catch(plainError),
+}));
+
+async function list(request: RestRequest, { backend }: RestContext): Promise<Reply> {
+  const stack = request.path === "/releases" ? "" : stackOf(request);
+  const { releases } = await backend.cluster.listReleases({ stack, isBrief: true });
+  return ok(releases.map(releaseJson));
+}
+
+async function inspect(request: RestRequest, { backend }: RestContext): Promise<Reply> {
+  const text = param(request, "number");
+  if (!/^[1-9]\d{0,14}$/.test(text)) throw badRequest(`"${text}" is not the number of a release`);
+  const { releases, progress } = await backend.cluster.listReleases({
+    stack: stackOf(request),
+    number: Number(text),
+    isBrief: queryFlag(request.query, "brief"),
+  });
+  return ok({
+    ...releaseJson(must(releases[0], "the release")),
+    Progress: progress.map(progressJson),
+  });
+}
+
+async function deploy(request: RestRequest, context: RestContext): Promise<Reply> {
+  const { backend, identity } = context;
+  const body = new JsonObject(await readJson(request));
+  const services: ReleaseStepInput[] = [];
+  const warnings: string[] = [];
+  for (const { item, json } of body.list("Services", readItem)) {
+    const ignored = admitFields(serviceFields, json);
+    const spec = await readSpec(json, backend);
+    services.push(readStep(item, spec));
+    warnings.push(...ignored, ...addressLabelWarnings(spec));
+  }
+  const content = {
+    services,
+    networks: body.objects("Networks", readNetworkSpec),
+    secrets: body.list("Secrets", readSecretSpec),
+    configs: body.list("Configs", readConfigSpec),
+  };
+  const local = new Set((await backend.node.networks.list()).map(({ name }) => name));
+  const taken = content.networks.find(({ annotations }) => local.has(annotations?.name ?? ""));
+  if (taken)
+    throw new HttpError(
+      409,
+      `network ${taken.annotations?.name} exists as a local network of this node; remove it, or rename yours`,
+    );
+  return await create(
+    request,
+    context,
+    { ...readReleaseOptions(body, identity), ...content },
+    warnings,
+  );
+}
+
+async function rollback(request: RestRequest, context: RestContext): Promise<Reply> {
+  const rollbackTo = queryInteger(request.query, "to", 0);
+  if (rollbackTo < 0) throw badRequest(`"${rollbackTo}" is not the number of a release`);
+  const options = readReleaseOptions(
+    new JsonObject((await readOptionalJson(request)) ?? {}),
+    context.identity,
+  );
+  return await create(request, context, { ...options, isRollback: true, rollbackTo }, []);
+}
+
+async function create(
+  request: RestRequest,
+  { backend }: RestContext,
+  wanted: CreateReleaseRequestInput,
+  warnings: readonly string[],
+): Promise<Reply> {
+  const isDryRun = request.path.endsWith("/dry-run");
+  const answer = await backend.cluster.createRelease({
+    ...wanted,
+    stack: stackOf(request),
+    isDryRun,
+  });
+  const release = must(answer.release, "the release");
+  const portsOf = (side: "spec" | "before") =>
+    release.steps.flatMap((step) =>
+      step.action === "STEP_KEEP" ? [] : (step[side]?.endpoint?.ports ?? []),
+    );
+  const before = new Set(portsOf("before").map(({ publishedPort }) => publishedPort));
+  const added = answer.isUnchanged
+    ? []
+    : portsOf("spec").filter((port) => !before.has(port.publishedPort));
+  const held = (await backend.node.portWarnings?.(added)) ?? [];
+  const json: ReleaseCreatedJson = {
+    Release: releaseJson(release),
+    Unchanged: answer.isUnchanged,
+    Warnings: [...new Set([...warnings, ...answer.warnings, ...held])],
+  };
+  return isDryRun || answer.isUnchanged ? ok(json) : created(json);
+}
+
+async function cancel(request: RestRequest, { backend, identity }: RestContext): Promise<Reply> {
+  const { origin } = readReleaseOptions(
+    new JsonObject((await readOptionalJson(request)) ?? {}),
+    identity,
+  );
+  const { number } = await backend.cluster.cancelRelease({
+    stack: stackOf(request),
+    user: origin?.user ?? "",
+  });
+  return ok({ Number: number });
+}
+
+async function remove(request: RestRequest, { backend }: RestContext): Promise<Reply> {
+  await backend.cluster.removeReleases({ stack: stackOf(request) });
+  return empty(204);
+}
+
+function readItem(value: unknown, path: string): { item: JsonObject; json: unknown } {
+  const item = new JsonObject(value, path);
+  return { item, json: field(value, "Spec") };
+}
+
+function stackOf(request: RestRequest): string {
+  const name = param(request, "name");
+  if (/^[a-zA-Z0-9][\w-]{0,62}$/.test(name)) return name;
+  throw badRequest(
+    `"${name.slice(0, 80)}" cannot be the name of a stack: use up to 63 letters, digits, _ and -`,
+  );
+}
+
+// No client of Docker reads these errors, so they need no prefix of gRPC.
+function plainError(error: unknown): never {
+  throw isClusterError(error, "NOT_LEADER") ? error : fromLocal(error);
+}

@@ -1,0 +1,144 @@
+import type { CreateReleaseRequestInput } from "../../../gen/skep/CreateReleaseRequest.ts";
+import type { Release } from "../../../gen/skep/Release.ts";
+import type { ReleaseStep, ReleaseStepInput } from "../../../gen/skep/ReleaseStep.ts";
+import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
+import type { StepProgress } from "../../../gen/skep/StepProgress.ts";
+import type { WhoAmIJson } from "../../wire/access.ts";
+import type {
+  ReleaseFileJson,
+  ReleaseJson,
+  ReleaseProgressJson,
+  ReleaseServiceJson,
+} from "../../wire/release.ts";
+import type { JsonObject } from "../fields/json-object.ts";
+import { timestampJson } from "../fields/time.ts";
+import { serviceSpecJson } from "../services/service-spec.ts";
+
+const states = {
+  RELEASE_DEPLOYING: "deploying",
+  RELEASE_UNDOING: "undoing",
+  RELEASE_DEPLOYED: "deployed",
+  RELEASE_FAILED: "failed",
+} as const;
+const actions = {
+  STEP_KEEP: "keep",
+  STEP_CREATE: "create",
+  STEP_UPDATE: "update",
+  STEP_RETRY: "retry",
+  STEP_RECORD: "record",
+  STEP_REMOVE: "remove",
+} as const;
+const pruneWords = { released: "released", all: "all", none: "none" };
+const textLengthMax = 256;
+const filesMax = 100;
+/** Timers take no longer time than 24 days. */
+const timeoutNanosMax = 7 * 24 * 3600 * 1e9;
+
+/** It has neither the data of secrets, nor credentials, nor the keys of builds. */
+export function releaseJson(release: Release): ReleaseJson {
+  const { origin, meta, endedAt, failure, rollbackTo } = release;
+  const filesOf = (table: string): ReleaseFileJson[] =>
+    release.files
+      .filter((file) => file.table === table)
+      .map(({ name, id, outcome }) => ({
+        Name: name,
+        ID: id,
+        Outcome: outcome as ReleaseFileJson["Outcome"],
+      }));
+  return {
+    Stack: release.stack,
+    Number: release.number,
+    State: states[release.state],
+    User: origin?.user ?? "",
+    ...(meta?.createdAt && { CreatedAt: timestampJson(meta.createdAt) }),
+    ...(endedAt && { EndedAt: timestampJson(endedAt) }),
+    GitCommit: origin?.gitCommit ?? "",
+    Files: origin?.files ?? [],
+    ...(origin?.compose && { Compose: origin.compose }),
+    ...(rollbackTo > 0 && { RollbackTo: rollbackTo }),
+    Services: release.steps.map(stepJson),
+    Networks: release.networks.map(({ id, name, isNew }) => ({ ID: id, Name: name, IsNew: isNew })),
+    Secrets: filesOf("secret"),
+    Configs: filesOf("config"),
+    ...(failure && {
+      Failure: { Message: failure.message, TaskID: failure.taskId, Log: failure.log },
+    }),
+  };
+}
+
+export function progressJson(step: StepProgress): ReleaseProgressJson {
+  return {
+    Name: step.name,
+    State: step.state as ReleaseProgressJson["State"],
+    ReadyTasks: step.readyTasks,
+    WantedTasks: step.wantedTasks,
+    Note: step.note,
+  };
+}
+
+/** Reads what a deploy and a rollback have in common. Throws status 400. */
+export function readReleaseOptions(
+  body: JsonObject,
+  identity: WhoAmIJson | undefined,
+): CreateReleaseRequestInput {
+  const files = body.texts("Files");
+  if (files.length > filesMax) throw body.refusal("Files", `there are more than ${filesMax}`);
+  return {
+    origin: {
+      user: userOf(identity, shortText(body, "Client")),
+      gitCommit: shortText(body, "GitCommit"),
+      files,
+      compose: body.text("Compose"),
+      requestId: shortText(body, "RequestID"),
+    },
+    prune: body.enumValue("Prune", pruneWords, "released"),
+    timeoutMs: Math.ceil(body.integer("Timeout", { max: timeoutNanosMax }) / 1e6),
+  };
+}
+
+/** Reads an item of `Services`, whose `spec` has been read. Throws status 400. */
+export function readStep(item: JsonObject, spec: ServiceSpec): ReleaseStepInput {
+  const registryAuth = item.text("RegistryAuth");
+  const container = spec.task?.container && { ...spec.task.container, registryAuth };
+  return {
+    spec: { ...spec, task: { ...spec.task, container: container ?? null } },
+    dependsOn: item.objects("DependsOn", (one) => ({
+      service: one.text("Service"),
+      condition: one.text("Condition"),
+    })),
+    buildKey: shortText(item, "BuildKey"),
+  };
+}
+
+/** The name that the daemon has checked. On its socket it knows only a number, so the client's own word is added. */
+function userOf(identity: WhoAmIJson | undefined, client: string): string {
+  const user = identity?.User ?? "";
+  return identity?.Via === "socket" && client !== "" ? `${client} (${user})` : user;
+}
+
+function stepJson({
+  name,
+  image,
+  action,
+  dependsOn,
+  spec,
+  before,
+}: ReleaseStep): ReleaseServiceJson {
+  return {
+    Name: name,
+    Image: image,
+    Action: actions[action],
+    DependsOn: dependsOn.map(({ service, condition }) => ({
+      Service: service,
+      Condition: condition,
+    })),
+    ...(spec && { Spec: serviceSpecJson(spec) }),
+    ...(before && { PreviousSpec: serviceSpecJson(before) }),
+  };
+}
+
+function shortText(object: JsonObject, name: string): string {
+  const text = object.text(name);
+  if (text.length <= textLengthMax) return text;
+  throw object.refusal(name, `it is longer than ${textLengthMax} characters`);
+}

@@ -1,0 +1,106 @@
+import type { ServiceSpecJson } from "./service.ts";
+
+// The releases of stacks, which are not part of Docker's API. docs/deploying.md lists the routes.
+
+export type ReleaseStateJson = "deploying" | "undoing" | "deployed" | "failed";
+
+export interface DependencyJson {
+  /** The full name of a service that comes earlier in the release. */
+  readonly Service: string;
+  readonly Condition: string;
+}
+
+/** Body of POST /stacks/{name}/rollback, and part of that of a deploy. */
+export interface ReleaseOptionsJson {
+  /** The same for each repetition of one request. */
+  readonly RequestID?: string;
+  /** Who says that they deploy, such as "ann@laptop". It is recorded only where the daemon knows no name. */
+  readonly Client?: string;
+  /** How long a service may go without progress, in nanoseconds. The default is 10 minutes. */
+  readonly Timeout?: number;
+  /** Which other services of the stack are removed. The default is those of the present release. */
+  readonly Prune?: "released" | "all" | "none";
+}
+
+/** Body of POST /stacks/{name}/releases. The objects have the bodies of their own routes. */
+export interface ReleaseRequestJson extends ReleaseOptionsJson {
+  /** In the order of deployment. References to secrets and configs need only a name. */
+  readonly Services: readonly {
+    readonly Spec: ServiceSpecJson;
+    readonly DependsOn?: readonly DependencyJson[];
+    /** As in the header X-Registry-Auth. */
+    readonly RegistryAuth?: string;
+    /** From the answer of POST /build?stack=. */
+    readonly BuildKey?: string;
+  }[];
+  readonly Networks?: readonly object[];
+  readonly Secrets?: readonly object[];
+  readonly Configs?: readonly object[];
+  readonly GitCommit?: string;
+  readonly Files?: readonly string[];
+  /** The merged compose files, which readers see. */
+  readonly Compose?: string;
+}
+
+export interface ReleaseServiceJson {
+  readonly Name: string;
+  readonly Image: string;
+  /** "retry" runs a failed job or a paused update again. "record" gives a job its spec without running it. */
+  readonly Action: "keep" | "create" | "update" | "retry" | "record" | "remove";
+  readonly DependsOn: readonly DependencyJson[];
+  /** Absent in brief answers, and for a removal. */
+  readonly Spec?: ServiceSpecJson;
+  /** Only until the release has ended. */
+  readonly PreviousSpec?: ServiceSpecJson;
+}
+
+export interface ReleaseFileJson {
+  readonly Name: string;
+  /** The ID of the version. It is random, and says nothing of the content. */
+  readonly ID: string;
+  readonly Outcome: "created" | "changed" | "unchanged";
+}
+
+export interface ReleaseProgressJson {
+  readonly Name: string;
+  readonly State: "waiting" | "working" | "done" | "failed";
+  readonly ReadyTasks: number;
+  readonly WantedTasks: number;
+  readonly Note: string;
+}
+
+export interface ReleaseJson {
+  readonly Stack: string;
+  readonly Number: number;
+  readonly State: ReleaseStateJson;
+  readonly User: string;
+  /** Absent in the answer of a request that makes the release. */
+  readonly CreatedAt?: string;
+  readonly EndedAt?: string;
+  /** Ends in "-dirty" if files differed from it. Empty outside of a repository. */
+  readonly GitCommit: string;
+  readonly Files: readonly string[];
+  /** Absent in brief answers. */
+  readonly Compose?: string;
+  /** For a rollback, the number of the release whose content this one has. */
+  readonly RollbackTo?: number;
+  readonly Services: readonly ReleaseServiceJson[];
+  readonly Networks: readonly {
+    readonly ID: string;
+    readonly Name: string;
+    readonly IsNew: boolean;
+  }[];
+  readonly Secrets: readonly ReleaseFileJson[];
+  readonly Configs: readonly ReleaseFileJson[];
+  readonly Failure?: { readonly Message: string; readonly TaskID: string; readonly Log: string };
+  /** Only in GET /stacks/{name}/releases/{number}, for the newest release. After a failure it is that of the way back. */
+  readonly Progress?: readonly ReleaseProgressJson[];
+}
+
+/** The answer of a deploy, a rollback, and their dry runs. */
+export interface ReleaseCreatedJson {
+  readonly Release: ReleaseJson;
+  /** Nothing would change, so no release was made, and `Release` is the present one. */
+  readonly Unchanged: boolean;
+  readonly Warnings: readonly string[];
+}
