@@ -5,6 +5,7 @@ import type { SessionMessage } from "../gen/skep/SessionMessage.ts";
 import type { Task } from "../gen/skep/Task.ts";
 import type { TaskStatus } from "../gen/skep/TaskStatus.ts";
 import type { TaskStatusUpdateInput } from "../gen/skep/TaskStatusUpdate.ts";
+import { isAttachment } from "../model/networks/attachment.ts";
 import { containerIdOf } from "../model/task-name.ts";
 import { adoptTasks } from "./adopt-tasks.ts";
 import {
@@ -280,6 +281,11 @@ export class Worker implements SessionListener {
 
   refused(reason: string, isFinal: boolean): void {
     this.#deps.onRefused(reason, isFinal);
+    if (!isFinal) return;
+    // Another machine is this node now and runs its tasks. Stopped containers keep their data.
+    for (const task of this.#executor.tasks()) {
+      if (!isAttachment(task)) this.#executor.assign({ ...task, desiredState: "SHUTDOWN" });
+    }
   }
 
   message(message: SessionMessage): void {

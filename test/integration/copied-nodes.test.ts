@@ -90,4 +90,18 @@ describe("a machine with a copy of a node's data root", function () {
     await until("a task on the copy", patienceMs, async () => (await containersOf(copy)) === 1);
     assert.deepEqual([await nodeIdOf(copy), (await swarmOf(copy)).Error], [nodeId, ""]);
   });
+
+  it("stops its tasks and keeps their containers if the node has moved while it was cut off", async () => {
+    const [cutOff, successor] = [copy, worker];
+    await successor.host.boot();
+    await cutOff.host.partition();
+    await successor.start();
+    await until("a second task", patienceMs, async () => (await containersOf(successor)) === 1);
+    assert.equal(await containersOf(cutOff), 1);
+    await cutOff.host.heal();
+    await until("the first one's end", patienceMs, async () => (await containersOf(cutOff)) === 0);
+    assert.match((await swarmOf(cutOff)).Error, /already running at .* so it runs no tasks/);
+    assert.notDeepEqual(await getJson<unknown[]>(cutOff, "/containers/json?all=1"), []);
+    assert.deepEqual([await containersOf(successor), (await swarmOf(successor)).Error], [1, ""]);
+  });
 });
