@@ -11,7 +11,7 @@ import {
   noFilters,
   taskFilters,
 } from "../translate/cluster/list-filters.ts";
-import { taskJson } from "../translate/services/task.ts";
+import { taskJson, tasksJson } from "../translate/services/task.ts";
 import { serviceLogsReply } from "./service-logs.ts";
 
 /** /tasks and the paths below it */
@@ -37,7 +37,7 @@ async function list(request: RestRequest, context: RestContext): Promise<Reply> 
   ]);
   const { tasks } = await cluster.listTasks({ filters: taskFilters(filters, serviceIds, nodeIds) });
   const networks = await networksOf(context, tasks);
-  return ok(tasks.map((task) => taskJson(task, networks)));
+  return ok(tasksJson(tasks, networks));
 }
 
 async function inspect(request: RestRequest, context: RestContext): Promise<Reply> {

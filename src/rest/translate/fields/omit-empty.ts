@@ -3,16 +3,25 @@
  * Add fields in which 0 or false differs from absent afterwards.
  */
 export function omitEmpty<T extends object>(value: T): T {
-  const entries = Object.entries(value).filter(([, field]) => !isEmpty(field));
-  return Object.fromEntries(entries) as T;
+  return without(value, isEmpty) as T;
 }
 
 /** Removes fields that are undefined. */
 export function omitUndefined<T extends object>(
   value: T,
 ): { [K in keyof T]: Exclude<T[K], undefined> } {
-  const entries = Object.entries(value).filter(([, field]) => field !== undefined);
-  return Object.fromEntries(entries) as { [K in keyof T]: Exclude<T[K], undefined> };
+  return without(value, isUndefined) as { [K in keyof T]: Exclude<T[K], undefined> };
+}
+
+// A list of tasks calls this several times for each task, and `Object.fromEntries` is slow.
+function without<T extends object>(value: T, isLeftOut: (field: unknown) => boolean): Partial<T> {
+  const kept: Partial<T> = {};
+  for (const name in value) if (!isLeftOut(value[name])) kept[name] = value[name];
+  return kept;
+}
+
+function isUndefined(field: unknown): boolean {
+  return field === undefined;
 }
 
 function isEmpty(field: unknown): boolean {

@@ -10,8 +10,10 @@ export const zeroTime = "0001-01-01T00:00:00Z";
 export function timestampJson(timestamp: Timestamp | null): string {
   if (timestamp === null) return zeroTime;
   const whole = new Date(timestamp.seconds * 1000).toISOString().slice(0, 19);
-  const digits = String(timestamp.nanos).padStart(9, "0").replace(/0+$/, "");
-  return digits === "" ? `${whole}Z` : `${whole}.${digits}Z`;
+  if (timestamp.nanos === 0) return `${whole}Z`;
+  let [fraction, digits] = [timestamp.nanos, 9];
+  for (; fraction % 10 === 0; fraction /= 10) digits -= 1;
+  return `${whole}.${String(fraction).padStart(digits, "0")}Z`;
 }
 
 /** Formats milliseconds since 1970 as RFC 3339; `zeroTime` for 0. */

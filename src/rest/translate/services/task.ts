@@ -9,31 +9,56 @@ import { clusterNetworkJson } from "../networks/network.ts";
 import { portJson } from "./endpoint.ts";
 import { taskSpecJson } from "./task-spec.ts";
 
+/** Docker's JSON of many tasks. Those that have the same spec share its JSON. */
+export function tasksJson(
+  tasks: readonly Task[],
+  networks: ReadonlyMap<string, Network>,
+): TaskJson[] {
+  const specs = new Map<Task["spec"], TaskJson["Spec"]>();
+  return tasks.map((task) => {
+    const json = taskJson(task, networks, specs.get(task.spec));
+    specs.set(task.spec, json.Spec);
+    return json;
+  });
+}
+
 /** Docker's JSON of a task. Attachments to removed networks, which are missing in `networks`, are omitted. */
-export function taskJson(task: Task, networks: ReadonlyMap<string, Network>): TaskJson {
+export function taskJson(
+  task: Task,
+  networks: ReadonlyMap<string, Network>,
+  spec = specJson(task),
+): TaskJson {
   const attachments = task.networks.flatMap((attachment) => {
     const network = networks.get(attachment.networkId);
     return network === undefined
       ? []
       : [{ Network: clusterNetworkJson(network), Addresses: attachment.addresses }];
   });
-  return {
-    ...objectJson(task.id, task.meta),
-    ...omitEmpty({ Name: task.annotations?.name ?? "" }),
+  // Spread syntax would take several times as long, which counts in a list of thousands.
+  const { ID, Version, CreatedAt, UpdatedAt } = objectJson(task.id, task.meta);
+  const generic = task.assignedGenericResources.map(genericResourceJson);
+  return omitUndefined({
+    ID,
+    Version,
+    CreatedAt,
+    UpdatedAt,
+    Name: task.annotations?.name || undefined,
     Labels: task.annotations?.labels ?? {},
-    Spec: task.spec === null ? { ForceUpdate: 0, Runtime: "container" } : taskSpecJson(task.spec),
-    ...omitEmpty({ ServiceID: task.serviceId, Slot: task.slot, NodeID: task.nodeId }),
+    Spec: spec,
+    ServiceID: task.serviceId || undefined,
+    Slot: task.slot || undefined,
+    NodeID: task.nodeId || undefined,
     Status: statusJson(task),
     DesiredState: nameFor(taskStateNames, task.desiredState),
-    ...omitEmpty<Pick<TaskJson, "NetworksAttachments" | "GenericResources">>({
-      NetworksAttachments: attachments,
-      GenericResources: task.assignedGenericResources.map(genericResourceJson),
-    }),
-    ...omitUndefined({
-      JobIteration: task.jobIteration === null ? undefined : { Index: task.jobIteration.index },
-    }),
+    NetworksAttachments: attachments.length === 0 ? undefined : attachments,
+    GenericResources: generic.length === 0 ? undefined : generic,
+    JobIteration: task.jobIteration === null ? undefined : { Index: task.jobIteration.index },
     Volumes: null,
-  };
+  });
+}
+
+function specJson({ spec }: Task): TaskJson["Spec"] {
+  return spec === null ? { ForceUpdate: 0, Runtime: "container" } : taskSpecJson(spec);
 }
 
 function statusJson({ status, endpoint }: Task): TaskStatusJson {
@@ -42,20 +67,15 @@ function statusJson({ status, endpoint }: Task): TaskStatusJson {
   const hostPorts = (status.state === "RUNNING" ? (endpoint?.ports ?? []) : []).filter(
     ({ publishMode, publishedPort }) => publishMode === "HOST" && publishedPort !== 0,
   );
-  return {
+  return omitUndefined({
     Timestamp: timestampJson(status.timestamp),
     State: nameFor(taskStateNames, status.state),
-    ...omitEmpty({ Message: status.message, Err: status.err }),
-    ...omitUndefined({
-      ContainerStatus:
-        container === null
-          ? undefined
-          : {
-              ContainerID: container.containerId,
-              PID: container.pid,
-              ExitCode: container.exitCode,
-            },
-    }),
+    Message: status.message || undefined,
+    Err: status.err || undefined,
+    ContainerStatus:
+      container === null
+        ? undefined
+        : { ContainerID: container.containerId, PID: container.pid, ExitCode: container.exitCode },
     PortStatus: omitEmpty({ Ports: (status.portStatus?.ports ?? hostPorts).map(portJson) }),
-  };
+  });
 }
