@@ -23,6 +23,10 @@ export class Crowd {
     return this.#children[0]?.pid;
   }
 
+  get pids(): readonly number[] {
+    return this.#children.flatMap(({ pid }) => pid ?? []);
+  }
+
   get size(): number {
     return this.#children.length;
   }

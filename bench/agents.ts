@@ -10,40 +10,25 @@ import { TestDaemon } from "../test/support/test-daemon.ts";
 import { createHosts, type TestHost, type TestNetwork } from "../test/support/test-hosts.ts";
 import { until } from "../test/support/until.ts";
 import { Crowd } from "./agents-crowd.ts";
+import { type Cost, type Figures, formatCosts, formatTargets } from "./agents-tables.ts";
 import { programPath } from "./member-process.ts";
 
 // Measures a manager with many agents, each with its own certificate, connection and session. The agents join and stay
 // idle. Then a service is created and updated on them, a tenth of them vanishes, and the manager is killed and
-// restarted.
-// Usage: agents [--agents 100,500,1000,2000] [--rest SECONDS] [--json FILE] [--profile FOLDER]
+// restarted. With --short, there is no update and no agent vanishes.
+// Usage: agents [--agents 1000,2000] [--short] [--rest SECONDS] [--json FILE] [--profile FOLDER]
 
 const { values: options } = parseArgs({
   options: {
-    agents: { type: "string", default: "100,500,1000,2000" },
-    rest: { type: "string", default: "20" },
+    agents: { type: "string", default: "1000,2000" },
+    short: { type: "boolean", default: false },
+    rest: { type: "string", default: "10" },
     json: { type: "string" },
     profile: { type: "string" },
   },
 });
 const minuteMs = 60_000;
 const clockTicksPerSecond = 100;
-
-interface Figures {
-  readonly agents: number;
-  readonly joinSeconds: number;
-  /** The idle manager's CPU time, in percent of one core. */
-  readonly idlePercent: number;
-  readonly createSeconds: number;
-  readonly createCpuSeconds: number;
-  readonly updateSeconds: number;
-  readonly updateCpuSeconds: number;
-  readonly vanishedSeconds: number;
-  /** Time from the kill until every agent has a session and is ready. */
-  readonly backSeconds: number;
-  /** Number of running nodes that the manager declared down after its restart. */
-  readonly wronglyDown: number;
-  readonly residentMegabytes: number;
-}
 
 let network: TestNetwork | undefined;
 for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => void leave());
@@ -74,7 +59,7 @@ async function main(): Promise<void> {
       network = undefined;
     }
   }
-  process.stdout.write(`\n${new Date().toISOString()}\n\n${format(all)}\n`);
+  process.stdout.write(`\n${formatTargets(all)}\n\n${formatCosts(all)}\n`);
   if (options.json !== undefined) {
     writeFileSync(options.json, `${JSON.stringify({ machine, figures: all }, null, 2)}\n`);
   }
@@ -90,108 +75,81 @@ async function measure(
   await skep(manager, "swarm", "init", "--advertise-addr", managerHost.ip);
   const token = (await skep(manager, "swarm", "join-token", "-q", "worker")).trim();
   const crowd = new Crowd(agentHost, `${managerHost.ip}:2377`, token, count);
+  const part = async (what: string, work: () => Promise<void>): Promise<Cost> => {
+    const cost = await costOf(manager, crowd, work);
+    const [seconds, cpu] = [cost.seconds.toFixed(1), cost.managerCpu.toFixed(1)];
+    await endPart(manager, `${what}: ${seconds} s, ${cpu} s of the manager's CPU time`);
+    return cost;
+  };
+  const service = (...args: string[]) => skep(manager, "service", ...args);
+  const quick = ["--no-resolve-image", "--detach"];
+  const tasks = 2 * count;
+  const gone = options.short ? 0 : Math.round(count / 10 / crowd.size) * crowd.size;
 
-  const joinSeconds = await secondsOf(async () => {
+  const join = await part(`${count} agents joined`, async () => {
     await crowd.ask(() => ({ kind: "join", count: count / crowd.size }));
     await allReady(manager, count + 1);
   });
-  await endPart(manager, `${count} agents joined in ${joinSeconds.toFixed(1)} s`);
   await pause(5_000);
-  const restSeconds = Number(options.rest);
-  const idleFrom = cpuSeconds(manager);
-  await pause(restSeconds * 1_000);
-  const idlePercent = (100 * (cpuSeconds(manager) - idleFrom)) / restSeconds;
-  await endPart(manager, `at rest: ${idlePercent.toFixed(1)} % of a core`);
-
-  const tasks = 2 * count;
-  const quick = ["--no-resolve-image", "--constraint", "node.role==worker", "--detach"];
-  const createFrom = cpuSeconds(manager);
-  const createSeconds = await secondsOf(async () => {
-    await skep(
-      manager,
-      "service",
-      "create",
-      "--name",
-      "web",
-      "--replicas",
-      `${tasks}`,
-      ...quick,
-      "web:1",
-    );
+  const rest = await part("at rest", () => pause(Number(options.rest) * 1_000));
+  const create = await part(`${tasks} tasks run`, async () => {
+    const spread = ["--replicas", `${tasks}`, "--constraint", "node.role==worker"];
+    await service("create", "--name", "web", ...spread, ...quick, "web:1");
     await running(manager, tasks, "web:1");
   });
-  const createCpuSeconds = cpuSeconds(manager) - createFrom;
-  await endPart(manager, `${tasks} tasks run after ${createSeconds.toFixed(1)} s`);
+  let update: Cost | undefined;
+  let vanish: Cost | undefined;
+  if (!options.short) {
+    update = await part("updated", async () => {
+      const parallel = ["--update-parallelism", "0", "--update-monitor", "0s"];
+      await service("update", "--image", "web:2", ...parallel, ...quick, "web");
+      await running(manager, tasks, "web:2");
+    });
+    vanish = await part(`${gone} vanished agents' tasks run elsewhere`, async () => {
+      const wanted = downCount(manager) + gone;
+      await crowd.ask(() => ({ kind: "vanish", count: gone / crowd.size }));
+      await until("the vanished are down", 2 * minuteMs, () => downCount(manager) >= wanted, 250);
+      await running(manager, tasks, "web:2");
+    });
+  }
 
-  const updateFrom = cpuSeconds(manager);
-  const updateSeconds = await secondsOf(async () => {
-    const parallel = ["--update-parallelism", "0", "--update-monitor", "0s", "--detach"];
-    await skep(
-      manager,
-      "service",
-      "update",
-      "--no-resolve-image",
-      "--image",
-      "web:2",
-      ...parallel,
-      "web",
-    );
-    await running(manager, tasks, "web:2");
-  });
-  const updateCpuSeconds = cpuSeconds(manager) - updateFrom;
-  await endPart(manager, `updated after ${updateSeconds.toFixed(1)} s`);
-
-  const gone = Math.round(count / 10 / crowd.size) * crowd.size;
-  const downBefore = downCount(manager);
-  const vanishedSeconds = await secondsOf(async () => {
-    await crowd.ask(() => ({ kind: "vanish", count: gone / crowd.size }));
-    await until(
-      "the vanished are down",
-      2 * minuteMs,
-      () => downCount(manager) >= downBefore + gone,
-      250,
-    );
-    await running(manager, tasks, "web:2");
-  });
-  await endPart(
-    manager,
-    `${gone} vanished agents' tasks run elsewhere after ${vanishedSeconds.toFixed(1)} s`,
-  );
-
-  const downAtKill = downCount(manager);
-  const residentMegabytes = memoryMegabytes(manager);
-  const backSeconds = await secondsOf(async () => {
+  const megabytes = memoryMegabytes(manager, "VmRSS");
+  const peakMegabytes = memoryMegabytes(manager, "VmHWM");
+  const back = await part("all agents are back", async () => {
     await manager.stop("SIGKILL");
     await manager.start();
-    await until(
-      "every agent has a session",
-      5 * minuteMs,
-      async () => {
-        const { connected } = await crowd.ask(() => ({ kind: "report" }));
-        return connected === count - gone;
-      },
-      250,
-    );
+    const isDone = async () =>
+      (await crowd.ask(() => ({ kind: "report" }))).connected === count - gone;
+    await until("every agent has a session", 5 * minuteMs, isDone, 250);
     await allReady(manager, count + 1 - gone);
   });
-  const wronglyDown = downCount(manager) - downAtKill;
-  await endPart(
-    manager,
-    `back after ${backSeconds.toFixed(1)} s, ${wronglyDown} living nodes declared down`,
-  );
+  const wronglyDown = downCount(manager) - gone;
   crowd.stop();
   await manager.stop();
   return {
     agents: count,
-    ...{
-      joinSeconds,
-      idlePercent,
-      createSeconds,
-      createCpuSeconds,
-      updateSeconds,
-      updateCpuSeconds,
-    },
-    ...{ vanishedSeconds, backSeconds, wronglyDown, residentMegabytes },
+    join,
+    rest,
+    create,
+    update,
+    vanish,
+    back,
+    wronglyDown,
+    megabytes,
+    peakMegabytes,
+  };
+}
+
+async function costOf(manager: TestDaemon, crowd: Crowd, work: () => Promise<void>): Promise<Cost> {
+  const agentsCpu = () => crowd.pids.reduce((sum, pid) => sum + cpuSeconds(pid), 0);
+  const { pid } = manager;
+  const [startMs, managerFrom, agentsFrom] = [performance.now(), cpuSeconds(pid), agentsCpu()];
+  await work();
+  return {
+    seconds: (performance.now() - startMs) / 1_000,
+    // A restarted manager counts from its start.
+    managerCpu: cpuSeconds(manager.pid) - (manager.pid === pid ? managerFrom : 0),
+    agentsCpu: agentsCpu() - agentsFrom,
   };
 }
 
@@ -249,49 +207,16 @@ function downCount({ logFile }: TestDaemon): number {
   return readFileSync(logFile, "utf8").split('"node is down"').length - 1;
 }
 
-function cpuSeconds({ pid }: TestDaemon): number {
+function cpuSeconds(pid: number | undefined): number {
   const fields = readFileSync(`/proc/${pid}/stat`, "utf8")
     .replace(/^.*\) /s, "")
     .split(" ");
   return (Number(fields[11]) + Number(fields[12])) / clockTicksPerSecond;
 }
 
-function memoryMegabytes({ pid }: TestDaemon): number {
+function memoryMegabytes({ pid }: TestDaemon, field: "VmRSS" | "VmHWM"): number {
   const status = readFileSync(`/proc/${pid}/status`, "utf8");
-  return (Number(/^VmRSS:\s+(\d+) kB$/m.exec(status)?.[1] ?? 0) * 1024) / 1e6;
-}
-
-async function secondsOf(work: () => Promise<void>): Promise<number> {
-  const startMs = performance.now();
-  await work();
-  return (performance.now() - startMs) / 1_000;
-}
-
-function format(all: readonly Figures[]): string {
-  const rows: (readonly [string, (figures: Figures) => string])[] = [
-    ["all joined and ready", ({ joinSeconds }) => `${joinSeconds.toFixed(1)} s`],
-    ["CPU of the idle manager, of a core", ({ idlePercent }) => `${idlePercent.toFixed(1)} %`],
-    ["2 tasks per agent are running", ({ createSeconds }) => `${createSeconds.toFixed(1)} s`],
-    ["of it CPU time of the manager", ({ createCpuSeconds }) => `${createCpuSeconds.toFixed(1)} s`],
-    ["all tasks are updated", ({ updateSeconds }) => `${updateSeconds.toFixed(1)} s`],
-    ["of it CPU time of the manager", ({ updateCpuSeconds }) => `${updateCpuSeconds.toFixed(1)} s`],
-    [
-      "a tenth of the agents vanish, their tasks run elsewhere",
-      ({ vanishedSeconds }) => `${vanishedSeconds.toFixed(1)} s`,
-    ],
-    [
-      "manager killed, all agents are connected again",
-      ({ backSeconds }) => `${backSeconds.toFixed(1)} s`,
-    ],
-    ["running nodes declared down", ({ wronglyDown }) => `${wronglyDown}`],
-    ["manager's memory", ({ residentMegabytes }) => `${residentMegabytes.toFixed(0)} MB`],
-  ];
-  const cells = [
-    ["agents", ...all.map(({ agents }) => `${agents}`)],
-    ["---", ...all.map(() => "---")],
-    ...rows.map(([what, of]) => [what, ...all.map(of)]),
-  ];
-  return cells.map((row) => `| ${row.join(" | ")} |`).join("\n");
+  return (Number(new RegExp(`^${field}:\\s+(\\d+) kB$`, "m").exec(status)?.[1] ?? 0) * 1024) / 1e6;
 }
 
 function print(text: string): void {
