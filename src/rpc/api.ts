@@ -1,5 +1,6 @@
 import type {
   ClientUnaryCall,
+  handleBidiStreamingCall,
   handleClientStreamingCall,
   handleServerStreamingCall,
   handleUnaryCall,
@@ -40,4 +41,10 @@ type ServiceHandler<Handler> =
       ? (request: Request, context: CallContext, stream: MessageSink<Response>) => Promise<void>
       : Handler extends handleClientStreamingCall<infer Request, infer Response>
         ? (requests: AsyncIterable<Request>, context: CallContext) => Promise<Response>
-        : never;
+        : Handler extends handleBidiStreamingCall<infer Request, infer Response>
+          ? (
+              requests: AsyncIterable<Request>,
+              context: CallContext,
+              stream: MessageSink<Response>,
+            ) => Promise<void>
+          : never;

@@ -18,6 +18,7 @@ import {
   type IdentitySource,
   tlsServerName,
 } from "./credentials.ts";
+import { Exchange } from "./exchange.ts";
 import { callerOptions } from "./limits.ts";
 import { Link, type LinkEvents } from "./link/link.ts";
 import { serviceDefinition } from "./load-proto.ts";
@@ -233,6 +234,26 @@ export class ChannelPool {
       response: promise,
       cancel: () => call.cancel(),
     };
+  }
+
+  /** Calls a method that answers each request of a stream, until `signal` is aborted. */
+  exchange<Request, Response>(
+    address: string,
+    service: string,
+    method: string,
+    signal: AbortSignal,
+  ): Pick<Exchange<Request, Response>, "ask"> {
+    const { path, requestSerialize, responseDeserialize } = methodOf(service, method);
+    const open = () => {
+      const pooled = this.#client(address);
+      const call = pooled.client.makeBidiStreamRequest<Request, Response>(
+        path,
+        requestSerialize as (value: Request) => Buffer,
+        responseDeserialize as (bytes: Buffer) => Response,
+      );
+      return this.#track(pooled, call);
+    };
+    return new Exchange({ open, address, signal, clock: this.#clock });
   }
 
   /** Removes the connection to `address` from the pool. Active calls finish on it. */

@@ -57,6 +57,7 @@ const workerBytesMax: ReadonlyMap<string, number> = new Map([
   ["Dispatcher.UpdateNodeDescription", mebibyte],
   ["Dispatcher.ReportProbes", mebibyte], // up to 256 results
   ["Dispatcher.UpdateTaskStatus", 16 * mebibyte], // up to 1,000 statuses
+  ["Dispatcher.StreamTaskStatus", 16 * mebibyte],
   ["ImageCatalog.FindNeededImages", mebibyte], // up to 500 images
   ["LogBroker.PublishLogs", 16 * mebibyte], // up to 100 lines in each message
 ]);

@@ -9,6 +9,7 @@ import type { Task } from "../../gen/skep/Task.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
 import { AssignmentIndex, type DirtyItem } from "./assignment-index.ts";
+import { isOnlyProgress } from "./assignment-items.ts";
 import { partsOf } from "./message-parts.ts";
 import { NodeAssignments } from "./node-assignments.ts";
 import { ProxyHolds } from "./proxy-holds.ts";
@@ -79,7 +80,7 @@ export class AssignmentFeed {
           for (const part of partsOf(message, takesParts)) await write(part);
         }
         await subscriber.wakeup.wait(signal);
-        if (!signal.aborted) await sleep(this.#clock, batchMs, signal).catch(() => {});
+        if (!signal.aborted) await sleep(this.#clock, batchMs);
       }
     } finally {
       if (this.#subscribers.get(nodeId) === subscriber) this.#subscribers.delete(nodeId);
@@ -125,6 +126,7 @@ export class AssignmentFeed {
       resultsIn: String(assignments.sequence),
       changes,
       more: false,
+      needsNoAck: !this.#holds.waitsFor(assignments.nodeId),
     };
   }
 
@@ -133,7 +135,7 @@ export class AssignmentFeed {
     const stopping: Task[] = [];
     for (const event of events) {
       for (const dirty of this.#index.apply(event, view)) this.#markDirty(dirty);
-      if (event.table === "task") {
+      if (event.table === "task" && !isOnlyProgress(event)) {
         const nodes = new Set([event.object.nodeId, event.previous?.nodeId ?? ""]);
         for (const trial of [event.object.trial, event.previous?.trial]) {
           if (trial) nodes.add(trial.nodeId);

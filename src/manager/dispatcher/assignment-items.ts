@@ -27,6 +27,7 @@ import { taskName } from "../../model/task-name.ts";
 import { atLeast } from "../../model/task-state.ts";
 import { toDuration } from "../../model/time.ts";
 import { stackLabel } from "../../model/validate/annotations.ts";
+import type { StoreEvent } from "../../store/objects.ts";
 
 /** The key of an assignment within a node's set: "task/ID", "endpoint/NETWORK/TASK" and so on. */
 export type ItemKey = `${ItemKind}/${string}`;
@@ -60,6 +61,21 @@ export function isAssigned(task: Task): boolean {
 /** Whether the task still needs its secrets, configs and networks. */
 export function isLive(task: Task): boolean {
   return isAssigned(task) && mayStillRun(task);
+}
+
+/** Whether only the status of a task has changed, and in a way that changes no assignment of its node. */
+export function isOnlyProgress({
+  kind,
+  object,
+  previous,
+}: StoreEvent & { table: "task" }): boolean {
+  if (kind !== "update" || previous === undefined || object.trial) return false;
+  if (isAssigned(object) !== isAssigned(previous) || isLive(object) !== isLive(previous))
+    return false;
+  // The store shares equal parts between the versions of an object.
+  const isKept = (key: keyof Task) =>
+    key === "status" || key === "meta" || object[key] === previous[key];
+  return [object, previous].every((task) => (Object.keys(task) as (keyof Task)[]).every(isKept));
 }
 
 /** Whether the allocator has set everything that nodes need to join the network. */

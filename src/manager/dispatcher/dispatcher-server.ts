@@ -1,6 +1,7 @@
 import { must } from "../../base/assert.ts";
 import { splitHostPort } from "../../base/ip.ts";
 import type { DispatcherHandlers } from "../../gen/skep/Dispatcher.ts";
+import type { SessionMessageInput } from "../../gen/skep/SessionMessage.ts";
 import { durationMs, toDuration } from "../../model/time.ts";
 import type { ServiceHandlers } from "../../rpc/api.ts";
 import type { CallContext } from "../../rpc/call.ts";
@@ -23,6 +24,7 @@ export const dispatcherRoles = {
   Heartbeat: "worker",
   StreamHeartbeats: "worker",
   UpdateTaskStatus: "worker",
+  StreamTaskStatus: "worker",
   UpdateNodeDescription: "worker",
   Assignments: "worker",
   AckAssignments: "worker",
@@ -46,7 +48,8 @@ export function dispatcherHandlers(
   return {
     async session({ description, sessionId }, context, stream) {
       const address = splitHostPort(context.remoteAddress, 0).host;
-      const write = stream.write.bind(stream);
+      const write = (message: SessionMessageInput) =>
+        stream.write({ ...message, takesStatusStream: true });
       checkDescription(nodeIdOf(context), description);
       await active().rollCalls.admit(nodeIdOf(context), { sessionId, address });
       if (context.signal.aborted) return;
@@ -73,6 +76,12 @@ export function dispatcherHandlers(
     async updateTaskStatus({ sessionId, updates }, context) {
       await active().updateTaskStatus(nodeIdOf(context), sessionId, updates);
       return {};
+    },
+    async streamTaskStatus(requests, context, stream) {
+      for await (const { sessionId, updates } of requests) {
+        await active().updateTaskStatus(nodeIdOf(context), sessionId, updates);
+        await stream.write({});
+      }
     },
     async updateNodeDescription({ sessionId, description }, context) {
       checkDescription(nodeIdOf(context), description);

@@ -65,6 +65,12 @@ export class StopHolds {
     return this.#taskIds.has(taskId);
   }
 
+  /** Whether a stop waits for an acknowledgement of this node. */
+  waitsFor(nodeId: string): boolean {
+    for (const { waitingFor } of this.#holds) if (waitingFor.has(nodeId)) return true;
+    return false;
+  }
+
   /** Holds back the stop of `tasks`. `waitingFor` contains the number of the next message for each node. */
   hold(tasks: readonly Task[], waitingFor: Map<string, number>): void {
     if (waitingFor.size === 0) return;

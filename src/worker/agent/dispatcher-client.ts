@@ -16,11 +16,11 @@ import type { HeartbeatResponse } from "../../gen/skep/HeartbeatResponse.ts";
 import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
 import type { SessionMessage } from "../../gen/skep/SessionMessage.ts";
 import type { SessionRequestInput } from "../../gen/skep/SessionRequest.ts";
-import type { TaskStatusUpdateInput } from "../../gen/skep/TaskStatusUpdate.ts";
 import type { UpdateNodeDescriptionRequestInput } from "../../gen/skep/UpdateNodeDescriptionRequest.ts";
 import type { UpdateTaskStatusRequestInput } from "../../gen/skep/UpdateTaskStatusRequest.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import { ManagerPicker } from "./manager-picker.ts";
+import type { SendStatuses } from "./reporter.ts";
 import { answerRollCall, type HeartbeatDeps, sendHeartbeats } from "./send-heartbeats.ts";
 
 const callTimeoutMs = 5_000;
@@ -43,7 +43,7 @@ export interface SessionListener {
   /** A session is open. `send` reports task states, and `attach` requests attachments to networks. */
   connected(
     address: string,
-    send: (updates: TaskStatusUpdateInput[]) => Promise<void>,
+    send: SendStatuses,
     attach: (request: AttachNetworkRequestInput) => Promise<AttachNetworkResponse>,
   ): void;
   disconnected(): void;
@@ -59,7 +59,7 @@ export interface SessionListener {
 }
 
 export interface DispatcherClientDeps extends Pick<HeartbeatDeps, "meter"> {
-  readonly channels: Pick<ChannelPool, "unary" | "serverStream" | "upload">;
+  readonly channels: Pick<ChannelPool, "unary" | "serverStream" | "upload" | "exchange">;
   /** The addresses of the managers, beginning with the most likely leader. */
   readonly managers: () => readonly string[];
   readonly describe: () => NodeDescription;
@@ -221,10 +221,8 @@ export class DispatcherClient {
         this.#backoff.reset();
         this.#busyBackoff.reset();
         this.#wasRedirected = false;
-        listener.connected(
-          address,
-          (updates) => this.#sendStatuses(address, updates),
-          (request) => this.#attach(address, request),
+        listener.connected(address, this.#statusSender(address, message, signal), (request) =>
+          this.#attach(address, request),
         );
         parallel.push(
           sendHeartbeats({ address, sessionId: message.sessionId, signal }, this.#deps).catch(end),
@@ -304,6 +302,7 @@ export class DispatcherClient {
       parts = [];
       const acknowledge = async (): Promise<void> => {
         await listener.assignments(message);
+        if (message.needsNoAck) return;
         await channels.unary<AckAssignmentsRequestInput, object>(
           address,
           "Dispatcher",
@@ -322,14 +321,30 @@ export class DispatcherClient {
     throw new ClusterError("UNAVAILABLE", `manager ${address} ended the assignments`);
   }
 
-  async #sendStatuses(address: string, updates: TaskStatusUpdateInput[]): Promise<void> {
-    await this.#deps.channels.unary<UpdateTaskStatusRequestInput, object>(
-      address,
-      "Dispatcher",
-      "UpdateTaskStatus",
-      { sessionId: this.#sessionId, updates },
-      { timeoutMs: callTimeoutMs, signal: this.#stop.signal },
-    );
+  #statusSender(
+    address: string,
+    { sessionId, takesStatusStream }: SessionMessage,
+    signal: AbortSignal,
+  ): SendStatuses {
+    const { channels } = this.#deps;
+    if (takesStatusStream) {
+      const exchange = channels.exchange<UpdateTaskStatusRequestInput, object>(
+        address,
+        "Dispatcher",
+        "StreamTaskStatus",
+        signal,
+      );
+      return async (updates) => void (await exchange.ask({ sessionId, updates }, callTimeoutMs));
+    }
+    return async (updates) => {
+      await channels.unary<UpdateTaskStatusRequestInput, object>(
+        address,
+        "Dispatcher",
+        "UpdateTaskStatus",
+        { sessionId, updates },
+        { timeoutMs: callTimeoutMs, signal: this.#stop.signal },
+      );
+    };
   }
 
   async #attach(

@@ -1,10 +1,14 @@
 import { type Clock, sleep, type Timer } from "../../base/clock.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
+import type { TaskState } from "../../gen/skep/TaskState.ts";
 import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
 import type { TaskStatusUpdateInput } from "../../gen/skep/TaskStatusUpdate.ts";
 
 const batchDelayMs = 5;
+/** Nothing waits for these states, and they often last only a moment. Each would cost the managers a write. */
+const passingStates: readonly TaskState[] = ["ACCEPTED", "PREPARING", "STARTING"];
+const passingDelayMs = 500;
 const updatesPerCallMax = 1_000;
 const retryDelayMs = 250;
 
@@ -21,6 +25,7 @@ export class Reporter {
   readonly #pending = new Map<string, TaskStatus>();
   #send: SendStatuses | undefined;
   #timer: Timer | undefined;
+  #dueMs = 0;
   #sending = false;
 
   constructor(deps: { clock: Clock; log: Logger }) {
@@ -30,7 +35,7 @@ export class Reporter {
 
   report(taskId: string, status: TaskStatus): void {
     this.#pending.set(taskId, status);
-    this.#schedule(batchDelayMs);
+    this.#schedule(isPassing(status) ? passingDelayMs : batchDelayMs);
   }
 
   /** Starts to send to a new leader, beginning with the latest status of every task (`statuses`). */
@@ -58,8 +63,11 @@ export class Reporter {
   }
 
   #schedule(delayMs: number): void {
-    if (this.#send === undefined || this.#sending || this.#timer !== undefined) return;
-    if (this.#pending.size === 0) return;
+    if (this.#send === undefined || this.#sending || this.#pending.size === 0) return;
+    const dueMs = this.#clock.monotonic() + delayMs;
+    if (this.#timer !== undefined && this.#dueMs <= dueMs) return;
+    this.#timer?.cancel();
+    this.#dueMs = dueMs;
     this.#timer = this.#clock.setTimer(delayMs, () => {
       this.#timer = undefined;
       void this.#flush();
@@ -77,6 +85,7 @@ export class Reporter {
       for (const [taskId, status] of batch) {
         if (this.#pending.get(taskId) === status) this.#pending.delete(taskId);
       }
+      if ([...this.#pending.values()].every(isPassing)) delayMs = passingDelayMs;
     } catch (error) {
       delayMs = retryDelayMs;
       this.#log.debug({ err: errorMessage(error) }, "could not report task states; will retry");
@@ -85,4 +94,8 @@ export class Reporter {
     }
     this.#schedule(delayMs);
   }
+}
+
+function isPassing({ state }: TaskStatus): boolean {
+  return passingStates.includes(state);
 }

@@ -55,6 +55,10 @@ class FakeManagers implements Pick<ChannelPool, "unary" | "serverStream" | "uplo
     return { period: { seconds: 5, nanos: 0 } } as Response;
   }
 
+  exchange(): never {
+    throw new ClusterError("UNIMPLEMENTED", "these managers take no stream of statuses");
+  }
+
   upload(): never {
     throw new ClusterError("UNIMPLEMENTED", "these managers take no stream of heartbeats");
   }
@@ -106,7 +110,7 @@ class FakeManagers implements Pick<ChannelPool, "unary" | "serverStream" | "uplo
     type: AssignmentsMessage["type"],
     appliesTo: string,
     resultsIn: string,
-    part: Pick<AssignmentsMessageInput, "changes" | "more"> = {},
+    part: Pick<AssignmentsMessageInput, "changes" | "more" | "needsNoAck"> = {},
   ): Promise<void> {
     const message = { type, appliesTo, resultsIn, ...part };
     this.#push("Assignments", assignmentsCodec.decode(assignmentsCodec.encode(message)));
@@ -315,6 +319,14 @@ describe("DispatcherClient", () => {
     show();
     await settle();
     assert.deepEqual(acks(), ['m2 AckAssignments {"sessionId":"session1","resultsIn":"v1"}']);
+  });
+
+  it("leaves out an acknowledgement that the leader does not need", async () => {
+    await start("m2");
+    await managers.openSession();
+    await managers.assign("COMPLETE_SET", "", "1", { needsNoAck: true });
+    assert.deepEqual(listener.events.slice(2), ["assignments 1"]);
+    assert.ok(!managers.calls.some((call) => call.includes("AckAssignments")));
   });
 
   it("applies a message that comes in parts as a whole, and acknowledges it once", async () => {

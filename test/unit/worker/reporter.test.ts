@@ -44,6 +44,19 @@ describe("Reporter", () => {
     assert.equal(sent.length, 1, "nothing is sent again");
   });
 
+  it("sends a passing state only if it lasts", async () => {
+    const { clock, sent, reporter, send } = setUp();
+    reporter.connected(send, []);
+    reporter.report("a", status("PREPARING"));
+    await clock.run(400);
+    reporter.report("a", status("READY"));
+    await clock.run(10);
+    assert.deepEqual(sent, [["a READY"]]);
+    reporter.report("a", status("STARTING"));
+    await clock.run(510);
+    assert.deepEqual(sent, [["a READY"], ["a STARTING"]]);
+  });
+
   it("keeps states while there is no manager, and sends all states to a new one", async () => {
     const { clock, sent, reporter, send } = setUp();
     reporter.report("a", status("RUNNING"));

@@ -339,6 +339,20 @@ describe("the dispatcher", () => {
       assert.deepEqual(brief(one.messages[2]), ["task task1 SHUTDOWN"]);
     });
 
+    it("asks for an acknowledgement only while a stop waits for it", async () => {
+      const agents = await twoNodes();
+      await shutDown("task1");
+      for (const [at, { sessionId, messages }] of agents.entries()) {
+        dispatcher.acknowledge(`node${at + 1}`, sessionId, String(messages[1]?.resultsIn));
+      }
+      await memory.clock.run(20);
+      const needsNoAck = agents.map(({ messages }) => messages.map((one) => one.needsNoAck));
+      assert.deepEqual(needsNoAck, [
+        [true, false, true],
+        [true, false],
+      ]);
+    });
+
     it("also applies to a task that the manager rejected", async () => {
       const [one, two] = await twoNodes();
       const rejected = { state: "REJECTED" as const, message: noLongerFits, err: noLongerFits };
