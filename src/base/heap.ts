@@ -17,6 +17,12 @@ const neverMs = 2 ** 31 - 1;
  */
 const growByPercent = 75;
 const growBytesMax = 256 * 1024 * 1024;
+/**
+ * From this many sockets and other handles on, a process serves a crowd of nodes. Then every young collection takes long
+ * anyway, so V8's default saves CPU time, and the heap is large enough to be worth keeping close to its live objects.
+ */
+const crowdHandles = 500;
+const crowd = { collectAtPercent: 80, growByPercent: 30 };
 /** How often the size of the heap is checked. */
 const checkIntervalMs = 5_000;
 
@@ -37,17 +43,28 @@ export function shortenMinorCollections(): void {
 export function limitMajorCollections(): void {
   let flags: readonly string[] = [];
   setInterval(() => {
-    const wanted = flagsFor(process.memoryUsage().heapUsed);
+    const wanted = flagsFor(
+      process.memoryUsage().heapUsed,
+      process.getActiveResourcesInfo().length,
+    );
     for (const flag of wanted) if (!flags.includes(flag)) setFlagsFromString(flag);
     flags = wanted;
   }, checkIntervalMs).unref();
 }
 
-/** The flags of V8 for a heap of this size. */
-export function flagsFor(heapBytes: number): readonly string[] {
+/** The flags of V8 for a process with a heap of this size, and with this many handles. */
+export function flagsFor(heapBytes: number, handles: number): readonly string[] {
   const isLarge = heapBytes > largeHeapBytes;
+  const percents =
+    handles >= crowdHandles
+      ? crowd
+      : {
+          collectAtPercent,
+          growByPercent: isLarge && heapBytes < growBytesMax ? growByPercent : 0,
+        };
   return [
     `--gc-memory-reducer-start-delay-ms=${isLarge ? neverMs : reducerDelayMs}`,
-    `--heap-growing-percent=${isLarge && heapBytes < growBytesMax ? growByPercent : 0}`,
+    `--heap-growing-percent=${percents.growByPercent}`,
+    `--minor-gc-task-trigger=${percents.collectAtPercent}`,
   ];
 }

@@ -1,4 +1,4 @@
-import { randomBytes } from "node:crypto";
+import { randomBytes, randomInt } from "node:crypto";
 
 /** The source of random numbers, except for keys. Tests and simulations pass a seeded one. */
 export interface Random {
@@ -9,7 +9,7 @@ export interface Random {
 
 /** The cryptographic random number generator of the system. */
 export const systemRandom: Random = {
-  float: () => randomBytes(6).readUIntBE(0, 6) / 2 ** 48,
+  float: () => randomInt(2 ** 47) / 2 ** 47,
   bytes: (count) => randomBytes(count),
 };
 

@@ -27,6 +27,11 @@ export interface Decision {
   readonly wakeAtMs?: number;
   /** Other keys that must be reconciled too. */
   readonly alsoDecide?: readonly string[];
+  /**
+   * For a decision that reads very many objects: events do not cause the next one for this key until so many
+   * milliseconds have passed. Otherwise the work would grow with the number of objects times the number of events.
+   */
+  readonly restMs?: number;
 }
 
 /**
@@ -44,6 +49,11 @@ export interface Reconciler {
     key: string,
     context: { readonly nowMs: number; newId(): string },
   ): Decision;
+}
+
+/** The `restMs` of a decision that has read so many objects: 100 ms for each full thousand. */
+export function restAfter(objects: number): number {
+  return 100 * Math.floor(objects / 1_000);
 }
 
 export interface ReconcileLoopDeps {
@@ -66,6 +76,7 @@ export class ReconcileLoop {
   readonly #backoff: Backoff;
   readonly #stopping = new AbortController();
   readonly #wakes = new Map<string, Timer>();
+  readonly #rests = new Map<string, { readonly timer: Timer; isDirty: boolean }>();
   readonly #keyBackoffs = new Map<string, Backoff>();
   #dirty = new Set<string>();
   /** The number of dirty keys that must be committed one by one, to find the one that causes an error. */
@@ -98,6 +109,8 @@ export class ReconcileLoop {
     this.#timer?.cancel();
     for (const timer of this.#wakes.values()) timer.cancel();
     this.#wakes.clear();
+    for (const { timer } of this.#rests.values()) timer.cancel();
+    this.#rests.clear();
     await this.#pass;
   }
 
@@ -107,8 +120,24 @@ export class ReconcileLoop {
   }
 
   #markKeys(keys: Iterable<string>): void {
-    for (const key of keys) this.#dirty.add(key);
+    for (const key of keys) this.#mark(key);
     this.#schedule(this.#deps.debounceMs ?? 0);
+  }
+
+  #mark(key: string): void {
+    const rest = this.#rests.get(key);
+    if (rest === undefined) this.#dirty.add(key);
+    else rest.isDirty = true;
+  }
+
+  #rest(key: string, restMs: number): void {
+    if (this.#rests.has(key) || this.#stopping.signal.aborted) return;
+    const timer = this.#deps.clock.setTimer(restMs, () => {
+      this.#rests.delete(key);
+      if (rest.isDirty) this.#markKeys([key]);
+    });
+    const rest = { timer, isDirty: false };
+    this.#rests.set(key, rest);
   }
 
   #schedule(delayMs: number): void {
@@ -180,7 +209,8 @@ export class ReconcileLoop {
     const { clock, random } = this.#deps;
     const context = { nowMs: clock.now(), newId: () => newId(random) };
     const decision = this.#reconciler.reconcile(view, key, context);
-    for (const other of decision.alsoDecide ?? []) this.#dirty.add(other);
+    for (const other of decision.alsoDecide ?? []) this.#mark(other);
+    if (decision.restMs) this.#rest(key, decision.restMs);
     this.#wakes.get(key)?.cancel();
     this.#wakes.delete(key);
     if (decision.wakeAtMs !== undefined) this.#wakeIn(key, decision.wakeAtMs - context.nowMs);

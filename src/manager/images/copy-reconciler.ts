@@ -1,7 +1,7 @@
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { StoreEvent } from "../../store/objects.ts";
-import type { Reconciler } from "../../store/reconcile-loop.ts";
+import { type Reconciler, restAfter } from "../../store/reconcile-loop.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
 import { changeNode } from "../common/change-node.ts";
 import { Holdings } from "./holdings.ts";
@@ -21,7 +21,12 @@ export function copyReconciler(): Reconciler {
     keysOf: (event) => (concernsCopies(event) ? [everything] : []),
     allKeys: () => [everything],
     reconcile(view, key, { nowMs }) {
-      if (key === everything) return { changes: [], alsoDecide: keysIn(view) };
+      if (key === everything) {
+        const alsoDecide = keysIn(view);
+        // Each image is looked up in all nodes and services. A look costs a tenth of reading a task.
+        const looks = alsoDecide.length * (view.count("node") + view.count("service"));
+        return { changes: [], alsoDecide, restMs: restAfter(looks / 10) };
+      }
       const context = { view, holdings, nowMs };
       const services = [...view.all("service")].filter((service) => imageOf(service) === key);
       const plans = services

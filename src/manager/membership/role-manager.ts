@@ -2,6 +2,8 @@ import { unreachable } from "../../base/assert.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
 import type { RaftMember } from "../../gen/skep/RaftMember.ts";
+import { isManager } from "../../model/features/availability.ts";
+import type { StoreEvent } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
 import { changeNode } from "../common/change-node.ts";
 import { planRoles, type RoleAction } from "./plan-roles.ts";
@@ -39,7 +41,7 @@ export class RoleManager {
     this.#unsubscribe = [
       raft.onMembers(() => this.#scheduleRun()),
       store.subscribe((events) => {
-        if (events.some(({ table }) => table === "node")) this.#scheduleRun();
+        if (events.some(concernsManager)) this.#scheduleRun();
       }),
     ];
     this.#scheduleRun();
@@ -139,4 +141,9 @@ export class RoleManager {
         unreachable(action);
     }
   }
+}
+
+// A pass reads all nodes, so the many changes of workers must not cause one.
+function concernsManager(event: StoreEvent): boolean {
+  return event.table === "node" && [event.object, event.previous ?? event.object].some(isManager);
 }

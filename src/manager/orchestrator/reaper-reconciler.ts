@@ -1,16 +1,23 @@
+import type { Task } from "../../gen/skep/Task.ts";
 import { clusterSettingsOf } from "../../model/defaults.ts";
-import type { Reconciler } from "../../store/reconcile-loop.ts";
+import { isReplicated } from "../../model/service-mode.ts";
+import { type Reconciler, restAfter } from "../../store/reconcile-loop.ts";
+import type { StoreView } from "../../store/store-view.ts";
 import { earliestWake } from "./actions.ts";
 import { changesOf } from "./apply-action.ts";
 import { planAttachmentReap } from "./attachments.ts";
 import { planReap } from "./reaper.ts";
 import { nodesOf } from "./service-reconciler.ts";
+import { keepsLastTask } from "./updates/drain-handover.ts";
 
-/** Removes tasks from the store that are no longer needed. Keys are service ids, or "" for tasks without a service. */
+/**
+ * Removes tasks from the store that are no longer needed. Keys are service ids, "SERVICE/SLOT" after a change of one
+ * task of a replicated service, or "" for tasks without a service.
+ */
 export const reaperReconciler: Reconciler = {
   name: "reaper",
   *keysOf(event, view) {
-    if (event.table === "task" && event.kind !== "remove") yield event.object.serviceId;
+    if (event.table === "task" && event.kind !== "remove") yield keyOfTask(event.object, view);
     if (event.table === "cluster") yield* this.allKeys(view);
     if (event.table === "service") yield event.object.id;
   },
@@ -19,14 +26,23 @@ export const reaperReconciler: Reconciler = {
   },
   reconcile(view, key, { nowMs }) {
     const limit = clusterSettingsOf(view.cluster()).taskHistoryLimit;
-    const service = view.get("service", key);
-    const tasks = [...view.tasksOfService(key)];
+    const [serviceId = "", slot] = key.split("/");
+    const service = view.get("service", serviceId);
+    const tasks =
+      slot === undefined ? view.tasksOfService(key) : view.tasksOfSlot(serviceId, Number(slot));
     const actions = planReap(service, tasks, nodesOf(view), { limit });
     if (key === "") actions.push(...planAttachmentReap(tasks, nowMs));
     const wakeAtMs = earliestWake(actions);
     return {
       changes: changesOf(actions, nowMs),
       ...(wakeAtMs === undefined ? {} : { wakeAtMs }),
+      restMs: restAfter(tasks.length),
     };
   },
 };
+
+function keyOfTask({ serviceId, slot }: Task, view: StoreView): string {
+  const service = view.get("service", serviceId);
+  const isAlone = service !== undefined && isReplicated(service) && !keepsLastTask(service);
+  return isAlone ? `${serviceId}/${slot}` : serviceId;
+}

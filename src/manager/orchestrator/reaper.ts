@@ -2,6 +2,7 @@ import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { restartPolicyOf } from "../../model/defaults.ts";
 import { isNodeFault } from "../../model/pressure.ts";
+import { isReplicated } from "../../model/service-mode.ts";
 import type { Action } from "./actions.ts";
 import { lastNodeFaults } from "./node-faults.ts";
 import { type Slot, slotKeysOf, slotsOf } from "./slots.ts";
@@ -38,12 +39,17 @@ export function planReap(
       // Without the service, no other code handles this task.
       (service === undefined && observedState(task) === "ORPHANED"),
   );
-  if (service !== undefined && rules.limit >= 0) {
+  if (service !== undefined && rules.limit >= 0 && mayHaveSurplus(service, tasks, rules.limit)) {
     for (const slot of slotsOf(service, tasks, nodes, slotKeysOf(service))) {
       removed.push(...surplusHistory(service, slot, nodes, rules.limit));
     }
   }
   return removed.map((task) => ({ kind: "removeTask", taskId: task.id }));
+}
+
+// Saves describing the slots. A numbered slot keeps `limit` ended tasks, or at least two if it counts restart attempts.
+function mayHaveSurplus(service: Service, tasks: readonly Task[], limit: number): boolean {
+  return !isReplicated(service) || tasks.filter(hasEnded).length > Math.min(limit, 2);
 }
 
 function surplusHistory(service: Service, slot: Slot, nodes: NodeLookup, limit: number): Task[] {

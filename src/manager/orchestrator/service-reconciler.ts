@@ -4,7 +4,7 @@ import type { Task } from "../../gen/skep/Task.ts";
 import { isReplicated, isReplicatedJob } from "../../model/service-mode.ts";
 import { isWithItsVolume } from "../../model/volumes/tracking.ts";
 import type { StoreEvent } from "../../store/objects.ts";
-import type { Reconciler } from "../../store/reconcile-loop.ts";
+import { type Reconciler, restAfter } from "../../store/reconcile-loop.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { type Action, earliestWake } from "./actions.ts";
 import { changesOf } from "./apply-action.ts";
@@ -30,8 +30,11 @@ export const serviceReconciler: Reconciler = {
     const service = view.get("service", serviceId);
     const nodes = nodesOf(view);
     let actions: Action[] | undefined;
+    let restMs = 0;
     if (slot === undefined) {
-      actions = reconcileService(service, view.tasksOfService(serviceId), nodes, context);
+      const tasks = view.tasksOfService(serviceId);
+      actions = reconcileService(service, tasks, nodes, context);
+      restMs = restAfter(tasks.length);
     } else {
       const tasks = view.tasksOfSlot(serviceId, Number(slot));
       actions = service && reconcileSlot(service, tasks, nodes, context);
@@ -41,6 +44,7 @@ export const serviceReconciler: Reconciler = {
     return {
       changes: changesOf(actions, nowMs),
       ...(wakeAtMs === undefined ? {} : { wakeAtMs }),
+      ...(restMs === 0 ? {} : { restMs }),
     };
   },
 };

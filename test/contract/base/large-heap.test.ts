@@ -7,25 +7,41 @@ const megabyte = 1_000_000;
 describe("a heap's flags", () => {
   const reducer = "--gc-memory-reducer-start-delay-ms=";
   const growing = "--heap-growing-percent=";
-  const table: { name: string; megabytes: number; want: string[] }[] = [
+  const trigger = "--minor-gc-task-trigger=";
+  const table: { name: string; megabytes: number; handles: number; want: string[] }[] = [
     {
       name: "V8's defaults for a small heap",
       megabytes: 30,
-      want: [`${reducer}8000`, `${growing}0`],
+      handles: 20,
+      want: [`${reducer}8000`, `${growing}0`, `${trigger}25`],
     },
-    { name: "100,000 tasks", megabytes: 100, want: [`${reducer}2147483647`, `${growing}75`] },
+    {
+      name: "100,000 tasks",
+      megabytes: 100,
+      handles: 20,
+      want: [`${reducer}2147483647`, `${growing}75`, `${trigger}25`],
+    },
     {
       name: "V8's default growth for a very large heap",
       megabytes: 900,
-      want: [`${reducer}2147483647`, `${growing}0`],
+      handles: 20,
+      want: [`${reducer}2147483647`, `${growing}0`, `${trigger}25`],
+    },
+    {
+      name: "5,000 agents",
+      megabytes: 400,
+      handles: 5_000,
+      want: [`${reducer}2147483647`, `${growing}30`, `${trigger}80`],
     },
   ];
-  for (const { name, megabytes, want } of table) {
-    it(name, () => assert.deepEqual(flagsFor(megabytes * megabyte), want));
+  for (const { name, megabytes, handles, want } of table) {
+    it(name, () => assert.deepEqual(flagsFor(megabytes * megabyte, handles), want));
   }
 
   it("are known to this V8", () => {
-    const flags = table.flatMap(({ megabytes }) => flagsFor(megabytes * megabyte));
+    const flags = table.flatMap(({ megabytes, handles }) =>
+      flagsFor(megabytes * megabyte, handles),
+    );
     // V8 says so on its standard error, and goes on.
     const { stderr } = spawnSync(process.execPath, [...flags, "-e", ""], { encoding: "utf8" });
     assert.equal(stderr, "");

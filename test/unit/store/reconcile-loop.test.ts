@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { ClusterError } from "../../../src/base/errors.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import type { TaskSpecInput } from "../../../src/gen/skep/TaskSpec.ts";
-import { ReconcileLoop, type Reconciler } from "../../../src/store/reconcile-loop.ts";
+import { ReconcileLoop, type Reconciler, restAfter } from "../../../src/store/reconcile-loop.ts";
 import { aServiceSpec, aTask, aTaskSpec } from "../../support/builders.ts";
 import { createMemoryStore, type MemoryStore } from "../../support/memory-proposer.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
@@ -191,6 +191,33 @@ describe("the reconcile loop", () => {
     assert.equal(made.store.view().count("task"), 2);
     await made.clock.run(5_000);
     assert.equal(made.store.view().count("task"), 3);
+    await loop.stop();
+  });
+
+  it("decides a resting key once for all events, when its rest is over", async () => {
+    const made = createMemoryStore();
+    const decisions: string[] = [];
+    const eager = filler(decisions);
+    const loop = startLoop(made, {
+      ...eager,
+      reconcile: (view, key, context) => ({
+        ...eager.reconcile(view, key, context),
+        restMs: restAfter(key === "large" ? 4_000 : 999),
+      }),
+    });
+    made.seed("service", service("large", 0), service("small", 0));
+    for (let count = 0; count < 5; count += 1) {
+      await made.clock.run(10);
+      for (const serviceId of ["large", "small"]) {
+        made.seed("task", aTask({ id: `${serviceId}${count}`, serviceId }));
+      }
+    }
+    const counts = () =>
+      ["large", "small"].map((id) => decisions.filter((key) => key === id).length);
+    await made.clock.run(100);
+    assert.deepEqual(counts(), [1, 6]);
+    await made.clock.run(1_000);
+    assert.deepEqual(counts(), [2, 6]);
     await loop.stop();
   });
 

@@ -4,7 +4,7 @@ import type { EndpointSpec } from "../../../gen/skep/EndpointSpec.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import type { TaskSpec } from "../../../gen/skep/TaskSpec.ts";
-import { matchesConstraints, parseConstraint } from "../../../model/constraint.ts";
+import { type Constraint, matchesConstraints, parseConstraint } from "../../../model/constraint.ts";
 import { routedPorts } from "../../../model/routes/service-routes.ts";
 import { taskStateOrder } from "../../../model/task-state.ts";
 import { type NodeLookup, observedState, specVersionOf } from "../task-facts.ts";
@@ -24,27 +24,45 @@ export function isTaskDirty(service: Service, task: Task, nodes: NodeLookup): bo
  */
 export function dirtyTest(service: Service, nodes: NodeLookup): (task: Task) => boolean {
   const wanted = service.spec?.task ?? null;
-  const sameSpecs = new Map<number, boolean>();
+  const differences = new Map<number, Difference>();
+  let constraints: Constraint[] | undefined;
+  const placementFits = ({ nodeId }: Task): boolean => {
+    const node = nodes.get(nodeId);
+    constraints ??= (wanted?.placement?.constraints ?? []).map(parseConstraint);
+    return node !== undefined && matchesConstraints(constraints, node);
+  };
   return (task) => {
     const version = specVersionOf(task);
     if (version === specVersionOf(service)) return false;
-    if (!sameEndpoint(service.spec?.endpoint ?? null, task)) return true;
-    if (lacksRoutedPort(service, task)) return true;
-    let isSame = sameSpecs.get(version);
-    if (isSame === undefined) {
-      isSame = isDeepStrictEqual(wanted, task.spec);
-      sameSpecs.set(version, isSame);
-    }
-    return !isSame && differsRelevantly(wanted, task, nodes);
+    const difference = differences.get(version) ?? differenceOf(wanted, task.spec);
+    differences.set(version, difference);
+    return (
+      difference.inOthers ||
+      (difference.inPlacement && !placementFits(task)) ||
+      (difference.inCredentials && !hasImage(task)) ||
+      !sameEndpoint(service.spec?.endpoint ?? null, task) ||
+      lacksRoutedPort(service, task)
+    );
   };
 }
 
-function differsRelevantly(wanted: TaskSpec | null, task: Task, nodes: NodeLookup): boolean {
-  if (wanted === null || task.spec === null) return true;
-  let like = task.spec;
-  if (placementStillFits(wanted, task, nodes)) like = { ...like, placement: wanted.placement };
-  if (hasImage(task)) like = withCredentialsOf(like, wanted);
-  return !isDeepStrictEqual(wanted, like);
+/** The parts in which two task specs differ. */
+interface Difference {
+  readonly inPlacement: boolean;
+  readonly inCredentials: boolean;
+  readonly inOthers: boolean;
+}
+
+function differenceOf(wanted: TaskSpec | null, spec: TaskSpec | null): Difference {
+  if (wanted === null || spec === null) {
+    return { inPlacement: false, inCredentials: false, inOthers: wanted !== spec };
+  }
+  const like = withCredentialsOf({ ...spec, placement: wanted.placement }, wanted);
+  return {
+    inPlacement: !isDeepStrictEqual(wanted.placement, spec.placement),
+    inCredentials: wanted.container?.registryAuth !== spec.container?.registryAuth,
+    inOthers: !isDeepStrictEqual(wanted, like),
+  };
 }
 
 /** Whether two tasks were created from equal specs, even if the service's version differs. */
@@ -68,12 +86,6 @@ function sameEndpoint(wanted: EndpointSpec | null, task: Task): boolean {
 
 function withDefaults(spec: EndpointSpec | null): EndpointSpec {
   return spec ?? { mode: "VIP", ports: [] };
-}
-
-function placementStillFits(wanted: TaskSpec, task: Task, nodes: NodeLookup): boolean {
-  const node = nodes.get(task.nodeId);
-  if (node === undefined) return false;
-  return matchesConstraints((wanted.placement?.constraints ?? []).map(parseConstraint), node);
 }
 
 function hasImage(task: Task): boolean {
