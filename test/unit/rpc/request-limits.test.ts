@@ -51,6 +51,7 @@ describe("the size of requests", function () {
       heartbeat: async () => ({}),
       streamHeartbeats: async () => ({}),
       updateTaskStatus: async () => ({}),
+      streamTaskStatus: async () => {},
       updateNodeDescription: async () => ({}),
       assignments: async () => {},
       ackAssignments: async () => ({}),
