@@ -37,6 +37,10 @@ const groups: readonly Group[] = [
     load: async () => (await import("./commands/stack.ts")).addStackCommands,
   },
   {
+    words: { status: "List what is wrong in the swarm, and exit with 1 if anything is" },
+    load: async () => (await import("./commands/status.ts")).addStatusCommand,
+  },
+  {
     words: { top: "Show the resource usage of services, nodes and tasks" },
     load: async () => (await import("./commands/top.ts")).addTopCommand,
   },

@@ -1,5 +1,6 @@
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from "prom-client";
 import type { Meter } from "../base/meter.ts";
+import type { Problem } from "../gen/skep/Problem.ts";
 import { taskStates } from "../model/task-state.ts";
 import type { ContainerRuntime } from "../runtime/container-runtime.ts";
 import type { StoreView } from "../store/store-view.ts";
@@ -8,6 +9,7 @@ import type { StoreView } from "../store/store-view.ts";
 export interface MetricsManager {
   readonly store: { view(): StoreView };
   isLeader(): boolean;
+  problems(): Promise<readonly Problem[]>;
 }
 
 /** Where the metrics are read from at each request. */
@@ -83,6 +85,7 @@ export class DaemonMetrics implements Meter {
     this.#addEngine(sources);
     this.#addCluster(sources);
     this.#addRaft(sources);
+    this.#addProblems(sources);
   }
 
   observe(name: string, value: number): void {
@@ -178,6 +181,21 @@ export class DaemonMetrics implements Meter {
       },
       ["state"],
     );
+  }
+
+  #addProblems({ manager }: MetricsSources): void {
+    new Gauge({
+      name: "skep_problem",
+      help: "The problems that skep status lists",
+      labelNames: ["kind", "object", "name", "stack"],
+      registers: [this.#registry],
+      async collect() {
+        const problems = (await manager()?.problems()) ?? [];
+        this.reset();
+        for (const { kind, object, name, stack } of problems)
+          this.inc({ kind, object, name, stack });
+      },
+    });
   }
 
   #addRaft({ raft }: MetricsSources): void {

@@ -9,6 +9,7 @@ import type { Transaction } from "../store/store-view.ts";
 import { Autoscaler } from "./autoscaler/autoscaler.ts";
 import type { NewCluster } from "./cluster-init.ts";
 import { Dispatcher } from "./dispatcher/dispatcher.ts";
+import { FailureRecorder } from "./failures/failure-recorder.ts";
 import { startLeaderLoops } from "./leader-loops.ts";
 import { LogBroker } from "./logs/log-broker.ts";
 import type { RaftControl } from "./membership/raft-control.ts";
@@ -38,6 +39,7 @@ interface LeaderParts {
   readonly dispatcher: Dispatcher;
   readonly logBroker: LogBroker;
   readonly releaseLogs: { stop(): Promise<void> };
+  readonly failures: FailureRecorder;
   readonly autoscaler: Autoscaler;
   readonly loops: { stop(): Promise<void> };
 }
@@ -147,11 +149,14 @@ export class Leadership {
     const autoscaler = new Autoscaler({ ...this.#deps, samples: dispatcher.metrics });
     autoscaler.start();
     const logBroker = new LogBroker({ store, clock, random });
+    const failures = new FailureRecorder({ ...this.#deps, logs: logBroker });
+    failures.start();
     this.#parts = {
       autoscaler,
       dispatcher,
       logBroker,
       releaseLogs: startFailureLogs({ ...this.#deps, logBroker }),
+      failures,
       loops: startLeaderLoops(this.#deps),
     };
     this.#deps.onLeading();
@@ -168,6 +173,7 @@ export class Leadership {
       parts.autoscaler.stop(),
       parts.loops.stop(),
       parts.releaseLogs.stop(),
+      parts.failures.stop(),
     ]);
     this.#log.info({}, "this manager is no longer the leader");
   }

@@ -4,11 +4,14 @@ import { ClusterError, isClusterError } from "../base/errors.ts";
 import { noMeter, Stopwatch } from "../base/meter.ts";
 import { Signer } from "../ca/issuing/signer.ts";
 import type { Peer } from "../gen/skep/Peer.ts";
+import type { Problem } from "../gen/skep/Problem.ts";
 import type { RaftMember } from "../gen/skep/RaftMember.ts";
 import type { SubscribeLogsMessage } from "../gen/skep/SubscribeLogsMessage.ts";
 import type { SubscribeLogsRequestInput } from "../gen/skep/SubscribeLogsRequest.ts";
 import type { NodeRoleName, PeerIdentity } from "../rpc/roles.ts";
 import { Store } from "../store/store.ts";
+import { Notifier } from "./alerts/notifier.ts";
+import { postMessage } from "./alerts/post-message.ts";
 import { issueForSelf } from "./ca/ca-state.ts";
 import { ClusterClock } from "./cluster-clock.ts";
 import { type ControlApi, createControlApi } from "./control/control-api.ts";
@@ -28,6 +31,8 @@ import { announceAddress } from "./membership/move-member.ts";
 import { leaderAddressOf, type RaftControl } from "./membership/raft-control.ts";
 import { joinRaft } from "./membership/raft-membership.ts";
 import { effectiveRole, refusalOf, removedRaftIds } from "./membership/removed-members.ts";
+import { listProblems } from "./problems/find-problems.ts";
+import { noLeaderProblem } from "./problems/node-problems.ts";
 import { takeOver } from "./recovery/take-over.ts";
 import { meterTasks } from "./task-meter.ts";
 import { timedStateMachine } from "./timed-state-machine.ts";
@@ -53,6 +58,7 @@ export class Manager {
   readonly #history: EventHistory;
   #raft: RaftControl | undefined;
   #leadership: Leadership | undefined;
+  #notifier: Notifier | undefined;
   readonly #stopwatch: Stopwatch;
   #unmeter: () => void = () => {};
   #removeServices: () => void = () => {};
@@ -138,6 +144,13 @@ export class Manager {
     return this.#raft === undefined ? undefined : leaderAddressOf(this.#raft);
   }
 
+  /** The cluster's problems by this manager's own state, which needs no answer of the leader. */
+  async problems(): Promise<Problem[]> {
+    const view = this.store.view();
+    if (this.leaderAddress() === undefined) return [noLeaderProblem(view)];
+    return await listProblems(view, this.#clusterClock);
+  }
+
   /** All managers, including this one. */
   peers(): Peer[] {
     const members = this.#raft?.status().members ?? [];
@@ -188,6 +201,7 @@ export class Manager {
     this.news.stop();
     this.#unmeter();
     this.#history.stop();
+    await this.#notifier?.stop();
     if (this.isLeader() && this.peers().length > 1) {
       await this.#raft?.transferLeadership().catch((error: unknown) => {
         this.#deps.log.debug({ err: error }, "leadership not handed over");
@@ -246,6 +260,17 @@ export class Manager {
     const isLeader = (): boolean => this.isLeader();
     const meter = this.#deps.meter ?? noMeter;
     this.#unmeter = meterTasks({ store: this.store, isLeader, clock, meter });
+    this.#notifier = new Notifier({
+      nodeId,
+      store: this.store,
+      isLeader,
+      hasLeader: () => this.leaderAddress() !== undefined,
+      readBarrier: () => this.#readBarrier(),
+      post: postMessage,
+      clock,
+      log,
+    });
+    this.#notifier.start();
     if (isBootstrap || taking !== undefined) await ready;
     if (raftId === 0) await this.#untilCaughtUp();
   }

@@ -168,6 +168,14 @@ export class FakeCluster implements ClusterApi {
     proxies: [],
     warnings: [],
   });
+  readonly listProblems: ClusterApi["listProblems"] = async () => ({ problems: [] });
+  readonly listFailures: ClusterApi["listFailures"] = async () => ({ records: [] });
+  readonly getWebhook = async (): Promise<never> => {
+    throw new ClusterError("NOT_FOUND", "the swarm has no webhook");
+  };
+  readonly setWebhook = this.getWebhook;
+  readonly unsetWebhook = this.getWebhook;
+  readonly testWebhook = this.getWebhook;
   readonly checkDisks: ClusterApi["checkDisks"] = async () => ({ isComplete: true, reports: [] });
   readonly checkNetwork: ClusterApi["checkNetwork"] = async () => ({
     paths: [],

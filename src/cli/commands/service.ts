@@ -26,6 +26,7 @@ import {
   type Session,
 } from "../session.ts";
 import { addServiceExec } from "./service-exec.ts";
+import { addServiceFailures } from "./service-failures.ts";
 import { addServicePause } from "./service-pause.ts";
 import { addServiceRebalance } from "./service-rebalance.ts";
 
@@ -91,6 +92,7 @@ export function addServiceCommands(program: Command, open: OpenSession): void {
       });
     });
   addServiceExec(service, open);
+  addServiceFailures(service, open);
   addServicePause(service, open);
   addServiceRebalance(service, open);
   addQueries(service, open);

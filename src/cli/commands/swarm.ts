@@ -13,6 +13,7 @@ import { addRestoreCommand } from "./swarm-restore.ts";
 import { withProxySettings } from "./swarm-routes.ts";
 import { updateSwarm } from "./swarm-settings.ts";
 import { addUnlockCommands, parseAutolock, printUnlockKey } from "./swarm-unlock.ts";
+import { addWebhookCommands } from "./swarm-webhook.ts";
 
 const availabilities = ["active", "pause", "drain"] as const;
 
@@ -152,6 +153,7 @@ export function addSwarmCommands(program: Command, open: OpenSession): void {
   addBackupCommand(swarm, open);
   addRestoreCommand(swarm, open);
   addRepositoryCommands(swarm, open);
+  addWebhookCommands(swarm, open);
   swarm
     .command("leave")
     .description("Leave the swarm")

@@ -34,6 +34,16 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   "swarm repository show": ["skep swarm repository show"],
   "swarm repository backup": ["skep swarm repository backup"],
   "swarm repository unset": ["skep swarm repository unset"],
+  "swarm webhook set": [
+    "skep swarm webhook set - < webhook-url.txt",
+    "skep swarm webhook set --kind ntfy --name shop https://push.example.com/alerts",
+    "skep swarm webhook set --after 5m",
+  ],
+  "swarm webhook show": ["skep swarm webhook show"],
+  "swarm webhook test": ["skep swarm webhook test"],
+  "swarm webhook unset": ["skep swarm webhook unset"],
+  status: ["skep status", "skep status --format json"],
+  "service failures": ["skep service failures web"],
   "swarm leave": ["skep swarm leave", "skep swarm leave --force"],
   top: [
     "skep top",

@@ -18,6 +18,9 @@ export interface TaskListOptions {
   readonly format?: string;
 }
 
+/** Has room for an exit code with its cause. Longer errors stand in full below the table. */
+const errorLengthMax = 60;
+
 const columns = [
   ["ID", "ID"],
   ["NAME", "Name"],
@@ -42,7 +45,7 @@ export async function printTasks(
   if (notes.length > 0) session.print(`\n${notes.map(escapeControl).join("\n")}`);
 }
 
-/** Pure: what current tasks say about their volumes. It names the ways out, and is too long for a column. */
+/** Pure: the errors that are too long for their column, each once, and what current tasks say about their volumes. */
 export function taskNotes(tasks: readonly TaskJson[], services: ObjectNames["services"]): string[] {
   const current = tasks.filter(
     ({ DesiredState }) => DesiredState === "running" || DesiredState === "ready",
@@ -56,7 +59,14 @@ export function taskNotes(tasks: readonly TaskJson[], services: ObjectNames["ser
       ({ ServiceID = "", Status }) =>
         `${services.get(ServiceID)?.name ?? ServiceID}: ${Status.Message}`,
     );
-  return [...notes, ...new Set(warnings)];
+  const shown = new Set(current.filter(hasVolumeNote).map(errorOf));
+  const long = sortTasks(tasks, services).flatMap((task) => {
+    const error = errorOf(task);
+    if (error.length <= errorLengthMax || shown.has(error)) return [];
+    shown.add(error);
+    return `${taskLabel(task, services)}: ${error}`;
+  });
+  return [...notes, ...long, ...new Set(warnings)];
 }
 
 function hasWarning({ Status }: TaskJson): boolean {
@@ -154,8 +164,8 @@ function taskRow(
   const pulling = isWanted ? pullNoteOf(task.Status) : undefined;
   const elapsed = elapsedInWords(nowMs - parseTime(task.Status.Timestamp)).toLowerCase();
   // Only the default table has the notes below it.
-  const isCut = error.length > 30 && (format === "table" || !hasVolumeNote(task));
-  const shortError = isCut ? `${error.slice(0, 29)}…` : error;
+  const isCut = error.length > errorLengthMax && format === "table";
+  const shortError = isCut ? `${error.slice(0, errorLengthMax - 1)}…` : error;
   return [
     trunc ? shortId(task.ID) : task.ID,
     name,

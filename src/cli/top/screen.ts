@@ -29,7 +29,7 @@ const nameWidthMin = 16;
 const cellWidthMax = 20;
 /** The order in which a narrow screen loses columns. It keeps the one by which it is sorted. */
 const dispensable =
-  "Cores MemPerc Sent Received Connections State Restarts Tasks Node MemUsage CPUPerc".split(" ");
+  "Cores MemPerc Sent Received Connections Restarts Tasks State Node MemUsage CPUPerc".split(" ");
 const leftAligned = ["Name", "Node", "State"];
 
 /** The lines of the live view. They fill the screen exactly, and none is too long. */

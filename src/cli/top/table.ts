@@ -60,7 +60,7 @@ const activity = [
 const names = new Intl.Collator("en", { numeric: true });
 
 export function columnsOf(view: View): TopColumn[] {
-  if (view === "services") return [name, tasks, cpu, memory, ...activity];
+  if (view === "services") return [name, state, tasks, cpu, memory, ...activity];
   if (view === "tasks") return [name, node, cpu, memory, memoryShare, ...activity];
   return [name, state, tasks, cores, cpu, memory, memoryShare, ...activity];
 }

@@ -10,7 +10,8 @@ import { sortedByName } from "../state/sort.ts";
 import { useUsage } from "../state/use-usage.ts";
 import { NodeTile } from "./node-tile.tsx";
 import { currentCells, groupBy } from "./placement.ts";
-import { Attention, Totals } from "./summary.tsx";
+import { Problems } from "./problems.tsx";
+import { Totals } from "./summary.tsx";
 
 /** With more nodes or tasks, the grid becomes dense. With more services, their list is left to its own page. */
 const roomFor = { nodes: 15, tasks: 120, services: 12 };
@@ -35,6 +36,7 @@ export function OverviewPage() {
   return (
     <Page title="Overview" actions={filter.field}>
       <Totals cluster={cluster} cells={cells} usage={usage} />
+      <Problems />
       <div class="heading">
         <h2>Placement</h2>
         <p class="row legend muted">
@@ -57,7 +59,6 @@ export function OverviewPage() {
         {waiting && <NodeTile node={undefined} cells={waiting} dense={dense} />}
       </ul>
       {nodes.length === 0 && !waiting && <Empty>No task, state or node matches the filter.</Empty>}
-      <Attention cluster={cluster} cells={cells} />
       {services.length === 0 && <NoServices />}
       {services.length > 0 && services.length <= roomFor.services && (
         <Card title="Services">

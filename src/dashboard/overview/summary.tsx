@@ -1,22 +1,18 @@
 import { formatMemory } from "../../base/size.ts";
-import { Card } from "../components/page.tsx";
 import { none } from "../components/values.tsx";
-import { href } from "../shell/location.ts";
-import { type Cluster, nodeName } from "../state/cluster.ts";
-import { nodeHealth, serviceHealth } from "../state/health.ts";
+import type { Cluster } from "../state/cluster.ts";
+import { serviceHealth } from "../state/health.ts";
 import type { UsageById } from "../state/use-usage.ts";
-import { type Cell, groupBy } from "./placement.ts";
-
-/** Further problems are only counted. */
-const problemsMax = 6;
+import type { Cell } from "./placement.ts";
 
 interface Props {
   readonly cluster: Cluster;
   readonly cells: readonly Cell[];
+  readonly usage: UsageById;
 }
 
 /** The totals of the cluster. */
-export function Totals({ cluster, cells, usage }: Props & { readonly usage: UsageById }) {
+export function Totals({ cluster, cells, usage }: Props) {
   const ready = [...cluster.nodes.values()].filter(({ Status }) => Status.State === "ready");
   const services = [...cluster.services.values()].map((each) => serviceHealth(each, cluster.tasks));
   const measured = ready.flatMap(({ ID }) => usage.get(ID) ?? []);
@@ -51,43 +47,6 @@ export function Totals({ cluster, cells, usage }: Props & { readonly usage: Usag
         </div>
       ))}
     </dl>
-  );
-}
-
-/** The nodes and services that have a problem, each with its reason. */
-export function Attention({ cluster, cells }: Props) {
-  const failing = groupBy(
-    cells.filter(({ tone }) => tone === "bad"),
-    ({ service }) => service.ID,
-  );
-  const ofNodes = [...cluster.nodes.values()].flatMap((node) => {
-    const { tone, text } = nodeHealth(node);
-    const reason = [`The node is ${text}`, node.Status.Message].filter(Boolean).join(": ");
-    return tone === "bad" ? [{ link: href("nodes", node.ID), name: nodeName(node), reason }] : [];
-  });
-  const ofServices = [...cluster.services.values()].flatMap(({ ID, Spec, UpdateStatus }) => {
-    const [cell] = failing.get(ID) ?? [];
-    const paused = UpdateStatus?.State?.endsWith("paused") ? UpdateStatus.Message : undefined;
-    const reason = cell?.reason ?? cell?.text ?? paused;
-    return reason === undefined ? [] : [{ link: href("services", ID), name: Spec.Name, reason }];
-  });
-  const problems = [...ofNodes, ...ofServices];
-  if (problems.length === 0) return null;
-  return (
-    <Card title="Needs attention">
-      {problems.slice(0, problemsMax).map(({ link, name, reason }) => (
-        <p key={link} class="row">
-          <span class="mark bad" />
-          <a href={link}>
-            <strong>{name}</strong>
-          </a>
-          <span class="muted">{reason}</span>
-        </p>
-      ))}
-      {problems.length > problemsMax && (
-        <p class="muted">and {problems.length - problemsMax} more</p>
-      )}
-    </Card>
   );
 }
 

@@ -63,6 +63,7 @@ export function withoutKeys(cluster: Cluster): Cluster {
   return {
     ...cluster,
     unlockKey: "",
+    ...(cluster.webhook ? { webhook: null } : {}),
     ...(cluster.tunnelKeys ? { tunnelKeys: null } : {}),
     ...(cluster.repository ? { repository: { ...cluster.repository, nodePassword: "" } } : {}),
     ...(cluster.acme ? { acme: { ...cluster.acme, accountKey: "" } } : {}),

@@ -2,12 +2,15 @@ import type { Clock } from "../../base/clock.ts";
 import { ClusterError, isClusterError } from "../../base/errors.ts";
 import type { Random } from "../../base/random.ts";
 import type { ControlClient } from "../../gen/skep/Control.ts";
+import type { ListProblemsResponse } from "../../gen/skep/ListProblemsResponse.ts";
 import type { WatchMessage } from "../../gen/skep/WatchMessage.ts";
 import type { UnaryApi } from "../../rpc/api.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import { createLeaderApi } from "../../rpc/leader-forward.ts";
 import type { EventHistory } from "../events/event-history.ts";
 import { type WatchedStore, watchStore } from "../events/watch.ts";
+import { listProblems } from "../problems/find-problems.ts";
+import { noLeaderProblem } from "../problems/node-problems.ts";
 import { listConfigsInParts } from "./config-lists.ts";
 import { completeRequests } from "./local-control.ts";
 import type { ControlMethods } from "./methods.ts";
@@ -81,10 +84,22 @@ export function createControlApi(deps: ControlApiDeps): ControlApi {
     ...unary,
     listConfigs: (request) =>
       deps.local() === undefined ? listConfigsInParts(unary, request) : unary.listConfigs(request),
+    listProblems: (request) => unary.listProblems(request).catch(listOwnProblems(deps)),
     watch: (signal, sinceMs) =>
       watchStore(deps.store, clock, signal, () =>
         sinceMs === undefined ? [] : deps.history.since(sinceMs),
       ),
+  };
+}
+
+/** The list matters most when no leader answers. For a leader that is too old for it, this manager's state does. */
+function listOwnProblems({ store, clock }: ControlApiDeps) {
+  return async (error: unknown): Promise<ListProblemsResponse> => {
+    if (isClusterError(error, "UNIMPLEMENTED")) {
+      return { problems: await listProblems(store.view(), clock) };
+    }
+    if (!isClusterError(error, "NOT_LEADER", "UNAVAILABLE", "DEADLINE_EXCEEDED")) throw error;
+    return { problems: [noLeaderProblem(store.view())] };
   };
 }
 

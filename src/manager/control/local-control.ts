@@ -9,6 +9,7 @@ import { networkCheckMethods } from "./network-check.ts";
 import { networkMethods } from "./networks.ts";
 import { nodeMethods } from "./nodes.ts";
 import { pauseUpdateMethods } from "./pause-update.ts";
+import { problemMethods } from "./problems.ts";
 import { releaseMethods } from "./releases.ts";
 import { repositoryMethods } from "./repository.ts";
 import { routeMethods } from "./routes.ts";
@@ -36,6 +37,7 @@ export function createControl(deps: ControlDeps): ControlMethods {
     ...volumeMethods(deps),
     ...dryRunMethods(deps),
     ...releaseMethods(deps),
+    ...problemMethods(deps),
     ...metricsMethods(deps),
   };
 }

@@ -1,7 +1,9 @@
 import { ClusterError } from "../../base/errors.ts";
+import type { Service } from "../../gen/skep/Service.ts";
 import { resolve } from "../common/resolve.ts";
 import type { ClusterMetrics } from "../metrics/cluster-metrics.ts";
 import { currentRows } from "../metrics/current-rows.ts";
+import { judgeService } from "../problems/judge-service.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 
 /** The control methods that read the leader's metrics. */
@@ -20,7 +22,9 @@ export function metricsMethods(
       const view = deps.store.view();
       const serviceId = serviceRef && resolve(view, "service", serviceRef).id;
       const nodeId = nodeRef && resolve(view, "node", nodeRef).id;
-      return await currentRows(metrics, { serviceId, nodeId }, withTasks);
+      const stateOf = (service: Service) =>
+        judgeService(deps.store.view(), service, deps.clock.now()).state;
+      return await currentRows(metrics, { serviceId, nodeId }, withTasks, stateOf);
     },
     async getMetricsHistory({ kind, ref, seconds }) {
       if (kind !== "node" && kind !== "service" && kind !== "task") {

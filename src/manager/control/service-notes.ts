@@ -16,7 +16,7 @@ type NotedMethods = Pick<
 /** Adds to the answers about services what is not stored: that a job has failed, and warnings about settings. */
 export function withServiceNotes<M extends NotedMethods>(methods: M, deps: ControlDeps): M {
   const { store } = deps;
-  const noted = (service: Service) => withJobFailure(service, store.view());
+  const noted = (service: Service) => withJobFailure(withoutRecords(service), store.view());
   const notes: NotedMethods = {
     async getService(request) {
       const answer = await methods.getService(request);
@@ -30,6 +30,11 @@ export function withServiceNotes<M extends NotedMethods>(methods: M, deps: Contr
     updateService: async (request) => warned(await methods.updateService(request), deps),
   };
   return { ...methods, ...notes };
+}
+
+/** The records of failures are large, and have a call of their own. */
+function withoutRecords(service: Service): Service {
+  return service.failures ? { ...service, failures: null } : service;
 }
 
 async function warned<A extends { service: Service | null; warnings: string[] }>(

@@ -10,6 +10,7 @@ import type { StoreEvent } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
 import { isPendingDelete } from "../common/resolve.ts";
 import { changesBetween } from "./changes-between.ts";
+import { failureEvents, onlyRecordsFailures } from "./failure-events.ts";
 
 const messagesMax = 10_000;
 
@@ -77,8 +78,11 @@ export async function* watchStore(
 
 function* describeEvents(events: Iterable<StoreEvent>, nowMs: number): Generator<WatchMessage> {
   for (const event of events) {
-    const message = describeEvent(event, nowMs);
+    const message = onlyRecordsFailures(event) ? undefined : describeEvent(event, nowMs);
     if (message !== undefined) yield message;
+    if (event.table === "service" && event.kind !== "remove" && event.object.failures) {
+      yield* failureEvents(event.object, event.previous);
+    }
   }
 }
 

@@ -1,4 +1,5 @@
 import type { GetMetricsResponse } from "../../gen/skep/GetMetricsResponse.ts";
+import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskMetrics } from "../../gen/skep/TaskMetrics.ts";
 import type { ClusterMetrics } from "./cluster-metrics.ts";
@@ -12,6 +13,7 @@ export async function currentRows(
   metrics: Pick<ClusterMetrics, "visit">,
   scope: Scope,
   withTasks: boolean,
+  stateOf: (service: Service) => string = () => "",
 ): Promise<GetMetricsResponse> {
   const rows: GetMetricsResponse = { nodes: [], services: [], tasks: [], omittedTasks: 0 };
   const keepBusiest = (): void => {
@@ -23,8 +25,9 @@ export async function currentRows(
       if (withTasks) rows.tasks.push(taskRow(task, totals));
       if (rows.tasks.length >= 2 * tasksMax) keepBusiest();
     },
-    service({ id, spec }, totals) {
-      rows.services.push({ id, name: spec?.annotations?.name ?? "", ...totals });
+    service(service, totals) {
+      const name = service.spec?.annotations?.name ?? "";
+      rows.services.push({ id: service.id, name, state: stateOf(service), ...totals });
     },
     node({ id, description, status }, totals) {
       rows.nodes.push({

@@ -16,6 +16,7 @@ import { networkEndpointRoutes } from "./networks/network-endpoints.ts";
 import { networkRoutes } from "./networks/networks.ts";
 import { nodeRoutes } from "./nodes.ts";
 import { privilegeRoutes } from "./privileges.ts";
+import { problemRoutes } from "./problems.ts";
 import { releaseRoutes } from "./releases.ts";
 import { secretAndConfigRoutes } from "./secrets-and-configs.ts";
 import { serviceRoutes } from "./services.ts";
@@ -47,6 +48,7 @@ export const allRoutes: readonly Route[] = [
   ...privilegeRoutes,
   ...taskRoutes,
   ...metricsRoutes,
+  ...problemRoutes,
   ...networkRoutes,
   ...networkEndpointRoutes,
   ...secretAndConfigRoutes,

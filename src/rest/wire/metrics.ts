@@ -27,6 +27,11 @@ export interface GroupMetricsJson extends MetricsRowJson {
   readonly MeasuredTasks: number;
 }
 
+export interface ServiceMetricsJson extends GroupMetricsJson {
+  /** Such as "running", "down" or "completed". Absent if the leader is too old to say. */
+  readonly State?: string;
+}
+
 export interface NodeMetricsJson extends GroupMetricsJson {
   /** As in `Status.State` of the node, such as "ready" or "down". */
   readonly State: string;
@@ -48,7 +53,7 @@ export interface TaskMetricsJson extends MetricsRowJson {
  */
 export interface ClusterMetricsJson {
   readonly Nodes: readonly NodeMetricsJson[];
-  readonly Services: readonly GroupMetricsJson[];
+  readonly Services: readonly ServiceMetricsJson[];
   /** Running tasks. If there are too many for one answer, those that use the most CPU. */
   readonly Tasks: readonly TaskMetricsJson[];
   readonly OmittedTasks: number;

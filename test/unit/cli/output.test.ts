@@ -11,7 +11,7 @@ import {
   timeSeconds,
 } from "../../../src/cli/output/logs.ts";
 import { formatTable } from "../../../src/cli/output/table.ts";
-import { taskRows } from "../../../src/cli/output/tasks.ts";
+import { taskNotes, taskRows } from "../../../src/cli/output/tasks.ts";
 import { parseTime, shortId } from "../../../src/cli/output/units.ts";
 import { sourceLabel } from "../../../src/cli/service/logs.ts";
 import { filterQuery } from "../../../src/cli/session.ts";
@@ -195,14 +195,17 @@ describe("task lists", () => {
   });
 
   it("names tasks of global services after their node, and shortens errors", () => {
-    const Err = "a very long error that does not fit into its column";
+    const Err = "a very long error that does not fit into its column, whose end has the cause";
     const { Slot: _, ...global } = aTask({
       ServiceID: "agent1",
       Status: { State: "failed", Err, PortStatus: { Ports: [{ TargetPort: 80 }] } },
     });
     const [row] = taskRows([global], names, nowMs, { trunc: true });
     assert.equal(row?.[1], "agent.node1");
-    assert.equal(row?.[6], '"a very long error that does n…"');
+    assert.equal(row?.[6], '"a very long error that does not fit into its column, whose …"');
+    assert.deepEqual(taskNotes([global, global], names.services), [`agent.node1: ${Err}`]);
+    const [own] = taskRows([global], names, nowMs, { trunc: true, format: "{{.Error}}" });
+    assert.equal(own?.[6], `"${Err}"`);
     assert.equal(row?.[7], "80/tcp");
     const [whole] = taskRows([global], names, nowMs, { trunc: false });
     assert.equal(whole?.[6], `"${Err}"`);

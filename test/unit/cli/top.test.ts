@@ -36,7 +36,7 @@ describe("skep top on a pipe", () => {
   after(() => daemon.stop());
 
   for (const [given, want] of Object.entries({
-    services: /^NAME .*\nweb +2\/3 +250\.0% +2MiB +1kB +2kB +3\.0 +0$/,
+    services: /^NAME .*\nweb +running +2\/3 +250\.0% +2MiB +1kB +2kB +3\.0 +0$/,
     "tasks --format {{.Name}}:{{.Sent}}": /^web.10:-\nweb.2:2kB\nweb.1:-$/,
     "tasks --sort name --format {{.ID}}": /^t1\nt2\nt10$/,
     "tasks -f name=.2 --format {{.Node}}": /^busy$/,

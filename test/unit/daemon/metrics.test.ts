@@ -1,6 +1,7 @@
 import { strict as assert } from "node:assert";
 import { DaemonMetrics } from "../../../src/daemon/metrics.ts";
 import { serveMetrics } from "../../../src/daemon/metrics-server.ts";
+import { problemOf, theSwarm } from "../../../src/manager/problems/problem.ts";
 import { aNode, aService, aTask } from "../../support/builders.ts";
 import { createMemoryStore } from "../../support/memory-proposer.ts";
 
@@ -9,10 +10,11 @@ async function someMetrics(manager = true): Promise<DaemonMetrics> {
   await seed("node", aNode({ id: "n1", status: { state: "READY_NODE", message: "", addr: "" } }));
   await seed("service", aService({ id: "s1" }));
   await seed("task", aTask({ id: "t1", serviceId: "s1" }), aTask({ id: "t2", serviceId: "s1" }));
+  const problems = async () => [problemOf(theSwarm, "quorum", "a manager is missing")];
   return new DaemonMetrics({
     version: "1.2.3",
     nodeId: () => "n1",
-    manager: () => (manager ? { store, isLeader: () => true } : undefined),
+    manager: () => (manager ? { store, isLeader: () => true, problems } : undefined),
     raft: () =>
       manager ? { term: 7, commit: 5, applied: 4, lastIndex: 6, pendingProposals: 1 } : undefined,
     runtime: { list: () => [] },
@@ -47,6 +49,7 @@ describe("metrics", () => {
       "swarm_store_read_tx_latency_seconds_count 0",
       "swarm_store_memory_store_lock_duration_seconds_count 0",
       "skep_raft_term 7",
+      'skep_problem{kind="quorum",object="swarm",name="swarm",stack=""} 1',
       "nodejs_eventloop_lag_seconds",
     ]) {
       assert.ok(text.includes(`\n${line}`), `no "${line}" in\n${text}`);

@@ -4,6 +4,9 @@ import { stackLabel } from "../../../model/validate/annotations.ts";
 import type { ClusterApi } from "../../backend/cluster-api.ts";
 import { type Annotated, type Deployer, nameOf, stackOf } from "./deployer.ts";
 
+/** The problems of the swarm that concern every stack. */
+const ofManagers = ["no-leader", "quorum", "more"];
+
 /**
  * What a deployer sees: the services, tasks and config data of the own stacks. Nodes, networks and the names of secrets
  * and configs are not hidden, because clients look them up for a deployment.
@@ -65,6 +68,18 @@ export function stackReads(cluster: ClusterApi, deployer: Deployer): Partial<Clu
       const service = kind === "service" ? (await cluster.getService({ ref })).service : null;
       checkVisible("metrics of the service", service?.spec ?? serviceOf(task));
       return cluster.getMetricsHistory({ ...request, ref: (service ?? task)?.id ?? "" });
+    },
+    async listFailures({ ref = "" }) {
+      const { service } = await cluster.getService({ ref });
+      checkVisible("failures of the service", service?.spec);
+      return cluster.listFailures({ ref: service?.id ?? "" });
+    },
+    async listProblems(request) {
+      const problems = (await cluster.listProblems(request)).problems.filter(
+        ({ kind, object, stack }) =>
+          deployer.deploys(stack) || object === "node" || ofManagers.includes(kind),
+      );
+      return { problems };
     },
     async getConfig(request) {
       const answer = await cluster.getConfig(request);

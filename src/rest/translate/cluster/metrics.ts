@@ -21,7 +21,10 @@ export function clusterMetricsJson(metrics: GetMetricsResponse): ClusterMetricsJ
       TotalCPUs: node.nanoCpus / 1e9,
       TotalMemoryBytes: node.memoryBytes,
     })),
-    Services: metrics.services.map(groupJson),
+    Services: metrics.services.map((row) => ({
+      ...groupJson(row),
+      ...(row.state ? { State: row.state } : {}),
+    })),
     // Object.assign is several times as fast as a spread, and there may be thousands of tasks.
     Tasks: metrics.tasks.map((task) =>
       Object.assign(rowJson(must(task.row, "the task's values")), {

@@ -375,6 +375,18 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
   version: { rest: [], rows: inspect },
   info: { rest: [], rows: inspect },
   events: { rest: [], rows: { ...list, ...logTimes } },
+  status: { rest: [], rows: inspect },
+  "swarm webhook set": {
+    rest: ["http://127.0.0.1:9/hook"],
+    rows: {
+      "--kind": [bad("--kind", "irc", "slack")],
+      "--after": [
+        bad("--after", "soon", "a duration such as 10s or 1m30s"),
+        bad("--after", "0s", "from 1s to 24h", "daemon"),
+      ],
+      "--name": [bad("--name", "n".repeat(61), "at most 60 characters", "daemon")],
+    },
+  },
   "system doctor": { rest: [], rows: inspect },
   "system dial-stdio": { rest: [], rows: { "--user": [bad("--user", "", "a name of up to 64")] } },
   "access server-cert": {

@@ -1,0 +1,39 @@
+import type { Command } from "commander";
+import type { FailureJson } from "../../rest/wire/problem.ts";
+import { explainOldDaemon } from "../connection/old-daemon.ts";
+import { escapeControl } from "../output/escape-control.ts";
+import { formatAge, parseTime, shortId } from "../output/units.ts";
+import type { OpenSession } from "../session.ts";
+
+/** Adds `skep service failures`. */
+export function addServiceFailures(service: Command, open: OpenSession): void {
+  service
+    .command("failures")
+    .description("Show the first and latest failures of a service, with their last log lines")
+    .argument("<service>")
+    .option("--json", "print JSON")
+    .action(async (name: string, { json }: { json?: boolean }) => {
+      const session = open();
+      const failures = await session.client
+        .get<FailureJson[]>(`/services/${encodeURIComponent(name)}/failures`)
+        .catch(explainOldDaemon("skep service failures"));
+      if (json === true) return session.print(JSON.stringify(failures, undefined, 4));
+      const texts = failures.map((failure) => failureText(failure, session.now()));
+      session.print(texts.join("\n\n") || `No task of ${name} has failed.`);
+    });
+}
+
+function failureText(failure: FailureJson, nowMs: number): string {
+  const { TaskID, TaskName, Node, Image, Time, Cause, Count, Log, LogError } = failure;
+  const age = formatAge(nowMs - parseTime(Time)).toLowerCase();
+  const more = Count === 2 ? "1 more failure" : `${Count - 1} more failures`;
+  return [
+    ...(Count > 1 ? [`(${more})`, ""] : []),
+    `${Time.slice(0, 19)}Z (${age}): ${Cause}`,
+    `  task ${TaskName} (${shortId(TaskID)}), node ${Node || "none"}, image ${Image.split("@")[0]}`,
+    ...Log.map((line) => `  | ${line.replaceAll("\t", "    ")}`),
+    ...(LogError === "" ? [] : [`  ${LogError}`]),
+  ]
+    .map(escapeControl)
+    .join("\n");
+}

@@ -1,0 +1,91 @@
+import type { Command } from "commander";
+import { ClusterError } from "../../base/errors.ts";
+import type { WebhookJson, WebhookSpecJson } from "../../rest/wire/problem.ts";
+import { explainOldDaemon } from "../connection/old-daemon.ts";
+import { readSecret } from "../input/read-secret.ts";
+import { parseChoice, parseDuration } from "../input/values.ts";
+import { outline } from "../output/outline.ts";
+import { formatAge, parseTime } from "../output/units.ts";
+import type { OpenSession, Session } from "../session.ts";
+
+interface SetOptions {
+  kind?: string;
+  after?: string;
+  name?: string;
+}
+
+const path = "/swarm/webhook";
+const kinds = ["slack", "mattermost", "ntfy"] as const;
+const explain = explainOldDaemon("skep swarm webhook");
+
+/** Adds `skep swarm webhook` and its commands. */
+export function addWebhookCommands(swarm: Command, open: OpenSession): void {
+  const webhook = swarm
+    .command("webhook")
+    .description("Manage the webhook that is told of the swarm's problems");
+  webhook
+    .command("set")
+    .description("Set the webhook, or change its settings")
+    .argument("[url]", 'its URL, or "-" to read it from standard input (default: keep it)')
+    .option(
+      "--kind <kind>",
+      "slack, mattermost or ntfy (default: ntfy for hosts ntfy.*, else slack)",
+    )
+    .option("--after <duration>", "how long a problem must last, or be gone (default: 1m)")
+    .option("--name <name>", "what messages call this swarm (default: Skep)")
+    .action((url: string | undefined, options: SetOptions) => setWebhook(open(), url, options));
+  webhook
+    .command("show")
+    .description("Show the webhook without its URL, and its last delivery")
+    .option("--json", "print JSON")
+    .action((options: { json?: boolean }) => show(open(), options));
+  webhook
+    .command("test")
+    .description("Let the leader send a test message")
+    .action(async () => {
+      const session = open();
+      const { Server } = await session.client.post<WebhookJson>(`${path}/test`).catch(explain);
+      session.print(`${Server} has taken the test message.`);
+    });
+  webhook
+    .command("unset")
+    .description("Remove the webhook")
+    .action(async () => {
+      const session = open();
+      await session.client.delete(path).catch(explain);
+      session.print("The swarm has no webhook now.");
+    });
+}
+
+async function setWebhook(
+  session: Session,
+  url: string | undefined,
+  { kind, after, name }: SetOptions,
+): Promise<void> {
+  const body: WebhookSpecJson = {
+    Kind: kind === undefined ? undefined : parseChoice("--kind", kind, kinds),
+    After: after === undefined ? undefined : parseDuration("--after", after),
+    Name: name,
+    URL: url === "-" ? await readSecret("URL of the webhook: ") : url,
+  };
+  if (body.URL === "") throw new ClusterError("INVALID_ARGUMENT", "the webhook's URL is empty");
+  const { Server, Kind } = await session.client.post<WebhookJson>(path, { body }).catch(explain);
+  session.print(`Problems are told to ${Server} (${Kind}). Try it with "skep swarm webhook test".`);
+}
+
+async function show(session: Session, { json }: { json?: boolean }): Promise<void> {
+  const webhook = await session.client.get<WebhookJson>(path).catch(explain);
+  if (json === true) return session.print(JSON.stringify(webhook, undefined, 4));
+  const { DeliveredAt } = webhook;
+  session.print(
+    outline([
+      ["Server", webhook.Server],
+      ["Kind", webhook.Kind],
+      ["Name", webhook.Name],
+      ["After", `${webhook.After / 1e9}s`],
+      ["Last message", DeliveredAt ? formatAge(session.now() - parseTime(DeliveredAt)) : "none"],
+      ["Failed", webhook.Error],
+      ...webhook.Told.map(({ Text }) => ["Told", Text] as const),
+    ]),
+  );
+}

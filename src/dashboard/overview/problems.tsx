@@ -1,0 +1,43 @@
+import type { ProblemJson, ProblemsJson } from "../../rest/wire/problem.ts";
+import { Card } from "../components/page.tsx";
+import { href } from "../shell/location.ts";
+import { usePolled } from "../state/use-polled.ts";
+
+/** Further problems are folded away. */
+const shownMax = 6;
+
+/** The list of `skep status`. It is left out while it is empty or cannot be read. */
+export function Problems() {
+  const { value, error } = usePolled<ProblemsJson>("/swarm/problems");
+  const problems = error === undefined ? (value?.Problems ?? []) : [];
+  if (problems.length === 0) return null;
+  const rows = problems.map((problem) => <Row key={problem.ID} problem={problem} />);
+  return (
+    <Card title="Needs attention">
+      {rows.slice(0, shownMax)}
+      {rows.length > shownMax && (
+        <details>
+          <summary class="muted">and {rows.length - shownMax} more</summary>
+          {rows.slice(shownMax)}
+        </details>
+      )}
+    </Card>
+  );
+}
+
+function Row({ problem }: { readonly problem: ProblemJson }) {
+  const link = linkOf(problem);
+  const name = <strong>{problem.Name}</strong>;
+  return (
+    <p class="problem">
+      <span class="mark bad" />
+      {link === undefined ? name : <a href={link}>{name}</a>}
+      <span class="muted">{problem.Text}</span>
+    </p>
+  );
+}
+
+function linkOf({ Object: object, ObjectID }: ProblemJson): string | undefined {
+  if (object === "service" || object === "node") return href(`${object}s`, ObjectID);
+  return object === "volume" ? href("volumes") : undefined;
+}

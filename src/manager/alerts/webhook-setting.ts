@@ -1,0 +1,61 @@
+import { ClusterError } from "../../base/errors.ts";
+import type { SetWebhookRequest } from "../../gen/skep/SetWebhookRequest.ts";
+import type { Webhook } from "../../gen/skep/Webhook.ts";
+import { durationMs, toDuration } from "../../model/time.ts";
+
+const kinds = ["slack", "mattermost", "ntfy"];
+const afterMs = { min: 1_000, usual: 60_000, max: 86_400_000 };
+const urlLengthMax = 2_000;
+const nameLengthMax = 60;
+
+/** Pure: the webhook after a request. Throws INVALID_ARGUMENT, with a message that never quotes the URL. */
+export function nextWebhook(present: Webhook | undefined, request: SetWebhookRequest): Webhook {
+  const url = request.url || present?.url || "";
+  const address = parseUrl(url);
+  const same = url === present?.url ? present : undefined;
+  const kind = request.kind || same?.kind || kindOf(address, present);
+  if (!kinds.includes(kind)) throw invalid("its kind must be slack, mattermost or ntfy");
+  if (kind === "ntfy" && !/\/[\w-]{1,64}$/.test(address.pathname)) {
+    throw invalid("the URL for ntfy must end with its topic, as in https://ntfy.sh/TOPIC");
+  }
+  const ms = durationMs(request.after ?? present?.after, afterMs.usual);
+  if (ms < afterMs.min || ms > afterMs.max) {
+    throw invalid("the time after which it is told (--after) must be from 1s to 24h");
+  }
+  const name = request.name ?? present?.name ?? "";
+  if (name.length > nameLengthMax || /\p{Cc}/u.test(name)) {
+    throw invalid(`its name must be one line of at most ${nameLengthMax} characters`);
+  }
+  // Another receiver knows nothing yet, so it is told of the problems that exist.
+  const { told = [], error = "", deliveredAt = null } = same ?? {};
+  return { url, kind, after: toDuration(ms), name, told, error, deliveredAt };
+}
+
+/** Pure: the webhook as administrators see it. */
+export function withoutSecret(webhook: Webhook): Webhook {
+  return { ...webhook, url: new URL(webhook.url).origin };
+}
+
+export function noWebhook(): ClusterError {
+  const text = 'the swarm has no webhook: set one with "skep swarm webhook set"';
+  return new ClusterError("NOT_FOUND", text);
+}
+
+function parseUrl(text: string): URL {
+  if (text === "") throw invalid("give its URL");
+  const url =
+    text.length <= urlLengthMax && !/\s/.test(text) && URL.canParse(text) && new URL(text);
+  if (url && ["http:", "https:"].includes(url.protocol)) return url;
+  throw invalid(
+    `its URL must begin with https:// or http://, name a host, and have no blanks and at most ${urlLengthMax} characters`,
+  );
+}
+
+function kindOf(url: URL, present: Webhook | undefined): string {
+  if (present && new URL(present.url).origin === url.origin) return present.kind;
+  return url.hostname.startsWith("ntfy.") ? "ntfy" : "slack";
+}
+
+function invalid(problem: string): ClusterError {
+  return new ClusterError("INVALID_ARGUMENT", `the webhook cannot be set: ${problem}`);
+}

@@ -1,0 +1,70 @@
+import { ClusterError } from "../../base/errors.ts";
+import { requireFeature } from "../../model/features/availability.ts";
+import { toTimestamp } from "../../model/time.ts";
+import { postMessage } from "../alerts/post-message.ts";
+import { nextWebhook, noWebhook, withoutSecret } from "../alerts/webhook-setting.ts";
+import { required, resolve } from "../common/resolve.ts";
+import { listProblems } from "../problems/find-problems.ts";
+import type { ControlDeps, ControlMethods } from "./methods.ts";
+
+type Methods = "listProblems" | "listFailures" | `${"get" | "set" | "unset" | "test"}Webhook`;
+
+/** Control methods for the cluster's problems, its webhook, and the failures of services. */
+export function problemMethods({
+  store,
+  readBarrier,
+  clock,
+}: ControlDeps): Pick<ControlMethods, Methods> {
+  const shown = () => {
+    const webhook = store.view().cluster()?.webhook;
+    if (!webhook) throw noWebhook();
+    return { webhook: withoutSecret(webhook) };
+  };
+  return {
+    async listProblems() {
+      await readBarrier();
+      return { problems: await listProblems(store.view(), clock) };
+    },
+    async listFailures({ ref }) {
+      await readBarrier();
+      return resolve(store.view(), "service", ref).failures ?? { records: [] };
+    },
+    async getWebhook() {
+      await readBarrier();
+      return shown();
+    },
+    async setWebhook(request) {
+      await store.update((tx) => {
+        const cluster = required(tx.cluster() ?? null, "the cluster");
+        const webhook = nextWebhook(cluster.webhook ?? undefined, request);
+        requireFeature(tx, "webhook", "the webhook");
+        tx.update("cluster", { ...cluster, webhook });
+      });
+      return shown();
+    },
+    async unsetWebhook() {
+      await store.update((tx) => {
+        const { webhook, ...cluster } = required(tx.cluster() ?? null, "the cluster");
+        if (webhook) tx.update("cluster", cluster);
+      });
+      return { webhook: null };
+    },
+    async testWebhook() {
+      await readBarrier();
+      const tested = store.view().cluster()?.webhook;
+      if (!tested) throw noWebhook();
+      const note = "this is a test; problems of the swarm will be told here";
+      const error = await postMessage(tested, { begun: [], over: [], note }, clock);
+      if (error !== "") {
+        throw new ClusterError("FAILED_PRECONDITION", `the webhook took no message: ${error}`);
+      }
+      await store.update((tx) => {
+        const cluster = tx.cluster();
+        if (cluster?.webhook?.url !== tested.url) return;
+        const webhook = { ...cluster.webhook, error, deliveredAt: toTimestamp(clock.now()) };
+        tx.update("cluster", { ...cluster, webhook });
+      });
+      return shown();
+    },
+  };
+}

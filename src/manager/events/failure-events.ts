@@ -1,0 +1,42 @@
+import { isDeepStrictEqual } from "node:util";
+import type { Service } from "../../gen/skep/Service.ts";
+import type { WatchMessage } from "../../gen/skep/WatchMessage.ts";
+import type { StoreEvent } from "../../store/objects.ts";
+
+/** An event for each recorded failure of the service that `before` lacks. Log lines are left to `ListFailures`. */
+export function failureEvents(service: Service, before?: Service): WatchMessage[] {
+  const known = new Set(before?.failures?.records.map(({ taskId }) => taskId));
+  const records = service.pendingDelete ? [] : (service.failures?.records ?? []);
+  return records
+    .filter(({ taskId }) => !known.has(taskId))
+    .map((failure) => ({
+      action: "fail",
+      object: "service",
+      id: service.id,
+      attributes: {
+        name: service.spec?.annotations?.name ?? "",
+        cause: failure.cause,
+        count: String(failure.count),
+        image: failure.image,
+        node: failure.hostname,
+        task: failure.taskName,
+        "task.id": failure.taskId,
+      },
+      time: failure.at,
+    }));
+}
+
+/** Whether the change has only recorded failures, which is no update of the service to its users. */
+export function onlyRecordsFailures(event: StoreEvent): boolean {
+  if (event.table !== "service" || event.kind !== "update" || !event.previous) return false;
+  const { object, previous } = event;
+  if (object.failures?.records.at(-1)?.taskId === previous.failures?.records.at(-1)?.taskId) {
+    return false;
+  }
+  const rest = (service: Service) => [
+    service.specVersion,
+    service.updateStatus,
+    service.pendingDelete,
+  ];
+  return isDeepStrictEqual(rest(object), rest(previous));
+}

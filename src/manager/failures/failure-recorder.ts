@@ -1,0 +1,160 @@
+import { type Clock, sleep } from "../../base/clock.ts";
+import type { Logger } from "../../base/log.ts";
+import type { Failure } from "../../gen/skep/Failure.ts";
+import type { Task } from "../../gen/skep/Task.ts";
+import { timestampMs } from "../../model/time.ts";
+import type { StoreEvent } from "../../store/objects.ts";
+import type { Store } from "../../store/store.ts";
+import type { LogBroker } from "../logs/log-broker.ts";
+import { hasEnded, observedAtMs, shouldRun } from "../orchestrator/task-facts.ts";
+import { failureOf, isNews, withFailure } from "./failure-records.ts";
+import { readLastLines } from "./last-lines.ts";
+import { hasFailed } from "./task-failure.ts";
+
+/** The cluster gets at most one entry in this time, for at most `servicesPerRound` services. */
+const roundMs = 1_000;
+const servicesPerRound = 10;
+/** The least time between two writes for one service: for a new cause, and for a repetition. */
+const pauseMs = { news: 5_000, repetition: 30_000 };
+/** Further failures of a service between two writes are only counted. */
+const waitingMax = 3;
+/** When more services wait, their logs are read only when their turn comes. */
+const earlyReadersMax = 50;
+/** A new leader gives the nodes this long to connect, before it asks for the logs of failures that nobody recorded. */
+const takeOverMs = 5_000;
+
+export interface FailureRecorderDeps {
+  readonly store: Store;
+  readonly logs: Pick<LogBroker, "subscribe">;
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+/** A failure that is not stored yet. The log of a new cause is read at once, before the reaper removes its task. */
+interface Waiting {
+  readonly failure: Failure;
+  readonly lines: ReturnType<typeof readLastLines> | undefined;
+}
+
+/** Writes `Service.failures`. Runs on the leader, and has no timer while no task fails. */
+export class FailureRecorder {
+  readonly #deps: FailureRecorderDeps;
+  readonly #stopping = new AbortController();
+  /** By service, oldest first. All but the last are news. */
+  readonly #waiting = new Map<string, Waiting[]>();
+  readonly #writtenAtMs = new Map<string, number>();
+  #unsubscribe: () => void = () => {};
+  #loop: Promise<void> | undefined;
+
+  constructor(deps: FailureRecorderDeps) {
+    this.#deps = deps;
+  }
+
+  start(): void {
+    const { store } = this.#deps;
+    this.#unsubscribe = store.subscribe((events) => {
+      for (const event of events) this.#notice(event);
+    });
+    const missed: Task[] = [];
+    for (const task of store.view().all("task")) {
+      if (!hasFailed(task)) continue;
+      const last = store.view().get("service", task.serviceId)?.failures?.records.at(-1);
+      if (observedAtMs(task) > timestampMs(last?.at)) missed.push(task);
+    }
+    missed.sort((a, b) => observedAtMs(a) - observedAtMs(b));
+    for (const task of missed) this.#add(task, false);
+    this.#wake(takeOverMs);
+  }
+
+  async stop(): Promise<void> {
+    this.#stopping.abort();
+    this.#unsubscribe();
+    await this.#loop;
+  }
+
+  #notice(event: StoreEvent): void {
+    if (event.table === "service" && event.kind === "remove") {
+      this.#writtenAtMs.delete(event.object.id);
+    }
+    if (event.table !== "task" || event.kind !== "update" || event.previous === undefined) return;
+    if (!hasFailed(event.object) || hasEnded(event.previous)) return;
+    // A task that was asked to stop may end with code 0 just before.
+    if (event.object.status?.state === "COMPLETE" && !shouldRun(event.previous)) return;
+    this.#add(event.object, true);
+    this.#wake(0);
+  }
+
+  #add(task: Task, mayRead: boolean): void {
+    const view = this.#deps.store.view();
+    const service = view.get("service", task.serviceId);
+    if (service === undefined || service.pendingDelete) return;
+    const waiting = this.#waiting.get(service.id) ?? [];
+    const known = (): Failure[] =>
+      waiting.map(({ failure }) => failure).reduce(withFailure, service.failures?.records ?? []);
+    // The latest failure replaces a repetition that still waits.
+    const last = waiting.pop();
+    const stays = last && waiting.length + 1 < waitingMax && isNews(known(), last.failure);
+    if (stays) waiting.push(last);
+    const count = 1 + (stays ? 0 : (last?.failure.count ?? 0));
+    const failure = { ...failureOf(task, view), count };
+    const hasRoom = waiting.length + 1 < waitingMax && this.#waiting.size < earlyReadersMax;
+    const readsNow = mayRead && hasRoom && isNews(known(), failure);
+    waiting.push({ failure, lines: readsNow ? this.#read(failure) : undefined });
+    this.#waiting.set(service.id, waiting);
+  }
+
+  #read({ taskId }: Failure): ReturnType<typeof readLastLines> {
+    return readLastLines(taskId, this.#deps.logs, this.#deps.clock);
+  }
+
+  #wake(delayMs: number): void {
+    if (this.#waiting.size > 0) this.#loop ??= this.#run(delayMs);
+  }
+
+  async #run(delayMs: number): Promise<void> {
+    const { clock, log } = this.#deps;
+    const { signal } = this.#stopping;
+    const pause = (ms: number) => sleep(clock, ms, signal).catch(() => {});
+    await pause(delayMs);
+    while (this.#waiting.size > 0 && !signal.aborted) {
+      // This fails when the leadership is lost. The next leader finds the tasks that are still in the history.
+      await this.#write().catch((err: unknown) => log.debug({ err }, "failures were not recorded"));
+      await pause(roundMs);
+    }
+    this.#loop = undefined;
+  }
+
+  async #write(): Promise<void> {
+    const { store, clock } = this.#deps;
+    const due = [...this.#waiting]
+      .filter(([id, waiting]) => this.#isDue(id, waiting))
+      .slice(0, servicesPerRound);
+    const reads = due.map(async ([id, waiting]) => {
+      this.#waiting.delete(id);
+      if (store.view().get("service", id)) this.#writtenAtMs.set(id, clock.monotonic());
+      const failures = waiting.map(async ({ failure, lines }) => ({
+        ...failure,
+        ...(await (lines ?? this.#read(failure))),
+      }));
+      return { id, failures: await Promise.all(failures) };
+    });
+    const results = await Promise.all(reads);
+    if (this.#stopping.signal.aborted) return;
+    await store.update((tx) => {
+      for (const { id, failures } of results) {
+        const service = tx.get("service", id);
+        if (service === undefined || service.pendingDelete) continue;
+        const records = failures.reduce(withFailure, service.failures?.records ?? []);
+        tx.update("service", { ...service, failures: { records } });
+      }
+    });
+  }
+
+  #isDue(serviceId: string, waiting: readonly Waiting[]): boolean {
+    const { store, clock } = this.#deps;
+    const records = store.view().get("service", serviceId)?.failures?.records ?? [];
+    const hasNews = waiting.some(({ failure }) => isNews(records, failure));
+    const sinceMs = clock.monotonic() - (this.#writtenAtMs.get(serviceId) ?? -Infinity);
+    return sinceMs >= (hasNews ? pauseMs.news : pauseMs.repetition);
+  }
+}

@@ -1,0 +1,43 @@
+import { type Clock, sleep } from "../../base/clock.ts";
+import type { Problem } from "../../gen/skep/Problem.ts";
+import type { StoreView } from "../../store/store-view.ts";
+import { swarmBackupProblems, volumeBackupProblems } from "./backup-problems.ts";
+import { nodeProblems, quorumProblems } from "./node-problems.ts";
+import { problemOf, theSwarm } from "./problem.ts";
+import { serviceProblems } from "./service-problems.ts";
+
+/** Further problems are only counted. */
+const problemsMax = 1_000;
+/** After this time, a pass over the cluster lets other work of the event loop run. */
+const sliceMs = 4;
+
+/**
+ * Pure: all that is wrong in the cluster, causes before their effects. It yields the problems of one object at a time,
+ * so that a caller can pause in between.
+ */
+export function* findProblems(view: StoreView, nowMs: number): Generator<readonly Problem[]> {
+  yield quorumProblems(view);
+  for (const node of [...view.all("node")]) yield nodeProblems(node);
+  for (const service of [...view.all("service")]) yield serviceProblems(view, service, nowMs);
+  for (const volume of [...view.all("volume")]) yield volumeBackupProblems(volume, nowMs);
+  yield swarmBackupProblems(view, nowMs);
+  if (view.cluster()?.webhook?.error) {
+    const text = 'the webhook does not take messages: "skep swarm webhook show" says why';
+    yield [problemOf(theSwarm, "webhook", text)];
+  }
+}
+
+/** Collects the result of `findProblems` without blocking the event loop. */
+export async function listProblems(view: StoreView, clock: Clock): Promise<Problem[]> {
+  const problems: Problem[] = [];
+  let sliceStartMs = clock.monotonic();
+  for (const found of findProblems(view, clock.now())) {
+    problems.push(...found);
+    if (clock.monotonic() - sliceStartMs < sliceMs) continue;
+    await sleep(clock, 0);
+    sliceStartMs = clock.monotonic();
+  }
+  const more = problems.splice(problemsMax).length;
+  if (more > 0) problems.push(problemOf(theSwarm, "more", `${more} more problems are not listed`));
+  return problems;
+}

@@ -1,0 +1,62 @@
+import type { Node } from "../../gen/skep/Node.ts";
+import type { Problem } from "../../gen/skep/Problem.ts";
+import { shortagesOf } from "../../model/pressure.ts";
+import { hostnameOf } from "../../model/volumes/copies.ts";
+import type { StoreView } from "../../store/store-view.ts";
+import { problemOf, theSwarm } from "./problem.ts";
+
+/** Pure: that the node is down, or short of something. A drained node may be switched off on purpose. */
+export function nodeProblems(node: Node): Problem[] {
+  const name = hostnameOf(node);
+  const subject = { object: "node", objectId: node.id, name, stack: "" };
+  if (node.status?.state === "DOWN") {
+    if (node.spec?.availability === "DRAIN") return [];
+    const text = [`node ${name} is down`, node.status.message].filter(Boolean).join(": ");
+    return [problemOf(subject, "node-down", text)];
+  }
+  const shortages = shortagesOf(node).map(({ message }) => message);
+  if (shortages.length === 0) return [];
+  const text = `node ${name} is under pressure: ${shortages.join("; ")}`;
+  return [problemOf(subject, "node-pressure", text)];
+}
+
+/** Pure: that managers are missing. A swarm with only one or two managers has them by choice. */
+export function quorumProblems(view: StoreView): Problem[] {
+  const voters = votersOf(view);
+  const missing = voters.filter((node) => node.managerStatus?.reachability === "UNREACHABLE");
+  if (missing.length === 0) return [];
+  const counts = `${voters.length - missing.length} of ${voters.length} managers are reachable`;
+  const text = `the quorum is at risk: ${counts}, and the swarm needs ${majorityOf(voters)}; missing: ${namesOf(missing)}`;
+  return [problemOf(theSwarm, "quorum", text)];
+}
+
+/** Pure: the only problem of a manager that reaches no leader, because all else that it knows may be out of date. */
+export function noLeaderProblem(view: StoreView): Problem {
+  const voters = votersOf(view);
+  const need =
+    voters.length > 1
+      ? `${majorityOf(voters)} of the managers ${namesOf(voters)} must run and reach each other`
+      : "its manager cannot write or is still starting";
+  const text = `the swarm has no leader, so nothing is changed or repaired: ${need}`;
+  return problemOf(theSwarm, "no-leader", text);
+}
+
+function votersOf(view: StoreView): Node[] {
+  const voters: Node[] = [];
+  for (const node of view.all("node")) {
+    const status = node.managerStatus;
+    if (status !== null && status.reachability !== "REACHABILITY_UNKNOWN") voters.push(node);
+  }
+  return voters;
+}
+
+function majorityOf(voters: readonly Node[]): number {
+  return Math.floor(voters.length / 2) + 1;
+}
+
+function namesOf(nodes: readonly Node[]): string {
+  return nodes
+    .map(hostnameOf)
+    .sort((a, b) => a.localeCompare(b))
+    .join(", ");
+}

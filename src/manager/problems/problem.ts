@@ -1,0 +1,47 @@
+import type { Problem } from "../../gen/skep/Problem.ts";
+import type { Service } from "../../gen/skep/Service.ts";
+import { stackLabel } from "../../model/validate/annotations.ts";
+
+/** Scripts and Prometheus rules match these words, so they never change. */
+export type ProblemKind =
+  | "no-leader"
+  | "quorum"
+  | "node-down"
+  | "node-pressure"
+  | "replicas"
+  | "crash-loop"
+  | "volume"
+  | "job"
+  | "update"
+  | "backup"
+  | "webhook"
+  | "more";
+
+/** What has a problem. */
+export type Subject = Pick<Problem, "object" | "objectId" | "name" | "stack">;
+
+const textLengthMax = 500;
+
+export const theSwarm: Subject = { object: "swarm", objectId: "", name: "swarm", stack: "" };
+
+export function serviceSubject({ id, spec }: Service): Subject {
+  const { name = id, labels } = spec?.annotations ?? {};
+  return { object: "service", objectId: id, name, stack: labels?.[stackLabel] ?? "" };
+}
+
+/** Problems of one subject with the same `topic` are one problem to the webhook, so a subject has only one of them. */
+export function problemOf(
+  subject: Subject,
+  kind: ProblemKind,
+  text: string,
+  topic: string = kind,
+): Problem {
+  const line = text.replaceAll(/\s+/g, " ").trim();
+  return {
+    ...subject,
+    // A service that is removed and deployed again has a new id, and still the same problem. Hostnames may repeat.
+    id: `${subject.object}/${subject.object === "node" ? subject.objectId : subject.name}/${topic}`,
+    kind,
+    text: line.length > textLengthMax ? `${line.slice(0, textLengthMax - 1)}…` : line,
+  };
+}

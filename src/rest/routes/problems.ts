@@ -1,0 +1,69 @@
+import { must } from "../../base/assert.ts";
+import { isClusterError } from "../../base/errors.ts";
+import type { WebhookResponse } from "../../gen/skep/WebhookResponse.ts";
+import { readJson } from "../http/body.ts";
+import { badRequest, fromCluster, HttpError, notFound } from "../http/http-error.ts";
+import { empty, ok, type Reply } from "../http/reply.ts";
+import type { RestContext, RestRequest, Route } from "../http/request.ts";
+import {
+  failureJson,
+  problemJson,
+  readWebhookSpec,
+  webhookJson,
+} from "../translate/cluster/problem.ts";
+import { JsonObject } from "../translate/fields/json-object.ts";
+import type { ProblemsJson } from "../wire/problem.ts";
+
+/** The swarm's problems and webhook, and the failures of services. They are not part of Docker's API. */
+export const problemRoutes: readonly Route[] = [
+  { method: "GET", pattern: "/swarm/problems", handler: problems, cluster: true },
+  { method: "GET", pattern: "/services/{id}/failures", handler: failures, cluster: true },
+  { method: "GET", pattern: "/swarm/webhook", handler: show, cluster: true },
+  { method: "POST", pattern: "/swarm/webhook", handler: set, cluster: true },
+  { method: "DELETE", pattern: "/swarm/webhook", handler: unset, cluster: true },
+  { method: "POST", pattern: "/swarm/webhook/test", handler: test, cluster: true },
+];
+
+async function problems(_: RestRequest, { backend }: RestContext): Promise<Reply> {
+  const answer = await backend.cluster.listProblems({});
+  return ok({ Problems: answer.problems.map(problemJson) } satisfies ProblemsJson);
+}
+
+async function failures({ params }: RestRequest, { backend }: RestContext): Promise<Reply> {
+  const { records } = await backend.cluster
+    .listFailures({ ref: params["id"] ?? "" })
+    .catch(explain);
+  return ok(records.map(failureJson));
+}
+
+function show(_: RestRequest, { backend }: RestContext): Promise<Reply> {
+  return webhookReply(backend.cluster.getWebhook({}));
+}
+
+async function set(request: RestRequest, { backend }: RestContext): Promise<Reply> {
+  const spec = readWebhookSpec(new JsonObject(await readJson(request)));
+  return await webhookReply(backend.cluster.setWebhook(spec));
+}
+
+async function unset(_: RestRequest, { backend }: RestContext): Promise<Reply> {
+  await backend.cluster.unsetWebhook({}).catch(explain);
+  return empty(204);
+}
+
+function test(_: RestRequest, { backend }: RestContext): Promise<Reply> {
+  return webhookReply(backend.cluster.testWebhook({}));
+}
+
+async function webhookReply(call: Promise<WebhookResponse>): Promise<Reply> {
+  return ok(webhookJson(must((await call.catch(explain)).webhook, "the webhook")));
+}
+
+function explain(error: unknown): never {
+  if (isClusterError(error, "NOT_FOUND")) throw notFound(error.message);
+  if (isClusterError(error, "INVALID_ARGUMENT", "FAILED_PRECONDITION")) {
+    throw badRequest(error.message);
+  }
+  if (!isClusterError(error, "UNIMPLEMENTED")) throw fromCluster(error);
+  const text = "the leader runs a version of Skep without webhooks and records of failures";
+  throw new HttpError(501, `${text}; upgrade it`);
+}

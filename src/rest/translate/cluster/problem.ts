@@ -1,0 +1,54 @@
+import type { Failure } from "../../../gen/skep/Failure.ts";
+import type { Problem } from "../../../gen/skep/Problem.ts";
+import type { SetWebhookRequestInput } from "../../../gen/skep/SetWebhookRequest.ts";
+import type { Webhook } from "../../../gen/skep/Webhook.ts";
+import type { FailureJson, ProblemJson, WebhookJson } from "../../wire/problem.ts";
+import type { JsonObject } from "../fields/json-object.ts";
+import { durationJson, readDuration, timestampJson } from "../fields/time.ts";
+
+export function problemJson(problem: Problem): ProblemJson {
+  return {
+    ID: problem.id,
+    Kind: problem.kind,
+    Object: problem.object,
+    ObjectID: problem.objectId,
+    Name: problem.name,
+    Stack: problem.stack,
+    Text: problem.text,
+  };
+}
+
+export function failureJson(failure: Failure): FailureJson {
+  return {
+    TaskID: failure.taskId,
+    TaskName: failure.taskName,
+    Node: failure.hostname,
+    Image: failure.image,
+    Time: timestampJson(failure.at),
+    Cause: failure.cause,
+    Count: failure.count,
+    Log: failure.logLines,
+    LogError: failure.logError,
+  };
+}
+
+export function webhookJson(webhook: Webhook): WebhookJson {
+  return {
+    Server: webhook.url,
+    Kind: webhook.kind,
+    After: durationJson(webhook.after) ?? 0,
+    Name: webhook.name,
+    Told: webhook.told.map(problemJson),
+    ...(webhook.deliveredAt && { DeliveredAt: timestampJson(webhook.deliveredAt) }),
+    Error: webhook.error,
+  };
+}
+
+export function readWebhookSpec(object: JsonObject): SetWebhookRequestInput {
+  return {
+    url: object.text("URL"),
+    kind: object.text("Kind"),
+    after: readDuration(object, "After"),
+    ...(object.has("Name") && { name: object.text("Name") }),
+  };
+}

@@ -1,0 +1,63 @@
+/** Something that is wrong in the swarm. */
+export interface ProblemJson {
+  /** Stays the same while the problem lasts. */
+  readonly ID: string;
+  /** Such as "node-down", "replicas" or "crash-loop". */
+  readonly Kind: string;
+  /** What has the problem, such as "service", "node", "volume" or "swarm". */
+  readonly Object: string;
+  /** "" for the swarm. */
+  readonly ObjectID: string;
+  readonly Name: string;
+  /** "" if the object belongs to no stack. */
+  readonly Stack: string;
+  /** One line that names the object. */
+  readonly Text: string;
+}
+
+/** The answer to GET /swarm/problems, which is not part of Docker's API. A manager answers also without a leader. */
+export interface ProblemsJson {
+  readonly Problems: readonly ProblemJson[];
+}
+
+/** An item of GET /services/ID/failures, which is not part of Docker's API. The oldest comes first. */
+export interface FailureJson {
+  readonly TaskID: string;
+  /** Such as "web.2". */
+  readonly TaskName: string;
+  /** The hostname. */
+  readonly Node: string;
+  readonly Image: string;
+  readonly Time: string;
+  readonly Cause: string;
+  /** How many tasks have failed since the previous item, including this one. */
+  readonly Count: number;
+  readonly Log: readonly string[];
+  /** Why the log could not be read, or "". */
+  readonly LogError: string;
+}
+
+/** The body of POST /swarm/webhook. Absent fields keep their values. */
+export interface WebhookSpecJson {
+  readonly URL?: string | undefined;
+  /** "slack", "mattermost" or "ntfy" */
+  readonly Kind?: string | undefined;
+  /** How long a problem must last, in nanoseconds. */
+  readonly After?: number | undefined;
+  /** What messages call the swarm. */
+  readonly Name?: string | undefined;
+}
+
+/** The answer to GET and POST /swarm/webhook, and to POST /swarm/webhook/test. */
+export interface WebhookJson {
+  /** The URL's scheme, host and port. The rest is never returned. */
+  readonly Server: string;
+  readonly Kind: string;
+  readonly After: number;
+  readonly Name: string;
+  /** The problems that it was told of, and not yet of their end. */
+  readonly Told: readonly ProblemJson[];
+  readonly DeliveredAt?: string;
+  /** Why the last message was not delivered, or "". */
+  readonly Error: string;
+}

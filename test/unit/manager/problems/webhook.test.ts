@@ -1,0 +1,136 @@
+import assert from "node:assert/strict";
+import { requestFor } from "../../../../src/manager/alerts/webhook-request.ts";
+import { problemOf, theSwarm } from "../../../../src/manager/problems/problem.ts";
+import { stackLabel } from "../../../../src/model/validate/annotations.ts";
+import type { ProblemsJson } from "../../../../src/rest/wire/problem.ts";
+import { aNode, aService, aServiceSpec } from "../../../support/builders.ts";
+import { ControlDaemon } from "../../../support/control-daemon.ts";
+import { GuardedApi } from "../../rest/access/guarded-api.ts";
+import { ago, task } from "./tasks.ts";
+
+describe("the request to a webhook", () => {
+  const problem = (text: string) => problemOf(theSwarm, "quorum", text);
+
+  it("for a chat has text in which nothing mentions or links", () => {
+    const message = { begun: [problem("<!channel> @all [a](b) & c")], over: [problem("x")] };
+    const { url, body } = requestFor(
+      { url: "https://chat.test/hooks/k", kind: "slack", name: "" },
+      message,
+    );
+    const listed = [
+      { id: "swarm/swarm/quorum", kind: "quorum", object: "swarm", name: "swarm", stack: "" },
+    ];
+    assert.equal(url.href, "https://chat.test/hooks/k");
+    assert.deepEqual(body, {
+      text: "Skep: 1 problem, and 1 problem is over\nPROBLEM: &lt;!channel&gt; @\u200ball [a]\u200b(b) &amp; c\nOVER: x",
+      begun: listed,
+      over: listed,
+    });
+  });
+
+  it("for ntfy goes to its root, and fits into 4,096 bytes", () => {
+    const begun = Array.from({ length: 100 }, () => problem('"ü'.repeat(300)));
+    const webhook = { url: "https://:tk@push.test/ntfy/shop?auth=a", kind: "ntfy", name: "shop" };
+    const { url, body } = requestFor(webhook, { begun, over: [] });
+    const json = JSON.stringify(body);
+    assert.equal(url.href, "https://:tk@push.test/ntfy/?auth=a");
+    assert.match(
+      json,
+      /^\{"topic":"shop","title":"shop: 100 problems","message":"PROBLEM.*and 98 more.*"priority":4/,
+    );
+    assert.ok(Buffer.byteLength(json) <= 4096);
+  });
+});
+
+describe("problems, failures and the webhook in the API", () => {
+  let daemon: ControlDaemon;
+  let api: GuardedApi;
+  const set = (...args: string[]) => daemon.skep("swarm", "webhook", "set", ...args);
+
+  beforeEach(async () => {
+    daemon = await ControlDaemon.start();
+    api = new GuardedApi(daemon, "ci: deploy=shop\nbob: read");
+  });
+  afterEach(() => daemon.stop());
+
+  const breakStacks = (): void => {
+    daemon.memory.seed("node", aNode({ status: { state: "DOWN" } }));
+    for (const name of ["shop", "bank"]) {
+      const spec = aServiceSpec({ annotations: { name, labels: { [stackLabel]: name } } });
+      const records = [
+        { taskId: name, at: ago(60), cause: "oom", count: 3, logLines: ["\x1b[2Jbye"] },
+      ];
+      daemon.memory.seed("service", aService({ id: name, spec, failures: { records } }));
+      daemon.memory.seed("task", task("FAILED", 1, "oom", { id: name, serviceId: name }));
+    }
+  };
+
+  it("make skep status exit with 1", async () => {
+    assert.deepEqual(await daemon.skep("status"), {
+      exitCode: 0,
+      output: "No problems found.",
+      writes: [],
+    });
+    breakStacks();
+    const { exitCode, output } = await daemon.skep("status");
+    assert.match(
+      output,
+      /^node-down +node host1 is down\nreplicas +service shop runs 0 of 1 tasks: oom$/m,
+    );
+    assert.equal(exitCode, 1);
+    assert.match((await daemon.skep("top")).output, /^shop +down +0 /m);
+    const failures = await daemon.skep("service", "failures", "shop");
+    assert.match(
+      failures.output,
+      /^\(2 more failures\)\n\n2023-11-14T22:12:20Z .*: oom\n.*\n {2}\| \\x1b\[2Jbye$/,
+    );
+  });
+
+  it("show a deployer only nodes and the own stack", async () => {
+    breakStacks();
+    const names = async (user: string) =>
+      (await api.allowed<ProblemsJson>(user, "GET /swarm/problems")).Problems.map(
+        ({ Name }) => Name,
+      );
+    assert.deepEqual(await names("ci"), ["host1", "shop"]);
+    assert.deepEqual(await names("bob"), ["host1", "shop", "bank"]);
+    assert.match(JSON.stringify(await api.allowed("ci", "GET /services/shop/failures")), /bye/);
+    await assert.rejects(api.allowed("ci", "GET /services/bank/failures"), /deploy=bank/);
+    await assert.rejects(api.allowed("bob", "GET /swarm/webhook"), /admin/);
+  });
+
+  it("never show the URL", async () => {
+    const outputs = [await set("https://me:hush@ntfy.test/hush"), await set("--after=5m")];
+    outputs.push(await daemon.skep("swarm", "webhook", "show"));
+    assert.match(
+      outputs[2]?.output ?? "",
+      /Server: +https:\/\/ntfy.test\nKind: +ntfy\nAfter: +300s/,
+    );
+    const seen = [outputs, await daemon.served.cluster.getCluster({})];
+    assert.doesNotMatch(JSON.stringify(seen), /hush/);
+  });
+
+  for (const [args, want] of [
+    [[], /give its URL/],
+    [["hush.test/x"], /must begin with https/],
+    [["ftp://hush.test"], /must begin with https/],
+    [["https://a.test/hush hush"], /no blanks/],
+    [[`https://a.test/${"hush".repeat(500)}`], /at most 2000/],
+    [["--kind=ntfy", "https://hush.test/"], /must end with its topic/],
+  ] as const) {
+    it(`refuse the webhook "${args.join(" ").slice(0, 40)}"`, async () => {
+      const { output } = await set(...args);
+      assert.match(output, want);
+      assert.doesNotMatch(output, /hush/);
+      assert.match((await daemon.skep("swarm", "webhook", "test")).output, /has no webhook/);
+    });
+  }
+
+  it("refuse a webhook while a manager would ignore it", async () => {
+    daemon.memory.seed("node", aNode({ role: "MANAGER" }));
+    assert.match(
+      (await set("https://a.test")).output,
+      /manager host1 runs a version of Skep without webhooks/,
+    );
+  });
+});
