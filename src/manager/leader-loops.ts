@@ -7,6 +7,8 @@ import type { Store } from "../store/store.ts";
 import { startAllocator } from "./allocator/allocator-loop.ts";
 import { backupReconciler } from "./backups/backup-reconciler.ts";
 import { rotationReconciler } from "./ca/ca-rotation.ts";
+import { AcmeLoop } from "./certificates/acme/acme-loop.ts";
+import { CertificateReconciler } from "./certificates/certificate-reconciler.ts";
 import { networkReaper } from "./control/network-reaper.ts";
 import { releaseWrites } from "./control/release-writes.ts";
 import { tunnelKeysReconciler } from "./encryption/tunnel-keys.ts";
@@ -38,6 +40,8 @@ export function startLeaderLoops(deps: LeaderLoopDeps): { stop(): Promise<void> 
   const orchestration = startOrchestration(deps);
   const rotation = new ReconcileLoop(rotationReconciler(deps.random), { ...deps, debounceMs: 100 });
   const tunnelKeys = new ReconcileLoop(tunnelKeysReconciler(deps.random), deps);
+  const certificates = new ReconcileLoop(new CertificateReconciler(), deps);
+  const acme = new AcmeLoop(deps);
   const volumes = new ReconcileLoop(volumeReconciler, deps);
   const backups = new ReconcileLoop(backupReconciler, deps);
   const features = new ReconcileLoop(featureRecorder, deps);
@@ -59,6 +63,8 @@ export function startLeaderLoops(deps: LeaderLoopDeps): { stop(): Promise<void> 
   versions.start();
   rotation.start();
   tunnelKeys.start();
+  certificates.start();
+  acme.start();
   roles.start();
   return {
     async stop() {
@@ -69,6 +75,8 @@ export function startLeaderLoops(deps: LeaderLoopDeps): { stop(): Promise<void> 
         versions.stop(),
         rotation.stop(),
         tunnelKeys.stop(),
+        certificates.stop(),
+        acme.stop(),
         features.stop(),
         tags.stop(),
         copies.stop(),

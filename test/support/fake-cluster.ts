@@ -184,6 +184,11 @@ export class FakeCluster implements ClusterApi {
     warnings: [],
   });
 
+  readonly getAcme: ClusterApi["getAcme"] = async () => ({ acme: null });
+  readonly setAcme: ClusterApi["setAcme"] = this.getAcme;
+  readonly retryAcme: ClusterApi["retryAcme"] = this.getAcme;
+  readonly getSiteCa: ClusterApi["getSiteCa"] = async () => ({ certificate: "" });
+  readonly rotateSiteCa: ClusterApi["rotateSiteCa"] = this.getSiteCa;
   readonly listVolumes: ClusterApi["listVolumes"] = async ({ ref }) =>
     ref ? noVolume({ ref }) : { volumes: [] };
   readonly moveVolume: ClusterApi["moveVolume"] = noVolume;

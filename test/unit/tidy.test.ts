@@ -63,6 +63,7 @@ const innerLayers: Readonly<Record<string, readonly (readonly string[])[]>> = {
     [
       "allocator",
       "ca",
+      "certificates",
       "encryption",
       "events",
       "exec",

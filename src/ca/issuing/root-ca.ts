@@ -33,10 +33,10 @@ export interface RootCa {
   readonly privateKey: KeyObject;
 }
 
-/** Creates a self-signed P-256 root with CN=swarm-ca that is valid for 20 years. */
-export function createRootCa(nowMs: number): RootCaPem {
+/** Creates a self-signed P-256 root that is valid for 20 years. */
+export function createRootCa(nowMs: number, commonName = "swarm-ca"): RootCaPem {
   const { privateKey, publicKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
-  const name = distinguishedName([oids.commonName, "swarm-ca"]);
+  const name = distinguishedName([oids.commonName, commonName]);
   const certificatePem = buildCertificate({
     issuer: name,
     issuerKey: privateKey,

@@ -2,11 +2,11 @@ import { createHash, type KeyObject, type X509Certificate } from "node:crypto";
 import { DerReader, derTags } from "./der-reader.ts";
 
 const subjectKeyIdentifierOid = Buffer.from("551d0e", "hex"); // 2.5.29.14
+const authorityKeyIdentifierOid = Buffer.from("551d23", "hex"); // 2.5.29.35
 
 /** The subject of a certificate as DER. Certificates that it signs have this as their issuer. */
 export function subjectDer(certificate: X509Certificate): Uint8Array {
-  const body = new DerReader(new DerReader(certificate.raw).expect(derTags.sequence).content);
-  const fields = new DerReader(body.expect(derTags.sequence).content);
+  const fields = fieldsOf(certificate);
   // version [0], serial number, signature algorithm, issuer, validity, subject
   if (fields.next().tag === derTags.context0) fields.next();
   for (let skipped = 0; skipped < 3; skipped += 1) fields.next();
@@ -28,19 +28,41 @@ export function keyIdentifier(publicKey: KeyObject): Uint8Array {
 
 /** The subject key identifier in a CA's certificate, or the identifier of its key when the certificate has none. */
 export function authorityKeyIdentifier(certificate: X509Certificate): Uint8Array {
+  const value = extensionOf(certificate, subjectKeyIdentifierOid);
+  return value?.expect(derTags.octetString).content ?? keyIdentifier(certificate.publicKey);
+}
+
+/** The identifier by which a certificate names the key of its issuer; undefined when it does not. */
+export function issuerKeyIdentifier(certificate: X509Certificate): Uint8Array | undefined {
+  const content = extensionOf(certificate, authorityKeyIdentifierOid)?.next().content;
+  const first = content?.length ? new DerReader(content).next() : undefined;
+  return first?.tag === derTags.implicit0 ? first.content : undefined;
+}
+
+/** The serial number as DER has it, with a leading zero where it needs one. */
+export function serialNumber(certificate: X509Certificate): Uint8Array {
+  const fields = fieldsOf(certificate);
+  const first = fields.next();
+  return (first.tag === derTags.context0 ? fields.next() : first).content;
+}
+
+function fieldsOf(certificate: X509Certificate): DerReader {
   const body = new DerReader(new DerReader(certificate.raw).expect(derTags.sequence).content);
-  const fields = new DerReader(body.expect(derTags.sequence).content);
+  return new DerReader(body.expect(derTags.sequence).content);
+}
+
+function extensionOf(certificate: X509Certificate, oid: Buffer): DerReader | undefined {
+  const fields = fieldsOf(certificate);
   while (!fields.atEnd) {
     const field = fields.next();
     if (field.tag !== derTags.context3) continue;
     const extensions = new DerReader(new DerReader(field.content).expect(derTags.sequence).content);
     while (!extensions.atEnd) {
       const parts = new DerReader(extensions.expect(derTags.sequence).content);
-      if (!subjectKeyIdentifierOid.equals(parts.expect(derTags.oid).content)) continue;
-      let value = parts.next();
-      if (value.tag === derTags.boolean) value = parts.next();
-      return new DerReader(value.content).expect(derTags.octetString).content;
+      if (!oid.equals(parts.expect(derTags.oid).content)) continue;
+      const value = parts.next();
+      return new DerReader((value.tag === derTags.boolean ? parts.next() : value).content);
     }
   }
-  return keyIdentifier(certificate.publicKey);
+  return undefined;
 }

@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import type { RouteListJson } from "../../rest/wire/route.ts";
+import type { RouteCertificateJson, RouteListJson } from "../../rest/wire/route.ts";
 import { checkFormat, formatHelp } from "../output/list.ts";
 import { type OpenSession, printList, type Session } from "../session.ts";
 
@@ -9,6 +9,8 @@ const columns = [
   ["PORT", "Port"],
   ["TASKS", "Tasks"],
   ["NODES", "Nodes"],
+  ["CERTIFICATE", "Certificate"],
+  ["EXPIRES", "Expires"],
   ["OPTIONS", "Options"],
 ] as const;
 
@@ -19,7 +21,7 @@ export function addRouteCommands(program: Command, open: OpenSession): void {
     .description("Show the host names that lead to services")
     .command("ls")
     .alias("list")
-    .description("List the routes, with the tasks and nodes that serve them")
+    .description("List the routes, with their certificates and the tasks and nodes that serve them")
     .option("--format <format>", formatHelp)
     .action((options: { format?: string }) => list(open(), options));
 }
@@ -34,11 +36,22 @@ async function list(session: Session, options: { format?: string }): Promise<voi
     String(route.Port),
     String(route.ServingTasks),
     `${route.Problem === "" ? serving : 0}/${Proxies.length}`,
+    issuerText(route.Certificate),
+    route.Certificate?.ExpiresAt.slice(0, 10) ?? "",
     route.Options.join(","),
   ]);
   printList(session, columns, rows, options);
   for (const { Host, Path, ServiceName, Problem } of Routes) {
     if (Problem !== "") session.warn(`WARNING: route ${Host}${Path} of ${ServiceName}: ${Problem}`);
   }
+  for (const [host, state] of new Map(Routes.map((route) => [route.Host, route.Certificate]))) {
+    if (state?.Note) session.warn(`${state.IsProblem ? "WARNING: " : ""}${host}: ${state.Note}`);
+  }
   for (const warning of Warnings) session.warn(`WARNING: ${warning}`);
+}
+
+function issuerText(certificate: RouteCertificateJson | null): string {
+  if (certificate === null) return "none";
+  const { Issuer, IssuerName } = certificate;
+  return { cluster: "swarm's CA", acme: IssuerName, secret: `secret ${IssuerName}` }[Issuer];
 }

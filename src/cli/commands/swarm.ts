@@ -6,6 +6,7 @@ import type { InfoJson } from "../../rest/wire/system.ts";
 import { ApiError } from "../connection/client.ts";
 import { invalid, parseChoice, parseCount, parseDuration } from "../input/values.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
+import { addAcmeCommands } from "./swarm-acme.ts";
 import { addBackupCommand } from "./swarm-backup.ts";
 import { addCaCommand, type CaFlags, readCaFlags } from "./swarm-ca.ts";
 import { addRepositoryCommands } from "./swarm-repository.ts";
@@ -149,6 +150,7 @@ export function addSwarmCommands(program: Command, open: OpenSession): void {
       await update(open(), options);
     });
   addCaCommand(swarm, open);
+  addAcmeCommands(swarm, open);
   addUnlockCommands(swarm, open);
   addBackupCommand(swarm, open);
   addRestoreCommand(swarm, open);

@@ -1,5 +1,6 @@
 import { must } from "../../base/assert.ts";
 import { serviceDefinition } from "../../rpc/load-proto.ts";
+import { certificateMethods } from "./certificates.ts";
 import { clusterMethods } from "./clusters.ts";
 import { diskMethods } from "./disks.ts";
 import { dryRunMethods } from "./dry-run-control.ts";
@@ -32,6 +33,7 @@ export function createControl(deps: ControlDeps): ControlMethods {
     ...routeMethods(deps),
     ...secretMethods(deps),
     ...configMethods(deps),
+    ...certificateMethods(deps),
     ...clusterMethods(deps),
     ...repositoryMethods(deps),
     ...volumeMethods(deps),

@@ -13,11 +13,12 @@ const pollMs = 50;
 export function routeMethods({
   store,
   readBarrier,
+  clock,
 }: ControlDeps): Pick<ControlMethods, "listRoutes"> {
   return {
     async listRoutes() {
       await readBarrier();
-      return listRoutes(store.view());
+      return listRoutes(store.view(), clock.now());
     },
   };
 }

@@ -58,6 +58,11 @@ export function digestOf(view: StoreView): string {
   for (const { id } of view.all("network")) lines.push(id);
   for (const { id, home } of view.all("volume"))
     lines.push(`${id} ${home?.nodeId} ${home?.copyId}`);
+  if (cluster?.acme) lines.push(`${cluster.acme.thumbprint} ${JSON.stringify(cluster.acme.spec)}`);
+  if (cluster?.siteCa) lines.push(cluster.siteCa.certificate);
+  for (const { id, acme } of view.all("certificate")) {
+    if (acme?.issued) lines.push(`${id} ${timestampMs(acme.issued.validFrom)}`);
+  }
   return createHash("sha256")
     .update(lines.sort((a, b) => (a < b ? -1 : 1)).join("\n"))
     .digest("hex")

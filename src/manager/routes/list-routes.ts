@@ -1,6 +1,7 @@
 import { routeName } from "../../base/routes/route-text.ts";
 import type { ListedRoute } from "../../gen/skep/ListedRoute.ts";
 import type { ListRoutesResponse } from "../../gen/skep/ListRoutesResponse.ts";
+import { certificateState } from "../../model/certificates/certificate-state.ts";
 import { isServing } from "../../model/networks/endpoint-assignments.ts";
 import { rankRoutes } from "../../model/routes/routes-in-force.ts";
 import { portOnTask, routedPorts } from "../../model/routes/service-routes.ts";
@@ -9,7 +10,7 @@ import { routeItem } from "./route-items.ts";
 import { listProxies, proxyWarnings } from "./route-warnings.ts";
 
 /** Pure: all routes by name, with the tasks and the nodes that serve them. */
-export function listRoutes(view: StoreView): ListRoutesResponse {
+export function listRoutes(view: StoreView, nowMs: number): ListRoutesResponse {
   const services = [...view.all("service")].flatMap((service) => routeItem(service) ?? []);
   if (services.length === 0) return { routes: [], proxies: [], warnings: [] };
   const portsOfTasks = new Map(
@@ -21,12 +22,14 @@ export function listRoutes(view: StoreView): ListRoutesResponse {
         .map(({ serviceAnnotations }) => routedPorts(serviceAnnotations?.labels)),
     ]),
   );
+  const acme = view.cluster()?.acme;
   const routes = rankRoutes(services).map(
     ({ route, service, lostTo }): ListedRoute => ({
       route,
       serviceId: service.id,
       serviceName: service.serviceName,
       stack: service.stack,
+      certificate: certificateState(view.get("certificate", route.host), acme, nowMs),
       servingTasks: (portsOfTasks.get(service.id) ?? []).filter(
         (ports) => portOnTask(route.port, ports, service.routes) !== undefined,
       ).length,

@@ -1,4 +1,3 @@
-import { isIP } from "node:net";
 import type { AcmeSpec } from "../../gen/skep/AcmeSpec.ts";
 
 /** Names for tests and examples (RFC 6761). No authority is asked for them. */
@@ -8,21 +7,17 @@ const privateEndings = ["internal", "local", "localdomain", "lan", "home", "corp
 
 /** Whether the authority can be asked for a certificate of this host. HTTP-01 cannot prove a wildcard. */
 export function isOrderable(host: string, spec: AcmeSpec): boolean {
-  return !isWildcard(host) && isKnownTo(host, spec);
+  return !host.startsWith("*.") && isKnownTo(host, spec);
 }
 
 /** Whether the host has a kind of name that the authority signs. One with roots of its own is taken for private. */
 export function isKnownTo(host: string, spec: AcmeSpec): boolean {
   const endsIn = (endings: readonly string[]) => endings.some((end) => host.endsWith(`.${end}`));
-  if (isIP(host) !== 0 || !host.includes(".") || endsIn(reservedEndings)) return false;
+  if (!host.includes(".") || endsIn(reservedEndings)) return false;
   return spec.ca !== "" || !endsIn(privateEndings);
-}
-
-export function isWildcard(host: string): boolean {
-  return host.startsWith("*.");
 }
 
 /** Whether a certificate with these names is valid for the host. A wildcard stands for exactly one label. */
 export function covers(names: readonly string[], host: string): boolean {
-  return names.includes(host) || (isIP(host) === 0 && names.includes(host.replace(/^[^.]+/, "*")));
+  return names.includes(host) || names.includes(host.replace(/^[^.]+/, "*"));
 }

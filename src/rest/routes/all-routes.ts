@@ -22,6 +22,7 @@ import { secretAndConfigRoutes } from "./secrets-and-configs.ts";
 import { serviceRoutes } from "./services.ts";
 import { siteRoutes } from "./site-routes.ts";
 import { swarmRoutes } from "./swarm.ts";
+import { swarmAcmeRoutes } from "./swarm-acme.ts";
 import { swarmBackupRoutes } from "./swarm-backup.ts";
 import { swarmRepositoryRoutes } from "./swarm-repository.ts";
 import { systemRoutes } from "./system.ts";
@@ -38,6 +39,7 @@ export const allRoutes: readonly Route[] = [
   ...eventRoutes,
   ...swarmRoutes,
   ...swarmBackupRoutes,
+  ...swarmAcmeRoutes,
   ...swarmRepositoryRoutes,
   ...volumeBackupRoutes,
   ...nodeRoutes,

@@ -3,10 +3,17 @@ import { routeOptions } from "../../base/routes/route-text.ts";
 import type { ListedRoute } from "../../gen/skep/ListedRoute.ts";
 import { ok, type Reply } from "../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../http/request.ts";
-import type { RouteJson, RouteListJson } from "../wire/route.ts";
+import { timestampJson } from "../translate/fields/time.ts";
+import type { RouteCertificateJson, RouteJson, RouteListJson } from "../wire/route.ts";
 
 /** Lists the routes from host names to services. Docker's API has no such path. */
 export const siteRoutes: readonly Route[] = [{ method: "GET", pattern: "/routes", handler: list }];
+
+const issuers = {
+  ISSUER_CLUSTER: "cluster",
+  ISSUER_ACME: "acme",
+  ISSUER_SECRET: "secret",
+} as const;
 
 async function list(_: RestRequest, { backend }: RestContext): Promise<Reply> {
   const { routes, proxies, warnings } = await backend.cluster.listRoutes({});
@@ -34,5 +41,17 @@ function routeJson(listed: ListedRoute): RouteJson {
     Stack: listed.stack,
     ServingTasks: listed.servingTasks,
     Problem: listed.problem,
+    Certificate: certificateJson(listed),
+  };
+}
+
+function certificateJson({ certificate: state }: ListedRoute): RouteCertificateJson | null {
+  if (!state?.expiresAt || state.issuer === "ISSUER_NONE") return null;
+  return {
+    Issuer: issuers[state.issuer],
+    IssuerName: state.issuerName,
+    ExpiresAt: timestampJson(state.expiresAt),
+    Note: state.note,
+    IsProblem: state.isProblem,
   };
 }

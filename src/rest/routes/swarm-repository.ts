@@ -1,8 +1,6 @@
-import { isClusterError } from "../../base/errors.ts";
 import { readJson } from "../http/body.ts";
-import { badRequest, fromLocal } from "../http/http-error.ts";
 import { empty, ok, okWithWarnings, type Reply } from "../http/reply.ts";
-import type { Handler, RestContext, RestRequest, Route } from "../http/request.ts";
+import type { RestContext, RestRequest, Route } from "../http/request.ts";
 import {
   readRepositoryAccess,
   readRepositorySpec,
@@ -12,6 +10,7 @@ import { JsonObject } from "../translate/fields/json-object.ts";
 import { millisJson } from "../translate/fields/time.ts";
 import type { RestoredSwarmJson } from "../wire/swarm-backup.ts";
 import type { RepositorySetJson, SavedSwarmJson } from "../wire/swarm-repository.ts";
+import { plainly } from "./plain-errors.ts";
 
 const path = "/swarm/repository";
 
@@ -73,14 +72,4 @@ async function restore(request: RestRequest, { backend }: RestContext): Promise<
     BackupCreatedAt: backupCreatedAt,
   };
   return okWithWarnings(body, warnings);
-}
-
-/** Leaves out gRPC's prefix, which only Docker's own routes need in their errors. */
-function plainly(handler: Handler): Handler {
-  return (request, context) =>
-    handler(request, context).catch((error: unknown) => {
-      throw isClusterError(error, "FAILED_PRECONDITION")
-        ? badRequest(error.message)
-        : fromLocal(error);
-    });
 }

@@ -12,6 +12,21 @@ export interface RouteJson {
   ServingTasks: number;
   /** Why the route is not in force; "" if it is. */
   Problem: string;
+  /** Null in the moment before the leader has signed the first one. */
+  Certificate: RouteCertificateJson | null;
+}
+
+/** The certificate of a route's host. */
+export interface RouteCertificateJson {
+  Issuer: "cluster" | "acme" | "secret";
+  /** The host of the authority or the name of the secret; "" for the cluster's CA. */
+  IssuerName: string;
+  /** RFC 3339 */
+  ExpiresAt: string;
+  /** What is going on or going wrong; "" if nothing. */
+  Note: string;
+  /** Somebody should act. */
+  IsProblem: boolean;
 }
 
 /** A node that should run the proxy. */

@@ -48,6 +48,7 @@ export function stackReads(cluster: ClusterApi, deployer: Deployer): Partial<Clu
       if (named !== undefined) checkVisible("service", named.spec);
       return { ...answer, services: answer.services.filter(({ spec }) => deployer.owns(spec)) };
     },
+    getSiteCa: (request) => cluster.getSiteCa(request),
     async listRoutes(request) {
       const answer = await cluster.listRoutes(request);
       return { ...answer, routes: answer.routes.filter(({ stack }) => deployer.deploys(stack)) };

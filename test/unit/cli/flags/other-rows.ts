@@ -199,6 +199,14 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
     },
   },
   ...backupRows,
+  "swarm acme set": {
+    rest: [],
+    rows: {
+      "--directory": ["", "http://ca.test/"].map((url) => bad("--directory", url, "https://")),
+      "--email": { none: "the leader checks it: see test/unit/manager/certificates" },
+      "--ca": [bad("--ca", "/does/not/exist", file), bad("--ca", "/dev/null", "as PEM")],
+    },
+  },
   "node ls": { rest: [], rows: list },
   "node inspect": { rest: ["self"], rows: prettyInspect },
   "node ps": { rest: [], rows: list },

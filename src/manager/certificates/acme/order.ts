@@ -1,0 +1,139 @@
+import { createPrivateKey, createPublicKey, sign } from "node:crypto";
+import { type Clock, sleep } from "../../../base/clock.ts";
+import { field } from "../../../base/json-field.ts";
+import { extension, signatureOf } from "../../../ca/x509/certificate.ts";
+import {
+  bitString,
+  embed,
+  encode,
+  explicit,
+  integer,
+  oid,
+  oids,
+  sequence,
+  set,
+} from "../../../ca/x509/der-writer.ts";
+import type { OpenOrder } from "../../../gen/skep/OpenOrder.ts";
+import { alternativeName } from "../site-ca.ts";
+import { createKey } from "./account-key.ts";
+import type { AcmeClient, Reply } from "./acme-client.ts";
+import { AcmeFailure, listOf, problemText, textOf } from "./acme-failure.ts";
+
+export interface OrderDeps {
+  readonly client: AcmeClient;
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+}
+
+const pollMs = { first: 250, max: 5_000 };
+/** After this time the attempt makes room for other names. The next one goes on with the same order. */
+const waitMsMax = 120_000;
+const extensionRequest = "1.2.840.113549.1.9.14";
+
+/**
+ * Orders a certificate for one host. `replaces` is the id of the one that it renews, or "". Nothing is issued before
+ * `completeOrder`, so the result must be stored first.
+ */
+export async function openOrder(
+  client: AcmeClient,
+  host: string,
+  replaces: string,
+): Promise<OpenOrder> {
+  const url = await client.urlOf("newOrder");
+  const identifiers = [{ type: "dns", value: host }];
+  const isNamed = replaces !== "" && (await client.urlOf("renewalInfo")) !== "";
+  try {
+    const reply = await client.post(url, isNamed ? { identifiers, replaces } : { identifiers });
+    return { url: client.locationOf(reply), key: createKey() };
+  } catch (error) {
+    // The old certificate may be of another account, or an order that was given up may have replaced it.
+    const status = error instanceof AcmeFailure ? (error.details.status ?? 0) : 0;
+    if (!isNamed || status < 400 || status > 500 || status === 429) throw error;
+    return await openOrder(client, host, "");
+  }
+}
+
+/** Takes an order from any state to its certificate (RFC 8555 §7.4), and returns the chain. */
+export async function completeOrder(
+  host: string,
+  order: OpenOrder,
+  { client, clock, signal }: OrderDeps,
+): Promise<string> {
+  const untilMs = clock.monotonic() + waitMsMax;
+  for (let pauseMs = pollMs.first; ; pauseMs = Math.min(2 * pauseMs, pollMs.max)) {
+    let reply = await readPart(client, order.url);
+    if (textOf(reply.json, "status") === "ready") {
+      const csr = requestFor(host, order.key).toString("base64url");
+      reply = await client.post(textOf(reply.json, "finalize"), { csr });
+    }
+    const status = textOf(reply.json, "status");
+    if (status === "valid") return (await readPart(client, textOf(reply.json, "certificate"))).text;
+    if (status === "pending") await authorize(client, reply.json);
+    else if (status !== "processing") throw await failureOfOrder(client, reply.json);
+    const waitMs = Math.max(pauseMs, (reply.retryAtMs ?? 0) - clock.now());
+    if (clock.monotonic() + waitMs > untilMs) {
+      throw new AcmeFailure("passing", `${client.host} has not finished the order yet`, {
+        retryAtMs: reply.retryAtMs,
+      });
+    }
+    await sleep(clock, waitMs, signal);
+  }
+}
+
+/** Lets the authority validate the name, unless it has begun. The nodes know the answer to every token. */
+async function authorize(client: AcmeClient, order: unknown): Promise<void> {
+  const authorization = await authorizationOf(client, order);
+  const status = textOf(authorization, "status");
+  if (status === "valid") return;
+  if (status !== "pending") throw await failureOfOrder(client, order);
+  const challenge = httpChallengeOf(authorization);
+  if (challenge === undefined) {
+    const text = `${client.host} does not offer the challenge HTTP-01 for this name`;
+    throw new AcmeFailure("refusal", text, { endsOrder: true });
+  }
+  if (textOf(challenge, "status") === "pending") await client.post(textOf(challenge, "url"), {});
+}
+
+async function failureOfOrder(client: AcmeClient, order: unknown): Promise<AcmeFailure> {
+  const challenge = httpChallengeOf(await authorizationOf(client, order));
+  const validation = problemText(field(challenge, "error"));
+  const reason = problemText(field(order, "error")) || "it gives no reason";
+  const text =
+    validation === ""
+      ? `${client.host} has ended the order: ${reason}`
+      : `${client.host} could not validate the name: ${validation}`;
+  return new AcmeFailure("refusal", text, { endsOrder: true });
+}
+
+// An order for one name has one authorization.
+async function authorizationOf(client: AcmeClient, order: unknown): Promise<unknown> {
+  return (await readPart(client, String(listOf(order, "authorizations")[0]))).json;
+}
+
+function httpChallengeOf(authorization: unknown): unknown {
+  return listOf(authorization, "challenges").find((one) => textOf(one, "type") === "http-01");
+}
+
+/** Reads the order or a part of it. If the authority no longer has it, a new order is the way out. */
+async function readPart(client: AcmeClient, url: string): Promise<Reply> {
+  try {
+    return await client.post(url);
+  } catch (error) {
+    if (!(error instanceof AcmeFailure) || error.details.status !== 404) throw error;
+    throw new AcmeFailure("passing", `${client.host} has lost the order`, { endsOrder: true });
+  }
+}
+
+/** A certificate request (PKCS#10) as DER. Authorities take the name from the extension. */
+function requestFor(host: string, keyPem: string): Buffer {
+  const key = createPrivateKey(keyPem);
+  const { digest, algorithm } = signatureOf(key);
+  const extensions = sequence(extension(oids.subjectAltName, true, alternativeName(host)));
+  const info = sequence(
+    integer(Buffer.from([0])),
+    sequence(),
+    embed(createPublicKey(key).export({ type: "spki", format: "der" })),
+    explicit(0, sequence(oid(extensionRequest), set(extensions))),
+  );
+  return encode(sequence(info, algorithm, bitString(sign(digest, encode(info), key))));
+}

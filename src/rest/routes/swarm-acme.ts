@@ -1,0 +1,68 @@
+import type { AcmeResponse } from "../../gen/skep/AcmeResponse.ts";
+import type { SiteCaResponse } from "../../gen/skep/SiteCaResponse.ts";
+import { readJson } from "../http/body.ts";
+import { empty, ok, type Reply } from "../http/reply.ts";
+import type { Handler, RestContext, RestRequest, Route } from "../http/request.ts";
+import { JsonObject } from "../translate/fields/json-object.ts";
+import { timestampJson } from "../translate/fields/time.ts";
+import type { AcmeJson, SiteCaJson } from "../wire/swarm-acme.ts";
+import { plainly } from "./plain-errors.ts";
+
+const route = (method: Route["method"], pattern: string, handler: Handler): Route => ({
+  method,
+  pattern,
+  handler: plainly(handler),
+  cluster: true,
+});
+
+/** The authorities that sign the certificates of sites. These paths are not part of Docker's API. */
+export const swarmAcmeRoutes: readonly Route[] = [
+  route("GET", "/swarm/acme", async (_, { backend }) => setting(await backend.cluster.getAcme({}))),
+  route("POST", "/swarm/acme", set),
+  route("DELETE", "/swarm/acme", unset),
+  route("POST", "/swarm/acme/retry", async (_, { backend }) =>
+    setting(await backend.cluster.retryAcme({})),
+  ),
+  route("GET", "/swarm/site-ca", async (_, { backend }) =>
+    root(await backend.cluster.getSiteCa({})),
+  ),
+  route("POST", "/swarm/site-ca/rotate", async (_, { backend }) =>
+    root(await backend.cluster.rotateSiteCa({})),
+  ),
+];
+
+async function set(request: RestRequest, { backend }: RestContext): Promise<Reply> {
+  const object = new JsonObject(await readJson(request));
+  const spec = {
+    directory: object.text("Directory"),
+    email: object.text("Email"),
+    ca: object.text("CA"),
+    skipsNameCheck: object.flag("SkipNameCheck"),
+  };
+  return setting(await backend.cluster.setAcme({ spec, agreesToTerms: object.flag("AgreeTerms") }));
+}
+
+async function unset(_: RestRequest, { backend }: RestContext): Promise<Reply> {
+  await backend.cluster.setAcme({ spec: null });
+  return empty(204);
+}
+
+function setting({ acme }: AcmeResponse): Reply {
+  const { spec = null, setback } = acme ?? {};
+  return ok({
+    Spec: spec && {
+      Directory: spec.directory,
+      Email: spec.email,
+      CA: spec.ca,
+      SkipNameCheck: spec.skipsNameCheck,
+    },
+    Account: acme?.accountUrl ?? "",
+    Terms: acme?.termsUrl ?? "",
+    Error: setback?.error ?? "",
+    ...(setback?.retryAt ? { RetryAt: timestampJson(setback.retryAt) } : {}),
+  } satisfies AcmeJson);
+}
+
+function root({ certificate }: SiteCaResponse): Reply {
+  return ok({ Certificate: certificate } satisfies SiteCaJson);
+}
