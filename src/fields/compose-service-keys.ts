@@ -87,6 +87,13 @@ export const deployKeys = table({
   job: warned("set deploy.mode to replicated-job or global-job"),
 });
 
+const secretKeys = table(
+  {
+    ...each("source target uid gid mode", applied()),
+    env: applied("Skep's own: the secret becomes this environment variable instead of a file"),
+  },
+  "list",
+);
 const fileKeys = table(each("source target uid gid mode", applied()), "list");
 
 /** The keys of each service in a compose file, in their long syntax. */
@@ -107,7 +114,7 @@ export const serviceKeys = table(
     ),
     logging: table(each("driver options", applied())),
     configs: fileKeys,
-    secrets: fileKeys,
+    secrets: secretKeys,
     depends_on: dependencyKeys,
     deploy: deployKeys,
     networks: attachmentKeys,

@@ -8,6 +8,7 @@ import type { Problem } from "../gen/skep/Problem.ts";
 import type { RaftMember } from "../gen/skep/RaftMember.ts";
 import type { SubscribeLogsMessage } from "../gen/skep/SubscribeLogsMessage.ts";
 import type { SubscribeLogsRequestInput } from "../gen/skep/SubscribeLogsRequest.ts";
+import { requireFeature } from "../model/features/availability.ts";
 import type { NodeRoleName, PeerIdentity } from "../rpc/roles.ts";
 import { Store } from "../store/store.ts";
 import { Notifier } from "./alerts/notifier.ts";
@@ -130,8 +131,9 @@ export class Manager {
   };
 
   /** Runs a command in a task on any node. */
-  exec(command: TaskCommand): Promise<RemoteProcess> {
-    return execInTask(command, this.leaderAddress(), this.#deps.channels);
+  async exec(command: TaskCommand): Promise<RemoteProcess> {
+    if (command.oneOff) requireFeature(this.store.view(), "one-off-tasks", "the command");
+    return await execInTask(command, this.leaderAddress(), this.#deps.channels);
   }
 
   /** Whether this manager is the leader and its loops run. */

@@ -11,7 +11,7 @@ export function placeholderContext(
 ): PlaceholderContext {
   return {
     Service: {
-      ID: task.serviceId,
+      ID: task.spec?.oneOff?.serviceId ?? task.serviceId,
       Name: task.serviceAnnotations?.name ?? "",
       Labels: task.serviceAnnotations?.labels ?? {},
     },

@@ -14,6 +14,7 @@ import { type Reply, withWarnings } from "./http/reply.ts";
 import type { RestContext, RestRequest, Route } from "./http/request.ts";
 import { Router } from "./http/router.ts";
 import { allRoutes } from "./routes/all-routes.ts";
+import { RunRegistry } from "./run-registry.ts";
 import { admitQuery } from "./translate/fields/admit-query.ts";
 
 /** An HTTP request, independent of the connection that it came from. */
@@ -59,7 +60,7 @@ export class RestApp {
     this.#explainFault = explainFault;
     this.#gate = new Gate(readPolicy, deps.clock);
     this.#audit = audit;
-    this.#context = { ...deps, execs: new ExecRegistry() };
+    this.#context = { ...deps, execs: new ExecRegistry(), runs: new RunRegistry() };
   }
 
   /** Never rejects. Errors become replies with Docker's JSON body. */

@@ -4,6 +4,7 @@ import type { DiskReport } from "../gen/skep/DiskReport.ts";
 import type { LogMessage } from "../gen/skep/LogMessage.ts";
 import type { NodeAvailability } from "../gen/skep/NodeAvailability.ts";
 import type { PortConfig } from "../gen/skep/PortConfig.ts";
+import type { Service } from "../gen/skep/Service.ts";
 import type { Builder } from "../model/images/build-request.ts";
 import type { LocalBuildKit } from "./backend/buildkit.ts";
 import type { ClusterApi } from "./backend/cluster-api.ts";
@@ -13,6 +14,7 @@ import type { ImageWriter } from "./backend/image-writer.ts";
 import type { LocalImages } from "./backend/images.ts";
 import type { NetworkBackend } from "./backend/networks.ts";
 import type { NodeInfoData, SwarmStateData, VersionData } from "./backend/node-info.ts";
+import type { RunRequest, StartRun } from "./backend/runs.ts";
 import type { RestoredSwarm, RestoreSwarmOptions, SwarmBackup } from "./backend/swarm-backup.ts";
 import type { SwarmImages } from "./backend/swarm-images.ts";
 import type { SwarmRepository } from "./backend/swarm-repository.ts";
@@ -130,6 +132,8 @@ export interface LocalNode {
   events(sinceMs: number | undefined, signal: AbortSignal): AsyncIterable<LocalEvent>;
   /** Runs a command in a task on any node. Managers only. */
   execInTask(taskId: string, options: ExecOptions): Promise<StdioSession>;
+  /** Admits a one-off task with the spec that `service` has now, and returns the function that runs it. Managers only. */
+  prepareRun(service: Service, request: RunRequest): Promise<StartRun>;
   /** Merged log lines of the requested tasks from all nodes. It ends after the last line unless `follow` is set. */
   serviceLogs(request: ServiceLogsRequest, signal: AbortSignal): AsyncIterable<LogMessage>;
 }

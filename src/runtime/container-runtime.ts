@@ -19,7 +19,7 @@ import { readContainers } from "./container/adopt-containers.ts";
 import { openAttachInput } from "./container/attach-input.ts";
 import { Container } from "./container/container.ts";
 import { validateContainerId } from "./container/container-paths.ts";
-import type { StoredSpec } from "./container/container-record.ts";
+import { type StoredSpec, withoutSecrets } from "./container/container-record.ts";
 import { destroyContainer } from "./container/destroy-container.ts";
 import { ExitWatcher } from "./container/exit-watcher.ts";
 import { hasUserPaths, type MakerDeps, makeContainer } from "./container/make-container.ts";
@@ -164,8 +164,7 @@ export class ContainerRuntime {
         const record = await this.#limiter.run(() => makeContainer(spec, folders, this.#deps), {
           mayBlock: hasUserPaths(spec),
         });
-        const { files: _secrets, ...stored } = spec; // Secrets must not be written to the disk.
-        this.#containers.set(spec.id, new Container(stored, folders, record));
+        this.#containers.set(spec.id, new Container(withoutSecrets(spec), folders, record));
         await this.containerLogs.watch(this.#get(spec.id));
       } catch (error) {
         await this.#destroy(spec.id).catch((err: unknown) =>

@@ -86,6 +86,10 @@ export interface ContainerSpec {
   readonly args: readonly string[];
   /** "NAME=value", or "NAME" for a variable that must not get a default. */
   readonly env: readonly string[];
+  /** Further variables. Like the contents of `files`, they are kept only on a tmpfs. */
+  readonly secretEnv?: Readonly<Record<string, string>>;
+  /** Whether the first process goes on waiting when the container is started, and only holds it for `exec`. */
+  readonly isIdle?: boolean;
   readonly cwd: string;
   /** "", "name", "uid", "name:group" or "uid:gid", looked up in the image. */
   readonly user: string;

@@ -8,7 +8,12 @@ import { cgroupFolders, freezerFile, isFrozenText, removeCgroups } from "./cgrou
 import { exists } from "./container/adopt-containers.ts";
 import { Container } from "./container/container.ts";
 import { validateContainerId } from "./container/container-paths.ts";
-import { type ContainerRecord, writeRecord, writeSpec } from "./container/container-record.ts";
+import {
+  type ContainerRecord,
+  withoutSecrets,
+  writeRecord,
+  writeSpec,
+} from "./container/container-record.ts";
 import {
   hasUserPaths,
   type MakerDeps,
@@ -66,7 +71,7 @@ export class ReusableContainers {
       await mkdir(folders.upper, { recursive: true });
       await writeSpec(folders, spec);
       await writeRecord(folders, record);
-      containers.set(spec.id, new Container(withoutFiles(spec), folders, record));
+      containers.set(spec.id, new Container(withoutSecrets(spec), folders, record));
     });
   }
 
@@ -82,7 +87,7 @@ export class ReusableContainers {
           mayBlock: hasUserPaths(spec),
         });
         const record = { ...created, createdAtMs: before.record.createdAtMs };
-        const container = new Container(withoutFiles(spec), folders, record);
+        const container = new Container(withoutSecrets(spec), folders, record);
         // Registered before the start, because the program may exit immediately.
         containers.set(spec.id, container);
         await this.#parts.logs.watch(container);
@@ -243,11 +248,6 @@ export class ReusableContainers {
 async function isStillRunning({ record }: Container): Promise<boolean> {
   if (record.exit !== undefined) return false;
   return await exists(`/proc/${record.process.pid}/root`);
-}
-
-function withoutFiles(spec: ContainerSpec): Omit<ContainerSpec, "files"> {
-  const { files: _secrets, ...stored } = spec;
-  return stored;
 }
 
 // A mount point is on another device than its parent folder.

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
 import type { CommandResult } from "../../src/base/command.ts";
@@ -160,25 +160,6 @@ describe("skep stack on a real cluster", function () {
     assert.match(await stack("services", "shop"), /shop_web +replicated +2\/2 +skep-web:2/);
     assert.match(await stack("ls"), /shop +2/);
     assert.equal((await diff("second.yml", "--prune"))[0], 0);
-  });
-
-  it("says how to change a secret or config, whose data cannot change", async () => {
-    for (const [file, noun] of [
-      ["key.txt", "secret"],
-      ["page.txt", "config"],
-    ] as const) {
-      const path = join(folder, file);
-      const before = readFileSync(path);
-      writeFileSync(path, "other");
-      const run = cluster.first.skep("stack", "deploy", ...files("second.yml"), "shop");
-      const text = failed("stack deploy", await run);
-      assert.match(text, /only updates to Labels are allowed/);
-      assert.match(text, new RegExp(`failed to update ${noun} shop_[\\s\\S]*another name`));
-      const [exitCode, shown] = await diff("second.yml");
-      assert.equal(exitCode, 2);
-      assert.match(shown, new RegExp(`! ${noun} shop_\\w+ has different data`));
-      writeFileSync(path, before);
-    }
   });
 
   it("says which tasks cannot be placed, and why", async () => {

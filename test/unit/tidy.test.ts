@@ -77,6 +77,7 @@ const innerLayers: Readonly<Record<string, readonly (readonly string[])[]>> = {
     ["autoscaler", "repository"],
     ["file-versions", "volumes"],
     ["backups", "releases", "routes", "images"],
+    ["one-off"],
     ["dispatcher"],
     ["failures"],
     ["problems"],

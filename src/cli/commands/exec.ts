@@ -1,4 +1,6 @@
+import { once } from "node:events";
 import type { Command } from "commander";
+import type { ApiClient } from "../connection/client.ts";
 import { invalid } from "../input/values.ts";
 import { frames } from "../output/logs.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
@@ -11,7 +13,7 @@ export interface ExecTarget {
   pathOf(session: Session, name: string): Promise<string>;
 }
 
-interface ExecOptions {
+export interface ExecOptions {
   env?: string[];
   interactive?: boolean;
   tty?: boolean;
@@ -33,13 +35,14 @@ export function addExec(parent: Command, open: OpenSession, target: ExecTarget):
     .option("-w, --workdir <path>", "working directory")
     .passThroughOptions()
     .action(async (name: string, command: string[], options: ExecOptions) => {
-      checkOptions(options);
+      checkExecOptions(options);
       const session = open();
       process.exitCode = await exec(session, await target.pathOf(session, name), command, options);
     });
 }
 
-function checkOptions(options: ExecOptions): void {
+/** Throws INVALID_ARGUMENT for a wrong value of a flag. */
+export function checkExecOptions(options: ExecOptions): void {
   for (const text of options.env ?? []) {
     if (!/^[^=]/.test(text)) throw invalid("--env", text, "NAME=value");
   }
@@ -57,37 +60,52 @@ async function exec(
 ): Promise<number> {
   const interactive = options.interactive ?? false;
   const tty = options.tty ?? false;
-  const { stdout } = process;
-  const hasSize = tty && stdout.isTTY;
   const { Id } = await session.client.post<{ Id: string }>(`${path}/exec`, {
     body: {
       AttachStdin: interactive,
       AttachStdout: true,
       AttachStderr: true,
       Tty: tty,
-      ...(hasSize ? { ConsoleSize: [stdout.rows, stdout.columns] } : {}),
+      ...consoleSizeOf(tty),
       Cmd: command,
       Env: options.env ?? [],
       User: options.user ?? "",
       WorkingDir: options.workdir ?? "",
     },
   });
-  const { input, output } = await session.client.hijack(`/exec/${Id}/start`, {
-    Detach: false,
-    Tty: tty,
-  });
+  const streams = await session.client.hijack(`/exec/${Id}/start`, { Detach: false, Tty: tty });
+  await copyStreams(session.client, `/exec/${Id}`, streams, { interactive, tty, isFramed: !tty });
+  const { ExitCode } = await session.client.get<{ ExitCode: number | null }>(`/exec/${Id}/json`);
+  return ExitCode ?? 0;
+}
+
+/** The field that gives a command's terminal the size of this one. */
+export function consoleSizeOf(tty: boolean): { ConsoleSize?: [number, number] } {
+  const { isTTY, rows, columns } = process.stdout;
+  return tty && isTTY ? { ConsoleSize: [rows, columns] } : {};
+}
+
+/** Connects this program's standard streams with those of the command at `path`, until its output ends. */
+export async function copyStreams(
+  client: ApiClient,
+  path: string,
+  { input, output }: Awaited<ReturnType<ApiClient["hijack"]>>,
+  { interactive, tty, isFramed }: Readonly<Record<"interactive" | "tty" | "isFramed", boolean>>,
+): Promise<void> {
+  const { stdout } = process;
   const resize = (): void => {
     const query = { h: stdout.rows, w: stdout.columns };
-    session.client.post(`/exec/${Id}/resize`, { query }).catch(() => {}); // The command may have ended.
+    client.post(`${path}/resize`, { query }).catch(() => {}); // The command may have ended.
   };
-  if (hasSize) stdout.on("resize", resize);
+  if (tty && stdout.isTTY) stdout.on("resize", resize);
   // In raw mode, keys such as Ctrl-C reach the container instead of ending this program.
   const isRaw = tty && interactive && process.stdin.isTTY;
   if (isRaw) process.stdin.setRawMode(true);
   if (interactive) process.stdin.pipe(input);
   try {
-    for await (const { stream, data } of frames(output, tty)) {
-      (stream === "stderr" ? process.stderr : process.stdout).write(data);
+    for await (const { stream, data } of frames(output, !isFramed)) {
+      const target = stream === "stderr" ? process.stderr : stdout;
+      if (data.length > 0 && !target.write(data)) await once(target, "drain");
     }
   } finally {
     stdout.off("resize", resize);
@@ -96,6 +114,4 @@ async function exec(
     process.stdin.pause();
     input.end();
   }
-  const { ExitCode } = await session.client.get<{ ExitCode: number | null }>(`/exec/${Id}/json`);
-  return ExitCode ?? 0;
 }

@@ -10,6 +10,7 @@ import {
   type SecretOrConfigJson,
 } from "../output/pretty-secret-or-config.ts";
 import { formatAge, parseTime } from "../output/units.ts";
+import { type UpdateFileOptions, updateFile } from "../service/update-file.ts";
 import {
   collect,
   filterQuery,
@@ -97,6 +98,17 @@ function addSecretOrConfigCommands(program: Command, noun: Noun, open: OpenSessi
       session.print((await session.client.post<IdJson>(`${path}/create`, { body })).ID);
     });
   command
+    .command("update")
+    .description(`Give a ${noun} new content, and update the services that use it`)
+    .argument(`<${noun}>`)
+    .argument("[file]", "file to read, or - for standard input", "-")
+    .option("-d, --detach", "do not wait for the services")
+    .option("-q, --quiet", "do not show progress")
+    .action(async (name: string, file: string, options: UpdateFileOptions) => {
+      const read = file === "-" ? () => readInput(noun, process.stdin) : () => readArgument(file);
+      await updateFile(open(), noun, name, read, options);
+    });
+  command
     .command("ls")
     .alias("list")
     .description(`List ${noun}s`)
@@ -127,7 +139,7 @@ function addSecretOrConfigCommands(program: Command, noun: Noun, open: OpenSessi
   command
     .command("rm")
     .alias("remove")
-    .description(`Remove ${noun}s that no service uses`)
+    .description(`Remove ${noun}s that no service uses, with their earlier versions`)
     .argument(`<${noun}...>`)
     .action(async (names: string[]) => {
       const session = open();

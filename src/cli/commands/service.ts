@@ -29,6 +29,7 @@ import { addServiceExec } from "./service-exec.ts";
 import { addServiceFailures } from "./service-failures.ts";
 import { addServicePause } from "./service-pause.ts";
 import { addServiceRebalance } from "./service-rebalance.ts";
+import { addServiceRun } from "./service-run.ts";
 
 /** The flags of `service ls` and `stack services`. */
 export interface ServiceListOptions {
@@ -93,6 +94,7 @@ export function addServiceCommands(program: Command, open: OpenSession): void {
     });
   addServiceExec(service, open);
   addServiceFailures(service, open);
+  addServiceRun(service, open);
   addServicePause(service, open);
   addServiceRebalance(service, open);
   addQueries(service, open);

@@ -4,7 +4,8 @@ import type { Command } from "commander";
 import { decodeText } from "../../base/decode-text.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { deployStack } from "../compose/deploy/deploy-stack.ts";
-import { dryRun, tryDryRun, withChangedSecrets } from "../compose/deploy/dry-run.ts";
+import { dryRun, tryDryRun } from "../compose/deploy/dry-run.ts";
+import { withChangedSecrets } from "../compose/deploy/file-versions.ts";
 import { makePlan } from "../compose/deploy/make-plan.ts";
 import { hasChanges, type StackPlan } from "../compose/deploy/plan-stack.ts";
 import { diffText, placementText } from "../compose/deploy/print-diff.ts";
@@ -130,13 +131,15 @@ async function diff(session: Session, name: string, options: DiffOptions): Promi
   const prune = options.prune ?? false;
   const plan = await planOf(session, name, options);
   const preview = await tryDryRun(session, plan, prune);
-  const complete = preview === undefined ? plan : withChangedSecrets(plan, preview.ChangedSecrets);
-  printChanges(session, complete, prune);
+  printChanges(session, withChangedSecrets(plan, preview?.ChangedSecrets ?? []), prune);
 }
 
 async function showPlan(session: Session, plan: StackPlan, prune: boolean): Promise<void> {
-  const result = await dryRun(session, plan, prune);
-  printChanges(session, withChangedSecrets(plan, result.ChangedSecrets), prune);
+  const first = await dryRun(session, withChangedSecrets(plan, []), prune);
+  const complete = withChangedSecrets(plan, first.ChangedSecrets);
+  // The users of a changed secret get new tasks.
+  const result = first.ChangedSecrets.length > 0 ? await dryRun(session, complete, prune) : first;
+  printChanges(session, complete, prune);
   session.print(`\nPlacement:\n${escapeControlInLines(placementText(result))}`);
   const refused = result.Services.filter(({ Refusal }) => Refusal !== "").map(({ Name }) => Name);
   if (refused.length > 0) {

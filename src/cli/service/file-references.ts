@@ -1,3 +1,4 @@
+import { isVariableName, variableTarget } from "../../base/secret-variable.ts";
 import type { ConfigReferenceJson, SecretReferenceJson } from "../../rest/wire/service.ts";
 import { invalid, parseEntries } from "../input/values.ts";
 
@@ -18,13 +19,14 @@ export interface FileReferences {
 
 export const noFiles: FileReferences = { secrets: [], configs: [] };
 
-/** Parses NAME or source=NAME,target=FILE,uid=0,gid=0,mode=0444. */
+/** Parses NAME or source=NAME,target=FILE,uid=0,gid=0,mode=0444, or for a secret source=NAME,env=VARIABLE. */
 export function parseFileRequest(
   flag: `--${"secret" | "config"}${"" | "-add"}`,
   text: string,
 ): FileRequest {
   const wanted = "NAME or source=NAME[,target=FILE][,uid=0][,gid=0][,mode=0444]";
   const fields = new Map(text.includes("=") ? parseEntries(text) : [["source", text] as const]);
+  if (fields.has("env") && flag.startsWith("--secret")) return variableRequest(flag, text, fields);
   const unknown = [...fields.keys()].find(
     (key) => !["source", "src", "target", "uid", "gid", "mode"].includes(key),
   );
@@ -55,6 +57,19 @@ export function secretReference(request: FileRequest, id: string): SecretReferen
 /** Pure: the API's reference to a config. */
 export function configReference(request: FileRequest, id: string): ConfigReferenceJson {
   return { File: fileOf(request), ConfigID: id, ConfigName: request.source };
+}
+
+function variableRequest(
+  flag: string,
+  text: string,
+  fields: ReadonlyMap<string, string>,
+): FileRequest {
+  const source = fields.get("source") ?? fields.get("src") ?? "";
+  const variable = fields.get("env") ?? "";
+  if (source === "" || fields.size !== 2 || !isVariableName(variable)) {
+    throw invalid(flag, text, "source=NAME,env=VARIABLE, without the options of a file");
+  }
+  return { source, target: variableTarget(variable), uid: "0", gid: "0", mode: 0o444 };
 }
 
 function fileOf({ target, uid, gid, mode }: FileRequest) {

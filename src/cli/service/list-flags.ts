@@ -74,7 +74,10 @@ const lists = {
     remove: ["host[/path]", "route"],
   },
   secret: {
-    add: ["secret", "secret to mount: NAME or source=NAME,target=FILE,uid=,gid=,mode="],
+    add: [
+      "secret",
+      "secret as a file, NAME or source=NAME,target=FILE,uid=,gid=,mode=, or as a variable, source=NAME,env=VARIABLE",
+    ],
     remove: ["secret", "secret"],
   },
   "security-opt": {

@@ -1,3 +1,4 @@
+import { variableOf } from "../../base/secret-variable.ts";
 import type { ContainerSpecJson, ServiceSpecJson, TaskSpecJson } from "../../rest/wire/service.ts";
 import { parsePortRequests } from "../input/ports.ts";
 import { parseChoice, parseCommandLine, parseCount } from "../input/values.ts";
@@ -111,9 +112,12 @@ function changeContainerLists(
     "Ulimits",
     changedOptional(Ulimits, ulimits, flags.ulimitRm, ({ Name }) => Name),
   );
+  const keptSecrets = Secrets?.filter(({ SecretName }) => !flags.secretRm?.includes(SecretName));
   set(
     "Secrets",
-    changedOptional(Secrets, added.secrets, flags.secretRm, (ref) => ref.SecretName),
+    changedOptional(keptSecrets, added.secrets, [], ({ File, SecretName }) =>
+      variableOf(File?.Name) === undefined ? SecretName : File?.Name,
+    ),
   );
   set(
     "Configs",

@@ -97,10 +97,11 @@ export async function rollbackService(
 ): Promise<void> {
   checkRollback(flags);
   const service = await getService(session, name);
-  await session.client.post(`/services/${service.ID}/update`, {
-    query: { version: service.Version.Index, rollback: "previous" },
-    body: service.Spec,
-  });
+  const { Warnings } = await session.client.post<ServiceUpdateResponseJson>(
+    `/services/${service.ID}/update`,
+    { query: { version: service.Version.Index, rollback: "previous" }, body: service.Spec },
+  );
+  for (const warning of Warnings ?? []) session.warn(warning);
   session.print(name);
   if (flags.detach !== true) {
     await waitForService(session, service.ID, { quiet: flags.quiet ?? false, rollback: true });

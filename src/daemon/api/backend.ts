@@ -180,6 +180,10 @@ function makeLocalNode(deps: BackendDeps): Omit<LocalNode, "carryOutDiskOrder"> 
     events: (sinceMs, signal) => events.follow(sinceMs, signal),
     execInTask: (taskId, { args, env, consoleSize = null, ...options }) =>
       managerOf(swarm).exec({ ...options, taskId, args: [...args], env: [...env], consoleSize }),
+    async prepareRun({ id: serviceId, specVersion }, { slot, entrypoint, ...command }) {
+      const oneOff = { serviceId, specVersion: specVersion?.index ?? 0, slot, entrypoint };
+      return (stdin, signal) => managerOf(swarm).exec({ ...command, oneOff, stdin, signal });
+    },
     serviceLogs: (request, signal) => serviceLogs(swarm, request, signal),
   };
 }

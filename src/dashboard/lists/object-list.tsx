@@ -21,7 +21,7 @@ interface Props<T> {
   readonly columns: Columns<T>;
   /** Whether the swarm itself needs the object, so that the page does not offer to remove it. */
   readonly isEssential?: (object: T) => boolean;
-  readonly isUsedBy: (service: ServiceJson, id: string) => boolean | undefined;
+  readonly isUsedBy: (service: ServiceJson, id: string, name: string) => boolean | undefined;
   /** The fields for a new object, besides its name. */
   readonly children: ComponentChildren;
   readonly specOf: (fields: FormData) => object;
@@ -45,7 +45,9 @@ export function ObjectList<T>(props: Props<T>) {
     ...props.columns,
     "Used by": (object) => (
       <ServiceLinks
-        services={[...services.values()].filter((each) => props.isUsedBy(each, idOf(object)))}
+        services={[...services.values()].filter((each) =>
+          props.isUsedBy(each, idOf(object), identify(object).name),
+        )}
       />
     ),
     Created: (object) => <Age time={identify(object).created} />,

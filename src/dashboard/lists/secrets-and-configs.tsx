@@ -13,8 +13,10 @@ export function SecretsPage() {
       subtitle="Only the tasks that use a secret can read its value."
       identify={identify}
       columns={{ Labels: labels }}
-      isUsedBy={({ Spec }, id) =>
-        Spec.TaskTemplate.ContainerSpec?.Secrets?.some(({ SecretID }) => SecretID === id)
+      isUsedBy={({ Spec }, id, name) =>
+        Spec.TaskTemplate.ContainerSpec?.Secrets?.some(
+          (one) => one.SecretID === id || one.SecretName === name,
+        )
       }
       specOf={dataOf}
     >
@@ -31,8 +33,10 @@ export function ConfigsPage() {
       subtitle="A config appears as a file in the tasks that use it."
       identify={identify}
       columns={{ Content: (config) => <ContentButton config={config} />, Labels: labels }}
-      isUsedBy={({ Spec }, id) =>
-        Spec.TaskTemplate.ContainerSpec?.Configs?.some(({ ConfigID }) => ConfigID === id)
+      isUsedBy={({ Spec }, id, name) =>
+        Spec.TaskTemplate.ContainerSpec?.Configs?.some(
+          (one) => one.ConfigID === id || one.ConfigName === name,
+        )
       }
       specOf={dataOf}
     >

@@ -4,6 +4,7 @@ import type { Transaction } from "../../store/store-view.ts";
 import { isPendingDelete } from "../common/resolve.ts";
 import { type FileTable, withFileIds } from "../file-versions/references.ts";
 import { fileName, versionsOf } from "../file-versions/versions.ts";
+import { checkVariables } from "./service-references.ts";
 
 /**
  * Updates the `chosen` services that use another version of the same name to the version `id`. Returns them, and those
@@ -25,9 +26,11 @@ export function rollOut(
   const updated = users.filter(isChosen);
   for (const service of updated) {
     const before = must(service.spec, "the service's spec");
+    const spec = withFileIds(before, table, ([used]) => (others.has(used) ? id : used));
+    checkVariables(tx, spec);
     tx.update("service", {
       ...service,
-      spec: withFileIds(before, table, ([used]) => (others.has(used) ? id : used)),
+      spec,
       specVersion: null,
       previousSpec: before,
       previousSpecVersion: service.specVersion,

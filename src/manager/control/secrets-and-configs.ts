@@ -1,8 +1,10 @@
 import { ClusterError } from "../../base/errors.ts";
 import { newId } from "../../base/ids.ts";
+import type { ContentOutcome } from "../../gen/skep/ContentOutcome.ts";
 import type { ListFilters } from "../../gen/skep/ListFilters.ts";
 import type { Secret } from "../../gen/skep/Secret.ts";
-import type { Version } from "../../gen/skep/Version.ts";
+import type { UpdateConfigRequest } from "../../gen/skep/UpdateConfigRequest.ts";
+import type { UpdateSecretRequest } from "../../gen/skep/UpdateSecretRequest.ts";
 import { validateConfigSpec } from "../../model/validate/config.ts";
 import { validateSecretSpec } from "../../model/validate/secret.ts";
 import type { InputOf, ObjectOf } from "../../store/objects.ts";
@@ -12,6 +14,7 @@ import { type FileTable, usesFile } from "../file-versions/references.ts";
 import { type FileObject, fileName, versionsOf } from "../file-versions/versions.ts";
 import { servicesThatNeed, type User } from "../orchestrator/needed-objects.ts";
 import { checkNotForRepository } from "../repository/spec.ts";
+import { changeFile } from "./change-file.ts";
 import { withDataUpTo } from "./config-lists.ts";
 import { matchesAnnotated } from "./filters.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
@@ -34,9 +37,10 @@ export function secretMethods(deps: ControlDeps): SecretMethods {
       secrets: (await secrets.list(filters)).map(withoutData),
     }),
     createSecret: async ({ spec }) => ({ secret: withoutData(await secrets.create(spec)) }),
-    updateSecret: async ({ secretId, version, spec }) => ({
-      secret: withoutData(await secrets.update(secretId, version, spec)),
-    }),
+    async updateSecret(request) {
+      const { object, ...outcome } = await secrets.update(request.secretId, request);
+      return { secret: withoutData(object), ...outcome };
+    },
     removeSecret: async ({ ref }) => await secrets.remove(ref),
   };
 }
@@ -50,9 +54,10 @@ export function configMethods(deps: ControlDeps): ConfigMethods {
       configs: withDataUpTo(await configs.list(filters), dataBytesMax),
     }),
     createConfig: async ({ spec }) => ({ config: await configs.create(spec) }),
-    updateConfig: async ({ configId, version, spec }) => ({
-      config: await configs.update(configId, version, spec),
-    }),
+    async updateConfig(request) {
+      const { object, ...outcome } = await configs.update(request.configId, request);
+      return { config: object, ...outcome };
+    },
     removeConfig: async ({ ref }) => await configs.remove(ref),
   };
 }
@@ -63,14 +68,17 @@ interface FileOperations<T extends FileTable> {
   get(ref: string): Promise<ObjectOf[T]>;
   list(filters: ListFilters | null): Promise<ObjectOf[T][]>;
   create(spec: SpecOf<T> | null): Promise<ObjectOf[T] | null>;
-  update(ref: string, version: Version | null, spec: SpecOf<T> | null): Promise<ObjectOf[T] | null>;
+  update(
+    ref: string,
+    request: UpdateSecretRequest | UpdateConfigRequest,
+  ): Promise<{ object: ObjectOf[T] | null; content?: ContentOutcome }>;
   remove(ref: string): Promise<object>;
 }
 
 function fileOperations<T extends FileTable>(
   table: T,
   validateSpec: (spec: SpecOf<T>) => void,
-  { store, readBarrier, random }: ControlDeps,
+  { store, readBarrier, random, clock }: ControlDeps,
 ): FileOperations<T> {
   const stored = (id: string): ObjectOf[T] | null => store.view().get(table, id) ?? null;
   return {
@@ -96,16 +104,15 @@ function fileOperations<T extends FileTable>(
       });
       return stored(id);
     },
-    async update(ref, version, requested) {
-      const wanted = required(requested, `the ${table}'s spec`);
-      const id = await store.update((tx) => {
+    async update(ref, { version, spec, content: change }) {
+      const wanted = required(spec, `the ${table}'s spec`);
+      const context = { nowMs: clock.now(), newId: () => newId(random) };
+      const { id, ...outcome } = await store.update((tx) => {
         const object: FileObject = resolve(tx, table, ref);
         checkVersion(object, version);
-        const spec = withLabelsOf(required<SpecOf<FileTable>>(object.spec, "the spec"), wanted);
-        tx.update(table, { ...object, spec } as ObjectOf[T]);
-        return object.id;
+        return changeFile(tx, { table, stored: object, wanted, change }, context);
       });
-      return stored(id);
+      return { object: stored(id), ...outcome };
     },
     async remove(ref) {
       await store.update((tx) => {
@@ -148,17 +155,4 @@ function checkUnused(table: FileTable, name: string, services: readonly User[]):
     "INVALID_ARGUMENT",
     `${table} '${name}' is in use by the following ${noun}: ${users.join(", ")}`,
   );
-}
-
-/**
- * The current spec with the wanted labels. Throws INVALID_ARGUMENT when anything else would change; empty data means
- * unchanged.
- */
-function withLabelsOf(current: SpecOf<FileTable>, wanted: SpecOf<FileTable>): SpecOf<FileTable> {
-  const sameName = wanted.annotations?.name === current.annotations?.name;
-  const sameData = wanted.data.length === 0 || Buffer.compare(wanted.data, current.data) === 0;
-  if (!sameName || !sameData) {
-    throw new ClusterError("INVALID_ARGUMENT", "only updates to Labels are allowed");
-  }
-  return { ...current, annotations: wanted.annotations };
 }

@@ -1,4 +1,5 @@
 import { ClusterError } from "../../base/errors.ts";
+import { variableOf, variableValue } from "../../base/secret-variable.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { hostNetwork } from "../../model/networks/host-network.ts";
 import type { StoreView } from "../../store/store-view.ts";
@@ -18,6 +19,7 @@ export function resolveReferences(view: StoreView, spec: ServiceSpec): ServiceSp
   const task = spec.task;
   if (task === null) return spec;
   for (const table of fileTables) checkFiles(view, table, filesOf(task, table));
+  checkVariables(view, spec);
   const networks = task.networks.map((attachment) => {
     if (attachment.target === hostNetwork) return attachment;
     const network = tryResolve(view, "network", attachment.target);
@@ -60,6 +62,26 @@ export function checkFileNames(
       );
     }
   }
+}
+
+/** Throws INVALID_ARGUMENT if a secret cannot be the variable that the spec makes of it. */
+export function checkVariables(view: StoreView, { task }: ServiceSpec): void {
+  for (const { secretId, secretName, file } of task?.container?.secrets ?? []) {
+    const [variable, data] = [variableOf(file?.name), view.get("secret", secretId)?.spec?.data];
+    if (variable !== undefined && data !== undefined) variableValue(secretName, variable, data);
+  }
+}
+
+/** Says which earlier versions of secrets and configs a spec has, because their names mean others. */
+export function earlierVersionWarnings(view: StoreView, spec: ServiceSpec | null): string[] {
+  return fileTables.flatMap((table) =>
+    [...new Map(filesOf(spec?.task, table))]
+      .filter(([id]) => view.get(table, id)?.superseded)
+      .map(
+        ([, name]) =>
+          `service ${spec?.annotations?.name} has an earlier version of ${table} ${name} now; to give that content to all users of the name, run "skep ${table} update ${name} FILE"`,
+      ),
+  );
 }
 
 function checkFiles(view: StoreView, table: FileTable, references: readonly FileReference[]): void {

@@ -8,6 +8,7 @@ import { Holdings } from "../images/holdings.ts";
 import { matchesService } from "./filters.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 import { countTasks } from "./service-counts.ts";
+import { earlierVersionWarnings } from "./service-references.ts";
 import {
   imageAndPortWarnings,
   writeNewService,
@@ -63,7 +64,9 @@ export function serviceMethods(deps: ControlDeps): ServiceMethods {
         const service = resolve(tx, "service", request.serviceId);
         checkVersion(service, request.version);
         const change = { spec: wanted, registryAuthFrom: request.registryAuthFrom };
-        return { id: service.id, warnings: writeUpdate(tx, service, change, clock.now()) };
+        const ofSpec = writeUpdate(tx, service, change, clock.now());
+        const ofFiles = request.rollback ? earlierVersionWarnings(tx, service.previousSpec) : [];
+        return { id: service.id, warnings: [...ofSpec, ...ofFiles] };
       });
       return written(id, warnings);
     },

@@ -37,8 +37,8 @@ export function taskMethods({
         filters !== null && filters.serviceIds.length > 0
           ? [...new Set(filters.serviceIds)].flatMap((id) => view.tasksOfService(id))
           : [...view.all("task")];
-      // Attachments are created internally, so they are not listed. They can still be found by id.
-      const tasks = candidates.filter((task) => !isAttachment(task));
+      // Attachments and the tasks of `service run` belong to no service, so only their ids find them.
+      const tasks = candidates.filter((task) => !isAttachment(task) && !task.spec?.oneOff);
       const matching = tasks.filter((task) => matchesTask(filters, task, view));
       return { tasks: withNotes(view, matching) };
     },

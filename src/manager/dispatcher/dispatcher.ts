@@ -25,6 +25,7 @@ import { described } from "../images/tag-records.ts";
 import { formerRaftIds } from "../membership/removed-members.ts";
 import { ClusterMetrics } from "../metrics/cluster-metrics.ts";
 import { ProbeOrders } from "../network-check/probe-orders.ts";
+import { OneOffs } from "../one-off/one-offs.ts";
 import { AssignmentFeed } from "./assignment-feed.ts";
 import { DiskOrders } from "./disk-orders.ts";
 import { nextBeatMs } from "./heartbeats.ts";
@@ -64,6 +65,7 @@ interface Session {
  */
 export class Dispatcher {
   readonly execRelay: ExecRelay;
+  readonly oneOffs: OneOffs;
   readonly probeOrders: ProbeOrders;
   readonly diskOrders: DiskOrders;
   readonly rollCalls: RollCalls;
@@ -96,6 +98,7 @@ export class Dispatcher {
     this.probeOrders = new ProbeOrders(deps, wakeSession);
     this.diskOrders = new DiskOrders(deps, wakeSession);
     this.execRelay = new ExecRelay(deps, wakeSession);
+    this.oneOffs = new OneOffs(deps, this.execRelay);
     this.rollCalls = new RollCalls({ ...deps, log: this.#log }, (nodeId) => {
       this.#liveness.beat(nodeId); // One of the two machines is alive.
       wakeSession(nodeId);
@@ -115,6 +118,7 @@ export class Dispatcher {
     const { store } = this.#deps;
     this.#feed.start();
     this.#silent.start();
+    this.oneOffs.start();
     // If the previous leader's host has died, it will open no session on which its silence could be noticed.
     for (const { nodeId, address } of this.#deps.peers()) {
       if (nodeId === this.#deps.nodeId || !this.#silent.hasBackends(nodeId)) continue;
@@ -138,6 +142,7 @@ export class Dispatcher {
     this.#silent.stop();
     this.metrics.stop();
     this.execRelay.stop();
+    this.oneOffs.stop();
     const reason = new ClusterError("NOT_LEADER", "this manager is no longer the leader");
     for (const { ended } of this.#sessions.values()) ended.abort(reason);
     this.#sessions.clear();

@@ -107,6 +107,8 @@ const shownTables = ["node", "service", "network", "secret", "config"] as const;
 type ShownEvent = Extract<StoreEvent, { table: (typeof shownTables)[number] }>;
 
 function isShown(event: StoreEvent): event is ShownEvent {
+  // The removal of an earlier version would look like that of its name.
+  if ("superseded" in event.object && event.object.superseded) return false;
   return shownTables.some((table) => table === event.table);
 }
 

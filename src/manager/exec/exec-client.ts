@@ -13,6 +13,8 @@ const lostExitCode = 255;
 /** A command for a task. Without `stdin` it has no input. */
 export type TaskCommand = Omit<ExecCommandInput, "openStdin"> & {
   readonly stdin?: Readable | undefined;
+  /** Ends the command, also while it waits for its start. */
+  readonly signal?: AbortSignal;
 };
 
 /** A command that runs on some node. With a terminal, all output is on `stdout`. */
@@ -23,19 +25,23 @@ export interface RemoteProcess {
   /** Resolves with the exit code. */
   wait(): Promise<number>;
   resize(height: number, width: number): Promise<void>;
+  /** Sends the command SIGINT. */
+  interrupt(): Promise<void>;
   /** Kills the command. */
   close(): void;
 }
 
 /** Runs a command in a task through the leader, which may be this manager. Resolves when it has started. */
 export async function execInTask(
-  { stdin, ...command }: TaskCommand,
+  { stdin, signal: gone, ...command }: TaskCommand,
   leader: string | undefined,
   channels: Pick<ChannelPool, "serverStream" | "upload">,
 ): Promise<RemoteProcess> {
   if (leader === undefined) throw notLeader(undefined);
   const closed = new AbortController();
   const { signal } = closed;
+  gone?.throwIfAborted();
+  gone?.addEventListener("abort", () => closed.abort(), { once: true, signal });
   const request = { ...command, openStdin: stdin !== undefined };
   const outputs = channels.serverStream<ExecCommandInput, ExecOutput>(
     leader,
@@ -76,6 +82,7 @@ export async function execInTask(
     pid: first.pid,
     wait: () => exited,
     resize: (height, width) => send({ resize: { height, width } }),
+    interrupt: () => send({ interrupt: true }),
     close: () => closed.abort(),
   };
 }

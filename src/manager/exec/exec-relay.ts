@@ -60,7 +60,7 @@ export class ExecRelay {
   ): Promise<void> {
     const { store, clock, random } = this.#deps;
     const task = resolve(store.view(), "task", command.taskId);
-    checkTakesCommands(task);
+    if (!command.oneOff) checkTakesCommands(task);
     if (this.#commands.size >= commandsMax) {
       const text = `${commandsMax} commands run in tasks already; end one of them first`;
       throw new ClusterError("RESOURCE_EXHAUSTED", text);

@@ -5,9 +5,14 @@ import type { RoleRule } from "../../rpc/roles.ts";
 import { notLeader } from "../common/not-leader.ts";
 import type { ExecRelay } from "./exec-relay.ts";
 
+interface Leader {
+  readonly execRelay: ExecRelay;
+  readonly oneOffs: Pick<ExecRelay, "run">;
+}
+
 export interface TaskExecDeps {
   /** Undefined unless this manager is the leader. */
-  readonly active: () => { readonly execRelay: ExecRelay } | undefined;
+  readonly active: () => Leader | undefined;
   readonly leaderAddress: () => string | undefined;
 }
 
@@ -20,14 +25,15 @@ export const taskExecRoles = {
 
 /** Handles the TaskExec service. A manager that is not the leader responds with the leader's address. */
 export function taskExecHandlers(deps: TaskExecDeps): ServiceHandlers<TaskExecHandlers> {
-  const relay = (): ExecRelay => {
-    const active = deps.active()?.execRelay;
+  const leader = (): Leader => {
+    const active = deps.active();
     if (active === undefined) throw notLeader(deps.leaderAddress());
     return active;
   };
+  const relay = (): ExecRelay => leader().execRelay;
   return {
     async run(command, { signal }, stream) {
-      await relay().run(command, stream, signal);
+      await (command.oneOff ? leader().oneOffs : relay()).run(command, stream, signal);
     },
     async sendInput(messages) {
       await relay().input(messages);

@@ -122,5 +122,6 @@ function otherUserOn(view: StoreView, node: Node, volume: Volume): string {
     (one) => isLive(one) && !volumesOfTask(view, one).some(({ id }) => id === volume.id),
   );
   if (task === undefined) return "";
+  if (task.spec?.oneOff) return `${start} "skep service run ${task.serviceAnnotations?.name}"`;
   return `${start} service ${task.serviceAnnotations?.name}, which would not follow it`;
 }

@@ -1,4 +1,5 @@
 import { familyOf } from "../../base/cidr.ts";
+import { variableOf } from "../../base/secret-variable.ts";
 import type { Cluster } from "../../gen/skep/Cluster.ts";
 import type { Config } from "../../gen/skep/Config.ts";
 import type { EndpointSpec } from "../../gen/skep/EndpointSpec.ts";
@@ -102,6 +103,17 @@ const rows = {
     title: "secrets and configs that change under their name",
     since: "0.3.0",
     file: ({ superseded }) => Boolean(superseded),
+  },
+  "secret-variables": {
+    title: "secrets as environment variables",
+    since: "0.3.0",
+    task: (spec) =>
+      (spec?.container?.secrets ?? []).some(({ file }) => variableOf(file?.name) !== undefined),
+  },
+  "one-off-tasks": {
+    title: "service run",
+    since: "0.3.0",
+    task: (spec) => Boolean(spec?.oneOff),
   },
   submounts: {
     title: "bind-recursive=writable and readonly",

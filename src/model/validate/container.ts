@@ -1,4 +1,5 @@
 import { isIP } from "node:net";
+import { isVariableName, variableNameRule, variableOf } from "../../base/secret-variable.ts";
 import { type Budget, isOverBudget } from "../../base/template/budget.ts";
 import type { ConfigReference } from "../../gen/skep/ConfigReference.ts";
 import type { ContainerSpec } from "../../gen/skep/ContainerSpec.ts";
@@ -28,7 +29,7 @@ export function checkContainer(
   checkNames(container);
   checkDuration("stop-grace-period", container.stopGracePeriod);
   if (container.healthcheck) checkHealth(container.healthcheck);
-  checkSecrets(container.secrets);
+  checkSecrets(container.secrets, container.env);
   checkConfigs(container.configs);
   checkPlaceholders(container, labels, whole);
 }
@@ -109,13 +110,21 @@ function checkHealth(health: HealthConfig): void {
   checkInteger("health-retries", health.retries, 0, 1_000_000);
 }
 
-function checkSecrets(references: readonly SecretReference[]): void {
+function checkSecrets(references: readonly SecretReference[], env: readonly string[]): void {
   for (const { secretId, secretName, file } of references) {
     const field = `secret "${secretName || secretId}"`;
     if (secretId === "" || secretName === "") {
       throw invalid(field, "a reference needs the secret's id and name");
     }
     checkTarget(field, file);
+    const variable = variableOf(file?.name);
+    if (variable === undefined) continue;
+    if (!isVariableName(variable)) {
+      throw invalid(`${field} variable "${variable}"`, `use ${variableNameRule}`);
+    }
+    if (env.some((text) => text.startsWith(`${variable}=`))) {
+      throw invalid(`${field} variable "${variable}"`, "the environment sets it too: remove one");
+    }
   }
   checkTargetsDiffer("secret", references);
 }

@@ -97,7 +97,7 @@ function findVolumes(task: VolumeOwner): NamedVolume[] {
 function fillerOf(task: VolumeOwner, varying: string): (text: string) => string {
   const { name = "", labels = {} } = task.serviceAnnotations ?? {};
   const context: PlaceholderContext = {
-    Service: { ID: task.serviceId, Name: name, Labels: labels },
+    Service: { ID: task.spec?.oneOff?.serviceId ?? task.serviceId, Name: name, Labels: labels },
     Node: { ID: varying, Hostname: varying, Platform: { Architecture: varying, OS: varying } },
     Task: { ID: varying, Name: varying, Slot: task.slot > 0 ? String(task.slot) : varying },
   };

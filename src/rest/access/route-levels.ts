@@ -58,12 +58,14 @@ const table: readonly (readonly [Level, ByMethod])[] = [
   [
     "deploy",
     {
-      GET: ["/distribution/{name*}/json"],
+      GET: ["/distribution/{name*}/json", "/runs/{id}/json"],
       POST: [
         ...["/auth", "/secrets/{id}/update", "/configs/{id}/update"],
         ...stackObjects.map((list) => `${list}/create`),
         ...below("/services", "dry-run {id}/update {id}/rebalance {id}/pause {id}/resume"),
         "/services/privileges/dry-run",
+        ...["/secrets/{id}/versions", "/configs/{id}/versions"],
+        ...["/services/{id}/run", ...below("/runs/{id}", "start resize interrupt")],
         ...below("/stacks/{name}", "releases releases/dry-run rollback rollback/dry-run cancel"),
         ...below("/swarm/volumes/{name}", "move use backup restore"),
       ],

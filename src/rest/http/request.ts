@@ -4,6 +4,7 @@ import type { Logger } from "../../base/log.ts";
 import type { Random } from "../../base/random.ts";
 import type { Backend } from "../backend.ts";
 import type { ExecRegistry } from "../exec-registry.ts";
+import type { RunRegistry } from "../run-registry.ts";
 import type { WhoAmIJson } from "../wire/access.ts";
 import type { Reply } from "./reply.ts";
 
@@ -35,6 +36,7 @@ export interface RestContext {
   readonly random: Random;
   readonly log: Logger;
   readonly execs: ExecRegistry;
+  readonly runs: RunRegistry;
   readonly identity?: WhoAmIJson;
 }
 

@@ -19,6 +19,7 @@ import { privilegeRoutes } from "./privileges.ts";
 import { problemRoutes } from "./problems.ts";
 import { releaseRoutes } from "./releases.ts";
 import { secretAndConfigRoutes } from "./secrets-and-configs.ts";
+import { serviceRunRoutes } from "./service-run.ts";
 import { serviceRoutes } from "./services.ts";
 import { siteRoutes } from "./site-routes.ts";
 import { swarmRoutes } from "./swarm.ts";
@@ -47,6 +48,7 @@ export const allRoutes: readonly Route[] = [
   ...siteRoutes,
   ...releaseRoutes,
   ...dryRunRoutes,
+  ...serviceRunRoutes,
   ...privilegeRoutes,
   ...taskRoutes,
   ...metricsRoutes,

@@ -1,10 +1,13 @@
 import { must } from "../../base/assert.ts";
 import type { Config } from "../../gen/skep/Config.ts";
 import type { ConfigSpec } from "../../gen/skep/ConfigSpec.ts";
+import type { ContentChangeInput } from "../../gen/skep/ContentChange.ts";
+import type { ContentOutcome } from "../../gen/skep/ContentOutcome.ts";
 import type { ListFilters } from "../../gen/skep/ListFilters.ts";
 import type { Secret } from "../../gen/skep/Secret.ts";
 import type { SecretSpec } from "../../gen/skep/SecretSpec.ts";
 import type { Version } from "../../gen/skep/Version.ts";
+import { stackLabel } from "../../model/validate/annotations.ts";
 import type { ClusterApi } from "../backend/cluster-api.ts";
 import { readJson } from "../http/body.ts";
 import { parseFilters } from "../http/filters.ts";
@@ -15,9 +18,12 @@ import { param, type RestContext, type Route } from "../http/request.ts";
 import { configJson, readConfigSpec } from "../translate/cluster/config.ts";
 import { acceptedFilters, commonFilters } from "../translate/cluster/list-filters.ts";
 import { readSecretSpec, secretJson } from "../translate/cluster/secret.ts";
+import { readBase64 } from "../translate/fields/base64.ts";
+import { JsonObject } from "../translate/fields/json-object.ts";
+import type { FileVersionJson } from "../wire/file-version.ts";
 
 /** The calls and translations in which secrets and configs differ. */
-interface Kind<T extends { readonly id: string }, Spec> {
+interface Kind<T extends Secret | Config, Spec extends NonNullable<T["spec"]>> {
   readonly noun: "secret" | "config";
   readonly toJson: (object: T) => object;
   readonly readSpec: (body: unknown) => Spec;
@@ -27,9 +33,8 @@ interface Kind<T extends { readonly id: string }, Spec> {
   readonly update: (
     cluster: ClusterApi,
     id: string,
-    version: Version,
-    spec: Spec,
-  ) => Promise<unknown>;
+    request: { version: Version | null; spec: Spec; content?: ContentChangeInput },
+  ) => Promise<{ secret?: T | null; config?: T | null; content?: ContentOutcome | null }>;
   readonly remove: (cluster: ClusterApi, ref: string) => Promise<unknown>;
 }
 
@@ -40,7 +45,7 @@ const secret: Kind<Secret, SecretSpec> = {
   list: async (cluster, filters) => (await cluster.listSecrets({ filters })).secrets,
   get: async (cluster, ref) => (await cluster.getSecret({ ref })).secret,
   create: async (cluster, spec) => (await cluster.createSecret({ spec })).secret,
-  update: (cluster, secretId, version, spec) => cluster.updateSecret({ secretId, version, spec }),
+  update: (cluster, secretId, request) => cluster.updateSecret({ ...request, secretId }),
   remove: (cluster, ref) => cluster.removeSecret({ ref }),
 };
 
@@ -51,14 +56,16 @@ const config: Kind<Config, ConfigSpec> = {
   list: async (cluster, filters) => (await cluster.listConfigs({ filters })).configs,
   get: async (cluster, ref) => (await cluster.getConfig({ ref })).config,
   create: async (cluster, spec) => (await cluster.createConfig({ spec })).config,
-  update: (cluster, configId, version, spec) => cluster.updateConfig({ configId, version, spec }),
+  update: (cluster, configId, request) => cluster.updateConfig({ ...request, configId }),
   remove: (cluster, ref) => cluster.removeConfig({ ref }),
 };
 
 /** /secrets, /configs and the paths below them */
 export const secretAndConfigRoutes: readonly Route[] = [...routesOf(secret), ...routesOf(config)];
 
-function routesOf<T extends { readonly id: string }, Spec>(kind: Kind<T, Spec>): Route[] {
+function routesOf<T extends Secret | Config, Spec extends NonNullable<T["spec"]>>(
+  kind: Kind<T, Spec>,
+): Route[] {
   const { noun } = kind;
   const find = async ({ backend }: RestContext, ref: string): Promise<T> =>
     must(await clusterGet(noun, ref, kind.get(backend.cluster, ref)), `${noun} ${ref}`);
@@ -108,11 +115,44 @@ function routesOf<T extends { readonly id: string }, Spec>(kind: Kind<T, Spec>):
         const version = { index: queryVersion(request.query) };
         const spec = kind.readSpec(await readJson(request));
         const { id } = await find(context, param(request, "id"));
-        await kind.update(context.backend.cluster, id, version, spec);
-        return empty(200);
+        // This is how clients deploy the files of a stack. They look up its id again before they update the services.
+        const deployedStack = spec.annotations?.labels[stackLabel] ?? "";
+        const isDeploy = deployedStack !== "" && spec.data.length > 0;
+        const update = { version, spec, ...(isDeploy && { content: { deployedStack } }) };
+        const answer = await kind.update(context.backend.cluster, id, update);
+        return answer.content ? ok(versionJson(noun, answer)) : empty(200);
+      },
+    },
+    {
+      method: "POST",
+      pattern: `/${noun}s/{id}/versions`,
+      cluster: true,
+      handler: async (request, context) => {
+        const data = readBase64(new JsonObject(await readJson(request)), "Data");
+        const { id, meta, spec } = await find(context, param(request, "id"));
+        const version = meta?.version ?? null;
+        const update = { version, spec: { ...spec, data } as Spec, content: {} };
+        return ok(versionJson(noun, await kind.update(context.backend.cluster, id, update)));
       },
     },
   ];
+}
+
+function versionJson(
+  noun: string,
+  answer: { secret?: Config | null; config?: Config | null; content?: ContentOutcome | null },
+): FileVersionJson {
+  const { id, spec } = must(answer.secret ?? answer.config, `the updated ${noun}`);
+  const { isChanged = false, updatedServices = [], keptServices = [] } = answer.content ?? {};
+  return {
+    ID: id,
+    Changed: isChanged,
+    UpdatedServices: updatedServices,
+    Warnings: keptServices.map(
+      (name) =>
+        `service ${name} keeps its version of ${noun} ${spec?.annotations?.name}, because you may not deploy it; an administrator can repeat this update`,
+    ),
+  };
 }
 
 // One object at a time, because the data of all configs would be in memory several times over.

@@ -5,7 +5,12 @@ import type { ContainerPaths } from "./container-paths.ts";
 import type { ProcessIdentity } from "./process-identity.ts";
 
 /** The spec as it is stored on disk, without the contents of secrets. */
-export type StoredSpec = Omit<ContainerSpec, "files">;
+export type StoredSpec = Omit<ContainerSpec, "files" | "secretEnv">;
+
+export function withoutSecrets(spec: ContainerSpec): StoredSpec {
+  const { files: _files, secretEnv: _variables, ...stored } = spec;
+  return stored;
+}
 
 /** The state that a restarted daemon needs to take over a container. */
 export interface ContainerRecord {
@@ -27,8 +32,7 @@ export interface ContainerRecord {
 
 /** Writes the spec without the contents of secrets. */
 export async function writeSpec(folders: ContainerPaths, spec: ContainerSpec): Promise<void> {
-  const { files: _secrets, ...stored } = spec;
-  await replaceFile(folders.spec, JSON.stringify(stored));
+  await replaceFile(folders.spec, JSON.stringify(withoutSecrets(spec)));
 }
 
 export async function writeRecord(folders: ContainerPaths, record: ContainerRecord): Promise<void> {

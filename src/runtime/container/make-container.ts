@@ -1,4 +1,4 @@
-import { chmod, chown, mkdir, readFile, rm, writeFile } from "node:fs/promises";
+import { chmod, chown, mkdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Clock } from "../../base/clock.ts";
 import { defined } from "../../base/defined.ts";
@@ -106,7 +106,7 @@ async function launchProcess(
   deps: MakerDeps,
 ): Promise<number> {
   const final = await withReadOnlyBinds(config, spec.mounts);
-  await writeFile(folders.config, ociJson(final), { mode: 0o600 });
+  await writeConfig(folders, final, spec.secretEnv);
   return await launchConmon(
     {
       conmonPath: deps.conmonPath,
@@ -124,6 +124,29 @@ async function launchProcess(
     },
     { clock: deps.clock, timeoutMs: createTimeoutMs },
   );
+}
+
+// The exec root may be on a disk, so a configuration with secrets lies beside the container's secret files.
+async function writeConfig(
+  folders: ContainerPaths,
+  config: OciSpec,
+  secretEnv: ContainerSpec["secretEnv"],
+): Promise<void> {
+  if (secretEnv === undefined) {
+    await writeFile(folders.config, ociJson(config), { mode: 0o600 });
+    return;
+  }
+  const { env: plain } = config.process;
+  const env = [
+    ...plain.filter((text) => !Object.hasOwn(secretEnv, text.split("=", 1)[0] ?? "")),
+    ...Object.entries(secretEnv).map(([name, value]) => `${name}=${value}`),
+  ];
+  const path = join(folders.secrets, "config.json");
+  await mkdir(folders.secrets, { recursive: true, mode: 0o700 });
+  await writeFile(path, ociJson({ ...config, process: { ...config.process, env } }), {
+    mode: 0o600,
+  });
+  await symlink(path, folders.config);
 }
 
 /** Removes the folders and mounts that only a running container needs. Its writable layer, log and record stay. */

@@ -16,8 +16,9 @@ export async function startContainer(
   deps: { readonly runcPath: string; readonly runcRoot: string; readonly clock: Clock },
 ): Promise<{ pid: number; startedAtMs: number }> {
   const { folders, record, spec } = container;
-  const released = await releaseInit(folders.runcState, record.process, deps.clock);
-  if (!released) await runCommand(deps.runcPath, ["--root", deps.runcRoot, "start", spec.id]);
+  if (!spec.isIdle && !(await releaseInit(folders.runcState, record.process, deps.clock))) {
+    await runCommand(deps.runcPath, ["--root", deps.runcRoot, "start", spec.id]);
+  }
   const startedAtMs = deps.clock.now();
   container.record = { ...container.record, startedAtMs };
   await container.save();

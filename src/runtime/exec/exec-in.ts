@@ -1,4 +1,5 @@
-import { readFile } from "node:fs/promises";
+import { readFile, realpath } from "node:fs/promises";
+import { dirname } from "node:path";
 import type { Container } from "../container/container.ts";
 import { type MakerDeps, resolveUser } from "../container/make-container.ts";
 import type { ExecSpec } from "../container-spec.ts";
@@ -13,14 +14,16 @@ export async function execIn(
   exec: ExecSpec,
   deps: MakerDeps,
 ): Promise<ExecSession> {
-  const config = JSON.parse(await readFile(folders.config, "utf8")) as OciSpec;
+  // The command inherits secret variables, so its file must lie where the configuration does.
+  const configPath = await realpath(folders.config);
+  const config = JSON.parse(await readFile(configPath, "utf8")) as OciSpec;
   const user = exec.user === "" ? undefined : resolveUser(folders.rootfs, exec.user, []);
   return await launchExec({
     runcPath: deps.runcPath,
     runcRoot: deps.layout.runcRoot,
     containerId: spec.id,
     execId,
-    folder: folders.bundle,
+    folder: dirname(configPath),
     process: await deps.apparmor.confineExec(
       buildExecProcess(config.process, exec, user, deps.host),
     ),

@@ -14,7 +14,7 @@ const chunkBytesMax = 32 * 1024;
 
 export interface ExecRunnerDeps {
   readonly channels: Pick<ChannelPool, "serverStream" | "upload">;
-  readonly runtime: Pick<ContainerRuntime, "exec">;
+  readonly runtime: Pick<ContainerRuntime, "exec" | "spec">;
   readonly log: Logger;
 }
 
@@ -86,8 +86,11 @@ export class ExecRunner {
   async #start(command: ExecCommand): Promise<ExecSession> {
     const { taskId, workingDir, consoleSize, ...spec } = command;
     this.#deps.log.info({ taskId }, "a manager runs a command in a task");
-    return await this.#deps.runtime.exec(containerIdOf(taskId), {
+    const [{ runtime }, id] = [this.#deps, containerIdOf(taskId)];
+    return await runtime.exec(id, {
       ...spec,
+      // Only the node knows the entrypoint and the command of the image.
+      args: command.oneOff ? runtime.spec(id).args : spec.args,
       cwd: workingDir,
       ...(consoleSize === null ? {} : { consoleSize }),
     });
@@ -99,8 +102,9 @@ async function copyInput(
   session: ExecSession,
   signal: AbortSignal,
 ): Promise<void> {
-  for await (const { stdin, closeStdin, resize } of inputs) {
+  for await (const { stdin, closeStdin, resize, interrupt } of inputs) {
     if (resize !== null) session.resize(resize.height, resize.width);
+    if (interrupt) await session.kill("SIGINT");
     if (stdin.length > 0)
       await untilAborted(new Promise((written) => session.stdin.write(stdin, written)), signal);
     if (closeStdin) session.stdin.end();

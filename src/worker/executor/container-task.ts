@@ -126,6 +126,7 @@ export class ContainerTasks implements TaskController {
   }
 
   async drain(task: Task, signal: AbortSignal): Promise<void> {
+    if (task.spec?.oneOff) return; // It was never in rotation.
     const id = containerIdOf(task.id);
     this.#stopHealth(id); // Its probes would count as new connections.
     try {

@@ -59,12 +59,15 @@ export function planContainer(input: PlanContainerInput): ContainerSpec {
     ...environmentOf(spec, image, hostname, context),
     ...resourceVariables(task.assignedGenericResources),
   ];
+  const ofSecrets = planFiles({ ...input, spec, context, env });
+  const { secretEnv = {} } = ofSecrets;
   return {
     id,
     name: taskName(task),
     layerPaths: input.layerPaths,
     args: commandOf(spec, image),
-    env,
+    env: env.filter((text) => !Object.hasOwn(secretEnv, text.slice(0, text.indexOf("=")))),
+    ...(task.spec?.oneOff && { isIdle: true }),
     cwd: spec.dir || image.workingDir || "/",
     user: spec.user || image.user,
     groups: spec.groups,
@@ -74,7 +77,7 @@ export function planContainer(input: PlanContainerInput): ContainerSpec {
     readOnly: spec.readOnly,
     init: spec.init === "true",
     mounts: input.mounts,
-    files: planFiles({ ...input, spec, context, env }),
+    ...ofSecrets,
     resources: limitsOf(task),
     capabilities: { add: spec.capabilityAdd, drop: spec.capabilityDrop },
     ...planPrivileges(task, input.node),

@@ -1,4 +1,5 @@
 import { ClusterError, errorMessage } from "../../base/errors.ts";
+import { variableOf, variableValue } from "../../base/secret-variable.ts";
 import { isOverBudget } from "../../base/template/budget.ts";
 import type { TemplateFunction } from "../../base/template/functions.ts";
 import type { Config } from "../../gen/skep/Config.ts";
@@ -11,7 +12,7 @@ import {
   placeholderFiller,
   templateLimits,
 } from "../../model/placeholder.ts";
-import type { FileSpec } from "../../runtime/container-spec.ts";
+import type { ContainerSpec, FileSpec } from "../../runtime/container-spec.ts";
 
 export interface PlanFilesInput {
   readonly spec: TaskContainerSpec;
@@ -35,15 +36,17 @@ interface Payload {
   /** The name of its file, which `{{secret "…"}}` and `{{config "…"}}` refer to. */
   readonly name: string;
   readonly file: FileTarget | null;
+  /** Set for a secret that becomes a variable instead of a file. */
+  readonly variable?: { readonly name: string; readonly secretName: string };
   readonly data: Uint8Array;
   readonly templated: boolean;
 }
 
 /**
- * Pure: plans the files for a task's secrets and configs, and fills in those that are templates. Throws UNAVAILABLE
+ * Pure: plans the files and variables for a task's secrets and configs, and fills in those that are templates. Throws UNAVAILABLE
  * when one has not arrived yet; FAILED_PRECONDITION when one was removed; INVALID_ARGUMENT for an error in a template.
  */
-export function planFiles(input: PlanFilesInput): FileSpec[] {
+export function planFiles(input: PlanFilesInput): Pick<ContainerSpec, "files" | "secretEnv"> {
   const secrets = secretPayloads(input);
   const configs = configPayloads(input);
   const functions = payloadFunctions(secrets, configs, input.env);
@@ -53,13 +56,19 @@ export function planFiles(input: PlanFilesInput): FileSpec[] {
   const { steps, characters } = templateLimits.files;
   const limits = { steps, characters: characters + ownSize };
   const fill = placeholderFiller(input.context, limits, { functions });
-  return payloads.map((payload) => ({
-    path: payload.path,
-    content: payload.templated ? filled(payload, fill) : payload.data,
-    mode: payload.file?.mode || 0o444,
-    uid: Number(payload.file?.uid ?? 0) || 0,
-    gid: Number(payload.file?.gid ?? 0) || 0,
-  }));
+  const files: FileSpec[] = [];
+  const secretEnv: Record<string, string> = Object.create(null);
+  for (const payload of payloads) {
+    const { path, file, variable } = payload;
+    const content = payload.templated ? filled(payload, fill) : payload.data;
+    if (variable !== undefined) {
+      secretEnv[variable.name] = variableValue(variable.secretName, variable.name, content);
+      continue;
+    }
+    const [uid, gid] = [Number(file?.uid ?? 0) || 0, Number(file?.gid ?? 0) || 0];
+    files.push({ path, content, mode: file?.mode || 0o444, uid, gid });
+  }
+  return files.length === payloads.length ? { files } : { files, secretEnv };
 }
 
 // Everybody who lists tasks can read the error, so it must not contain parts of a secret. A config may include a
@@ -101,7 +110,9 @@ function secretPayloads({ spec, secrets, isComplete }: PlanFilesInput): Payload[
     const secret = secrets.get(secretId);
     if (secret === undefined) throw notAvailable("secret", secretName, isComplete);
     const name = file?.name || secretName;
+    const variable = variableOf(name);
     return {
+      ...(variable !== undefined && { variable: { name: variable, secretName } }),
       label: `secret ${secretName}`,
       path: name.startsWith("/") ? name : `/run/secrets/${name}`,
       name,

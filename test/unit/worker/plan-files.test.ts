@@ -32,7 +32,7 @@ function plan(config: { data: string; secret?: string; templated?: boolean }) {
   const secret = { id: "s1", spec: secretSpec };
   const templating = config.templated === false ? null : golang;
   const object = { id: "c1", spec: { data: Buffer.from(config.data), templating } };
-  const files = planFiles({
+  const { files } = planFiles({
     spec: spec.container as NonNullable<typeof spec.container>,
     secrets: new Map([["s1", secretCodec.decode(secretCodec.encode(secret))]]),
     configs: new Map([["c1", configCodec.decode(configCodec.encode(object))]]),

@@ -1,4 +1,5 @@
 import type { IdJson } from "../../../rest/wire/common.ts";
+import type { FileVersionJson } from "../../../rest/wire/file-version.ts";
 import type { NetworkCreateResponseJson } from "../../../rest/wire/network.ts";
 import type {
   ServiceCreateResponseJson,
@@ -9,8 +10,8 @@ import { registryAuthHeaders } from "../../connection/registry-auth.ts";
 import { requirePortAddresses, withNamedAddresses } from "../../service/bound-ports.ts";
 import { waitForService } from "../../service/wait.ts";
 import { problemText, type Session } from "../../session.ts";
+import { withVersions } from "./file-versions.ts";
 import { mayFailForGood } from "./jobs.ts";
-import { withFileIds } from "./make-plan.ts";
 import {
   type FileStep,
   type ServiceStep,
@@ -60,19 +61,19 @@ export async function deployStack(
     configs: await putFiles(session, "config", plan.configs),
   };
   const deployed = new Map<string, string>();
-  for (const step of plan.services) {
+  const steps = plan.services.map((step) => withVersions(step, ids));
+  for (const step of steps) {
     await waitForDependencies(session, step, deployed, options.waitTimeoutMs);
     if (session.interrupted.aborted) {
       throw new Error(`interrupted: service ${step.name} and those after it were not deployed`);
     }
-    const id = await putService(session, { ...step, spec: withFileIds(step.spec, ids) }, options);
-    deployed.set(step.name, id);
+    deployed.set(step.name, await putService(session, step, options));
   }
   const { quiet, detach, awaitsJobs = false } = options;
   const untilMs = detach ? session.now() + options.waitTimeoutMs : Number.POSITIVE_INFINITY;
   // Jobs come first, because other services may never become healthy after a job has failed.
-  const jobs = plan.services.filter(mayFailForGood);
-  const others = plan.services.filter((step) => !mayFailForGood(step));
+  const jobs = steps.filter(mayFailForGood);
+  const others = steps.filter((step) => !mayFailForGood(step));
   const awaited = detach
     ? jobs.filter((job) => awaitsJobs && startsAnew(job))
     : [...jobs, ...others];
@@ -99,15 +100,18 @@ async function putFiles(
     }
     ids.set(Name, present.id);
     if (action === "keep") continue;
-    try {
-      const query = { version: present.version };
-      await session.client.post(`/${noun}s/${present.id}/update`, { query, body: request });
-    } catch (error) {
-      const way = /only updates to Labels are allowed/i.test(problemText(error))
-        ? `\nthe data of a ${noun} cannot be changed: create a new one by setting another name (top-level ${noun}s, "name: ${Name}_2")`
-        : "";
-      throw new Error(`failed to update ${noun} ${Name}: ${problemText(error)}${way}`);
-    }
+    const query = { version: present.version };
+    // There is an answer only if the data has changed.
+    const version = await session.client
+      .post<FileVersionJson | undefined>(`/${noun}s/${present.id}/update`, { query, body: request })
+      .catch((error: unknown) => {
+        throw new Error(`failed to update ${noun} ${Name}: ${problemText(error)}`);
+      });
+    if (!version?.ID) continue;
+    ids.set(Name, version.ID);
+    session.print(`Updating ${noun} ${Name}`);
+    for (const name of version.UpdatedServices) session.print(`Updating its user ${name}`);
+    for (const warning of version.Warnings) session.warn(warning);
   }
   return ids;
 }

@@ -17,7 +17,7 @@ export async function dryRun(
       ),
       RemovedServices: prune ? plan.orphans.map(({ ID }) => ID) : [],
       Secrets: plan.secrets
-        .filter(({ action }) => action === "check")
+        .filter(({ action }) => action === "check" || action === "labels")
         .map(({ request }) => request),
     },
   });
@@ -34,12 +34,4 @@ export async function tryDryRun(
       return undefined;
     throw error;
   }
-}
-
-/** Pure: marks the secrets whose data differs from that in the cluster. */
-export function withChangedSecrets(plan: StackPlan, names: readonly string[]): StackPlan {
-  const secrets = plan.secrets.map((step) =>
-    names.includes(step.request.Name) ? { ...step, action: "changed" as const } : step,
-  );
-  return { ...plan, secrets };
 }

@@ -1,4 +1,3 @@
-import type { ServiceSpecJson } from "../../../rest/wire/service.ts";
 import { withholdPrivileges } from "../../privileges/withhold.ts";
 import type { Session } from "../../session.ts";
 import type { FileIds } from "../specs/stack-container.ts";
@@ -27,24 +26,6 @@ export async function makePlan(
   const resolved = await resolveImages(session, specs, state.services, resolveImage);
   const plan = planStack(stack, model, resolved, state);
   return await withFailedJobs(session, { ...plan, warnings: [...plan.warnings, ...withheld] });
-}
-
-/** Fills in the IDs of secrets and configs that were created after the spec. */
-export function withFileIds(spec: ServiceSpecJson, ids: FileIds): ServiceSpecJson {
-  const container = { ...spec.TaskTemplate.ContainerSpec };
-  if (container.Secrets !== undefined) {
-    container.Secrets = container.Secrets.map((reference) => ({
-      ...reference,
-      SecretID: ids.secrets.get(reference.SecretName) ?? reference.SecretID,
-    }));
-  }
-  if (container.Configs !== undefined) {
-    container.Configs = container.Configs.map((reference) => ({
-      ...reference,
-      ConfigID: ids.configs.get(reference.ConfigName) ?? reference.ConfigID,
-    }));
-  }
-  return { ...spec, TaskTemplate: { ...spec.TaskTemplate, ContainerSpec: container } };
 }
 
 function fileIds({ secrets, configs }: StackState): FileIds {

@@ -21,10 +21,7 @@ import type { StackState } from "./stack-state.ts";
 export interface FileStep {
   readonly request: FileRequestJson;
   readonly present?: { readonly id: string; readonly version: number };
-  /**
-   * "check" means that only the cluster can compare the data of a secret. "changed" is an error, because data cannot be
-   * updated.
-   */
+  /** "check" means that only the cluster can compare the data of a secret. */
   readonly action: "create" | "keep" | "check" | "labels" | "changed";
 }
 
@@ -162,7 +159,11 @@ export function withCurrentReplicas(
 interface PresentFile {
   readonly ID: string;
   readonly Version: { readonly Index: number };
-  readonly Spec: { readonly Name: string; readonly Labels: Readonly<Record<string, string>> };
+  readonly Spec: {
+    readonly Name: string;
+    readonly Labels: Readonly<Record<string, string>>;
+    readonly Templating?: { readonly Name?: string };
+  };
 }
 
 function fileStep<T extends PresentFile>(
@@ -174,7 +175,9 @@ function fileStep<T extends PresentFile>(
   if (existing === undefined) return { request, action: "create" };
   const present = { id: existing.ID, version: existing.Version.Index };
   const data = dataOf(existing);
-  if (data !== undefined && data !== request.Data) return { request, present, action: "changed" };
+  const isSameKind = (existing.Spec.Templating?.Name ?? "") === (request.Templating?.Name ?? "");
+  if (!isSameKind || (data !== undefined && data !== request.Data))
+    return { request, present, action: "changed" };
   if (!sameMap(existing.Spec.Labels, request.Labels)) return { request, present, action: "labels" };
   return { request, present, action: data === undefined ? "check" : "keep" };
 }

@@ -33,7 +33,7 @@ function fileLines(noun: "secret" | "config", { request, action }: FileStep): st
     case "labels":
       return [`~ ${noun} ${Name}`, "    ~ Labels"];
     case "changed":
-      return [`! ${noun} ${Name} has different data, which cannot be updated: choose another name`];
+      return [`~ ${noun} ${Name} gets a new version`];
     case "check":
     case "keep":
       return [];

@@ -17,7 +17,8 @@ const replaced = ["command", "entrypoint", "healthcheck.test"];
 /** The key of list items. A later file replaces items of the same key (Compose specification, "Unique resources"). */
 const identities: Readonly<Record<string, (item: Tree) => string | undefined>> = {
   volumes: (item) => textOf(child(item, "target")),
-  secrets: (item) => textOf(child(item, "target")) ?? textOf(child(item, "source")),
+  secrets: (item) =>
+    textOf(child(item, "env")) ?? textOf(child(item, "target")) ?? textOf(child(item, "source")),
   configs: (item) => textOf(child(item, "target")) ?? textOf(child(item, "source")),
   devices: deviceIdentity,
   routes: routeIdentity,

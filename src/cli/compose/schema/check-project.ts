@@ -1,5 +1,6 @@
 import { parsePolicy } from "../../../base/autoscale/policy.ts";
 import { conflictWithin, PortUses, portName } from "../../../base/port-addresses/port-uses.ts";
+import { isVariableName, variableNameRule } from "../../../base/secret-variable.ts";
 import { child } from "../files/tree.ts";
 import type { Problems, SourceLocation } from "../problems.ts";
 import { checkDependencies } from "./dependencies.ts";
@@ -193,6 +194,22 @@ class ServiceCheck {
         ["networks", name],
         `${this.#path}.networks: there is no network ${name} under the top-level networks`,
       );
+    }
+    for (const [index, { env, ...file }] of (this.#service.fields.secrets ?? []).entries()) {
+      if (env === undefined) continue;
+      const [location, path] = [
+        this.#itemLocation("secrets", index),
+        `${this.#path}.secrets[${index}]`,
+      ];
+      if (!isVariableName(env)) {
+        this.#problems.error(location, `${path}.env must consist of ${variableNameRule}`);
+      } else if ((file.target ?? file.uid ?? file.gid ?? file.mode) !== undefined) {
+        const way = "to have a file too, list the secret twice";
+        this.#problems.error(
+          location,
+          `${path} is a variable, without target, uid, gid or mode; ${way}`,
+        );
+      }
     }
     for (const kind of ["secrets", "configs"] as const) {
       const noun = kind.slice(0, -1);

@@ -86,13 +86,15 @@ const volume = record(
   mountKeys,
 );
 
-const fileReference = record({
+const fileKeys = {
   source: nonEmptyText,
   target: optionalText,
   uid: textOrNumber,
   gid: textOrNumber,
   mode: fileMode,
-});
+};
+const fileReference = record(fileKeys);
+const secretReference = record({ ...fileKeys, env: nonEmptyText });
 
 const extraHost: Decode<string> = decoder("NAME:IP", (tree, path, problems) => {
   const host = nonEmptyText(tree, path, problems);
@@ -170,7 +172,7 @@ export const service = record(
     ports: list(port),
     restart: text,
     routes,
-    secrets: list(fileReference),
+    secrets: list(secretReference),
     stop_delay: duration,
     stop_drain_period: duration,
     sysctls: mapOf(anyText, ""),

@@ -1,5 +1,6 @@
 import { defined } from "../../../base/defined.ts";
 import { capabilityName } from "../../../base/kernel/capability-names.ts";
+import { variableTarget } from "../../../base/secret-variable.ts";
 import type {
   ContainerSpecJson,
   FileTargetJson,
@@ -104,12 +105,17 @@ function setHostSettings(container: ContainerSpecJson, fields: StackService["fie
 
 function references(
   stack: string,
-  wanted: readonly FileReferenceFields[],
+  wanted: readonly (FileReferenceFields & { readonly env?: string | undefined })[],
   objects: Readonly<Record<string, StackFile>>,
 ): { readonly File: FileTargetJson; readonly name: string }[] {
   return wanted
-    .map(({ source = "", target = source, uid = "0", gid = "0", mode = 0o444 }) => ({
-      File: { Name: target, UID: uid, GID: gid, Mode: mode },
+    .map(({ source = "", env, target = source, uid = "0", gid = "0", mode = 0o444 }) => ({
+      File: {
+        Name: env === undefined ? target : variableTarget(env),
+        UID: uid,
+        GID: gid,
+        Mode: mode,
+      },
       name: objectName(stack, source, objects[source] ?? {}),
     }))
     .sort((a, b) => (a.name < b.name ? -1 : Number(a.name > b.name)));

@@ -3,7 +3,8 @@ import { decodeText } from "../../../base/decode-text.ts";
 import type { StackDraftJson, StackPreviewJson } from "../../../rest/wire/console-stack.ts";
 import { removeStack } from "../../commands/stack-removal.ts";
 import { deployStack } from "../../compose/deploy/deploy-stack.ts";
-import { tryDryRun, withChangedSecrets } from "../../compose/deploy/dry-run.ts";
+import { tryDryRun } from "../../compose/deploy/dry-run.ts";
+import { withChangedSecrets } from "../../compose/deploy/file-versions.ts";
 import { makePlan } from "../../compose/deploy/make-plan.ts";
 import { hasChanges, type StackPlan } from "../../compose/deploy/plan-stack.ts";
 import { diffText, placementText } from "../../compose/deploy/print-diff.ts";
@@ -76,16 +77,9 @@ async function planDraft(
   const unchecked = await makePlan(session, draft.name, model, "always");
   const result = await tryDryRun(session, unchecked, draft.prune);
   const plan = withChangedSecrets(unchecked, result?.ChangedSecrets ?? []);
-  const refusals = [
-    ...(result?.Services ?? []).flatMap(({ Name, Refusal }) =>
-      Refusal === "" ? [] : [`service ${Name} would be refused: ${Refusal}`],
-    ),
-    ...[...plan.secrets, ...plan.configs].flatMap(({ action, request }) =>
-      action === "changed"
-        ? [`the data of ${request.Name} cannot be changed; choose another name`]
-        : [],
-    ),
-  ];
+  const refusals = (result?.Services ?? []).flatMap(({ Name, Refusal }) =>
+    Refusal === "" ? [] : [`service ${Name} would be refused: ${Refusal}`],
+  );
   const preview = {
     errors: refusals.map((message) => ({ message })),
     warnings: [

@@ -1,6 +1,8 @@
+import { must } from "../../../base/assert.ts";
 import type { Backend } from "../../backend.ts";
 import { lacks } from "../refusal.ts";
 import type { Deployer } from "./deployer.ts";
+import { judgeSpec } from "./judge-service.ts";
 import { stackReads } from "./stack-reads.ts";
 import { stackReleases } from "./stack-releases.ts";
 import { ownVolume, stackVolumes } from "./stack-volumes.ts";
@@ -28,6 +30,11 @@ export function stackBackend({ cluster, node }: Backend, deployer: Deployer): Ba
     swarmState: () => node.swarmState(),
     portWarnings: async (ports) => (await node.portWarnings?.(ports)) ?? [],
     serviceLogs: (...args) => node.serviceLogs(...args), // The routes read the service or task first.
+    // The command can do what the spec allows, so the user must be able to deploy that spec.
+    async prepareRun(service, request) {
+      await judgeSpec(cluster, deployer, must(service.spec, "the service's spec"));
+      return await node.prepareRun(service, request);
+    },
     networks: only(
       networks,
       { list: () => networks.list(), ofSwarm: () => networks.ofSwarm() },

@@ -3,6 +3,7 @@ import type { ServiceSpec, ServiceSpecInput } from "../../../gen/skep/ServiceSpe
 import type { ClusterApi } from "../../backend/cluster-api.ts";
 import { noFilters } from "../../translate/cluster/list-filters.ts";
 import { type Annotated, type Deployer, nameOf } from "./deployer.ts";
+import { limitedContent } from "./judge-content.ts";
 import { judgePreview, judgeSpec, judgeUpdate, readStackNames } from "./judge-service.ts";
 import { networkNeeds } from "./spec-needs.ts";
 
@@ -48,9 +49,10 @@ export function stackWrites(cluster: ClusterApi, deployer: Deployer): Partial<Cl
       return cluster.createSecret(request);
     },
     async updateSecret(request) {
-      const { id } = await secret(request.secretId);
+      const { id, spec } = await secret(request.secretId);
       deployer.requireOwn("store the secret", request.spec);
-      return cluster.updateSecret({ ...request, secretId: id });
+      const limit = await limitedContent(cluster, deployer, nameOf(spec), request.content);
+      return cluster.updateSecret({ ...request, ...limit, secretId: id });
     },
     removeSecret: async ({ ref }) => cluster.removeSecret({ ref: (await secret(ref)).id }),
     async createConfig(request) {
@@ -58,9 +60,10 @@ export function stackWrites(cluster: ClusterApi, deployer: Deployer): Partial<Cl
       return cluster.createConfig(request);
     },
     async updateConfig(request) {
-      const { id } = await config(request.configId);
+      const { id, spec } = await config(request.configId);
       deployer.requireOwn("store the config", request.spec);
-      return cluster.updateConfig({ ...request, configId: id });
+      const limit = await limitedContent(cluster, deployer, nameOf(spec), request.content);
+      return cluster.updateConfig({ ...request, ...limit, configId: id });
     },
     removeConfig: async ({ ref }) => cluster.removeConfig({ ref: (await config(ref)).id }),
     async dryRun(request) {

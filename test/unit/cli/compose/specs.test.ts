@@ -613,7 +613,7 @@ describe("the plan of a stack", () => {
       plan.configs.map(({ action }) => action),
       ["changed"],
     );
-    assert.match(diffText(plan, false), /! config st_c has different data/);
+    assert.match(diffText(plan, false), /~ config st_c gets a new version/);
     assert.match(
       diffText(plan, false),
       /~ service st_b\n[\s\S]*Image: "x" -> "y"\n[\s\S]* {4}- TaskTemplate\.ContainerSpec\.TTY: true/,

@@ -378,6 +378,10 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
   ps: { rest: [], rows: list },
   exec,
   "service exec": exec,
+  "service run": {
+    ...exec,
+    rows: { ...exec.rows, "--entrypoint": { none: "any program may be named" } },
+  },
   logs: { rest: ["web.1.abc"], rows: { ...logTimes, "--tail": tail } },
   inspect: { rest: ["web.1.abc"], rows: inspect },
   version: { rest: [], rows: inspect },

@@ -161,6 +161,8 @@ function lists(suffix: "" | "-add"): BadFlagTable {
       "secret",
       ["source=", file],
       ["source=a,color=red", file],
+      ["source=a,env=1X", "env=VARIABLE"],
+      ["source=a,env=X,mode=0400", "without the options of a file"],
       ["nosuch", "nosuch", "daemon"],
     ),
     ...row("route", ["shop.test", "HOST[/PATH]:PORT"], ["a b.test:80", "a DNS name"]),

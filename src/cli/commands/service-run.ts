@@ -1,0 +1,95 @@
+import type { Command } from "commander";
+import { ClusterError } from "../../base/errors.ts";
+import { ApiError } from "../connection/client.ts";
+import { invalid } from "../input/values.ts";
+import { withClientValue } from "../service/items.ts";
+import { collect, type OpenSession, type Session } from "../session.ts";
+import { checkExecOptions, consoleSizeOf, copyStreams, type ExecOptions } from "./exec.ts";
+
+interface RunOptions extends ExecOptions {
+  entrypoint?: string;
+}
+
+const interruptedExitCode = 130;
+const lostExitCode = 255;
+
+/** Adds `skep service run` */
+export function addServiceRun(service: Command, open: OpenSession): void {
+  service
+    .command("run")
+    .description(
+      "Run a command in a new task with a service's image, secrets and networks, and remove it afterwards",
+    )
+    .argument("<service>", "the service, or a slot such as db.2 for its volumes")
+    .argument("[command...]", "follows the image's entrypoint (default: the service's command)")
+    .option("--entrypoint <program>", 'replace the entrypoint; "" runs the command by itself')
+    .option("-e, --env <variable>", "set an environment variable, NAME=value", collect)
+    .option("-i, --interactive", "connect standard input (the default)")
+    .option("--no-interactive", "give the command no input")
+    .option("-t, --tty", "allocate a terminal (default: if input and output are one)")
+    .option("-T, --no-tty", "allocate no terminal")
+    .option("-u, --user <user>", "run as user[:group]")
+    .option("-w, --workdir <path>", "working directory")
+    .passThroughOptions()
+    .action(async (name: string, words: string[], options: RunOptions) => {
+      checkExecOptions(options);
+      const command = words[0] === "--" ? words.slice(1) : words;
+      if (options.entrypoint === "" && command.length === 0) {
+        throw invalid("--entrypoint", "", "a program, or empty with a command after the service");
+      }
+      const given = options.entrypoint === undefined ? [] : [options.entrypoint];
+      const [entrypoint, args] = options.entrypoint === "" ? [command, []] : [given, command];
+      process.exitCode = await run(open(), name, entrypoint, args, options);
+    });
+}
+
+/** Resolves with the command's exit code. */
+async function run(
+  { client, interrupted }: Session,
+  name: string,
+  entrypoint: readonly string[],
+  command: readonly string[],
+  options: RunOptions,
+): Promise<number> {
+  const [, service = name, slot = "0"] = /^(.+)\.([1-9]\d{0,8})$/.exec(name) ?? [];
+  const path = `/services/${encodeURIComponent(service)}`;
+  const interactive = options.interactive ?? true;
+  const tty = options.tty ?? (interactive && Boolean(process.stdin.isTTY && process.stdout.isTTY));
+  const body = {
+    Slot: Number(slot),
+    Entrypoint: entrypoint,
+    Cmd: command,
+    Env: (options.env ?? []).map((text) => withClientValue(text, process.env)),
+    User: options.user ?? "",
+    WorkingDir: options.workdir ?? "",
+    AttachStdin: interactive,
+    Tty: tty,
+    ...consoleSizeOf(tty),
+  };
+  const { Id } = await client.post<{ Id: string }>(`${path}/run`, { body }).catch(async (error) => {
+    if (!(error instanceof ApiError) || error.status !== 404) throw error;
+    await client.get(path); // It throws if the service is unknown, rather than the route.
+    const text = "this daemon has no one-off tasks: it needs Skep 0.3.0 or later";
+    throw new ClusterError("UNIMPLEMENTED", text);
+  });
+  if (interrupted.aborted) return interruptedExitCode;
+  const streams = await client.hijack(`/runs/${Id}/start`, {});
+  let hasLeft = false;
+  // A command that has not started cannot be interrupted. Leaving removes its task.
+  const leave = (): void => {
+    hasLeft = true;
+    streams.output.destroy();
+  };
+  const interrupt = (): void => void client.post(`/runs/${Id}/interrupt`).catch(leave);
+  interrupted.addEventListener("abort", interrupt, { once: true });
+  const modes = { interactive, tty, isFramed: true };
+  const isWhole = await copyStreams(client, `/runs/${Id}`, streams, modes).then(
+    () => true,
+    () => false,
+  );
+  if (hasLeft) return interruptedExitCode;
+  const ended = await client.get<{ ExitCode: number | null }>(`/runs/${Id}/json`).catch(() => null);
+  if (isWhole && typeof ended?.ExitCode === "number") return ended.ExitCode;
+  process.stderr.write("\r\nThe command was ended: the connection to the daemon was lost\r\n");
+  return lostExitCode;
+}

@@ -1,0 +1,48 @@
+import type { FileVersionJson } from "../../rest/wire/file-version.ts";
+import type { ServiceJson } from "../../rest/wire/service.ts";
+import { ApiError } from "../connection/client.ts";
+import { problemText, type Session } from "../session.ts";
+import { waitForService } from "./wait.ts";
+
+export interface UpdateFileOptions {
+  readonly detach?: boolean;
+  readonly quiet?: boolean;
+}
+
+/** Runs `secret update` and `config update`. Rejects if the update of a service was paused or rolled back. */
+export async function updateFile(
+  session: Session,
+  noun: "secret" | "config",
+  name: string,
+  read: () => Promise<Buffer>,
+  { detach = false, quiet = false }: UpdateFileOptions,
+): Promise<void> {
+  const { client } = session;
+  const path = `/${noun}s/${encodeURIComponent(name)}`;
+  const body = { Data: (await read()).toString("base64") };
+  const { Changed, UpdatedServices, Warnings } = await client
+    .post<FileVersionJson>(`${path}/versions`, { body })
+    .catch(async (error: unknown) => {
+      if (!(error instanceof ApiError) || error.status !== 404) throw error;
+      await client.get(path); // It throws if the name is unknown, rather than the route.
+      throw new Error(`this daemon cannot change a ${noun}: it needs Skep 0.3.0 or later`);
+    });
+  session.print(`${noun} ${name} ${Changed ? "has a new version" : "has this content already"}`);
+  for (const warning of Warnings) session.warn(warning);
+  const problems: string[] = [];
+  for (const service of UpdatedServices) {
+    const { Spec } = await client.get<ServiceJson>(`/services/${service}`);
+    if (Spec.Mode.ReplicatedJob !== undefined || Spec.Mode.GlobalJob !== undefined) {
+      session.print(`Job ${service} has it from its next run on`);
+      continue;
+    }
+    session.print(`Updating service ${service}`);
+    if (detach || session.interrupted.aborted) continue;
+    await waitForService(session, service, { quiet }).catch((error: unknown) =>
+      problems.push(`service ${service}: ${problemText(error)}`),
+    );
+  }
+  if (problems.length === 0) return;
+  const way = `to go back, run "skep ${noun} update ${name}" with the former content, or "skep service rollback" for a paused service`;
+  throw new Error([...problems, `${noun} ${name} keeps the new content; ${way}`].join("\n"));
+}

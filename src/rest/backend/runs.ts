@@ -1,0 +1,22 @@
+import type { Readable } from "node:stream";
+import type { StdioSession } from "./containers.ts";
+
+/** What `service run` asks for. Empty values stand for those of the service. */
+export interface RunRequest {
+  readonly slot: number;
+  readonly entrypoint: string[];
+  readonly args: string[];
+  readonly env: string[];
+  readonly workingDir: string;
+  readonly user: string;
+  readonly tty: boolean;
+  readonly consoleSize: { readonly height: number; readonly width: number } | null;
+}
+
+export interface RunSession extends StdioSession {
+  /** Sends the command SIGINT. */
+  interrupt(): Promise<void>;
+}
+
+/** Creates the task, and resolves when its command has started. The task is removed when it ends, or by `signal`. */
+export type StartRun = (stdin: Readable | undefined, signal: AbortSignal) => Promise<RunSession>;

@@ -1,0 +1,128 @@
+import { must } from "../../base/assert.ts";
+import type { Timer } from "../../base/clock.ts";
+import { errorMessage } from "../../base/errors.ts";
+import { newContainerId } from "../../base/ids.ts";
+import { readJson } from "../http/body.ts";
+import { clusterGet, HttpError, notFound } from "../http/http-error.ts";
+import { created, empty, ok, type Reply, type UpgradeReply } from "../http/reply.ts";
+import { param, type RestContext, type RestRequest, type Route } from "../http/request.ts";
+import type { RunRecord } from "../run-registry.ts";
+import { frame, multiplexedType } from "../streams.ts";
+import { readConsoleSize } from "../translate/containers/console-size.ts";
+import { JsonObject } from "../translate/fields/json-object.ts";
+import { terminalSize } from "./containers/container-streams.ts";
+import { serveStdio } from "./containers/serve-stdio.ts";
+
+/** A client that was killed looks like one whose input has ended, until something is written to it. */
+const probeMs = 1_000;
+/** As after a lost connection of ssh. */
+const lostExitCode = 255;
+
+/** One-off tasks, which are not part of Docker's API. The paths below /runs are like those below /exec. */
+export const serviceRunRoutes: readonly Route[] = [
+  { method: "POST", pattern: "/services/{id}/run", handler: create, cluster: true },
+  { method: "POST", pattern: "/runs/{id}/start", handler: start },
+  { method: "POST", pattern: "/runs/{id}/resize", handler: resize },
+  { method: "POST", pattern: "/runs/{id}/interrupt", handler: interrupt },
+  { method: "GET", pattern: "/runs/{id}/json", handler: inspect },
+];
+
+async function create(request: RestRequest, context: RestContext): Promise<Reply> {
+  const object = new JsonObject(await readJson(request));
+  const { cluster, node } = context.backend;
+  const ref = param(request, "id");
+  const { service } = await clusterGet("service", ref, cluster.getService({ ref }));
+  const start = await node.prepareRun(must(service, `service ${ref}`), {
+    slot: object.integer("Slot"),
+    entrypoint: [...object.texts("Entrypoint")],
+    args: [...object.texts("Cmd")],
+    env: [...object.texts("Env")],
+    workingDir: object.text("WorkingDir"),
+    user: object.text("User"),
+    tty: object.flag("Tty"),
+    consoleSize: readConsoleSize(object) ?? null,
+  });
+  const Id = newContainerId(context.random);
+  context.runs.add(Id, { owner: ownerOf(context), attachStdin: object.flag("AttachStdin"), start });
+  return created({ Id });
+}
+
+// The output comes in frames even with a terminal, so that empty ones can probe the client.
+async function start(request: RestRequest, context: RestContext): Promise<Reply> {
+  const record = getRun(request, context);
+  const startRun = record.start;
+  if (startRun === undefined) throw new HttpError(409, "this run has been started already");
+  record.start = undefined;
+  const reply = serveStdio({
+    contentType: multiplexedType,
+    tty: false,
+    stdin: record.attachStdin,
+    stdout: true,
+    stderr: true,
+    detachKeys: undefined,
+    onDetach() {},
+    async open(stdin, signal) {
+      try {
+        record.session = await startRun(stdin, signal);
+        return record.session;
+      } catch (error) {
+        record.exitCode = notStartedExitCode(errorMessage(error));
+        throw error;
+      }
+    },
+    async ended() {
+      record.exitCode = (await record.session?.wait()) ?? lostExitCode;
+    },
+  });
+  const serve: UpgradeReply["serve"] = async (pipe, signal) => {
+    let timer: Timer | undefined;
+    const probe = (): void => {
+      if (pipe.writableLength === 0) pipe.write(frame("stdout", Buffer.alloc(0)));
+      timer = context.clock.setTimer(probeMs, probe);
+    };
+    probe();
+    try {
+      await reply.serve(pipe, signal);
+    } finally {
+      timer?.cancel();
+      record.exitCode ??= lostExitCode;
+    }
+  };
+  return { ...reply, serve };
+}
+
+async function resize(request: RestRequest, context: RestContext): Promise<Reply> {
+  const { height, width } = terminalSize(request);
+  await sessionOf(getRun(request, context)).resize(height, width);
+  return empty(200);
+}
+
+async function interrupt(request: RestRequest, context: RestContext): Promise<Reply> {
+  await sessionOf(getRun(request, context)).interrupt();
+  return empty(200);
+}
+
+async function inspect(request: RestRequest, context: RestContext): Promise<Reply> {
+  return ok({ ExitCode: getRun(request, context).exitCode ?? null });
+}
+
+function getRun(request: RestRequest, context: RestContext): RunRecord {
+  const record = context.runs.get(param(request, "id"), ownerOf(context));
+  if (record === undefined) throw notFound(`no such run: ${param(request, "id")}`);
+  return record;
+}
+
+function sessionOf({ session, exitCode }: RunRecord): NonNullable<RunRecord["session"]> {
+  if (session !== undefined && exitCode === undefined) return session;
+  throw new HttpError(409, "the command is not running");
+}
+
+function ownerOf({ identity }: RestContext): string {
+  return JSON.stringify([identity?.User, identity?.Rights]);
+}
+
+// The codes of `docker run`. The reasons that begin with "exec: " are runc's.
+function notStartedExitCode(reason: string): number {
+  if (!reason.includes("exec: ")) return 125;
+  return /not found|no such file/.test(reason) ? 127 : 126;
+}
