@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { ClusterError, errnoCode } from "../base/errors.ts";
+import { streamChunkBytes } from "../base/young-garbage.ts";
 import { LayerThread } from "./layers/layer-thread.ts";
 import { Outlines } from "./layers/outlines.ts";
 
@@ -157,7 +158,7 @@ export class ContentStore {
     const file = await open(this.#wholePath(digest)).catch((error: unknown) => {
       if (errnoCode(error) !== "ENOENT" || !this.outlined.has(digest)) throw error;
     });
-    yield* file?.createReadStream({ start, highWaterMark: 256 * 1024 }) ??
+    yield* file?.createReadStream({ start, highWaterMark: streamChunkBytes }) ??
       this.#outlines.read(digest, start);
   }
 

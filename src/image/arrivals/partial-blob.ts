@@ -2,9 +2,8 @@ import { createHash } from "node:crypto";
 import { EventEmitter, once } from "node:events";
 import { type FileHandle, open, rm } from "node:fs/promises";
 import { ClusterError } from "../../base/errors.ts";
+import { streamChunkBytes } from "../../base/young-garbage.ts";
 import type { ContentStore } from "../content-store.ts";
-
-const chunkBytes = 256 * 1024;
 
 /** A blob that is being received. Any source can continue it, and it can be read meanwhile. */
 export class PartialBlob {
@@ -77,7 +76,7 @@ export class PartialBlob {
       }
       if (this.#state === "stored") return yield* this.#content.stream(this.#digest, offset);
       if (this.#file !== undefined && offset < this.#size) {
-        const buffer = Buffer.allocUnsafe(Math.min(chunkBytes, this.#size - offset));
+        const buffer = Buffer.allocUnsafe(Math.min(streamChunkBytes, this.#size - offset));
         const { bytesRead } = await this.#file.handle.read(buffer, 0, buffer.length, offset);
         offset += bytesRead;
         yield buffer.subarray(0, bytesRead);

@@ -18,7 +18,7 @@ import type { TarHeader } from "./tar-header.ts";
 
 // The counterparts of `entry-files.ts` for the layer thread, whose system calls may block.
 
-/** Smaller files are left to the final sync, which writes many of them at once. */
+/** Smaller files are left to `LayerSync`, which writes many of them at once. */
 const writebackBytesMin = 128 * 1024;
 const writebackStepBytes = 8 * 2 ** 20;
 

@@ -1,6 +1,7 @@
 import { spawn } from "node:child_process";
 import { createGunzip } from "node:zlib";
 import { ClusterError, errnoCode } from "../../base/errors.ts";
+import { collectingBehind, streamChunkBytes } from "../../base/young-garbage.ts";
 
 /** The formats that Node 20's zlib lacks, by the name of their program, with the Debian package that has it. */
 const packages = { zstd: "zstd", xz: "xz-utils", bzip2: "bzip2" } as const;
@@ -69,11 +70,11 @@ async function* chain(
 
 async function* gunzip(source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, void> {
   // With room on both sides, zlib goes on in its thread while the reader works.
-  const options = { chunkSize: 256 * 1024, highWaterMark: 2 ** 20 };
+  const options = { chunkSize: streamChunkBytes, highWaterMark: 2 ** 20 };
   const unzip = createGunzip(options);
   const feeding = feed(source, unzip);
   try {
-    for await (const chunk of unzip) yield chunk as Uint8Array;
+    yield* collectingBehind<Uint8Array>(unzip);
     await feeding;
   } catch (cause) {
     if (cause instanceof ClusterError) throw cause;

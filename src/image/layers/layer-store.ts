@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { access, mkdir, open, readdir, rename, rm } from "node:fs/promises";
+import { access, mkdir, readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
 import { defined } from "../../base/defined.ts";
@@ -8,7 +8,7 @@ import type { ContentStore } from "../content-store.ts";
 import { removeFolder } from "../folders.ts";
 import type { StoredLayer } from "../image-index.ts";
 import { decompress } from "./decompress.ts";
-import { syncFileSystem } from "./linux-files.ts";
+import { LayerSync, type SyncTurn } from "./layer-sync.ts";
 import { layerPath } from "./outlines.ts";
 
 /** The highest accepted compression ratio. gzip reaches at most 1,032. */
@@ -27,6 +27,7 @@ export class LayerStore {
   readonly #diffIds = new Map<string, string>();
   /** The total size of each layer's files, by diff id. */
   readonly #fileBytes = new Map<string, number>();
+  readonly #syncTurn: SyncTurn = { isTaken: false };
   #sequence = 0;
 
   constructor(root: string, content: ContentStore) {
@@ -130,20 +131,23 @@ export class LayerStore {
     const temporary = this.#temporaryPath();
     await mkdir(temporary, { mode: 0o755 });
     let isRenamed = false;
+    let sync: LayerSync | undefined;
     try {
+      sync = await LayerSync.open(temporary, this.#syncTurn);
       const hash = createHash("sha256");
       let size = 0;
       const hashed = async function* (): Chunks {
         for await (const chunk of archive) {
           hash.update(chunk);
           size += chunk.length;
+          sync?.wrote(chunk.length);
           yield chunk;
         }
       };
       const fileBytes = await thread.unpack(hashed(), temporary, { outline, isDurable: true });
       const digest = `sha256:${hash.digest("hex")}`;
       checkDiffId(expected ?? digest, digest);
-      await syncAll(temporary);
+      await sync.finish();
       await this.#mutex.run("rename", async () => {
         if (await this.has(digest)) return;
         await rename(temporary, this.path(digest));
@@ -155,6 +159,7 @@ export class LayerStore {
       }
       return { digest, size };
     } finally {
+      await sync?.close();
       if (!isRenamed) await removeFolder(temporary);
       if (outline !== undefined) await rm(outline, { force: true });
     }
@@ -163,15 +168,6 @@ export class LayerStore {
   #temporaryPath(): string {
     this.#sequence += 1;
     return join(this.#folder, `tmp${this.#sequence}`);
-  }
-}
-
-async function syncAll(path: string): Promise<void> {
-  const folder = await open(path, "r");
-  try {
-    await syncFileSystem(folder.fd);
-  } finally {
-    await folder.close();
   }
 }
 
