@@ -1,3 +1,4 @@
+import { createSecureContext } from "node:tls";
 import { CommanderError } from "commander";
 import { pino } from "pino";
 import { errorMessage, isClusterError } from "../base/errors.ts";
@@ -48,6 +49,9 @@ async function main(): Promise<void> {
   }
   let daemon: Daemon | undefined;
   const starting = Daemon.start(config, log);
+  // The first TLS context parses all of Node's root certificates. That is done here, while the start waits for the disk
+  // and for nft, and not in the first `swarm init`, `join` or pull.
+  setImmediate(createSecureContext);
   let stopping = false;
   for (const signal of ["SIGTERM", "SIGINT", "SIGPWR"] as const) {
     process.on(signal, () => {

@@ -13,12 +13,12 @@ import { CurrentIdentity } from "../keys/current-identity.ts";
 import { IdentityUpdater } from "../keys/identity-updater.ts";
 import { AddressFollower } from "./address-follower.ts";
 import { describeThisNode } from "./describe-this-node.ts";
+import { followPressure } from "./follow-pressure.ts";
 import { ManagerRole } from "./manager-role.ts";
 import type { MemberState } from "./member-file.ts";
 import { MemberRecord } from "./member-record.ts";
 import { nodeOffers } from "./node-offers.ts";
 import type { NodeRunnerDeps } from "./node-runner-deps.ts";
-import { keepStartReserve } from "./start-reserve.ts";
 import { hasOtherRole, isRenewalDue } from "./wanted-role.ts";
 
 /** Runs this node in its swarm: always as a worker, and as a manager too when its certificate has that role. */
@@ -36,7 +36,7 @@ export class NodeRunner {
   readonly #stopping = new AbortController();
   #refusal = "";
   #isShuttingDown = false;
-  #reserving: Promise<void> = Promise.resolve();
+  #reserving = async (): Promise<void> => {};
   #joining: Promise<void> = Promise.resolve();
   #onRegistered = (): void => {};
   /** Resolves when `registered` is true for the first time. */
@@ -119,7 +119,7 @@ export class NodeRunner {
       });
       throw error;
     }
-    member.#followPressure();
+    member.#reserving = followPressure(member, member.#stopping.signal, deps);
     return member;
   }
 
@@ -214,7 +214,7 @@ export class NodeRunner {
   async stop(): Promise<void> {
     this.#stopping.abort();
     await runAll([
-      () => this.#reserving,
+      this.#reserving,
       () => this.#addresses.idle(),
       () => this.#renewer.stop(),
       () => this.#joining,
@@ -227,7 +227,7 @@ export class NodeRunner {
   /** For a node that leaves its swarm: stops its tasks and removes their containers and networks. */
   async leave(): Promise<void> {
     this.#stopping.abort();
-    await this.#reserving;
+    await this.#reserving();
     await this.#addresses.idle();
     // Comes first, because a renewal would make a manager that has left the Raft group join it again.
     await this.#renewer.stop();
@@ -309,16 +309,6 @@ export class NodeRunner {
         log,
       },
     );
-  }
-
-  #followPressure(): void {
-    const { host, stateDir } = this.#deps;
-    const follow = (): void => {
-      this.#worker?.describeAgain();
-      this.#reserving = this.#reserving.then(() => keepStartReserve(stateDir.reserve));
-    };
-    this.#stopping.signal.addEventListener("abort", host.pressure.onChange(follow));
-    follow();
   }
 
   #onSession(message: SessionMessage): void {
