@@ -15,7 +15,7 @@ const [built = join(dirname(dirname(fileURLToPath(import.meta.url))), "dist"), f
 const bundle = resolve(file ?? join(built, "skep/skep.cjs"));
 const codeOf = `${bundle}.code`;
 // Packages that the command line must not load, because each would take longer than everything else.
-const tooHeavy = /node_modules\/(@grpc|protobufjs|pino|koffi|level)\//;
+const tooHeavy = /node_modules\/(@grpc|protobufjs|pino|koffi|level|node-forge)\//;
 
 if (process.argv.includes("--run")) {
   keepCode();

@@ -1,21 +1,10 @@
-/** A value in DER (X.690): its tag, its length and its content. */
-export type Asn1 = { readonly der: Buffer };
+import type forge from "node-forge";
+import asn1 from "node-forge/lib/asn1.js";
 
-const tags = {
-  boolean: 0x01,
-  integer: 0x02,
-  bitString: 0x03,
-  octetString: 0x04,
-  null: 0x05,
-  oid: 0x06,
-  utf8: 0x0c,
-  utcTime: 0x17,
-  generalizedTime: 0x18,
-  sequence: 0x30,
-  set: 0x31,
-  implicit: 0x80,
-  explicit: 0xa0,
-} as const;
+/** A value of forge's ASN.1 builder. No other part of forge is used (decision 0005). */
+export type Asn1 = forge.asn1.Asn1;
+
+const universal = asn1.Class.UNIVERSAL;
 
 /** Object identifiers of certificates and requests. */
 export const oids = {
@@ -36,19 +25,15 @@ export const oids = {
 } as const;
 
 export function sequence(...items: Asn1[]): Asn1 {
-  return tagged(tags.sequence, ...items.map(encode));
+  return asn1.create(universal, asn1.Type.SEQUENCE, true, items);
 }
 
 export function set(...items: Asn1[]): Asn1 {
-  return tagged(tags.set, ...items.map(encode));
+  return asn1.create(universal, asn1.Type.SET, true, items);
 }
 
 export function oid(dotted: string): Asn1 {
-  const [first = 0, second = 0, ...rest] = dotted.split(".").map(Number);
-  const bytes = [40 * first + second, ...rest].flatMap((arc) =>
-    digits(arc, 128).map((digit, at, all) => (at < all.length - 1 ? digit | 0x80 : digit)),
-  );
-  return tagged(tags.oid, Buffer.from(bytes));
+  return asn1.create(universal, asn1.Type.OID, false, asn1.oidToDer(dotted).getBytes());
 }
 
 /** A non-negative integer given as big-endian bytes. */
@@ -56,56 +41,61 @@ export function integer(bytes: Uint8Array): Asn1 {
   let start = 0;
   while (start < bytes.length - 1 && bytes[start] === 0) start += 1;
   const body = bytes.subarray(start);
-  return tagged(tags.integer, Buffer.from((body[0] ?? 0) >= 0x80 ? [0] : []), body);
+  const padded = (body[0] ?? 0) >= 0x80 ? Buffer.concat([Buffer.from([0]), body]) : body;
+  return asn1.create(universal, asn1.Type.INTEGER, false, binary(padded));
 }
 
 export function boolean(value: boolean): Asn1 {
-  return tagged(tags.boolean, Buffer.from([value ? 0xff : 0]));
+  return asn1.create(universal, asn1.Type.BOOLEAN, false, value ? "\xff" : "\x00");
 }
 
 export function nothing(): Asn1 {
-  return tagged(tags.null);
+  return asn1.create(universal, asn1.Type.NULL, false, "");
 }
 
 export function octetString(bytes: Uint8Array): Asn1 {
-  return tagged(tags.octetString, bytes);
+  return asn1.create(universal, asn1.Type.OCTETSTRING, false, binary(bytes));
 }
 
 /** The last `unusedBits` bits of the last byte are not part of the value. */
 export function bitString(bytes: Uint8Array, unusedBits = 0): Asn1 {
-  return tagged(tags.bitString, Buffer.from([unusedBits]), bytes);
+  return asn1.create(
+    universal,
+    asn1.Type.BITSTRING,
+    false,
+    String.fromCharCode(unusedBits) + binary(bytes),
+  );
 }
 
 export function utf8(text: string): Asn1 {
-  return tagged(tags.utf8, Buffer.from(text));
+  return asn1.create(universal, asn1.Type.UTF8, false, binary(Buffer.from(text)));
 }
 
 /** UTCTime until 2049, GeneralizedTime from 2050 on (RFC 5280 section 4.1.2.5). */
 export function time(ms: number): Asn1 {
-  const date = new Date(ms);
-  const text = date.toISOString().replace(/[-T:]|\.\d+/g, "");
+  const date = new Date(Math.floor(ms / 1000) * 1000);
   return date.getUTCFullYear() < 2050
-    ? tagged(tags.utcTime, Buffer.from(text.slice(2)))
-    : tagged(tags.generalizedTime, Buffer.from(text));
+    ? asn1.create(universal, asn1.Type.UTCTIME, false, asn1.dateToUtcTime(date))
+    : asn1.create(universal, asn1.Type.GENERALIZEDTIME, false, asn1.dateToGeneralizedTime(date));
 }
 
-/** `[number]` around items. The number is at most 30. */
+/** `[number]` around items. */
 export function explicit(number: number, ...items: Asn1[]): Asn1 {
-  return tagged(tags.explicit | number, ...items.map(encode));
+  return asn1.create(asn1.Class.CONTEXT_SPECIFIC, number, true, items);
 }
 
-/** `[number]` in place of a primitive value's own tag. The number is at most 30. */
+/** `[number]` in place of a primitive value's own tag. */
 export function implicit(number: number, bytes: Uint8Array): Asn1 {
-  return tagged(tags.implicit | number, bytes);
+  return asn1.create(asn1.Class.CONTEXT_SPECIFIC, number, false, binary(bytes));
 }
 
-/** Wraps a value that is already in DER. It is not checked. */
+/** Wraps a value that is already in DER. Only for trusted bytes, because forge's parser is not safe for others. */
 export function embed(trustedDer: Uint8Array): Asn1 {
-  return { der: Buffer.from(trustedDer) };
+  return asn1.fromDer(binary(trustedDer));
 }
 
 export function encode(value: Asn1): Buffer {
-  return value.der;
+  return Buffer.from(asn1.toDer(value).getBytes(), "binary");
 }
 
 /** A distinguished name with one attribute in each set. */
@@ -113,14 +103,6 @@ export function distinguishedName(...attributes: readonly (readonly [string, str
   return sequence(...attributes.map(([type, value]) => set(sequence(oid(type), utf8(value)))));
 }
 
-function tagged(tag: number, ...parts: Uint8Array[]): Asn1 {
-  const size = parts.reduce((sum, { length }) => sum + length, 0);
-  const length = digits(size, 256);
-  const head = size < 0x80 ? [tag, size] : [tag, 0x80 | length.length, ...length];
-  return { der: Buffer.concat([Buffer.from(head), ...parts]) };
-}
-
-/** The digits of a number, the highest first. */
-function digits(value: number, base: number): number[] {
-  return value < base ? [value] : [...digits(Math.floor(value / base), base), value % base];
+function binary(bytes: Uint8Array): string {
+  return Buffer.from(bytes).toString("binary");
 }
