@@ -1,6 +1,8 @@
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from "prom-client";
 import type { Meter } from "../base/meter.ts";
 import type { Problem } from "../gen/skep/Problem.ts";
+import type { TrafficRecords } from "../manager/metrics/traffic-records.ts";
+import { isRouted } from "../model/routes/service-routes.ts";
 import { taskStates } from "../model/task-state.ts";
 import type { ContainerRuntime } from "../runtime/container-runtime.ts";
 import type { StoreView } from "../store/store-view.ts";
@@ -10,6 +12,7 @@ export interface MetricsManager {
   readonly store: { view(): StoreView };
   isLeader(): boolean;
   problems(): Promise<readonly Problem[]>;
+  traffic(): Pick<TrafficRecords, "totalsOf"> | undefined;
 }
 
 /** Where the metrics are read from at each request. */
@@ -41,6 +44,11 @@ const raftHelp: Readonly<Record<RaftFigure, [name: string, help: string]>> = {
   lastIndex: ["skep_raft_last_index", "Index of the last entry of the log"],
   pendingProposals: ["skep_raft_pending_proposals", "Proposals that are not committed yet"],
 };
+const trafficHelp = [
+  ["requests", "skep_service_requests_total", "Requests of a service's routes on all nodes"],
+  ["errors", "skep_service_errors_total", "Those of the requests that got an answer of 5xx"],
+  ["responseSeconds", "skep_service_response_seconds_total", "Their time until the answer began"],
+] as const;
 /** The histograms by the names that callers pass to `Meter.observe`. The names are those of Swarm. */
 const histogramHelp: Readonly<Record<string, string>> = {
   swarm_raft_transaction_latency_seconds: "Time from a proposal until it is applied",
@@ -86,6 +94,7 @@ export class DaemonMetrics implements Meter {
     this.#addCluster(sources);
     this.#addRaft(sources);
     this.#addProblems(sources);
+    this.#addTraffic(sources);
   }
 
   observe(name: string, value: number): void {
@@ -196,6 +205,26 @@ export class DaemonMetrics implements Meter {
           this.inc({ kind, object, name, stack });
       },
     });
+  }
+
+  #addTraffic({ manager }: MetricsSources): void {
+    for (const [total, name, help] of trafficHelp) {
+      new Counter({
+        name,
+        help,
+        labelNames: ["service"],
+        registers: [this.#registry],
+        collect() {
+          this.reset();
+          const traffic = manager()?.traffic();
+          if (traffic === undefined) return;
+          for (const { id, spec, pendingDelete } of manager()?.store.view().all("service") ?? []) {
+            if (pendingDelete || !isRouted(spec)) continue;
+            this.inc({ service: spec?.annotations?.name ?? id }, traffic.totalsOf(id)[total]);
+          }
+        },
+      });
+    }
   }
 
   #addRaft({ raft }: MetricsSources): void {

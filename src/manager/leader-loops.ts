@@ -18,6 +18,7 @@ import { copyReconciler } from "./images/copy-reconciler.ts";
 import { tagUpgrader } from "./images/tag-records.ts";
 import type { RaftControl } from "./membership/raft-control.ts";
 import { RoleManager } from "./membership/role-manager.ts";
+import type { TaskAnswers } from "./orchestrator/judging/task-answers.ts";
 import { startOrchestration } from "./orchestrator/orchestration.ts";
 import { releaseReconciler } from "./releases/release-reconciler.ts";
 import { volumeReconciler } from "./volumes/volume-reconciler.ts";
@@ -28,6 +29,7 @@ export interface LeaderLoopDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
+  readonly answers: TaskAnswers;
 }
 
 /** Starts the loops that only the leader runs. `stop` resolves when none of them will propose any more changes. */

@@ -157,7 +157,7 @@ export class Leadership {
       logBroker,
       releaseLogs: startFailureLogs({ ...this.#deps, logBroker }),
       failures,
-      loops: startLeaderLoops(this.#deps),
+      loops: startLeaderLoops({ ...this.#deps, answers: dispatcher.metrics.traffic }),
     };
     this.#deps.onLeading();
   }

@@ -32,6 +32,7 @@ import { announceAddress } from "./membership/move-member.ts";
 import { leaderAddressOf, type RaftControl } from "./membership/raft-control.ts";
 import { joinRaft } from "./membership/raft-membership.ts";
 import { effectiveRole, refusalOf, removedRaftIds } from "./membership/removed-members.ts";
+import type { TrafficRecords } from "./metrics/traffic-records.ts";
 import { listProblems } from "./problems/find-problems.ts";
 import { noLeaderProblem } from "./problems/node-problems.ts";
 import { takeOver } from "./recovery/take-over.ts";
@@ -134,6 +135,11 @@ export class Manager {
   async exec(command: TaskCommand): Promise<RemoteProcess> {
     if (command.oneOff) requireFeature(this.store.view(), "one-off-tasks", "the command");
     return await execInTask(command, this.leaderAddress(), this.#deps.channels);
+  }
+
+  /** The requests of routes. Only the leader counts them. */
+  traffic(): TrafficRecords | undefined {
+    return this.#leadership?.dispatcher?.metrics.traffic;
   }
 
   /** Whether this manager is the leader and its loops run. */

@@ -9,6 +9,7 @@ import { invalidPolicy } from "../base/autoscale/policy-fields.ts";
 import type { ClusterSpec } from "../gen/skep/ClusterSpec.ts";
 import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
 import { usesHostNetwork } from "./networks/host-network.ts";
+import { isRouted } from "./routes/service-routes.ts";
 import { isReplicated } from "./service-mode.ts";
 import { invalid } from "./validate/common-checks.ts";
 
@@ -47,6 +48,9 @@ export function checkAutoscale(spec: ServiceSpec): AutoscalePolicy | undefined {
   }
   if (policy.connectionsPerSecond !== undefined && usesHostNetwork(spec.task)) {
     throw invalidPolicy("connections cannot be counted in the host's network; use cpu or a query");
+  }
+  if (policy.requestsPerSecond !== undefined && !isRouted(spec)) {
+    throw invalidPolicy("only the requests of routes are counted; add a route, or use connections");
   }
   return policy;
 }

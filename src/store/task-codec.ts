@@ -12,6 +12,7 @@ import type { TaskSpec } from "../gen/skep/TaskSpec.ts";
 import type { TaskState } from "../gen/skep/TaskState.ts";
 import type { TaskStatus } from "../gen/skep/TaskStatus.ts";
 import type { Timestamp } from "../gen/skep/Timestamp.ts";
+import type { TrafficFailure, TrafficFailureInput } from "../gen/skep/TrafficFailure.ts";
 import type { Trial, TrialInput } from "../gen/skep/Trial.ts";
 import type { Version } from "../gen/skep/Version.ts";
 import { taskStateOrder, taskStates } from "../model/task-state.ts";
@@ -28,6 +29,7 @@ const driverCodec = messageCodec<DriverInput, Driver>("Driver");
 const genericCodec = messageCodec<GenericResourceInput, GenericResource>("GenericResource");
 const trialCodec = messageCodec<TrialInput, Trial>("Trial");
 const appliedCodec = messageCodec<AppliedVolumesInput, AppliedVolumes>("AppliedVolumes");
+const failureCodec = messageCodec<TrafficFailureInput, TrafficFailure>("TrafficFailure");
 const portsCodec = messageCodec<PortStatusInput, PortStatus>("PortStatus");
 
 const stateOf: ReadonlyMap<number, TaskState> = new Map(
@@ -55,6 +57,7 @@ export function writeTask(writer: FieldWriter, task: Task, spec: Uint8Array | un
   writer.number(17, task.moving ? 1 : 0);
   if (task.trial) writer.bytes(30, trialCodec.encode(task.trial));
   if (task.appliedVolumes) writer.bytes(31, appliedCodec.encode(task.appliedVolumes));
+  if (task.trafficFailure) writer.bytes(33, failureCodec.encode(task.trafficFailure));
 }
 
 function writeMeta(writer: FieldWriter, field: number, meta: Meta): void {
@@ -125,6 +128,7 @@ export function readTask(
   let logDriver: Driver | null = null;
   let trial: Trial | undefined;
   let appliedVolumes: AppliedVolumes | undefined;
+  let trafficFailure: TrafficFailure | undefined;
   const networks: NetworkAttachment[] = [];
   const assignedGenericResources: GenericResource[] = [];
   while (reader.next()) {
@@ -148,6 +152,7 @@ export function readTask(
     else if (field === 17) moving = reader.value !== 0;
     else if (field === 30) trial = trialCodec.decode(reader.content());
     else if (field === 31) appliedVolumes = appliedCodec.decode(reader.content());
+    else if (field === 33) trafficFailure = failureCodec.decode(reader.content());
   }
   // This must be one object literal. An object that grows field by field takes twice the memory, and four times when it
   // is frozen.
@@ -170,9 +175,11 @@ export function readTask(
     jobIteration,
     moving,
   };
-  const tried: Task = trial === undefined ? task : { ...task, trial, _trial: "trial" };
-  if (appliedVolumes === undefined) return tried;
-  return { ...tried, appliedVolumes, _appliedVolumes: "appliedVolumes" };
+  let whole = task;
+  if (trial) whole = { ...whole, trial, _trial: "trial" };
+  if (appliedVolumes) whole = { ...whole, appliedVolumes, _appliedVolumes: "appliedVolumes" };
+  if (trafficFailure) whole = { ...whole, trafficFailure, _trafficFailure: "trafficFailure" };
+  return whole;
 }
 
 function readMeta(reader: FieldReader): Meta {

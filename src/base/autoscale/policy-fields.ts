@@ -7,6 +7,7 @@ export const policyKeys = [
   "cpu",
   "memory",
   "connections",
+  "requests",
   "query",
   "query-target",
   "window",

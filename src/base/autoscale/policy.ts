@@ -16,6 +16,7 @@ export interface AutoscalePolicy {
   readonly cpuPercent: number | undefined;
   readonly memory: { readonly percent: number } | { readonly bytes: number } | undefined;
   readonly connectionsPerSecond: number | undefined;
+  readonly requestsPerSecond: number | undefined;
   readonly query: { readonly expression: string; readonly target: number } | undefined;
   readonly schedule:
     | { readonly windows: readonly TimeWindow[]; readonly localTime: Intl.DateTimeFormat }
@@ -43,6 +44,7 @@ export function parsePolicy(text: string): AutoscalePolicy {
     cpuPercent: fields.one("cpu", percent(1, 10_000)),
     memory: fields.one("memory", memory),
     connectionsPerSecond: fields.one("connections", positive),
+    requestsPerSecond: fields.one("requests", positive),
     query: queryOf(fields),
     schedule: scheduleOf(fields),
     tolerance: (fields.one("tolerance", percent(0, 50)) ?? 10) / 100,
@@ -64,12 +66,17 @@ function checkConsistency(policy: AutoscalePolicy): void {
   const { min, max, query, schedule } = policy;
   if (min > max)
     throw invalidPolicy(`min=${min} is greater than max=${max}; swap them or raise max`);
-  const taskTarget = policy.cpuPercent ?? policy.memory ?? policy.connectionsPerSecond;
+  const taskTarget =
+    policy.cpuPercent ?? policy.memory ?? policy.connectionsPerSecond ?? policy.requestsPerSecond;
   if ((taskTarget ?? query ?? schedule) === undefined) {
-    throw invalidPolicy("it needs at least one of cpu, memory, connections, query and window");
+    throw invalidPolicy(
+      "it needs at least one of cpu, memory, connections, requests, query and window",
+    );
   }
   if (min === 0 && taskTarget !== undefined) {
-    throw invalidPolicy("cpu, memory and connections need a task to measure; raise min to 1");
+    throw invalidPolicy(
+      "cpu, memory, connections and requests need a task to measure; raise min to 1",
+    );
   }
   for (const { name, replicas } of schedule?.windows ?? []) {
     if (replicas >= min && replicas <= max) continue;

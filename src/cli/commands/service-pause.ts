@@ -18,7 +18,9 @@ export function addServicePause(service: Command, open: OpenSession): void {
     });
   service
     .command("resume")
-    .description("Continue an update or rollback that was paused on request or by failures")
+    .description(
+      "Continue an update or rollback that was paused on request or by failures, or that waits for its canary",
+    )
     .argument("<service>")
     .option("-d, --detach", "do not wait until the service has converged")
     .option("-q, --quiet", "do not show progress")

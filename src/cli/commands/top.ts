@@ -5,7 +5,7 @@ import { collect, type OpenSession, printList } from "../session.ts";
 import { fetchMetrics } from "../top/fetch-metrics.ts";
 import { showLive } from "../top/live.ts";
 import { type Selection, sortKeys, views } from "../top/selection.ts";
-import { columnsOf, omittedNote, rowsOf } from "../top/table.ts";
+import { columnsOf, omittedNote, rowsOf, showsTraffic } from "../top/table.ts";
 
 interface TopOptions {
   readonly sort: string;
@@ -18,7 +18,7 @@ interface TopOptions {
 export function addTopCommand(program: Command, open: OpenSession): void {
   program
     .command("top")
-    .description("Show the resource usage of services, nodes and tasks")
+    .description("Show the resource usage and traffic of services, nodes and tasks")
     .argument("[services|nodes|tasks]", "what to list", "services")
     .option("--sort <column>", sortKeys.join(", "), "cpu")
     .option("-f, --filter <filter>", "service=NAME, node=NAME, or name=PART of a name", collect)
@@ -34,11 +34,14 @@ export function addTopCommand(program: Command, open: OpenSession): void {
       if (hasScreen && options.stream && options.format === undefined) {
         return await showLive(session, selection, metrics);
       }
-      const columns = columnsOf(selection.view);
+      const rows = rowsOf(metrics, selection);
+      // A template must work whether or not a service has a route.
+      const withTraffic = options.format?.includes("{{") || showsTraffic(rows, selection.sort);
+      const columns = columnsOf(selection.view, withTraffic);
       printList(
         session,
         [["ID", "ID", "hidden"], ...columns.map(({ title, field }) => [title, field] as const)],
-        rowsOf(metrics, selection).map((row) => [row.ID, ...columns.map(({ text }) => text(row))]),
+        rows.map((row) => [row.ID, ...columns.map(({ text }) => text(row))]),
         options,
       );
       if (metrics.OmittedTasks > 0) session.warn(omittedNote(metrics));

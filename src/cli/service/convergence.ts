@@ -38,6 +38,8 @@ export interface Convergence {
   readonly updateEnded: boolean;
   /** Set when the update or rollback was paused, which for a job means that it has failed for good. */
   readonly failure?: string;
+  /** What the update is waiting for, such as the answers of a canary. */
+  readonly note?: string;
   /** The service is being rolled back, or has been. */
   readonly rollback: boolean;
 }
@@ -76,6 +78,7 @@ export function convergenceOf(
   const { State, Message = "" } = service.UpdateStatus ?? {};
   const paused = State === "paused" ? "update" : State === "rollback_paused" ? "rollback" : "";
   const updateEnded = State === "completed" || State === "rollback_completed";
+  const note = /^update in progress: (.+)/.exec(Message)?.[1];
   return {
     wanted,
     running,
@@ -90,6 +93,7 @@ export function convergenceOf(
     converged: running >= wanted && bySlot.size <= wanted,
     settled: State === undefined || updateEnded,
     updateEnded,
+    ...(note === undefined ? {} : { note }),
     rollback: State?.startsWith("rollback") ?? false,
     ...(paused === "" ? {} : { failure: job ? Message : `service ${paused} paused: ${Message}` }),
   };

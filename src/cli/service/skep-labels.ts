@@ -1,4 +1,5 @@
 import { autoscaleLabel, parsePolicy } from "../../base/autoscale/policy.ts";
+import { canaryLabel, canaryShareShape, readCanaryShare } from "../../base/canary-share.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
 import { invalid, parseChoice, parseDuration } from "../input/values.ts";
 
@@ -14,13 +15,14 @@ export interface SkepFlags {
   readonly rebalance?: string;
   readonly stopDelay?: string;
   readonly stopDrainPeriod?: string;
+  readonly updateCanary?: string;
 }
 
 /** The help texts of these flags. */
 export const skepFlags: readonly (readonly [flags: string, help: string])[] = [
   [
     "--autoscale <policy>",
-    "scale with the load, such as min=2,max=20,cpu=70 (also by memory, connections, query or window), or off",
+    "scale with the load, such as min=2,max=20,cpu=70 (also by memory, connections, requests, query or window), or off",
   ],
   ["--schedule <cron>", 'run the job on a cron schedule, such as "30 3 * * *" or @hourly'],
   ["--schedule-timezone <name>", "time zone of the schedule (default UTC)"],
@@ -37,6 +39,10 @@ export const skepFlags: readonly (readonly [flags: string, help: string])[] = [
     "--stop-drain-period <duration>",
     "time for busy connections to end before the stop signal (default 5s)",
   ],
+  [
+    "--update-canary <share>",
+    "in each update, one new task first gets this share of the routes' requests, such as 10%, until it is judged; or off",
+  ],
 ];
 
 const names = {
@@ -47,6 +53,7 @@ const names = {
   rebalance: "skep.rebalance",
   stopDelay: "skep.stop-delay",
   stopDrainPeriod: "skep.stop-drain-period",
+  updateCanary: canaryLabel,
 } as const;
 
 /** Pure: the labels with the values of the flags. An empty value removes a label. */
@@ -68,7 +75,12 @@ export function withSkepLabels(
   if (stopDrainPeriod !== undefined) parseDuration("--stop-drain-period", stopDrainPeriod);
   const autoscale = flags.autoscale === "off" ? "" : flags.autoscale;
   if (autoscale) checkPolicy(autoscale);
+  const updateCanary = flags.updateCanary === "off" ? "" : flags.updateCanary;
+  if (updateCanary && readCanaryShare(updateCanary) === undefined) {
+    throw invalid("--update-canary", updateCanary, `${canaryShareShape}, or off`);
+  }
   const values = {
+    updateCanary,
     autoscale,
     stopDelay,
     stopDrainPeriod,

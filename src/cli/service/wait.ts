@@ -72,7 +72,7 @@ interface Observation {
 
 async function observe(session: Session, serviceId: string): Promise<Observation> {
   const service = await session.client.get<ServiceJson>(`/services/${serviceId}`);
-  const filters = filterQuery([], { service: [serviceId], "_up-to-date": ["true"] });
+  const filters = filterQuery([], { service: [serviceId], "up-to-date": ["true"] });
   const tasks = await session.client.get<TaskJson[]>("/tasks", { filters });
   const nodes = await session.client.get<NodeJson[]>("/nodes");
   return { service, state: convergenceOf(service, tasks, nodes) };
@@ -82,7 +82,9 @@ async function observe(session: Session, serviceId: string): Promise<Observation
 function linesOf(state: Convergence, terminal: boolean): string[] {
   const verb = state.rollback ? "rolling back: " : "";
   const head = `${verb}overall progress: ${state.running} out of ${state.wanted} tasks`;
-  if (!terminal) return [head, ...state.pulls, ...state.errors];
-  const verify = state.converged ? ["verify: waiting to see that tasks are stable"] : [];
+  const note = state.note?.split("; ") ?? [];
+  if (!terminal) return [head, ...state.pulls, ...state.errors, ...note];
+  const verify =
+    state.converged && note.length === 0 ? ["verify: waiting to see that tasks are stable"] : note;
   return [head, ...(state.lines.length > 0 ? state.lines : state.pulls), ...verify];
 }

@@ -7,7 +7,7 @@ import type {
 import { escapeControl } from "../output/escape-control.ts";
 import type { TopState } from "./keys.ts";
 import { views } from "./selection.ts";
-import { columnsOf, omittedNote, type Row, rowsOf } from "./table.ts";
+import { columnsOf, omittedNote, type Row, rowsOf, showsTraffic, type TopColumn } from "./table.ts";
 
 export interface Size {
   readonly columns: number;
@@ -29,7 +29,9 @@ const nameWidthMin = 16;
 const cellWidthMax = 20;
 /** The order in which a narrow screen loses columns. It keeps the one by which it is sorted. */
 const dispensable =
-  "Cores MemPerc Sent Received Connections Restarts Tasks State Node MemUsage CPUPerc".split(" ");
+  "Cores MemPerc Sent Received Connections Restarts Latency Tasks State Node ErrorPerc Requests MemUsage CPUPerc".split(
+    " ",
+  );
 const leftAligned = ["Name", "Node", "State"];
 
 /** The lines of the live view. They fill the screen exactly, and none is too long. */
@@ -45,7 +47,8 @@ export function screenLines(content: Content, state: TopState, size: Size): stri
   const pageRows = Math.max(1, size.rows - frameLines - notes.length + 1);
   const first = marked - (marked % pageRows);
   const page = rows.slice(first, first + pageRows);
-  const [titles = "", ...body] = tableLines(page, state, size.columns).map(clip);
+  const shown = columnsOf(state.view, showsTraffic(rows, state.sort));
+  const [titles = "", ...body] = tableLines(page, shown, state, size.columns).map(clip);
   const range =
     rows.length > pageRows ? `${first + 1}-${first + page.length} of ${rows.length}` : "";
   const keys = state.isTyping
@@ -99,9 +102,14 @@ function noteLines({ metrics, problem }: Content, width: number): string[] {
   return escapeControl(note.replaceAll("\n", " ")).match(line)?.slice(0, 4) ?? [""];
 }
 
-function tableLines(rows: readonly Row[], state: TopState, width: number): string[] {
+function tableLines(
+  rows: readonly Row[],
+  shown: readonly TopColumn[],
+  state: TopState,
+  width: number,
+): string[] {
   const arrow = (state.sort === "name") === state.isReversed ? " v" : " ^";
-  let columns = columnsOf(state.view).map(({ title, field, sort, text }) => {
+  let columns = shown.map(({ title, field, sort, text }) => {
     const isSorted = sort === state.sort;
     const cells = [title + (isSorted ? arrow : ""), ...rows.map((row) => escapeControl(text(row)))];
     // Numbers get room to grow, so that the columns do not jump with each update.

@@ -1,6 +1,9 @@
 export const views = ["services", "nodes", "tasks"] as const;
 export type View = (typeof views)[number];
 
+/** The columns that only services with a route and their tasks have. */
+export const trafficKeys = ["requests", "errors", "latency"] as const;
+
 /** In the order of the columns. */
 export const sortKeys = [
   "name",
@@ -10,6 +13,7 @@ export const sortKeys = [
   "sent",
   "connections",
   "restarts",
+  ...trafficKeys,
 ] as const;
 export type SortKey = (typeof sortKeys)[number];
 

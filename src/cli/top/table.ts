@@ -5,7 +5,7 @@ import type {
   NodeMetricsJson,
   TaskMetricsJson,
 } from "../../rest/wire/metrics.ts";
-import type { Selection, SortKey, View } from "./selection.ts";
+import { type Selection, type SortKey, trafficKeys, type View } from "./selection.ts";
 
 /** A service, a node, or a task with the hostname of its node. */
 export type Row = MetricsRowJson & Partial<NodeMetricsJson & TaskMetricsJson & { Node: string }>;
@@ -28,6 +28,10 @@ const values: Readonly<Record<SortKey, (row: Row) => Value>> = {
   sent: ({ Usage }) => Usage?.SentBytesPerSecond,
   connections: ({ Usage }) => Usage?.ConnectionsPerSecond,
   restarts: ({ Restarts }) => Restarts,
+  requests: ({ Traffic }) => Traffic?.RequestsPerSecond,
+  errors: ({ Traffic }) =>
+    Traffic?.RequestsPerSecond ? Traffic.ErrorsPerSecond / Traffic.RequestsPerSecond : undefined,
+  latency: ({ Traffic }) => Traffic?.LatencyMs,
 };
 
 const name: TopColumn = { title: "NAME", field: "Name", sort: "name", text: (row) => row.Name };
@@ -56,13 +60,24 @@ const activity = [
   numeric("CONN/S", "Connections", "connections", (rate) => rate.toFixed(1)),
   numeric("RESTARTS", "Restarts", "restarts", String),
 ];
+const traffic = [
+  numeric("REQ/S", "Requests", "requests", (rate) => rate.toFixed(1)),
+  numeric("5XX %", "ErrorPerc", "errors", percent),
+  numeric("LATENCY", "Latency", "latency", (ms) => `${Math.round(ms)}ms`),
+];
 
 const names = new Intl.Collator("en", { numeric: true });
 
-export function columnsOf(view: View): TopColumn[] {
-  if (view === "services") return [name, state, tasks, cpu, memory, ...activity];
-  if (view === "tasks") return [name, node, cpu, memory, memoryShare, ...activity];
+export function columnsOf(view: View, withTraffic: boolean): TopColumn[] {
+  const rest = withTraffic ? [...activity, ...traffic] : activity;
+  if (view === "services") return [name, state, tasks, cpu, memory, ...rest];
+  if (view === "tasks") return [name, node, cpu, memory, memoryShare, ...rest];
   return [name, state, tasks, cores, cpu, memory, memoryShare, ...activity];
+}
+
+/** Whether the columns of traffic are worth their room. */
+export function showsTraffic(rows: readonly Row[], sort: SortKey): boolean {
+  return rows.some(({ Traffic }) => Traffic) || trafficKeys.some((key) => key === sort);
 }
 
 /** Filters and sorts the rows of a view. A missing value counts as less than 0. */

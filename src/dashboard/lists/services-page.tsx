@@ -1,6 +1,6 @@
 import { withAddress } from "../../base/port-addresses/address-text.ts";
 import { formatMemory } from "../../base/size.ts";
-import type { UsageJson } from "../../rest/wire/metrics.ts";
+import type { TrafficJson, UsageJson } from "../../rest/wire/metrics.ts";
 import type { PortJson, ServiceJson } from "../../rest/wire/service.ts";
 import { useFilter } from "../components/filter.tsx";
 import { Empty, Page } from "../components/page.tsx";
@@ -11,12 +11,12 @@ import { href } from "../shell/location.ts";
 import { serviceHealth } from "../state/health.ts";
 import { useCluster } from "../state/live.ts";
 import { sortedByName } from "../state/sort.ts";
-import { type UsageById, useUsage } from "../state/use-usage.ts";
+import { type TrafficById, type UsageById, useUsage } from "../state/use-usage.ts";
 
 export function ServicesPage() {
   const cluster = useCluster();
   const all = [...cluster.services.values()];
-  const usage = useUsage();
+  const { usage, traffic } = useUsage();
   const { field, matches } = useFilter("Filter services");
   const services = all.filter((each) =>
     matches(each.Spec.Name, imageOf(each), serviceHealth(each, cluster.tasks).text),
@@ -27,7 +27,7 @@ export function ServicesPage() {
       {all.length > 0 && services.length === 0 && <Empty>No service matches the filter.</Empty>}
       {services.length > 0 && (
         <div class="card">
-          <ServiceTable services={services} usage={usage} />
+          <ServiceTable services={services} usage={usage} traffic={traffic} />
         </div>
       )}
     </Page>
@@ -46,13 +46,18 @@ export function NoServices() {
 interface TableProps {
   readonly services: readonly ServiceJson[];
   readonly usage: UsageById;
+  readonly traffic: TrafficById;
 }
 
-export function ServiceTable({ services, usage }: TableProps) {
+export function ServiceTable({ services, usage, traffic }: TableProps) {
   const { tasks } = useCluster();
   const measured = (format: (used: UsageJson) => string) => (service: ServiceJson) => {
     const used = usage.get(service.ID);
     return used ? format(used) : none;
+  };
+  const routed = (format: (seen: TrafficJson) => string) => (service: ServiceJson) => {
+    const seen = traffic.get(service.ID);
+    return seen ? format(seen) : none;
   };
   return (
     <Table
@@ -68,6 +73,15 @@ export function ServiceTable({ services, usage }: TableProps) {
         CPU: measured(({ CPUs }) => percent(CPUs)),
         Memory: measured(({ MemoryBytes }) => formatMemory(MemoryBytes)),
         "Conn./s": measured(({ ConnectionsPerSecond }) => ConnectionsPerSecond?.toFixed(1) ?? none),
+        ...(traffic.size > 0 && {
+          "Req./s": routed(({ RequestsPerSecond }) => RequestsPerSecond.toFixed(1)),
+          "5xx": routed(({ RequestsPerSecond, ErrorsPerSecond }) =>
+            RequestsPerSecond > 0 ? percent(ErrorsPerSecond / RequestsPerSecond) : none,
+          ),
+          Latency: routed(({ LatencyMs }) =>
+            LatencyMs === null ? none : `${Math.round(LatencyMs)} ms`,
+          ),
+        }),
       }}
     />
   );

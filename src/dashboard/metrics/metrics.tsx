@@ -16,6 +16,7 @@ const traffic: Unit = {
   steps: powersOfTwo,
 };
 const rate: Unit = { format: (value) => `${rounded(value)}/s`, top: 1 };
+const latency: Unit = { format: (value) => `${rounded(value)} ms`, top: 10 };
 const count: Unit = { format: String, top: 2, steps: powersOfTwo };
 
 /** The curves of the service, node or task at `path`, such as "/nodes/ID". */
@@ -48,6 +49,25 @@ export function Metrics({
       )}
       {value && times.length > 0 && (
         <div class="charts">
+          {value.Traffic && (
+            <>
+              <Chart
+                title="Requests"
+                unit={rate}
+                times={times}
+                curves={{
+                  all: value.Traffic.RequestsPerSecond,
+                  "5xx": value.Traffic.ErrorsPerSecond,
+                }}
+              />
+              <Chart
+                title="Latency"
+                unit={latency}
+                times={times}
+                curves={{ mean: value.Traffic.LatencyMs }}
+              />
+            </>
+          )}
           <Chart title="CPU" unit={cores} times={times} curves={{ "of a core": value.CPUs }} />
           <Chart title="Memory" unit={bytes} times={times} curves={{ used: value.MemoryBytes }} />
           <Chart

@@ -14,7 +14,7 @@ import { NodeMeters } from "./node-meters.tsx";
 
 export function NodesPage() {
   const cluster = useCluster();
-  const usage = useUsage();
+  const { usage } = useUsage();
   const { field, matches } = useFilter("Filter nodes");
   const tasks = groupBy(currentCells(cluster), ({ task }) => task.NodeID);
   const nodes = sortedByName(cluster.nodes.values(), nodeName).filter((node) =>

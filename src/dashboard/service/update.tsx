@@ -18,7 +18,7 @@ interface Props {
 /** The progress of an unfinished update or rollback. */
 export function UpdateProgress({ service: { ID, UpdateStatus = {}, ServiceStatus } }: Props) {
   const { State = "", Message } = UpdateStatus;
-  const filters = JSON.stringify({ service: [ID], "_up-to-date": ["true"] });
+  const filters = JSON.stringify({ service: [ID], "up-to-date": ["true"] });
   const { value: tasks = [] } = usePolled<TaskJson[]>(withQuery("/tasks", { filters }), 1500);
   const { busy, error, run } = useAction();
   const done = tasks.filter((task) => taskHealth(task).tone === "good").length;

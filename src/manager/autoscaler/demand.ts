@@ -1,7 +1,7 @@
 import type { AutoscalePolicy } from "../../base/autoscale/policy.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { type Basis, basisOf } from "../../model/autoscale.ts";
-import type { TaskSample } from "../metrics/task-samples.ts";
+import type { RequestRate, TaskSample } from "../metrics/task-samples.ts";
 
 /** The outcome of a Prometheus query, with the monotonic time at which it was sent. */
 export type QueryResult = { readonly atMs: number } & (
@@ -14,6 +14,7 @@ export interface Measurements {
   /** The samples of each task that has a node, oldest first. Tasks without a node cannot have any load. */
   readonly tasks: readonly (readonly TaskSample[])[];
   readonly query: QueryResult | undefined;
+  readonly requests: RequestRate;
 }
 
 /** What one metric asks for. */
@@ -46,13 +47,14 @@ const mebibyte = 2 ** 20;
 export function demandsOf(
   policy: AutoscalePolicy,
   spec: ServiceSpec | null,
-  { tasks, query }: Measurements,
+  { tasks, query, requests }: Measurements,
   monotonicMs: number,
 ): Demand[] {
   const oldestMs = monotonicMs - ageMaxMs;
   const demands = [...taskMetrics(policy, spec)].map((metric) =>
     taskDemand(metric, tasks, oldestMs),
   );
+  if (policy.requestsPerSecond) demands.push(requestDemand(policy.requestsPerSecond, requests));
   if (policy.query) demands.push(queryDemand(policy.query.target, query, oldestMs));
   return demands;
 }
@@ -118,6 +120,13 @@ function loadOf(
     .flatMap((sample) => metric.read(sample) ?? [])
     .filter(Number.isFinite);
   return values.length === samplesAveraged ? sum(values) / samplesAveraged : undefined;
+}
+
+// The proxies count the whole load, however many tasks are ready for it.
+function requestDemand(target: number, { perSecond, isComplete }: RequestRate): Demand {
+  const gap = isComplete ? "" : ", as far as this new leader knows";
+  const reason = `the routes get ${rounded(perSecond)} requests/s (target ${target} per task)${gap}`;
+  return { replicas: perSecond / target, isComplete, reason };
 }
 
 function queryDemand(target: number, result: QueryResult | undefined, oldestMs: number): Demand {

@@ -24,6 +24,8 @@ export interface ScaleContext {
 
 /** A service keeps so many of its changes, and drops older ones. */
 const changesMax = 10;
+/** As long as the time that the samples of tasks cover. */
+const requestSeconds = 10;
 
 /** Pure: the decision for a service of the store. */
 export function planScale(view: StoreView, service: Service, context: ScaleContext): ScaleDecision {
@@ -32,10 +34,11 @@ export function planScale(view: StoreView, service: Service, context: ScaleConte
   const tasks = live
     .filter((task) => !isUnassigned(task))
     .map(({ id }) => samples.recentSamples(id));
+  const requests = samples.requestRate(service.id, requestSeconds);
   return decideReplicas({
     policy,
     replicas: desiredReplicas(service),
-    demands: demandsOf(policy, service.spec, { tasks, query }, monotonicMs),
+    demands: demandsOf(policy, service.spec, { tasks, query, requests }, monotonicMs),
     obstacle: obstacleOf(view, service, live),
     history,
     lastChangeMs: timestampMs(service.autoscale?.changes[0]?.at),

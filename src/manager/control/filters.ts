@@ -70,7 +70,8 @@ export function matchesTask(filters: ListFilters | null, task: Task, view: Store
     isAmong(filters.serviceIds, task.serviceId) &&
     isAmong(filters.nodeIds, task.nodeId) &&
     isAmong(filters.desiredStates, task.desiredState) &&
-    (!filters.upToDate || isUpToDate(task, view))
+    (!filters.upToDate || isUpToDate(task, view)) &&
+    !(filters.withoutWatched && isWatched(task, view))
   );
 }
 
@@ -86,6 +87,11 @@ function isUpToDate(task: Task, view: StoreView): boolean {
   const service = view.get("service", task.serviceId);
   if (service === undefined) return false;
   return !isTaskDirty(service, task, { get: (id) => view.get("node", id) });
+}
+
+function isWatched(task: Task, view: StoreView): boolean {
+  const status = view.get("service", task.serviceId)?.updateStatus;
+  return status?.state === "UPDATING" && status.traffic?.watchedTaskId === task.id;
 }
 
 function isAmong<T>(wanted: readonly T[], value: T): boolean {

@@ -27,7 +27,7 @@ export function pauseUpdateMethods({
 
 /** Pure: the status after a request to pause or resume. Throws FAILED_PRECONDITION without an unfinished update. */
 export function nextUpdateStatus(service: Service, paused: boolean, nowMs: number): UpdateStatus {
-  const status = service.updateStatus;
+  const status = paused ? service.updateStatus : withoutCanary(service.updateStatus);
   if (status === null || !(isUpdating(service) || isPaused(service))) {
     const name = service.spec?.annotations?.name ?? service.id;
     const missing = paused ? "update in progress to pause" : "paused update to resume";
@@ -42,4 +42,10 @@ export function nextUpdateStatus(service: Service, paused: boolean, nowMs: numbe
   // Failures count from the start. Those that have paused the update would pause it again immediately.
   const startedAt = status.message === onRequest ? status.startedAt : toTimestamp(nowMs);
   return { ...status, state: activeState, startedAt, message: `${noun} in progress` };
+}
+
+/** To resume an update also ends the wait for its canary. */
+function withoutCanary(status: UpdateStatus | null): UpdateStatus | null {
+  if (!status?.traffic || status.traffic.canaryEnded) return status;
+  return { ...status, traffic: { ...status.traffic, canaryEnded: true } };
 }

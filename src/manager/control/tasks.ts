@@ -18,7 +18,7 @@ export function taskMethods({
   const holdings = new Holdings();
   function withNotes(view: StoreView, tasks: readonly Task[]): Task[] {
     const context = { view, holdings, nowMs: clock.now() };
-    const noted = tasks.map((task) => withVolumeNote(view, task));
+    const noted = tasks.map((task) => withVolumeNote(view, withTrafficFailure(task)));
     return withHeldPortNotes(noted, view.all("node")).map((task) =>
       withUnmountedVolumeNote(context, task),
     );
@@ -43,4 +43,11 @@ export function taskMethods({
       return { tasks: withNotes(view, matching) };
     },
   };
+}
+
+// The node, which writes the status, does not know of this failure.
+function withTrafficFailure(task: Task): Task {
+  const { status, trafficFailure } = task;
+  if (!trafficFailure || status === null || status.err !== "") return task;
+  return { ...task, status: { ...status, err: trafficFailure.reason } };
 }

@@ -4,6 +4,7 @@ import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { UpdateServiceRequest } from "../../gen/skep/UpdateServiceRequest.ts";
 import { withAutoscaledReplicas } from "../../model/autoscale.ts";
+import { canaryWarnings } from "../../model/canary.ts";
 import { scheduleOf } from "../../model/job-schedule.ts";
 import { desiredReplicas, isJob, serviceModeOf } from "../../model/service-mode.ts";
 import { toTimestamp } from "../../model/time.ts";
@@ -41,7 +42,7 @@ export function writeNewService(
   const ofVolumes = volumeWarnings(tx, { id, spec: resolved }, null);
   const applied = appliedVolumesOf(resolved, undefined);
   tx.create("service", { id, spec: resolved, specVersion: null, jobStatus, ...applied });
-  return [...warnings, ...ofVolumes, ...limitWarnings(tx, resolved)];
+  return [...warnings, ...ofVolumes, ...limitWarnings(tx, resolved), ...canaryWarnings(resolved)];
 }
 
 /** Without a spec, the service is rolled back. */
@@ -58,7 +59,7 @@ export function writeUpdate(
   const ofVolumes = volumeWarnings(tx, updated, service.spec);
   tx.update("service", { ...updated, ...appliedVolumesOf(updated.spec, service) });
   const ofLimits = limitWarnings(tx, updated.spec);
-  return [...warnings, ...ofVolumes, ...ofLimits];
+  return [...warnings, ...ofVolumes, ...ofLimits, ...canaryWarnings(updated.spec)];
 }
 
 /** The orchestrator removes the tasks and then the service. The name can be used again immediately. */

@@ -5,6 +5,7 @@ import type { RouteAssignment } from "../../gen/skep/RouteAssignment.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceAssignment } from "../../gen/skep/ServiceAssignment.ts";
 import type { Task } from "../../gen/skep/Task.ts";
+import { canaryPercentOf } from "../../model/canary.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { rekeyedNetworks, TunnelAssignments } from "../encryption/tunnel-assignments.ts";
@@ -64,7 +65,7 @@ export class AssignmentIndex {
     for (const network of view.all("network")) {
       if (network.spec?.ingress === true) this.#ingressNetworks.add(network.id);
     }
-    for (const service of view.all("service")) this.#putService(service, dirty);
+    for (const service of view.all("service")) this.#putService(service, view, dirty);
     for (const node of view.all("node")) this.#swap([], endpointsOfNode(node), dirty);
     for (const task of view.all("task")) {
       this.trials.change(undefined, task);
@@ -101,6 +102,7 @@ export class AssignmentIndex {
       case "task": {
         const { kind, object, previous } = event;
         this.trials.change(previous ?? object, kind === "remove" ? undefined : object);
+        this.#reweigh(object, view, dirty);
         const idsBefore = (previous?.networks ?? []).map(
           ({ networkId }) => `${networkId}/${object.id}`,
         );
@@ -113,7 +115,7 @@ export class AssignmentIndex {
         break;
       case "service":
         this.#removeService(event.object.id, dirty);
-        if (event.kind !== "remove") this.#putService(event.object, dirty);
+        if (event.kind !== "remove") this.#putService(event.object, view, dirty);
         break;
       case "network": {
         const isIngress = event.kind !== "remove" && event.object.spec?.ingress === true;
@@ -186,18 +188,31 @@ export class AssignmentIndex {
     }
   }
 
-  #putService(service: Service, dirty: DirtyItem[]): void {
+  #putService(service: Service, view: StoreView, dirty: DirtyItem[]): void {
     const scopes = new Set<Scope>(
       [...networksOfService(service)].map((id): Scope => `network/${id}`),
     );
     if (isOnIngress(service)) scopes.add("all");
     this.#services.set(service.id, { item: serviceItem(service), scopes });
     for (const scope of scopes) this.#link(scope, `service/${service.id}`, dirty);
-    const routes = routeItem(service);
+    const routes = routeItem(view, service);
     if (routes === undefined) return;
     if (this.#routes.size === 0) dirty.push({ scope: "all", key: proxyKey });
     this.#routes.set(service.id, routes);
     this.#link("proxy", `route/${service.id}`, dirty);
+  }
+
+  /** The weights of a route depend on its tasks only if one is a canary or has failed by its answers. */
+  #reweigh(task: Task, view: StoreView, dirty: DirtyItem[]): void {
+    const before = this.#routes.get(task.serviceId);
+    const service = before && view.get("service", task.serviceId);
+    if (before === undefined || service === undefined) return;
+    const isEven = Object.keys(before.weights).length === 0;
+    if (isEven && !task.trafficFailure && canaryPercentOf(service) === undefined) return;
+    const routes = routeItem(view, service);
+    if (routes === undefined || isDeepStrictEqual(routes, before)) return;
+    this.#routes.set(service.id, routes);
+    dirty.push({ scope: "proxy", key: `route/${service.id}` });
   }
 
   #removeService(id: string, dirty: DirtyItem[]): void {

@@ -31,6 +31,7 @@ export const dispatcherRoles = {
   AttachNetwork: "worker",
   ReportProbes: "worker",
   ReportDisk: "worker",
+  ReportTraffic: "worker",
   WatchLeader: "worker",
 } as const satisfies Readonly<Record<string, RoleRule>>;
 
@@ -106,6 +107,10 @@ export function dispatcherHandlers(
     },
     async reportDisk(request, context) {
       active().diskOrders.report(nodeIdOf(context), request);
+      return {};
+    },
+    async reportTraffic(request, context) {
+      active().metrics.traffic.report(nodeIdOf(context), request);
       return {};
     },
     async attachNetwork({ sessionId, ...request }, context) {

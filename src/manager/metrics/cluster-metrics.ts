@@ -7,15 +7,17 @@ import { isPlausible, usageIntervalMs } from "../../model/usage.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
 import { endedByItself, observedAtMs } from "../orchestrator/task-facts.ts";
-import { historyMs } from "./history.ts";
+import { historyMs, widthWithTraffic } from "./history.ts";
 import { HistoryTable } from "./history-table.ts";
 import { RecentSamples } from "./recent-samples.ts";
 import { causesRestart, Restarts } from "./restarts.ts";
 import { type Scope, type TallyVisitor, tally } from "./tally.ts";
-import type { TaskSample, TaskSamples } from "./task-samples.ts";
+import type { RequestRate, TaskSample, TaskSamples } from "./task-samples.ts";
+import { TrafficRecords } from "./traffic-records.ts";
 
 /** After this time, a pass over all tasks lets other work of the event loop run. */
 const sliceMs = 4;
+const trafficSeconds = usageIntervalMs / 1_000;
 
 export interface ClusterMetricsDeps {
   readonly store: Pick<Store, "view">;
@@ -27,13 +29,14 @@ export interface ClusterMetricsDeps {
  * runs only while there are measured tasks.
  */
 export class ClusterMetrics implements TaskSamples {
+  readonly traffic: TrafficRecords;
   readonly #deps: ClusterMetricsDeps;
   /** Has entries only for tasks that are running according to the store. */
   readonly #recent = new BigMap<string, RecentSamples>();
   readonly #restarts = new Restarts();
   readonly #histories = {
     task: new HistoryTable(36e6),
-    service: new HistoryTable(12e6),
+    service: new HistoryTable(17e6, widthWithTraffic),
     node: new HistoryTable(12e6),
   };
   readonly #startedAtMs: number;
@@ -43,6 +46,7 @@ export class ClusterMetrics implements TaskSamples {
 
   constructor(deps: ClusterMetricsDeps) {
     this.#deps = deps;
+    this.traffic = new TrafficRecords(deps);
     this.#startedAtMs = deps.clock.now();
   }
 
@@ -74,6 +78,7 @@ export class ClusterMetrics implements TaskSamples {
     if (event.table !== "task" && event.table !== "service" && event.table !== "node") return;
     if (event.kind === "remove") {
       this.#recent.delete(event.object.id);
+      this.traffic.remove(event.object.id);
       this.#histories[event.table].remove(event.object.id);
     } else if (event.table === "task" && event.previous !== undefined) {
       this.#taskChanged(event.previous, event.object);
@@ -84,6 +89,11 @@ export class ClusterMetrics implements TaskSamples {
     return this.#recent.get(taskId)?.all() ?? [];
   }
 
+  requestRate(serviceId: string, seconds: number): RequestRate {
+    const perSecond = this.traffic.trafficOf(serviceId, seconds).requestsPerSecond;
+    return { perSecond, isComplete: this.traffic.covers(seconds) };
+  }
+
   /** Visits the current values. See `tally`. */
   async visit(scope: Scope, visitor: TallyVisitor): Promise<void> {
     const { store, clock } = this.#deps;
@@ -92,7 +102,10 @@ export class ClusterMetrics implements TaskSamples {
     const nowMs = clock.monotonic();
     this.#restarts.expire(nowMs);
     const usageOf = (taskId: string) => this.#recent.get(taskId)?.current(nowMs) ?? null;
-    await this.#inSlices(tally({ store, restarts: this.#restarts, usageOf }, scope, visitor));
+    const trafficOf = (id: string) =>
+      this.traffic.covers(trafficSeconds) ? this.traffic.trafficOf(id, trafficSeconds) : undefined;
+    const source = { store, restarts: this.#restarts, usageOf, trafficOf };
+    await this.#inSlices(tally(source, scope, visitor));
   }
 
   history(
@@ -109,6 +122,7 @@ export class ClusterMetrics implements TaskSamples {
     if (previous.status?.state === task.status?.state) return;
     if (previous.status?.state === "RUNNING") {
       this.#recent.delete(task.id);
+      this.traffic.end(task.id);
       this.#histories.task.end(task.id);
     }
     if (!causesRestart(task, this.#deps.store.view())) return;

@@ -1,7 +1,8 @@
 import { BigMap } from "../../base/big-map.ts";
 import type { GetMetricsHistoryResponse } from "../../gen/skep/GetMetricsHistoryResponse.ts";
+import type { MetricsPoint } from "../../gen/skep/MetricsPoint.ts";
 import { usageAt, usageValues } from "../../model/usage.ts";
-import { History, historyBytes, historyMs } from "./history.ts";
+import { History, historyBytes, historyMs, usageWidth } from "./history.ts";
 import type { Totals } from "./tally.ts";
 
 /** Each is a multiple of the one before. */
@@ -10,37 +11,50 @@ const stepsMs = [10_000, 20_000, 60_000, 300_000, 900_000] as const;
 const endedMax = 500;
 
 /** The step with which `count` histories fit. It gets shorter only with room to spare, so that it does not flap. */
-export function nextStepMs(currentMs: number, count: number, bytesMax: number): number {
+export function nextStepMs(
+  currentMs: number,
+  count: number,
+  bytesMax: number,
+  width = usageWidth,
+): number {
   const fits = (stepMs: number): boolean =>
-    count * historyBytes(stepMs) <= (stepMs < currentMs ? 0.8 : 1) * bytesMax;
+    count * historyBytes(stepMs, width) <= (stepMs < currentMs ? 0.8 : 1) * bytesMax;
   return stepsMs.find(fits) ?? historyMs;
 }
 
 /** The histories of one kind of object. When their values would exceed `bytesMax`, all get longer steps. */
 export class HistoryTable {
   readonly #bytesMax: number;
+  readonly #width: number;
   readonly #live = new BigMap<string, History>();
   readonly #ended = new Map<string, History>();
   #stepMs: number = stepsMs[0];
 
-  constructor(bytesMax: number) {
+  constructor(bytesMax: number, width = usageWidth) {
+    this.#width = width;
     this.#bytesMax = bytesMax;
   }
 
   /** Chooses the step for this many objects. Each history adopts it with its next addition. */
   fit(count: number): void {
-    this.#stepMs = nextStepMs(this.#stepMs, count, this.#bytesMax);
+    this.#stepMs = nextStepMs(this.#stepMs, count, this.#bytesMax, this.#width);
   }
 
   /** A history begins with the object's first measurement or restart. */
-  add(id: string, nowMs: number, { usage, measuredTasks, restarts }: Totals): void {
+  add(id: string, nowMs: number, { usage, measuredTasks, restarts, traffic }: Totals): void {
     let history = this.#live.get(id);
-    if (history === undefined && measuredTasks + restarts === 0) return;
+    if (history === undefined && measuredTasks + restarts === 0 && !traffic?.requestsPerSecond)
+      return;
     if (history?.stepMs !== this.#stepMs) {
-      history = history?.withStep(this.#stepMs, nowMs) ?? new History(this.#stepMs);
+      history = history?.withStep(this.#stepMs, nowMs) ?? new History(this.#stepMs, this.#width);
       this.#live.set(id, history);
     }
-    history.add(nowMs, [measuredTasks, restarts, ...(usage === null ? [] : usageValues(usage))]);
+    const values = [measuredTasks, restarts, ...(usage === null ? [] : usageValues(usage))];
+    if (traffic) {
+      values.length = usageWidth;
+      values.push(traffic.requestsPerSecond, traffic.errorsPerSecond, traffic.latencyMs);
+    }
+    history.add(nowMs, values);
   }
 
   /** `wallOffsetMs` converts the times of `add` and `fromMs` to the wall clock. */
@@ -53,6 +67,7 @@ export class HistoryTable {
         measuredTasks: values[0] ?? Number.NaN,
         restarts: values[1] ?? Number.NaN,
         usage: usageAt(values, 2),
+        ...trafficAt(values),
       })),
     };
   }
@@ -71,4 +86,10 @@ export class HistoryTable {
     this.#live.delete(id);
     this.#ended.delete(id);
   }
+}
+
+function trafficAt(values: ArrayLike<number>): Pick<MetricsPoint, "traffic"> {
+  const at = (index: number): number => values[usageWidth + index] ?? Number.NaN;
+  if (Number.isNaN(at(0))) return {};
+  return { traffic: { requestsPerSecond: at(0), errorsPerSecond: at(1), latencyMs: at(2) } };
 }

@@ -2,7 +2,9 @@ import type { MetricsRow } from "../../gen/skep/MetricsRow.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
+import type { Traffic } from "../../gen/skep/Traffic.ts";
 import type { Usage } from "../../gen/skep/Usage.ts";
+import { isRouted } from "../../model/routes/service-routes.ts";
 import { addUsage, usageAt } from "../../model/usage.ts";
 import type { Store } from "../../store/store.ts";
 import type { Restarts } from "./restarts.ts";
@@ -19,6 +21,8 @@ export interface TallySource {
   readonly store: Pick<Store, "view">;
   readonly restarts: Pick<Restarts, "of" | "ofSlot">;
   readonly usageOf: (taskId: string) => Usage | null;
+  /** Of a service with a route, or of one of its tasks; undefined if it is not known yet. */
+  readonly trafficOf: (id: string) => Traffic | undefined;
 }
 
 export interface TallyVisitor {
@@ -38,8 +42,11 @@ export function* tally(source: TallySource, scope: Scope, visit: TallyVisitor): 
   const idsOf = (table: "node" | "service", only: string): string[] =>
     only === "" ? Array.from(store.view().all(table), ({ id }) => id) : [only];
   const services = new Map<string, Totals>();
+  const routed = new Set<string>();
   for (const id of idsOf("service", scope.serviceId)) {
-    if (store.view().get("service", id)?.pendingDelete) continue;
+    const service = store.view().get("service", id);
+    if (service?.pendingDelete) continue;
+    if (isRouted(service?.spec ?? null)) routed.add(id);
     services.set(id, emptyTotals(restarts.of(id, scope.nodeId)));
   }
   for (const id of idsOf("node", scope.nodeId)) {
@@ -52,6 +59,7 @@ export function* tally(source: TallySource, scope: Scope, visit: TallyVisitor): 
       const usage = usageOf(task.id);
       const ofTask = emptyTotals(restarts.ofSlot(task));
       for (const totals of [ofTask, ofService, ofNode]) addTask(totals, usage);
+      if (routed.has(task.serviceId)) setTraffic(ofTask, source.trafficOf(task.id));
       visit.task(task, ofTask);
     }
     visit.node(node, ofNode);
@@ -59,6 +67,7 @@ export function* tally(source: TallySource, scope: Scope, visit: TallyVisitor): 
   }
   for (const [id, totals] of services) {
     const service = store.view().get("service", id);
+    if (routed.has(id) && scope.nodeId === "") setTraffic(totals, source.trafficOf(id));
     if (service !== undefined) visit.service(service, totals);
     yield;
   }
@@ -66,6 +75,10 @@ export function* tally(source: TallySource, scope: Scope, visit: TallyVisitor): 
 
 function emptyTotals(restarts: number): Totals {
   return { usage: noUsage, restarts, runningTasks: 0, measuredTasks: 0 };
+}
+
+function setTraffic(totals: Totals, traffic: Traffic | undefined): void {
+  if (traffic !== undefined) totals.traffic = traffic;
 }
 
 function addTask(totals: Totals, usage: Usage | null): void {

@@ -10,6 +10,13 @@ export interface TaskSample {
   readonly connectionsPerSecond: number | undefined;
 }
 
+/** The requests of a service's routes on all nodes. */
+export interface RequestRate {
+  readonly perSecond: number;
+  /** False under a new leader, so that the real rate may be higher. */
+  readonly isComplete: boolean;
+}
+
 /** The leader's recent measurements. A new leader begins without any. */
 export interface TaskSamples {
   /**
@@ -17,4 +24,5 @@ export interface TaskSamples {
    * There are none in a task's first seconds, or if its node runs a version without metrics.
    */
   recentSamples(taskId: string): readonly TaskSample[];
+  requestRate(serviceId: string, seconds: number): RequestRate;
 }

@@ -28,6 +28,8 @@ export type Action =
       readonly message: string;
       readonly err: string;
     }
+  /** Records that a new task answers too many requests with errors. */
+  | { readonly kind: "failByTraffic"; readonly taskId: string; readonly reason: string }
   | {
       readonly kind: "setUpdateStatus";
       readonly serviceId: string;

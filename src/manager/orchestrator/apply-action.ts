@@ -55,6 +55,12 @@ export function applyAction(tx: ActionStore, action: Action, nowMs: number): voi
       tx.update("task", { ...task, status });
       return;
     }
+    case "failByTraffic": {
+      const task = tx.get("task", action.taskId);
+      const trafficFailure = { at: toTimestamp(nowMs), reason: action.reason };
+      if (task) tx.update("task", { ...task, trafficFailure });
+      return;
+    }
     case "setUpdateStatus": {
       const service = currentService(tx, action);
       if (service) tx.update("service", { ...service, updateStatus: action.status });

@@ -3,12 +3,15 @@ import type { Task } from "../../gen/skep/Task.ts";
 import { isJob } from "../../model/service-mode.ts";
 import { toTimestamp } from "../../model/time.ts";
 import type { Action, DesiredState } from "./actions.ts";
+import type { TaskAnswers } from "./judging/task-answers.ts";
 
 /** The input of a decision besides the objects: time, new ids and the cluster's default log driver. */
 export interface DecisionContext {
   readonly nowMs: number;
   newId(): string;
   readonly logDriver?: Task["logDriver"];
+  /** Without them, as in a dry run, updates are not judged by their traffic. */
+  readonly answers?: TaskAnswers | undefined;
 }
 
 /** Identifies a slot: by number in a replicated service, or by node in a global one (slot 0). */

@@ -4,6 +4,7 @@ import type { Random } from "../../base/random.ts";
 import { ReconcileLoop } from "../../store/reconcile-loop.ts";
 import type { Store } from "../../store/store.ts";
 import { jobScheduleReconciler } from "./job-schedule-reconciler.ts";
+import type { TaskAnswers } from "./judging/task-answers.ts";
 import { nodeReconciler } from "./node-reconciler.ts";
 import { reaperReconciler } from "./reaper-reconciler.ts";
 import { rebalanceReconciler } from "./rebalance-reconciler.ts";
@@ -17,12 +18,13 @@ export interface OrchestrationDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
+  readonly answers?: TaskAnswers;
 }
 
 /** Starts the leader's orchestration loops. `stop` resolves when they will not propose any more changes. */
 export function startOrchestration(deps: OrchestrationDeps): { stop(): Promise<void> } {
   const loops = [
-    new ReconcileLoop(serviceReconciler, deps),
+    new ReconcileLoop(serviceReconciler(deps.answers), deps),
     new ReconcileLoop(nodeReconciler, deps),
     new ReconcileLoop(jobScheduleReconciler, deps),
     new ReconcileLoop(rebalanceReconciler, deps),

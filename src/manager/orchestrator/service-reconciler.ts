@@ -8,6 +8,7 @@ import { type Reconciler, restAfter } from "../../store/reconcile-loop.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { type Action, earliestWake } from "./actions.ts";
 import { changesOf } from "./apply-action.ts";
+import type { TaskAnswers } from "./judging/task-answers.ts";
 import type { NodeList } from "./modes/global.ts";
 import { reconcileService } from "./reconcile-service.ts";
 import { isDecidedBySlot, reconcileSlot } from "./reconcile-slot.ts";
@@ -16,38 +17,40 @@ import { isDecidedBySlot, reconcileSlot } from "./reconcile-slot.ts";
  * Creates, replaces and removes tasks as the services' specs require. Keys are service ids, or "SERVICE/SLOT" when a
  * change can only affect one slot of a replicated service.
  */
-export const serviceReconciler: Reconciler = {
-  name: "services",
-  keysOf: serviceKeysOf,
-  *allKeys(view) {
-    for (const service of view.all("service")) yield service.id;
-    for (const task of view.all("task")) if (task.serviceId !== "") yield task.serviceId;
-  },
-  reconcile(view, key, { nowMs, newId }) {
-    const logDriver = view.cluster()?.spec?.taskDefaults?.logDriver ?? null;
-    const context = { nowMs, newId, logDriver };
-    const [serviceId = "", slot] = key.split("/");
-    const service = view.get("service", serviceId);
-    const nodes = nodesOf(view);
-    let actions: Action[] | undefined;
-    let restMs = 0;
-    if (slot === undefined) {
-      const tasks = view.tasksOfService(serviceId);
-      actions = reconcileService(service, tasks, nodes, context);
-      restMs = restAfter(tasks.length);
-    } else {
-      const tasks = view.tasksOfSlot(serviceId, Number(slot));
-      actions = service && reconcileSlot(service, tasks, nodes, context);
-      if (actions === undefined) return { changes: [], alsoDecide: [serviceId] };
-    }
-    const wakeAtMs = earliestWake(actions);
-    return {
-      changes: changesOf(actions, nowMs),
-      ...(wakeAtMs === undefined ? {} : { wakeAtMs }),
-      ...(restMs === 0 ? {} : { restMs }),
-    };
-  },
-};
+export function serviceReconciler(answers?: TaskAnswers): Reconciler {
+  return {
+    name: "services",
+    keysOf: serviceKeysOf,
+    *allKeys(view) {
+      for (const service of view.all("service")) yield service.id;
+      for (const task of view.all("task")) if (task.serviceId !== "") yield task.serviceId;
+    },
+    reconcile(view, key, { nowMs, newId }) {
+      const logDriver = view.cluster()?.spec?.taskDefaults?.logDriver ?? null;
+      const context = { nowMs, newId, logDriver, answers };
+      const [serviceId = "", slot] = key.split("/");
+      const service = view.get("service", serviceId);
+      const nodes = nodesOf(view);
+      let actions: Action[] | undefined;
+      let restMs = 0;
+      if (slot === undefined) {
+        const tasks = view.tasksOfService(serviceId);
+        actions = reconcileService(service, tasks, nodes, context);
+        restMs = restAfter(tasks.length);
+      } else {
+        const tasks = view.tasksOfSlot(serviceId, Number(slot));
+        actions = service && reconcileSlot(service, tasks, nodes, context);
+        if (actions === undefined) return { changes: [], alsoDecide: [serviceId] };
+      }
+      const wakeAtMs = earliestWake(actions);
+      return {
+        changes: changesOf(actions, nowMs),
+        ...(wakeAtMs === undefined ? {} : { wakeAtMs }),
+        ...(restMs === 0 ? {} : { restMs }),
+      };
+    },
+  };
+}
 
 /** The nodes of a view. */
 export function nodesOf(view: StoreView): NodeList {

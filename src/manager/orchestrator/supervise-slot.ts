@@ -1,11 +1,12 @@
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
+import { hasCanaryBesideOld } from "../../model/canary.ts";
 import type { Action } from "./actions.ts";
 import { createTask, type DecisionContext } from "./new-task.ts";
 import { promotionTimeMs, replacementTimeMs } from "./restart-policy.ts";
 import { isMoving, isOccupied, type Slot } from "./slots.ts";
 import { isUnassigned, type NodeLookup, observedState, stopTask } from "./task-facts.ts";
-import { isPrepared, keepsPlace, planTrial } from "./updates/handover.ts";
+import { isPrepared, keepsPlace, planTrial, staysBesideCanary } from "./updates/handover.ts";
 import { fallbackOf, planStandIn } from "./updates/stand-in.ts";
 
 /** How the slots of a service are supervised. */
@@ -43,10 +44,11 @@ export function superviseSlot(
   const [old, ...older] = bestFirst(slot.dirty);
   surplus.push(...older);
   if (next !== undefined && old !== undefined) {
-    const startFirst = rules.startFirst || isMoving(slot);
+    const isCanary = slot.outdated && hasCanaryBesideOld(service);
+    const startFirst = rules.startFirst || isMoving(slot) || isCanary;
     if (keepsPlace(old, next, startFirst))
       actions.push(...planTrial(old, next, startFirst, context));
-    else surplus.push(old);
+    else if (!isCanary || !staysBesideCanary(old, next)) surplus.push(old);
   }
   actions.push(...surplus.map(stopTask));
   for (const task of [...slot.clean, ...slot.dirty]) {

@@ -39,9 +39,11 @@ function updateFault(view: StoreView, service: Service, nowMs: number): string |
   }
   if (status.state === "ROLLBACK_COMPLETED" && isAutomatic) {
     if (nowMs - timestampMs(status.completedAt) > rolledBackMs) return undefined;
-    const cause = service.failures?.records.findLast(
-      ({ at }) => timestampMs(at) <= startedAtMs(service),
-    )?.cause;
+    // A task that has failed by its answers has not ended, so only the message names it.
+    const cause =
+      /^rollback completed after (.+)/.exec(status.message)?.[1] ??
+      service.failures?.records.findLast(({ at }) => timestampMs(at) <= startedAtMs(service))
+        ?.cause;
     return ["its update has failed and was rolled back", cause].filter(Boolean).join(": ");
   }
   if (status.state !== "UPDATING" && status.state !== "ROLLBACK_STARTED") return undefined;

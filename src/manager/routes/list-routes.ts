@@ -11,7 +11,7 @@ import { listProxies, proxyWarnings } from "./route-warnings.ts";
 
 /** Pure: all routes by name, with the tasks and the nodes that serve them. */
 export function listRoutes(view: StoreView, nowMs: number): ListRoutesResponse {
-  const services = [...view.all("service")].flatMap((service) => routeItem(service) ?? []);
+  const services = [...view.all("service")].flatMap((service) => routeItem(view, service) ?? []);
   if (services.length === 0) return { routes: [], proxies: [], warnings: [] };
   const portsOfTasks = new Map(
     services.map(({ id }) => [

@@ -8,9 +8,12 @@ import { routesOf } from "../../model/routes/service-routes.ts";
 import { timestampMs } from "../../model/time.ts";
 import { stackLabel } from "../../model/validate/annotations.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { routeWeights } from "../orchestrator/judging/weights.ts";
+import { nodesOf } from "../orchestrator/service-reconciler.ts";
 
 /** The routes of a service as the proxies get them; undefined if it has none. */
-export function routeItem({ id, meta, spec, pendingDelete }: Service): RouteAssignment | undefined {
+export function routeItem(view: StoreView, service: Service): RouteAssignment | undefined {
+  const { id, meta, spec, pendingDelete } = service;
   const routes = pendingDelete ? [] : routesOf(spec?.annotations?.labels);
   if (routes.length === 0) return undefined;
   return {
@@ -19,7 +22,7 @@ export function routeItem({ id, meta, spec, pendingDelete }: Service): RouteAssi
     stack: spec?.annotations?.labels[stackLabel] ?? "",
     createdMs: Math.floor(timestampMs(meta?.createdAt ?? null)),
     routes,
-    weights: {},
+    weights: routeWeights(service, view.tasksOfService(id), nodesOf(view)),
   };
 }
 

@@ -2,6 +2,7 @@ import type { Budget } from "../../base/template/budget.ts";
 import type { NetworkAttachmentConfig } from "../../gen/skep/NetworkAttachmentConfig.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { checkAutoscale } from "../autoscale.ts";
+import { checkCanary } from "../canary.ts";
 import { checkSchedule } from "../job-schedule.ts";
 import { checkBalancerLabels } from "../networks/balancer-labels.ts";
 import { usesHostNetwork } from "../networks/host-network.ts";
@@ -47,6 +48,7 @@ export function validateServiceSpec(spec: ServiceSpec, whole?: Budget): void {
   checkSchedule(spec);
   checkRebalance(spec);
   checkAutoscale(spec);
+  checkCanary(spec);
   checkRoutes(spec);
   checkBalancerLabels(spec.annotations?.labels);
 }

@@ -11,6 +11,15 @@ export interface UsageJson {
   readonly ConnectionsPerSecond: number | null;
 }
 
+/** The requests of routes on all nodes, as means of five seconds. */
+export interface TrafficJson {
+  readonly RequestsPerSecond: number;
+  /** Answers with a status of 5xx. */
+  readonly ErrorsPerSecond: number;
+  /** The time until an answer begins; null without requests. */
+  readonly LatencyMs: number | null;
+}
+
 export interface MetricsRowJson {
   readonly ID: string;
   /** The hostname of a node, the name of a service, or a task's name such as "web.2". */
@@ -19,6 +28,8 @@ export interface MetricsRowJson {
   readonly Usage: UsageJson | null;
   /** How many tasks the restart policy has replaced in the last hour. For a task, these are those of its slot. */
   readonly Restarts: number;
+  /** Only for a service with a route, and for its tasks. With `node=NAME`, only for the tasks. */
+  readonly Traffic?: TrafficJson;
 }
 
 export interface GroupMetricsJson extends MetricsRowJson {
@@ -74,4 +85,6 @@ export interface MetricsHistoryJson extends Readonly<Record<keyof UsageJson, Cur
   readonly MeasuredTasks: CurveJson;
   /** As in `MetricsRowJson`: the count for the hour before each time. */
   readonly Restarts: CurveJson;
+  /** Only for a service that had a route in that time. */
+  readonly Traffic?: Readonly<Record<keyof TrafficJson, CurveJson>>;
 }

@@ -54,7 +54,7 @@ describe("commands for autoscaled services", () => {
     const rollBack = failUpdate(
       { ...service("b"), updateStatus: null },
       "ROLLBACK_UPDATE",
-      "task1",
+      { taskId: "task1", atMs: 0 },
       0,
     );
     await daemon.memory.store.update((tx) => applyAction(tx, rollBack, 0));

@@ -2,19 +2,31 @@ import { strict as assert } from "node:assert";
 import { DaemonMetrics } from "../../../src/daemon/metrics.ts";
 import { serveMetrics } from "../../../src/daemon/metrics-server.ts";
 import { problemOf, theSwarm } from "../../../src/manager/problems/problem.ts";
-import { aNode, aService, aTask } from "../../support/builders.ts";
+import { aNode, aService, aServiceSpec, aTask } from "../../support/builders.ts";
 import { createMemoryStore } from "../../support/memory-proposer.ts";
 
 async function someMetrics(manager = true): Promise<DaemonMetrics> {
   const { store, seed } = createMemoryStore();
   await seed("node", aNode({ id: "n1", status: { state: "READY_NODE", message: "", addr: "" } }));
-  await seed("service", aService({ id: "s1" }));
+  await seed(
+    "service",
+    aService({
+      id: "s1",
+      spec: aServiceSpec({
+        annotations: { name: "web", labels: { "skep.routes": "shop.test:80" } },
+      }),
+    }),
+  );
+  const totalsOf = () => ({ requests: 9, errors: 2, responseSeconds: 0.5 });
   await seed("task", aTask({ id: "t1", serviceId: "s1" }), aTask({ id: "t2", serviceId: "s1" }));
   const problems = async () => [problemOf(theSwarm, "quorum", "a manager is missing")];
   return new DaemonMetrics({
     version: "1.2.3",
     nodeId: () => "n1",
-    manager: () => (manager ? { store, isLeader: () => true, problems } : undefined),
+    manager: () =>
+      manager
+        ? { store, isLeader: () => true, problems, traffic: () => ({ totalsOf }) }
+        : undefined,
     raft: () =>
       manager ? { term: 7, commit: 5, applied: 4, lastIndex: 6, pendingProposals: 1 } : undefined,
     runtime: { list: () => [] },
@@ -38,6 +50,9 @@ describe("metrics", () => {
       "swarm_manager_services_total 1",
       "swarm_manager_secrets_total 0",
       "swarm_manager_leader 1",
+      'skep_service_requests_total{service="web"} 9',
+      'skep_service_errors_total{service="web"} 2',
+      'skep_service_response_seconds_total{service="web"} 0.5',
       "swarm_node_manager 1",
       'swarm_node_info{swarm_id="',
       "swarm_raft_transaction_latency_seconds_count 1",

@@ -59,7 +59,8 @@ const taskFields = {
   moving: fc.boolean(),
   trial: fc.record({ id: text, nodeId: text, passed: fc.boolean() }),
   appliedVolumes: fc.record({ sources: fc.array(text) }),
-} satisfies Record<Exclude<keyof TaskInput, "_trial" | "_appliedVolumes">, fc.Arbitrary<unknown>>;
+  trafficFailure: fc.record({ reason: text }),
+} satisfies Record<Exclude<keyof TaskInput, `_${string}`>, fc.Arbitrary<unknown>>;
 const tasks: fc.Arbitrary<TaskInput> = fc.record(taskFields, { requiredKeys: [] });
 
 describe("the task codec", () => {

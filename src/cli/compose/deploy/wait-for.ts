@@ -70,7 +70,7 @@ export async function progressOf(
   condition: NonNullable<Dependency["condition"]>,
 ): Promise<Progress> {
   const service = await session.client.get<ServiceJson>(`/services/${id}`);
-  const filters = filterQuery([], { service: [id], "_up-to-date": ["true"] });
+  const filters = filterQuery([], { service: [id], "up-to-date": ["true"] });
   const tasks = await session.client.get<TaskJson[]>("/tasks", { filters });
   const nodes = await session.client.get<NodeJson[]>("/nodes");
   return conditionProgress(condition, service, tasks, nodes);

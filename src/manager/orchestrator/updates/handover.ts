@@ -21,6 +21,12 @@ export function keepsPlace(old: Task, next: Task, startFirst: boolean): boolean 
   return overlaps(next, startFirst) && !isUnassigned(old) && observedState(next) !== "RUNNING";
 }
 
+/** Whether the old task can go on serving beside a canary that has taken its slot, so that a rollback finds it running. */
+export function staysBesideCanary(old: Task, next: Task): boolean {
+  const bothRun = observedState(old) === "RUNNING" && observedState(next) === "RUNNING";
+  return bothRun && !old.moving && !old.trafficFailure;
+}
+
 /** Asks the node whose place the successor needs whether it can prepare it. */
 export function planTrial(
   old: Task,

@@ -1,6 +1,7 @@
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import { isNodeFault } from "../../../model/pressure.ts";
+import { timestampMs } from "../../../model/time.ts";
 import type { Slot } from "../slots.ts";
 import {
   endedByItself,
@@ -16,6 +17,8 @@ import {
 export interface Failure {
   readonly taskId: string;
   readonly atMs: number;
+  /** Set if it has failed by its answers to requests. */
+  readonly reason?: string;
 }
 
 /** The progress of an update in one slot. */
@@ -75,6 +78,15 @@ function progressOfTask(task: Task, monitorMs: number): SlotProgress {
     };
   }
   return upAtMs === undefined ? { kind: "busy" } : { kind: "tried", atMs: upAtMs };
+}
+
+/** The tasks of the slot that have failed by their answers to requests. */
+export function trafficFailuresOf(slot: Slot): Failure[] {
+  return slot.tasks.flatMap(({ id, trafficFailure }) =>
+    trafficFailure
+      ? { taskId: id, atMs: timestampMs(trafficFailure.at), reason: trafficFailure.reason }
+      : [],
+  );
 }
 
 /** Whether the slot is outdated, and has no task of the current version. */

@@ -1,11 +1,15 @@
+import { isDeepStrictEqual } from "node:util";
 import { defined } from "../../../base/defined.ts";
 import type { FailureAction } from "../../../gen/skep/FailureAction.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { UpdateState } from "../../../gen/skep/UpdateState.ts";
+import type { UpdateTraffic } from "../../../gen/skep/UpdateTraffic.ts";
 import { rollbackSettings } from "../../../model/rollback-settings.ts";
 import { timestampMs, toTimestamp } from "../../../model/time.ts";
 import type { Action } from "../actions.ts";
+import type { Judgement } from "../judging/judge-update.ts";
 import { specVersionOf } from "../task-facts.ts";
+import type { Failure } from "./update-progress.ts";
 
 // Changes of the update state. Each new spec clears the state, and a manual rollback sets ROLLBACK_STARTED.
 //   none, UPDATE_COMPLETED, ROLLBACK_COMPLETED -> UPDATING    a slot has an outdated task
@@ -31,36 +35,56 @@ export function startedAtMs(service: Service): number {
   return startedAt ? timestampMs(startedAt) : 0;
 }
 
-export function startUpdate(service: Service, nowMs: number): Action {
-  return setStatus(service, "UPDATING", "update in progress", { startedAtMs: nowMs });
+/** Starts the update unless it `isActive`, and keeps its status in step with the judgement of its traffic. */
+export function continueUpdate(
+  service: Service,
+  isActive: boolean,
+  judgement: Judgement | undefined,
+  nowMs: number,
+): Action[] {
+  const { message = "update in progress", traffic } = judgement ?? {};
+  const status = service.updateStatus;
+  const isWritten = status?.message === message && isDeepStrictEqual(status.traffic, traffic);
+  if (isActive && (judgement === undefined || isWritten)) return [];
+  const sinceMs = isActive ? startedAtMs(service) : nowMs;
+  return [setStatus(service, "UPDATING", message, { startedAtMs: sinceMs, traffic })];
 }
 
 export function completeUpdate(service: Service, nowMs: number): Action {
   const rollback = isRollback(service);
+  const failure = service.updateStatus?.traffic?.failure;
   return setStatus(
     service,
     rollback ? "ROLLBACK_COMPLETED" : "UPDATE_COMPLETED",
-    rollback ? "rollback completed" : "update completed",
+    rollback ? `rollback completed${failure ? ` after ${failure}` : ""}` : "update completed",
     { startedAtMs: startedAtMs(service), completedAtMs: nowMs },
   );
 }
 
 /**
- * Decides what happens after too many failures. `taskId` is the first task that failed. A failed rollback is only
+ * Decides what happens after too many failures. It names the first of them. A failed rollback is only
  * paused.
  */
 export function failUpdate(
   service: Service,
   action: FailureAction,
-  taskId: string,
+  { taskId, reason }: Failure,
   nowMs: number,
 ): Action {
-  const cause = `due to failure or early termination of task ${taskId}`;
+  const failure = reason === undefined ? "" : `task ${taskId} answered ${reason}`;
+  const cause = failure
+    ? `because ${failure}`
+    : `due to failure or early termination of task ${taskId}`;
+  const known = service.updateStatus?.traffic;
+  const traffic = known ? { ...known, watchedTaskId: "", failure } : undefined;
   if (isRollback(service)) {
     const message = `rollback paused ${cause}`;
     return setStatus(service, "ROLLBACK_PAUSED", message, { startedAtMs: startedAtMs(service) });
   }
-  if (action === "ROLLBACK_UPDATE" && service.previousSpec !== null) {
+  // After `service scale` amid the update, a rollback would spread the failing tasks' spec, and nothing would judge it.
+  const isFutile =
+    failure !== "" && isDeepStrictEqual(service.previousSpec?.task, service.spec?.task);
+  if (action === "ROLLBACK_UPDATE" && service.previousSpec !== null && !isFutile) {
     return {
       kind: "rollBack",
       serviceId: service.id,
@@ -71,18 +95,26 @@ export function failUpdate(
         completedAt: null,
         message: `update rolled back ${cause}`,
         rollback: rollbackSettings(service.spec, service.previousSpec),
+        ...defined({ traffic }),
       },
     };
   }
   const message = `update paused ${cause}`;
-  return setStatus(service, "UPDATE_PAUSED", message, { startedAtMs: startedAtMs(service) });
+  return setStatus(service, "UPDATE_PAUSED", message, {
+    startedAtMs: startedAtMs(service),
+    traffic,
+  });
 }
 
 function setStatus(
   service: Service,
   state: UpdateState,
   message: string,
-  times: { readonly startedAtMs: number; readonly completedAtMs?: number },
+  facts: {
+    readonly startedAtMs: number;
+    readonly completedAtMs?: number;
+    readonly traffic?: UpdateTraffic | undefined;
+  },
 ): Action {
   return {
     kind: "setUpdateStatus",
@@ -90,9 +122,10 @@ function setStatus(
     specVersion: specVersionOf(service),
     status: {
       state,
-      startedAt: toTimestamp(times.startedAtMs),
-      completedAt: times.completedAtMs === undefined ? null : toTimestamp(times.completedAtMs),
+      startedAt: toTimestamp(facts.startedAtMs),
+      completedAt: facts.completedAtMs === undefined ? null : toTimestamp(facts.completedAtMs),
       message,
+      ...defined({ traffic: facts.traffic }),
       ...(state === "ROLLBACK_PAUSED" && defined({ rollback: service.updateStatus?.rollback })),
     },
   };

@@ -1,21 +1,30 @@
 import type { Service } from "../../../gen/skep/Service.ts";
+import { canaryPercentOf, hasCanaryBesideOld } from "../../../model/canary.ts";
 import { restartPolicyOf, updateConfigOf, updateValues } from "../../../model/defaults.ts";
 import { isNodeFault } from "../../../model/pressure.ts";
 import { rollbackSettings } from "../../../model/rollback-settings.ts";
+import { isRouted } from "../../../model/routes/service-routes.ts";
 import type { Action } from "../actions.ts";
+import { judgeEveryMs, judgeUpdate } from "../judging/judge-update.ts";
 import { createTask, type DecisionContext } from "../new-task.ts";
 import { afterNodeFaultsMs } from "../node-faults.ts";
 import { mayRestart } from "../restart-policy.ts";
 import { isRunning, type Slot } from "../slots.ts";
 import { endedByItself, observedAtMs, specVersionOf } from "../task-facts.ts";
-import { needsUpdate, progressOf, type SlotProgress } from "./update-progress.ts";
+import {
+  type Failure,
+  needsUpdate,
+  progressOf,
+  type SlotProgress,
+  trafficFailuresOf,
+} from "./update-progress.ts";
 import {
   completeUpdate,
+  continueUpdate,
   failUpdate,
   isPaused,
   isRollback,
   startedAtMs,
-  startUpdate,
 } from "./update-status.ts";
 
 const retryPollMs = 1_000;
@@ -59,20 +68,26 @@ export function planUpdate(
     return replaceRunning(service, tracked, mayUpdate, 0, context);
   }
 
-  if (isActive) {
-    const failed = failuresSince(tracked, startedAtMs(service));
+  const { answers, nowMs } = context;
+  const failed = isActive ? failuresOf(service, tracked) : [];
+  const [first] = failed;
+  if (first !== undefined && config.failureAction !== "CONTINUE_UPDATE") {
     const total = tracked.filter(({ progress }) => progress.kind !== "untouched").length;
-    const [first] = failed;
-    if (
-      first !== undefined &&
-      config.failureAction !== "CONTINUE_UPDATE" &&
-      failed.length / total > config.maxFailureRatio
-    ) {
-      return [failUpdate(service, config.failureAction, first, context.nowMs)];
+    // A canary stands for all tasks.
+    const ratioMax = canaryPercentOf(service) === undefined ? config.maxFailureRatio : 0;
+    if (failed.length / total > ratioMax) {
+      return [failUpdate(service, config.failureAction, first, nowMs)];
     }
   }
-  const actions: Action[] = isActive ? [] : [startUpdate(service, context.nowMs)];
-  const steps = updateSlots(service, tracked, waiting, context);
+  const isJudged = answers !== undefined && !isRollback(service) && isRouted(service.spec);
+  const judgement = isJudged
+    ? judgeUpdate(service, slots, first !== undefined, answers, nowMs)
+    : undefined;
+  if (isActive && judgement?.actions.length) return [...judgement.actions];
+  const actions = continueUpdate(service, isActive, judgement, nowMs);
+  if (isJudged) actions.push({ kind: "wakeAt", atMs: nowMs + judgeEveryMs });
+  const slotsMax = judgement?.slotsMax ?? Number.POSITIVE_INFINITY;
+  const steps = updateSlots(service, tracked, waiting, slotsMax, context);
   const begun = steps.filter(({ kind }) => kind === "createTask").length;
   const retries = replaceRunning(service, tracked, mayUpdate, begun, context);
   actions.push(...steps, ...retries);
@@ -81,17 +96,18 @@ export function planUpdate(
   const isBusy = tracked.some(
     ({ progress }) => progress.kind === "busy" && (progress.failure?.atMs ?? -1) < sinceMs,
   );
-  if (isActive && waiting.length === 0 && !isBusy) {
-    actions.push(finishOrWait(service, tracked, context.nowMs));
+  if (isActive && waiting.length === 0 && !isBusy && slotsMax === Number.POSITIVE_INFINITY) {
+    actions.push(finishOrWait(service, tracked, nowMs));
   }
   return actions;
 }
 
-/** Starts the update of as many waiting slots as `parallelism` allows. Slots without a running task come first. */
+/** Starts the update of as many waiting slots as `parallelism` and `slotsMax` allow. Slots that do not work come first. */
 function updateSlots(
   service: Service,
   tracked: readonly TrackedSlot[],
   waiting: readonly TrackedSlot[],
+  slotsMax: number,
   context: DecisionContext,
 ): Action[] {
   const config = configOf(service);
@@ -111,11 +127,10 @@ function updateSlots(
     if (atMs > context.nowMs) actions.push({ kind: "wakeAt", atMs });
     else order.push(one);
   }
-  order.sort(
-    (a, b) =>
-      Number(isRunning(a.slot)) - Number(isRunning(b.slot)) || a.slot.key.slot - b.slot.key.slot,
-  );
-  for (const { slot } of order.slice(0, Math.max(0, free))) {
+  const works = ({ slot }: TrackedSlot): number =>
+    Number(isRunning(slot) && !slot.dirty.some((task) => task.trafficFailure));
+  order.sort((a, b) => works(a) - works(b) || a.slot.key.slot - b.slot.key.slot);
+  for (const { slot } of order.slice(0, Math.max(0, Math.min(free, slotsMax)))) {
     actions.push(createSuccessor(service, slot, context));
   }
   return actions;
@@ -166,7 +181,8 @@ function retryTimeMs(service: Service, slot: Slot): number | undefined {
 
 // The slot's supervisor stops the old task when the new one is far enough.
 function createSuccessor(service: Service, slot: Slot, context: DecisionContext): Action {
-  return createTask(service, slot.key, isStartFirst(service) ? "RUNNING" : "READY", context);
+  const overlaps = isStartFirst(service) || hasCanaryBesideOld(service);
+  return createTask(service, slot.key, overlaps ? "RUNNING" : "READY", context);
 }
 
 /** How long each batch is watched at least. The delay counts, so that the last batch is watched as long as the others. */
@@ -186,11 +202,14 @@ function finishOrWait(service: Service, tracked: readonly TrackedSlot[], nowMs: 
   return completeUpdate(service, nowMs);
 }
 
-function failuresSince(tracked: readonly TrackedSlot[], sinceMs: number): string[] {
-  const failures = tracked
-    .flatMap(({ progress }) => progress.failure ?? [])
-    .filter(({ atMs }) => atMs >= sinceMs);
-  return failures.sort((a, b) => a.atMs - b.atMs).map(({ taskId }) => taskId);
+/** One failure for each slot that has any since the update began, oldest first. */
+function failuresOf(service: Service, tracked: readonly TrackedSlot[]): Failure[] {
+  const sinceMs = startedAtMs(service);
+  const failures = tracked.flatMap(({ slot, progress }) => {
+    const all = [progress.failure, ...(isRollback(service) ? [] : trafficFailuresOf(slot))];
+    return all.find((failure) => failure !== undefined && failure.atMs >= sinceMs) ?? [];
+  });
+  return failures.sort((a, b) => a.atMs - b.atMs);
 }
 
 /** Whether an update or a rollback is in progress. */

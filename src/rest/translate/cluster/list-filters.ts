@@ -93,6 +93,8 @@ export function taskFilters(
     nodeIds,
     desiredStates: words(filters, "desired-state", taskStateNames),
     upToDate: filterFlag(filters, "_up-to-date") ?? filterFlag(filters, "up-to-date") ?? false,
+    // Docker's CLI says "converged" when these tasks have run for a while, even if the update is not complete.
+    ...(filterFlag(filters, "_up-to-date") && { withoutWatched: true }),
   };
 }
 

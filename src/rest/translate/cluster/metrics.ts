@@ -1,7 +1,9 @@
 import { must } from "../../../base/assert.ts";
 import type { GetMetricsHistoryResponse } from "../../../gen/skep/GetMetricsHistoryResponse.ts";
 import type { GetMetricsResponse } from "../../../gen/skep/GetMetricsResponse.ts";
+import type { MetricsPoint } from "../../../gen/skep/MetricsPoint.ts";
 import type { MetricsRow } from "../../../gen/skep/MetricsRow.ts";
+import type { Traffic } from "../../../gen/skep/Traffic.ts";
 import type { Usage } from "../../../gen/skep/Usage.ts";
 import type {
   ClusterMetricsJson,
@@ -9,6 +11,7 @@ import type {
   GroupMetricsJson,
   MetricsHistoryJson,
   MetricsRowJson,
+  TrafficJson,
   UsageJson,
 } from "../../wire/metrics.ts";
 import { nameFor, nodeStateNames } from "../fields/enum-names.ts";
@@ -54,6 +57,7 @@ export function historyJson({
     ConnectionsPerSecond: curve("ConnectionsPerSecond"),
     MeasuredTasks: points.map(({ measuredTasks }) => rounded(measuredTasks, 0)),
     Restarts: points.map(({ restarts }) => rounded(restarts, 0)),
+    ...(points.some(({ traffic }) => traffic) && { Traffic: trafficCurves(points) }),
   };
 }
 
@@ -61,8 +65,27 @@ function groupJson(row: MetricsRow): GroupMetricsJson {
   return { ...rowJson(row), RunningTasks: row.runningTasks, MeasuredTasks: row.measuredTasks };
 }
 
-function rowJson({ id, name, usage, restarts }: MetricsRow): MetricsRowJson {
-  return { ID: id, Name: name, Usage: usageJson(usage), Restarts: restarts };
+function rowJson({ id, name, usage, restarts, traffic }: MetricsRow): MetricsRowJson {
+  const row = { ID: id, Name: name, Usage: usageJson(usage), Restarts: restarts };
+  return traffic ? { ...row, Traffic: trafficJson(traffic) } : row;
+}
+
+function trafficJson(traffic: Traffic): TrafficJson {
+  return {
+    RequestsPerSecond: rounded(traffic.requestsPerSecond, 2) ?? 0,
+    ErrorsPerSecond: rounded(traffic.errorsPerSecond, 2) ?? 0,
+    LatencyMs: rounded(traffic.latencyMs, 1),
+  };
+}
+
+function trafficCurves(points: readonly MetricsPoint[]): Record<keyof TrafficJson, CurveJson> {
+  const values = points.map(({ traffic }) => traffic && trafficJson(traffic));
+  const curve = (key: keyof TrafficJson): CurveJson => values.map((value) => value?.[key] ?? null);
+  return {
+    RequestsPerSecond: curve("RequestsPerSecond"),
+    ErrorsPerSecond: curve("ErrorsPerSecond"),
+    LatencyMs: curve("LatencyMs"),
+  };
 }
 
 function usageJson(usage: Usage | null): UsageJson | null {

@@ -132,6 +132,10 @@ const common: BadFlagTable = {
     },
   ],
   "--schedule-overlap": [bad("--schedule-overlap", "never", "skip, queue, replace")],
+  "--update-canary": [
+    bad("--update-canary", "10", "such as 10%"),
+    bad("--update-canary", "90%", "from 1% to 50%"),
+  ],
   "--stop-delay": [bad("--stop-delay", "soon", "a duration")],
   "--stop-drain-period": [bad("--stop-drain-period", "soon", "a duration")],
   "--autoscale": [bad("--autoscale", "min=20,max=2,cpu=70", "min=20 is greater than max=2")],

@@ -116,7 +116,11 @@ function replay({ seconds, load, isSilent, startS = 2 }: Curve): {
       for (const task of running.slice(isSilent?.(second) ? 1 : 0))
         task.samples = [...task.samples.slice(-5), sample];
     }
-    const measured = { tasks: tasks.map(({ samples }) => samples), query: undefined };
+    const measured = {
+      tasks: tasks.map(({ samples }) => samples),
+      query: undefined,
+      requests: { perSecond: 0, isComplete: true },
+    };
     const decision = decideReplicas({
       policy,
       replicas: tasks.length,

@@ -5,7 +5,7 @@ import type { ServiceInput } from "../../../../src/gen/skep/Service.ts";
 import type { Recommendation, ScaleDecision } from "../../../../src/manager/autoscaler/decide.ts";
 import type { QueryResult } from "../../../../src/manager/autoscaler/demand.ts";
 import { planScale } from "../../../../src/manager/autoscaler/scale-service.ts";
-import type { TaskSample } from "../../../../src/manager/metrics/task-samples.ts";
+import type { RequestRate, TaskSample } from "../../../../src/manager/metrics/task-samples.ts";
 import { toTimestamp } from "../../../../src/model/time.ts";
 import { aService, aServiceSpec, aTask, aTaskSpec } from "../../../support/builders.ts";
 import { createMemoryStore } from "../../../support/memory-proposer.ts";
@@ -19,6 +19,7 @@ interface Given {
   readonly resources?: ResourceRequirementsInput;
   readonly service?: ServiceInput;
   readonly query?: QueryResult;
+  readonly requests?: RequestRate;
   readonly history?: readonly Recommendation[];
 }
 
@@ -48,6 +49,19 @@ const rows: readonly (readonly [name: string, given: Given, replicas: number, re
     { policy: "cpu=70,connections=20", tasks: [1, 1] },
     5,
     /50\/s.*; cpu is/,
+  ],
+  [
+    "follows the requests of routes, also while tasks start",
+    { policy: "requests=50", tasks: [0, "new"], requests: { perSecond: 180, isComplete: true } },
+    4,
+    /^the routes get 180 requests\/s \(target 50 per task\)$/,
+  ],
+  ["scales down without requests", { policy: "requests=50", tasks: [0, 0] }, 1, /get 0 requests/],
+  [
+    "does not scale down by the requests that a new leader has seen",
+    { policy: "requests=50", tasks: [0, 0], requests: { perSecond: 0, isComplete: false } },
+    2,
+    /new leader/,
   ],
   ["limits a step up", { tasks: [9] }, 5, /limited to 4/],
   ["limits a step down", { tasks: [0, 0, 0, 0] }, 2, /limited to 2/],
@@ -144,6 +158,7 @@ function decide({
   service,
   query,
   history,
+  requests = { perSecond: 0, isComplete: true },
 }: Given): ScaleDecision {
   const memory = createMemoryStore();
   for (const [at, load] of tasks.entries()) {
@@ -157,7 +172,7 @@ function decide({
   return planScale(memory.store.view(), aService({ spec, ...service }), {
     policy: parsePolicy(`max=20,${policy}${history ? "" : ",up-after=0,down-after=0"}`),
     history: history ?? [],
-    samples: { recentSamples: (id) => samplesOf(tasks[Number(id)]) },
+    samples: { recentSamples: (id) => samplesOf(tasks[Number(id)]), requestRate: () => requests },
     query,
     nowMs,
     monotonicMs: 0,

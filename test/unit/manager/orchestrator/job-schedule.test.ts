@@ -65,12 +65,12 @@ async function startedJob(mode: ServiceSpecInput) {
         .filter((task) => task.desiredState !== "REMOVE")
         .sort((a, b) => a.slot - b.slot)
         .map(observedState),
-    settle: () => decide(serviceReconciler),
+    settle: () => decide(serviceReconciler()),
     reap: () => decide(reaperReconciler),
     async runWhenDue(): Promise<void> {
       clock.advance(60 * minute);
       await decide(jobScheduleReconciler);
-      await decide(serviceReconciler);
+      await decide(serviceReconciler());
     },
     async end(state: "COMPLETE" | "FAILED"): Promise<void> {
       await store.update((tx) => {
@@ -79,13 +79,13 @@ async function startedJob(mode: ServiceSpecInput) {
           tx.update("task", { ...task, status: { ...task.status, state } });
         }
       });
-      await decide(serviceReconciler);
+      await decide(serviceReconciler());
     },
     async update(given: ServiceSpecInput): Promise<void> {
       const version = store.view().get("service", id)?.meta?.version ?? null;
       const request = { serviceId: id, version, rollback: false, registryAuthFrom: "" };
       await control.updateService({ ...request, spec: specOf(given) });
-      await decide(serviceReconciler);
+      await decide(serviceReconciler());
     },
   };
   await job.runWhenDue();

@@ -197,7 +197,7 @@ describe("each reconciler", () => {
     states?: fc.Arbitrary<State>;
   }[] = [
     // The reconciler first records an update, and notices its failure or end in the next pass.
-    { reconciler: serviceReconciler, most: 4 },
+    { reconciler: serviceReconciler(), most: 4 },
     { reconciler: nodeReconciler, most: 1 },
     { reconciler: reaperReconciler, most: 1 },
     // The rebalancer marks one task of a service, and then waits.

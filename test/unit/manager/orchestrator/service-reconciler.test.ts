@@ -65,7 +65,7 @@ describe("the keys to reconcile after a change", () => {
       memory.seed("node", aNode());
       memory.seed("service", aService(service));
       memory.seed("task", task);
-      const keys = serviceReconciler.keysOf(event, memory.store.view());
+      const keys = serviceReconciler().keysOf(event, memory.store.view());
       assert.deepEqual([...new Set(keys)], want);
     });
   }

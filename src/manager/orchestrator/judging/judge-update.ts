@@ -1,0 +1,146 @@
+import type { Service } from "../../../gen/skep/Service.ts";
+import type { Task } from "../../../gen/skep/Task.ts";
+import type { UpdateTraffic } from "../../../gen/skep/UpdateTraffic.ts";
+import { canaryPercentOf } from "../../../model/canary.ts";
+import { updateConfigOf } from "../../../model/defaults.ts";
+import type { Action } from "../actions.ts";
+import type { Slot } from "../slots.ts";
+import { observedState, runningAtMs, specVersionOf } from "../task-facts.ts";
+import type { TaskAnswers } from "./task-answers.ts";
+import { type Counts, judgeTraffic, sumOf, type Verdict } from "./verdict.ts";
+
+/** What the traffic of a service means for its update. */
+export interface Judgement {
+  /** Mark the tasks that have failed. */
+  readonly actions: readonly Action[];
+  /** To be stored in the update's status, as is `message`. */
+  readonly traffic: UpdateTraffic;
+  readonly message: string;
+  /** How many more slots may begin. The update is not complete unless that is unlimited. */
+  readonly slotsMax: number;
+}
+
+/** How often an update looks at the traffic, which is not in the store and so causes no events. */
+export const judgeEveryMs = 250;
+
+/** With so many requests in `busySeconds`, it is worth waiting for those of new tasks. */
+const busyRequests = 10;
+const busySeconds = 10;
+/** The update waits for so many answers of the new version, but no longer than `firstLookMs`. */
+const firstLookRequests = 10;
+const firstLookMs = 5_000;
+/** Errors that are neither proven nor gone hold a batch for this long. */
+const doubtMs = 30_000;
+/** So many answers without a doubt show that the new version works. */
+const passRequests = 100;
+
+/** Pure: judges the update of a service with a route, before each of its steps. `hasFailed` is about any new task. */
+export function judgeUpdate(
+  service: Service,
+  slots: readonly Slot[],
+  hasFailed: boolean,
+  answers: TaskAnswers,
+  nowMs: number,
+): Judgement {
+  const { fresh, old } = sidesOf(service, slots);
+  const oldSeconds = old.map(({ id }) => answers.secondsOf(id));
+  const freshSeconds = new Map(fresh.map(({ id }) => [id, answers.secondsOf(id)]));
+  const sinceSecond = answers.nowSecond() - busySeconds;
+  const recent = [...oldSeconds, ...freshSeconds.values()].flatMap((seconds) =>
+    seconds.slice(-busySeconds).filter(({ at }) => at > sinceSecond),
+  );
+  const isBusy = sumOf(recent).requests >= busyRequests;
+  const percent = canaryPercentOf(service);
+  const known = service.updateStatus?.traffic ?? atStart(oldSeconds.map(sumOf), isBusy);
+  const hasOld = slots.some((slot) => slot.outdated && slot.dirty.some(isUp));
+  const verdict = judgeTraffic({
+    fresh: freshSeconds,
+    old: oldSeconds,
+    before: { requests: known.oldRequests, errors: known.oldErrors },
+    countsAfterOld: !hasOld && !known.passed && !known.sawOutage,
+  });
+  const actions = [...verdict.failures].map(
+    ([taskId, reason]): Action => ({ kind: "failByTraffic", taskId, reason }),
+  );
+  const isGood = verdict.requests >= passRequests && !verdict.isDoubtful && actions.length === 0;
+  const running = fresh.filter(isUp).sort((a, b) => upAtMs(a) - upAtMs(b));
+  // A new leader must hear the proxies for as long as its predecessor would have.
+  const ageMs = (task: Task): number => Math.min(nowMs - upAtMs(task), answers.listenedMs());
+  const { monitorMs, failureAction } = updateConfigOf(service);
+  const [first] = running;
+  const hasLasted = first !== undefined && nowMs - upAtMs(first) >= monitorMs;
+  const canaryEnded = percent === undefined || !hasOld || hasFailed || (isGood && hasLasted);
+  const judgement = (slotsMax: number, watched?: Task, waitsFor?: string): Judgement => ({
+    actions,
+    traffic: {
+      ...known,
+      passed: known.passed || isGood,
+      sawOutage: known.sawOutage || verdict.isOutage,
+      canaryEnded,
+      watchedTaskId: watched?.id ?? "",
+    },
+    message: `update in progress${waitsFor === undefined ? "" : `: ${waitsFor}`}`,
+    slotsMax,
+  });
+
+  if (!canaryEnded) {
+    const hasBegun =
+      slots.some(({ clean }) => clean.length > 0) || fresh.some((task) => upAtMs(task) > 0);
+    const name = service.spec?.annotations?.name;
+    const waitsFor = `the canary gets ${percent}% of the requests until it has answered ${passRequests} well; \`skep service resume ${name}\` goes on without that`;
+    return judgement(hasBegun ? 0 : 1, first, waitsFor);
+  }
+  // The next decision sees that the canary has ended, and so replaces tasks in the update's own order.
+  if (percent !== undefined) return judgement(0);
+  const last = running.at(-1);
+  if (first !== undefined && last !== undefined && failureAction !== "CONTINUE_UPDATE") {
+    if (verdict.isDoubtful && ageMs(last) < doubtMs) {
+      return judgement(0, last, "new tasks answer with errors; waiting to see whether that lasts");
+    }
+    if (lacksFirstLook(known, verdict, isBusy) && ageMs(first) < firstLookMs) {
+      return judgement(0, last, "waiting for the first answers of the new tasks");
+    }
+  }
+  return judgement(Number.POSITIVE_INFINITY);
+}
+
+/** The tasks of the current spec, and for each slot the last one before them. Those that have failed are neither. */
+function sidesOf(service: Service, slots: readonly Slot[]): { fresh: Task[]; old: Task[] } {
+  const fresh: Task[] = [];
+  const old: Task[] = [];
+  for (const slot of slots) {
+    const tasks = slot.tasks.filter((task) => !task.trafficFailure);
+    const isFresh = (task: Task): boolean =>
+      specVersionOf(task) === specVersionOf(service) || slot.clean.includes(task);
+    fresh.push(...tasks.filter(isFresh));
+    const former = tasks.findLast((task) => !isFresh(task) && runningAtMs(task) !== undefined);
+    if (former !== undefined) old.push(former);
+  }
+  return { fresh, old };
+}
+
+function atStart(old: readonly Counts[], wasBusy: boolean): UpdateTraffic {
+  const { requests, errors } = sumOf(old);
+  return {
+    oldRequests: requests,
+    oldErrors: errors,
+    wasBusy,
+    passed: false,
+    sawOutage: false,
+    canaryEnded: false,
+    watchedTaskId: "",
+    failure: "",
+  };
+}
+
+function lacksFirstLook(known: UpdateTraffic, verdict: Verdict, isBusy: boolean): boolean {
+  return (known.wasBusy || isBusy) && !known.passed && verdict.requests < firstLookRequests;
+}
+
+function isUp(task: Task): boolean {
+  return observedState(task) === "RUNNING" && task.desiredState === "RUNNING";
+}
+
+function upAtMs(task: Task): number {
+  return runningAtMs(task) ?? 0;
+}

@@ -1,0 +1,49 @@
+import { canaryLabel, canaryShareShape, readCanaryShare } from "../base/canary-share.ts";
+import type { Service } from "../gen/skep/Service.ts";
+import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
+import { isRouted } from "./routes/service-routes.ts";
+import { desiredReplicas, isReplicated } from "./service-mode.ts";
+import { invalid } from "./validate/common-checks.ts";
+
+/**
+ * The percentage of the requests that new tasks get while the service has old ones. It is undefined once the canary of
+ * the update was judged or resumed, and in a rollback. It already holds before the update's status is written.
+ */
+export function canaryPercentOf({ spec, updateStatus }: Service): number | undefined {
+  const text = spec?.annotations?.labels[canaryLabel];
+  if (text === undefined || updateStatus?.traffic?.canaryEnded || !isRouted(spec)) return undefined;
+  const state = updateStatus?.state ?? "UPDATING";
+  return state === "UPDATING" || state === "UPDATE_PAUSED" ? readCanaryShare(text) : undefined;
+}
+
+/** Whether a canary is on trial, and the task that it is to replace runs on meanwhile. */
+export function hasCanaryBesideOld(service: Service): boolean {
+  return canaryPercentOf(service) !== undefined && mayOverlap(service.spec);
+}
+
+/** Throws INVALID_ARGUMENT for a malformed label. */
+export function checkCanary(spec: ServiceSpec): void {
+  const text = spec.annotations?.labels[canaryLabel];
+  if (text === undefined || readCanaryShare(text) !== undefined) return;
+  throw invalid(`update-canary "${text}" (label ${canaryLabel})`, `give ${canaryShareShape}`);
+}
+
+/** Warns of a canary that the service cannot have. */
+export function canaryWarnings(spec: ServiceSpec | null): string[] {
+  if (spec?.annotations?.labels[canaryLabel] === undefined) return [];
+  const start = `updates of service ${spec.annotations.name} have no canary`;
+  if (!isRouted(spec)) return [`${start}, because it has no route; add one with --route`];
+  if (mayOverlap(spec) || !isReplicated({ spec }) || desiredReplicas({ spec }) !== 1) return [];
+  return [
+    `${start}, because it would write to the mounts of the only old task; use more replicas, or --update-order start-first if the program allows two writers`,
+  ];
+}
+
+// Stop-first protects the data of a slot from a second writer.
+function mayOverlap(spec: ServiceSpec | null): boolean {
+  const mounts = spec?.task?.container?.mounts ?? [];
+  return (
+    spec?.update?.order === "START_FIRST" ||
+    mounts.every(({ type, source, readOnly }) => readOnly || type === "TMPFS" || source === "")
+  );
+}
