@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { must } from "../../src/base/assert.ts";
-import { systemClock } from "../../src/base/clock.ts";
+import { type Clock, systemClock } from "../../src/base/clock.ts";
 import type { AcmeSpecInput } from "../../src/gen/skep/AcmeSpec.ts";
 import { renewalIdOf } from "../../src/manager/certificates/acme/renewal.ts";
 import { timestampMs } from "../../src/model/time.ts";
@@ -18,7 +18,12 @@ describe("the leader with an ACME authority", () => {
   let skippedMs: number;
   let authority: MockAuthority;
   let leader: CertificateLeader;
-  const clock = { ...systemClock, now: () => Date.now() + skippedMs };
+  const clock: Clock = {
+    ...systemClock,
+    now: () => Date.now() + skippedMs,
+    // Pauses are shortened, and deadlines are not.
+    setTimer: (ms, fn) => systemClock.setTimer(ms <= 1_000 ? ms / 20 : ms, fn),
+  };
 
   beforeEach(async () => {
     skippedMs = 0;
