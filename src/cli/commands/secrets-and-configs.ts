@@ -19,6 +19,7 @@ import {
   type OpenSession,
   printList,
 } from "../session.ts";
+import { type LabelChanges, updateLabels } from "./file-labels.ts";
 
 type Noun = "secret" | "config";
 
@@ -27,6 +28,8 @@ type Noun = "secret" | "config";
  * lower.
  */
 const dataBytesMax = 4 * 1024 * 1024;
+
+type UpdateOptions = UpdateFileOptions & LabelChanges;
 
 interface CreateOptions {
   label?: string[];
@@ -104,7 +107,13 @@ function addSecretOrConfigCommands(program: Command, noun: Noun, open: OpenSessi
     .argument("[file]", "file to read, or - for standard input", "-")
     .option("-d, --detach", "do not wait for the services")
     .option("-q, --quiet", "do not show progress")
-    .action(async (name: string, file: string, options: UpdateFileOptions) => {
+    .option("--label-add <label>", "add a label, key=value, and keep the content", collect)
+    .option("--label-rm <key>", "remove a label, and keep the content", collect)
+    .action(async (name: string, file: string, options: UpdateOptions, { args }: Command) => {
+      if (options.labelAdd !== undefined || options.labelRm !== undefined) {
+        if (args.length > 1) throw invalid("file", file, "left out when labels change");
+        return await updateLabels(open(), noun, name, options);
+      }
       const read = file === "-" ? () => readInput(noun, process.stdin) : () => readArgument(file);
       await updateFile(open(), noun, name, read, options);
     });

@@ -54,12 +54,12 @@ export class OwnCertificates {
   /** Scans all secrets. */
   all(view: StoreView): OwnCertificate[] {
     return [...view.all("secret")].flatMap((secret) =>
-      secret.superseded ? [] : (this.of(secret) ?? []),
+      secret.superseded ? [] : (this.#of(secret) ?? []),
     );
   }
 
   /** Undefined also for a wrong content, which a version that did not know the label may have accepted. */
-  of(secret: Secret): OwnCertificate | undefined {
+  #of(secret: Secret): OwnCertificate | undefined {
     if (secret.spec === null || !isCertificateSecret(secret.spec)) return undefined;
     if (!this.#read.has(secret)) {
       try {

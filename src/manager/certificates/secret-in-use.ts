@@ -1,25 +1,26 @@
-import type { Secret } from "../../gen/skep/Secret.ts";
+import type { SitePair } from "../../gen/skep/SitePair.ts";
 import { timestampMs } from "../../model/time.ts";
 import { invalid } from "../../model/validate/common-checks.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { certificateLabel, OwnCertificates, ownFor } from "./own-certificates.ts";
+import {
+  certificateLabel,
+  isCertificateSecret,
+  OwnCertificates,
+  ownFor,
+} from "./own-certificates.ts";
 import { RoutedHosts, stackOf } from "./routed-hosts.ts";
 
 /**
  * Throws INVALID_ARGUMENT if a route is served with the secret's certificate, and no other secret can take over. No
  * service names such a secret, so it looks unused to those who clean up.
  */
-export function checkNotServed(view: StoreView, secret: Secret, nowMs: number): void {
-  const secrets = new OwnCertificates();
-  const own = secrets.of(secret);
-  if (own === undefined || secret.superseded) return;
-  const name = own.pair.origin;
-  const others = secrets
+export function checkNotServed(view: StoreView, name: string, nowMs: number): void {
+  if (!isCertificateSecret(view.byName("secret", name)?.spec)) return;
+  const isValid = ({ validFrom, expiresAt }: SitePair) =>
+    timestampMs(validFrom) <= nowMs && nowMs < timestampMs(expiresAt);
+  const others = new OwnCertificates()
     .all(view)
-    .filter(({ pair }) => pair.origin !== name)
-    .filter(
-      ({ pair }) => timestampMs(pair.validFrom) <= nowMs && nowMs < timestampMs(pair.expiresAt),
-    );
+    .filter(({ pair }) => pair.origin !== name && isValid(pair));
   for (const [host, service] of new RoutedHosts().all(view)) {
     const served = view.get("certificate", host)?.served;
     if (served?.issuer !== "ISSUER_SECRET" || served.origin !== name) continue;

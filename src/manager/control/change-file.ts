@@ -5,6 +5,7 @@ import type { ContentOutcome } from "../../gen/skep/ContentOutcome.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import { stackLabel } from "../../model/validate/annotations.ts";
 import type { Transaction } from "../../store/store-view.ts";
+import { checkOwnCertificate } from "../certificates/own-certificates.ts";
 import type { FileTable } from "../file-versions/references.ts";
 import { type FileObject, type FileSpec, fileName, putVersion } from "../file-versions/versions.ts";
 import { rollOut } from "./file-rollout.ts";
@@ -38,7 +39,9 @@ export function changeFile(
       const foreign = change ? `${name} does not belong to stack ${change.deployedStack}: ` : "";
       throw onlyLabels(`; ${foreign}change the data with "skep ${table} update ${name} FILE"`);
     }
-    tx.update(table, { ...stored, spec: { ...spec, annotations: wanted.annotations } });
+    const labelled = { ...spec, annotations: wanted.annotations };
+    if (table === "secret") checkOwnCertificate(labelled, spec, context.nowMs);
+    tx.update(table, { ...stored, spec: labelled });
     return { id: stored.id };
   }
   const { id, outcome } = putVersion(tx, table, wanted, context);

@@ -9,6 +9,8 @@ import { validateConfigSpec } from "../../model/validate/config.ts";
 import { validateSecretSpec } from "../../model/validate/secret.ts";
 import type { InputOf, ObjectOf } from "../../store/objects.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { checkOwnCertificate } from "../certificates/own-certificates.ts";
+import { checkNotServed } from "../certificates/secret-in-use.ts";
 import { checkVersion, nameConflict, required, resolve } from "../common/resolve.ts";
 import { type FileTable, usesFile } from "../file-versions/references.ts";
 import { type FileObject, fileName, versionsOf } from "../file-versions/versions.ts";
@@ -96,6 +98,7 @@ function fileOperations<T extends FileTable>(
     async create(requested) {
       const spec = required(requested, `the ${table}'s spec`);
       validateSpec(spec);
+      if (table === "secret") checkOwnCertificate(spec, undefined, clock.now());
       const id = newId(random);
       await store.update((tx) => {
         const name = spec.annotations?.name ?? "";
@@ -122,7 +125,10 @@ function fileOperations<T extends FileTable>(
           ({ id }) => id,
         );
         checkUnused(table, name, usersOf(tx, table, ids));
-        if (table === "secret" && !object.superseded) checkNotForRepository(tx, name);
+        if (table === "secret" && !object.superseded) {
+          checkNotForRepository(tx, name);
+          checkNotServed(tx, name, clock.now());
+        }
         for (const id of ids) tx.remove(table, id);
       });
       return {};

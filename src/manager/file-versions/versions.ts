@@ -10,6 +10,7 @@ import { validateConfigSpec } from "../../model/validate/config.ts";
 import { validateSecretSpec } from "../../model/validate/secret.ts";
 import type { ObjectOf } from "../../store/objects.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
+import { checkOwnCertificate } from "../certificates/own-certificates.ts";
 import { checkNotForRepository } from "../repository/spec.ts";
 import type { FileTable } from "./references.ts";
 
@@ -62,6 +63,7 @@ export function putVersion(
   if (table === "secret") validateSecretSpec({ driver: null, ...spec });
   else validateConfigSpec(spec);
   const current = tx.byName(table, fileName({ spec }));
+  if (table === "secret") checkOwnCertificate(spec, current?.spec, context.nowMs);
   const found = findVersion(tx, table, spec);
   if (current !== undefined && found?.id !== current.id)
     supersede(tx, table, current, context.nowMs);

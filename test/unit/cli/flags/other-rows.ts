@@ -449,6 +449,13 @@ function fileObjectRows(noun: "secret" | "config"): Record<string, OtherRows> {
         "--template-driver": [bad("--template-driver", "jinja", "use golang", "daemon")],
       },
     },
+    [`${noun} update`]: {
+      rest: ["s1"],
+      rows: {
+        "--label-add": [bad("--label-add", "=x", "key=value")],
+        "--label-rm": [bad("--label-rm", "a=b", "a key, without =value")],
+      },
+    },
     [`${noun} ls`]: { rest: [], rows: list },
     [`${noun} inspect`]: { rest: ["s1"], rows: prettyInspect },
   };

@@ -1,0 +1,33 @@
+import type { ConfigJson } from "../../rest/wire/config.ts";
+import { invalid, parseLabels } from "../input/values.ts";
+import type { Session } from "../session.ts";
+
+export interface LabelChanges {
+  readonly labelAdd?: readonly string[];
+  readonly labelRm?: readonly string[];
+}
+
+/** Changes the labels of a secret or config, which restarts no task. */
+export async function updateLabels(
+  session: Session,
+  noun: "secret" | "config",
+  name: string,
+  { labelAdd = [], labelRm = [] }: LabelChanges,
+): Promise<void> {
+  const added = parseLabels("--label-add", labelAdd);
+  const pair = labelRm.find((key) => key.includes("="));
+  if (pair !== undefined) throw invalid("--label-rm", pair, "a key, without =value");
+  const { client } = session;
+  const { ID, Version, Spec } = await client.get<ConfigJson>(
+    `/${noun}s/${encodeURIComponent(name)}`,
+  );
+  const present = Object.entries(Spec.Labels ?? {});
+  const missing = labelRm.find((key) => !present.some(([other]) => other === key));
+  if (missing !== undefined) throw invalid("--label-rm", missing, `a label of ${noun} ${name}`);
+  const kept = Object.fromEntries(present.filter(([key]) => !labelRm.includes(key)));
+  await client.post(`/${noun}s/${ID}/update`, {
+    query: { version: Version.Index },
+    body: { Name: Spec.Name, Labels: { ...kept, ...added } },
+  });
+  session.print(name);
+}
