@@ -1,10 +1,13 @@
 import assert from "node:assert/strict";
+import { systemRandom } from "../../../src/base/random.ts";
 import type { ServiceInput } from "../../../src/gen/skep/Service.ts";
 import type { TaskInput } from "../../../src/gen/skep/Task.ts";
 import { featureRecorder } from "../../../src/manager/features/record-features.ts";
 import { versionCollector } from "../../../src/manager/file-versions/collector.ts";
 import { fileTables } from "../../../src/manager/file-versions/references.ts";
 import { makeCurrent, putVersion } from "../../../src/manager/file-versions/versions.ts";
+import { readBackup, writeBackup } from "../../../src/manager/recovery/backup.ts";
+import { newBackupKey } from "../../../src/manager/recovery/backup-key.ts";
 import { aCluster, aNode, aService, aServiceSpec, aTask } from "../../support/builders.ts";
 import { createMemoryStore, type MemoryStore } from "../../support/memory-proposer.ts";
 
@@ -43,6 +46,29 @@ for (const table of fileTables) {
       assert.equal(await memory.store.update((tx) => makeCurrent(tx, table, "v2", 2_000)), true);
       assert.equal(current()?.id, "v2");
       await assert.rejects(put(""), /0 bytes given/);
+    });
+
+    it("are the same after a restore from a backup", async () => {
+      for (const text of ["a", "b", "c", "b"]) await put(text);
+      memory.seed("node", aNode());
+      const key = newBackupKey(systemRandom);
+      const metadata = {
+        contentVersion: 1 as const,
+        clusterId: aCluster().id,
+        nodeId: aNode().id,
+        index: 1,
+        createdAt: "2026-01-02T03:04:05.000Z",
+        skepVersion: "9.9.9",
+      };
+      const file = writeBackup(memory.store.stateMachine, metadata, key, systemRandom);
+      const { snapshot } = await readBackup(file, key);
+      memory = createMemoryStore();
+      await memory.store.stateMachine.restore(snapshot);
+      assert.equal(current()?.id, "v2");
+      assert.deepEqual(
+        [...versionCollector.allKeys(memory.store.view())],
+        [`${table}/v1`, `${table}/v3`],
+      );
     });
 
     it("need managers that know them, and the cluster records that", async () => {
