@@ -56,6 +56,7 @@ describe("the console", function () {
     for (const node of ["h1", "h2"]) await cell(node, /web.\d: running/).waitFor();
     await cell("h1", /crash.1: restarting .*exit \(3\)/).waitFor();
     await cell("Without a node", /picky.1: pending \(no suitable node/).waitFor();
+    await shows("service picky runs 0 of 1 tasks: no suitable node");
     await assertAccessible(page, "overview");
   });
 

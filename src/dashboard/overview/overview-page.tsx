@@ -36,7 +36,7 @@ export function OverviewPage() {
   return (
     <Page title="Overview" actions={filter.field}>
       <Totals cluster={cluster} cells={cells} usage={usage} />
-      <Problems />
+      <Problems matches={filter.matches} />
       <div class="heading">
         <h2>Placement</h2>
         <p class="row legend muted">

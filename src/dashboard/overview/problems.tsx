@@ -7,9 +7,10 @@ import { usePolled } from "../state/use-polled.ts";
 const shownMax = 6;
 
 /** The list of `skep status`. It is left out while it is empty or cannot be read. */
-export function Problems() {
+export function Problems({ matches }: { readonly matches: (text: string) => boolean }) {
   const { value, error } = usePolled<ProblemsJson>("/swarm/problems");
-  const problems = error === undefined ? (value?.Problems ?? []) : [];
+  const all = error === undefined ? (value?.Problems ?? []) : [];
+  const problems = all.filter(({ Text }) => matches(Text));
   if (problems.length === 0) return null;
   const rows = problems.map((problem) => <Row key={problem.ID} problem={problem} />);
   return (
@@ -39,5 +40,6 @@ function Row({ problem }: { readonly problem: ProblemJson }) {
 
 function linkOf({ Object: object, ObjectID }: ProblemJson): string | undefined {
   if (object === "service" || object === "node") return href(`${object}s`, ObjectID);
+  if (object === "stack") return href("stacks", ObjectID);
   return object === "volume" ? href("volumes") : undefined;
 }

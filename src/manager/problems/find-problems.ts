@@ -4,7 +4,9 @@ import type { StoreView } from "../../store/store-view.ts";
 import { swarmBackupProblems, volumeBackupProblems } from "./backup-problems.ts";
 import { nodeProblems, quorumProblems } from "./node-problems.ts";
 import { problemOf, theSwarm } from "./problem.ts";
+import { releaseProblems } from "./release-problems.ts";
 import { serviceProblems } from "./service-problems.ts";
+import { siteProblems } from "./site-problems.ts";
 
 /** Further problems are only counted. */
 const problemsMax = 1_000;
@@ -19,6 +21,8 @@ export function* findProblems(view: StoreView, nowMs: number): Generator<readonl
   yield quorumProblems(view);
   for (const node of [...view.all("node")]) yield nodeProblems(node);
   for (const service of [...view.all("service")]) yield serviceProblems(view, service, nowMs);
+  yield releaseProblems(view, nowMs);
+  yield siteProblems(view, nowMs);
   for (const volume of [...view.all("volume")]) yield volumeBackupProblems(volume, nowMs);
   yield swarmBackupProblems(view, nowMs);
   if (view.cluster()?.webhook?.error) {

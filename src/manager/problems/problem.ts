@@ -13,6 +13,9 @@ export type ProblemKind =
   | "volume"
   | "job"
   | "update"
+  | "release"
+  | "route"
+  | "certificate"
   | "backup"
   | "webhook"
   | "more";
@@ -21,6 +24,9 @@ export type ProblemKind =
 export type Subject = Pick<Problem, "object" | "objectId" | "name" | "stack">;
 
 const textLengthMax = 500;
+
+/** How long an update or deploy that has undone itself stays a problem, unless another one follows. */
+export const undoneMs = 3_600_000;
 
 export const theSwarm: Subject = { object: "swarm", objectId: "", name: "swarm", stack: "" };
 

@@ -8,10 +8,7 @@ import { isUnassigned, observedAtMs, shouldRun } from "../orchestrator/task-fact
 import { isPaused, isRollback, startedAtMs } from "../orchestrator/updates/update-status.ts";
 import { judgeService } from "./judge-service.ts";
 import { patienceMs } from "./judge-slot.ts";
-import { problemOf, serviceSubject } from "./problem.ts";
-
-/** How long an update that has rolled itself back stays a problem, unless the service is changed before. */
-const rolledBackMs = 3_600_000;
+import { problemOf, serviceSubject, undoneMs } from "./problem.ts";
 
 /** Pure: at most one problem of the service's tasks, and one of its update. */
 export function serviceProblems(view: StoreView, service: Service, nowMs: number): Problem[] {
@@ -38,12 +35,12 @@ function updateFault(view: StoreView, service: Service, nowMs: number): string |
     return [status.message, task ? causeOf(task) : record?.cause].filter(Boolean).join(": ");
   }
   if (status.state === "ROLLBACK_COMPLETED" && isAutomatic) {
-    if (nowMs - timestampMs(status.completedAt) > rolledBackMs) return undefined;
-    // A task that has failed by its answers has not ended, so only the message names it.
-    const cause =
-      /^rollback completed after (.+)/.exec(status.message)?.[1] ??
-      service.failures?.records.findLast(({ at }) => timestampMs(at) <= startedAtMs(service))
-        ?.cause;
+    if (nowMs - timestampMs(status.completedAt) > undoneMs) return undefined;
+    const record = service.failures?.records.findLast(
+      ({ at }) => Math.abs(startedAtMs(service) - timestampMs(at)) < patienceMs,
+    );
+    // The message has the cause only if the tasks have failed by their answers.
+    const cause = /^rollback completed after (.*)/.exec(status.message)?.[1] ?? record?.cause;
     return ["its update has failed and was rolled back", cause].filter(Boolean).join(": ");
   }
   if (status.state !== "UPDATING" && status.state !== "ROLLBACK_STARTED") return undefined;

@@ -5,7 +5,7 @@ import type { ClusterApi } from "../../backend/cluster-api.ts";
 import { type Annotated, type Deployer, nameOf, stackOf } from "./deployer.ts";
 
 /** The problems of the swarm that concern every stack. */
-const ofManagers = ["no-leader", "quorum", "more"];
+const ofAllStacks = ["no-leader", "quorum", "route", "more"];
 
 /**
  * What a deployer sees: the services, tasks and config data of the own stacks. Nodes, networks and the names of secrets
@@ -78,7 +78,9 @@ export function stackReads(cluster: ClusterApi, deployer: Deployer): Partial<Clu
     async listProblems(request) {
       const problems = (await cluster.listProblems(request)).problems.filter(
         ({ kind, object, stack }) =>
-          deployer.deploys(stack) || object === "node" || ofManagers.includes(kind),
+          deployer.deploys(stack) ||
+          object === "node" ||
+          (object === "swarm" && ofAllStacks.includes(kind)),
       );
       return { problems };
     },

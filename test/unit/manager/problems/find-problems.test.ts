@@ -2,14 +2,16 @@ import assert from "node:assert/strict";
 import { must } from "../../../../src/base/assert.ts";
 import type { ClusterInput } from "../../../../src/gen/skep/Cluster.ts";
 import type { NodeInput } from "../../../../src/gen/skep/Node.ts";
+import type { ReleaseInput } from "../../../../src/gen/skep/Release.ts";
 import type { ServiceInput } from "../../../../src/gen/skep/Service.ts";
 import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
 import type { Task } from "../../../../src/gen/skep/Task.ts";
 import type { VolumeInput } from "../../../../src/gen/skep/Volume.ts";
 import { findProblems, listProblems } from "../../../../src/manager/problems/find-problems.ts";
 import { judgeService } from "../../../../src/manager/problems/judge-service.ts";
+import { stackLabel } from "../../../../src/model/validate/annotations.ts";
 import { aCluster, aNode, aService, aServiceSpec, aTaskSpec } from "../../../support/builders.ts";
-import { createMemoryStore } from "../../../support/memory-proposer.ts";
+import { createMemoryStore, type MemoryStore } from "../../../support/memory-proposer.ts";
 import { ago, exit1, nowMs, task } from "./tasks.ts";
 
 interface Given {
@@ -275,6 +277,72 @@ describe("the problems of nodes and backups", () => {
     assert.deepEqual(
       [problems.length, problems.at(-1)?.text],
       [1001, "3 more problems are not listed"],
+    );
+  });
+});
+
+describe("the problems of sites and releases", () => {
+  const routed = (name: string, stack: string) =>
+    aService({
+      id: name,
+      spec: aServiceSpec({
+        annotations: { name, labels: { "skep.routes": "shop.test:80", [stackLabel]: stack } },
+        replicated: { replicas: 0 },
+      }),
+    });
+  const linesOf = (seed: (memory: MemoryStore) => void, features = ["routes"]): string[] => {
+    const memory = createMemoryStore();
+    memory.seed("node", aNode({ description: { hostname: "host1", features } }));
+    memory.seed("service", routed("a", "shop"));
+    seed(memory);
+    const found = [...findProblems(memory.store.view(), nowMs)].flat();
+    return found.map(({ kind, stack, text }) => `${kind} [${stack}] ${text}`);
+  };
+  const ownCertificate = (days: number) => (memory: MemoryStore) => {
+    const times = { validFrom: ago(300 * 86_400), expiresAt: ago(-days * 86_400) };
+    const served = { issuer: "ISSUER_SECRET", origin: "tls", ...times } as const;
+    memory.seed("certificate", { id: "shop.test", wanted: "ISSUER_SECRET", served });
+  };
+  const failure = (seconds: number): ReleaseInput => ({
+    state: "RELEASE_FAILED",
+    failure: { message: "its migration has failed" },
+    endedAt: ago(seconds),
+  });
+  const releases =
+    (...given: ReleaseInput[]) =>
+    (memory: MemoryStore) =>
+      memory.seed(
+        "release",
+        ...given.map((one, index) => ({
+          id: `r${index}`,
+          stack: "shop",
+          number: index + 1,
+          ...one,
+        })),
+      );
+  const failed = /^release \[shop\] release 1 of stack shop has failed: its migration has failed$/;
+
+  const rows: Record<string, [(memory: MemoryStore) => void, RegExp]> = {
+    "a valid certificate": [ownCertificate(60), /^$/],
+    "one that expires": [ownCertificate(3), /^certificate \[shop\] site shop.test: .* expires at/],
+    "a route that another stack has": [
+      (memory) => memory.seed("service", routed("b", "bank")),
+      /^route \[bank\] the route shop.test of service b is not served: another stack has/,
+    ],
+    "a failed release": [releases(failure(60)), failed],
+    "one that is tried again": [releases(failure(60), { state: "RELEASE_DEPLOYING" }), failed],
+    "one with a good successor": [releases(failure(60), { state: "RELEASE_DEPLOYED" }), /^$/],
+    "one of yesterday": [releases(failure(86_400)), /^$/],
+    "one of a removed stack": [releases({ ...failure(60), stack: "blog" }), /^$/],
+  };
+  for (const [name, [seed, want]] of Object.entries(rows)) {
+    it(name, () => assert.match(linesOf(seed).join("\n"), want));
+  }
+
+  it("a node without a proxy", () => {
+    assert.match(
+      linesOf(() => {}, ["volumes"]).join(),
+      /^route \[\] routes on host1: .*upgrade it$/,
     );
   });
 });

@@ -1,10 +1,13 @@
 import assert from "node:assert/strict";
+import { ClusterError } from "../../../../src/base/errors.ts";
 import { requestFor } from "../../../../src/manager/alerts/webhook-request.ts";
+import { createControlApi } from "../../../../src/manager/control/control-api.ts";
 import { problemOf, theSwarm } from "../../../../src/manager/problems/problem.ts";
 import { stackLabel } from "../../../../src/model/validate/annotations.ts";
 import type { ProblemsJson } from "../../../../src/rest/wire/problem.ts";
 import { aNode, aService, aServiceSpec } from "../../../support/builders.ts";
 import { ControlDaemon } from "../../../support/control-daemon.ts";
+import { seededRandom } from "../../../support/seeded-random.ts";
 import { GuardedApi } from "../../rest/access/guarded-api.ts";
 import { ago, task } from "./tasks.ts";
 
@@ -98,6 +101,28 @@ describe("problems, failures and the webhook in the API", () => {
     await assert.rejects(api.allowed("ci", "GET /services/bank/failures"), /deploy=bank/);
     await assert.rejects(api.allowed("bob", "GET /swarm/webhook"), /admin/);
   });
+
+  for (const [code, want] of [
+    ["UNIMPLEMENTED", ["node-down", "replicas", "replicas"]],
+    ["DEADLINE_EXCEEDED", ["no-leader"]],
+  ] as const) {
+    it(`are listed by a follower whose leader answers ${code}`, async () => {
+      breakStacks();
+      const follower = createControlApi({
+        ...daemon.memory,
+        local: () => undefined,
+        leaderAddress: () => "leader",
+        history: { since: () => [] },
+        channels: { unary: () => Promise.reject(new ClusterError(code, "no")) },
+        random: seededRandom(1),
+      });
+      const { problems } = await follower.listProblems({});
+      assert.deepEqual(
+        problems.map(({ kind }) => kind),
+        want,
+      );
+    });
+  }
 
   it("never show the URL", async () => {
     const outputs = [await set("https://me:hush@ntfy.test/hush"), await set("--after=5m")];

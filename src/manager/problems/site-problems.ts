@@ -1,0 +1,41 @@
+import { routeName } from "../../base/routes/route-text.ts";
+import type { Problem } from "../../gen/skep/Problem.ts";
+import { certificateState } from "../../model/certificates/certificate-state.ts";
+import { rankRoutes } from "../../model/routes/routes-in-force.ts";
+import type { StoreView } from "../../store/store-view.ts";
+import { routeItem } from "../routes/route-items.ts";
+import { proxyWarnings } from "../routes/route-warnings.ts";
+import { problemOf, theSwarm } from "./problem.ts";
+
+/** Pure: the routes that are not served, and the certificates that somebody must see to. */
+export function siteProblems(view: StoreView, nowMs: number): Problem[] {
+  const services = [...view.all("service")].flatMap((service) => routeItem(service) ?? []);
+  if (services.length === 0) return [];
+  const ofProxies = proxyWarnings(view).join("; ");
+  const problems = ofProxies === "" ? [] : [problemOf(theSwarm, "route", ofProxies)];
+  const hosts = new Set<string>();
+  for (const { route, service, lostTo } of rankRoutes(services)) {
+    const { id, serviceName: name, stack } = service;
+    if (lostTo !== undefined) {
+      const other = lostTo.stack === stack ? `service ${lostTo.serviceName}` : "another stack";
+      const text = `the route ${routeName(route)} of service ${name} is not served: ${other} has it or its host`;
+      const subject = { object: "service", objectId: id, name, stack };
+      problems.push(problemOf(subject, "route", text, routeName(route)));
+    } else if (!hosts.has(route.host)) {
+      hosts.add(route.host);
+      problems.push(...certificateProblems(view, route.host, stack, nowMs));
+    }
+  }
+  return problems;
+}
+
+function certificateProblems(
+  view: StoreView,
+  host: string,
+  stack: string,
+  nowMs: number,
+): Problem[] {
+  const state = certificateState(view.get("certificate", host), view.cluster()?.acme, nowMs);
+  const subject = { object: "site", objectId: host, name: host, stack };
+  return state.isProblem ? [problemOf(subject, "certificate", `site ${host}: ${state.note}`)] : [];
+}
