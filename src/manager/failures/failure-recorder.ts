@@ -20,8 +20,6 @@ const pauseMs = { news: 5_000, repetition: 30_000 };
 const waitingMax = 3;
 /** When more services wait, their logs are read only when their turn comes. */
 const earlyReadersMax = 50;
-/** A new leader gives the nodes this long to connect, before it asks for the logs of failures that nobody recorded. */
-const takeOverMs = 5_000;
 
 export interface FailureRecorderDeps {
   readonly store: Store;
@@ -55,6 +53,7 @@ export class FailureRecorder {
     this.#unsubscribe = store.subscribe((events) => {
       for (const event of events) this.#notice(event);
     });
+    // A former leader may not have recorded its last failures.
     const missed: Task[] = [];
     for (const task of store.view().all("task")) {
       if (!hasFailed(task)) continue;
@@ -63,7 +62,7 @@ export class FailureRecorder {
     }
     missed.sort((a, b) => observedAtMs(a) - observedAtMs(b));
     for (const task of missed) this.#add(task, false);
-    this.#wake(takeOverMs);
+    this.#wake();
   }
 
   async stop(): Promise<void> {
@@ -81,7 +80,7 @@ export class FailureRecorder {
     // A task that was asked to stop may end with code 0 just before.
     if (event.object.status?.state === "COMPLETE" && !shouldRun(event.previous)) return;
     this.#add(event.object, true);
-    this.#wake(0);
+    this.#wake();
   }
 
   #add(task: Task, mayRead: boolean): void {
@@ -104,18 +103,18 @@ export class FailureRecorder {
   }
 
   #read({ taskId }: Failure): ReturnType<typeof readLastLines> {
-    return readLastLines(taskId, this.#deps.logs, this.#deps.clock);
+    return readLastLines(taskId, this.#deps, this.#stopping.signal);
   }
 
-  #wake(delayMs: number): void {
-    if (this.#waiting.size > 0) this.#loop ??= this.#run(delayMs);
+  #wake(): void {
+    if (this.#waiting.size > 0) this.#loop ??= this.#run();
   }
 
-  async #run(delayMs: number): Promise<void> {
+  async #run(): Promise<void> {
     const { clock, log } = this.#deps;
     const { signal } = this.#stopping;
     const pause = (ms: number) => sleep(clock, ms, signal).catch(() => {});
-    await pause(delayMs);
+    await pause(0);
     while (this.#waiting.size > 0 && !signal.aborted) {
       // This fails when the leadership is lost. The next leader finds the tasks that are still in the history.
       await this.#write().catch((err: unknown) => log.debug({ err }, "failures were not recorded"));

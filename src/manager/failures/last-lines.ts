@@ -1,5 +1,5 @@
-import { withDeadline } from "../../base/async/deadline.ts";
-import type { Clock } from "../../base/clock.ts";
+import { anySignal } from "../../base/async/any-signal.ts";
+import { type Clock, sleep } from "../../base/clock.ts";
 import type { Failure } from "../../gen/skep/Failure.ts";
 import type { LogMessage } from "../../gen/skep/LogMessage.ts";
 import type { LogBroker } from "../logs/log-broker.ts";
@@ -9,32 +9,46 @@ const lineLengthMax = 500;
 /** Earlier lines are left out to stay below this. */
 const bytesMax = 3_000;
 const timeoutMs = 5_000;
+const retryMs = 500;
 
-/** Reads the end of a task's log from its node. Never rejects. */
+type Lines = Pick<Failure, "logLines" | "logError">;
+
+/** Reads the end of a task's log from its node, which may not have found a new leader yet. Never rejects. */
 export async function readLastLines(
   taskId: string,
-  broker: Pick<LogBroker, "subscribe">,
-  clock: Clock,
-): Promise<Pick<Failure, "logLines" | "logError">> {
-  let logLines: string[] = [];
+  { logs, clock }: { readonly logs: Pick<LogBroker, "subscribe">; readonly clock: Clock },
+  stopping: AbortSignal,
+): Promise<Lines> {
+  const late = new AbortController();
+  const timer = clock.setTimer(timeoutMs, () => late.abort());
+  const signal = anySignal(stopping, late.signal);
+  try {
+    while (!signal.aborted) {
+      const logLines = await readOnce(taskId, logs, signal).catch(() => undefined);
+      if (logLines !== undefined && !signal.aborted) return { logLines, logError: "" };
+      await sleep(clock, retryMs, signal).catch(() => {});
+    }
+    return { logLines: [], logError: "its node did not send the log" };
+  } finally {
+    timer.cancel();
+    late.abort();
+  }
+}
+
+async function readOnce(
+  taskId: string,
+  logs: Pick<LogBroker, "subscribe">,
+  signal: AbortSignal,
+): Promise<string[]> {
+  let lines: string[] = [];
   const take = async (messages: LogMessage[]): Promise<void> => {
     const own = messages.filter(({ context }) => context?.taskId === taskId);
-    logLines = lastLines([...logLines, ...own.slice(-linesMax).map(({ data }) => lineOf(data))]);
+    lines = lastLines([...lines, ...own.slice(-linesMax).map(({ data }) => lineOf(data))]);
   };
-  const request = {
-    selector: { serviceIds: [], nodeIds: [], taskIds: [taskId] },
-    options: { streams: [], follow: false, tail: linesMax, since: null, until: null },
-  };
-  const reading = new AbortController();
-  try {
-    const read = broker.subscribe(request, take, reading.signal);
-    await withDeadline(clock, timeoutMs, "reading a log", read);
-    return { logLines, logError: "" };
-  } catch {
-    return { logLines, logError: "its node did not send the log" };
-  } finally {
-    reading.abort();
-  }
+  const selector = { serviceIds: [], nodeIds: [], taskIds: [taskId] };
+  const options = { streams: [], follow: false, tail: linesMax, since: null, until: null };
+  await logs.subscribe({ selector, options }, take, signal);
+  return lines;
 }
 
 function lineOf(data: Buffer): string {

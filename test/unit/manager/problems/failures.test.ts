@@ -161,11 +161,18 @@ describe("the failure recorder", () => {
   it("keeps the cause if the node does not answer", async () => {
     log = () => assert.fail("the node is down");
     await fail();
-    await memory.clock.run(0);
+    await memory.clock.run(5000);
     assert.deepEqual(
       [records()[0]?.cause, records()[0]?.logError],
       [exit1, "its node did not send the log"],
     );
+  });
+
+  it("asks again for the log of a node that is just connecting", async () => {
+    log = () => (counts.reads < 3 ? assert.fail("the node is not there") : ["late"]);
+    await fail();
+    await memory.clock.run(1000);
+    assert.deepEqual(records()[0]?.logLines, ["late"]);
   });
 
   it("under a new leader adds what the former one has missed", async () => {
