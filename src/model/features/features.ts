@@ -92,7 +92,7 @@ const rows = {
     cluster: ({ acme, siteCa }) => Boolean(acme ?? siteCa),
     table: "certificate",
   },
-  webhook: { title: "webhooks", since: "0.4.0", cluster: ({ webhook }) => Boolean(webhook) },
+  webhook: { title: "webhooks", since: "0.3.0", cluster: ({ webhook }) => Boolean(webhook) },
   "port-addresses": { title: "ports on chosen addresses", since: "0.3.0", endpoint: hasBoundPorts },
   privileges: {
     title: "devices, privileges and security options of services",
