@@ -9,7 +9,7 @@ import { problemOf, theSwarm } from "./problem.ts";
 
 /** Pure: the routes that are not served, and the certificates that somebody must see to. */
 export function siteProblems(view: StoreView, nowMs: number): Problem[] {
-  const services = [...view.all("service")].flatMap((service) => routeItem(service) ?? []);
+  const services = [...view.all("service")].flatMap((service) => routeItem(view, service) ?? []);
   if (services.length === 0) return [];
   const ofProxies = proxyWarnings(view).join("; ");
   const problems = ofProxies === "" ? [] : [problemOf(theSwarm, "route", ofProxies)];
