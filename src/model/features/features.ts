@@ -88,7 +88,7 @@ const rows = {
   },
   certificates: {
     title: "certificates of sites",
-    since: "0.4.0",
+    since: "0.3.0",
     cluster: ({ acme, siteCa }) => Boolean(acme ?? siteCa),
     table: "certificate",
   },
