@@ -27,6 +27,8 @@ export interface LeaderLoopDeps {
   readonly store: Store;
   readonly raft: RaftControl;
   readonly clock: Clock;
+  /** The clock of the host, if `clock` is the cluster's. */
+  readonly hostClock?: Clock;
   readonly random: Random;
   readonly log: Logger;
   readonly answers: TaskAnswers;
@@ -42,8 +44,10 @@ export function startLeaderLoops(deps: LeaderLoopDeps): { stop(): Promise<void> 
   const orchestration = startOrchestration(deps);
   const rotation = new ReconcileLoop(rotationReconciler(deps.random), { ...deps, debounceMs: 100 });
   const tunnelKeys = new ReconcileLoop(tunnelKeysReconciler(deps.random), deps);
-  const certificates = new ReconcileLoop(new CertificateReconciler(), deps);
-  const acme = new AcmeLoop(deps);
+  // Browsers and authorities go by the true time, and the cluster's time stays ahead for long after a wrong clock.
+  const byHostClock = { ...deps, clock: deps.hostClock ?? deps.clock };
+  const certificates = new ReconcileLoop(new CertificateReconciler(), byHostClock);
+  const acme = new AcmeLoop(byHostClock);
   const volumes = new ReconcileLoop(volumeReconciler, deps);
   const backups = new ReconcileLoop(backupReconciler, deps);
   const features = new ReconcileLoop(featureRecorder, deps);

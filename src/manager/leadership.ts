@@ -31,6 +31,8 @@ export interface LeadershipDeps {
   /** Tells which hosts answer. Without it, tasks stay in rotation until their node is down. */
   readonly hosts?: HostWatches;
   readonly clock: Clock;
+  /** The clock of the host, if `clock` is the cluster's. */
+  readonly hostClock?: Clock;
   readonly random: Random;
   readonly log: Logger;
 }

@@ -261,6 +261,7 @@ export class Manager {
       takeOver: taking && ((tx) => takeOver(tx, { nodeId, raftId: ownId, address, ...taking })),
       peers: () => this.peers(),
       onLeading: () => resolveReady(),
+      hostClock: this.#deps.clock,
       log,
       clock,
     });

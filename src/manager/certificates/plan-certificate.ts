@@ -1,3 +1,4 @@
+import { backdateMs } from "../../ca/issuing/root-ca.ts";
 import type { AcmeSpec } from "../../gen/skep/AcmeSpec.ts";
 import type { SiteCertificate } from "../../gen/skep/SiteCertificate.ts";
 import type { SitePair } from "../../gen/skep/SitePair.ts";
@@ -64,9 +65,11 @@ function choose(facts: HostFacts, nowMs: number): Omit<CertificatePlan, "wakeAtM
   const [issued, served] = [present?.acme?.issued, present?.served];
   if (isUsable(issued)) return { wanted, served: issued };
   if (!served) return { wanted, served: "sign" };
+  // A leader with a wrong clock may have signed one that browsers do not accept yet.
+  const hasBegun = timestampMs(served.validFrom) - backdateMs / 2 <= nowMs;
   const stays =
     served.issuer === "ISSUER_CLUSTER"
-      ? isUsable(served) && served.origin === caFingerprint
+      ? hasBegun && isUsable(served) && served.origin === caFingerprint
       : isOrdered;
   return { wanted, served: stays ? served : "sign" };
 }

@@ -111,7 +111,7 @@ function judgeUnordered(
   }
   if (!acme?.spec || !isKnownTo(id, acme.spec)) return fine;
   const note =
-    "Skep cannot order a wildcard; a secret with the label skep.certificate can bring one";
+    "Skep cannot order a wildcard: put your own into a secret with the label skep.certificate";
   return { note, isProblem: false };
 }
 

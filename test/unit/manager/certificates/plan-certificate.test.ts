@@ -30,6 +30,7 @@ const rows: readonly (readonly [string, Given, string])[] = [
   ["a new host with ACME", { isOn: true }, "ACME sign"],
   ["a young one of the cluster", { served: cluster(50) }, "CLUSTER root 110"],
   ["an old one of the cluster", { served: cluster(40) }, "CLUSTER sign"],
+  ["one from a wrong clock", { served: cluster(101) }, "CLUSTER sign"],
   ["one of a former root", { served: cluster(99, "former") }, "CLUSTER sign"],
   [
     "an order that is done",
