@@ -1,13 +1,10 @@
-import { setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
+import { collectGarbage } from "./collect-garbage.ts";
 
 /** For the buffers of long streams. Each of 128 KiB or more would be mapped and faulted in anew (`freed-memory.ts`). */
 export const streamChunkBytes = 120 * 1024;
 
 /** Less than the 8 MiB by which V8 lets a small heap grow between two full collections. */
 const stepBytes = 4 * 2 ** 20;
-
-let collect: ((options: { type: "minor" }) => void) | undefined;
 
 /**
  * Passes on a stream of large, new buffers, and has the dead ones collected meanwhile. They hardly fill the young
@@ -22,16 +19,6 @@ export async function* collectingBehind<Chunk extends Uint8Array>(
     bytes += chunk.length;
     if (bytes < stepBytes) continue;
     bytes = 0;
-    collect ??= exposeCollector();
-    collect({ type: "minor" });
-  }
-}
-
-function exposeCollector(): NonNullable<typeof collect> {
-  setFlagsFromString("--expose-gc");
-  try {
-    return runInNewContext("gc");
-  } finally {
-    setFlagsFromString("--no-expose-gc");
+    collectGarbage("young");
   }
 }

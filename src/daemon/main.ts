@@ -1,6 +1,7 @@
 import { createSecureContext } from "node:tls";
 import { CommanderError } from "commander";
 import { pino } from "pino";
+import { collectGarbage } from "../base/collect-garbage.ts";
 import { errorMessage, isClusterError } from "../base/errors.ts";
 import { returnFreedMemory } from "../base/freed-memory.ts";
 import { limitMajorCollections, shortenMinorCollections } from "../base/heap.ts";
@@ -49,9 +50,7 @@ async function main(): Promise<void> {
   }
   let daemon: Daemon | undefined;
   const starting = Daemon.start(config, log);
-  // The first TLS context parses all of Node's root certificates. That is done here, while the start waits for the disk
-  // and for nft, and not in the first `swarm init`, `join` or pull.
-  setImmediate(createSecureContext);
+  setImmediate(prepareForRequests);
   let stopping = false;
   for (const signal of ["SIGTERM", "SIGINT", "SIGPWR"] as const) {
     process.on(signal, () => {
@@ -76,6 +75,17 @@ async function main(): Promise<void> {
   });
   // An unhandled rejection is a bug, but the node still needs its daemon.
   process.on("unhandledRejection", (error) => log.error({ err: error }, "unhandled rejection"));
+}
+
+/**
+ * Does what every daemon does once, and would otherwise do in its first `swarm init`, `join` or pull. The start waits
+ * for the disk and for nft meanwhile.
+ */
+function prepareForRequests(): void {
+  // The first TLS context parses all of Node's root certificates.
+  createSecureContext();
+  // Loading has left the code cache and a copy of the source behind, a tenth of the daemon's memory.
+  collectGarbage("all");
 }
 
 /**
