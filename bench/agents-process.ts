@@ -2,6 +2,7 @@ import { systemClock } from "../src/base/clock.ts";
 import { isClusterError } from "../src/base/errors.ts";
 import { joinCluster } from "../src/ca/node/ca-client.ts";
 import type { TlsIdentity } from "../src/rpc/credentials.ts";
+import { until } from "../test/support/until.ts";
 import { realCounters } from "./metrics/real-counters.ts";
 import { SimulatedAgent } from "./simulated-agent.ts";
 
@@ -25,8 +26,11 @@ export interface AgentsReport {
   readonly error?: string;
 }
 
-/** Number of agents of this process that join at the same time. */
-const joinsMax = 24;
+/**
+ * Number of agents of this process that join at the same time. With more, its event loop would stall until the other
+ * agents give up their connections, which cannot happen to agents on machines of their own.
+ */
+const joinsMax = 4;
 const [address = "", token = "", name = ""] = process.argv.slice(2);
 const agents: SimulatedAgent[] = [];
 let made = 0;
@@ -66,6 +70,7 @@ async function join(count: number): Promise<void> {
       made += 1;
       agent.start();
       agents.push(agent);
+      await until("a session", 5 * 60_000, () => agent.sessions > 0, 20);
     }
   };
   await Promise.all(Array.from({ length: joinsMax }, work));

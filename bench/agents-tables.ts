@@ -17,6 +17,8 @@ export interface Figures {
   readonly back: Cost;
   /** Number of running nodes that the manager declared down at any time. */
   readonly wronglyDown: number;
+  /** How often an agent had to open a new session before the kill. It shows that the machine was overloaded. */
+  readonly lostSessions: number;
   /** The manager's resident memory before the kill, and the most that it had until then. */
   readonly megabytes: number;
   readonly peakMegabytes: number;
@@ -58,6 +60,7 @@ export function formatTargets(all: readonly Figures[]): string {
       ({ back }) => `${back.seconds.toFixed(0)} s`,
       "≤ 60 s at 2,000",
     ],
+    ["sessions lost before the kill", ({ lostSessions }) => `${lostSessions}`],
     ["living nodes declared down", ({ wronglyDown }) => `${wronglyDown}`, "0"],
   ]);
 }

@@ -28,6 +28,8 @@ const { values: options } = parseArgs({
   },
 });
 const minuteMs = 60_000;
+/** So many agents of each process join between two lines of output. */
+const joinStep = 100;
 const clockTicksPerSecond = 100;
 
 let network: TestNetwork | undefined;
@@ -87,7 +89,17 @@ async function measure(
   const gone = options.short ? 0 : Math.round(count / 10 / crowd.size) * crowd.size;
 
   const join = await part(`${count} agents joined`, async () => {
-    await crowd.ask(() => ({ kind: "join", count: count / crowd.size }));
+    // The steps show how many agents a machine holds that is too small for all.
+    for (let left = count / crowd.size; left > 0; left -= joinStep) {
+      const { agents, sessions } = await crowd.ask(() => ({
+        kind: "join",
+        count: Math.min(left, joinStep),
+      }));
+      const cpu = cpuSeconds(manager.pid).toFixed(0);
+      print(
+        `${agents} agents, ${sessions - agents} sessions lost, ${downCount(manager)} down, ${cpu} s of the manager's CPU time`,
+      );
+    }
     await allReady(manager, count + 1);
   });
   await pause(5_000);
@@ -113,6 +125,7 @@ async function measure(
     });
   }
 
+  const { agents, sessions } = await crowd.ask(() => ({ kind: "report" }));
   const megabytes = memoryMegabytes(manager, "VmRSS");
   const peakMegabytes = memoryMegabytes(manager, "VmHWM");
   const back = await part("all agents are back", async () => {
@@ -135,6 +148,7 @@ async function measure(
     vanish,
     back,
     wronglyDown,
+    lostSessions: sessions - agents,
     megabytes,
     peakMegabytes,
   };
