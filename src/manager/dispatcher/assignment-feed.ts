@@ -10,14 +10,12 @@ import type { StoreEvent } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
 import { AssignmentIndex, type DirtyItem } from "./assignment-index.ts";
 import { isOnlyProgress } from "./assignment-items.ts";
+import { FeedPace } from "./feed-pace.ts";
 import { partsOf } from "./message-parts.ts";
 import { NodeAssignments } from "./node-assignments.ts";
 import { ProxyHolds } from "./proxy-holds.ts";
 import { goesOutOfService, isStopping, StopHolds } from "./stop-holds.ts";
 import { Wakeup } from "./wakeup.ts";
-
-/** How long to collect changes for one message. */
-const batchMs = 10;
 
 interface Subscriber {
   readonly assignments: NodeAssignments;
@@ -29,6 +27,7 @@ export class AssignmentFeed {
   readonly #store: Store;
   readonly #clock: Clock;
   readonly #index = new AssignmentIndex();
+  readonly #pace: FeedPace;
   readonly #holds: StopHolds;
   readonly #proxyHolds: ProxyHolds;
   readonly #subscribers = new Map<string, Subscriber>();
@@ -38,6 +37,7 @@ export class AssignmentFeed {
   constructor(deps: { readonly store: Store; readonly clock: Clock; readonly log: Logger }) {
     this.#store = deps.store;
     this.#clock = deps.clock;
+    this.#pace = new FeedPace(deps.clock);
     const onRelease = (task: Task) => this.#markTaskDirty(task.nodeId, `task/${task.id}`);
     this.#holds = new StopHolds({ clock: deps.clock, log: deps.log, onRelease });
     this.#proxyHolds = new ProxyHolds(deps.clock, onRelease);
@@ -80,7 +80,7 @@ export class AssignmentFeed {
           for (const part of partsOf(message, takesParts)) await write(part);
         }
         await subscriber.wakeup.wait(signal);
-        if (!signal.aborted) await sleep(this.#clock, batchMs);
+        if (!signal.aborted) await sleep(this.#clock, this.#pace.batchMsFor(nodeId));
       }
     } finally {
       if (this.#subscribers.get(nodeId) === subscriber) this.#subscribers.delete(nodeId);

@@ -2,6 +2,7 @@
 export class Wakeup {
   #isSet = false;
   #resolve: (() => void) | undefined;
+  #signal: AbortSignal | undefined;
 
   wake(): void {
     this.#isSet = true;
@@ -11,12 +12,13 @@ export class Wakeup {
   /** Resolves at the next `wake`, immediately if there was one since the last wait, or when `signal` is aborted. */
   async wait(signal: AbortSignal): Promise<void> {
     if (!this.#isSet && !signal.aborted) {
-      const onAbort = (): void => this.#resolve?.();
-      signal.addEventListener("abort", onAbort, { once: true });
+      // A loop passes the same signal each time, and adding a listener is slow.
+      if (signal !== this.#signal)
+        signal.addEventListener("abort", () => this.#resolve?.(), { once: true });
+      this.#signal = signal;
       await new Promise<void>((resolve) => {
         this.#resolve = resolve;
       });
-      signal.removeEventListener("abort", onAbort);
       this.#resolve = undefined;
     }
     this.#isSet = false;
