@@ -22,7 +22,8 @@ export class History {
   readonly stepMs: number;
   readonly #width: number;
   readonly #length: number;
-  readonly #ring: Float32Array;
+  /** It grows to its full length as it fills, because many tasks end early. */
+  #ring = new Float32Array(0);
   #firstStep: number | undefined;
   #lastStep = -1;
   /** How many additions the means of the last step include. */
@@ -32,7 +33,6 @@ export class History {
     this.#width = width;
     this.stepMs = stepMs;
     this.#length = historyMs / stepMs;
-    this.#ring = new Float32Array(this.#length * this.#width);
   }
 
   /** Times must not decrease. */
@@ -78,6 +78,7 @@ export class History {
 
   #advanceTo(step: number): void {
     this.#firstStep ??= step;
+    this.#makeRoom(step - this.#firstStep + 1);
     const first = Math.max(this.#firstStep, this.#lastStep + 1, step - this.#length + 1);
     for (let cleared = first; cleared <= step; cleared += 1) {
       const offset = this.#offsetOf(cleared);
@@ -87,7 +88,14 @@ export class History {
     this.#additions = 0;
   }
 
+  #makeRoom(points: number): void {
+    if (this.#ring.length >= Math.min(points, this.#length) * this.#width) return;
+    const ring = new Float32Array(Math.min(8 * points, this.#length) * this.#width);
+    ring.set(this.#ring);
+    this.#ring = ring;
+  }
+
   #offsetOf(step: number): number {
-    return (step % this.#length) * this.#width;
+    return ((step - (this.#firstStep ?? 0)) % this.#length) * this.#width;
   }
 }
