@@ -21,6 +21,10 @@ const flagsWithValue = ["-H", "--host", "-c", "--context", "--tlscacert", "--tls
 // Only the group that the command line names is loaded, which keeps `skep --help` fast.
 const groups: readonly Group[] = [
   {
+    words: { deploy: "Build and deploy the project in this folder, and go back if that fails" },
+    load: async () => (await import("./commands/deploy.ts")).addDeployCommand,
+  },
+  {
     words: { swarm: "Manage the swarm" },
     load: async () => (await import("./commands/swarm.ts")).addSwarmCommands,
   },

@@ -94,6 +94,31 @@ const secretKeys = table(
   },
   "list",
 );
+
+export const buildSecretKeys = table(
+  {
+    ...each("source target", applied()),
+    ...each("uid gid mode", warned("set it in RUN --mount")),
+  },
+  "list",
+);
+
+/** `skep deploy` and `stack deploy --build` read these. Without a build they are all ignored, with one warning. */
+export const buildKeys = table({
+  context: applied("a folder, not a URL"),
+  ...each("dockerfile dockerfile_inline args target labels tags", applied()),
+  ...each("no_cache pull network extra_hosts shm_size", applied()),
+  platforms: applied("one at most"),
+  secrets: buildSecretKeys,
+  ...each("cache_from cache_to", warned("builds use only the node's own cache")),
+  ...each("provenance sbom", warned("images get no attestations", { except: [false] })),
+  ulimits: warned("steps have the limits of the daemon"),
+  additional_contexts: refused("move the files into the context, or use COPY --from=IMAGE"),
+  ssh: refused("pass a key under secrets"),
+  ...each("entitlements privileged", refused("steps get no privileges", { except: [false] })),
+  isolation: refused("it is for Windows", { except: ["", "default"] }),
+});
+
 const fileKeys = table(each("source target uid gid mode", applied()), "list");
 
 /** The keys of each service in a compose file, in their long syntax. */
@@ -115,6 +140,7 @@ export const serviceKeys = table(
     logging: table(each("driver options", applied())),
     configs: fileKeys,
     secrets: secretKeys,
+    build: buildKeys,
     depends_on: dependencyKeys,
     deploy: deployKeys,
     networks: attachmentKeys,
@@ -134,7 +160,6 @@ export const serviceKeys = table(
     ...each("cpu_count cpu_percent cpu_period cpu_rt_period cpu_rt_runtime", warned(useLimits)),
     ...each("attach develop provider", warned("only docker compose uses it")),
     ...each("pull_policy pull_refresh_after", warned("nodes pull missing images")),
-    build: warned("build the image on any node of the swarm first"),
     container_name: warned("tasks are named after their service"),
     credential_spec: warned("it is for Windows"),
     domainname: warned("include it in hostname"),

@@ -10,6 +10,8 @@ const buildParameters: Fields = {
   ...all("dockerfile t extrahosts q nocache pull buildargs labels networkmode platform target"),
   ...all("memory memswap cpushares cpusetcpus cpusetmems cpuperiod cpuquota shmsize ulimits"),
   ...each("rm forcerm", applied("no build leaves a container")),
+  stack: applied("skips the build if a release of this stack has an image of the same inputs"),
+  dryRun: applied("with stack, only says whether that is so"),
   cachefrom: warned("builds use only the node's own cache", { except: ["[]", "null"] }),
   version: refused("BuildKit is served only to buildx; install it, or set DOCKER_BUILDKIT=0", {
     except: ["1"],

@@ -25,6 +25,8 @@ export interface TagOrigin {
   readonly isPushed?: boolean;
   /** Whether the node pulled the tag for a task, and no person asked for it. */
   readonly isForTask?: boolean;
+  /** Whether a deploy made the tag, so that it is needed only as long as its release. */
+  readonly isForRelease?: boolean;
 }
 
 /** A manifest list of which all platforms are stored. */

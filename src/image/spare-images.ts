@@ -23,9 +23,15 @@ export function withLostTags(
   });
 }
 
+/** Pure: the image, with a tag that no longer keeps it from being collected. */
+export function withReleaseTag(image: StoredImage, tag: string): StoredImage {
+  const origin = { ...originOf(image, tag), isForRelease: true };
+  return { ...image, isSpare: true, tagOrigins: { ...image.tagOrigins, [tag]: origin } };
+}
+
 function hasOwnTag(image: StoredImage): boolean {
   return image.tags.some((tag) => {
-    const { kind, isForTask } = originOf(image, tag);
-    return kind === "made" || (kind === "pulled" && isForTask !== true);
+    const { kind, isForTask, isForRelease } = originOf(image, tag);
+    return (kind === "made" && isForRelease !== true) || (kind === "pulled" && isForTask !== true);
   });
 }

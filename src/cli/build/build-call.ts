@@ -50,7 +50,13 @@ export function buildQuery(options: BuildOptions): URLSearchParams {
 
 /** The headers of POST /build, with the secrets and the stored credentials. Throws INVALID_ARGUMENT. */
 export async function buildHeaders({ secret = [] }: BuildOptions): Promise<Record<string, string>> {
-  const secrets = await Promise.all(secret.map(readSecret));
+  return await secretsHeaders(await Promise.all(secret.map(readSecret)));
+}
+
+/** Like `buildHeaders`, for secrets that have been read. */
+export async function secretsHeaders(
+  secrets: readonly (readonly [id: string, content: Buffer])[],
+): Promise<Record<string, string>> {
   const bytes = secrets.reduce((sum, [, content]) => sum + content.length, 0);
   checkFileSize(bytes, "the content of all secrets", secretBytesMax);
   const encoded = secrets.map(([id, content]) => [id, content.toString("base64")]);

@@ -1,10 +1,9 @@
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
-import { createInterface } from "node:readline";
 import type { Command } from "commander";
 import { formatBytes } from "../../base/size.ts";
-import type { BuildLineJson } from "../../rest/wire/build.ts";
 import { type BuildOptions, buildHeaders, buildQuery } from "../build/build-call.ts";
+import { sendBuild } from "../build/send-build.ts";
 import { readBounded, readFlagBytes } from "../input/flag-file.ts";
 import { invalid } from "../input/values.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
@@ -46,7 +45,7 @@ export function addBuildCommands(program: Command, open: OpenSession): void {
 }
 
 async function build(session: Session, directory: string, options: BuildOptions): Promise<void> {
-  const path = `/build?${buildQuery(options)}`;
+  const query = buildQuery(options);
   const headers = await buildHeaders(options);
   if ((await stat(directory).catch(() => undefined))?.isDirectory() !== true) {
     throw invalid("<directory>", directory, "a directory");
@@ -55,18 +54,7 @@ async function build(session: Session, directory: string, options: BuildOptions)
   const dockerfile = await (file === "-"
     ? readBounded(process.stdin, "the Dockerfile")
     : readFlagBytes("--file", file));
-  // Loading this module late keeps `--help` and completion fast.
-  const { packContext } = await import("../build/pack-context.ts");
-  const upload = await packContext(directory, dockerfile);
-  const body = await session.client
-    .stream("POST", path, { headers, upload }, session.interrupted)
-    .catch((error: unknown) => {
-      throw upload.errored ?? error;
-    });
-  for await (const line of createInterface({ input: body })) {
-    const { error, stream } = JSON.parse(line) as BuildLineJson;
-    if (error !== undefined) throw new Error(error);
-    // Like a log, this is the output of programs, with their colours and progress bars.
-    if (stream !== undefined) session.print(stream.replace(/\n$/, ""), true);
-  }
+  // Like a log, this is the output of programs, with their colours and progress bars.
+  const print = (text: string): void => session.print(text.replace(/\n$/, ""), true);
+  await sendBuild(session, { query, headers, directory, dockerfile }, print);
 }

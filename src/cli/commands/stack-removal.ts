@@ -4,6 +4,7 @@ import type { TaskJson } from "../../rest/wire/task.ts";
 import { servicesOf } from "../compose/deploy/stack-state.ts";
 import { checkStackName, stackLabel } from "../compose/names.ts";
 import { ApiError } from "../connection/client.ts";
+import { removeReleases } from "../deploy/release-calls.ts";
 import { escapeControl } from "../output/escape-control.ts";
 import { pause } from "../pause.ts";
 import { filterQuery, type OpenSession, problemText, type Session } from "../session.ts";
@@ -19,7 +20,7 @@ export function addStackRemoval(stack: Command, open: OpenSession): void {
     .alias("remove")
     .alias("down")
     .description(
-      "Remove stacks with their services, secrets, configs and networks; volumes are kept",
+      "Remove stacks with their services, secrets, configs, networks and releases; volumes are kept",
     )
     .argument("<stack...>")
     .option("-d, --detach", "do not wait until the tasks have ended", true)
@@ -41,6 +42,8 @@ export async function removeStack(
   name: string,
   detach: boolean,
 ): Promise<string[]> {
+  // A release that is being deployed would create services again.
+  await removeReleases(session, name);
   const filters = filterQuery([], { label: [`${stackLabel}=${name}`] });
   const services = await servicesOf(session, name);
   const secrets = await session.client.get<SecretOrConfig[]>("/secrets", { filters });

@@ -1,7 +1,4 @@
-import { readFileSync, statSync } from "node:fs";
-import { dirname, resolve } from "node:path";
 import type { Command } from "commander";
-import { decodeText } from "../../base/decode-text.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { deployStack } from "../compose/deploy/deploy-stack.ts";
 import { dryRun, tryDryRun } from "../compose/deploy/dry-run.ts";
@@ -9,19 +6,17 @@ import { withChangedSecrets } from "../compose/deploy/file-versions.ts";
 import { makePlan } from "../compose/deploy/make-plan.ts";
 import { hasChanges, type StackPlan } from "../compose/deploy/plan-stack.ts";
 import { diffText, placementText } from "../compose/deploy/print-diff.ts";
-import type { ResolveImage } from "../compose/deploy/resolve-images.ts";
-import type { ComposeSource } from "../compose/files/load.ts";
+import { resolveChoices } from "../compose/deploy/resolve-images.ts";
 import { checkStackName } from "../compose/names.ts";
 import { configText } from "../compose/print-config.ts";
-import { problemLine } from "../compose/problems.ts";
-import { readStack } from "../compose/read-stack.ts";
-import type { Purpose } from "../compose/schema/check-project.ts";
-import type { StackModel } from "../compose/stack-model.ts";
-import { checkFileSize, readBounded, readFlagFile } from "../input/flag-file.ts";
+import { readComposeFiles, readModel } from "../compose/read-files.ts";
+import { buildImages } from "../deploy/build-images.ts";
+import { checkNoneUnderWay, listReleases } from "../deploy/release-calls.ts";
 import { parseChoice, parseDuration } from "../input/values.ts";
 import { escapeControlInLines } from "../output/escape-control.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
 import { addStackLists } from "./stack-lists.ts";
+import { addStackReleases, changesExitCode, diffReleases } from "./stack-releases.ts";
 import { addStackRemoval } from "./stack-removal.ts";
 
 interface FileOptions {
@@ -34,15 +29,13 @@ interface DiffOptions extends FileOptions {
 }
 
 interface DeployFlags extends DiffOptions {
+  readonly build?: boolean;
   readonly withRegistryAuth?: boolean;
   readonly detach?: boolean;
   readonly quiet?: boolean;
   readonly dryRun?: boolean;
   readonly waitTimeout: string;
 }
-
-/** The exit code of `diff` and `deploy --dry-run` when a deployment would change something. */
-const changesExitCode = 2;
 
 /** Adds `skep stack …` */
 export function addStackCommands(program: Command, open: OpenSession): void {
@@ -56,6 +49,7 @@ export function addStackCommands(program: Command, open: OpenSession): void {
       .description("Create a stack, or update it to match its compose files")
       .argument("<stack>"),
   )
+    .option("--build", "first build the images of the services that have `build`")
     .option("-d, --detach", "do not wait for anything but dependencies (default: wait for jobs)")
     .option("--no-detach", "wait for the result; the same as --detach=false")
     .option("-q, --quiet", "do not show progress")
@@ -74,21 +68,36 @@ export function addStackCommands(program: Command, open: OpenSession): void {
     stack
       .command("diff")
       .description(
-        "Show what deploy would create, change and remove (exit code 2 if there are changes)",
+        "Show what deploy would change, or what differs between two releases (exit code 2 if anything does)",
       )
-      .argument("<stack>"),
-  ).action(async (name: string, options: DiffOptions) => diff(open(), name, options));
+      .argument("<stack>")
+      .argument("[from]", "number of a release, in place of compose files")
+      .argument("[to]", "number of another release (default: the present one)"),
+  ).action(
+    async (
+      name: string,
+      from: string | undefined,
+      to: string | undefined,
+      options: DiffOptions,
+    ) => {
+      if (from === undefined) return await diff(open(), name, options);
+      if (options.composeFile === undefined)
+        return await diffReleases(open(), checkStackName(name), from, to);
+      throw new ClusterError("INVALID_ARGUMENT", "name either compose files or releases, not both");
+    },
+  );
   withFiles(
     stack
       .command("config")
       .description("Print the merged compose files with variables replaced, in long syntax"),
   ).action(async (options: FileOptions) => {
-    const { model, warnings } = await readModel(options, "print");
+    const { model, warnings } = readModel(await readComposeFiles(options.composeFile), "print");
     for (const warning of warnings)
       process.stderr.write(`WARNING: ${escapeControlInLines(warning)}\n`);
     process.stdout.write(`${configText(model)}\n`);
   });
   addStackRemoval(stack, open);
+  addStackReleases(stack, open);
   addStackLists(stack, open);
 }
 
@@ -117,6 +126,8 @@ async function deploy(session: Session, name: string, flags: DeployFlags): Promi
     await showPlan(session, plan, flags.prune ?? false);
     return;
   }
+  // Only a running release stands in the way, so a daemon that cannot say is no obstacle.
+  checkNoneUnderWay(await listReleases(session, name).catch(() => []));
   await deployStack(session, plan, {
     prune: flags.prune ?? false,
     withRegistryAuth: flags.withRegistryAuth ?? false,
@@ -157,50 +168,17 @@ function printChanges(session: Session, plan: StackPlan, prune: boolean): void {
   if (hasChanges(plan, prune)) process.exitCode = changesExitCode;
 }
 
-async function planOf(session: Session, name: string, options: DiffOptions): Promise<StackPlan> {
+async function planOf(
+  session: Session,
+  name: string,
+  options: DiffOptions & Partial<DeployFlags>,
+): Promise<StackPlan> {
   checkStackName(name);
-  const when: ResolveImage = parseChoice("--resolve-image", options.resolveImage, [
-    "always",
-    "changed",
-    "never",
-  ]);
-  const { model, warnings } = await readModel(options, "deploy");
+  const when = parseChoice("--resolve-image", options.resolveImage, resolveChoices);
+  const files = await readComposeFiles(options.composeFile);
+  const { model, warnings } = readModel(files, options.build ? "build" : "deploy");
   for (const warning of warnings) session.warn(warning);
-  return await makePlan(session, name, model, when);
-}
-
-/** Reads the files of `--compose-file`. Throws all errors together, each with its source location. */
-async function readModel(
-  { composeFile = [] }: FileOptions,
-  purpose: Purpose,
-): Promise<{ model: StackModel; warnings: string[] }> {
-  const paths = composeFile.flatMap((path) => path.split(","));
-  const first = paths[0];
-  if (first === undefined) {
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
-      "no compose file is given: name one with -c, or use -c - for standard input",
-    );
-  }
-  const sources: ComposeSource[] = [];
-  for (const file of paths) {
-    const content =
-      file === "-"
-        ? decodeText(await readBounded(process.stdin, "standard input"), "standard input")
-        : await readFlagFile("--compose-file", file);
-    sources.push({ file, text: content });
-  }
-  const folder = first === "-" ? process.cwd() : dirname(resolve(first));
-  const environment = (name: string): string | undefined => process.env[name];
-  const files = { readBytes: readProjectFile };
-  const { model, problems } = readStack(sources, folder, environment, files, purpose);
-  problems.check();
-  return { model, warnings: problems.warnings.map(problemLine) };
-}
-
-function readProjectFile(path: string): Buffer | undefined {
-  const found = statSync(path, { throwIfNoEntry: false });
-  if (found?.isFile() !== true) return undefined;
-  checkFileSize(found.size, path);
-  return readFileSync(path);
+  if (!options.build) return await makePlan(session, name, model, when);
+  const built = await buildImages(session, name, model, options);
+  return await makePlan(session, name, built.model, when, built.images);
 }

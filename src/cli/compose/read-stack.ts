@@ -8,6 +8,7 @@ import type { Variables } from "./files/substitute.ts";
 import { Problems } from "./problems.ts";
 import { checkObjects } from "./schema/check-objects.ts";
 import { checkProject, type Purpose } from "./schema/check-project.ts";
+import type { BuildFields } from "./schema/decode-service.ts";
 import { dependenciesOf, inDeployOrder } from "./schema/dependencies.ts";
 import { decodeProject, locationOf, type Project, type ProjectService } from "./schema/project.ts";
 import type { StackFile, StackModel } from "./stack-model.ts";
@@ -28,23 +29,40 @@ export function readStack(
   environment: Variables,
   files: StackFiles,
   purpose: Purpose = "deploy",
-): { readonly model: StackModel; readonly problems: Problems } {
+): { readonly model: StackModel; readonly problems: Problems; readonly variables: Variables } {
   const problems = new Problems();
   const texts = { read: (path: string) => textOf(files, path) };
   const { tree, variables } = loadTree(sources, folder, environment, texts, problems);
-  const project = decodeProject(tree, problems);
+  const project = decodeProject(tree, problems, purpose === "build");
   if (problems.errors.length === 0) checkProject(project, problems, tree.location, purpose);
   checkObjects(project, tree, problems);
   const reader = new ContentReader(variables, files, problems);
   const model: StackModel = {
     ...defined({ version: project.version, name: project.name }),
-    services: inDeployOrder(project).map((service) => reader.service(service, project)),
+    services: inDeployOrder(project).map((service) => ({
+      ...reader.service(service, project),
+      ...defined({ build: buildOf(service, folder, variables) }),
+    })),
     networks: named(project.networks),
     volumes: named(project.volumes),
     secrets: reader.contents("secret", named(project.secrets), project),
     configs: reader.contents("config", named(project.configs), project),
   };
-  return { model, problems };
+  return { model, problems, variables };
+}
+
+// An argument without a value takes that of the environment, or else is left to the Dockerfile.
+function buildOf(
+  { fields: { build } }: ProjectService,
+  folder: string,
+  variables: Variables,
+): BuildFields | undefined {
+  if (build === undefined) return undefined;
+  const args = Object.entries(build.args ?? {}).map(([name, value]) => [
+    name,
+    value ?? variables(name) ?? null,
+  ]);
+  return { context: folder, ...build, args: Object.fromEntries(args) };
 }
 
 class ContentReader {
@@ -87,6 +105,7 @@ class ContentReader {
       fields: {
         ...fields,
         ...defined({
+          build: service.writtenBuild,
           security_opt: fields.security_opt?.flatMap((one) => this.#option(one, service)),
         }),
         ...(ownVariables === undefined && envFiles.length === 0 ? {} : { environment }),

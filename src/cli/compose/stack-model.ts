@@ -1,14 +1,18 @@
 import type { NetworkFields, StackVolumeFields } from "./schema/decode-objects.ts";
-import type { ServiceFields } from "./schema/decode-service.ts";
+import type { BuildFields, ServiceFields } from "./schema/decode-service.ts";
 import type { Dependency } from "./schema/dependencies.ts";
 
 /** A service of a stack, with the variables of its env files included. */
 export interface StackService {
   readonly name: string;
-  readonly fields: Omit<ServiceFields, "environment" | "env_file"> & {
+  readonly fields: Omit<ServiceFields, "environment" | "env_file" | "build"> & {
+    /** As it is written. */
+    readonly build?: unknown;
     readonly environment?: Readonly<Record<string, string | null>>;
   };
   readonly dependsOn: readonly Dependency[];
+  /** Set if the image is to be built. It has a context, and its arguments have values. */
+  readonly build?: BuildFields;
 }
 
 /** A secret or config. `data` is absent when it is external. */

@@ -15,7 +15,7 @@ export function hintForDockerCommand(word: string, host: string): string | undef
     return `skep has no command "${word}"; docker's works with skepd: docker -H ${host} ${word} …${service}`;
   }
   if (word === "compose")
-    return 'skep has no command "compose"; use skep stack deploy -c FILE STACK';
+    return 'skep has no command "compose"; use skep deploy, or skep stack deploy -c FILE STACK';
   if (word === "buildx") return 'skep has no command "buildx"; use skep build';
   if (word === "search") {
     return 'skep has no command "search", because registries have no common API for it; use their web sites';

@@ -2,6 +2,11 @@ import type { Command } from "commander";
 
 /** Example command lines for the help of each command. A unit test parses all of them with the real commands. */
 export const examples: Readonly<Record<string, readonly string[]>> = {
+  deploy: [
+    "skep deploy",
+    "skep -c production deploy -f compose.yaml -f production.yaml",
+    "skep deploy --dry-run",
+  ],
   "swarm init": [
     "skep swarm init --advertise-addr 10.0.0.1",
     "skep swarm init --advertise-addr eth1 --default-addr-pool 10.20.0.0/16 --autolock",
@@ -114,7 +119,9 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
     "skep stack deploy -c compose.yml -c production.yml --prune --detach=false shop",
     "skep stack deploy -c compose.yml --dry-run shop",
   ],
-  "stack diff": ["skep stack diff -c compose.yml shop"],
+  "stack diff": ["skep stack diff -c compose.yml shop", "skep stack diff shop 3 5"],
+  "stack history": ["skep stack history", "skep stack history shop 4"],
+  "stack rollback": ["skep stack rollback", "skep stack rollback --to 3 shop"],
   "stack config": ["skep stack config -c compose.yml -c production.yml"],
   "stack rm": ["skep stack rm shop"],
   "stack ls": ["skep stack ls", "skep stack ls -q --filter name=shop"],

@@ -26,7 +26,7 @@ export async function pinImage(
       {},
       { headers, signal },
     );
-    return withDigest(spec, image, found);
+    return withDigest(spec, found.Descriptor.digest, found.Platforms);
   } catch (error) {
     // Without a daemon the command cannot work, so this is not only a warning about the registry.
     if (isClusterError(error, "UNAVAILABLE") && !signal.aborted) throw error;
@@ -39,18 +39,18 @@ export async function pinImage(
 }
 
 /** Pure: sets the digest and the platforms of the image. */
-function withDigest(
+export function withDigest(
   spec: ServiceSpecJson,
-  image: string,
-  { Descriptor, Platforms }: DistributionJson,
+  digest: string,
+  platforms: DistributionJson["Platforms"],
 ): ServiceSpecJson {
   const pinned = structuredClone(spec);
   const task = pinned.TaskTemplate;
-  task.ContainerSpec = { ...task.ContainerSpec, Image: `${image}@${Descriptor.digest}` };
-  if (Platforms.length > 0) {
+  task.ContainerSpec = { ...task.ContainerSpec, Image: `${task.ContainerSpec?.Image}@${digest}` };
+  if (platforms.length > 0) {
     task.Placement = {
       ...task.Placement,
-      Platforms: Platforms.map(({ os, architecture }) => ({ OS: os, Architecture: architecture })),
+      Platforms: platforms.map(({ os, architecture }) => ({ OS: os, Architecture: architecture })),
     };
   }
   return pinned;

@@ -126,6 +126,7 @@ export class NodeBuilder implements Builder {
         buildah: this.#buildah,
       };
       const image = await buildImage(request, source, deps);
+      if (request.deploy?.isDryRun) return image.id;
       for (const name of request.tags) events.emit("image", "tag", image.id, { name });
       return image.id;
     } finally {

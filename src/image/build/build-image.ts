@@ -13,6 +13,7 @@ import { triggersOfImage } from "./buildah/image-configs.ts";
 import { runtimeWrapper } from "./buildah/runtime-wrapper.ts";
 import { takeImage } from "./buildah/take-image.ts";
 import { checkWildcards } from "./check-wildcards.ts";
+import { buildKeyOf, type DeployImages, releaseTags, takeKnownImage } from "./deploy-builds.ts";
 import { argumentKeys } from "./dockerfile/argument-keys.ts";
 import { checkSyntax } from "./dockerfile/check-syntax.ts";
 import { contextPaths } from "./dockerfile/context-paths.ts";
@@ -23,11 +24,14 @@ import { ownContext, rewriteDockerfile } from "./dockerfile/rewrite.ts";
 import { withTriggerSteps } from "./dockerfile/triggers.ts";
 import { emptyContext, withWorkdirSteps } from "./dockerfile/workdir-steps.ts";
 import { digestInputs } from "./input-digests.ts";
+import { withLimits } from "./limited-builds.ts";
 import { withRenewals } from "./renewals.ts";
 import { writeSecrets } from "./write-secrets.ts";
 
 /** What one build works with. `cwd` and `runFolder` are empty folders of the same name, which the caller removes afterwards. */
-export type BuildDeps = Exchange & Omit<BaseImageDeps, "login"> & BuildEnvironment;
+export type BuildDeps = Exchange &
+  Omit<BaseImageDeps, "login"> &
+  BuildEnvironment & { readonly images: DeployImages };
 
 /**
  * Builds an image, and adds it to the store. Before any output, it throws INVALID_ARGUMENT for a wrong request or
@@ -38,7 +42,7 @@ export async function buildImage(
   request: BuildRequest,
   source: BuildSource,
   deps: BuildDeps,
-): Promise<Image> {
+): Promise<Pick<Image, "id">> {
   const { buildah, onOutput, cwd, runFolder } = deps;
   const tags = [...new Set(request.tags.map(checkedTag))];
   const options = { ...request, predefined: platformArgs(request.platform) };
@@ -62,9 +66,21 @@ export async function buildImage(
   const secretIds = await writeSecrets(steps, source, runFolder);
   const context = await fetchContext(contextPaths(steps));
   await checkWildcards(steps, context.folder, version);
+  const allowed = request.limitedTo ? withLimits(plain, request.limitedTo) : plain;
+
+  const { deploy } = request;
+  const baseIds = [...ofBases(({ id }) => id).values()];
+  const key = deploy
+    ? await buildKeyOf(request, steps, context, [text, baseIds, options.predefined])
+    : "";
+  if (deploy) {
+    const knownId = await takeKnownImage(deploy, request.noCache ? "" : key, tags, deps.images);
+    if (knownId !== "" || deploy.isDryRun) return { id: knownId };
+    await releaseTags(deploy, deps.images);
+  }
 
   const renewed = await withRenewals(
-    plain,
+    allowed,
     request,
     join(buildah.folder, "renewals"),
     basename(cwd),
@@ -100,6 +116,7 @@ export async function buildImage(
   );
   if (exitCode !== 0) throw output.failure();
   const platform = resultPlatform(plan, bases, request.platform);
+  deploy?.onResult({ key, architecture: platform.architecture });
   return await takeImage(
     output.imageId(),
     [...given.values()],

@@ -10,18 +10,22 @@ export const renewalLabel = "skep.renewal";
 /**
  * Begins each stage that was ever built without the cache with a label that names the latest such build, so that older
  * layers no longer match. Before 1.41, buildah would go back to the oldest ones in the next build. `folder` keeps these
- * names, and `buildName` is that of this build.
+ * names, and `buildName` is that of this build. The label also keeps the layers of a limited build apart.
  */
 export async function withRenewals(
   plan: BuildPlan,
-  { noCache, noCacheStages }: Pick<BuildRequest, "noCache" | "noCacheStages">,
+  {
+    noCache,
+    noCacheStages,
+    limitedTo = "",
+  }: Pick<BuildRequest, "noCache" | "noCacheStages" | "limitedTo">,
   folder: string,
   buildName: string,
 ): Promise<BuildPlan> {
   const stages: Stage[] = [];
   for (const stage of plan.stages) {
     const [from, ...rest] = stage.steps;
-    const file = join(folder, identityOf(stage));
+    const file = join(folder, identityOf(stage) + limitedTo);
     const isNamed = noCacheStages.some((name) => name.toLowerCase() === stage.name);
     const isRenewed = (noCache || isNamed) && rest.some(({ keyword }) => keyword === "RUN");
     if (isRenewed) {
@@ -29,11 +33,11 @@ export async function withRenewals(
       await writeFile(file, buildName);
     }
     const name = isRenewed ? buildName : await readFile(file, "utf8").catch(() => "");
-    if (from === undefined || name === "") {
+    if (from === undefined || name + limitedTo === "") {
       stages.push(stage);
       continue;
     }
-    const operands = `${renewalLabel}=${name}`;
+    const operands = `${renewalLabel}=${name}${limitedTo && `.${limitedTo}`}`;
     const label = {
       ...from,
       keyword: "LABEL",

@@ -2,11 +2,10 @@ import { type Clock, sleep } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Release } from "../../gen/skep/Release.ts";
 import type { Store } from "../../store/store.ts";
+import { readLastLines } from "../failures/last-lines.ts";
 import type { LogBroker } from "../logs/log-broker.ts";
 import { logWaitMs } from "./next-move.ts";
 
-const linesMax = 20;
-const lengthMax = 8 * 1024;
 const retryMs = 500;
 
 export interface FailureLogDeps {
@@ -65,25 +64,12 @@ async function lastLines(
   signal: AbortSignal,
   { logBroker, clock, store }: FailureLogDeps,
 ): Promise<string> {
-  const selector = { taskIds: [taskId], serviceIds: [], nodeIds: [] };
-  const options = { streams: [], follow: false, tail: linesMax, since: null, until: null };
   const untilMs = clock.monotonic() + logWaitMs;
-  while (store.view().get("task", taskId)?.nodeId) {
-    let text = "";
-    try {
-      await logBroker.subscribe(
-        { selector, options },
-        async (messages) => {
-          for (const { data } of messages) text = (text + data.toString()).slice(-lengthMax);
-        },
-        signal,
-      );
-      return text.replaceAll("\r\n", "\n").trimEnd();
-    } catch (error) {
-      // The node may not have found a new leader yet.
-      if (clock.monotonic() >= untilMs) throw error;
-      await sleep(clock, retryMs, signal);
-    }
+  while (store.view().get("task", taskId)?.nodeId && clock.monotonic() < untilMs) {
+    const { logLines, logError } = await readLastLines(taskId, logBroker, clock);
+    if (logError === "") return logLines.join("\n");
+    // The node may not have found a new leader yet.
+    await sleep(clock, retryMs, signal);
   }
   return "";
 }

@@ -21,6 +21,26 @@ export interface BuildRequest {
   /** "name:address" */
   readonly extraHosts: readonly string[];
   readonly limits: BuildLimits;
+  readonly deploy?: DeployBuild;
+  /** The stack of a user who may only deploy. Its steps share no cache with others, and cannot use the host's network. */
+  readonly limitedTo?: string;
+}
+
+/** An image that a deploy has built. */
+export interface KeyedImage {
+  /** A digest of all inputs; "" if they cannot be known. */
+  readonly key: string;
+  /** "name@id" */
+  readonly reference: string;
+  readonly architecture: string;
+}
+
+/** A build for a stack, which is skipped if one of its releases has an image of the same inputs (decision 0083). */
+export interface DeployBuild {
+  readonly known: readonly KeyedImage[];
+  /** Builds nothing. The result is "" unless the image is known. */
+  readonly isDryRun: boolean;
+  onResult(facts: Pick<KeyedImage, "key" | "architecture">): void;
 }
 
 /** The resources that each RUN instruction may use. */

@@ -60,7 +60,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
     {
       GET: ["/distribution/{name*}/json", "/runs/{id}/json"],
       POST: [
-        ...["/auth", "/secrets/{id}/update", "/configs/{id}/update"],
+        ...["/auth", "/build", "/secrets/{id}/update", "/configs/{id}/update"],
         ...stackObjects.map((list) => `${list}/create`),
         ...below("/services", "dry-run {id}/update {id}/rebalance {id}/pause {id}/resume"),
         "/services/privileges/dry-run",
@@ -91,7 +91,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
       PUT: ["/containers/{id}/archive"],
       POST: [
         ...["/nodes/{id}/update", "/tasks/{id}/exec", "/commit"],
-        ...["/build", "/build/prune", "/grpc", "/session"],
+        ...["/build/prune", "/grpc", "/session"],
         ...below("/swarm", "init join leave update unlock backup restore repository"),
         ...below("/swarm", "acme acme/retry site-ca/rotate"),
         ...below("/swarm/repository", "backup list restore"),

@@ -1,7 +1,8 @@
 /** A line of the response of POST /build. */
 export interface BuildLineJson {
   stream?: string;
-  aux?: { ID: string };
+  /** With `?stack=`, it has the key for the release too. In a dry run, `ID` is "" unless nothing needs to be built. */
+  aux?: { ID: string; BuildKey?: string; Architecture?: string };
   error?: string;
   /** `code` is the exit code of a RUN instruction. */
   errorDetail?: { message: string; code?: number };

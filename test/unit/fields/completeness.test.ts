@@ -85,7 +85,7 @@ describe("the table of fields", () => {
     // `stack config` prints the former. The latter are resolved before the file is decoded.
     assert.deepEqual(
       read.filter((path) => !applied.includes(path)).sort(),
-      ["build", "depends_on.NAME.restart", "isolation"].map((key) => `services.NAME.${key}`),
+      ["depends_on.NAME.restart", "isolation"].map((key) => `services.NAME.${key}`),
     );
     assert.deepEqual(
       applied.filter((path) => !read.includes(path)),

@@ -6,7 +6,7 @@ import type { StackModel } from "../stack-model.ts";
 import { warnOfMissingVolumes } from "./external-volumes.ts";
 import { withFailedJobs } from "./jobs.ts";
 import { missingExternals, planStack, type StackPlan } from "./plan-stack.ts";
-import { type ResolveImage, resolveImages } from "./resolve-images.ts";
+import { type BuiltImage, type ResolveImage, resolveImages } from "./resolve-images.ts";
 import { readState, type StackState } from "./stack-state.ts";
 
 /** Reads the state of the cluster and plans the deployment of the model. Rejects when an external object is missing. */
@@ -15,6 +15,7 @@ export async function makePlan(
   stack: string,
   model: StackModel,
   resolveImage: ResolveImage,
+  built?: ReadonlyMap<string, BuiltImage>,
 ): Promise<StackPlan> {
   const state = await readState(session, stack);
   const missing = missingExternals(model, state);
@@ -23,7 +24,7 @@ export async function makePlan(
   const ids = fileIds(state);
   const specs = model.services.map((service) => serviceSpecOf(stack, service, model, ids));
   const withheld = await withholdPrivileges(session.client, specs);
-  const resolved = await resolveImages(session, specs, state.services, resolveImage);
+  const resolved = await resolveImages(session, specs, state.services, resolveImage, built);
   const plan = planStack(stack, model, resolved, state);
   return await withFailedJobs(session, { ...plan, warnings: [...plan.warnings, ...withheld] });
 }

@@ -1,4 +1,5 @@
 import type { DryRunResponseJson, DryRunServiceJson } from "../../../rest/wire/dry-run.ts";
+import type { ServiceSpecJson } from "../../../rest/wire/service.ts";
 import { byText } from "../names.ts";
 import { type FieldChange, flatFields } from "./compare-specs.ts";
 import type { FileStep, ServiceStep, StackPlan } from "./plan-stack.ts";
@@ -41,20 +42,26 @@ function fileLines(noun: "secret" | "config", { request, action }: FileStep): st
 }
 
 function serviceLines({ name, spec, present, changes, runsAgain }: ServiceStep): string[] {
-  if (present === undefined) {
-    const fields = [...flatFields(spec)]
-      .filter(([field]) => field !== "Name" && !field.includes("[com.docker.stack."))
-      .sort(([a], [b]) => byText(a, b));
-    return [
-      `+ service ${name}`,
-      ...fields.flatMap(([field, value]) =>
-        value === "(present)" ? [] : [`    + ${field}: ${value}`],
-      ),
-    ];
-  }
+  if (present === undefined) return newServiceLines(spec);
   if (runsAgain) return [`~ service ${name} has failed, and runs again`];
   if (changes.length === 0) return [];
   return [`~ service ${name}`, ...changes.map((change) => `    ${changeLine(change)}`)];
+}
+
+/** Pure: a service that is created, with all of its fields. */
+export function newServiceLines(
+  spec: ServiceSpecJson,
+  networkName?: (id: string) => string | undefined,
+): string[] {
+  const fields = [...flatFields(spec, networkName)]
+    .filter(([field]) => field !== "Name" && !field.includes("[com.docker.stack."))
+    .sort(([a], [b]) => byText(a, b));
+  return [
+    `+ service ${spec.Name}`,
+    ...fields.flatMap(([field, value]) =>
+      value === "(present)" ? [] : [`    + ${field}: ${value}`],
+    ),
+  ];
 }
 
 /** Pure: describes a field that is added (+), removed (-) or changed (~). */

@@ -1,12 +1,21 @@
 import type { ServiceJson, ServiceSpecJson } from "../../../rest/wire/service.ts";
 import { registryAuthHeaders } from "../../connection/registry-auth.ts";
 import { isSameReference } from "../../input/image-names.ts";
-import { pinImage } from "../../service/pin-image.ts";
+import { pinImage, withDigest } from "../../service/pin-image.ts";
 import type { Session } from "../../session.ts";
 import { imageLabel } from "../names.ts";
 
 /** When to ask the registry for the current digest of a tag. */
-export type ResolveImage = "always" | "changed" | "never";
+export const resolveChoices = ["always", "changed", "never"] as const;
+export type ResolveImage = (typeof resolveChoices)[number];
+
+/** An image that was built for this deployment. */
+export interface BuiltImage {
+  /** "" in a dry run, if it would have to be built. */
+  readonly id: string;
+  readonly key: string;
+  readonly architecture: string;
+}
 
 /**
  * Replaces the tags of images in `specs` by digests, like `docker stack deploy --resolve-image`. A service whose image
@@ -19,12 +28,20 @@ export async function resolveImages(
   specs: readonly ServiceSpecJson[],
   services: readonly ServiceJson[],
   when: ResolveImage,
+  built: ReadonlyMap<string, BuiltImage> = new Map(),
 ): Promise<ServiceSpecJson[]> {
   const resolved: ServiceSpecJson[] = [];
   const pinnedSpecs = new Map<string, ServiceSpecJson>();
   for (const spec of specs) {
     const current = services.find((service) => service.Spec.Name === spec.Name)?.Spec;
     const image = imageOf(spec);
+    const own = built.get(image);
+    if (own !== undefined) {
+      // The tag is not asked for, because another build may have moved it already.
+      const platforms = own.architecture ? [{ os: "linux", architecture: own.architecture }] : [];
+      resolved.push(own.id === "" ? spec : withDigest(spec, own.id, platforms));
+      continue;
+    }
     const isSame = current !== undefined && current.Labels[imageLabel] === image;
     if (when === "never" || (when === "changed" && isSame)) {
       resolved.push(isSame ? withImageOf(spec, current) : spec);

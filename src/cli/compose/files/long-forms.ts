@@ -60,7 +60,13 @@ class LongForms {
     const noValue: Change = (item) => scalar(null, item.location);
     const noFields: Change = (item) => map({}, item.location);
     return changed(tree, {
-      build: (value) => this.#build(toMap(value, "context")),
+      build: (value) =>
+        changed(this.#build(toMap(value, "context")), {
+          args: (args) => this.#pairs(args, noValue),
+          labels: (labels) => this.#pairs(labels, emptyValue),
+          extra_hosts: hosts,
+          secrets: (secrets) => eachItem(secrets, (item) => [toMap(item, "source")]),
+        }),
       environment: (value) => this.#pairs(value, noValue),
       labels: (value) => this.#pairs(value, emptyValue),
       sysctls: (value) => this.#pairs(value, emptyValue),

@@ -3,12 +3,13 @@ import { conflictWithin, PortUses, portName } from "../../../base/port-addresses
 import { isVariableName, variableNameRule } from "../../../base/secret-variable.ts";
 import { child } from "../files/tree.ts";
 import type { Problems, SourceLocation } from "../problems.ts";
+import { checkBuild } from "./check-build.ts";
 import { checkDependencies } from "./dependencies.ts";
 import { locationOf, type Project, type ProjectService } from "./project.ts";
 import { checkPublishedPorts, portUse } from "./service-ports.ts";
 
-/** Why compose files are read. A service without an image can be printed, but not deployed. */
-export type Purpose = "deploy" | "print";
+/** Why compose files are read. "build" is a deploy that builds its images first. */
+export type Purpose = "deploy" | "build" | "print";
 
 /** Pure: reports contradictions, and references to objects that do not exist. */
 export function checkProject(
@@ -21,6 +22,7 @@ export function checkProject(
   for (const service of project.services) {
     const check = new ServiceCheck(service, project, problems);
     check.image(purpose);
+    checkBuild(service, project, problems);
     check.deploy();
     check.autoscale();
     check.ports();
@@ -45,9 +47,15 @@ class ServiceCheck {
   }
 
   image(purpose: Purpose): void {
-    const { build, image, healthcheck, restart } = this.#service.fields;
-    if (image === undefined && (build === undefined || purpose === "deploy")) {
-      this.#error(["image"], `${this.#path} needs an image, because stacks do not build images`);
+    const { image, healthcheck, restart } = this.#service.fields;
+    const hasBuild = this.#service.writtenBuild !== undefined;
+    const way = "`skep deploy` and `skep stack deploy --build` build it";
+    if (image === undefined && !hasBuild) {
+      this.#error(["image"], `${this.#path} needs an image`);
+    } else if (image === undefined && purpose === "deploy") {
+      this.#error(["image"], `${this.#path} needs an image, since it is not built here: ${way}`);
+    } else if (hasBuild && purpose === "deploy") {
+      this.#warn(["build"], `${this.#path}.build is ignored: ${way}`);
     }
     if (healthcheck?.disable === true && healthcheck.test !== undefined) {
       this.#error(

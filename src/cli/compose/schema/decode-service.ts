@@ -3,6 +3,8 @@ import { tmpfsOptionExamples } from "../../../base/tmpfs-options.ts";
 import {
   attachmentKeys,
   bindKeys,
+  buildKeys,
+  buildSecretKeys,
   dependencyKeys,
   mountKeys,
   portKeys,
@@ -14,7 +16,6 @@ import { recursiveWords } from "../../input/bind-recursive.ts";
 import { privilegeDecoders } from "../../privileges/decode-privileges.ts";
 import {
   anyText,
-  anything,
   bytes,
   choice,
   type Decode,
@@ -134,12 +135,32 @@ const limit: Decode<number | { soft?: number; hard?: number }> = decoder(
       : integer(-1)(tree, path, problems),
 );
 
+const build = record(
+  {
+    context: nonEmptyText,
+    dockerfile: optionalText,
+    dockerfile_inline: nonEmptyText,
+    args: mapOf(anyText, null),
+    target: optionalText,
+    labels: mapOf(anyText, ""),
+    tags: list(nonEmptyText),
+    no_cache: flag,
+    pull: flag,
+    network: optionalText,
+    extra_hosts: list(extraHost),
+    shm_size: bytes,
+    platforms: list(nonEmptyText),
+    secrets: list(record({ source: nonEmptyText, target: optionalText }, buildSecretKeys)),
+  },
+  buildKeys,
+);
+
 /** Decodes a service in long syntax. */
 export const service = record(
   {
     ...decodersOf(containerFields),
     ...privilegeDecoders,
-    build: anything,
+    build,
     cap_add: list(nonEmptyText),
     cap_drop: list(nonEmptyText),
     configs: list(fileReference),
@@ -186,5 +207,6 @@ export const service = record(
 );
 
 export type ServiceFields = Decoded<typeof service>;
+export type BuildFields = Decoded<typeof build>;
 export type VolumeFields = Decoded<typeof volume>;
 export type FileReferenceFields = Decoded<typeof fileReference>;

@@ -1,7 +1,7 @@
 import { defined } from "../../../base/defined.ts";
-import { child, type MapTree } from "../files/tree.ts";
+import { child, type MapTree, withChild } from "../files/tree.ts";
 import type { Problems, SourceLocation } from "../problems.ts";
-import type { Decode } from "./decode.ts";
+import { anything, type Decode } from "./decode.ts";
 import {
   type ConfigFields,
   config,
@@ -19,6 +19,8 @@ import { type ServiceFields, service } from "./decode-service.ts";
 export interface ProjectService {
   readonly name: string;
   readonly fields: ServiceFields;
+  /** The key `build` as it is written. `fields` has it only if the images are to be built. */
+  readonly writtenBuild?: unknown;
   readonly tree: MapTree;
 }
 
@@ -36,14 +38,14 @@ export interface Project {
 }
 
 /** Pure: decodes the merged tree. Invalid values are reported and omitted. */
-export function decodeProject(tree: MapTree, problems: Problems): Project {
+export function decodeProject(tree: MapTree, problems: Problems, isBuilt = false): Project {
   const { version, name } = top(tree, "", problems) ?? {};
   const locations = new Map<string, SourceLocation>();
   const read = <T extends object>(section: string, decode: Decode<T>): Record<string, T> =>
     objects(tree, section, decode, problems, locations);
   return {
     ...defined({ version, name }),
-    services: decodeServices(tree, problems),
+    services: decodeServices(tree, problems, isBuilt),
     networks: read("networks", network),
     volumes: read("volumes", volume),
     secrets: read("secrets", secret),
@@ -68,15 +70,20 @@ export function locationOf({ tree }: ProjectService, ...keys: readonly string[])
 
 const namePattern = /^(?!__proto__$)\w[\w.-]*$/;
 
-function decodeServices(tree: MapTree, problems: Problems): ProjectService[] {
+function decodeServices(tree: MapTree, problems: Problems, isBuilt: boolean): ProjectService[] {
   const section = child(tree, "services");
   if (section?.kind !== "map") return [];
   return [...section.entries].flatMap(([name, { keyLocation, value }]) => {
     if (name.startsWith("x-")) return [];
     checkName("service", name, keyLocation, problems);
-    const fields = service(value, `services.${name}`, problems);
+    const path = `services.${name}`;
+    // A file that is deployed without a build may have anything there.
+    const read = isBuilt || value.kind !== "map" ? value : withChild(value, "build", undefined);
+    const fields = service(read, path, problems);
     if (fields === undefined || value.kind !== "map") return [];
-    return [{ name, fields, tree: { ...value, location: keyLocation } }];
+    const build = child(value, "build");
+    const writtenBuild = (build && anything(build, path, problems)) ?? undefined;
+    return [{ name, fields, writtenBuild, tree: { ...value, location: keyLocation } }];
   });
 }
 

@@ -11,7 +11,7 @@ import { locationOf, type Project, type ProjectService } from "./project.ts";
 type Port = NonNullable<ServiceFields["ports"]>[number];
 
 /** The service's ports with the addresses from its label, as the daemon stores them. Throws INVALID_ARGUMENT. */
-export function servicePorts({ ports = [], deploy }: ServiceFields): Port[] {
+export function servicePorts({ ports = [], deploy }: Omit<ServiceFields, "build">): Port[] {
   return withLabelledAddresses(ports, readAddressLabel(deploy?.labels), {
     useOf: portUse,
     bound: (port, host_ip) => ({ ...port, host_ip }),

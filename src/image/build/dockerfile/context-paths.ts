@@ -20,6 +20,17 @@ export function copiedPaths({ keyword, flags, operands }: Instruction): string[]
   return words.slice(0, -1).filter((word) => !/^(<<|https?:\/\/|git@|git:\/\/)/.test(word));
 }
 
+/** Pure: whether the instruction is an ADD of a URL, or of something that may become one when it is expanded. */
+export function mayDownload({ keyword, operands }: Instruction): boolean {
+  if (keyword !== "ADD") return false;
+  return (listIn(operands) ?? splitWords(operands)).slice(0, -1).some((word) => {
+    const [certain = "", rest] = word.toLowerCase().split(/[$"'`\\]/);
+    return ["http://", "https://", "git://", "git@"].some(
+      (start) => certain.startsWith(start) || (rest !== undefined && start.startsWith(certain)),
+    );
+  });
+}
+
 function listIn(operands: string): string[] | undefined {
   try {
     const list: unknown = JSON.parse(operands);

@@ -134,6 +134,10 @@ async function judgeDataPathPort(
 
 /** A service to which an administrator gave a bind mount or the like may still be scaled. */
 export function onlyScales(current: ServiceSpec, wanted: ServiceSpec): boolean {
+  return Boolean(wanted.replicated) && differsOnlyInMode(current, wanted);
+}
+
+export function differsOnlyInMode(current: ServiceSpec, wanted: ServiceSpec): boolean {
   const rest = (spec: ServiceSpec) => ({ ...serviceSpecJson(withDefaults(spec)), Mode: {} });
-  return Boolean(wanted.replicated) && isDeepStrictEqual(rest(current), rest(wanted));
+  return isDeepStrictEqual(rest(current), rest(wanted));
 }

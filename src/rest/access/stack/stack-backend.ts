@@ -3,6 +3,7 @@ import type { Backend } from "../../backend.ts";
 import { lacks } from "../refusal.ts";
 import type { Deployer } from "./deployer.ts";
 import { judgeSpec } from "./judge-service.ts";
+import { judgeBuild } from "./judge-build.ts";
 import { stackReads } from "./stack-reads.ts";
 import { stackReleases } from "./stack-releases.ts";
 import { ownVolume, stackVolumes } from "./stack-volumes.ts";
@@ -22,7 +23,7 @@ export function stackBackend({ cluster, node }: Backend, deployer: Deployer): Ba
           throw lacks(deployer.user, { right: "admin", action });
         }),
     });
-  const { networks, images, containers, swarmImages } = node;
+  const { networks, images, containers, swarmImages, builder } = node;
   const manageNode = "manage this node";
   const local: Partial<Backend["node"]> = {
     info: () => node.info(),
@@ -54,6 +55,14 @@ export function stackBackend({ cluster, node }: Backend, deployer: Deployer): Ba
         },
       },
       "manage the repository",
+    ),
+    builder: only(
+      builder,
+      {
+        build: async (request, ...rest) =>
+          builder.build(await judgeBuild(cluster, deployer, request), ...rest),
+      },
+      manageNode,
     ),
     containers: only(containers, { list: async () => [] }, manageNode),
     images: only(

@@ -56,10 +56,19 @@ export class StackNames {
     );
   }
 
+  /** The stacks whose images a name may belong to: "shop-web" and "shop_web" are those of "shop". */
+  imageOwners(repository: string): string[] {
+    return repository.includes("/") ? [] : this.#longest(repository, ["_", "-"]);
+  }
+
   /** The longest stack with which the name begins. There are several if they differ only in case. */
   owners(name: string): string[] {
+    return this.#longest(name, ["_"]);
+  }
+
+  #longest(name: string, separators: readonly string[]): string[] {
     const fitting = this.#stacks.filter((stack) =>
-      name.toLowerCase().startsWith(`${stack.toLowerCase()}_`),
+      separators.some((one) => name.toLowerCase().startsWith(stack.toLowerCase() + one)),
     );
     return fitting.filter(({ length }) => fitting.every((other) => other.length <= length));
   }

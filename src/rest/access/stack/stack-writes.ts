@@ -4,7 +4,13 @@ import type { ClusterApi } from "../../backend/cluster-api.ts";
 import { noFilters } from "../../translate/cluster/list-filters.ts";
 import { type Annotated, type Deployer, nameOf } from "./deployer.ts";
 import { limitedContent } from "./judge-content.ts";
-import { judgePreview, judgeSpec, judgeUpdate, readStackNames } from "./judge-service.ts";
+import {
+  differsOnlyInMode,
+  judgePreview,
+  judgeSpec,
+  judgeUpdate,
+  readStackNames,
+} from "./judge-service.ts";
 import { networkNeeds } from "./spec-needs.ts";
 
 /** The changes that a deployer may make. Each finds its object first, judges it, and then changes it by its ID. */
@@ -68,10 +74,13 @@ export function stackWrites(cluster: ClusterApi, deployer: Deployer): Partial<Cl
     removeConfig: async ({ ref }) => cluster.removeConfig({ ref: (await config(ref)).id }),
     async dryRun(request) {
       const names = await readStackNames(cluster, deployer);
+      const { services } = await cluster.listServices({ filters: noFilters });
       for (const spec of request.services ?? []) {
         deployer.requireOwn("deploy the service", spec);
         deployer.require(names.needsOfNew("service", spec));
-        await judgePreview(cluster, deployer, complete(spec));
+        const present = services.find((one) => nameOf(one.spec) === nameOf(spec))?.spec;
+        if (!present || !differsOnlyInMode(present, complete(spec)))
+          await judgePreview(cluster, deployer, complete(spec));
       }
       // The answer tells whether a secret has the given data, which would confirm a guess.
       const compared = new Set(request.secrets?.map((spec) => nameOf(spec).toLowerCase()));

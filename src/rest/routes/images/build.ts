@@ -1,7 +1,9 @@
 import { PassThrough } from "node:stream";
 import { errorMessage, isClusterError } from "../../../base/errors.ts";
+import type { DeployBuild } from "../../../model/images/build-request.ts";
 import { detachedBody } from "../../http/body.ts";
 import { filterList, labelsAllow, parseFilters } from "../../http/filters.ts";
+import { badRequest, fromCluster, notManagerError } from "../../http/http-error.ts";
 import { queryFlag, queryInteger } from "../../http/query.ts";
 import { ok, type Reply, stream } from "../../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../../http/request.ts";
@@ -22,7 +24,11 @@ export const buildRoutes: readonly Route[] = [
 // An error before the first output sets the HTTP status. A later one becomes the last line.
 async function build(request: RestRequest, { backend }: RestContext): Promise<Reply> {
   const { signal } = request;
-  const settings = readBuildRequest(request);
+  const facts: Omit<NonNullable<BuildLineJson["aux"]>, "ID"> = {};
+  const deploy = await readDeploy(request, backend, ({ key, architecture }) => {
+    Object.assign(facts, { BuildKey: key, Architecture: architecture });
+  });
+  const settings = { ...readBuildRequest(request), ...(deploy && { deploy }) };
   const isQuiet = queryFlag(request.query, "q");
   // Each line stays a chunk of its own, which docker-py expects.
   const lines = new PassThrough({ objectMode: true });
@@ -48,12 +54,33 @@ async function build(request: RestRequest, { backend }: RestContext): Promise<Re
     .finally(() => archive.destroy());
   await Promise.race([begun, built]);
   void built
-    .then((id) => (isQuiet ? [{ stream: `${id}\n` }] : successLines(id, settings.tags)), errorLines)
+    .then((id): BuildLineJson[] => {
+      if (deploy) return [{ aux: { ID: id, ...facts } }];
+      return isQuiet ? [{ stream: `${id}\n` }] : successLines(id, settings.tags);
+    }, errorLines)
     .then(async (last) => {
       for (const line of last) await writeChunk(lines, jsonLine(line));
       lines.end();
     });
   return stream("application/json", lines);
+}
+
+async function readDeploy(
+  { query }: RestRequest,
+  { cluster, node }: RestContext["backend"],
+  onResult: DeployBuild["onResult"],
+): Promise<DeployBuild | undefined> {
+  const [stack, isDryRun] = [query.get("stack"), queryFlag(query, "dryRun")];
+  if (!stack && isDryRun) throw badRequest("dryRun needs the parameter stack");
+  if (!stack) return undefined;
+  const refusal = notManagerError(node.swarmState());
+  if (refusal !== undefined) throw refusal;
+  const { images: known } = await cluster.listBuiltImages({ stack }).catch((error: unknown) => {
+    // The leader's version has no releases.
+    if (isClusterError(error, "UNIMPLEMENTED")) return { images: [] };
+    throw fromCluster(error);
+  });
+  return { known, isDryRun, onResult };
 }
 
 function successLines(id: string, tags: readonly string[]): BuildLineJson[] {

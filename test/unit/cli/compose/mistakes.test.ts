@@ -102,7 +102,7 @@ const whole: { name: string; given: string; want: string[] }[] = [
   {
     name: "no image",
     given: "services:\n  a: {command: x}\n",
-    want: ["f.yml:2:3: services.a needs an image, because stacks do not build images"],
+    want: ["f.yml:2:3: services.a needs an image"],
   },
   {
     name: "an unknown network",

@@ -233,6 +233,35 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
       "--wait-timeout": [bad("--wait-timeout", "soon", duration)],
     },
   },
+  deploy: {
+    rest: [],
+    rows: {
+      "--file": [{ args: ["--file=/does/not/exist"], want: /\/does\/not\/exist/ }],
+      "--compose-file": [bad("--compose-file", "/does/not/exist", file)],
+      "--project-name": [
+        { args: ["--project-name=a/b"], want: /"a\/b" cannot be the name of a stack/ },
+      ],
+      "--resolve-image": [bad("--resolve-image", "often", "always, changed, never")],
+      "--wait-timeout": [
+        bad("--wait-timeout", "soon", duration),
+        bad("--wait-timeout", "0s", "between 1s and 168h"),
+      ],
+    },
+  },
+  "stack history": {
+    rest: ["shop"],
+    rows: { "--format": [bad("--format", "wide", "table, json")] },
+  },
+  "stack rollback": {
+    rest: ["shop"],
+    rows: {
+      "--to": [
+        bad("--to", "last", "the number of a release"),
+        bad("--to", "0", "the number of a release"),
+      ],
+      "--wait-timeout": [bad("--wait-timeout", "soon", duration)],
+    },
+  },
   "stack diff": {
     rest: ["shop"],
     rows: {

@@ -1,0 +1,112 @@
+import { relative } from "node:path";
+import type { Command } from "commander";
+import type { NodeJson } from "../../rest/wire/node.ts";
+import type { RouteListJson } from "../../rest/wire/route.ts";
+import { makePlan } from "../compose/deploy/make-plan.ts";
+import { type BuiltImage, resolveChoices } from "../compose/deploy/resolve-images.ts";
+import { readModel } from "../compose/read-files.ts";
+import { type BuildFlags, buildImages } from "../deploy/build-images.ts";
+import { gitCommitOf } from "../deploy/git-commit.ts";
+import { openProject } from "../deploy/project.ts";
+import { checkNoneUnderWay, createRelease, listReleases } from "../deploy/release-calls.ts";
+import { releaseContent } from "../deploy/release-request.ts";
+import { parseChoice } from "../input/values.ts";
+import { patiently } from "../patiently.ts";
+import { collect, type OpenSession, type Session } from "../session.ts";
+import { carryOut, type ReleaseFlags, timeoutOf, withReleaseFlags } from "./stack-releases.ts";
+
+interface DeployFlags extends ReleaseFlags, BuildFlags {
+  readonly file?: readonly string[];
+  readonly composeFile?: readonly string[];
+  readonly projectName?: string;
+  readonly resolveImage: string;
+  readonly withRegistryAuth?: boolean;
+}
+
+/** Adds `skep deploy`. */
+export function addDeployCommand(program: Command, open: OpenSession): void {
+  withReleaseFlags(
+    program
+      .command("deploy")
+      .description("Build and deploy the project in this folder, and go back if that fails")
+      .option(
+        "-f, --file <file>",
+        "compose file, or - for standard input; repeat the flag to merge several (default: compose.yaml)",
+        collect,
+      )
+      .option("-c, --compose-file <file>", "the same as --file", collect)
+      .option(
+        "-p, --project-name <stack>",
+        "name of the stack (default: as Compose names the project)",
+      )
+      .option("--no-cache", "run all steps of the builds again")
+      .option("--pull", "pull base images even if the node has them")
+      .option(
+        "--resolve-image <when>",
+        "when to ask the registry for image digests: always, changed or never",
+        "always",
+      )
+      .option("--with-registry-auth", "send the registry credentials to the nodes"),
+  ).action((flags: DeployFlags) => deploy(open(), flags));
+}
+
+async function deploy(session: Session, flags: DeployFlags): Promise<void> {
+  const Timeout = timeoutOf(flags);
+  const when = parseChoice("--resolve-image", flags.resolveImage, resolveChoices);
+  const project = await openProject(
+    [...(flags.file ?? []), ...(flags.composeFile ?? [])],
+    flags.projectName,
+  );
+  const { stack, folder, sources, unreadOverride } = project;
+  const { model, warnings } = readModel(project, "build");
+  for (const warning of warnings) session.warn(warning);
+  if (unreadOverride)
+    session.warn(
+      `${unreadOverride} is not read; name both files with -f if it is meant for the cluster`,
+    );
+  const commit = gitCommitOf(folder);
+  // The leader checks that too, but only after the builds.
+  checkNoneUnderWay(await listReleases(session, stack));
+  const built = await buildImages(session, stack, model, flags);
+  const plan = await patiently(session, () =>
+    makePlan(session, stack, built.model, when, built.images),
+  );
+  for (const warning of plan.warnings) session.warn(warning);
+  const request = {
+    ...(await releaseContent(stack, plan, built, flags.withRegistryAuth ?? false)),
+    GitCommit: await commit,
+    Files: sources.map(({ file }) => (file === "-" ? file : relative(folder, file))),
+    Prune: flags.prune ? ("all" as const) : ("released" as const),
+    Timeout,
+  };
+  if (session.interrupted.aborted) throw new Error("interrupted: nothing was deployed");
+  const created = await createRelease(session, stack, request, { isDryRun: flags.dryRun ?? false });
+  if (!created.Unchanged) await warnOfArchitectures(session, built.images);
+  if (await carryOut(session, created, flags)) await printRoutes(session, stack);
+}
+
+async function warnOfArchitectures(
+  session: Session,
+  images: ReadonlyMap<string, BuiltImage>,
+): Promise<void> {
+  if (images.size === 0) return;
+  const nodes = await session.client.get<NodeJson[]>("/nodes").catch(() => []);
+  const goNames: Readonly<Record<string, string>> = { x86_64: "amd64", aarch64: "arm64" };
+  const present = nodes
+    .map(({ Description }) => Description.Platform?.Architecture ?? "")
+    .filter(Boolean);
+  for (const [name, { architecture }] of images) {
+    if (architecture === "" || present.every((one) => (goNames[one] ?? one) === architecture))
+      continue;
+    session.warn(`the image ${name} is built for ${architecture}, so it runs only on such nodes`);
+  }
+}
+
+// The release has succeeded, whether or not this can be shown.
+async function printRoutes(session: Session, stack: string): Promise<void> {
+  const list = await session.client.get<RouteListJson>("/routes").catch(() => undefined);
+  const routes = list?.Routes.filter(({ Stack }) => Stack === stack) ?? [];
+  for (const { Host, Path, ServiceName } of routes)
+    session.print(`https://${Host}${Path} -> ${ServiceName}`);
+  if (routes.length > 0) for (const warning of list?.Warnings ?? []) session.warn(warning);
+}

@@ -1,0 +1,190 @@
+import type { Command } from "commander";
+import type { ReleaseCreatedJson } from "../../rest/wire/release.ts";
+import {
+  awaitRelease,
+  followRelease,
+  hasMigration,
+  migrationNote,
+} from "../deploy/follow-release.ts";
+import { chosenStack } from "../deploy/project.ts";
+import {
+  cancelRelease,
+  createRelease,
+  getRelease,
+  isUnderWay,
+  listReleases,
+} from "../deploy/release-calls.ts";
+import {
+  betweenText,
+  changesText,
+  detailsText,
+  historyColumns,
+  historyRows,
+} from "../deploy/release-texts.ts";
+import { invalid, parseDuration } from "../input/values.ts";
+import { escapeControlInLines } from "../output/escape-control.ts";
+import { checkFormat, formatHelp } from "../output/list.ts";
+import { type OpenSession, printList, type Session } from "../session.ts";
+
+/** The exit code of diffs and dry runs when something differs. */
+export const changesExitCode = 2;
+
+/** The flags that `deploy` and `stack rollback` share. */
+export interface ReleaseFlags {
+  readonly dryRun?: boolean;
+  readonly detach?: boolean;
+  readonly quiet?: boolean;
+  readonly prune?: boolean;
+  readonly waitTimeout: string;
+}
+
+/** Adds `skep stack history` and `skep stack rollback`. */
+export function addStackReleases(stack: Command, open: OpenSession): void {
+  const ofFolder = "(default: that of the compose file in this folder)";
+  stack
+    .command("history")
+    .description("List the releases of a stack, or show one with its images and compose file")
+    .argument("[stack]", ofFolder)
+    .argument("[release]")
+    .option("--format <format>", formatHelp)
+    .action((name: string | undefined, number: string | undefined, options: { format?: string }) =>
+      history(open(), name, number, options),
+    );
+  withReleaseFlags(
+    stack
+      .command("rollback")
+      .description(
+        "Return a stack to an earlier release, or undo a running deploy; a migration is not undone",
+      )
+      .argument("[stack]", ofFolder)
+      .option("--to <release>", "number of the release (default: the good one before the present)"),
+  ).action((name: string | undefined, flags: ReleaseFlags & { to?: string }) =>
+    rollback(open(), name, flags),
+  );
+}
+
+export function withReleaseFlags(command: Command): Command {
+  return command
+    .option("--dry-run", "only show the changes (exit code 2 if there are any)")
+    .option("--prune", "also remove the stack's services that are not part of the present release")
+    .option("-d, --detach", "do not wait for the outcome")
+    .option("-q, --quiet", "show only the outcome")
+    .option(
+      "--wait-timeout <duration>",
+      "go back if a service makes no progress for this time",
+      "10m",
+    );
+}
+
+/** In nanoseconds. Throws INVALID_ARGUMENT. */
+export function timeoutOf({ waitTimeout }: ReleaseFlags): number {
+  const nanos = parseDuration("--wait-timeout", waitTimeout);
+  if (nanos >= 1e9 && nanos <= 7 * 24 * 3600e9) return nanos;
+  throw invalid("--wait-timeout", waitTimeout, "between 1s and 168h");
+}
+
+/** Shows the changes of a new release and waits for it. Resolves with whether it was seen to succeed. */
+export async function carryOut(
+  session: Session,
+  created: ReleaseCreatedJson,
+  flags: ReleaseFlags,
+): Promise<boolean> {
+  const { Release: release, Unchanged, Warnings } = created;
+  const { Stack, RollbackTo } = release;
+  for (const warning of Warnings) session.warn(warning);
+  if (Unchanged) {
+    session.print(`No changes: release ${release.Number} of stack ${Stack} is serving.`);
+    return false;
+  }
+  const changes = escapeControlInLines(changesText(release, flags.dryRun ?? false));
+  if (flags.dryRun) {
+    session.print(changes || "no changes");
+    if (changes !== "") process.exitCode = changesExitCode;
+    return false;
+  }
+  const title = `release ${release.Number} of stack ${Stack}${RollbackTo ? `, a rollback to ${RollbackTo}` : ""}`;
+  if (!flags.quiet || flags.detach) session.print(`Deploying ${title}`);
+  if (!flags.quiet && changes !== "") session.print(changes);
+  if (flags.detach || !(await followRelease(session, release, flags.quiet ?? false))) return false;
+  session.print(`Release ${release.Number} of stack ${Stack} is serving.`);
+  return true;
+}
+
+/** Prints what differs between two releases. Without `to`, that is the present one. */
+export async function diffReleases(
+  session: Session,
+  stack: string,
+  from: string,
+  to: string | undefined,
+): Promise<void> {
+  const numbers = [
+    parseNumber("<from>", from),
+    ...(to === undefined ? [] : [parseNumber("<to>", to)]),
+  ];
+  const present = (await listReleases(session, stack)).find(({ State }) => State === "deployed");
+  const [first = 0, second = present?.Number ?? first] = numbers;
+  const text = betweenText(
+    await getRelease(session, stack, first),
+    await getRelease(session, stack, second),
+  );
+  session.print(text === "" ? "no changes" : escapeControlInLines(text));
+  if (text !== "") process.exitCode = changesExitCode;
+}
+
+async function history(
+  session: Session,
+  name: string | undefined,
+  numberText: string | undefined,
+  options: { readonly format?: string },
+): Promise<void> {
+  checkFormat(options.format);
+  const number = numberText === undefined ? undefined : parseNumber("<release>", numberText);
+  const stack = await chosenStack(name);
+  const releases = await listReleases(session, stack);
+  if (number === undefined) {
+    if (releases.length === 0)
+      throw new Error(`stack ${stack} has no releases; \`skep deploy\` makes them`);
+    printList(session, historyColumns, historyRows(releases, session.now()), options);
+    return;
+  }
+  const release = await getRelease(session, stack, number);
+  if (options.format === undefined) session.print(escapeControlInLines(detailsText(release)));
+  else if (options.format === "json") session.print(JSON.stringify(release));
+  else throw invalid("--format", options.format, "json for one release");
+}
+
+async function rollback(
+  session: Session,
+  name: string | undefined,
+  flags: ReleaseFlags & { to?: string },
+): Promise<void> {
+  const request = {
+    Timeout: timeoutOf(flags),
+    Prune: flags.prune ? ("all" as const) : ("released" as const),
+  };
+  const to = flags.to === undefined ? 0 : parseNumber("--to", flags.to);
+  const stack = await chosenStack(name);
+  const [newest] = await listReleases(session, stack);
+  if (to === 0 && !flags.dryRun && newest !== undefined && isUnderWay(newest)) {
+    await cancelRelease(session, stack);
+    session.print(`Undoing release ${newest.Number} of stack ${stack}, which was being deployed`);
+    const ended = flags.detach
+      ? undefined
+      : await awaitRelease(session, newest, flags.quiet ?? false);
+    const stuck = ended?.Progress?.find(({ State }) => State === "failed");
+    if (hasMigration(newest)) session.print(migrationNote);
+    if (stuck !== undefined) throw new Error(`on the way back: ${stuck.Note}`);
+    return;
+  }
+  const created = await createRelease(session, stack, request, {
+    isDryRun: flags.dryRun ?? false,
+    to,
+  });
+  await carryOut(session, created, flags);
+  if (!created.Unchanged) session.print(migrationNote);
+}
+
+function parseNumber(name: string, text: string): number {
+  if (/^[1-9]\d{0,14}$/.test(text)) return Number(text);
+  throw invalid(name, text, "the number of a release, as `skep stack history` shows it");
+}

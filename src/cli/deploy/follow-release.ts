@@ -1,0 +1,100 @@
+import { errorMessage } from "../../base/errors.ts";
+import type { ReleaseJson, ReleaseProgressJson } from "../../rest/wire/release.ts";
+import { escapeControlInLines } from "../output/escape-control.ts";
+import { Progress } from "../output/progress.ts";
+import { patiently } from "../patiently.ts";
+import { pacedPause } from "../pause.ts";
+import type { Session } from "../session.ts";
+import { getRelease, isUnderWay, listReleases } from "./release-calls.ts";
+
+const pollMs = 150;
+/** Of more services, those that wait or are done are not listed, so that the lines fit on a terminal. */
+const linesMax = 20;
+
+/**
+ * Shows the progress of a release until it has ended, and after a failure until its services are back. Resolves with
+ * undefined at Ctrl-C, which ends only the waiting.
+ */
+export async function awaitRelease(
+  session: Session,
+  { Stack, Number: number }: ReleaseJson,
+  isQuiet: boolean,
+): Promise<ReleaseJson | undefined> {
+  const progress = new Progress(session);
+  const pause = pacedPause(session.interrupted, pollMs);
+  const elsewhere = `\`skep stack history ${Stack}\` shows how it ends`;
+  do {
+    const release = await patiently(session, () => getRelease(session, Stack, number, true)).catch(
+      (cause: unknown) => {
+        if (session.interrupted.aborted) return undefined;
+        throw new Error(`cannot follow release ${number}: ${errorMessage(cause)}\n${elsewhere}`, {
+          cause,
+        });
+      },
+    );
+    if (release === undefined) break;
+    if (!isQuiet) progress.show(linesOf(release));
+    if (!isUnderWay(release) && !release.Progress?.some(({ State }) => State === "working"))
+      return release;
+  } while (await pause());
+  session.print(
+    `\nThe cluster goes on with release ${number}: ${elsewhere}, and \`skep stack rollback ${Stack}\` undoes it.`,
+  );
+  return undefined;
+}
+
+/** Waits for a release, and rejects with its failure. Resolves with false at Ctrl-C. */
+export async function followRelease(
+  session: Session,
+  created: ReleaseJson,
+  isQuiet: boolean,
+): Promise<boolean> {
+  const release = await awaitRelease(session, created, isQuiet);
+  if (release === undefined) return false;
+  if (release.Failure === undefined) return true;
+  const releases = await listReleases(session, release.Stack).catch(() => []);
+  const serving = releases.find(({ State }) => State === "deployed");
+  throw new Error(escapeControlInLines(failureText(release, serving?.Number)));
+}
+
+/** Pure: why a release has failed, and what the stack is like now. */
+export function failureText(release: ReleaseJson, serving: number | undefined): string {
+  const { Stack, Failure, Progress: wayBack = [], Services } = release;
+  const lines = [`release ${release.Number} of stack ${Stack} failed: ${Failure?.Message}`];
+  if (Failure?.Log) lines.push("its last log lines:", Failure.Log);
+  const stuck = wayBack.filter(({ State }) => State === "failed");
+  lines.push(...stuck.map(({ Note }) => `on the way back: ${Note}`));
+  if (stuck.length > 0)
+    lines.push("The services have their former specs again, but not all of them run.");
+  else if (serving !== undefined)
+    lines.push(`The deploy was undone, and release ${serving} is serving.`);
+  else if (Services.every(({ Action }) => Action === "create")) {
+    lines.push("Its services were removed again. Their volumes are kept.");
+  } else lines.push("The deploy was undone.");
+  if (hasMigration(release)) lines.push(migrationNote);
+  return lines.join("\n");
+}
+
+export const migrationNote = "Going back does not undo a migration: the data stays as it is.";
+
+/** Whether the release changes a job that other services wait for. */
+export function hasMigration({ Services }: ReleaseJson): boolean {
+  const awaited = Services.flatMap(({ DependsOn }) => DependsOn)
+    .filter(({ Condition }) => Condition === "service_completed_successfully")
+    .map(({ Service }) => Service);
+  return Services.some(({ Name, Action }) => awaited.includes(Name) && Action !== "keep");
+}
+
+function linesOf({ Progress: steps = [], Failure }: ReleaseJson): string[] {
+  const shown = steps.length <= linesMax ? steps : steps.filter(({ State }) => State === "working");
+  const lines = shown.slice(0, linesMax).map((step) => stepLine(step, Failure !== undefined));
+  return Failure === undefined ? lines : [`Going back: ${Failure.Message}`, ...lines];
+}
+
+function stepLine(step: ReleaseProgressJson, isWayBack: boolean): string {
+  const { Name, State, ReadyTasks, WantedTasks, Note } = step;
+  if (State === "waiting") return `${Name}: waiting ${Note}`.trimEnd();
+  if (State === "done") return `${Name}: ${isWayBack ? "back" : "done"}`;
+  if (State === "failed") return `${Name}: failed`;
+  return `${Name}: ${ReadyTasks}/${WantedTasks} ${isWayBack ? "back" : "ready"}${Note && `; ${Note}`}`;
+}

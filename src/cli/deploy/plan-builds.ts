@@ -1,0 +1,65 @@
+import { isDeepStrictEqual } from "node:util";
+import { ClusterError } from "../../base/errors.ts";
+import type { BuildFields } from "../compose/schema/decode-service.ts";
+import type { StackModel, StackService } from "../compose/stack-model.ts";
+
+/** One build, for all services whose settings are the same. */
+export interface PlannedBuild {
+  readonly services: string[];
+  /** The names by which the services use the image. */
+  readonly images: string[];
+  readonly settings: BuildFields;
+}
+
+/** Pure: the model in which each service has an image. Secrets that only builds use stay out of the cluster. */
+export function withImageNames(stack: string, model: StackModel): StackModel {
+  const services = model.services.map((service) => ({
+    ...service,
+    fields: { ...service.fields, image: imageNameOf(stack, service) },
+  }));
+  const sources = (lists: readonly (readonly { source?: string }[] | undefined)[]) =>
+    lists.flatMap((list) => (list ?? []).map(({ source }) => source));
+  const ofBuilds = sources(services.map(({ build }) => build?.secrets));
+  const ofTasks = sources(services.map(({ fields }) => fields.secrets));
+  const secrets = Object.entries(model.secrets).filter(
+    ([key]) => !ofBuilds.includes(key) || ofTasks.includes(key),
+  );
+  return { ...model, services, secrets: Object.fromEntries(secrets) };
+}
+
+/** Pure: throws INVALID_ARGUMENT if different builds would make the same image. */
+export function planBuilds(stack: string, { services }: StackModel): PlannedBuild[] {
+  const builds: PlannedBuild[] = [];
+  for (const service of services) {
+    const { name, build: settings } = service;
+    if (settings === undefined) continue;
+    const image = imageNameOf(stack, service);
+    const same = builds.find((build) => isDeepStrictEqual(build.settings, settings));
+    const rival = builds.find(
+      (build) => build !== same && build.images.some((one) => isSameName(one, image)),
+    );
+    if (rival !== undefined) {
+      const message = `services ${rival.services[0]} and ${name} both build the image ${image}, with other settings; give one another image, or no build`;
+      throw new ClusterError("INVALID_ARGUMENT", message);
+    }
+    if (same === undefined) builds.push({ services: [name], images: [image], settings });
+    else {
+      same.services.push(name);
+      same.images.push(image);
+    }
+  }
+  return builds;
+}
+
+/** Whether two names of images are the same, if a missing tag is "latest". */
+export function isSameName(a: string, b: string): boolean {
+  return a.replace(/:latest$/, "") === b.replace(/:latest$/, "");
+}
+
+// As in Compose. The name of an image allows fewer spellings than those of stacks and services.
+function imageNameOf(stack: string, { name, fields }: StackService): string {
+  const plain = `${stack}-${name}`
+    .toLowerCase()
+    .replace(/[._-]*\.[._-]+|[._-]+\.|_+-[_-]*|-+_[_-]*|___+/g, "-");
+  return fields.image ?? plain.replace(/[._-]+$/, "");
+}

@@ -1,0 +1,86 @@
+import { randomUUID } from "node:crypto";
+import { hostname, userInfo } from "node:os";
+import type {
+  ReleaseCreatedJson,
+  ReleaseJson,
+  ReleaseOptionsJson,
+  ReleaseRequestJson,
+} from "../../rest/wire/release.ts";
+import { ApiError } from "../connection/client.ts";
+import { patiently } from "../patiently.ts";
+import type { Session } from "../session.ts";
+
+/** The releases of a stack without their specs, newest first. */
+export async function listReleases(session: Session, stack: string): Promise<ReleaseJson[]> {
+  try {
+    return await session.client.get<ReleaseJson[]>(`/stacks/${stack}/releases`);
+  } catch (cause) {
+    if (!lacksReleases(cause)) throw cause;
+    const message = `the swarm at ${session.client.host} keeps no releases; upgrade its managers, or use \`skep stack deploy\``;
+    throw new Error(message, { cause });
+  }
+}
+
+export function getRelease(
+  session: Session,
+  stack: string,
+  number: number,
+  isBrief = false,
+): Promise<ReleaseJson> {
+  return session.client.get(`/stacks/${stack}/releases/${number}`, { brief: isBrief });
+}
+
+/** Asks for a deploy, or with `to` for a rollback. The request is repeated if the leader changes, and counts once. */
+export async function createRelease(
+  session: Session,
+  stack: string,
+  request: ReleaseRequestJson | ReleaseOptionsJson,
+  { isDryRun, to }: { readonly isDryRun: boolean; readonly to?: number },
+): Promise<ReleaseCreatedJson> {
+  const path = `/stacks/${stack}/${to === undefined ? "releases" : "rollback"}${isDryRun ? "/dry-run" : ""}`;
+  const body = { ...request, RequestID: randomUUID(), Client: clientName() };
+  return await patiently(session, () => session.client.post(path, { body, query: { to } }));
+}
+
+/** Undoes the release that is being deployed. */
+export async function cancelRelease(session: Session, stack: string): Promise<void> {
+  await session.client.post(`/stacks/${stack}/cancel`, { body: { Client: clientName() } });
+}
+
+/** Forgets the releases of a stack, which also ends one that is being deployed. */
+export async function removeReleases(session: Session, stack: string): Promise<void> {
+  await session.client.delete(`/stacks/${stack}/releases`).catch((error: unknown) => {
+    if (!lacksReleases(error)) throw error;
+  });
+}
+
+/** Throws if a release of the stack is being deployed. */
+export function checkNoneUnderWay([newest]: readonly ReleaseJson[]): void {
+  if (newest === undefined || !isUnderWay(newest)) return;
+  const { Number: number, Stack, User } = newest;
+  throw new Error(
+    `release ${number} of stack ${Stack}, by ${User}, is being deployed; try again when it has ended, or undo it with \`skep stack rollback ${Stack}\``,
+  );
+}
+
+export function isUnderWay({ State }: ReleaseJson): boolean {
+  return State === "deploying" || State === "undoing";
+}
+
+/** Whether an error says that the daemon or one of the managers has no releases. */
+export function lacksReleases(error: unknown): boolean {
+  if (!(error instanceof ApiError)) return error instanceof Error && lacksReleases(error.cause);
+  return (
+    /^page not found|version of Skep without releases/.test(error.message) ||
+    (error.status === 501 && /Release/.test(error.message))
+  );
+}
+
+function clientName(): string {
+  try {
+    return `${userInfo().username}@${hostname()}`;
+  } catch {
+    // In a container, the user may have no name.
+    return hostname();
+  }
+}

@@ -1,0 +1,165 @@
+import type { ReleaseFileJson, ReleaseJson, ReleaseServiceJson } from "../../rest/wire/release.ts";
+import type { ServiceSpecJson } from "../../rest/wire/service.ts";
+import { compareSpecs } from "../compose/deploy/compare-specs.ts";
+import { changeLine, newServiceLines } from "../compose/deploy/print-diff.ts";
+import type { Column } from "../output/list.ts";
+import { formatAge, parseTime } from "../output/units.ts";
+
+type NetworkNames = ReadonlyMap<string, string>;
+
+const descriptionLengthMax = 70;
+const fileKinds = [
+  ["secret", "Secrets"],
+  ["config", "Configs"],
+] as const;
+
+export const historyColumns: readonly Column[] = [
+  ["RELEASE", "Number"],
+  ["STATE", "State"],
+  ["CREATED", "Created"],
+  ["BY", "User"],
+  ["COMMIT", "Commit"],
+  ["DESCRIPTION", "Description"],
+  ["CREATED AT", "CreatedAt", "hidden"],
+];
+
+/** Pure: a row for each release, which come newest first. */
+export function historyRows(releases: readonly ReleaseJson[], nowMs: number): string[][] {
+  const present = releases.find(({ State }) => State === "deployed");
+  return releases.map((release) => {
+    const { State, CreatedAt = "", User, GitCommit } = release;
+    const text = descriptionOf(release).replace(/ task [0-9a-z]{25}:/, "");
+    return [
+      String(release.Number),
+      release === present ? "serving" : State,
+      `${formatAge(nowMs - parseTime(CreatedAt))} ago`,
+      User,
+      GitCommit.replace(/^([0-9a-f]{8})[0-9a-f]*/, "$1"),
+      text.length > descriptionLengthMax ? `${text.slice(0, descriptionLengthMax - 1)}…` : text,
+      CreatedAt,
+    ];
+  });
+}
+
+/** Pure: all that is known of one release. */
+export function detailsText(release: ReleaseJson): string {
+  const { Stack, State, User, CreatedAt, EndedAt, GitCommit, Files, Failure, Compose } = release;
+  const facts = {
+    Release: `${release.Number} of stack ${Stack}`,
+    State,
+    By: User,
+    Created: CreatedAt,
+    Ended: EndedAt,
+    Commit: GitCommit,
+    Files: Files.join(", "),
+    [Failure ? "Failure" : "Changes"]: descriptionOf(release),
+  };
+  const section = (title: string, text = "") =>
+    text === "" ? [] : ["", `${title}:`, text.replace(/^/gm, "  ")];
+  const images = release.Services.filter(({ Image }) => Image).map(
+    ({ Name, Image }) => `${Name}: ${Image}`,
+  );
+  return [
+    ...Object.entries(facts).flatMap(([name, value]) =>
+      value ? `${`${name}:`.padEnd(9)}${value}` : [],
+    ),
+    ...section("Last log lines", Failure?.Log),
+    ...section("Images", images.join("\n")),
+    ...section("Compose file", Compose),
+  ].join("\n");
+}
+
+/** Pure: what a release that has not ended creates (+), changes (~) and removes (-). New services have their fields with `isFull`. */
+export function changesText(release: ReleaseJson, isFull: boolean): string {
+  const names = networkNamesOf(release);
+  const fileLines = fileKinds.flatMap(([noun, kind]) =>
+    release[kind].flatMap(({ Name, Outcome }) => {
+      if (Outcome === "unchanged") return [];
+      return Outcome === "created" ? `+ ${noun} ${Name}` : `~ ${noun} ${Name} gets other content`;
+    }),
+  );
+  return [
+    ...release.Networks.filter(({ IsNew }) => IsNew).map(({ Name }) => `+ network ${Name}`),
+    ...fileLines,
+    ...release.Services.flatMap((service) => stepLines(service, names, isFull)),
+  ].join("\n");
+}
+
+/** Pure: what differs between the contents of two releases. */
+export function betweenText(from: ReleaseJson, to: ReleaseJson): string {
+  const names = networkNamesOf(from, to);
+  const files = (release: ReleaseJson, kind: "Secrets" | "Configs") =>
+    new Map<string, ReleaseFileJson>(release[kind].map((file) => [file.Name, file]));
+  const specs = ({ Services }: ReleaseJson) =>
+    new Map(Services.flatMap(({ Name, Spec }) => (Spec ? [[Name, Spec] as const] : [])));
+  const networks = ({ Networks }: ReleaseJson) => new Map(Networks.map((one) => [one.Name, one]));
+  return [
+    ...between("network", networks(from), networks(to), () => []),
+    ...fileKinds.flatMap(([noun, kind]) =>
+      between(noun, files(from, kind), files(to, kind), (a, b) =>
+        a.ID === b.ID ? [] : ["    ~ its content"],
+      ),
+    ),
+    ...between("service", specs(from), specs(to), (a, b) => fieldLines(a, b, names)),
+  ].join("\n");
+}
+
+function between<T>(
+  noun: string,
+  from: ReadonlyMap<string, T>,
+  to: ReadonlyMap<string, T>,
+  compare: (before: T, after: T) => string[],
+): string[] {
+  return [...new Set([...to.keys(), ...from.keys()])].flatMap((name) => {
+    const [before, after] = [from.get(name), to.get(name)];
+    if (before === undefined || after === undefined) return `${after ? "+" : "-"} ${noun} ${name}`;
+    const lines = compare(before, after);
+    return lines.length === 0 ? [] : [`~ ${noun} ${name}`, ...lines];
+  });
+}
+
+function stepLines(service: ReleaseServiceJson, names: NetworkNames, isFull: boolean): string[] {
+  const { Name, Action, Spec, PreviousSpec } = service;
+  const fields = Spec && PreviousSpec ? fieldLines(PreviousSpec, Spec, names) : [];
+  switch (Action) {
+    case "keep":
+      return [];
+    case "create":
+      return isFull && Spec ? newServiceLines(Spec, (id) => names.get(id)) : [`+ service ${Name}`];
+    case "remove":
+      return [`- service ${Name}`];
+    case "retry":
+      return [`~ service ${Name} has failed, and runs again`];
+    case "record":
+      return [`~ service ${Name}, which does not run`, ...fields];
+    case "update":
+      return [`~ service ${Name}`, ...fields];
+  }
+}
+
+// Two whole digests would hide the rest of the line. The IDs of versions are random, and say nothing to people.
+function fieldLines(
+  before: ServiceSpecJson,
+  after: ServiceSpecJson,
+  names: NetworkNames,
+): string[] {
+  return compareSpecs(before, after, (id) => names.get(id)).map((change) => {
+    const isVersion = /\]\.(Secret|Config)ID$/.test(change.field) && change.before && change.after;
+    if (isVersion) return `    ~ ${change.field.replace(/\.\w+$/, "")}: other content`;
+    return `    ${changeLine(change).replace(/(@sha256:[0-9a-f]{12})[0-9a-f]{52}/g, "$1…")}`;
+  });
+}
+
+function descriptionOf({ Failure, RollbackTo, Services, Stack }: ReleaseJson): string {
+  if (Failure !== undefined) return Failure.Message;
+  if (RollbackTo !== undefined) return `rollback to ${RollbackTo}`;
+  const signs = { create: "+", remove: "-", update: "", retry: "", record: "" };
+  const changed = Services.flatMap(({ Name, Action }) =>
+    Action === "keep" ? [] : signs[Action] + Name.replace(`${Stack}_`, ""),
+  );
+  return changed.join(", ") || "no service changed";
+}
+
+function networkNamesOf(...releases: readonly ReleaseJson[]): NetworkNames {
+  return new Map(releases.flatMap(({ Networks }) => Networks.map(({ ID, Name }) => [ID, Name])));
+}

@@ -1,0 +1,60 @@
+import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
+import type { BuildRequest } from "../../../model/images/build-request.ts";
+import { imageKey } from "../../../model/images/image-key.ts";
+import type { ClusterApi } from "../../backend/cluster-api.ts";
+import { noFilters } from "../../translate/cluster/list-filters.ts";
+import type { Need } from "../refusal.ts";
+import { type Deployer, nameOf } from "./deployer.ts";
+import { StackNames } from "./stack-names.ts";
+
+/** Throws a Refusal unless all tags are the deployer's own. Returns the request with the limits of their stack. */
+export async function judgeBuild(
+  cluster: ClusterApi,
+  deployer: Deployer,
+  request: BuildRequest,
+): Promise<BuildRequest> {
+  const { services } = await cluster.listServices({ filters: noFilters });
+  const specs = services.flatMap(({ spec }) => spec ?? []);
+  const names = new StackNames(deployer, specs);
+  deployer.require(buildNeeds(request, deployer, names, specs));
+  const [limitedTo = ""] = names.imageOwners(repositoryOf(request.tags[0] ?? ""));
+  return { ...request, limitedTo };
+}
+
+// A tag means the same for the whole cluster, so a foreign one would change what others run and build on.
+function* buildNeeds(
+  { tags, networkMode, limits }: BuildRequest,
+  deployer: Deployer,
+  names: StackNames,
+  services: readonly ServiceSpec[],
+): Iterable<Need> {
+  const admin = (action: string): Need => ({ right: "admin", action });
+  const way = "name it STACK-NAME, as `skep deploy` does for a service without `image`";
+  if (tags.length === 0) yield admin(`build an image without a tag; ${way}`);
+  for (const tag of tags) {
+    const repository = repositoryOf(tag);
+    const owners = names.imageOwners(repository);
+    if (owners.length === 0) yield admin(`build the image ${tag}; ${way}`);
+    for (const owner of owners)
+      yield { right: `deploy=${owner}`, action: `build the image ${tag}` };
+    const users = services.filter(
+      ({ task }) => repositoryOf(task?.container?.image ?? "") === repository,
+    );
+    if (users[0] !== undefined && !users.some((spec) => deployer.owns(spec))) {
+      yield admin(
+        `build the image ${tag}, which only services such as ${nameOf(users[0])} of others use`,
+      );
+    }
+  }
+  if (!["", "default", "bridge", "none"].includes(networkMode)) {
+    yield admin(`build on the network ${networkMode}`);
+  }
+  for (const ulimit of limits.ulimits) {
+    if (/rtprio|nice/i.test(ulimit)) yield admin(`build with the ulimit ${ulimit}`);
+  }
+}
+
+function repositoryOf(reference: string): string {
+  const [named = ""] = reference.split("@");
+  return imageKey(named).tag.replace(/:[^:]*$/, "");
+}
