@@ -87,7 +87,7 @@ export function timeoutOf({ waitTimeout }: ReleaseFlags): number {
 export async function carryOut(
   session: Session,
   created: ReleaseCreatedJson,
-  flags: ReleaseFlags,
+  flags: Partial<ReleaseFlags>,
 ): Promise<boolean> {
   const { Release: release, Unchanged, Warnings } = created;
   const { Stack, RollbackTo } = release;

@@ -6,7 +6,7 @@ import { hostNetwork } from "../../model/networks/host-network.ts";
 import { stackOfSpec } from "../../model/releases.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
 import { tryResolve } from "../common/resolve.ts";
-import { fileTables, withFileIds } from "../file-versions/references.ts";
+import { filesOf, fileTables, withFileIds } from "../file-versions/references.ts";
 import { makeCurrent, putVersion } from "../file-versions/versions.ts";
 import { type Content, type FileContent, withNetworks } from "./content.ts";
 import type { Writes } from "./writes.ts";
@@ -50,7 +50,26 @@ export function putObjects(tx: Transaction, content: Content, context: PutContex
     networks.set(found.id, { id: found.id, name, spec: null, isNew: false });
   }
   const files = content.files.map((file) => putFile(tx, file, context));
+  files.push(...undefinedFiles(tx, content, stack));
   return { networks: [...networks.values()], files };
+}
+
+// The console's editor calls the stack's own secrets external, because it cannot know their data. A rollback must still
+// find the versions that the release had.
+function undefinedFiles(
+  view: StoreView,
+  { services, files }: Content,
+  stack: string,
+): ReleaseFile[] {
+  return fileTables.flatMap((table) => {
+    const defined = files.flatMap((file) => (file.table === table ? file.name.toLowerCase() : []));
+    const used = services.flatMap(({ spec }) => filesOf(spec?.task, table).map(([, name]) => name));
+    return [...new Set(used)].flatMap((name) => {
+      const current = defined.includes(name.toLowerCase()) ? undefined : view.byName(table, name);
+      if (current === undefined || stackOfSpec(current.spec) !== stack) return [];
+      return { table, name, id: current.id, outcome: "unchanged", beforeId: "" };
+    });
+  });
 }
 
 /** Pure: the spec with the ids of the release's own objects, and with the current versions of all others. */

@@ -33,7 +33,7 @@ export const processProbes: readonly Probe[] = [
   ["echo $COLOUR $PWD $(hostname)", "blue /www box"],
   // Effect of container: CapAdd, CapDrop, Sysctls, OomScoreAdj, Ulimits[].{Name,Soft,Hard}, ExtraHosts
   // Effect of service: CapabilityAdd, CapabilityDrop, Sysctls, OomScoreAdj, Ulimits[].{Name,Soft,Hard}, Hosts
-  // Effect of compose: cap_add, cap_drop, sysctls, oom_score_adj, ulimits, extra_hosts
+  // Effect of compose: cap_add, cap_drop, sysctls, oom_score_adj, ulimits, NAME.extra_hosts
   [hasCapability(12), "1"],
   [hasCapability(27), "0"],
   ["cat /proc/sys/net/core/somaxconn /proc/1/oom_score_adj | xargs", "777 300"],

@@ -1,6 +1,9 @@
 import { once } from "node:events";
 import { decodeText } from "../../../base/decode-text.ts";
+import { errorMessage } from "../../../base/errors.ts";
 import type { StackDraftJson, StackPreviewJson } from "../../../rest/wire/console-stack.ts";
+import type { ReleaseRequestJson } from "../../../rest/wire/release.ts";
+import { carryOut } from "../../commands/stack-releases.ts";
 import { removeStack } from "../../commands/stack-removal.ts";
 import { deployStack } from "../../compose/deploy/deploy-stack.ts";
 import { tryDryRun } from "../../compose/deploy/dry-run.ts";
@@ -12,6 +15,8 @@ import { readState } from "../../compose/deploy/stack-state.ts";
 import { exportStack } from "../../compose/export/export-stack.ts";
 import { checkStackName } from "../../compose/names.ts";
 import { ApiError } from "../../connection/client.ts";
+import { createRelease, lacksReleases } from "../../deploy/release-calls.ts";
+import { releaseContent } from "../../deploy/release-request.ts";
 import type { Session } from "../../session.ts";
 import { textField } from "../fields.ts";
 import type { JsonCall, SocketCall } from "../route.ts";
@@ -36,12 +41,15 @@ export async function previewDraft(call: JsonCall): Promise<StackPreviewJson> {
   return (await planDraft(call, parseDraft(call.body))).preview;
 }
 
-/** Takes one message, a draft with the `diff` that the user has seen, and sends the progress of its deployment. */
+/**
+ * Takes one message, a draft with the `diff` that the user has seen, and sends the progress of its deployment. That is
+ * a release, as with `skep deploy`, unless the swarm has none.
+ */
 export async function deployDraft(call: SocketCall): Promise<void> {
   const { socket, signal } = call;
   const body: unknown = JSON.parse(String((await once(socket, "message", { signal }))[0]));
   const draft = parseDraft(body);
-  const { preview, plan } = await planDraft(call, draft);
+  const { preview, plan, release } = await planDraft(call, draft);
   if (
     plan === undefined ||
     preview.errors.length > 0 ||
@@ -53,7 +61,12 @@ export async function deployDraft(call: SocketCall): Promise<void> {
     );
   }
   const session = sessionOf(call, (line) => socket.send(Buffer.from(`${line}\n`)));
-  await deployStack(session, plan, { ...draft, detach: true, quiet: true, waitTimeoutMs });
+  if (release === undefined) {
+    const options = { ...draft, detach: true, awaitsJobs: true, quiet: true, waitTimeoutMs };
+    return await deployStack(session, plan, options);
+  }
+  const created = await createRelease(session, draft.name, release, { isDryRun: false });
+  await carryOut(session, created, {});
 }
 
 /** Does what `stack rm` does. */
@@ -69,7 +82,11 @@ type Call = Pick<JsonCall, "client" | "signal">;
 async function planDraft(
   call: Call,
   draft: StackDraftJson,
-): Promise<{ preview: StackPreviewJson; plan?: StackPlan }> {
+): Promise<{
+  preview: StackPreviewJson;
+  plan?: StackPlan;
+  release?: ReleaseRequestJson | undefined;
+}> {
   const { model, ...problems } = readDraft(draft);
   if (problems.errors.length > 0) return { preview: problems };
   const printed: string[] = [];
@@ -80,6 +97,20 @@ async function planDraft(
   const refusals = (result?.Services ?? []).flatMap(({ Name, Refusal }) =>
     Refusal === "" ? [] : [`service ${Name} would be refused: ${Refusal}`],
   );
+  const content = await releaseContent(
+    draft.name,
+    unchecked,
+    { model, images: new Map() },
+    draft.withRegistryAuth,
+  );
+  const release = { ...content, Prune: draft.prune ? ("all" as const) : ("none" as const) };
+  const error = await createRelease(session, draft.name, release, { isDryRun: true }).then(
+    () => undefined,
+    (cause: unknown) => cause,
+  );
+  const hasReleases = !lacksReleases(error);
+  if (error !== undefined && hasReleases && refusals.length === 0)
+    refusals.push(errorMessage(error));
   const preview = {
     errors: refusals.map((message) => ({ message })),
     warnings: [
@@ -92,7 +123,7 @@ async function planDraft(
       hasChanges: hasChanges(plan, draft.prune),
     },
   };
-  return { preview, plan };
+  return { preview, plan, release: hasReleases ? release : undefined };
 }
 
 /** A session for the code of the command line. A browser that leaves interrupts it like Ctrl-C. */
