@@ -1,12 +1,9 @@
-import { type Clock, sleep } from "../../base/clock.ts";
+import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Release } from "../../gen/skep/Release.ts";
 import type { Store } from "../../store/store.ts";
 import { readLastLines } from "../failures/last-lines.ts";
 import type { LogBroker } from "../logs/log-broker.ts";
-import { logWaitMs } from "./next-move.ts";
-
-const retryMs = 500;
 
 export interface FailureLogDeps {
   readonly store: Store;
@@ -50,26 +47,14 @@ async function copyLog(
   signal: AbortSignal,
   deps: FailureLogDeps,
 ): Promise<void> {
-  const log = await lastLines(taskId, signal, deps);
+  const { logBroker: logs, clock, store } = deps;
+  const hasNode = Boolean(store.view().get("task", taskId)?.nodeId);
+  const lines = hasNode ? await readLastLines(taskId, { logs, clock }, signal) : undefined;
+  const log = lines?.logLines.join("\n") ?? "";
   signal.throwIfAborted();
-  await deps.store.update((tx) => {
+  await store.update((tx) => {
     const release = tx.get("release", id);
     if (release?.failure?.taskId !== taskId) return;
     tx.update("release", { ...release, failure: { ...release.failure, log, isLogRead: true } });
   });
-}
-
-async function lastLines(
-  taskId: string,
-  signal: AbortSignal,
-  { logBroker, clock, store }: FailureLogDeps,
-): Promise<string> {
-  const untilMs = clock.monotonic() + logWaitMs;
-  while (store.view().get("task", taskId)?.nodeId && clock.monotonic() < untilMs) {
-    const { logLines, logError } = await readLastLines(taskId, logBroker, clock);
-    if (logError === "") return logLines.join("\n");
-    // The node may not have found a new leader yet.
-    await sleep(clock, retryMs, signal);
-  }
-  return "";
 }

@@ -12,7 +12,7 @@ import {
 } from "./judge-step.ts";
 
 /** How long a failed task is kept for its log to be read. Its node may not answer. */
-export const logWaitMs = 10_000;
+const logWaitMs = 10_000;
 
 export type Move =
   | { readonly kind: "begin" | "undo"; readonly step: ReleaseStep }

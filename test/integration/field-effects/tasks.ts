@@ -144,7 +144,7 @@ export function describeTasks(host: EffectsHost): void {
         configs: { ...objects, text: { content: "inline" } },
       });
       // Effect of service: {Secrets,Configs}[].File.{Name,UID,GID,Mode}, SecretID, SecretName, ConfigID, ConfigName
-      // Effect of compose: {secrets,configs}[].{source,target,uid,gid,mode}, configs.NAME.content
+      // Effect of compose: NAME.{secrets,configs}[].{source,target,uid,gid,mode}, configs.NAME.content
       // Effect of compose: {secrets,configs}.NAME.{file,environment,external,template_driver,name,labels}
       const show = "stat -c '%u %g %a' first; cat first variable old";
       await host.assertProbes(await host.containerOf("f_all"), [
