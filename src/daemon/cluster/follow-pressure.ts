@@ -22,11 +22,14 @@ export function followPressure(
 ): () => Promise<void> {
   const late = sleep(clock, reserveDelayMs, stopping).catch(() => {});
   let reserving = Promise.race([node.registration, late]);
-  const follow = (): void => {
-    node.worker()?.describeAgain();
+  const keepReserve = (): void => {
     reserving = reserving.then(() => keepStartReserve(stateDir.reserve));
   };
-  stopping.addEventListener("abort", host.pressure.onChange(follow));
-  follow();
+  const unsubscribe = host.pressure.onChange(() => {
+    node.worker()?.describeAgain();
+    keepReserve();
+  });
+  stopping.addEventListener("abort", unsubscribe);
+  keepReserve();
   return () => reserving;
 }
