@@ -124,6 +124,7 @@ describe("the certificates of routes on three nodes", function () {
     write(second?.cert, second?.key);
     await run(`secret update own ${file}`);
     assert.equal(await served(site, serialOf(first?.cert)), serialOf(second?.cert));
+    assert.match(await refusal("secret rm own"), /in use as the certificate of/);
     await run("secret update --label-rm skep.certificate own");
     await served({ name: site.name, root: swarmRoot });
   });
@@ -150,5 +151,13 @@ describe("the certificates of routes on three nodes", function () {
     });
     assert.deepEqual(lost, []);
     assert.ok(answered >= visitors.length, `${answered} answers`);
+  });
+
+  it("lists a certificate that does not renew as a problem", async () => {
+    await pebble.stop();
+    const problem = /site short.example.com: the certificate expire.*, and its renewal fails/;
+    const problems = async () => JSON.stringify(await getJson(cluster.first, "/swarm/problems"));
+    await until("the problem", waitMs, async () => problem.test(await problems()), 1_000);
+    assert.match(await refusal("status"), problem);
   });
 });
