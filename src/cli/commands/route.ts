@@ -42,12 +42,12 @@ async function list(session: Session, options: { format?: string }): Promise<voi
   ]);
   printList(session, columns, rows, options);
   for (const { Host, Path, ServiceName, Problem } of Routes) {
-    if (Problem !== "") session.warn(`WARNING: route ${Host}${Path} of ${ServiceName}: ${Problem}`);
+    if (Problem !== "") session.warn(`route ${Host}${Path} of ${ServiceName}: ${Problem}`);
   }
   for (const [host, state] of new Map(Routes.map((route) => [route.Host, route.Certificate]))) {
-    if (state?.Note) session.warn(`${state.IsProblem ? "WARNING: " : ""}${host}: ${state.Note}`);
+    if (state?.Note) session.warn(`${host}: ${state.Note}`);
   }
-  for (const warning of Warnings) session.warn(`WARNING: ${warning}`);
+  for (const warning of Warnings) session.warn(warning);
 }
 
 function issuerText(certificate: RouteCertificateJson | null): string {
