@@ -17,6 +17,7 @@ import { ContainerRuntime } from "../runtime/container-runtime.ts";
 import { readHostFile } from "../worker/executor/name-files.ts";
 import { PressureWatch } from "../worker/pressure/pressure-watch.ts";
 import { readResources } from "../worker/pressure/read-resources.ts";
+import type { ProxyHost } from "../worker/proxy/proxy-deps.ts";
 import { pluginFolders } from "../worker/volumes/plugins/plugin-files.ts";
 import type { VolumeUser } from "../worker/volumes/volume-users.ts";
 import { Volumes } from "../worker/volumes/volumes.ts";
@@ -42,6 +43,7 @@ export interface HostParts {
   readonly volumes: Volumes;
   readonly pressure: PressureWatch;
   readonly otherPorts: OtherPortsDefault;
+  readonly proxyHost: ProxyHost;
   /** Stops the parts. Containers and their networks keep running. */
   close(): Promise<void>;
 }
@@ -217,6 +219,14 @@ export async function openHostParts(
     volumes,
     pressure,
     otherPorts,
+    proxyHost: {
+      // HAProxy must be able to reach it, which the exec root forbids.
+      folder: join("/run/skep-proxy", instance),
+      hostIp: otherPorts.hostIp,
+      isPublished: (port, hostIp) =>
+        overlay.isPublished("tcp", port, hostIp) || local.sandboxes.hasPort("tcp", port, hostIp),
+      firewall,
+    },
     async close() {
       pressure.stop();
       await reserve.stop();

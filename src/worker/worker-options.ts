@@ -14,6 +14,7 @@ import type { SwarmAttachments } from "./executor/attachment-tasks.ts";
 import type { OnContainer } from "./executor/container-task.ts";
 import type { ImageSharingDeps } from "./images/image-sharing.ts";
 import type { PressureWatch } from "./pressure/pressure-watch.ts";
+import type { ProxyHost } from "./proxy/proxy-deps.ts";
 import type { Volumes } from "./volumes/volumes.ts";
 
 export interface WorkerOptions {
@@ -42,6 +43,7 @@ export interface WorkerDeps extends Pick<ImageSharingDeps, "identity" | "address
   readonly pressure: Pick<PressureWatch, "explain" | "shortages">;
   readonly swarmAttachments: SwarmAttachments;
   readonly taskLinks: TaskLinks;
+  readonly proxyHost: ProxyHost;
   readonly onContainer: OnContainer;
   readonly clock: Clock;
   readonly random: Random;

@@ -31,6 +31,7 @@ import { shutDownTasks } from "./executor/shut-down-tasks.ts";
 import { TaskNetworking } from "./executor/task-networking.ts";
 import { ImageSharing } from "./images/image-sharing.ts";
 import { LogPublisher } from "./log-publisher.ts";
+import { NodeProxy } from "./proxy/node-proxy.ts";
 import { createVolumeParts } from "./volume-parts.ts";
 import { VolumeAgent } from "./volumes/orders/volume-agent.ts";
 import { TaskVolumes } from "./volumes/task-volumes.ts";
@@ -46,6 +47,7 @@ export class Worker implements SessionListener {
   readonly attachments: AttachmentTasks;
   readonly sharing: ImageSharing;
   readonly volumeSource: VolumeSource;
+  readonly proxy: NodeProxy;
   readonly #deps: WorkerDeps;
   readonly #volumes: VolumeAgent;
   readonly #store: AssignmentStore;
@@ -88,6 +90,15 @@ export class Worker implements SessionListener {
       taskLinks: deps.taskLinks,
       dns: deps.dns,
       clock,
+    });
+    this.proxy = new NodeProxy({
+      ...deps.proxyHost,
+      stateDir: options.stateDir,
+      networkPath: (networkId) => deps.overlay.networkPath(networkId),
+      onStatus: () => this.describeAgain(),
+      clock,
+      random,
+      log: deps.log.child({ module: "proxy" }),
     });
     this.#controller = new ContainerTasks({
       nodeId: options.nodeId,
@@ -133,6 +144,7 @@ export class Worker implements SessionListener {
         volumes: this.#volumes.inventory(),
         heldPorts: describeHeldPorts(deps.overlay.portHolders()),
         addresses: describeAddresses(),
+        ...(this.proxy.status && { proxy: this.proxy.status }),
       }),
       listener: this,
       meter: new UsageMeter({
@@ -206,7 +218,7 @@ export class Worker implements SessionListener {
       hasManagers: () => managers().length > 0,
     };
     await shutDownTasks(node, { clock, log: log.child({ module: "executor" }) });
-    await this.#reporter.flushed(finalReportTimeoutMs);
+    await Promise.all([this.#reporter.flushed(finalReportTimeoutMs), this.proxy.remove()]);
   }
 
   /** Stops the worker. Its containers keep running. */
@@ -216,6 +228,7 @@ export class Worker implements SessionListener {
     await this.sharing.stop();
     await this.#logs.stop();
     await this.#client.stop();
+    await this.proxy.stop();
     await this.#executor.stop();
     // Tells the leader not to wait for further heartbeats.
     if (this.#isShuttingDown) await this.#client.leave();
@@ -228,6 +241,7 @@ export class Worker implements SessionListener {
     await this.sharing.stop();
     await this.#logs.stop();
     await this.#client.stop();
+    await this.proxy.remove();
     await this.#executor.clear();
     await this.#client.leave();
     await this.#store.close();
@@ -314,7 +328,7 @@ export class Worker implements SessionListener {
       else this.#executor.assign(task);
     }
     this.#logFailure(this.#store.save(deltas, set));
-    await applied;
+    await Promise.all([applied, this.proxy.follow(set, applied)]);
     if (this.#deps.overlay.portHolders() !== holders) this.describeAgain();
   }
 

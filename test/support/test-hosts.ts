@@ -4,6 +4,7 @@ import {
   mkdirSync,
   readdirSync,
   readFileSync,
+  readlinkSync,
   rmdirSync,
   rmSync,
   statSync,
@@ -107,6 +108,11 @@ export async function removeLeftovers(): Promise<void> {
     if (match?.[1] !== undefined && !existsSync(`/proc/${match[2]}`)) dead.add(match[1]);
   }
   for (const start of dead) await destroyAll(start);
+}
+
+/** The working directory of the host's HAProxy, which exists only while it has one. */
+export function proxyFolderOf({ stateDir }: Pick<TestHost, "stateDir">): string {
+  return join("/run/skep-proxy", readText(join(stateDir, "x/instance")).trim() || "none");
 }
 
 function nextSuffix(base: string): string {
@@ -243,7 +249,12 @@ async function killNamespace(name: string): Promise<number> {
     listFolder(`/proc/${pid}/task`).some(
       (thread) => inodeOf(`/proc/${pid}/task/${thread}/ns/net`) === inode,
     );
-  return killAll(listFolder("/proc").filter((entry) => /^\d+$/.test(entry) && isIn(entry)));
+  // A host's proxy runs in the namespace of its ingress network, and in no cgroup of the host.
+  const proxyFolder = proxyFolderOf({ stateDir: join(stateRoot, name) });
+  const isProxy = (pid: string): boolean =>
+    existsSync(proxyFolder) && linkOf(`/proc/${pid}/cwd`) === proxyFolder;
+  const pids = listFolder("/proc").filter((entry) => /^\d+$/.test(entry));
+  return killAll(pids.filter((pid) => isIn(pid) || isProxy(pid)));
 }
 
 function killAll(pids: readonly string[]): number {
@@ -307,6 +318,7 @@ function releaseFolder(folder: string, staysMounted: (source: string) => boolean
   // A wireguard-go that was killed has left its control socket.
   const instance = readText(join(folder, "x/instance")).trim();
   if (instance !== "") rmSync(`/var/run/wireguard/sk${instance}wg.sock`, { force: true });
+  rmSync(proxyFolderOf({ stateDir: folder }), { recursive: true, force: true });
   const mounts = readText("/proc/self/mountinfo")
     .split("\n")
     .filter((line) => !staysMounted(line.split(" - ")[1]?.split(" ")[1] ?? ""))
@@ -322,6 +334,14 @@ function inodeOf(path: string): number | undefined {
     return statSync(path).ino;
   } catch {
     return undefined; // The process has ended.
+  }
+}
+
+function linkOf(path: string): string {
+  try {
+    return readlinkSync(path);
+  } catch {
+    return ""; // The process has ended.
   }
 }
 

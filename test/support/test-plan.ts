@@ -70,6 +70,7 @@ export const mainAbilities = [
   "names-and-updates",
   "registries",
   "roles",
+  "routes",
   "service-exec",
   "service-logs",
   "stack",

@@ -1,9 +1,10 @@
 import { closeSync } from "node:fs";
 import koffi from "koffi";
+import { familyOf, ipToBigInt } from "../cidr.ts";
 import { ClusterError } from "../errors.ts";
 import { ipToNumber } from "../ip.ts";
 import { inNetworkNamespace } from "./linux.ts";
-import { setSocketOption } from "./socket-options.ts";
+import { readSocketOption, setSocketOption } from "./socket-options.ts";
 
 // A socket belongs to the namespace in which it was created, so that one process can serve several namespaces.
 
@@ -21,6 +22,7 @@ const libc = koffi.load(null);
 const sysSocket = libc.func("int socket(int domain, int type, int protocol)");
 const sysGetsockname = libc.func("int getsockname(int fd, uint8_t *address, uint32_t *length)");
 const sysBind = libc.func("int bind(int fd, const uint8_t *address, uint32_t length)");
+const sysListen = libc.func("int listen(int fd, int backlog)");
 
 /**
  * Creates and binds an IPv4 socket in the network namespace at `path`, which takes about 0.2 ms. The caller passes the
@@ -52,6 +54,23 @@ export function socketInNamespace(path: string, kind: "udp" | "tcp", family: 4 |
     kind === "udp" ? sockDatagram : sockStream,
     0,
   );
+}
+
+/**
+ * Lets an unbound TCP socket listen on an address of its family, which the host need not have yet. `isListening` tells
+ * whether that has worked.
+ */
+export function listenOn(fd: number, ip: string, port: number): void {
+  const address = familyOf(ip) === 4 ? socketAddress(ip, port) : socketAddress6(ip, port);
+  setSocketOption(fd, "SO_REUSEADDR", 1);
+  setSocketOption(fd, "IP_FREEBIND", 1);
+  setSocketOption(fd, "IPV6_V6ONLY", 1);
+  // The kernel lowers the length of the queue to its own limit.
+  if (sysBind(fd, address, address.length) === 0) sysListen(fd, 65_535);
+}
+
+export function isListening(fd: number): boolean {
+  return readSocketOption(fd, "SO_ACCEPTCONN") === 1;
 }
 
 /** Creates a netlink socket for the nftables of the network namespace at `path`. The caller closes it. */
@@ -93,6 +112,15 @@ function socketAddress(ip: string, port: number): Buffer {
   bytes.writeUInt16LE(afInet, 0);
   bytes.writeUInt16BE(port, 2);
   bytes.writeUInt32BE(ipToNumber(ip), 4);
+  return bytes;
+}
+
+// struct sockaddr_in6
+function socketAddress6(ip: string, port: number): Buffer {
+  const bytes = Buffer.alloc(28);
+  bytes.writeUInt16LE(afInet6, 0);
+  bytes.writeUInt16BE(port, 2);
+  bytes.write(ipToBigInt(ip).toString(16).padStart(32, "0"), 8, "hex");
   return bytes;
 }
 

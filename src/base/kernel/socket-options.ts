@@ -4,7 +4,9 @@ import koffi from "koffi";
 // Socket options that Node does not offer, from socket(7) and tcp(7).
 
 const solSocket = 1;
+const ipprotoIp = 0;
 const ipprotoTcp = 6;
+const ipprotoIpv6 = 41;
 const tcpInfo = 11;
 const tcpSynSent = 2;
 
@@ -12,6 +14,9 @@ const tcpSynSent = 2;
 const options = {
   SO_REUSEADDR: [solSocket, 2],
   SO_KEEPALIVE: [solSocket, 9],
+  SO_ACCEPTCONN: [solSocket, 30],
+  IP_FREEBIND: [ipprotoIp, 15],
+  IPV6_V6ONLY: [ipprotoIpv6, 26],
   SO_RCVBUFFORCE: [solSocket, 33],
   TCP_KEEPIDLE: [ipprotoTcp, 4],
   TCP_KEEPINTVL: [ipprotoTcp, 5],
@@ -46,6 +51,13 @@ export function descriptorOf(socket: Server | Socket): number {
 /** Does nothing if the socket is not open. */
 export function setSocketOption(fd: number, option: keyof typeof options, value: number): void {
   sysSetsockopt(fd, ...options[option], [value], 4);
+}
+
+/** Returns 0 if the file is no socket. */
+export function readSocketOption(fd: number, option: keyof typeof options): number {
+  const value = Buffer.alloc(4);
+  sysGetsockopt(fd, ...options[option], value, [value.length]);
+  return value.readInt32LE();
 }
 
 /** Returns undefined if the socket is not open. */

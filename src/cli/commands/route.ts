@@ -1,7 +1,13 @@
 import type { Command } from "commander";
 import type { RouteCertificateJson, RouteListJson } from "../../rest/wire/route.ts";
 import { checkFormat, formatHelp } from "../output/list.ts";
-import { type OpenSession, printList, type Session } from "../session.ts";
+import { collect, filterQuery, type OpenSession, printList, type Session } from "../session.ts";
+
+interface ListOptions {
+  readonly filter?: string[];
+  readonly quiet?: boolean;
+  readonly format?: string;
+}
 
 const columns = [
   ["ROUTE", "Route"],
@@ -22,13 +28,17 @@ export function addRouteCommands(program: Command, open: OpenSession): void {
     .command("ls")
     .alias("list")
     .description("List the routes, with their certificates and the tasks and nodes that serve them")
+    .option("-f, --filter <filter>", "name=PREFIX, service=NAME or stack=NAME", collect)
+    .option("-q, --quiet", "print only the routes")
     .option("--format <format>", formatHelp)
-    .action((options: { format?: string }) => list(open(), options));
+    .action((options: ListOptions) => list(open(), options));
 }
 
-async function list(session: Session, options: { format?: string }): Promise<void> {
+async function list(session: Session, options: ListOptions): Promise<void> {
   checkFormat(options.format);
-  const { Routes, Proxies, Warnings } = await session.client.get<RouteListJson>("/routes");
+  const { Routes, Proxies, Warnings } = await session.client.get<RouteListJson>("/routes", {
+    filters: filterQuery(options.filter),
+  });
   const serving = Proxies.filter(({ Ports }) => Ports.length > 0).length;
   const rows = Routes.map((route) => [
     route.Host + route.Path,

@@ -140,6 +140,7 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
     "printf hush | skep secret create password -",
   ],
   "secret update": ["skep secret update password new-password.txt"],
+  "route ls": ["skep route ls", "skep route ls --filter stack=shop"],
   "secret ls": ["skep secret ls --filter name=pass"],
   "secret inspect": ["skep secret inspect --pretty password"],
   "secret rm": ["skep secret rm password"],

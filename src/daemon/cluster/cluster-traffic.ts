@@ -15,6 +15,7 @@ export function clusterTraffic(member: SwarmMember | undefined): ClusterTraffic 
   return {
     address: dataPathAddress,
     imagePort: member.worker()?.sharing.port ?? 0,
+    sitePorts: member.worker()?.proxy.status?.ports ?? [],
     managerPort: manager === undefined ? 0 : splitHostPort(listenAddress, defaultSwarmPort).port,
     vxlanPort: networks[0]?.vxlanPort || defaults?.vxlanPort || vxlanPort || defaultVxlanPort,
     wireguardPort: networks.find(({ tunnel }) => tunnel)?.tunnel?.port ?? 0,

@@ -303,6 +303,7 @@ export class NodeRunner {
         pressure: host.pressure,
         swarmAttachments: host.localNetworks.swarm,
         taskLinks: host.localNetworks.taskLinks,
+        proxyHost: host.proxyHost,
         onContainer: (action, id, attributes) => events.emit("container", action, id, attributes),
         clock,
         random,

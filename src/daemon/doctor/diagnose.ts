@@ -26,6 +26,8 @@ export interface HostState {
   readonly refusals: readonly Problem[];
   /** What keeps this node from using the encrypted networks that it was given. */
   readonly tunnelProblem?: Problem | undefined;
+  /** What keeps this node from serving the routes that it was given. */
+  readonly proxyProblems?: readonly Problem[] | undefined;
   /** What a change of the host's address has broken. */
   readonly addressProblems?: readonly Problem[];
   /** Default ports of a cluster that other programs use, such as "2377/tcp". */
@@ -129,6 +131,7 @@ const checks: Readonly<Record<string, (host: HostState) => readonly Problem[]>> 
         ],
   firewall: ({ refusals }) => refusals,
   encryption: ({ tunnelProblem }) => (tunnelProblem === undefined ? [] : [tunnelProblem]),
+  routes: ({ proxyProblems = [] }) => proxyProblems,
   addresses: ({ addressProblems = [] }) => addressProblems,
   ports: ({ heldPorts, imagePort = 0 }) => [
     ...imagePortProblems(imagePort),

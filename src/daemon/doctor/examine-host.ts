@@ -51,6 +51,7 @@ export async function examineHost(deps: ExamineHostDeps): Promise<HostReportData
     isForwarding: readForwarding() !== "off",
     refusals: host.firewall.problems(),
     tunnelProblem: host.overlay.tunnel.problem,
+    proxyProblems: deps.member?.worker()?.proxy.problems,
     addressProblems: deps.member
       ? addressProblems(addressFactsOf(deps.member, networkInterfaces()))
       : [],

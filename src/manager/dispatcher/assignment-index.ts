@@ -66,6 +66,7 @@ export class AssignmentIndex {
       if (network.spec?.ingress === true) this.#ingressNetworks.add(network.id);
     }
     for (const service of view.all("service")) this.#putService(service, view, dirty);
+    for (const { id } of view.all("certificate")) this.#link("proxy", `certificate/${id}`, dirty);
     for (const node of view.all("node")) this.#swap([], endpointsOfNode(node), dirty);
     for (const task of view.all("task")) {
       this.trials.change(undefined, task);
@@ -129,6 +130,9 @@ export class AssignmentIndex {
         dirty.push({ scope: "all", key: `${event.table}/${event.object.id}` });
         break;
       case "certificate":
+        if (event.kind === "remove") this.#unlink("proxy", `certificate/${event.object.id}`, dirty);
+        else this.#link("proxy", `certificate/${event.object.id}`, dirty);
+        break;
       case "cluster":
         if (this.#routes.size > 0) dirty.push({ scope: "all", key: proxyKey });
         break;

@@ -4,7 +4,7 @@ import type { Task } from "../../gen/skep/Task.ts";
 import { hasFeature } from "../../model/features/features.ts";
 import { featuresOfNetwork } from "../../model/features/uses.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { getsRoutes, proxyItem } from "../routes/route-items.ts";
+import { certificateItem, getsRoutes, proxyItem } from "../routes/route-items.ts";
 import { orderFor } from "../volumes/orders.ts";
 import { type AssignmentIndex, proxyKey, type Scope } from "./assignment-index.ts";
 import {
@@ -166,8 +166,10 @@ export class NodeAssignments {
         const route = this.#runsProxy ? index.routes.get(id) : undefined;
         return route && { route, item: "route" };
       }
-      case "certificate":
-        return undefined;
+      case "certificate": {
+        const certificate = this.#runsProxy ? certificateItem(view, id) : undefined;
+        return certificate && { certificate, item: "certificate" };
+      }
       case "network":
         return this.#networkItem(id, view, index);
       case "endpoint": {

@@ -1,19 +1,23 @@
 import { ClusterError } from "../../base/errors.ts";
 import { routeName } from "../../base/routes/route-text.ts";
+import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
-import { routesOf } from "../../model/routes/service-routes.ts";
+import { isRouted, routesOf } from "../../model/routes/service-routes.ts";
 import { stackLabel } from "../../model/validate/annotations.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { specToReturnTo } from "../orchestrator/needed-objects.ts";
+import { listProxies } from "./route-warnings.ts";
 
 /** Every proxy has all routes in memory. Further ones are refused. */
 const clusterRoutesMax = 10_000;
 
 /**
  * Throws INVALID_ARGUMENT if another stack has one of the hosts, also in a spec that it may yet roll back to. Services
- * without a stack may share a host, but no route. Those of one stack may, so that a deployment can move it.
+ * without a stack may share a host, but no route. Those of one stack may, so that a deployment can move it. It also
+ * throws if the spec begins to publish a port that a proxy has.
  */
 export function checkRouteClaims(view: StoreView, spec: ServiceSpec, ownId: string): void {
+  checkProxyPorts(view, spec, ownId);
   const wanted = routesOf(spec.annotations?.labels);
   if (wanted.length === 0) return;
   const hosts = new Set(wanted.map(({ host }) => host));
@@ -45,6 +49,27 @@ export function checkRouteClaims(view: StoreView, spec: ServiceSpec, ownId: stri
   if (count > clusterRoutesMax) {
     throw refused(`a swarm may have at most ${clusterRoutesMax} routes: use wildcards`);
   }
+}
+
+function checkProxyPorts(view: StoreView, spec: ServiceSpec, ownId: string): void {
+  const had = webPortsOf(view.get("service", ownId)?.spec);
+  for (const port of webPortsOf(spec).filter((one) => !had.includes(one))) {
+    const proxy = listProxies(view).find(({ status }) => status?.ports.includes(port));
+    if (proxy === undefined) continue;
+    const isOthers = ({ id, spec, pendingDelete }: Service) =>
+      id !== ownId && !pendingDelete && isRouted(spec);
+    if (!isRouted(spec) && ![...view.all("service")].some(isOthers)) return;
+    throw refused(
+      `port '${port}' is already in use for routes on ${proxy.hostname}: give the service a route (--route HOST:PORT), or publish another port`,
+    );
+  }
+}
+
+function webPortsOf(spec: ServiceSpec | null | undefined): number[] {
+  return (spec?.endpoint?.ports ?? [])
+    .filter(({ protocol, publishMode }) => protocol === "TCP" && publishMode === "INGRESS")
+    .map(({ publishedPort }) => publishedPort)
+    .filter((port) => port === 80 || port === 443);
 }
 
 function stackOf(spec: ServiceSpec | null): string {

@@ -31,7 +31,7 @@ export function listRoutes(view: StoreView, nowMs: number): ListRoutesResponse {
       stack: service.stack,
       certificate: certificateState(view.get("certificate", route.host), acme, nowMs),
       servingTasks: (portsOfTasks.get(service.id) ?? []).filter(
-        (ports) => portOnTask(route.port, ports, service.routes) !== undefined,
+        (ports) => portOnTask(route.port, ports, service) !== undefined,
       ).length,
       problem: lostTo ? `the older service ${lostTo.serviceName} has this route or its host` : "",
     }),

@@ -1,10 +1,11 @@
+import type { CertificateAssignment } from "../../gen/skep/CertificateAssignment.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { ProxyAssignment } from "../../gen/skep/ProxyAssignment.ts";
 import type { RouteAssignment } from "../../gen/skep/RouteAssignment.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import { hasFeature } from "../../model/features/features.ts";
 import { isProxyNode, proxySettingsOf } from "../../model/routes/proxy-nodes.ts";
-import { routesOf } from "../../model/routes/service-routes.ts";
+import { formerPortsOf, routesOf } from "../../model/routes/service-routes.ts";
 import { timestampMs } from "../../model/time.ts";
 import { stackLabel } from "../../model/validate/annotations.ts";
 import type { StoreView } from "../../store/store-view.ts";
@@ -22,6 +23,7 @@ export function routeItem(view: StoreView, service: Service): RouteAssignment | 
     stack: spec?.annotations?.labels[stackLabel] ?? "",
     createdMs: Math.floor(timestampMs(meta?.createdAt ?? null)),
     routes,
+    formerPorts: formerPortsOf(routes, service.previousSpec),
     weights: routeWeights(service, view.tasksOfService(id), nodesOf(view)),
   };
 }
@@ -31,8 +33,14 @@ export function proxyItem(view: StoreView): ProxyAssignment {
   return {
     id: "proxy",
     proxyProtocolFrom: proxySettingsOf(cluster?.spec).proxyProtocolFrom,
-    acmeThumbprint: "",
+    acmeThumbprint: cluster?.acme?.thumbprint ?? "",
   };
+}
+
+/** Undefined if the host has no certificate to serve. */
+export function certificateItem(view: StoreView, host: string): CertificateAssignment | undefined {
+  const served = view.get("certificate", host)?.served;
+  return served ? { id: host, chain: served.chain, key: served.key } : undefined;
 }
 
 /** Whether the node gets these assignments. An older version would fail on them. */

@@ -120,7 +120,7 @@ const rows = {
     since: "0.3.0",
     task: (spec) => (spec?.container?.mounts ?? []).some(({ bind }) => bind?.submounts),
   },
-  routes: { title: "routes", since: "0.4.0", task: (_, labels) => routesOf(labels).length > 0 },
+  routes: { title: "routes", since: "0.3.0", task: (_, labels) => routesOf(labels).length > 0 },
   releases: { title: "releases of stacks", since: "0.3.0", table: "release" },
   "stop-delay": {
     title: "--stop-delay",

@@ -1,5 +1,6 @@
-import { parseRoutes, routesLabel } from "../../base/routes/route-text.ts";
+import { parseRoutes, routeName, routesLabel } from "../../base/routes/route-text.ts";
 import type { Route } from "../../gen/skep/Route.ts";
+import type { RouteAssignment } from "../../gen/skep/RouteAssignment.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { usesHostNetwork } from "../networks/host-network.ts";
 import { isJob } from "../service-mode.ts";
@@ -47,9 +48,24 @@ export function checkRoutes(spec: ServiceSpec): void {
 export function portOnTask(
   port: number,
   own: readonly number[],
-  routes: readonly Route[],
+  { formerPorts }: Pick<RouteAssignment, "formerPorts">,
 ): number | undefined {
-  if (own.includes(port)) return port;
-  const given = own.filter((one) => routes.every((route) => route.port !== one));
-  return given.length === 1 ? given[0] : undefined;
+  return [port, formerPorts[port]].find((one) => one !== undefined && own.includes(one));
+}
+
+/** See `RouteAssignment.former_ports`. A port whose routes come from several has none. */
+export function formerPortsOf(
+  routes: readonly Route[],
+  before: ServiceSpec | null,
+): Record<number, number> {
+  const earlier = new Map(
+    routesOf(before?.annotations?.labels).map((one) => [routeName(one), one.port]),
+  );
+  const formers = new Map<number, number>();
+  for (const route of routes) {
+    const former = earlier.get(routeName(route));
+    if (former === undefined) continue;
+    formers.set(route.port, (formers.get(route.port) ?? former) === former ? former : route.port);
+  }
+  return Object.fromEntries([...formers].filter(([port, former]) => port !== former));
 }

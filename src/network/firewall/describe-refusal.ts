@@ -34,6 +34,13 @@ export function describeRefusal(
       remedy: allowIncoming(refusal, ""),
     };
   }
+  if (packet.carriesSites) {
+    return {
+      problem: `${name} refuses ${port}/${protocol}, on which this node serves routes`,
+      effect: "Visitors do not reach the sites at this node.",
+      remedy: allowIncoming(refusal, ""),
+    };
+  }
   if (packet.carriesImages) {
     return {
       problem: `${name} refuses ${port}/${protocol}, on which this worker serves images to other nodes`,

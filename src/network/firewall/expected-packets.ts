@@ -14,6 +14,8 @@ export interface ClusterTraffic {
   readonly vxlanPort: number;
   /** UDP port of encrypted networks, while this node is on one. */
   readonly wireguardPort?: number;
+  /** TCP ports on which the proxy serves routes. */
+  readonly sitePorts?: readonly number[];
 }
 
 export interface ExpectedInput {
@@ -42,6 +44,9 @@ export function expectedPackets(input: ExpectedInput): readonly Packet[] {
     ...(isAlone || imagePort === 0
       ? []
       : [{ protocol: "tcp", port: imagePort, from, carriesImages: true } as const]),
+    ...(outgoing === "" ? [] : (traffic.sitePorts ?? [])).map(
+      (port) => ({ protocol: "tcp", port, from: outgoing, carriesSites: true }) as const,
+    ),
     ...(outgoing === ""
       ? []
       : [{ protocol: "tcp", port: 443, from: bridge, to: outgoing } as const]),

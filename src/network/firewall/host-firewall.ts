@@ -67,6 +67,7 @@ export class HostFirewall {
   /** The settings of the last check, to detect when they change. */
   #basis = "";
   #problems: readonly HostProblem[] = [];
+  #siteProblems: readonly HostProblem[] = [];
 
   constructor(options: HostFirewallOptions) {
     this.#options = options;
@@ -115,6 +116,11 @@ export class HostFirewall {
   /** Traffic that Skep needs but the host's firewall refused at the last check. */
   problems(): readonly HostProblem[] {
     return this.#problems;
+  }
+
+  /** Those of them that keep visitors from the proxy. */
+  siteProblems(): readonly HostProblem[] {
+    return this.#siteProblems;
   }
 
   /** Checks the host's firewall now and adds missing exceptions. */
@@ -170,6 +176,7 @@ export class HostFirewall {
     this.#problems = refusals.map((one) =>
       describeRefusal(one, localSubnet, traffic.wireguardPort),
     );
+    this.#siteProblems = this.#problems.filter((_, index) => refusals[index]?.packet.carriesSites);
     for (const { problem, effect, remedy } of this.#problems) {
       if (!before.includes(problem)) log.warn({ effect, remedy }, problem);
     }

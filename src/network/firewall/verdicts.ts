@@ -9,6 +9,8 @@ export interface Packet {
   readonly to?: string;
   /** Set for the port on which a worker serves images. */
   readonly carriesImages?: true;
+  /** Set for the ports on which the proxy serves routes. */
+  readonly carriesSites?: true;
 }
 
 /**

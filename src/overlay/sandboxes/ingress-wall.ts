@@ -10,6 +10,8 @@ export interface IngressPorts {
   readonly nodes: readonly string[];
   /** The ports that each task serves, by its address. */
   readonly byAddress: ReadonlyMap<string, readonly TaskPort[]>;
+  /** The routed ports of the tasks that have any, by their addresses. */
+  readonly routed?: ReadonlyMap<string, readonly number[]>;
 }
 
 /** Pure: undefined if the node is on no ingress network. Ports without an address get `defaultIp`. */
@@ -22,9 +24,12 @@ export function ingressPorts(
   const ofServices = new Map(services.map(({ id, ports }) => [id, ports]));
   const nodes: string[] = [];
   const byAddress = new Map<string, readonly TaskPort[]>();
-  for (const { address, taskId, serviceId, local, networkId: id, ports = [] } of endpoints) {
+  const routed = new Map<string, readonly number[]>();
+  for (const endpoint of endpoints) {
+    const { address, taskId, serviceId, local, networkId: id, ports = [], routedPorts } = endpoint;
     if (id === networkId && taskId === "") nodes.push(addressOf(address));
     if (id !== networkId || !local) continue;
+    if (routedPorts !== undefined) routed.set(addressOf(address), routedPorts);
     const current = ofServices.get(serviceId)?.filter(({ mode }) => mode === "ingress") ?? [];
     const served: readonly TaskPort[] = ports.length > 0 ? ports : current;
     byAddress.set(
@@ -32,11 +37,12 @@ export function ingressPorts(
       defaultIp === undefined ? served : served.map((port) => ({ hostIp: defaultIp, ...port })),
     );
   }
-  return { networkId, nodes: nodes.sort((a, b) => (a < b ? -1 : Number(a > b))), byAddress };
+  nodes.sort((a, b) => (a < b ? -1 : Number(a > b)));
+  return { networkId, nodes, byAddress, ...(routed.size > 0 && { routed }) };
 }
 
 /**
- * Pure: the chains in a task's namespace that admit only its published ports, replies and ping from the ingress
+ * Pure: the chains in a task's namespace that admit only its published and routed ports, replies and ping from the ingress
  * network, which the tasks of all stacks share. Packets of the fast path pass them too.
  */
 export function planIngressWall(
@@ -49,8 +55,13 @@ export function planIngressWall(
   const address = family === 4 ? attachment?.address : attachment?.address6;
   if (ingress === undefined || attachment === undefined || address === undefined) return [];
   const ports = ingress.byAddress.get(addressOf(attachment.address)) ?? [];
-  // A port that is bound to some addresses of the nodes is not public, so only the mesh may use it.
-  const bound = family === 4 && ingress.nodes.length > 0 ? ports.filter(isBound) : [];
+  const routed = (ingress.routed?.get(addressOf(attachment.address)) ?? []).map(
+    (target) => ({ protocol: "tcp", target }) as const,
+  );
+  // A port that is bound to some addresses of the nodes is not public, so only the mesh may use it. At a routed port,
+  // other tasks could forge X-Forwarded-For.
+  const bound =
+    family === 4 && ingress.nodes.length > 0 ? [...ports.filter(isBound), ...routed] : [];
   return [
     {
       name: "arrivals",
@@ -81,7 +92,7 @@ function isBound({ hostIp }: TaskPort): boolean {
   return hostIp !== undefined;
 }
 
-function matchesOf(ports: readonly TaskPort[]): string[] {
+function matchesOf(ports: readonly Pick<TaskPort, "protocol" | "target">[]): string[] {
   return (["tcp", "udp", "sctp"] as const).flatMap((protocol) => {
     const targets = ports.filter((port) => port.protocol === protocol).map(({ target }) => target);
     return targets.length === 0 ? [] : `${protocol} dport { ${[...new Set(targets)].join(", ")} }`;

@@ -48,6 +48,8 @@ export interface OverlayEndpoint {
    * the service's current ports.
    */
   readonly ports?: readonly TaskPort[];
+  /** On the ingress network: the TCP ports to which the nodes' proxies connect. */
+  readonly routedPorts?: readonly number[];
 }
 
 /** A port published on every node, and the task's port behind it. */

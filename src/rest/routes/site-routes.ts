@@ -1,6 +1,7 @@
 import { must } from "../../base/assert.ts";
 import { routeOptions } from "../../base/routes/route-text.ts";
 import type { ListedRoute } from "../../gen/skep/ListedRoute.ts";
+import { parseFilters } from "../http/filters.ts";
 import { ok, type Reply } from "../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../http/request.ts";
 import { timestampJson } from "../translate/fields/time.ts";
@@ -15,10 +16,15 @@ const issuers = {
   ISSUER_SECRET: "secret",
 } as const;
 
-async function list(_: RestRequest, { backend }: RestContext): Promise<Reply> {
+async function list({ query }: RestRequest, { backend }: RestContext): Promise<Reply> {
+  const filters = parseFilters(query, ["name", "service", "stack"]);
+  const matches = ({ Host, Path, ServiceName, Stack }: RouteJson) =>
+    filters.get("name")?.some((prefix) => (Host + Path).startsWith(prefix)) !== false &&
+    filters.get("service")?.includes(ServiceName) !== false &&
+    filters.get("stack")?.includes(Stack) !== false;
   const { routes, proxies, warnings } = await backend.cluster.listRoutes({});
   return ok({
-    Routes: routes.map(routeJson),
+    Routes: routes.map(routeJson).filter(matches),
     Proxies: proxies.map(({ nodeId, hostname, status }) => ({
       NodeID: nodeId,
       Hostname: hostname,

@@ -16,10 +16,18 @@ const syscall = koffi.load(null).func("long syscall(long number, long a, long b,
 export async function copyKeptSocket(
   conmon: ProcessIdentity | undefined,
 ): Promise<number | undefined> {
-  if (conmon === undefined || !(await isAlive(conmon))) return undefined;
-  const pidfd: number = syscall(pidfdOpen, conmon.pid, 0, 0);
+  return conmon && (await copyFileOf(conmon, keptFd));
+}
+
+/** Duplicates a file descriptor of another process. Undefined if that has ended, or the kernel refuses. */
+export async function copyFileOf(
+  owner: ProcessIdentity,
+  ownersFd: number,
+): Promise<number | undefined> {
+  if (!(await isAlive(owner))) return undefined;
+  const pidfd: number = syscall(pidfdOpen, owner.pid, 0, 0);
   if (pidfd < 0) return undefined;
-  const fd: number = syscall(pidfdGetfd, pidfd, keptFd, 0);
+  const fd: number = syscall(pidfdGetfd, pidfd, ownersFd, 0);
   closeSync(pidfd);
   return fd < 0 ? undefined : fd;
 }

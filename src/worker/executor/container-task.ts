@@ -8,6 +8,7 @@ import type { Task } from "../../gen/skep/Task.ts";
 import type { ImageStore } from "../../image/image-store.ts";
 import { usesHostNetwork } from "../../model/networks/host-network.ts";
 import { taskHostname } from "../../model/networks/task-hostname.ts";
+import { routedPorts } from "../../model/routes/service-routes.ts";
 import { containerIdOf } from "../../model/task-name.ts";
 import { durationMs } from "../../model/time.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
@@ -15,6 +16,7 @@ import type { ExitStatus } from "../../runtime/container-spec.ts";
 import type { AssignmentSet } from "../agent/assignment-set.ts";
 import type { TaskImages } from "../images/task-images.ts";
 import type { TaskVolumes } from "../volumes/task-volumes.ts";
+import { awaitListening } from "./await-listening.ts";
 import { type HealthCheck, type HealthStatus, planHealthCheck } from "./health-check.ts";
 import { type HealthView, HealthWatch } from "./health-watch.ts";
 import { readHostNames } from "./name-files.ts";
@@ -86,9 +88,15 @@ export class ContainerTasks implements TaskController {
     }
     this.#watchOom(id);
     const check = this.#healthCheck(task);
-    if (check === undefined) return;
-    const watch = this.#watchHealth(id, check, 0);
-    const first = await Promise.race([watch.settled, runtime.wait(id, signal)]);
+    const ports = routedPorts(task.serviceAnnotations?.labels);
+    if (check === undefined && ports.length === 0) return;
+    const decided = new AbortController();
+    const ready = check
+      ? this.#watchHealth(id, check, 0).settled
+      : this.#untilListening(task, ports, AbortSignal.any([signal, decided.signal]));
+    const first = await Promise.race([ready, runtime.wait(id, signal)]).finally(() =>
+      decided.abort(),
+    );
     if (typeof first !== "string") {
       if (first.exitCode === 0) return; // finished before the first health check
       this.#emitExit(id, first);
@@ -220,6 +228,13 @@ export class ContainerTasks implements TaskController {
       await this.#clear(id);
       throw error;
     }
+  }
+
+  async #untilListening(task: Task, ports: number[], signal: AbortSignal): Promise<"healthy"> {
+    const { runtime, clock, onWait } = this.#deps;
+    const pid = runtime.find(containerIdOf(task.id))?.pid ?? 0;
+    await awaitListening({ pid, ports, onWait: (why) => onWait?.(task.id, why) }, clock, signal);
+    return "healthy";
   }
 
   async #untilVolumesAreFree(id: string, task: Task, signal: AbortSignal): Promise<void> {

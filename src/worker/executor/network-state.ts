@@ -36,6 +36,7 @@ export function planNetworkState(set: AssignmentSet, nodeId: string): NetworkSta
       local: endpoint.nodeId === nodeId,
       ...(endpoint.peer ? { peer: endpoint.peer } : {}),
       ports: endpoint.ports.map(portOf),
+      ...(endpoint.routed && { routedPorts: endpoint.routed.ports }),
     })),
     services: [...set.service.values()].map((service) => ({
       id: service.id,

@@ -76,9 +76,10 @@ export class TaskNetworking {
   ): Promise<string> {
     await this.networksReady(task, signal);
     const { attachments, links } = planTaskLinks(task, this.#set);
+    const networks = this.#ownNetworks(task);
     const internalOnly =
-      task.networks.length > 0 &&
-      task.networks.every(({ networkId }) => this.#set.network.get(networkId)?.internal === true);
+      networks.length > 0 &&
+      networks.every(({ networkId }) => this.#set.network.get(networkId)?.internal === true);
     const { namespacePath } = await this.#deps.overlay.createSandbox(containerId, attachments, {
       hostPorts: planHostPorts(task),
       external: !internalOnly,
@@ -152,12 +153,18 @@ export class TaskNetworking {
     while (isConnecting() && clock.monotonic() < connectedByMs) await sleep(clock, pollMs, signal);
   }
 
+  // The ingress network opens the way out to a task that publishes ports, as in Docker, but not to one that has only routes.
+  #ownNetworks({ networks, endpoint }: Task): Task["networks"] {
+    if (endpoint?.ports.some(({ publishMode }) => publishMode === "INGRESS")) return networks;
+    return networks.filter(({ networkId }) => this.#set.network.get(networkId)?.ingress !== true);
+  }
+
   #zoneOf(task: Task, containerId: string): Zone {
     const cached = this.#zones.get(containerId);
     if (cached !== undefined && cached.set === this.#set) return cached.zone;
     const set = this.#set;
     this.#names.update(set);
-    const attachments = task.networks.map(({ networkId, addresses, aliases }) => ({
+    const attachments = this.#ownNetworks(task).map(({ networkId, addresses, aliases }) => ({
       networkId,
       address: addresses[0] ?? "",
       aliases,

@@ -13,7 +13,7 @@ const withoutFlag: Readonly<Record<string, readonly string[]>> = {
 };
 /** Lists that never shorten IDs. */
 const nothingToShorten = [
-  ...["node ls", "secret ls", "config ls", "stack ls", "context ls", "volume ls"],
+  ...["node ls", "secret ls", "config ls", "stack ls", "context ls", "volume ls", "route ls"],
 ];
 
 describe("every command", () => {

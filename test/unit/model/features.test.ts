@@ -40,9 +40,12 @@ describe("features", () => {
       dataPathAddress: "10.77.0.1",
       raftId: 1,
       managers: [],
-      features: ["volumes", "routes"],
+      features: ["volumes", "teleport"],
     });
-    assert.throws(() => decodeMember(text, "member.json"), /"routes", which only a newer version/);
+    assert.throws(
+      () => decodeMember(text, "member.json"),
+      /"teleport", which only a newer version/,
+    );
   });
 
   it("of a later version make this one refuse a snapshot", async () => {
@@ -50,6 +53,6 @@ describe("features", () => {
     const read = (names: string[]) =>
       readSnapshot(writeSnapshot(7, [], codec, names), () => {}, codec);
     assert.deepEqual([await read(["ipv6"]), await read(["volumes"])], [7, 7]);
-    await assert.rejects(read(["routes"]), /"routes", which only a newer version/);
+    await assert.rejects(read(["teleport"]), /"teleport", which only a newer version/);
   });
 });

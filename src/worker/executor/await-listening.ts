@@ -1,0 +1,67 @@
+import { readFile } from "node:fs/promises";
+import { type Clock, sleep } from "../../base/clock.ts";
+import { ClusterError } from "../../base/errors.ts";
+
+const pollMs = 100;
+/** Most programs listen sooner, and need no remark. */
+const remarkMs = 3_000;
+const limitMs = 300_000;
+/** The state LISTEN, and the loopback addresses, as /proc/net/tcp and tcp6 write them. */
+const listeningSocket = /^ *\d+: ([0-9A-F]+):([0-9A-F]{4}) \S+ 0A /gm;
+const loopback = /^((0{16}FFFF0000)?[0-9A-F]{6}7F|0{24}01000000)$/;
+
+export interface ListeningWait {
+  /** The first process of the task. */
+  readonly pid: number;
+  readonly ports: readonly number[];
+  /** Is told what the task waits for. */
+  readonly onWait: (reason: string) => void;
+}
+
+/**
+ * Resolves when a task listens on its routed ports. This stands in for a health check: without it, an update would stop
+ * the next task while the new one still refuses connections.
+ */
+export async function awaitListening(
+  { pid, ports, onWait }: ListeningWait,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<void> {
+  const startMs = clock.monotonic();
+  let remarked = "";
+  for (;;) {
+    const tables = ["tcp", "tcp6"].map((name) =>
+      readFile(`/proc/${pid}/net/${name}`, "utf8").catch(() => ""),
+    );
+    const lack = missingListener((await Promise.all(tables)).join(""), ports);
+    if (lack === undefined) return;
+    const waitedMs = clock.monotonic() - startMs;
+    if (waitedMs > limitMs) {
+      throw new ClusterError(
+        "FAILED_PRECONDITION",
+        `task: ${lack} after ${limitMs / 60_000} minutes: correct the route, or give a task that starts more slowly a health check`,
+      );
+    }
+    if (waitedMs > remarkMs && lack !== remarked) {
+      remarked = lack;
+      onWait(`waiting, because ${lack}`);
+    }
+    await sleep(clock, waitedMs > remarkMs ? 5 * pollMs : pollMs, signal);
+  }
+}
+
+/** Pure: says which of the ports the proxy could not connect to; undefined if there is none. */
+export function missingListener(tables: string, ports: readonly number[]): string | undefined {
+  const sockets = Array.from(tables.matchAll(listeningSocket), ([, address = "", port = ""]) => ({
+    port: Number.parseInt(port, 16),
+    isLocal: loopback.test(address),
+  }));
+  for (const port of ports) {
+    const found = sockets.filter((socket) => socket.port === port);
+    if (found.length === 0) return `nothing listens on the routed port ${port}`;
+    if (found.every(({ isLocal }) => isLocal)) {
+      return `the routed port ${port} is open only on localhost, not on 0.0.0.0`;
+    }
+  }
+  return undefined;
+}

@@ -1,0 +1,76 @@
+import { existsSync } from "node:fs";
+import type { ProxyStatus } from "../../gen/skep/ProxyStatus.ts";
+import type { HostProblem } from "../../network/firewall/describe-refusal.ts";
+import type { AssignmentSet } from "../agent/assignment-set.ts";
+import type { ProxyDeps, RunningProxy } from "./proxy-deps.ts";
+import type { ProxyLoop } from "./proxy-loop.ts";
+
+/** This node's proxy. On a node that has never had one, it loads nothing and starts no timer. */
+export class NodeProxy {
+  readonly #deps: ProxyDeps;
+  /** Whether an earlier daemon has left one. */
+  readonly #isInherited: boolean;
+  #loading: Promise<ProxyLoop> | undefined;
+  #loop: ProxyLoop | undefined;
+  #given = 0;
+  #followed = 0;
+  #isStopped = false;
+
+  constructor(deps: ProxyDeps) {
+    this.#deps = deps;
+    this.#isInherited = existsSync(deps.folder);
+  }
+
+  /** Undefined unless this node should run the proxy, and has tried to. */
+  get status(): ProxyStatus | undefined {
+    return this.#loop?.status;
+  }
+
+  get problems(): readonly HostProblem[] {
+    return this.#loop?.problems ?? [];
+  }
+
+  get running(): RunningProxy | undefined {
+    return this.#loop?.running;
+  }
+
+  /**
+   * Serves the routes of `set` once `networksReady` has settled. Resolves when no new request goes to a task that does
+   * not serve in this set. It never rejects: what fails is reported in the status, and tried again.
+   */
+  async follow(set: AssignmentSet, networksReady: Promise<void>): Promise<void> {
+    if (!set.isComplete || (set.proxy.size === 0 && !this.#isUsed)) return;
+    this.#given += 1;
+    const number = this.#given;
+    const [loop] = await Promise.all([this.#load(), networksReady.catch(() => {})]);
+    if (this.#isStopped) return;
+    // The networks of a later set may have been ready first.
+    const isNewest = number > this.#followed;
+    if (isNewest) this.#followed = number;
+    await loop.follow(isNewest ? set : undefined);
+  }
+
+  /** For a daemon that stops. HAProxy runs on. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await (await this.#loading)?.stop();
+  }
+
+  /** Ends HAProxy and removes its files, because the node leaves its cluster or the machine shuts down. */
+  async remove(): Promise<void> {
+    this.#isStopped = true;
+    if (this.#isUsed) await (await this.#load()).remove();
+  }
+
+  get #isUsed(): boolean {
+    return this.#isInherited || this.#loading !== undefined;
+  }
+
+  #load(): Promise<ProxyLoop> {
+    this.#loading ??= import("./proxy-loop.ts").then(({ ProxyLoop }) => {
+      this.#loop = new ProxyLoop(this.#deps);
+      return this.#loop;
+    });
+    return this.#loading;
+  }
+}

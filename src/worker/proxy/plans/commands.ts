@@ -1,0 +1,101 @@
+import type { CertificateAssignment } from "../../../gen/skep/CertificateAssignment.ts";
+import { certificateFile, certificateLine, pemOf, serverText } from "./config.ts";
+import { type Content, type LoadedBackend, mapNames } from "./content.ts";
+
+/** A line of commands must fit HAProxy's buffer of 16 KiB. */
+const lineMax = 8000;
+
+/** A line for HAProxy's command socket, and the answer that means success. */
+export interface Command {
+  readonly text: string;
+  readonly success: RegExp;
+}
+
+/** Pure: the commands that change the servers and maps. What is new comes first, so no request finds a gap. */
+export function planCommands(before: Content, after: Content): Command[] {
+  const backends = [...after.backends].map(([name, backend]) =>
+    serverChanges(name, before.backends.get(name), backend),
+  );
+  const lines = [
+    ...backends.flatMap(({ arrivals }) => arrivals),
+    ...mapNames.flatMap((name) =>
+      [...after.maps[name]].flatMap(([key, value]) => {
+        const old = before.maps[name].get(key);
+        return old === value ? [] : `${old ? "set" : "add"} map ${name}.map ${key} ${value}`;
+      }),
+    ),
+    ...mapNames
+      .toReversed()
+      .flatMap((name) =>
+        [...before.maps[name].keys()]
+          .filter((key) => !after.maps[name].has(key))
+          .map((key) => `del map ${name}.map ${key}`),
+      ),
+    ...backends.flatMap(({ departures }) => departures),
+  ];
+  return joined(lines).map((text) => ({ text, success: /^\s*(New server registered\.\s*)*$/ }));
+}
+
+/** Pure: the commands that change the certificates. Open connections keep the one that they began with. */
+export function planCertificateCommands(
+  before: Content["certificates"],
+  after: Content["certificates"],
+): Command[] {
+  const gone = [...before.keys()].filter((host) => !after.has(host)).map(certificateFile);
+  return [
+    ...[...after.values()].flatMap((one) => certificateChange(before.get(one.id), one)),
+    ...gone.flatMap((file) => [
+      { text: `del ssl crt-list certificates ${file}`, success: /deleted in crtlist/ },
+      { text: `del ssl cert ${file}`, success: /deleted!/ },
+    ]),
+  ];
+}
+
+function serverChanges(name: string, before: LoadedBackend | undefined, after: LoadedBackend) {
+  const arrivals: string[] = [];
+  for (const [server, state] of after.servers) {
+    const path = `${name}/${server}`;
+    const known = before?.servers.get(server) ?? before?.retired.get(server);
+    if (known === undefined) {
+      arrivals.push(`add server ${path} ${serverText(after, state)}`);
+      // This computes the cookies again, which a server that is added does not have.
+      if (after.isSticky) arrivals.push(`enable dynamic-cookie backend ${name}`);
+    } else if (known.weight !== state.weight) arrivals.push(`set weight ${path} ${state.weight}`);
+    if (!before?.servers.has(server)) arrivals.push(`enable server ${path}`);
+  }
+  const departures = [...(before?.servers.keys() ?? [])]
+    .filter((server) => !after.servers.has(server))
+    .map((server) => `disable server ${name}/${server}`);
+  return { arrivals, departures };
+}
+
+function certificateChange(
+  before: CertificateAssignment | undefined,
+  after: CertificateAssignment,
+): Command[] {
+  if (before?.chain === after.chain && before.key === after.key) return [];
+  const file = certificateFile(after.id);
+  const write = [
+    { text: `set ssl cert ${file} <<\n${pemOf(after)}`, success: /Transaction (created|updated)/ },
+    { text: `commit ssl cert ${file}`, success: /Success!/ },
+  ];
+  if (before !== undefined) return write;
+  return [
+    { text: `new ssl cert ${file}`, success: /New empty certificate store/ },
+    ...write,
+    {
+      text: `add ssl crt-list certificates <<\n${certificateLine(after.id)}\n`,
+      success: /Success!/,
+    },
+  ];
+}
+
+function joined(commands: readonly string[]): string[] {
+  const lines: string[] = [];
+  for (const command of commands) {
+    const last = lines.at(-1);
+    if (last === undefined || last.length + command.length >= lineMax) lines.push(command);
+    else lines[lines.length - 1] = `${last};${command}`;
+  }
+  return lines;
+}

@@ -1,0 +1,115 @@
+import { createHash } from "node:crypto";
+import type { CertificateAssignment } from "../../../gen/skep/CertificateAssignment.ts";
+import { type Content, type LoadedBackend, mapNames } from "./content.ts";
+import { type FrontendSettings, frontendLines } from "./frontends.ts";
+import type { Backend, Server } from "./sites.ts";
+
+export const configFile = "haproxy.cfg";
+
+const globalLines = [
+  "master-worker no-exit-on-failure",
+  // A former process lives as long as its connections. After so many reloads it is ended.
+  "mworker-max-reloads 50",
+  // This allows some 32,000 connections. Further ones wait in the kernel.
+  "fd-hard-limit 65536",
+  "ssl-default-bind-options ssl-min-ver TLSv1.2",
+  "ssl-default-bind-ciphers ECDHE+AESGCM:ECDHE+CHACHA20",
+  "ssl-load-extra-files none",
+];
+
+const defaultLines = [
+  "mode http",
+  "balance roundrobin",
+  // Only a request that has not been sent is tried again, so none runs twice.
+  "retry-on conn-failure",
+  "retries 5",
+  "option redispatch 1",
+  "timeout connect 1s",
+  "timeout http-request 30s",
+  "timeout http-keep-alive 2m",
+  "timeout client 1h",
+  "timeout server 1h",
+  "timeout tunnel 24h",
+  "timeout client-fin 30s",
+  // These find the peers that have vanished long before the timeouts do.
+  "option tcpka",
+  "clitcpka-idle 60s",
+  "srvtcpka-idle 10s",
+  "srvtcpka-intvl 5s",
+  "srvtcpka-cnt 3",
+  "option idle-close-on-response",
+  // Without this, the kernel holds back each piece of a streamed body for 200 ms.
+  "option http-no-delay",
+  'http-error status 503 content-type text/plain string "This site has no running task at the moment.\\n"',
+];
+
+/** Pure: the part of the configuration that does not depend on the content. A change of it takes a reload. */
+export function planHead(settings: FrontendSettings): string {
+  return [
+    "defaults",
+    ...defaultLines.map(indented),
+    ...frontendLines(settings),
+    "global",
+    ...globalLines.map(indented),
+  ].join("\n");
+}
+
+/** Pure: the files of a process by their names. It takes commands at `socket`. */
+export function planFiles(head: string, content: Content, socket: string): Map<string, string> {
+  const certificates = [...content.certificates.values()];
+  const config = [
+    head,
+    indented(`stats socket unix@${socket} mode 600 level admin`),
+    ...[...content.backends].flatMap(([name, backend]) => backendLines(name, backend)),
+    ...content.spares.map((name) => `backend ${name}`),
+  ];
+  const text = (lines: readonly string[]) => lines.map((line) => `${line}\n`).join("");
+  return new Map([
+    [configFile, text(config)],
+    ["certificates", text(certificates.map(({ id }) => certificateLine(id)))],
+    ...certificates.map((one) => [certificateFile(one.id), pemOf(one)] as const),
+    ...mapNames.map(
+      (name) =>
+        [`${name}.map`, text([...content.maps[name]].map((entry) => entry.join(" ")))] as const,
+    ),
+  ]);
+}
+
+export function serverText({ isHttp2 }: Backend, { target, weight }: Server): string {
+  return `${target} weight ${weight}${isHttp2 ? " proto h2" : ""}`;
+}
+
+/** A host name may be too long for a file's name. */
+export function certificateFile(host: string): string {
+  return `${digestOf(host)}.pem`;
+}
+
+export function certificateLine(host: string): string {
+  return `${certificateFile(host)} ${host}`;
+}
+
+/** An empty line would end the payload of a command. */
+export function pemOf({ chain, key }: CertificateAssignment): string {
+  return `${chain}\n${key}\n`.replace(/\s*\n/g, "\n").trimStart();
+}
+
+function backendLines(name: string, backend: LoadedBackend): string[] {
+  // The value of the cookie follows from the key and the server's address, so all nodes agree on it.
+  const digest = digestOf(backend.key);
+  const sticky = [
+    `cookie skep_${digest.slice(0, 8)} insert indirect nocache httponly dynamic attr SameSite=Lax`,
+    `dynamic-cookie-key ${digest}`,
+  ];
+  const servers = [...backend.servers].map(
+    ([server, state]) => `server ${server} ${serverText(backend, state)}`,
+  );
+  return [`backend ${name}`, ...[...(backend.isSticky ? sticky : []), ...servers].map(indented)];
+}
+
+function digestOf(text: string): string {
+  return createHash("sha256").update(text).digest("hex").slice(0, 32);
+}
+
+function indented(line: string): string {
+  return `  ${line}`;
+}

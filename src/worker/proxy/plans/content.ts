@@ -1,0 +1,117 @@
+import { parseCidr } from "../../../base/cidr.ts";
+import { routeName } from "../../../base/routes/route-text.ts";
+import type { CertificateAssignment } from "../../../gen/skep/CertificateAssignment.ts";
+import type { Backend, Server, Sites } from "./sites.ts";
+
+/** HAProxy cannot add a backend without a reload, so it gets at least this many empty ones. */
+const sparesMin = 32;
+/** `del server` can crash HAProxy 2.6, so servers that have left stay disabled. This many of them cause a reload. */
+const retiredMax = 2000;
+
+/** In this order a new route can be added without a moment in which it is open to all. */
+export const mapNames = ["allowed", "guards", "routes", "hosts", "wildcards"] as const;
+export type MapName = (typeof mapNames)[number];
+
+/** In place of a route's name: it is open to all, but another route of its host is not. */
+export const openRoute = "=";
+
+export interface LoadedBackend extends Backend {
+  readonly key: string;
+  /** The servers that have left. */
+  readonly retired: ReadonlyMap<string, Server>;
+}
+
+/** All that commands can change in a running HAProxy. */
+export interface Content {
+  /** By name. */
+  readonly backends: ReadonlyMap<string, LoadedBackend>;
+  readonly spares: readonly string[];
+  readonly maps: Readonly<Record<MapName, ReadonlyMap<string, string>>>;
+  /** By host. */
+  readonly certificates: ReadonlyMap<string, CertificateAssignment>;
+}
+
+/** Pure: the content of a new process. */
+export function freshContent(sites: Sites, certificates: Content["certificates"]): Content {
+  const backends = new Map(
+    [...sites.backends].map(([key, backend], index) => [
+      `b${index}`,
+      { ...backend, key, retired: new Map() },
+    ]),
+  );
+  const length = Math.max(sparesMin, Math.ceil(backends.size / 2));
+  const spares = Array.from({ length }, (_, index) => `b${backends.size + index}`);
+  return { backends, spares, maps: mapsOf(sites, backends), certificates };
+}
+
+/** Pure: what commands can make of `before`; undefined if that takes a new process. */
+export function nextContent(
+  before: Content,
+  sites: Sites,
+  certificates: Content["certificates"],
+): Content | undefined {
+  const backends = new Map<string, LoadedBackend>();
+  const unplaced = new Map(sites.backends);
+  let retiredCount = 0;
+  for (const [name, backend] of before.backends) {
+    const servers = unplaced.get(backend.key)?.servers ?? new Map<string, Server>();
+    unplaced.delete(backend.key);
+    const retired = new Map(
+      [...backend.retired, ...backend.servers].filter(([server]) => !servers.has(server)),
+    );
+    retiredCount += retired.size;
+    backends.set(name, { ...backend, servers, retired });
+  }
+  const spares = [...before.spares];
+  for (const [key, backend] of unplaced) {
+    // The name of a sticky backend's cookie stands in the configuration.
+    const name = backend.isSticky ? undefined : spares.shift();
+    if (name === undefined) return undefined;
+    backends.set(name, { ...backend, key, retired: new Map() });
+  }
+  if (retiredCount > retiredMax) return undefined;
+  return { backends, spares, maps: mapsOf(sites, backends), certificates };
+}
+
+/** `frontends.ts` has the rules that read these maps. */
+function mapsOf({ routes }: Sites, backends: Content["backends"]): Content["maps"] {
+  const names = new Map([...backends].map(([name, { key }]) => [key, name]));
+  const guarded = new Set(routes.flatMap(({ route }) => (route.allowed[0] ? route.host : [])));
+  const empty = () => new Map<string, string>();
+  const maps = {
+    allowed: empty().set(`${openRoute}|`, "1"),
+    guards: empty(),
+    routes: empty(),
+    hosts: empty(),
+    wildcards: empty(),
+  };
+  for (const { route, backendKey } of routes) {
+    const { host, allowed, servesHttp } = route;
+    const name = routeName(route);
+    const guard = allowed.length > 0 ? name : openRoute;
+    if (host.startsWith("*.")) maps.wildcards.set(host.slice(2), host);
+    else maps.hosts.set(host, host);
+    const fields = [names.get(backendKey), servesHttp ? "serve" : "redirect"];
+    maps.routes.set(`${name}/`, [...fields, guarded.has(host) ? guard : "-"].join(":"));
+    if (!guarded.has(host)) continue;
+    const lowered = `${name.toLowerCase()}/`;
+    if (guard !== openRoute || !maps.guards.has(lowered)) maps.guards.set(lowered, guard);
+    for (const prefix of allowed.flatMap(hexPrefixes)) maps.allowed.set(`${name}|${prefix}`, "1");
+  }
+  return maps;
+}
+
+/**
+ * A map cannot look up a name and a subnet at once. So a subnet becomes the beginnings of its addresses in hexadecimal,
+ * after the length of such an address.
+ */
+function hexPrefixes(subnet: string): string[] {
+  const { family, first, prefix } = parseCidr(subnet);
+  const width = family === 4 ? 8 : 32;
+  const digits = Math.ceil(prefix / 4);
+  const start = first >> BigInt(4 * (width - digits));
+  return Array.from({ length: 2 ** (4 * digits - prefix) }, (_, index) => {
+    const hex = (start + BigInt(index)).toString(16).toUpperCase().padStart(digits, "0");
+    return `${width}|${hex.slice(0, digits)}`;
+  });
+}

@@ -1,0 +1,103 @@
+import type { ProxyAssignment } from "../../../gen/skep/ProxyAssignment.ts";
+import { openRoute } from "./content.ts";
+
+export const healthPath = "/.well-known/skep/health";
+const challengePath = "/.well-known/acme-challenge/";
+
+/** An inherited socket that listens. */
+export interface Listening {
+  readonly fd: number;
+  readonly port: number;
+}
+
+/** What only a reload can change. */
+export interface FrontendSettings extends Omit<ProxyAssignment, "id"> {
+  readonly sockets: readonly Listening[];
+  /** Whether any route has a list of allowed clients. */
+  readonly hasGuards: boolean;
+}
+
+/** Pure: the sections of the configuration that receive requests. */
+export function frontendLines(settings: FrontendSettings): string[] {
+  return [
+    ...frontend("http", 80, settings),
+    ...frontend("https", 443, settings),
+    "backend no_route",
+    '  http-request return status 404 content-type text/plain string "No route has this host and path.\\n"',
+  ];
+}
+
+function frontend(scheme: "http" | "https", port: number, settings: FrontendSettings): string[] {
+  const { sockets, proxyProtocolFrom, acmeThumbprint, hasGuards } = settings;
+  const tls = scheme === "https" ? " ssl crt-list certificates strict-sni alpn h2,http/1.1" : "";
+  const redirects = scheme === "http" && sockets.some((socket) => socket.port === 443);
+  const rules = [
+    // The current process judges the requests that a former one passes on.
+    "allow if { stopping }",
+    `return status 200 content-type text/plain string "ok\\n" if { path ${healthPath} }`,
+    ...challengeRules(acmeThumbprint),
+    "set-var(txn.host) req.fhdr(host),field(1,:),rtrim(.),lower",
+    "set-var(txn.site) var(txn.host),map_str(hosts.map)",
+    "set-var(txn.site) var(txn.host),field(2,.,0),map_str(wildcards.map) unless { var(txn.site) -m found }",
+    "set-var(txn.path) path",
+    "set-var(txn.route) var(txn.site),concat(,txn.path,/),map_beg(routes.map)",
+    ...(redirects
+      ? [
+          "redirect location https://%[var(txn.host)]%[pathq] code 308 if { var(txn.route),field(2,:) -m str redirect }",
+        ]
+      : []),
+    ...(hasGuards ? guardRules : []),
+    // CGI and its heirs read "_" in a header's name as "-".
+    "del-header '^(?i:x[-_]forwarded|x[-_]real[-_]ip$|forwarded$)' -m reg",
+    "add-header X-Forwarded-For %[src]",
+    "add-header X-Real-IP %[src]",
+    "add-header X-Forwarded-Host %[req.fhdr(host)]",
+    `add-header X-Forwarded-Proto ${scheme}`,
+    `add-header X-Forwarded-Port ${port}`,
+  ];
+  return [
+    `frontend ${scheme}`,
+    // The kind is "fd", except in a check of the files, which inherits no sockets.
+    ...sockets
+      .filter((socket) => socket.port === port)
+      .map(({ fd }) => `  bind "$\{SOCKET_KIND}@${fd}"${tls}`),
+    `  bind abns@skep-${scheme} accept-proxy`,
+    ...(proxyProtocolFrom.length === 0
+      ? []
+      : [`  tcp-request connection expect-proxy layer4 if { src ${proxyProtocolFrom.join(" ")} }`]),
+    ...rules.map((rule) => `  http-request ${rule}`),
+    `  use_backend successor_${scheme} if { stopping }`,
+    "  use_backend %[var(txn.route),field(1,:)]",
+    "  default_backend no_route",
+    `backend successor_${scheme}`,
+    "  retries 1",
+    `  server current abns@skep-${scheme} send-proxy-v2`,
+  ];
+}
+
+/** The answer to HTTP-01 needs no knowledge of the order (RFC 8555, section 8.3). */
+function challengeRules(thumbprint: string): string[] {
+  if (!/^[\w-]+$/.test(thumbprint)) return [];
+  const isChallenge = `{ path_beg ${challengePath} } { path_reg '^${challengePath}[A-Za-z0-9_-]{1,256}$' }`;
+  return [
+    `return status 200 content-type text/plain lf-string "%[path,field(4,/)].${thumbprint}" if ${isChallenge}`,
+  ];
+}
+
+const isGuarded = "{ var(txn.route),field(3,:) -m reg ^[^-] }";
+const lacksEntry = (guard: string) =>
+  `!{ ${guard},concat(|,txn.digits,|),concat(,txn.client),map_beg(allowed.map) -m found }`;
+
+/**
+ * An application may read "/%41dmin", "//admin" or "/x/../admin" as "/admin". So a client must also be allowed on the
+ * route of the path as such an application reads it.
+ */
+const guardRules = [
+  `set-var(txn.client) 'src,hex,regsub("^0{20}FFFF","")' if ${isGuarded}`,
+  `set-var(txn.digits) var(txn.client),length if ${isGuarded}`,
+  `set-var(txn.read) 'path,url_dec,lower,regsub(";[^/]*","",g),regsub("[/\\x5c]+","/",g)' if ${isGuarded}`,
+  `deny deny_status 403 if ${isGuarded} ${lacksEntry("var(txn.route),field(3,:)")}`,
+  `deny deny_status 400 if ${isGuarded} !{ var(txn.read) -m found }`,
+  `deny deny_status 400 if ${isGuarded} { var(txn.read) -m reg '/[.][.]?(/|$)' }`,
+  `deny deny_status 403 if ${isGuarded} ${lacksEntry(`var(txn.site),concat(,txn.read,/),map_beg(guards.map,${openRoute})`)}`,
+];

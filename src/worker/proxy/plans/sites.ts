@@ -1,0 +1,69 @@
+import { addressOf } from "../../../base/ip.ts";
+import type { EndpointAssignment } from "../../../gen/skep/EndpointAssignment.ts";
+import type { Route } from "../../../gen/skep/Route.ts";
+import type { RouteAssignment } from "../../../gen/skep/RouteAssignment.ts";
+import { rankRoutes } from "../../../model/routes/routes-in-force.ts";
+import { portOnTask } from "../../../model/routes/service-routes.ts";
+import type { AssignmentSet } from "../../agent/assignment-set.ts";
+
+const defaultWeight = 100;
+
+export interface Server {
+  /** "address:port" */
+  readonly target: string;
+  readonly weight: number;
+}
+
+/** The serving tasks behind all routes of a service that have the same port and options. */
+export interface Backend {
+  readonly serviceId: string;
+  readonly isHttp2: boolean;
+  readonly isSticky: boolean;
+  /** By "task id:port". */
+  readonly servers: ReadonlyMap<string, Server>;
+}
+
+/** What the proxy shall serve. */
+export interface Sites {
+  /** By a key that is the same on all nodes. */
+  readonly backends: ReadonlyMap<string, Backend>;
+  readonly routes: readonly { readonly route: Route; readonly backendKey: string }[];
+}
+
+/** Pure: the routes that are in force, and their tasks. */
+export function planSites(set: Pick<AssignmentSet, "route" | "endpoint">): Sites {
+  const tasks = new Map<string, EndpointAssignment[]>();
+  for (const endpoint of set.endpoint.values()) {
+    if (!endpoint.routed || !endpoint.serving) continue;
+    const others = tasks.get(endpoint.serviceId);
+    if (others === undefined) tasks.set(endpoint.serviceId, [endpoint]);
+    else others.push(endpoint);
+  }
+  const backends = new Map<string, Backend>();
+  const routes = rankRoutes(set.route.values()).flatMap(({ route, service, lostTo }) => {
+    if (lostTo !== undefined) return [];
+    const { port, isHttp2, isSticky } = route;
+    const backendKey = `${service.id}:${port}${isHttp2 ? ":h2" : ""}${isSticky ? ":sticky" : ""}`;
+    if (!backends.has(backendKey)) {
+      const servers = serversOf(service, port, tasks.get(service.id) ?? []);
+      backends.set(backendKey, { serviceId: service.id, isHttp2, isSticky, servers });
+    }
+    return { route, backendKey };
+  });
+  return { backends, routes };
+}
+
+function serversOf(
+  service: RouteAssignment,
+  routePort: number,
+  tasks: readonly EndpointAssignment[],
+): Map<string, Server> {
+  const servers = new Map<string, Server>();
+  for (const { taskId, address, routed } of tasks) {
+    const port = portOnTask(routePort, routed?.ports ?? [], service);
+    if (port === undefined) continue;
+    const weight = service.weights[taskId] ?? defaultWeight;
+    servers.set(`${taskId}:${port}`, { target: `${addressOf(address)}:${port}`, weight });
+  }
+  return servers;
+}

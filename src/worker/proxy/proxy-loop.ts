@@ -1,0 +1,228 @@
+import { existsSync } from "node:fs";
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import { CoalescedRun } from "../../base/async/coalesced-run.ts";
+import type { Timer } from "../../base/clock.ts";
+import { errorMessage } from "../../base/errors.ts";
+import type { ProxyAssignment } from "../../gen/skep/ProxyAssignment.ts";
+import type { ProxyStatus } from "../../gen/skep/ProxyStatus.ts";
+import type { HostProblem } from "../../network/firewall/describe-refusal.ts";
+import { findProgram } from "../../runtime/find-program.ts";
+import { type AssignmentSet, emptyAssignmentSet } from "../agent/assignment-set.ts";
+import { Driver, type Wanted } from "./driver.ts";
+import { ask } from "./haproxy/ask.ts";
+import { Enclosure } from "./haproxy/enclosure.ts";
+import { makeFolder } from "./haproxy/folder.ts";
+import { Master } from "./haproxy/master.ts";
+import { closeAll, listenAt, openSiteSockets, sitePorts } from "./haproxy/site-sockets.ts";
+import { planHead } from "./plans/config.ts";
+import type { Listening } from "./plans/frontends.ts";
+import { certificateProblem, failureProblem, noAddress, noProgram } from "./plans/problems.ts";
+import { planSites } from "./plans/sites.ts";
+import { PortKeeper } from "./port-keeper.ts";
+import type { ProxyDeps, RunningProxy } from "./proxy-deps.ts";
+
+const checkMs = 1_000;
+/** The pause after HAProxy could not be started or reloaded. */
+const retryMs = 5_000;
+/** The leader gives a node its address on the ingress network right after the first route. */
+const addressWaitMs = 10_000;
+
+/** Brings HAProxy to the node's assignments, and keeps it there. Runs never overlap. */
+export class ProxyLoop {
+  readonly #deps: ProxyDeps;
+  readonly #master: Master;
+  readonly #driver: Driver;
+  readonly #ports: PortKeeper;
+  readonly #enclosure: Enclosure;
+  readonly #run = new CoalescedRun(() => this.#sync());
+  #set: AssignmentSet = emptyAssignmentSet;
+  /** The set that HAProxy serves. */
+  #served: AssignmentSet | undefined;
+  #sockets: readonly Listening[] = [];
+  #problems: readonly HostProblem[] = [];
+  #status: ProxyStatus | undefined;
+  #wantedSinceMs: number | undefined;
+  #timer: Timer | undefined;
+  #isCheckDue = false;
+  #hasTakenOver = false;
+  #isStopped = false;
+
+  constructor(deps: ProxyDeps) {
+    this.#deps = deps;
+    this.#master = new Master(deps.folder, deps.clock);
+    this.#driver = new Driver({ ...deps, master: this.#master });
+    this.#ports = new PortKeeper({ ...deps, file: join(deps.stateDir, "held-ports") });
+    this.#enclosure = new Enclosure(deps.clock);
+  }
+
+  get status(): ProxyStatus | undefined {
+    return this.#status;
+  }
+
+  get problems(): readonly HostProblem[] {
+    return this.#problems;
+  }
+
+  get running(): RunningProxy | undefined {
+    const { loaded } = this.#driver;
+    return (
+      loaded && {
+        ask: (command) => ask(join(this.#deps.folder, loaded.socket), command),
+        serviceOfBackend: (name) => loaded.content.backends.get(name)?.serviceId,
+      }
+    );
+  }
+
+  /** Resolves when HAProxy serves this set or a later one, or has failed to. */
+  follow(set: AssignmentSet = this.#set): Promise<void> {
+    this.#set = set;
+    return this.#run.request();
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await this.#run.idle();
+    this.#timer?.cancel();
+    // Without it, the next daemon reloads.
+    await this.#driver.handOver().catch(() => {});
+  }
+
+  async remove(): Promise<void> {
+    await this.stop();
+    await this.#end();
+  }
+
+  async #sync(): Promise<void> {
+    if (this.#isStopped) return;
+    const { clock, log } = this.#deps;
+    const set = this.#set;
+    const settings = set.proxy.get("proxy");
+    let pauseMs = checkMs;
+    try {
+      if (settings === undefined) return await this.#end();
+      this.#wantedSinceMs ??= clock.monotonic();
+      const problems = await this.#serve(set, settings);
+      if (problems !== undefined) this.#report(problems);
+    } catch (error) {
+      pauseMs = retryMs;
+      const problem = failureProblem(errorMessage(error));
+      if (!isDeepStrictEqual([problem], this.#problems))
+        log.error({ err: error }, "the proxy fails");
+      this.#report([problem]);
+    }
+    this.#timer ??= clock.setTimer(pauseMs, () => {
+      this.#timer = undefined;
+      this.#isCheckDue = true;
+      void this.#run.request();
+    });
+  }
+
+  /** Resolves with what is wrong; undefined if it is too early to say. */
+  async #serve(set: AssignmentSet, settings: ProxyAssignment): Promise<HostProblem[] | undefined> {
+    const { clock, networkPath } = this.#deps;
+    const ingress = [...set.network.values()].find((one) => one.ingress && one.nodeAddress !== "");
+    const namespacePath = ingress && networkPath(ingress.id);
+    if (namespacePath === undefined) {
+      const waitedMs = clock.monotonic() - (this.#wantedSinceMs ?? 0);
+      return waitedMs < addressWaitMs ? undefined : [noAddress];
+    }
+    if (!this.#hasTakenOver) await this.#driver.takeOver();
+    else if (this.#isCheckDue) await this.#check();
+    this.#hasTakenOver = true;
+    const isMoved = await this.#enclosure.show(namespacePath, set.endpoint);
+    const isKnown = !isMoved && this.#driver.loaded !== undefined;
+    const free = isKnown ? await this.#ports.free(this.#lackingPorts(), set) : [];
+    if (!isKnown || free.length > 0) {
+      const problem = await this.#launch(set, settings, namespacePath);
+      if (problem !== undefined) return [problem];
+    } else if (set !== this.#served) await this.#update(this.#wanted(set, settings));
+    this.#served = set;
+    return [
+      ...this.#lackingPorts().map((port) => this.#ports.problemOf(port)),
+      ...this.#driver.refusedHosts(set.certificate).map(certificateProblem),
+    ];
+  }
+
+  async #check(): Promise<void> {
+    this.#isCheckDue = false;
+    await this.#driver.verify();
+    if (this.#driver.loaded !== undefined) await this.#master.limitOutput();
+  }
+
+  /** Adopts or starts HAProxy, and gives it the ports that are free. */
+  async #launch(
+    set: AssignmentSet,
+    settings: ProxyAssignment,
+    namespacePath: string,
+  ): Promise<HostProblem | undefined> {
+    const { folder, hostIp } = this.#deps;
+    const adopted = await this.#master.copySockets(namespacePath);
+    if (adopted === undefined) {
+      await this.#clear();
+      if (!(await findProgram("haproxy").catch(() => ""))) return noProgram;
+    }
+    const fds = adopted ?? openSiteSockets();
+    try {
+      this.#sockets = listenAt(fds, [], hostIp);
+      this.#sockets = listenAt(fds, await this.#ports.free(this.#lackingPorts(), set), hostIp);
+      const wanted = this.#wanted(set, settings);
+      if (adopted !== undefined) await this.#update(wanted);
+      else if (this.#sockets.length > 0) {
+        await makeFolder(folder);
+        await this.#driver.load(wanted, () => this.#master.start(namespacePath, fds));
+        this.#deps.log.info({ lacks: this.#lackingPorts() }, "started the proxy");
+      }
+    } finally {
+      closeAll(fds);
+    }
+    return undefined;
+  }
+
+  async #update(wanted: Wanted): Promise<void> {
+    if (await this.#driver.change(wanted)) return;
+    await this.#driver.load(wanted, () => this.#master.reload());
+  }
+
+  #wanted(set: AssignmentSet, settings: ProxyAssignment): Wanted {
+    const sites = planSites(set);
+    const hasGuards = sites.routes.some(({ route }) => route.allowed.length > 0);
+    const head = planHead({ ...settings, sockets: this.#sockets, hasGuards });
+    const hasTls = !this.#lackingPorts().includes(443);
+    return { head, sites, certificates: hasTls ? set.certificate : new Map() };
+  }
+
+  #lackingPorts(): number[] {
+    return sitePorts.filter((port) => !this.#sockets.some((socket) => socket.port === port));
+  }
+
+  #report(problems: readonly HostProblem[] | undefined): void {
+    const lacking = this.#driver.loaded === undefined ? sitePorts : this.#lackingPorts();
+    const status = problems && {
+      ports: sitePorts.filter((port) => !lacking.some((one) => one === port)),
+      problems: [...problems, ...this.#deps.firewall.siteProblems()].map(
+        ({ problem, remedy }) => `${problem}; ${remedy}`,
+      ),
+    };
+    this.#problems = problems ?? [];
+    if (isDeepStrictEqual(status, this.#status)) return;
+    this.#status = status;
+    this.#deps.onStatus();
+  }
+
+  async #end(): Promise<void> {
+    await this.#clear();
+    await this.#enclosure.remove();
+    this.#wantedSinceMs = undefined;
+    this.#report(undefined);
+  }
+
+  async #clear(): Promise<void> {
+    this.#driver.forget();
+    this.#sockets = [];
+    if (!existsSync(this.#deps.folder)) return;
+    await this.#master.end();
+    await rm(this.#deps.folder, { recursive: true, force: true });
+  }
+}
