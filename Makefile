@@ -75,6 +75,10 @@ bench-network: deps-cluster deps-docker deps-encryption deps-traffic compile
 bench-lost-requests: deps-cluster deps-docker compile
 	@node dist/bench/lost-requests.js
 
+## Compares routes with an HAProxy that is configured by hand, and with Traefik.
+bench-routes: deps-cluster deps-routes deps-web-load compile
+	@node dist/bench/routes/main.js
+
 ## Measures the cost per container when one task changes, in a network with 500 services of 20 tasks.
 bench-network-change: deps-cluster compile
 	@node dist/bench/network-change.js

@@ -86,6 +86,8 @@ function copyProgram() {
     put(`usr/bin/${name}`, readFileSync(join(root, "packaging/debian", name)), 0o755);
   put("usr/lib/skep/docker", readFileSync(join(root, "packaging/debian/docker")), 0o755);
   put("usr/lib/systemd/system/skepd.service", readFileSync(join(root, "packaging/skepd.service")));
+  put("usr/lib/skep/haproxy-is-used", readFileSync(join(root, "packaging/debian/haproxy-is-used")), 0o755);
+  put("usr/lib/systemd/system/haproxy.service.d/skep.conf", readFileSync(join(root, "packaging/haproxy-unused.conf")));
   put("usr/share/doc/skep/copyright", readFileSync(join(root, "LICENSE")));
   put("usr/share/doc/skep/licences/node", readFileSync(join(node, "../../LICENSE")));
   for (const bundle of ["skep.cjs", "skepd.cjs", "console"])

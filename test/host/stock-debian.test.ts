@@ -12,6 +12,7 @@ import { checkIpv6 } from "./ipv6.ts";
 import { checkRemoval, checkUnpacking, checkUpgrade } from "./package.ts";
 import { checkReboot } from "./reboot.ts";
 import { checkRouting } from "./routing.ts";
+import { checkSites, checkSitesAfterRestart } from "./sites.ts";
 import { checkSteering } from "./steering.ts";
 import { checkVolumes } from "./volumes.ts";
 import { checkWalls } from "./walls.ts";
@@ -66,7 +67,9 @@ describe("Skep as it is installed on stock Debian 12 and 13", function () {
   });
 
   describe("during an upgrade on Debian 12", () => {
+    const proxyBefore = checkSites(theHosts);
     checkUpgrade(theHosts);
+    checkSitesAfterRestart(theHosts, proxyBefore);
     checkEngine(() => theHosts().debian13);
   });
 

@@ -17,7 +17,9 @@ const installTimeoutMs = 900_000;
 const packageSources = [
   ...["dist/skep/skep.cjs", "dist/skep/skepd.cjs", "package.json", "package-lock.json"],
   ...["dist/skep/layer-thread-main.cjs", "scripts/make-package.mjs", "packaging/skepd.service"],
-  ...["control", "postinst", "prerm", "postrm"].map((name) => `packaging/debian/${name}`),
+  ...["control", "postinst", "prerm", "postrm", "haproxy-is-used"].map(
+    (name) => `packaging/debian/${name}`,
+  ),
 ];
 
 /** Waits for the daemon's API. Repeating `skep version` would take the processor from the starting daemon. */

@@ -15,7 +15,7 @@ const bootTimeoutMs = 600_000;
 const packages =
   `systemd systemd-sysv dbus udev kmod procps iproute2 iputils-ping curl nftables iptables
 apparmor runc conmon conntrack tini ca-certificates bash-completion qemu-guest-agent linux-image-cloud-amd64
-buildah wireguard-tools wireguard-go rsync restic openssh-client`.split(/\s+/);
+buildah haproxy wireguard-tools wireguard-go rsync restic openssh-client`.split(/\s+/);
 
 /** The programs that tests run alongside Skep. Debian 13 has a separate package for the docker CLI. */
 const furtherPackages = {

@@ -54,6 +54,7 @@ describe("the deployer of a stack", () => {
     ["another stack's label", { Labels: of("bank").Labels }, "deploy=bank"],
     ["another stack's label on containers", container(of("bank")), "deploy=bank"],
     ["a bind mount", bind, "admin"],
+    ["a route", labelled("skep.routes", "Bank.test/x:80"), "route=bank.test"],
     [
       "a bind mount in lower case",
       container({ mounts: [{ type: "bind", source: "/srv", target: "/d" }] }),

@@ -1,0 +1,45 @@
+import { existsSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { must } from "../../src/base/assert.ts";
+import { SiteClient } from "../../test/support/sites.ts";
+import { skep, tasksOf } from "../../test/support/test-cluster.ts";
+import type { TestDaemon } from "../../test/support/test-daemon.ts";
+import type { TestHost } from "../../test/support/test-hosts.ts";
+import type { TestImageOptions } from "../../test/support/test-image.ts";
+
+export const site = "shop.test";
+
+const config = `daemon off;
+master_process off;
+pid /tmp/nginx.pid;
+user root root;
+events {}
+http {
+  access_log off;
+  keepalive_requests 100000000;
+  ${["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map((kind) => `${kind}_temp_path /tmp;`).join(" ")}
+  server { listen 8000; return 200 "hello\\n"; }
+}
+`;
+
+/** The tasks get this machine's nginx by mounts. */
+export const nginxImage: TestImageOptions = {
+  tag: "skep-nginx:1",
+  cmd: ["/nginx", "-e", "stderr", "-c", "/nginx.conf"],
+  files: { "nginx.conf": config },
+};
+
+/** Creates the routed service, and a hosts file for the clients. Resolves with the task's address and port. */
+export async function startSite(node: TestDaemon, outside: TestHost): Promise<string> {
+  const libraries = ["/lib", "/lib64", "/usr/lib"].filter((path) => existsSync(path));
+  const mounts = [["/usr/sbin/nginx", "/nginx"], ...libraries.map((path) => [path, path])].map(
+    ([source, target]) => `--mount=type=bind,readonly,source=${source},target=${target}`,
+  );
+  const route = `--route=${site}:8000,http=serve`;
+  await skep(node, "service", "create", "-d", "--name=web", ...mounts, route, "skep-nginx:1");
+  await new SiteClient(outside, node).until(`https://${site}/`);
+  writeFileSync(join(outside.stateDir, "hosts"), `${node.host.ip} ${site}\n`);
+  const [task] = await tasksOf(node, "web");
+  const address = must(task?.NetworksAttachments?.[0]?.Addresses?.[0], "the task's address");
+  return `${address.split("/")[0]}:8000`;
+}

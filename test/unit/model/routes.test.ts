@@ -1,0 +1,135 @@
+import assert from "node:assert/strict";
+import { parseRoute, parseRoutes, routeOptions } from "../../../src/base/routes/route-text.ts";
+import { withRoutes } from "../../../src/cli/service/route-flags.ts";
+import type { ServiceSpecInput } from "../../../src/gen/skep/ServiceSpec.ts";
+import { isTaskDirty } from "../../../src/manager/orchestrator/updates/dirty.ts";
+import { featuresOfService } from "../../../src/model/features/uses.ts";
+import { checkRoutes, formerPortsOf, routesOf } from "../../../src/model/routes/service-routes.ts";
+import { Deployer } from "../../../src/rest/access/stack/deployer.ts";
+import { aService, aServiceSpec, aTask, aTaskSpec } from "../../support/builders.ts";
+
+const annotations = (label: string) => ({ name: "web", labels: { "skep.routes": label } });
+const specOf = (label: string, more: ServiceSpecInput = {}) =>
+  aServiceSpec({ annotations: annotations(label), ...more });
+
+describe("the text of a route", () => {
+  for (const [given, want] of [
+    ["Shop.Example.com:8000", "shop.example.com  8000"],
+    ["*.example.com/Api/v1/:80", "*.example.com /Api/v1 80"],
+    ["localhost/:1,protocol=grpc,sticky,http=serve", "localhost  1 protocol=h2c sticky http=serve"],
+    ["a.test:80,allow=10.1.2.3/8,allow=::1", "a.test  80 allow=10.0.0.0/8 allow=::1/128"],
+  ] as const) {
+    it(`may be ${given}`, () => {
+      const route = parseRoute(given);
+      assert.equal([route.host, route.path, route.port, ...routeOptions(route)].join(" "), want);
+    });
+  }
+
+  const refused = {
+    "HOST\\[/PATH\\]:PORT": [
+      "",
+      "a.test",
+      "https://a.test",
+      "a.test:80/x",
+      "a.test:80\n",
+      "a.test:80;b.test:80",
+    ],
+    "the host must be": [
+      ...["a b.test", "a\n.test", "a.test.", "a..test", "-a.test", "*", "a.*.test", "10.0.0.1"],
+      ...["a#.test", "%[src]", "a}", "é.test", `${"a".repeat(64)}.test`, `${"a.".repeat(127)}test`],
+    ].map((host) => `${host}:80`),
+    "the path must be": [
+      "/a b",
+      "/a;b",
+      "//",
+      "/a/../b",
+      "/.",
+      "/%41",
+      "/a\\",
+      `/${"a".repeat(255)}`,
+    ].map((path) => `a.test${path}:80`),
+    "from 1 to 65535": ["a.test:0", "a.test:65536"],
+    "the options are": ["a.test:80,", "a.test:80,stiky", "a.test:80,protocol=h3"],
+    "allow takes": ["a.test:80,allow=", "a.test:80,allow=10.0.0.0/33", "a.test:80,allow=1.1.1.1 }"],
+  };
+  for (const [want, texts] of Object.entries(refused)) {
+    it(`is refused on one line with "${want}"`, () => {
+      for (const text of texts) {
+        assert.throws(
+          () => parseRoute(text),
+          { message: new RegExp(`^route ".*": .*${want}.*$`) },
+          text,
+        );
+      }
+    });
+  }
+
+  it("stands once in a label, with 1,000 at most", () => {
+    assert.equal(parseRoutes(" a.test:80 ;\n b.test:80;").length, 2);
+    assert.throws(() => parseRoutes("a.test:80;A.test/:81"), /a\.test is given twice/);
+    assert.throws(() => parseRoutes("a.test:80;".repeat(1001)), /at most 1000 routes/);
+  });
+
+  it("is replaced and removed by its host and path", () => {
+    const labels = { "skep.routes": "a.test:80;a.test/x:80,sticky" };
+    assert.deepEqual(withRoutes(labels, "", ["A.test/x/:81"]), {
+      "skep.routes": "a.test:80;A.test/x/:81",
+    });
+    assert.deepEqual(withRoutes(labels, "", [], ["a.test/x", "a.test:80"]), {});
+  });
+});
+
+describe("the routes of a service", () => {
+  it("are refused for jobs and on the host's network", () => {
+    assert.throws(
+      () => checkRoutes(specOf("a.test:80", { replicated: null, globalJob: {} })),
+      /a job/,
+    );
+    const task = aTaskSpec({ networks: [{ target: "host" }] });
+    assert.throws(() => checkRoutes(specOf("a.test:80", { task })), /host's network/);
+  });
+
+  it("need the feature, unless an earlier version has stored a label that means nothing", () => {
+    assert.deepEqual(featuresOfService(specOf("a.test:80")), ["routes"]);
+    assert.deepEqual(featuresOfService(specOf("mine")), []);
+  });
+
+  for (const [before, after, isReplaced, formerPorts] of [
+    ["", "a.test:80", true, {}],
+    ["a.test:80", "a.test:80,sticky;b.test:80", false, {}],
+    ["a.test:80;b.test:81", "a.test:80", false, {}],
+    ["a.test:80;b.test:81", "a.test:90;b.test:81", true, { 90: 80 }],
+    ["a.test:80", "b.test:90", true, {}],
+    ["a.test:80;b.test:81", "a.test:90;b.test:90", true, {}],
+  ] as const) {
+    it(`${isReplaced ? "replace" : "keep"} the tasks on the way from "${before}" to "${after}"`, () => {
+      const service = aService({ spec: specOf(after), specVersion: { index: 9 } });
+      const task = aTask({
+        spec: service.spec?.task ?? null,
+        serviceAnnotations: annotations(before),
+      });
+      assert.equal(isTaskDirty(service, task, new Map()), isReplaced);
+      assert.deepEqual(
+        formerPortsOf(routesOf(annotations(after).labels), specOf(before)),
+        formerPorts,
+      );
+    });
+  }
+
+  it("may have the hosts that the deployer's rights name, and those below their wildcards", () => {
+    const deployer = new Deployer("ci", new Set(["route=shop.test", "route=*.eu.test"]), []);
+    const hosts = [
+      "shop.test",
+      "a.shop.test",
+      "*.test",
+      "eu.test",
+      "a.b.eu.test",
+      "*.eu.test",
+      "neu.test",
+    ];
+    assert.deepEqual(
+      hosts.filter((host) => deployer.mayRoute(host)),
+      ["shop.test", "a.b.eu.test", "*.eu.test"],
+    );
+  });
+});
