@@ -39,6 +39,10 @@ bench-swarm: deps-cluster deps-docker compile
 bench-orchestrate: deps-cluster deps-docker compile
 	@node dist/bench/orchestrate.js
 
+## Compares `skep deploy` of a changed line with docker build, push and stack deploy.
+bench-deploy: deps-cluster deps-docker deps-builds deps-registry compile
+	@node dist/bench/deploy/main.js
+
 ## Schedules a million tasks onto 10,000 nodes within one process.
 bench-scheduler: deps-npm compile
 	@node dist/bench/scheduler.js

@@ -92,6 +92,22 @@ describe("roles with real clients", function () {
     });
   }
 
+  it("lets a deployer build and deploy a project from another machine", async () => {
+    const build = (image: string) =>
+      `services: { app: { ${image}build: { context: empty, dockerfile_inline: "FROM skep-test\\nRUN echo built" }, deploy: { replicas: 0 } } }`;
+    mkdirSync(at("empty"));
+    writeFileSync(at("own.yml"), build(""));
+    writeFileSync(at("foreign.yml"), build("image: skep-test, "));
+    assert.match(
+      await succeeds(tls("ci"), "skep deploy -f own.yml -p shop"),
+      /shop-app \| built.*is serving/s,
+    );
+    assert.match(
+      await sh(tls("ci"), "skep deploy -f foreign.yml -p shop"),
+      /needed to build the image skep-test/,
+    );
+  });
+
   it("keeps deployers apart", async () => {
     assert.match(await sh(ssh, "docker stack rm shop"), /dana lacks the right "deploy=shop"/);
     assert.match(

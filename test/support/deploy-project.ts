@@ -16,12 +16,17 @@ export const serveCommand = `[sh, -c, "trap 'exit 0' TERM; httpd -f -p 80 -h /ww
 export class DeployProject {
   readonly stack: string;
   readonly folder: string;
-  daemon: TestDaemon;
+  readonly daemon: TestDaemon;
 
-  constructor(daemon: TestDaemon, stack: string, files: Readonly<Record<string, string>>) {
+  constructor(
+    daemon: TestDaemon,
+    stack: string,
+    files: Readonly<Record<string, string>>,
+    folder = join(daemon.host.stateDir, stack),
+  ) {
     this.daemon = daemon;
     this.stack = stack;
-    this.folder = join(daemon.host.stateDir, stack);
+    this.folder = folder;
     this.write(files);
   }
 
@@ -45,7 +50,7 @@ export class DeployProject {
 
   /** Starts a command that the test will kill. */
   start(line: string): ChildProcess {
-    return spawn(binaries.skep, this.#args(line), { cwd: this.folder, stdio: "ignore" });
+    return spawn(binaries.skep, this.#args(line), { cwd: this.folder });
   }
 
   /** Waits until a release, with its progress, is as the test wants it. */

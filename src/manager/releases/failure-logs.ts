@@ -49,7 +49,10 @@ async function copyLog(
 ): Promise<void> {
   const { logBroker: logs, clock, store } = deps;
   const hasNode = Boolean(store.view().get("task", taskId)?.nodeId);
-  const lines = hasNode ? await readLastLines(taskId, { logs, clock }, signal) : undefined;
+  const read = () => readLastLines(taskId, { logs, clock }, signal);
+  let lines = hasNode ? await read() : undefined;
+  // The node may need longer to find a new leader.
+  if (lines?.logError) lines = await read();
   const log = lines?.logLines.join("\n") ?? "";
   signal.throwIfAborted();
   await store.update((tx) => {

@@ -1,0 +1,196 @@
+import assert from "node:assert/strict";
+import { must } from "../../../../src/base/assert.ts";
+import { ClusterError } from "../../../../src/base/errors.ts";
+import { silentLogger } from "../../../../src/base/log.ts";
+import type { CreateReleaseRequestInput } from "../../../../src/gen/skep/CreateReleaseRequest.ts";
+import type { Release } from "../../../../src/gen/skep/Release.ts";
+import type { ReleaseStepInput } from "../../../../src/gen/skep/ReleaseStep.ts";
+import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
+import type { Task } from "../../../../src/gen/skep/Task.ts";
+import type { TaskState } from "../../../../src/gen/skep/TaskState.ts";
+import { completeRequests, createControl } from "../../../../src/manager/control/local-control.ts";
+import { releaseWrites } from "../../../../src/manager/control/release-writes.ts";
+import { nextStatus } from "../../../../src/manager/dispatcher/status-intake.ts";
+import { versionCollector } from "../../../../src/manager/file-versions/collector.ts";
+import {
+  isUnassigned,
+  observedState,
+  shouldRun,
+} from "../../../../src/manager/orchestrator/task-facts.ts";
+import { releaseReconciler } from "../../../../src/manager/releases/release-reconciler.ts";
+import { isUnderWay, releasesOf } from "../../../../src/model/releases.ts";
+import { toTimestamp } from "../../../../src/model/time.ts";
+import { stackLabel } from "../../../../src/model/validate/annotations.ts";
+import type { ClusterApi } from "../../../../src/rest/backend/cluster-api.ts";
+import { ReconcileLoop } from "../../../../src/store/reconcile-loop.ts";
+import { LeaderLoops } from "../../../support/leader-loops.ts";
+import { seededRandom } from "../../../support/seeded-random.ts";
+
+const tickMs = 1_000;
+
+export const named = (name: string, stack = "shop") => ({
+  annotations: { name: `${stack}_${name}`, labels: { [stackLabel]: stack } },
+});
+
+/** A service of the stack "shop". The tasks of an image with "bad" in its name fail, and those with "hangs" never start. */
+export function step(
+  name: string,
+  image: string,
+  more: ServiceSpecInput = {},
+  after: Record<string, string> = {},
+): ReleaseStepInput {
+  const mode = more.replicatedJob || more.global ? {} : { replicated: { replicas: 1 } };
+  const task = { ...more.task, container: { image, ...more.task?.container } };
+  const dependsOn = Object.entries(after).map(([service, condition]) => ({
+    service: `shop_${service}`,
+    condition,
+  }));
+  return { spec: { ...named(name), ...mode, ...more, task }, dependsOn };
+}
+
+/** The leader's real loops and control methods on a store in memory, with nodes that take one step a second. */
+export class ReleaseCluster {
+  /** The images of the tasks that have run, in their order. */
+  readonly started: string[] = [];
+  readonly #leader = new LeaderLoops(2);
+  readonly memory = this.#leader.memory;
+  readonly control = completeRequests(
+    createControl({ ...this.memory, random: seededRandom(7_000_000), readBarrier: async () => {} }),
+  ) as unknown as ClusterApi;
+  #loops = this.#start();
+  #writesLeft = Number.POSITIVE_INFINITY;
+
+  constructor() {
+    this.memory.store.subscribe(() => {
+      this.#writesLeft -= 1;
+      if (this.#writesLeft === 0)
+        this.memory.proposer.refusal = new ClusterError("NOT_LEADER", "killed");
+    });
+  }
+
+  get view() {
+    return this.memory.store.view();
+  }
+
+  get releases(): Release[] {
+    return releasesOf(this.view, "shop");
+  }
+
+  /** Whether the kill that `killLeaderAfter` has announced is still to come. */
+  get isKillDue(): boolean {
+    return this.#writesLeft > 0;
+  }
+
+  /** Each service with the image of its spec and those of its running tasks, such as "web web:1 [web:1]". */
+  get services(): string[] {
+    const services = [...this.view.all("service")].filter(({ pendingDelete }) => !pendingDelete);
+    const texts = services.map(({ id, spec }) => {
+      const running = this.view
+        .tasksOfService(id)
+        .filter((task) => observedState(task) === "RUNNING");
+      const images = running.map((task) => task.spec?.container?.image);
+      return `${spec?.annotations?.name.slice(5)} ${spec?.task?.container?.image} [${images.join(" ")}]`;
+    });
+    return texts.sort((a, b) => a.localeCompare(b));
+  }
+
+  secret(name: string): string | undefined {
+    return this.view.byName("secret", `shop_${name}`)?.spec?.data.toString();
+  }
+
+  /** After so many entries of the log the leader writes no more, and another one starts from the store alone. */
+  killLeaderAfter(writes: number): void {
+    this.#writesLeft = writes;
+  }
+
+  request(request: CreateReleaseRequestInput) {
+    return this.control.createRelease({
+      stack: "shop",
+      prune: "released",
+      origin: { user: "ann" },
+      ...request,
+    });
+  }
+
+  /** Makes a release, and lets it and all updates end. */
+  async deploy(request: CreateReleaseRequestInput): Promise<Release> {
+    await this.request(request);
+    return await this.finish();
+  }
+
+  async finish(): Promise<Release> {
+    const isBusy = () =>
+      this.releases.some(isUnderWay) ||
+      [...this.view.all("service")].some(
+        ({ updateStatus, jobStatus }) =>
+          !jobStatus && /UPDATING|STARTED/.test(updateStatus?.state ?? ""),
+      );
+    for (let ticks = 0; isBusy(); ticks += 1) {
+      assert.ok(ticks < 200, "the release does not end");
+      await this.run(1);
+    }
+    await this.run(2);
+    return must(this.releases[0], "a release");
+  }
+
+  async run(ticks: number): Promise<void> {
+    const { store, clock, proposer } = this.memory;
+    for (let tick = 0; tick < ticks; tick += 1) {
+      await clock.run(tickMs);
+      if (proposer.refusal !== undefined) {
+        await Promise.all([this.#leader.stop(), ...this.#loops.map((loop) => loop.stop())]);
+        proposer.refusal = undefined;
+        this.#leader.start();
+        this.#loops = this.#start();
+      }
+      await store.update((tx) => {
+        for (const task of this.#leader.tasks.flatMap((one) => this.#reported(one) ?? []))
+          tx.update("task", task);
+      });
+    }
+  }
+
+  #start(): ReconcileLoop[] {
+    const { store, clock } = this.memory;
+    const deps = {
+      store,
+      clock,
+      random: seededRandom(1_000_000 + store.view().index),
+      log: silentLogger,
+    };
+    const loops = [releaseReconciler(releaseWrites()), versionCollector].map(
+      (one) => new ReconcileLoop(one, deps),
+    );
+    for (const loop of loops) loop.start();
+    return loops;
+  }
+
+  #reported(task: Task): Task | undefined {
+    const state = nextState(task);
+    if (state === observedState(task)) return undefined;
+    if (state === "RUNNING") this.started.push(task.spec?.container?.image ?? "");
+    const nowMs = this.memory.clock.now();
+    const err = state === "FAILED" ? "exit 1" : "";
+    const report = {
+      ...must(task.status, "the status"),
+      state,
+      err,
+      timestamp: toTimestamp(nowMs),
+    };
+    return {
+      ...task,
+      status: nextStatus(task, task.nodeId, report, { managerId: "", nowMs }) ?? null,
+    };
+  }
+}
+
+function nextState(task: Task): TaskState {
+  const [state, image = ""] = [observedState(task), task.spec?.container?.image];
+  if (isUnassigned(task)) return state;
+  if (!shouldRun(task)) return "SHUTDOWN";
+  if (image.includes("hangs")) return state;
+  if (task.desiredState === "READY") return "READY";
+  if (state !== "RUNNING") return "RUNNING";
+  if (image.includes("bad")) return "FAILED";
+  return image.startsWith("migrate") ? "COMPLETE" : state;
+}

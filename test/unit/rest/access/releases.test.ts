@@ -1,0 +1,191 @@
+import assert from "node:assert/strict";
+import { silentLogger } from "../../../../src/base/log.ts";
+import { releaseWrites } from "../../../../src/manager/control/release-writes.ts";
+import { releaseReconciler } from "../../../../src/manager/releases/release-reconciler.ts";
+import { stackLabel } from "../../../../src/model/validate/annotations.ts";
+import type { ReleaseCreatedJson, ReleaseJson } from "../../../../src/rest/wire/release.ts";
+import type { ServiceJson } from "../../../../src/rest/wire/service.ts";
+import { ReconcileLoop } from "../../../../src/store/reconcile-loop.ts";
+import { ControlDaemon } from "../../../support/control-daemon.ts";
+import { seededRandom } from "../../../support/seeded-random.ts";
+import { GuardedApi } from "./guarded-api.ts";
+
+const of = (name: string, stack = "shop") => ({ Name: name, Labels: { [stackLabel]: stack } });
+// Without replicas, a release ends although no node runs tasks.
+const service = (name: string, container: object = {}, task: object = {}) => ({
+  Spec: {
+    ...of(name),
+    Mode: { Replicated: { Replicas: 0 } },
+    TaskTemplate: { ContainerSpec: { Image: "web:1", ...container }, ...task },
+  },
+});
+const Mounts = [{ Type: "bind", Source: "/srv", Target: "/d" }];
+const file = { Name: "f", UID: "0", GID: "0" };
+const deploy = "POST /stacks/shop/releases";
+
+describe("the releases of a deployer", () => {
+  let daemon: ControlDaemon;
+  let api: GuardedApi;
+  let loop: ReconcileLoop;
+
+  beforeEach(async () => {
+    daemon = await ControlDaemon.start();
+    api = new GuardedApi(daemon, "ci: deploy=shop\neu: deploy=shop-eu\nbob: read");
+    loop = new ReconcileLoop(releaseReconciler(releaseWrites()), {
+      ...daemon.memory,
+      random: seededRandom(99),
+      log: silentLogger,
+    });
+    loop.start();
+    await api.allowed("root", "POST /networks/create", {
+      ...of("bank_net", "bank"),
+      Driver: "overlay",
+    });
+    await api.allowed("root", "POST /secrets/create", { ...of("bank_key", "bank"), Data: "YQ==" });
+  });
+  afterEach(async () => {
+    await loop.stop();
+    await daemon.stop();
+  });
+
+  async function release(user: string, body: object, line = deploy): Promise<ReleaseCreatedJson> {
+    const answer = await api.allowed<ReleaseCreatedJson>(user, line, body);
+    await daemon.memory.clock.run(100);
+    return answer;
+  }
+  const inspect = (name: string) => api.allowed<ServiceJson>("root", `GET /services/${name}`);
+  const web = [service("shop_web")];
+
+  for (const [name, body, right] of [
+    ["a bind mount", { Services: [service("shop_web", { Mounts })] }, "admin"],
+    ["a foreign name", { Services: [service("web")] }, "admin"],
+    [
+      "a foreign secret",
+      { Services: [service("shop_web", { Secrets: [{ SecretName: "bank_key", File: file }] })] },
+      "secret=bank_key",
+    ],
+    [
+      "a foreign network that it defines as its own",
+      {
+        Services: [service("shop_web", {}, { Networks: [{ Target: "bank_net" }] })],
+        Networks: [{ ...of("bank_net"), Driver: "overlay" }],
+      },
+      "network=bank_net",
+    ],
+    [
+      "a network with another driver",
+      { Services: web, Networks: [{ ...of("shop_net"), Driver: "bridge" }] },
+      "admin",
+    ],
+    [
+      "a secret with a foreign name",
+      { Services: web, Secrets: [{ ...of("key"), Data: "YQ==" }] },
+      "admin",
+    ],
+    [
+      "a config with a foreign name",
+      { Services: web, Configs: [{ ...of("page"), Data: "YQ==" }] },
+      "admin",
+    ],
+  ] as const) {
+    it(`may not have ${name}`, async () => {
+      const { index } = daemon.memory.store.view();
+      assert.equal(await api.missingRight("ci", deploy, body), right);
+      assert.equal(daemon.memory.store.view().index, index);
+    });
+  }
+
+  it("cannot change or guess the secret of another stack", async () => {
+    for (const Data of ["YQ==", "Yg=="]) {
+      const answer = await api.call("ci", `${deploy}/dry-run`, {
+        Services: web,
+        Secrets: [{ ...of("bank_key"), Data }],
+      });
+      assert.match(answer.text(), /secret bank_key exists and belongs to the stack bank/);
+    }
+  });
+
+  it("are closed to other deployers, and readers only see them", async () => {
+    await release("ci", { Services: web });
+    for (const line of [
+      deploy,
+      "POST /stacks/shop/rollback",
+      "POST /stacks/shop/cancel",
+      "DELETE /stacks/shop/releases",
+    ]) {
+      assert.equal(await api.missingRight("eu", line, {}), "deploy=shop");
+      assert.equal(await api.missingRight("bob", line, {}), "deploy=STACK");
+    }
+    assert.equal(await api.missingRight("eu", "GET /stacks/shop/releases/1"), "deploy=shop");
+    assert.deepEqual(await api.allowed("eu", "GET /releases"), []);
+    assert.equal((await api.allowed<ReleaseJson[]>("bob", "GET /releases"))[0]?.User, "ci");
+  });
+
+  it("may keep a service with a bind mount, but not change it or its config", async () => {
+    const stack = (web: string, agent: string, Data = "YQ==") => ({
+      Services: [
+        service("shop_agent", {
+          Image: agent,
+          Mounts,
+          Configs: [{ ConfigName: "shop_script", File: file }],
+        }),
+        service("shop_web", { Image: web }),
+      ],
+      Configs: [{ ...of("shop_script"), Data }],
+    });
+    await release("root", stack("web:1", "agent:1"));
+    await release("ci", stack("web:2", "agent:1"));
+    assert.equal((await inspect("shop_web")).Spec.TaskTemplate.ContainerSpec?.Image, "web:2");
+    assert.equal(await api.missingRight("ci", deploy, stack("web:2", "agent:2")), "admin");
+    assert.equal(await api.missingRight("ci", deploy, stack("web:2", "agent:1", "Yg==")), "admin");
+    await api.allowed("ci", "POST /stacks/shop/rollback/dry-run", {});
+    await release("root", { Services: web });
+    assert.equal(await api.missingRight("ci", "POST /stacks/shop/rollback", {}), "admin");
+  });
+
+  it("keep a bind mount that an administrator has added by hand", async () => {
+    const stack = (Image: string) => ({
+      Services: [service("shop_agent"), service("shop_web", { Image })],
+    });
+    await release("ci", stack("web:1"));
+    const update = `POST /services/shop_agent/update?version=${(await inspect("shop_agent")).Version.Index}`;
+    await api.allowed("root", update, service("shop_agent", { Mounts }).Spec);
+    for (const image of ["web:2", "web:3"]) {
+      assert.match(
+        (await release("ci", stack(image))).Warnings.join(),
+        /shop_agent stays as it is/,
+      );
+      assert.equal(
+        (await inspect("shop_agent")).Spec.TaskTemplate.ContainerSpec?.Mounts?.length,
+        1,
+      );
+    }
+  });
+
+  it("have builds with only their own tags", async () => {
+    const limits: (string | undefined)[] = [];
+    daemon.backend.node.builder.build = async ({ limitedTo }) => `sha256:${limits.push(limitedTo)}`;
+    await api.allowed("root", "POST /services/create", {
+      ...service("x", { Image: "shop-tools:1" }).Spec,
+      Labels: {},
+    });
+    for (const [query, right] of [
+      ["", "admin"],
+      ["t=nginx", "admin"],
+      ["t=shop", "admin"],
+      ["t=shop-web&t=debian:12", "admin"],
+      ["t=shop-a/b", "admin"],
+      ["t=shop-tools:2", "admin"],
+      ["t=shop-eu-web", "deploy=shop-eu"],
+      ["t=shop-web&networkmode=host", "admin"],
+      ["t=shop-web&stack=bank", "deploy=bank"],
+    ]) {
+      assert.equal(await api.missingRight("ci", `POST /build?${query}`), right, query);
+    }
+    assert.equal(
+      (await api.call("ci", "POST /build?t=shop-web:1&t=shop_web&stack=shop")).status,
+      200,
+    );
+    assert.deepEqual(limits, ["shop"]);
+  });
+});
