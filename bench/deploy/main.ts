@@ -56,9 +56,9 @@ async function main(): Promise<void> {
   );
   row(
     "requests lost meanwhile",
-    ({ lost, sent }) => `${lost} of ${sent}`,
+    ({ requests }) => (requests ? `${requests.lost} of ${requests.sent}` : "not counted"),
     "0",
-    ours && ours.lost === 0,
+    ours && ours.requests?.lost === 0,
   );
   row(
     "a deploy without changes",

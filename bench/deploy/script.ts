@@ -13,8 +13,7 @@ import { startVisitor } from "./visitor.ts";
 export interface DeployFigures {
   /** For each changed line, the seconds until all replicas have served it. */
   readonly changed: readonly number[];
-  readonly sent: number;
-  readonly lost: number;
+  readonly requests: { readonly sent: number; readonly lost: number } | undefined;
   /** The seconds of the commands when nothing has changed, and how many tasks they have started. */
   readonly unchanged: number;
   readonly restarted: number;
@@ -28,7 +27,8 @@ httpd -f -p $PORT -h /www &
 wait
 `;
 
-// Only Skep builds by the file, and only Skep waits for the migration: Docker refuses the condition.
+// Only Skep builds by the file, and only Skep waits for the migration: Docker refuses the condition. Its published
+// ports need IPVS, which not every kernel has, so only Skep gets a visitor.
 const composeFile = (image: string, isSkep: boolean) => `
 services:
   migrate:
@@ -39,7 +39,7 @@ services:
     image: ${image}
     ${isSkep ? "build: web" : ""}
     ${isSkep ? "depends_on: { migrate: { condition: service_completed_successfully } }" : ""}
-    ports: ["8080:80"]
+    ${isSkep ? "ports: [8080:80]" : ""}
     healthcheck: { test: [CMD, wget, -qO, /dev/null, "http://127.0.0.1/"], interval: 1s }
     deploy:
       replicas: ${replicas}
@@ -71,27 +71,47 @@ export async function runDeploys(
   if (!isSkep) await startRegistry(project, outside);
   const deploy = isSkep ? () => project.skep("deploy") : () => deployWithDocker(project, image);
 
+  const taskIds = async () => sorted((await project.tasks()).map(({ ID }) => ID));
   await deploy();
   await atRest(project);
-  const visitor = startVisitor(outside, `http://${first.host.ip}:8080/`);
-  await visitor.served("line0", replicas);
+  const visitor = isSkep ? startVisitor(outside, `http://${first.host.ip}:8080/`) : undefined;
+  await visitor?.served("line0", replicas);
   const changed: number[] = [];
   for (let round = 1; round <= rounds; round += 1) {
     project.write({ "web/serve.sh": serve(`line${round}`) });
+    const earlier = await taskIds();
     const startMs = performance.now();
-    const [servedMs] = await Promise.all([visitor.served(`line${round}`, replicas), deploy()]);
-    changed.push((servedMs - startMs) / 1000);
+    const served = visitor?.served(`line${round}`, replicas);
+    const [healthyMs, servedMs = 0] = await Promise.all([
+      newTasksHealthy(project, earlier),
+      served,
+      deploy(),
+    ]);
+    changed.push((Math.max(healthyMs, servedMs) - startMs) / 1000);
     tell(`a changed line is served after ${changed.at(-1)?.toFixed(2)} s`);
     await atRest(project);
   }
-  const requests = await visitor.stop();
+  const requests = await visitor?.stop();
 
-  const taskIds = async () => sorted((await project.tasks()).map(({ ID }) => ID));
   const before = await taskIds();
   const unchanged = await timed(deploy);
   await atRest(project);
   const restarted = (await taskIds()).filter((id) => !before.includes(id)).length;
-  return { changed, ...requests, unchanged, restarted };
+  return { changed, requests, unchanged, restarted };
+}
+
+/** The time at which the daemon reports a new task of each replica as running, which it does once they are healthy. */
+async function newTasksHealthy(
+  project: DeployProject,
+  earlier: readonly string[],
+): Promise<number> {
+  const areHealthy = async () =>
+    (await project.tasks()).filter(
+      ({ ID, Status, JobIteration }) =>
+        !earlier.includes(ID) && !JobIteration && Status.State === "running",
+    ).length === replicas;
+  await until("three new tasks", 120_000, areHealthy, 100);
+  return performance.now();
 }
 
 async function deployWithDocker(

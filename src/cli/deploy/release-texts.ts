@@ -32,7 +32,7 @@ export function historyRows(releases: readonly ReleaseJson[], nowMs: number): st
     return [
       String(release.Number),
       release === present ? "serving" : State,
-      `${formatAge(nowMs - parseTime(CreatedAt))} ago`,
+      formatAge(nowMs - parseTime(CreatedAt)),
       User,
       GitCommit.replace(/^([0-9a-f]{8})[0-9a-f]*/, "$1"),
       text.length > descriptionLengthMax ? `${text.slice(0, descriptionLengthMax - 1)}…` : text,
