@@ -299,7 +299,12 @@ export class ContainerTasks implements TaskController {
     if (existing !== undefined) return existing;
     const { runtime, clock } = this.#deps;
     const onChange = (status: HealthStatus) => this.#emit(`health_status: ${status}`, id);
-    const watch = new HealthWatch(id, check, firstProbeMs, { runtime, clock, onChange });
+    const watch = new HealthWatch(id, check, firstProbeMs, {
+      runtime,
+      clock,
+      onChange,
+      isEager: true,
+    });
     this.#health.set(id, watch);
     return watch;
   }

@@ -91,6 +91,9 @@ export function nextProbeDelayMs(
     : check.intervalMs;
 }
 
+/** The first gap between eager probes. Each later one is as long as the container has run, up to the start interval. */
+const eagerGapMs = 200;
+
 export interface HealthMonitorOptions {
   readonly check: HealthCheck;
   readonly clock: Clock;
@@ -100,6 +103,8 @@ export interface HealthMonitorOptions {
   readonly signal: AbortSignal;
   /** When the first extra probe runs, unless a regular one comes before. */
   readonly firstProbeMs: number;
+  /** Whether the first extra probes come sooner, because an update waits for the container. */
+  readonly isEager?: boolean | undefined;
   /** How long backups have frozen the container so far. That time does not count, nor does a probe that fails in it. */
   readonly pausedMs?: () => number;
 }
@@ -128,7 +133,8 @@ export async function monitorHealth(options: HealthMonitorOptions): Promise<void
     if (signal.aborted) return;
     if (!ok && pausedMs() !== pausedBeforeMs) continue;
     const endMs = elapsedMs();
-    extraMs = endMs + check.startIntervalMs;
+    const soonMs = options.isEager ? Math.max(eagerGapMs, endMs) : Number.POSITIVE_INFINITY;
+    extraMs = endMs + Math.min(soonMs, check.startIntervalMs);
     if (isExtra && !ok) continue;
     const next = nextHealth(state, { ok, sinceStartMs }, check);
     if (next.status !== state.status || next.failingStreak !== state.failingStreak) {

@@ -30,6 +30,7 @@ export interface HealthWatchDeps {
   };
   readonly clock: Clock;
   readonly onChange: (status: HealthStatus) => void;
+  readonly isEager?: boolean;
 }
 
 /** Runs a container's health checks from its start until `stop`, and keeps the latest results. */
@@ -58,6 +59,7 @@ export class HealthWatch {
     void monitorHealth({
       check,
       firstProbeMs,
+      isEager: deps.isEager,
       clock: deps.clock,
       signal: this.#stop.signal,
       pausedMs: () => deps.runtime.freezer.pausedMs(id),

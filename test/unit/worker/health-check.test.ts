@@ -98,6 +98,7 @@ describe("the times of health checks", () => {
     readyMs: 0,
     takesMs: 0,
     firstProbeMs: 0,
+    isEager: false,
   };
   const cases = [
     { name: "a container that is ready is healthy at once", given: {}, want: "healthy at 0" },
@@ -105,6 +106,16 @@ describe("the times of health checks", () => {
       name: "failed extra probes count for nothing",
       given: { readyMs: 7000 },
       want: "healthy at 10000",
+    },
+    {
+      name: "eager probes come soon",
+      given: { isEager: true, readyMs: 700 },
+      want: "healthy at 800",
+    },
+    {
+      name: "they slow down to the start interval",
+      given: { isEager: true, readyMs: 7000 },
+      want: "healthy at 11400",
     },
     { name: "a regular probe counts", given: { readyMs: 99_000 }, want: "unhealthy at 30000" },
     {
@@ -120,12 +131,12 @@ describe("the times of health checks", () => {
   ];
   for (const { name, given, want } of cases) {
     it(name, async () => {
-      const { readyMs, takesMs, firstProbeMs, ...timing } = { ...usual, ...given };
+      const { readyMs, takesMs, firstProbeMs, isEager, ...timing } = { ...usual, ...given };
       const [clock, stop] = [new FakeClock(), new AbortController()];
       const startMs = clock.monotonic();
       let seen = "";
       void monitorHealth({
-        ...{ check: timing, clock, firstProbeMs, signal: stop.signal },
+        ...{ check: timing, clock, firstProbeMs, isEager, signal: stop.signal },
         probe: () =>
           sleep(clock, takesMs).then(() => Number(clock.monotonic() - startMs < readyMs)),
         onChange({ status }) {
