@@ -18,15 +18,10 @@ export class DeployProject {
   readonly folder: string;
   readonly daemon: TestDaemon;
 
-  constructor(
-    daemon: TestDaemon,
-    stack: string,
-    files: Readonly<Record<string, string>>,
-    folder = join(daemon.host.stateDir, stack),
-  ) {
+  constructor(daemon: TestDaemon, stack: string, files: Readonly<Record<string, string>>) {
     this.daemon = daemon;
     this.stack = stack;
-    this.folder = folder;
+    this.folder = join(daemon.host.stateDir, stack);
     this.write(files);
   }
 

@@ -72,7 +72,7 @@ export function lacksReleases(error: unknown): boolean {
   if (!(error instanceof ApiError)) return error instanceof Error && lacksReleases(error.cause);
   return (
     /^page not found|version of Skep without releases/.test(error.message) ||
-    (error.status === 501 && /release/i.test(error.message))
+    (error.status === 501 && !error.message.includes("not supported by this daemon"))
   );
 }
 

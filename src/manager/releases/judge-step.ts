@@ -85,7 +85,7 @@ export function judgeStep(
 
 /** Pure: whether the service fulfils a condition of `depends_on`, or is "stable": healthy for its monitor time. */
 export function judgeService(view: StoreView, service: Service, goal: string, wait: Wait): Verdict {
-  const standing = standingOf(view, service);
+  const standing = standingOf(view, service, wait.sinceMs);
   const isHeld = waitsForPerson.test(service.updateStatus?.message ?? "");
   if (isPaused(service) && !isHeld) return updateFailure(view, service, wait);
   if (isReached(service, standing, goal)) {
@@ -100,14 +100,20 @@ export function judgeService(view: StoreView, service: Service, goal: string, wa
   if (isHeld || volumeUnderWay.test(error)) {
     return { kind: "working", untilMs: Number.POSITIVE_INFINITY, note };
   }
-  const { delayMs, monitorMs } = updateConfigOf(service);
-  const pauseMs = isUpdating(service) ? delayMs + monitorMs : 0;
-  const untilMs = Math.max(wait.sinceMs, standing.movedAtMs) + pauseMs + wait.timeoutMs;
+  const untilMs = quietSinceMs(service, standing, wait) + wait.timeoutMs;
   if (wait.nowMs < untilMs) return { kind: "working", untilMs, note };
   const count = `${standing.ready} of ${standing.wanted} tasks are ready`;
   const message = `service ${nameOf(service)} has made no progress for ${wait.timeoutMs / 1000} s: ${note || count}`;
   const blamed = standing.troubled ?? tasksSince(view, service, wait).at(-1);
   return { kind: "failed", message, taskId: blamed?.id ?? "" };
+}
+
+// An update pauses between its tasks, and one that has just been resumed has not moved a task yet.
+function quietSinceMs(service: Service, { movedAtMs }: Standing, { sinceMs }: Wait): number {
+  const lastMs = Math.max(sinceMs, movedAtMs);
+  if (!isUpdating(service)) return lastMs;
+  const { delayMs, monitorMs } = updateConfigOf(service);
+  return Math.max(lastMs, timestampMs(service.meta?.updatedAt)) + delayMs + monitorMs;
 }
 
 function isReached(service: Service, standing: Standing, goal: string): boolean {

@@ -5,7 +5,6 @@ import { restartPolicyOf } from "../../model/defaults.ts";
 import { scheduleOf } from "../../model/job-schedule.ts";
 import { isNodeFault } from "../../model/pressure.ts";
 import { isGlobal, isGlobalJob, isJob } from "../../model/service-mode.ts";
-import { timestampMs } from "../../model/time.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { eligibleNodes, isPaused } from "../orchestrator/modes/global.ts";
 import { ofIteration } from "../orchestrator/modes/replicated-job.ts";
@@ -45,8 +44,12 @@ export interface Standing {
   readonly troubled: Task | undefined;
 }
 
-/** Pure: looks only at the tasks of the service's present spec, and of a job's present run. */
-export function standingOf(view: StoreView, service: Service): Standing {
+/** Pure: looks only at the tasks of the service's present spec, and of a job's present run, which began at `sinceMs`. */
+export function standingOf(
+  view: StoreView,
+  service: Service,
+  sinceMs = Number.POSITIVE_INFINITY,
+): Standing {
   const { slots, wanted } = wantedSlots(view, service);
   const isDone = (slot: Slot) =>
     isJob(service) ? isCompleted(slot) : slot.finished && hasCompleted(slot.tasks.at(-1));
@@ -69,7 +72,7 @@ export function standingOf(view: StoreView, service: Service): Standing {
       calm.flatMap(({ tasks }) => tasks.slice(-1)),
       observedAtMs,
     ),
-    failed: behind.map((slot) => failedTaskOf(service, slot)).find(Boolean),
+    failed: behind.map((slot) => failedTaskOf(service, slot, sinceMs)).find(Boolean),
     troubled:
       notes.find(({ status }) => !isPullNote(status?.err)) ??
       behind.map((slot) => failuresOf(service, slot).at(-1)).find(Boolean) ??
@@ -95,19 +98,15 @@ function wantedSlots(view: StoreView, service: Service): { slots: Slot[]; wanted
   return { slots: slots.filter(({ key }) => eligible.has(key.nodeId)), wanted };
 }
 
-function failedTaskOf(service: Service, slot: Slot): Task | undefined {
+function failedTaskOf(service: Service, slot: Slot, sinceMs: number): Task | undefined {
   if (slot.finished) return slot.tasks.at(-1);
   const failures = failuresOf(service, slot);
   const [first, last] = [failures[0], failures.at(-1)];
   if (first === undefined || last === undefined) return undefined;
   if (restartPolicyOf(last.spec).maxAttempts > 0 || failures.length < attemptsMax) return undefined;
   // The history of a slot is short, so its first failure may be gone.
-  const sinceMs = Math.min(createdAtMs(first), writtenAtMs(service));
-  return observedAtMs(last) - sinceMs >= crashingMs ? last : undefined;
-}
-
-function writtenAtMs({ meta }: Service): number {
-  return meta?.updatedAt ? timestampMs(meta.updatedAt) : Number.POSITIVE_INFINITY;
+  const firstMs = Math.min(createdAtMs(first), sinceMs);
+  return observedAtMs(last) - firstMs >= crashingMs ? last : undefined;
 }
 
 function failuresOf(service: Service, { tasks }: Slot): Task[] {

@@ -27,6 +27,11 @@ describe("releases", () => {
       /^service shop_new failed: task \w+: exit 1$/,
     ],
     ["a global one", [step("new", "bad:1", { global: {} })], /^service shop_new failed/],
+    [
+      "one that restarts at once",
+      [step("new", "bad:1", { task: { restart: { delay: { seconds: 0 } } } })],
+      /^service shop_new failed/,
+    ],
     ["a job without a limit of attempts", [step("new", "bad:1", job)], /^job shop_new failed/],
     [
       "a task that never starts",
@@ -125,6 +130,21 @@ describe("releases", () => {
     });
     await cluster.deploy(many("web:1"));
     assert.equal((await cluster.deploy(many("web:2"))).state, "RELEASE_DEPLOYED");
+  });
+
+  it("wait for a paused update, however long", async () => {
+    const three = (image: string) =>
+      step("web", image, {
+        replicated: { replicas: 3 },
+        update: { parallelism: 1, delay: { seconds: 3 } },
+      });
+    await cluster.deploy({ services: [three("web:1")] });
+    await cluster.request({ services: [three("web:2")], timeoutMs: 5_000 });
+    await cluster.run(2);
+    await cluster.control.setUpdatePaused({ ref: "shop_web", paused: true });
+    await cluster.run(60);
+    await cluster.control.setUpdatePaused({ ref: "shop_web", paused: false });
+    assert.equal((await cluster.finish()).state, "RELEASE_DEPLOYED");
   });
 
   it("wait for a migration that reaches them through an unchanged service", async () => {
