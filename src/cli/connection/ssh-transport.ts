@@ -25,10 +25,9 @@ export function sshTransport({ host, user, port, path }: SshAddress): Transport 
   const agent = Object.assign(new Agent({ keepAlive: true, maxSockets: connectionsMax }), {
     createConnection: dial,
     keepSocketAlive: (connection: SshConnection) => {
-      connection.setIdle(true);
+      connection.unref();
       return true;
     },
-    reuseSocket: (connection: SshConnection) => connection.setIdle(false),
   });
   return {
     options: { agent },
@@ -65,12 +64,17 @@ class SshConnection extends Duplex {
   }
 
   /** An idle connection lets this program exit. ssh then ends, because its input is closed. */
-  setIdle(idle: boolean): void {
-    const pipes = this.#child.stdio.filter((pipe) => pipe instanceof Socket);
-    for (const handle of [this.#child, ...pipes]) {
-      if (idle) handle.unref();
-      else handle.ref();
-    }
+  unref(): void {
+    for (const handle of this.#handles()) handle.unref();
+  }
+
+  /** The agent calls this when it reuses the connection. */
+  ref(): void {
+    for (const handle of this.#handles()) handle.ref();
+  }
+
+  #handles() {
+    return [this.#child, ...this.#child.stdio.filter((pipe) => pipe instanceof Socket)];
   }
 
   override _read(): void {

@@ -1,0 +1,57 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { type Agent, get } from "node:http";
+import type { Socket } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { sshTransport } from "../../../src/cli/connection/ssh-transport.ts";
+
+/** Stands in for ssh and a daemon: it answers at the empty line that ends each request. */
+const script = String.raw`#!/bin/sh
+while read -r line; do
+  [ "$line" != "$(printf '\r')" ] || printf 'HTTP/1.1 204 No Content\r\n\r\n'
+done
+`;
+
+describe("the transport by ssh", () => {
+  const path = process.env["PATH"];
+  let folder: string;
+
+  before(() => {
+    folder = mkdtempSync(join(tmpdir(), "skep-ssh-"));
+    writeFileSync(join(folder, "ssh"), script, { mode: 0o755 });
+    process.env["PATH"] = folder;
+  });
+
+  after(() => {
+    process.env["PATH"] = path;
+    rmSync(folder, { recursive: true });
+  });
+
+  it("sends many requests through one login, and gathers no listeners", async function () {
+    this.timeout(30_000);
+    const { options } = sshTransport({
+      kind: "ssh",
+      host: "east.invalid",
+      user: undefined,
+      port: undefined,
+      path: undefined,
+    });
+    const sockets = new Set<Socket>();
+    const listeners = new Set<number>();
+    try {
+      for (let count = 0; count < 12; count += 1) {
+        const [answer] = await once(get(options), "response");
+        sockets.add(answer.socket);
+        listeners.add(answer.socket.listenerCount("error"));
+        await answer.toArray();
+        await nextTurn();
+      }
+    } finally {
+      (options.agent as Agent).destroy();
+    }
+    assert.deepEqual([sockets.size, listeners.size], [1, 1]);
+  });
+});
