@@ -87,7 +87,9 @@ async function buildOne(
       : await readFlagBytes("dockerfile", resolve(context, dockerfile)),
   };
   const output = new OutputLines(
-    flags.quiet ? undefined : (line) => session.print(`${planned.images[0]} | ${line}`),
+    flags.quiet
+      ? undefined
+      : (line) => session.print(`${[...new Set(planned.images)].join(", ")} | ${line}`),
   );
   const aux = await sendBuild(session, call, (text) => output.add(text)).catch((error: unknown) => {
     throw new Error(`${errorMessage(error)}${output.unshown()}`, { cause: error });
