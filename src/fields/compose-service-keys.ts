@@ -67,14 +67,15 @@ export const reservationKeys = table({
   devices: deviceRequestKeys,
 });
 
-const updateKeys = table(
-  each("parallelism delay failure_action monitor max_failure_ratio order", applied()),
+const updateRows = each(
+  "parallelism delay failure_action monitor max_failure_ratio order",
+  applied(),
 );
 
 export const deployKeys = table({
   ...each("mode endpoint_mode replicas labels x-autoscale", applied()),
-  update_config: updateKeys,
-  rollback_config: updateKeys,
+  update_config: table({ ...updateRows, "x-canary": applied() }),
+  rollback_config: table(updateRows),
   resources: table({
     limits: table(each("cpus memory pids", applied())),
     reservations: reservationKeys,
@@ -129,6 +130,7 @@ export const serviceKeys = table(
     ...each("read_only tmpfs cap_add cap_drop sysctls oom_score_adj", applied()),
     ...each("stop_signal stop_grace_period stop_delay stop_drain_period x-autoscale", applied()),
     routes: applied(),
+    "x-access-log": applied(),
     "x-routes": applied("the same, in a file that Docker Compose must accept too"),
     restart: applied("a warning says if it is `no`, or stands beside deploy.restart_policy"),
     ulimits: applied("each a number, or a map with soft and hard"),

@@ -59,6 +59,8 @@ export interface JoinSwarmOptions {
 export interface ServiceLogsRequest {
   readonly serviceIds: readonly string[];
   readonly taskIds: readonly string[];
+  /** The service whose access log is wanted instead. */
+  readonly accessLogOf?: string;
   readonly stdout: boolean;
   readonly stderr: boolean;
   readonly follow: boolean;

@@ -14,6 +14,9 @@ import { containerIdOf } from "../model/task-name.ts";
 import { timestampMs } from "../model/time.ts";
 import type { ChannelPool, UploadCall } from "../rpc/channel-pool.ts";
 import type { ContainerRuntime } from "../runtime/container-runtime.ts";
+import type { LogEntry } from "../runtime/logs/log-parser.ts";
+import type { LogOptions } from "../runtime/logs/log-reader.ts";
+import type { AccessLogFiles } from "./traffic/access-log-files.ts";
 
 const retryMs = 500;
 const newTaskPollMs = 250;
@@ -23,6 +26,7 @@ export interface LogPublisherDeps {
   readonly nodeId: string;
   readonly channels: ChannelPool;
   readonly runtime: ContainerRuntime;
+  readonly accessLogs: Pick<AccessLogFiles, "read">;
   readonly tasks: () => readonly Task[];
   readonly clock: Clock;
   readonly log: Logger;
@@ -113,14 +117,20 @@ export class LogPublisher {
     upload: UploadCall<PublishLogsMessageInput, PublishLogsResponse>,
     signal: AbortSignal,
   ): Promise<void> {
+    const { clock, nodeId, runtime, accessLogs } = this.#deps;
+    const serviceId = subscription.selector?.accessLogOf;
+    if (serviceId) {
+      const read = (options: LogOptions) => accessLogs.read(serviceId, options);
+      return await this.#send(read, { serviceId, id: "" }, subscription, upload, signal);
+    }
     const readers = new Map<string, Promise<void>>();
-    const { clock, nodeId } = this.#deps;
     for (;;) {
       for (const task of this.#deps.tasks()) {
         if (readers.has(task.id) || !isSelected(task, nodeId, subscription.selector)) continue;
-        if (this.#deps.runtime.find(containerIdOf(task.id)) === undefined) continue;
-        if (this.#deps.runtime.spec(containerIdOf(task.id)).log?.driver === "none") continue;
-        readers.set(task.id, this.#readTask(task, subscription, upload, signal));
+        if (runtime.find(containerIdOf(task.id)) === undefined) continue;
+        if (runtime.spec(containerIdOf(task.id)).log?.driver === "none") continue;
+        const read = (options: LogOptions) => runtime.logLines(containerIdOf(task.id), options);
+        readers.set(task.id, this.#send(read, task, subscription, upload, signal));
       }
       if (subscription.options?.follow !== true) break;
       await sleep(clock, newTaskPollMs, signal);
@@ -128,14 +138,15 @@ export class LogPublisher {
     await Promise.all(readers.values());
   }
 
-  async #readTask(
-    task: Task,
+  async #send(
+    read: (options: LogOptions) => AsyncIterable<LogEntry>,
+    { serviceId, id: taskId }: Pick<Task, "serviceId" | "id">,
     { id, options }: SubscriptionMessage,
     upload: UploadCall<PublishLogsMessageInput, PublishLogsResponse>,
     signal: AbortSignal,
   ): Promise<void> {
     const streams = options?.streams ?? [];
-    const entries = this.#deps.runtime.logLines(containerIdOf(task.id), {
+    const entries = read({
       follow: options?.follow ?? false,
       ...(options !== null && options.tail >= 0 ? { tail: options.tail } : {}),
       ...(options?.since ? { sinceMs: timestampMs(options.since) } : {}),
@@ -144,7 +155,7 @@ export class LogPublisher {
       stderr: streams.length === 0 || streams.includes("STDERR"),
       signal,
     });
-    const context = { serviceId: task.serviceId, nodeId: this.#deps.nodeId, taskId: task.id };
+    const context = { serviceId, nodeId: this.#deps.nodeId, taskId };
     let batch: LogMessageInput[] = [];
     const flush = async (): Promise<void> => {
       const messages = batch;

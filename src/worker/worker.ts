@@ -32,6 +32,7 @@ import { TaskNetworking } from "./executor/task-networking.ts";
 import { ImageSharing } from "./images/image-sharing.ts";
 import { LogPublisher } from "./log-publisher.ts";
 import { NodeProxy } from "./proxy/node-proxy.ts";
+import { NodeTraffic } from "./traffic/node-traffic.ts";
 import { createVolumeParts } from "./volume-parts.ts";
 import { VolumeAgent } from "./volumes/orders/volume-agent.ts";
 import { TaskVolumes } from "./volumes/task-volumes.ts";
@@ -60,6 +61,7 @@ export class Worker implements SessionListener {
   readonly #disk: DiskReporter;
   readonly #client: DispatcherClient;
   readonly #logs: LogPublisher;
+  readonly #traffic: NodeTraffic;
   #leaderWatch: AbortController | undefined;
   #hasSession = false;
   #isShuttingDown = false;
@@ -156,7 +158,15 @@ export class Worker implements SessionListener {
       random,
       log: deps.log.child({ module: "agent" }),
     });
+    this.#traffic = new NodeTraffic({
+      stateDir: options.stateDir,
+      proxy: () => this.proxy.running,
+      channels: deps.channels,
+      clock,
+      log: deps.log.child({ module: "traffic" }),
+    });
     this.#logs = new LogPublisher({
+      accessLogs: this.#traffic.accessLogs,
       nodeId: options.nodeId,
       channels: deps.channels,
       runtime: deps.runtime,
@@ -227,6 +237,7 @@ export class Worker implements SessionListener {
     await this.#volumes.stop();
     await this.sharing.stop();
     await this.#logs.stop();
+    this.#traffic.stop();
     await this.#client.stop();
     await this.proxy.stop();
     await this.#executor.stop();
@@ -240,6 +251,7 @@ export class Worker implements SessionListener {
     await this.#volumes.stop();
     await this.sharing.stop();
     await this.#logs.stop();
+    this.#traffic.stop();
     await this.#client.stop();
     await this.proxy.remove();
     await this.#executor.clear();
@@ -276,6 +288,7 @@ export class Worker implements SessionListener {
     this.attachments.connected(attach);
     this.#reporter.connected(send, this.#executor.statuses());
     this.#logs.connected(address);
+    this.#traffic.meter.useLeader(address);
     this.#execs.connected(address);
     this.#prober.connected(address);
     this.#disk.connected(address);
@@ -290,6 +303,7 @@ export class Worker implements SessionListener {
     this.attachments.connected(undefined);
     this.#reporter.disconnected();
     this.#logs.disconnected();
+    this.#traffic.meter.useLeader(undefined);
     this.#leaderWatch?.abort();
   }
 
@@ -315,6 +329,7 @@ export class Worker implements SessionListener {
     const { set, deltas } = applyAssignments(this.#set, message);
     this.#set = set;
     this.#deps.onAssignments();
+    this.#traffic.follow(set);
     if (set.isComplete && (!wasComplete || deltas.some(({ kind }) => kind === "volume"))) {
       this.#volumes.follow([...set.volume.values()]);
     }

@@ -2,6 +2,7 @@ import type { Command } from "commander";
 import type { RouteCertificateJson, RouteListJson } from "../../rest/wire/route.ts";
 import { checkFormat, formatHelp } from "../output/list.ts";
 import { collect, filterQuery, type OpenSession, printList, type Session } from "../session.ts";
+import { addRouteLogs } from "./route-logs.ts";
 
 interface ListOptions {
   readonly filter?: string[];
@@ -22,9 +23,8 @@ const columns = [
 
 /** Adds `skep route …` */
 export function addRouteCommands(program: Command, open: OpenSession): void {
-  program
-    .command("route")
-    .description("Show the host names that lead to services")
+  const route = program.command("route").description("Show the host names that lead to services");
+  route
     .command("ls")
     .alias("list")
     .description("List the routes, with their certificates and the tasks and nodes that serve them")
@@ -32,6 +32,7 @@ export function addRouteCommands(program: Command, open: OpenSession): void {
     .option("-q, --quiet", "print only the routes")
     .option("--format <format>", formatHelp)
     .action((options: ListOptions) => list(open(), options));
+  addRouteLogs(route, open);
 }
 
 async function list(session: Session, options: ListOptions): Promise<void> {

@@ -103,6 +103,7 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   "service exec": ["skep service exec -it web sh", "skep service exec web.2 cat /etc/hosts"],
   "service pause": ["skep service pause web"],
   "service resume": ["skep service resume web"],
+  "route logs": ["skep route logs --follow --tail 10 web"],
   "service rebalance": ["skep service rebalance web"],
   "service ls": ["skep service ls --filter label=tier=front", "skep service ls --format json"],
   "service ps": [

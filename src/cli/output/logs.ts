@@ -16,6 +16,8 @@ export interface LogFlags {
   readonly merged?: boolean;
   /** The container has a terminal, so its output is not framed. */
   readonly tty?: boolean;
+  /** Asks for a service's access log instead of the output of its tasks. */
+  readonly access?: boolean;
 }
 
 /** Copies the logs at `path` to standard output and standard error, until they end or Ctrl-C is pressed. */
@@ -36,6 +38,7 @@ export async function copyLogs(session: Session, path: string, flags: LogFlags):
     details: prefix === undefined && !details ? 0 : 1,
     since: time("--since", flags.since),
     until: time("--until", flags.until),
+    ...(flags.access && { access: 1 }),
   };
   const body = await session.client.stream("GET", path, { query }, session.interrupted);
   try {

@@ -1,6 +1,7 @@
 import { autoscaleLabel, parsePolicy } from "../../base/autoscale/policy.ts";
 import { canaryLabel, canaryShareShape, readCanaryShare } from "../../base/canary-share.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
+import { accessLogLabel } from "../../base/routes/access-log.ts";
 import { invalid, parseChoice, parseDuration } from "../input/values.ts";
 
 /**
@@ -16,6 +17,7 @@ export interface SkepFlags {
   readonly stopDelay?: string;
   readonly stopDrainPeriod?: string;
   readonly updateCanary?: string;
+  readonly accessLog?: string;
 }
 
 /** The help texts of these flags. */
@@ -43,6 +45,10 @@ export const skepFlags: readonly (readonly [flags: string, help: string])[] = [
     "--update-canary <share>",
     "in each update, one new task first gets this share of the routes' requests, such as 10%, until it is judged; or off",
   ],
+  [
+    "--access-log <word>",
+    "on logs each request of the routes for skep route logs; off (default) does not",
+  ],
 ];
 
 const names = {
@@ -54,6 +60,7 @@ const names = {
   stopDelay: "skep.stop-delay",
   stopDrainPeriod: "skep.stop-drain-period",
   updateCanary: canaryLabel,
+  accessLog: accessLogLabel,
 } as const;
 
 /** Pure: the labels with the values of the flags. An empty value removes a label. */
@@ -79,7 +86,12 @@ export function withSkepLabels(
   if (updateCanary && readCanaryShare(updateCanary) === undefined) {
     throw invalid("--update-canary", updateCanary, `${canaryShareShape}, or off`);
   }
+  const accessLog =
+    flags.accessLog === undefined
+      ? undefined
+      : parseChoice("--access-log", flags.accessLog, ["on", "off"]);
   const values = {
+    accessLog: accessLog && (accessLog === "on" ? "true" : ""),
     updateCanary,
     autoscale,
     stopDelay,

@@ -193,10 +193,14 @@ async function* serviceLogs(
   request: ServiceLogsRequest,
   signal: AbortSignal,
 ): AsyncGenerator<LogMessage, void, void> {
-  const { stdout, stderr, follow, tail, sinceMs, untilMs } = request;
+  const { stdout, stderr, follow, tail, sinceMs, untilMs, accessLogOf } = request;
   const stream = managerOf(swarm).logs.subscribe(
     {
-      selector: { serviceIds: [...request.serviceIds], taskIds: [...request.taskIds] },
+      selector: {
+        serviceIds: [...request.serviceIds],
+        taskIds: [...request.taskIds],
+        ...(accessLogOf && { accessLogOf }),
+      },
       options: {
         streams: [
           ...(stdout ? (["STDOUT"] as const) : []),

@@ -6,6 +6,7 @@ import type { UpdateServiceRequest } from "../../gen/skep/UpdateServiceRequest.t
 import { withAutoscaledReplicas } from "../../model/autoscale.ts";
 import { canaryWarnings } from "../../model/canary.ts";
 import { scheduleOf } from "../../model/job-schedule.ts";
+import { accessLogWarnings } from "../../model/routes/service-routes.ts";
 import { desiredReplicas, isJob, serviceModeOf } from "../../model/service-mode.ts";
 import { toTimestamp } from "../../model/time.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
@@ -42,7 +43,7 @@ export function writeNewService(
   const ofVolumes = volumeWarnings(tx, { id, spec: resolved }, null);
   const applied = appliedVolumesOf(resolved, undefined);
   tx.create("service", { id, spec: resolved, specVersion: null, jobStatus, ...applied });
-  return [...warnings, ...ofVolumes, ...limitWarnings(tx, resolved), ...canaryWarnings(resolved)];
+  return [...warnings, ...ofVolumes, ...limitWarnings(tx, resolved), ...trafficWarnings(resolved)];
 }
 
 /** Without a spec, the service is rolled back. */
@@ -59,7 +60,7 @@ export function writeUpdate(
   const ofVolumes = volumeWarnings(tx, updated, service.spec);
   tx.update("service", { ...updated, ...appliedVolumesOf(updated.spec, service) });
   const ofLimits = limitWarnings(tx, updated.spec);
-  return [...warnings, ...ofVolumes, ...ofLimits, ...canaryWarnings(updated.spec)];
+  return [...warnings, ...ofVolumes, ...ofLimits, ...trafficWarnings(updated.spec)];
 }
 
 /** The orchestrator removes the tasks and then the service. The name can be used again immediately. */
@@ -197,4 +198,8 @@ function jobStatusOf(
   }
   const index = before ? (before.jobIteration?.index ?? 0) + 1 : 0;
   return { ...started, jobIteration: { index } };
+}
+
+function trafficWarnings(spec: ServiceSpec | null): string[] {
+  return [...canaryWarnings(spec), ...accessLogWarnings(spec)];
 }

@@ -14,6 +14,10 @@ export function isSelected(task: Task, selector: LogSelector): boolean {
 
 /** The nodes that have selected logs. */
 export function selectedNodes(view: StoreView, selector: LogSelector): Set<string> {
+  if (selector.accessLogOf) {
+    const proxies = [...view.all("node")].filter(({ description }) => description?.proxy);
+    return new Set(proxies.map(({ id }) => id));
+  }
   const tasks = [
     ...selector.taskIds.flatMap((id) => view.get("task", id) ?? []),
     ...selector.serviceIds.flatMap((id) => view.tasksOfService(id)),

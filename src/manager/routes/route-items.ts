@@ -1,3 +1,4 @@
+import { hasAccessLog } from "../../base/routes/access-log.ts";
 import type { CertificateAssignment } from "../../gen/skep/CertificateAssignment.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { ProxyAssignment } from "../../gen/skep/ProxyAssignment.ts";
@@ -25,6 +26,7 @@ export function routeItem(view: StoreView, service: Service): RouteAssignment | 
     routes,
     formerPorts: formerPortsOf(routes, service.previousSpec),
     weights: routeWeights(service, view.tasksOfService(id), nodesOf(view)),
+    ...(hasAccessLog(spec?.annotations?.labels) && { hasAccessLog: true }),
   };
 }
 

@@ -1,3 +1,4 @@
+import { accessLogLabel, hasAccessLog } from "../../base/routes/access-log.ts";
 import { parseRoutes, routeName, routesLabel } from "../../base/routes/route-text.ts";
 import type { Route } from "../../gen/skep/Route.ts";
 import type { RouteAssignment } from "../../gen/skep/RouteAssignment.ts";
@@ -30,6 +31,10 @@ export function routedPorts(labels: Labels | undefined): number[] {
 
 /** Throws INVALID_ARGUMENT for a malformed route, and for a service that cannot have one. */
 export function checkRoutes(spec: ServiceSpec): void {
+  const logged = spec.annotations?.labels[accessLogLabel] ?? "false";
+  if (logged !== "true" && logged !== "false") {
+    throw invalid(`access-log "${logged}" (label ${accessLogLabel})`, "give true or false");
+  }
   if (parseRoutes(spec.annotations?.labels[routesLabel] ?? "").length === 0) return;
   const subject = `route (label ${routesLabel})`;
   if (isJob({ spec })) throw invalid(subject, "a job serves no requests: remove its routes");
@@ -39,6 +44,13 @@ export function checkRoutes(spec: ServiceSpec): void {
       "the proxy does not reach tasks on the host's network: remove that network or the routes",
     );
   }
+}
+
+export function accessLogWarnings(spec: ServiceSpec | null): string[] {
+  if (!hasAccessLog(spec?.annotations?.labels) || isRouted(spec)) return [];
+  return [
+    `service ${spec?.annotations?.name} has no access log, because it has no route; add one with --route`,
+  ];
 }
 
 /**

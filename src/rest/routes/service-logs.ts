@@ -15,6 +15,7 @@ import {
 export interface LogSubject {
   readonly serviceIds: readonly string[];
   readonly taskIds: readonly string[];
+  readonly accessLogOf?: string;
   /** The tasks have terminals, so their output is not framed. */
   readonly tty: boolean;
 }
@@ -40,6 +41,7 @@ export function serviceLogsReply(
     {
       serviceIds: subject.serviceIds,
       taskIds: subject.taskIds,
+      ...(subject.accessLogOf && { accessLogOf: subject.accessLogOf }),
       stdout,
       stderr,
       follow: queryFlag(query, "follow"),

@@ -164,6 +164,11 @@ function setPaused(paused: boolean): Route["handler"] {
 
 async function logs(request: RestRequest, context: RestContext): Promise<Reply> {
   const service = await getService(context, param(request, "id"));
+  // This parameter is not part of Docker's API.
+  if (queryFlag(request.query, "access")) {
+    const subject = { serviceIds: [], taskIds: [], accessLogOf: service.id, tty: false };
+    return serviceLogsReply(request, context, subject);
+  }
   return serviceLogsReply(request, context, {
     serviceIds: [service.id],
     taskIds: [],

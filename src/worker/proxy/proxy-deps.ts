@@ -28,6 +28,8 @@ export interface ProxyDeps extends ProxyHost {
 
 /** HAProxy's current worker. */
 export interface RunningProxy {
+  /** Its command socket. Each worker has another. */
+  readonly socketPath: string;
   /** Sends a line to its command socket, and resolves with the answer. */
   ask(command: string): Promise<string>;
   /** The id of the service behind a backend. The names of its servers are "task id:port". */

@@ -69,6 +69,7 @@ export class ProxyLoop {
     const { loaded } = this.#driver;
     return (
       loaded && {
+        socketPath: join(this.#deps.folder, loaded.socket),
         ask: (command) => ask(join(this.#deps.folder, loaded.socket), command),
         serviceOfBackend: (name) => loaded.content.backends.get(name)?.serviceId,
       }
@@ -188,7 +189,8 @@ export class ProxyLoop {
   #wanted(set: AssignmentSet, settings: ProxyAssignment): Wanted {
     const sites = planSites(set);
     const hasGuards = sites.routes.some(({ route }) => route.allowed.length > 0);
-    const head = planHead({ ...settings, sockets: this.#sockets, hasGuards });
+    const hasAccessLogs = sites.routes.some(({ logsAs }) => logsAs !== "");
+    const head = planHead({ ...settings, sockets: this.#sockets, hasGuards, hasAccessLogs });
     const hasTls = !this.#lackingPorts().includes(443);
     return { head, sites, certificates: hasTls ? set.certificate : new Map() };
   }

@@ -90,6 +90,7 @@ describe("commands for autoscaled services", () => {
     ["--mode replicated-job --autoscale max=2,cpu=70", /only replicated services/],
     ["--autoscale max=2,memory=70", /reservation or limit; set one/],
     ["--network host --autoscale max=2,connections=70", /cannot be counted/],
+    ["--autoscale max=2,requests=70", /only the requests of routes are counted/],
     ["--limit-cpu 1 --autoscale max=2,cpu=95", /WARNING: cpu will never scale/],
     ["--autoscale max=2,query=up,query-target=1", /WARNING: the swarm has no Prometheus/],
   ] as const) {

@@ -1,3 +1,4 @@
+import { canaryShareShape, readCanaryShare } from "../../../base/canary-share.ts";
 import { deployKeys, reservationKeys } from "../../../fields/compose-service-keys.ts";
 import { decodersOf } from "../../fields/field-keys.ts";
 import {
@@ -13,6 +14,7 @@ import { deviceRequests } from "../../privileges/decode-privileges.ts";
 import {
   anyText,
   choice,
+  type Decode,
   decoder,
   flag,
   integer,
@@ -24,6 +26,13 @@ import {
 } from "./decode.ts";
 import { autoscale } from "./decode-autoscale.ts";
 
+const canaryShare: Decode<string> = decoder(canaryShareShape, (tree, path, problems) => {
+  const text = anyText(tree, path, problems);
+  if (text === undefined || text === "off" || readCanaryShare(text) !== undefined) return text;
+  problems.error(tree.location, `${path} must be ${canaryShareShape}, not "${text}"`);
+  return undefined;
+});
+
 /** Decodes `deploy` of a service. */
 export const deploy = record(
   {
@@ -32,7 +41,7 @@ export const deploy = record(
     replicas: integer(),
     "x-autoscale": autoscale,
     labels: mapOf(anyText, ""),
-    update_config: record(decodersOf(updateFields)),
+    update_config: record({ ...decodersOf(updateFields), "x-canary": canaryShare }),
     rollback_config: record(decodersOf(rollbackFields)),
     resources: record({
       limits: record(decodersOf(limitFields)),

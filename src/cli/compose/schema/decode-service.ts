@@ -200,6 +200,7 @@ export const service = record(
     tmpfs: list(tmpfs),
     ulimits: mapOf(limit),
     volumes: list(volume),
+    "x-access-log": flag,
     "x-autoscale": autoscale,
     "x-routes": routes,
   },

@@ -58,6 +58,8 @@ export function serviceSpecOf(
           autoscale,
           stopDelay: fields.stop_delay,
           stopDrainPeriod: fields.stop_drain_period,
+          accessLog: fields["x-access-log"] ? "on" : undefined,
+          updateCanary: deploy.update_config?.["x-canary"],
         }),
       ),
       ports,

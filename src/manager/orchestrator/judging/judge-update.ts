@@ -42,7 +42,8 @@ export function judgeUpdate(
   answers: TaskAnswers,
   nowMs: number,
 ): Judgement {
-  const { fresh, old } = sidesOf(service, slots);
+  const percent = canaryPercentOf(service);
+  const { fresh, old } = sidesOf(service, slots, answers, percent !== undefined && !hasFailed);
   const oldSeconds = old.map(({ id }) => answers.secondsOf(id));
   const freshSeconds = new Map(fresh.map(({ id }) => [id, answers.secondsOf(id)]));
   const sinceSecond = answers.nowSecond() - busySeconds;
@@ -50,7 +51,6 @@ export function judgeUpdate(
     seconds.slice(-busySeconds).filter(({ at }) => at > sinceSecond),
   );
   const isBusy = sumOf(recent).requests >= busyRequests;
-  const percent = canaryPercentOf(service);
   const known = service.updateStatus?.traffic ?? atStart(oldSeconds.map(sumOf), isBusy);
   const hasOld = slots.some((slot) => slot.outdated && slot.dirty.some(isUp));
   const verdict = judgeTraffic({
@@ -95,7 +95,7 @@ export function judgeUpdate(
   const last = running.at(-1);
   if (first !== undefined && last !== undefined && failureAction !== "CONTINUE_UPDATE") {
     if (verdict.isDoubtful && ageMs(last) < doubtMs) {
-      return judgement(0, last, "new tasks answer with errors; waiting to see whether that lasts");
+      return judgement(0, last, "waiting to see whether the errors of the new tasks last");
     }
     if (lacksFirstLook(known, verdict, isBusy) && ageMs(first) < firstLookMs) {
       return judgement(0, last, "waiting for the first answers of the new tasks");
@@ -104,17 +104,27 @@ export function judgeUpdate(
   return judgement(Number.POSITIVE_INFINITY);
 }
 
-/** The tasks of the current spec, and for each slot the last one before them. Those that have failed are neither. */
-function sidesOf(service: Service, slots: readonly Slot[]): { fresh: Task[]; old: Task[] } {
+/**
+ * The tasks of the current spec, and of each slot the other task that has answered last. Those that have failed are
+ * neither, except for a canary whose update has begun anew, as after `service scale`.
+ */
+function sidesOf(
+  service: Service,
+  slots: readonly Slot[],
+  answers: TaskAnswers,
+  isCanary: boolean,
+): { fresh: Task[]; old: Task[] } {
   const fresh: Task[] = [];
   const old: Task[] = [];
-  for (const slot of slots) {
-    const tasks = slot.tasks.filter((task) => !task.trafficFailure);
-    const isFresh = (task: Task): boolean =>
-      specVersionOf(task) === specVersionOf(service) || slot.clean.includes(task);
-    fresh.push(...tasks.filter(isFresh));
-    const former = tasks.findLast((task) => !isFresh(task) && runningAtMs(task) !== undefined);
-    if (former !== undefined) old.push(former);
+  const lastAt = ({ id }: Task): number => answers.secondsOf(id).at(-1)?.at ?? 0;
+  for (const { tasks, clean } of slots) {
+    const others: Task[] = [];
+    for (const task of tasks) {
+      const isClean = clean.includes(task);
+      if (task.trafficFailure && !(isCanary && isClean)) continue;
+      (isClean || specVersionOf(task) === specVersionOf(service) ? fresh : others).push(task);
+    }
+    old.push(...others.sort((a, b) => lastAt(a) - lastAt(b)).slice(-1));
   }
   return { fresh, old };
 }

@@ -44,6 +44,8 @@ const forgivenSeconds = 2;
 const errorsMin = 10;
 /** In standard deviations. Both shares get this benefit of the doubt, because the verdict is asked for very often. */
 const deviations = 3;
+/** An outage is assumed more readily, because only its first moment may have reached the old tasks. */
+const outageDeviations = 2;
 /** A share that is higher by less than this is not clearly higher, however many requests show it. */
 const marginMin = 0.02;
 /** The reports of different nodes about the same moment arrive up to so many seconds apart. */
@@ -55,21 +57,23 @@ const taskRequestsMin = 20;
 /** Pure: whether new tasks answer with clearly more errors than old ones. */
 export function judgeTraffic(evidence: Evidence): Verdict {
   const old = new OldTasks(evidence);
-  const tasks = [...evidence.fresh.values()].filter(({ length }) => length > 0);
+  const tasks = [...evidence.fresh.values()];
+  const warmTasks = tasks.map(afterWarmUp);
+  const weightInTasks = effectiveCount(warmTasks);
   const all = old.compare(merged(tasks));
-  const warm = old.compare(merged(tasks.map(afterWarmUp)));
+  const warm = old.compare(merged(warmTasks));
   const countsAfterOld = evidence.countsAfterOld && !old.isFailing;
   const judged = (seconds: readonly Compared[]): Compared[] =>
     seconds.filter(({ at }) => countsAfterOld || at <= old.lastAt);
   const isAbove = (seconds: readonly Compared[]): boolean =>
-    shareOf(sumOf(seconds)) > old.limit(seconds, tasks.length);
+    shareOf(sumOf(seconds)) > old.limit(seconds, weightInTasks);
   const isProven = (seconds: readonly Compared[], taskCount: number): boolean => {
     const rest = withoutWorst(judged(seconds));
     const sum = sumOf(rest);
     return sum.errors >= errorsMin && bound(sum, -deviations) > old.limit(rest, taskCount);
   };
   // Each of many tasks may have too few requests of its own.
-  const isVersionBad = isProven(warm, tasks.length);
+  const isVersionBad = isProven(warm, weightInTasks);
   const failures = new Map<string, string>();
   for (const [taskId, own] of evidence.fresh) {
     const sum = sumOf(own);
@@ -112,7 +116,7 @@ class OldTasks {
     this.sum = seen.requests < before.requests ? sumOf([seen, before]) : seen;
     const latest = this.#seconds.slice(-recentSeconds);
     this.isFailing = [...latest, sumOf(latest)].some(
-      (counts) => bound(counts, -deviations) > shareOf(this.sum) + marginMin,
+      (counts) => bound(counts, -outageDeviations) > shareOf(this.sum) + marginMin,
     );
     this.#worstFirst = old
       .map(sumOf)
@@ -168,6 +172,13 @@ function merged(tasks: readonly (readonly Second[])[]): Second[] {
     }
   }
   return [...byTime.values()].sort((a, b) => a.at - b.at);
+}
+
+/** How many times the requests of the busiest task fit into those of all. Tasks that have only just begun add little. */
+function effectiveCount(tasks: readonly (readonly Second[])[]): number {
+  const requests = tasks.map((seconds) => sumOf(seconds).requests);
+  const busiest = requests.reduce((a, b) => Math.max(a, b), 1);
+  return Math.max(1, Math.floor(requests.reduce((a, b) => a + b, 0) / busiest));
 }
 
 function afterWarmUp(seconds: readonly Second[]): Second[] {

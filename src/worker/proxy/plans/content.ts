@@ -85,14 +85,15 @@ function mapsOf({ routes }: Sites, backends: Content["backends"]): Content["maps
     hosts: empty(),
     wildcards: empty(),
   };
-  for (const { route, backendKey } of routes) {
+  for (const { route, backendKey, logsAs } of routes) {
     const { host, allowed, servesHttp } = route;
     const name = routeName(route);
     const guard = allowed.length > 0 ? name : openRoute;
     if (host.startsWith("*.")) maps.wildcards.set(host.slice(2), host);
     else maps.hosts.set(host, host);
     const fields = [names.get(backendKey), servesHttp ? "serve" : "redirect"];
-    maps.routes.set(`${name}/`, [...fields, guarded.has(host) ? guard : "-"].join(":"));
+    fields.push(guarded.has(host) ? guard : "-", ...(logsAs === "" ? [] : [logsAs]));
+    maps.routes.set(`${name}/`, fields.join(":"));
     if (!guarded.has(host)) continue;
     const lowered = `${name.toLowerCase()}/`;
     if (guard !== openRoute || !maps.guards.has(lowered)) maps.guards.set(lowered, guard);

@@ -1,4 +1,5 @@
 import type { ProxyAssignment } from "../../../gen/skep/ProxyAssignment.ts";
+import { accessLogRules, accessLogSection, accessLogSettings, silenceRule } from "./access-log.ts";
 import { openRoute } from "./content.ts";
 
 export const healthPath = "/.well-known/skep/health";
@@ -15,11 +16,13 @@ export interface FrontendSettings extends Omit<ProxyAssignment, "id"> {
   readonly sockets: readonly Listening[];
   /** Whether any route has a list of allowed clients. */
   readonly hasGuards: boolean;
+  readonly hasAccessLogs: boolean;
 }
 
 /** Pure: the sections of the configuration that receive requests. */
 export function frontendLines(settings: FrontendSettings): string[] {
   return [
+    ...(settings.hasAccessLogs ? accessLogSection : []),
     ...frontend("http", 80, settings),
     ...frontend("https", 443, settings),
     "backend no_route",
@@ -28,10 +31,11 @@ export function frontendLines(settings: FrontendSettings): string[] {
 }
 
 function frontend(scheme: "http" | "https", port: number, settings: FrontendSettings): string[] {
-  const { sockets, proxyProtocolFrom, acmeThumbprint, hasGuards } = settings;
+  const { sockets, proxyProtocolFrom, acmeThumbprint, hasGuards, hasAccessLogs } = settings;
   const tls = scheme === "https" ? " ssl crt-list certificates strict-sni alpn h2,http/1.1" : "";
   const redirects = scheme === "http" && sockets.some((socket) => socket.port === 443);
   const rules = [
+    ...(hasAccessLogs ? [silenceRule] : []),
     // The current process judges the requests that a former one passes on.
     "allow if { stopping }",
     `return status 200 content-type text/plain string "ok\\n" if { path ${healthPath} }`,
@@ -41,6 +45,7 @@ function frontend(scheme: "http" | "https", port: number, settings: FrontendSett
     "set-var(txn.site) var(txn.host),field(2,.,0),map_str(wildcards.map) unless { var(txn.site) -m found }",
     "set-var(txn.path) path",
     "set-var(txn.route) var(txn.site),concat(,txn.path,/),map_beg(routes.map)",
+    ...(hasAccessLogs ? accessLogRules : []),
     ...(redirects
       ? [
           "redirect location https://%[var(txn.host)]%[pathq] code 308 if { var(txn.route),field(2,:) -m str redirect }",
@@ -65,6 +70,7 @@ function frontend(scheme: "http" | "https", port: number, settings: FrontendSett
     ...(proxyProtocolFrom.length === 0
       ? []
       : [`  tcp-request connection expect-proxy layer4 if { src ${proxyProtocolFrom.join(" ")} }`]),
+    ...(hasAccessLogs ? accessLogSettings.map((line) => `  ${line}`) : []),
     ...rules.map((rule) => `  http-request ${rule}`),
     `  use_backend successor_${scheme} if { stopping }`,
     "  use_backend %[var(txn.route),field(1,:)]",

@@ -27,7 +27,12 @@ export interface Backend {
 export interface Sites {
   /** By a key that is the same on all nodes. */
   readonly backends: ReadonlyMap<string, Backend>;
-  readonly routes: readonly { readonly route: Route; readonly backendKey: string }[];
+  readonly routes: readonly {
+    readonly route: Route;
+    readonly backendKey: string;
+    /** The id of the service if it has an access log, and otherwise "". */
+    readonly logsAs: string;
+  }[];
 }
 
 /** Pure: the routes that are in force, and their tasks. */
@@ -48,7 +53,7 @@ export function planSites(set: Pick<AssignmentSet, "route" | "endpoint">): Sites
       const servers = serversOf(service, port, tasks.get(service.id) ?? []);
       backends.set(backendKey, { serviceId: service.id, isHttp2, isSticky, servers });
     }
-    return { route, backendKey };
+    return { route, backendKey, logsAs: service.hasAccessLog ? service.id : "" };
   });
   return { backends, routes };
 }

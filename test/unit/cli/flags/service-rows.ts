@@ -136,6 +136,7 @@ const common: BadFlagTable = {
     bad("--update-canary", "10", "such as 10%"),
     bad("--update-canary", "90%", "from 1% to 50%"),
   ],
+  "--access-log": [bad("--access-log", "yes", "on, off")],
   "--stop-delay": [bad("--stop-delay", "soon", "a duration")],
   "--stop-drain-period": [bad("--stop-drain-period", "soon", "a duration")],
   "--autoscale": [bad("--autoscale", "min=20,max=2,cpu=70", "min=20 is greater than max=2")],

@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
+import { matchesTask } from "../../../../src/manager/control/filters.ts";
 import { nextUpdateStatus } from "../../../../src/manager/control/pause-update.ts";
 import { canaryWarnings, checkCanary } from "../../../../src/model/canary.ts";
+import { taskFilters } from "../../../../src/rest/translate/cluster/list-filters.ts";
+import type { StoreView } from "../../../../src/store/store-view.ts";
 import { aServiceSpec } from "../../../support/builders.ts";
 import { imageOf, RoutedCluster, type RoutedService } from "../../../support/routed-cluster.ts";
 
@@ -172,6 +175,34 @@ describe("a canary", () => {
     cluster.finish();
     cluster.run(60);
     assert.deepEqual([cluster.state, cluster.inRotation], ["UPDATE_PAUSED", ["v1"]]);
+  });
+
+  it("fails again if the service is changed during that pause", () => {
+    const cluster = deployed("bad", { replicas: 2, canary: "10%", update: pause });
+    cluster.finish();
+    cluster.run(1);
+    cluster.deploy("bad", { canary: "20%" });
+    assert.ok(cluster.finish() < 3);
+    assert.deepEqual([cluster.state, cluster.inRotation], ["UPDATE_PAUSED", ["v1", "v1"]]);
+  });
+
+  it("is compared with the task that serves, not with an earlier canary", () => {
+    const cluster = deployed("v2", { replicas: 1, canary: "10%" });
+    cluster.run(3);
+    cluster.deploy("bad", { update: pause });
+    cluster.finish();
+    assert.deepEqual([cluster.state, cluster.inRotation], ["UPDATE_PAUSED", ["v1"]]);
+  });
+
+  it("is missing from the tasks that Docker's CLI waits for", () => {
+    const cluster = deployed("v2", { replicas: 1, canary: "10%" });
+    cluster.run(3);
+    const view = { get: cluster.get.bind(cluster) } as StoreView;
+    const counts = ["_up-to-date", "up-to-date"].map((name) => {
+      const filters = taskFilters(new Map([[name, ["true"]]]), [], []);
+      return cluster.tasks.filter((task) => matchesTask(filters, task, view)).length;
+    });
+    assert.deepEqual(counts, [0, 1]);
   });
 
   it("fails the update if it crashes", () => {

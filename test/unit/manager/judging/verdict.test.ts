@@ -66,6 +66,11 @@ const rows: Record<string, Row> = {
     old: [span(0, 60, 20, 8), ...healthy, ...healthy],
     want: "fine",
   },
+  "accepts that also if the other new tasks have only just begun": {
+    fresh: [span(60, 90, 20, 5), span(83, 90, 20), span(83, 90, 20), span(83, 90, 20)],
+    old: [span(0, 60, 20, 5), ...healthy, ...healthy],
+    want: "fine",
+  },
   "compares with a stopped old task": {
     fresh: [span(65, 75, 20, 20)],
     old: stopped,
