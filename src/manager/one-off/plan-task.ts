@@ -1,5 +1,6 @@
 import { must } from "../../base/assert.ts";
 import { ClusterError } from "../../base/errors.ts";
+import { routesLabel } from "../../base/routes/route-text.ts";
 import type { ExecCommand } from "../../gen/skep/ExecCommand.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task, TaskInput } from "../../gen/skep/Task.ts";
@@ -56,8 +57,19 @@ export function planOneOff(
     );
   }
   const spec = specOf(like, command, nodeId !== "");
+  // With routes it would join the ingress network, and not count as started until it listens on their ports.
+  const { [routesLabel]: _routes, ...labels } = like.serviceAnnotations?.labels ?? {};
+  const serviceAnnotations = { name, labels };
   return {
-    task: { ...like, spec, serviceId: "", nodeId, jobIteration: null, logDriver: null },
+    task: {
+      ...like,
+      spec,
+      serviceAnnotations,
+      serviceId: "",
+      nodeId,
+      jobIteration: null,
+      logDriver: null,
+    },
     warnings: shared.length > 0 ? [`the command shares ${volumes} with the running service`] : [],
   };
 }

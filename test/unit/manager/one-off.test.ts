@@ -18,7 +18,7 @@ function plan(given: ExecCommandInput, mounts: readonly object[] = []) {
     mounts: [...mounts],
   };
   const spec = aServiceSpec({
-    annotations: { name: "web" },
+    annotations: { name: "web", labels: { "skep.routes": "shop.test:80", team: "a" } },
     replicated: { replicas: 2 },
     task: {
       container,
@@ -53,6 +53,7 @@ describe("the task of service run", () => {
     assert.deepEqual(Object.keys(task.spec?.container?.labels ?? {}), [
       "com.docker.stack.namespace",
     ]);
+    assert.deepEqual({ ...task.serviceAnnotations?.labels }, { team: "a" });
     assert.deepEqual(task.spec?.networks[0]?.aliases, []);
     assert.equal(task.spec?.resources?.limits?.memoryBytes, 9e6 + 16 * 2 ** 20);
     assert.equal(task.spec?.resources?.reservations?.memoryBytes, 0);
