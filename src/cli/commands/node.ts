@@ -136,7 +136,7 @@ async function list(session: Session, options: ListOptions): Promise<void> {
   const nodes = await session.client.get<NodeJson[]>(
     "/nodes",
     { filters: filterQuery(options.filter) },
-    { onWarning: (text) => session.warn(`WARNING: ${text}`) },
+    { onWarning: (text) => session.warn(text) },
   );
   const hostname = ({ Description }: NodeJson): string => Description.Hostname ?? "";
   nodes.sort((a, b) => hostname(a).localeCompare(hostname(b), "en", { numeric: true }));

@@ -161,7 +161,7 @@ async function list(session: Session, options: ServiceListOptions): Promise<void
   const services = await session.client.get<ServiceJson[]>(
     "/services",
     { status: true, filters: filterQuery(options.filter) },
-    { onWarning: (text) => session.warn(`WARNING: ${text}`) },
+    { onWarning: (text) => session.warn(text) },
   );
   printServices(session, services, options);
 }

@@ -120,7 +120,7 @@ async function setRepository(
   const changed = Object.entries(given).filter(([, value]) => value !== undefined);
   const { Created } = await session.client.post<RepositorySetJson>(path, {
     body: { ...present, ...Object.fromEntries(changed) },
-    onWarning: (text) => session.warn(`WARNING: ${text}`),
+    onWarning: (text) => session.warn(text),
   });
   session.print(
     Created

@@ -115,7 +115,7 @@ async function fromRepository(
     ListenAddr: options.listenAddr,
     DataPathAddr: options.dataPathAddr ?? "",
   };
-  const onWarning = (text: string): void => session.warn(`WARNING: ${text}`);
+  const onWarning = (text: string): void => session.warn(text);
   return await session.client.post<RestoredSwarmJson>("/swarm/repository/restore", {
     body,
     onWarning,
@@ -180,7 +180,7 @@ async function finish(
   const { Spec } = await session.client.get<SwarmJson>("/swarm");
   if (Spec.EncryptionConfig?.AutoLockManagers === true) {
     session.warn(
-      'WARNING: autolock is on. Get the key with "skep swarm unlock-key" before this manager restarts.',
+      'autolock is on. Get the key with "skep swarm unlock-key" before this manager restarts.',
     );
   }
 }

@@ -107,7 +107,7 @@ async function showUsage(
     printList(session, largestColumns, items, {});
   }
   for (const node of all.filter((one) => one.Error !== "")) {
-    session.warn(`WARNING: node ${node.Hostname} is not counted: ${node.Error}`);
+    session.warn(`node ${node.Hostname} is not counted: ${node.Error}`);
   }
 }
 
