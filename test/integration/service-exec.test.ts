@@ -79,8 +79,8 @@ describe("skep service exec, pause and resume, from a follower to a worker", fun
     assert.match(await refusal(worker, `web.1.${task.taskId} ls`), /not a swarm manager/);
   });
 
-  it("kills a command whose caller has left", async () => {
-    const { output } = await start("exec yes");
+  it("kills a silent command whose caller has left", async () => {
+    const { output } = await start("echo started; exec sleep 1000");
     await once(output, "data");
     output.destroy();
     await until("only the task's own process", 30_000, async () => {

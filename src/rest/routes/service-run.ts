@@ -1,5 +1,4 @@
 import { must } from "../../base/assert.ts";
-import type { Timer } from "../../base/clock.ts";
 import { errorMessage } from "../../base/errors.ts";
 import { newContainerId } from "../../base/ids.ts";
 import { readJson } from "../http/body.ts";
@@ -7,14 +6,12 @@ import { clusterGet, HttpError, notFound } from "../http/http-error.ts";
 import { created, empty, ok, type Reply, type UpgradeReply } from "../http/reply.ts";
 import { param, type RestContext, type RestRequest, type Route } from "../http/request.ts";
 import type { RunRecord } from "../run-registry.ts";
-import { frame, multiplexedType } from "../streams.ts";
+import { multiplexedType } from "../streams.ts";
 import { readConsoleSize } from "../translate/containers/console-size.ts";
 import { JsonObject } from "../translate/fields/json-object.ts";
 import { terminalSize } from "./containers/container-streams.ts";
 import { serveStdio } from "./containers/serve-stdio.ts";
 
-/** A client that was killed looks like one whose input has ended, until something is written to it. */
-const probeMs = 1_000;
 /** As after a lost connection of ssh. */
 const lostExitCode = 255;
 
@@ -61,6 +58,7 @@ async function start(request: RestRequest, context: RestContext): Promise<Reply>
     stderr: true,
     detachKeys: undefined,
     onDetach() {},
+    probeClock: context.clock,
     async open(stdin, signal) {
       try {
         record.session = await startRun(stdin, signal);
@@ -75,16 +73,9 @@ async function start(request: RestRequest, context: RestContext): Promise<Reply>
     },
   });
   const serve: UpgradeReply["serve"] = async (pipe, signal) => {
-    let timer: Timer | undefined;
-    const probe = (): void => {
-      if (pipe.writableLength === 0) pipe.write(frame("stdout", Buffer.alloc(0)));
-      timer = context.clock.setTimer(probeMs, probe);
-    };
-    probe();
     try {
       await reply.serve(pipe, signal);
     } finally {
-      timer?.cancel();
       record.exitCode ??= lostExitCode;
     }
   };

@@ -108,6 +108,7 @@ async function start(request: RestRequest, context: RestContext): Promise<Reply>
     stderr: record.attachStderr,
     detachKeys: record.options.tty ? parseDetachKeys(record.detachKeys) : undefined,
     onDetach: () => emit("exec_detach"),
+    probeClock: record.taskId === undefined ? undefined : context.clock,
     open: (stdin) => startExec(record, emit, () => run({ ...options, stdin })),
     ended: () => record.ended,
   });

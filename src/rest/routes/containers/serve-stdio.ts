@@ -1,11 +1,15 @@
 import { type Duplex, PassThrough } from "node:stream";
 import { untilAborted } from "../../../base/async/deadline.ts";
+import type { Clock } from "../../../base/clock.ts";
 import { errorMessage } from "../../../base/errors.ts";
 import type { StdioSession } from "../../backend/containers.ts";
 import { untilDetachKeys } from "../../http/detach-keys.ts";
 import type { UpgradeReply } from "../../http/reply.ts";
 import { writeChunk } from "../../http/write-reply.ts";
 import { frame, frameOutputs } from "../../streams.ts";
+
+/** A client that was killed looks like one whose input has ended, until something is written to it. */
+const probeMs = 1_000;
 
 export interface StdioOptions {
   readonly contentType: string;
@@ -18,6 +22,8 @@ export interface StdioOptions {
   readonly detachKeys: Buffer | undefined;
   /** Called when the client has typed `detachKeys`. The session is then not closed, and its output is discarded. */
   readonly onDetach: (session: StdioSession) => void;
+  /** With it, framed output gets empty frames, so that the loss of a client is noticed while the process is silent. */
+  readonly probeClock?: Clock | undefined;
   /** Starts or attaches to the process. Called after the response headers are sent. */
   readonly open: (
     stdin: PassThrough | undefined,
@@ -32,7 +38,7 @@ export interface StdioOptions {
  * the input ends. The output is framed, or raw with a terminal.
  */
 export function serveStdio(options: StdioOptions): UpgradeReply {
-  return {
+  const reply: UpgradeReply = {
     kind: "upgrade",
     contentType: options.contentType,
     serve: async (pipe, signal) => {
@@ -55,6 +61,23 @@ export function serveStdio(options: StdioOptions): UpgradeReply {
       }
     },
   };
+  return options.probeClock && !options.tty ? probing(reply, options.probeClock) : reply;
+}
+
+function probing(reply: UpgradeReply, clock: Clock): UpgradeReply {
+  const serve: UpgradeReply["serve"] = async (pipe, signal) => {
+    const probe = (): void => {
+      if (pipe.writableLength === 0) pipe.write(frame("stdout", Buffer.alloc(0)));
+      timer = clock.setTimer(probeMs, probe);
+    };
+    let timer = clock.setTimer(probeMs, probe);
+    try {
+      await reply.serve(pipe, signal);
+    } finally {
+      timer.cancel();
+    }
+  };
+  return { ...reply, serve };
 }
 
 // Returns a signal that is aborted when the client detaches.
