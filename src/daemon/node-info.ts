@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { arch, availableParallelism, release, totalmem } from "node:os";
+import { withoutCredentials } from "../base/http/choose-proxy.ts";
 import { buildCommit, skepVersion } from "../base/version.ts";
-import { withoutCredentials } from "../image/registry/http/choose-proxy.ts";
 import type { NodeInfoData, VersionData } from "../rest/backend/node-info.ts";
 import type { HostFacts } from "../runtime/host-facts.ts";
 import { machineArchitecture } from "../worker/node-description.ts";

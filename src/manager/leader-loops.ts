@@ -1,4 +1,5 @@
 import type { Clock } from "../base/clock.ts";
+import type { Proxies } from "../base/http/choose-proxy.ts";
 import type { Logger } from "../base/log.ts";
 import type { Random } from "../base/random.ts";
 import { SchedulerLoop } from "../scheduler/scheduler-loop.ts";
@@ -30,6 +31,7 @@ export interface LeaderLoopDeps {
   /** The clock of the host, if `clock` is the cluster's. */
   readonly hostClock?: Clock;
   readonly random: Random;
+  readonly proxies?: Proxies | undefined;
   readonly log: Logger;
   readonly answers: TaskAnswers;
 }

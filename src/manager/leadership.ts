@@ -1,5 +1,6 @@
 import { Backoff } from "../base/async/backoff.ts";
 import { type Clock, sleep } from "../base/clock.ts";
+import type { Proxies } from "../base/http/choose-proxy.ts";
 import type { Logger } from "../base/log.ts";
 import type { Random } from "../base/random.ts";
 import type { Peer } from "../gen/skep/Peer.ts";
@@ -34,6 +35,7 @@ export interface LeadershipDeps {
   /** The clock of the host, if `clock` is the cluster's. */
   readonly hostClock?: Clock;
   readonly random: Random;
+  readonly proxies?: Proxies | undefined;
   readonly log: Logger;
 }
 

@@ -1,4 +1,5 @@
 import type { Clock } from "../base/clock.ts";
+import type { Proxies } from "../base/http/choose-proxy.ts";
 import type { Logger } from "../base/log.ts";
 import type { Meter } from "../base/meter.ts";
 import type { Random } from "../base/random.ts";
@@ -54,6 +55,8 @@ export interface ManagerDeps {
   readonly server: Pick<RpcServer, "add" | "remove">;
   /** Tells which hosts answer. Without it, tasks stay in rotation until their node is down. */
   readonly hosts?: HostWatches;
+  /** The HTTP proxies on the way to the webhook and to the ACME authority. */
+  readonly proxies?: Proxies | undefined;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;

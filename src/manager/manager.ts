@@ -88,6 +88,7 @@ export class Manager {
       diskOrders: () => this.#leadership?.dispatcher?.diskOrders,
       autoscaler: () => this.#leadership?.autoscaler,
       metrics: () => this.#leadership?.dispatcher?.metrics,
+      proxies: deps.proxies,
       clock,
       random,
     });
@@ -276,6 +277,7 @@ export class Manager {
       hasLeader: () => this.leaderAddress() !== undefined,
       readBarrier: () => this.#readBarrier(),
       post: postMessage,
+      proxies: this.#deps.proxies,
       clock,
       log,
     });

@@ -1,6 +1,7 @@
 import { runAll } from "../../base/async/run-all.ts";
 import type { Clock } from "../../base/clock.ts";
 import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts";
+import type { Proxies } from "../../base/http/choose-proxy.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Meter } from "../../base/meter.ts";
 import type { Random } from "../../base/random.ts";
@@ -50,6 +51,7 @@ export interface ManagerHostOptions {
 export interface ManagerHostDeps {
   readonly identity: IdentitySource;
   readonly channels: ChannelPool;
+  readonly proxies: Proxies;
   readonly managers: () => readonly string[];
   /** Undefined until the worker of this node has started. */
   readonly imageSource: () => ImageSourceDeps | undefined;

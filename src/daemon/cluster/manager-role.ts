@@ -92,6 +92,7 @@ export class ManagerRole {
         stopping: this.#node.stopping,
         imageSource: () => this.#node.worker()?.sharing.source,
         volumeSource: () => this.#node.worker()?.volumeSource,
+        proxies: this.#deps.config.registries.proxies,
         vault,
         clock,
         random,

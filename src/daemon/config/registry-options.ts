@@ -1,6 +1,6 @@
 import { dirname, join, resolve } from "node:path";
 import { ClusterError } from "../../base/errors.ts";
-import { parseProxy, withoutCredentials } from "../../image/registry/http/choose-proxy.ts";
+import { parseProxy, withoutCredentials } from "../../base/http/choose-proxy.ts";
 import type { RegistrySettings } from "../../image/registry/registry-settings.ts";
 import { badOption, checkedRegistries } from "./option-checks.ts";
 

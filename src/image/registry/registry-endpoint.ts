@@ -1,9 +1,9 @@
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
 import { ClusterError } from "../../base/errors.ts";
+import { bareHost, isInSubnets, loopbackSubnets } from "../../base/http/addresses.ts";
+import { chooseProxy } from "../../base/http/choose-proxy.ts";
 import { isLoopbackRegistry, registryHost } from "../reference.ts";
-import { bareHost, isInSubnets, loopbackSubnets } from "./http/addresses.ts";
-import { chooseProxy } from "./http/choose-proxy.ts";
 import { HttpClient, type HttpClientOptions, unreachable } from "./http/http-client.ts";
 import type { RegistryDeps } from "./registry-settings.ts";
 

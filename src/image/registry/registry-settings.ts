@@ -1,5 +1,5 @@
 import type { Clock } from "../../base/clock.ts";
-import type { Proxies } from "./http/choose-proxy.ts";
+import type { Proxies } from "../../base/http/choose-proxy.ts";
 
 /** How this node reaches registries. */
 export interface RegistrySettings {

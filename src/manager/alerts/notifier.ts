@@ -1,4 +1,5 @@
 import { type Clock, sleep } from "../../base/clock.ts";
+import type { Proxies } from "../../base/http/choose-proxy.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Problem } from "../../gen/skep/Problem.ts";
 import type { Webhook } from "../../gen/skep/Webhook.ts";
@@ -23,6 +24,7 @@ export interface NotifierDeps {
   /** Rejects unless this manager still leads. */
   readonly readBarrier: () => Promise<void>;
   readonly post: typeof postMessage;
+  readonly proxies?: Proxies | undefined;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -149,7 +151,7 @@ export class Notifier {
 
   async #post(webhook: Webhook, message: Message): Promise<string> {
     const { post, clock, log } = this.#deps;
-    const error = await post(webhook, message, clock, this.#stopping.signal);
+    const error = await post(webhook, message, this.#deps, this.#stopping.signal);
     const lastMs = this.#retry.url === webhook.url ? this.#retry.pauseMs : 0;
     const firstMs = Math.min(durationMs(webhook.after, 0), lookEveryMsMax);
     const pauseMs = error === "" ? 0 : Math.min(2 * lastMs || firstMs, retryMsMax);

@@ -1,14 +1,14 @@
-import { request as httpRequest, type IncomingMessage } from "node:http";
-import { request as httpsRequest } from "node:https";
 import { withDeadline } from "../../base/async/deadline.ts";
 import type { Clock } from "../../base/clock.ts";
-import { dialOptions } from "../../base/dial-options.ts";
 import { isClusterError } from "../../base/errors.ts";
+import { ProxyRefusal, sendSingleRequest } from "../../base/http/by-proxy.ts";
+import type { Proxies } from "../../base/http/choose-proxy.ts";
 import { field } from "../../base/json-field.ts";
 import type { Webhook } from "../../gen/skep/Webhook.ts";
 import { type Message, requestFor } from "./webhook-request.ts";
 
 const timeoutMs = 10_000;
+const headers = { "Content-Type": "application/json", "User-Agent": "skep" };
 
 /**
  * Posts a message. Resolves with "" once the receiver has taken it, and otherwise with the reason. That never quotes the
@@ -17,7 +17,7 @@ const timeoutMs = 10_000;
 export async function postMessage(
   webhook: Webhook,
   message: Message,
-  clock: Clock,
+  { clock, proxies }: { readonly clock: Clock; readonly proxies?: Proxies | undefined },
   signal?: AbortSignal,
 ): Promise<string> {
   const ending = new AbortController();
@@ -25,31 +25,21 @@ export async function postMessage(
   signal?.addEventListener("abort", end);
   try {
     const { url, body } = requestFor(webhook, message);
-    const posted = post(url, JSON.stringify(body), ending.signal);
+    const options = { method: "POST", headers, body: JSON.stringify(body), signal: ending.signal };
+    const posted = sendSingleRequest(url, options, proxies);
     const { statusCode = 0 } = await withDeadline(clock, timeoutMs, "the webhook", posted);
     return statusCode >= 200 && statusCode < 300 ? "" : refusalOf(statusCode);
   } catch (error) {
     if (isClusterError(error, "DEADLINE_EXCEEDED")) {
       return `it did not answer within ${timeoutMs / 1000} seconds`;
     }
+    if (error instanceof ProxyRefusal) return error.message;
     const code = field(error instanceof AggregateError ? error.errors[0] : error, "code");
     return `the connection to it failed (${typeof code === "string" ? code : "invalid request"})`;
   } finally {
     signal?.removeEventListener("abort", end);
     end();
   }
-}
-
-function post(url: URL, json: string, signal: AbortSignal): Promise<IncomingMessage> {
-  const request = url.protocol === "https:" ? httpsRequest : httpRequest;
-  const headers = { "Content-Type": "application/json", "User-Agent": "skep" };
-  return new Promise((resolve, reject) => {
-    request(url, { ...dialOptions, method: "POST", headers, agent: false, signal }, (response) =>
-      resolve(response.on("error", () => {})),
-    )
-      .on("error", reject)
-      .end(json);
-  });
 }
 
 function refusalOf(status: number): string {

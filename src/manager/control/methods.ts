@@ -1,5 +1,6 @@
 import type { MethodDefinition } from "@grpc/proto-loader";
 import type { Clock } from "../../base/clock.ts";
+import type { Proxies } from "../../base/http/choose-proxy.ts";
 import type { Random } from "../../base/random.ts";
 import type { ControlDefinition } from "../../gen/skep/Control.ts";
 import type { Store } from "../../store/store.ts";
@@ -39,4 +40,5 @@ export interface ControlDeps {
   readonly metrics?: () => ClusterMetrics | undefined;
   readonly clock: Clock;
   readonly random: Random;
+  readonly proxies?: Proxies | undefined;
 }

@@ -14,6 +14,7 @@ export function problemMethods({
   store,
   readBarrier,
   clock,
+  proxies,
 }: ControlDeps): Pick<ControlMethods, Methods> {
   const shown = () => {
     const webhook = store.view().cluster()?.webhook;
@@ -54,7 +55,7 @@ export function problemMethods({
       const tested = store.view().cluster()?.webhook;
       if (!tested) throw noWebhook();
       const note = "this is a test; problems of the swarm will be told here";
-      const error = await postMessage(tested, { begun: [], over: [], note }, clock);
+      const error = await postMessage(tested, { begun: [], over: [], note }, { clock, proxies });
       if (error !== "") {
         throw new ClusterError("FAILED_PRECONDITION", `the webhook took no message: ${error}`);
       }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
+import { chooseProxy } from "../../../src/base/http/choose-proxy.ts";
 import { parseChallenge } from "../../../src/image/registry/auth-challenge.ts";
-import { chooseProxy } from "../../../src/image/registry/http/choose-proxy.ts";
 
 describe("the choice of a proxy", () => {
   const table: { url: string; noProxy: string; want?: string }[] = [

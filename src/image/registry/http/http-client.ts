@@ -4,10 +4,10 @@ import { pipeline } from "node:stream/promises";
 import type { Clock } from "../../../base/clock.ts";
 import { defined } from "../../../base/defined.ts";
 import { ClusterError, errnoCode, errorMessage, isClusterError } from "../../../base/errors.ts";
+import { bareHost } from "../../../base/http/addresses.ts";
+import { chooseProxy } from "../../../base/http/choose-proxy.ts";
 import type { RegistryDeps } from "../registry-settings.ts";
-import { bareHost } from "./addresses.ts";
 import { readSecureContext } from "./certificates.ts";
-import { chooseProxy } from "./choose-proxy.ts";
 import { openRequest, type Route } from "./open-request.ts";
 
 const headersTimeoutMs = 30_000;

@@ -1,14 +1,10 @@
-import { once } from "node:events";
-import { type ClientRequest, request as httpRequest, type IncomingMessage } from "node:http";
+import { type ClientRequest, request as httpRequest } from "node:http";
 import { type Agent, request as httpsRequest, type RequestOptions } from "node:https";
-import { isIP, type LookupFunction, type Socket } from "node:net";
-import { unescape as percentDecode } from "node:querystring";
-import { connect, type SecureContext } from "node:tls";
+import { isIP, type LookupFunction } from "node:net";
+import type { SecureContext } from "node:tls";
 import { dialOptions, routable } from "../../../base/dial-options.ts";
-import { bareHost, portOf } from "./addresses.ts";
-import { chooseProxy, type Proxies } from "./choose-proxy.ts";
-
-const tunnelTimeoutMs = 30_000;
+import { openByProxy } from "../../../base/http/by-proxy.ts";
+import { chooseProxy, type Proxies } from "../../../base/http/choose-proxy.ts";
 
 /** How a registry is reached, and with it the token server and the servers that it redirects to. */
 export interface Route {
@@ -35,56 +31,7 @@ export async function openRequest(
       ? httpsRequest(url, { ...direct, agent: route.agent })
       : httpRequest(url, direct);
   }
-  const headers = { ...options.headers, host: url.host };
-  if (url.protocol === "http:")
-    return askProxy(proxy, { ...options, headers, path: url.href }, route);
-  const socket = await openTunnel(proxy, `${url.hostname}:${portOf(url)}`, options.signal, route);
-  const createConnection = () =>
-    connect({ ...route.tls, socket, host: bareHost(url.host), servername: serverName(url) });
-  return httpsRequest(url, { ...options, headers, createConnection });
-}
-
-async function openTunnel(
-  proxy: URL,
-  target: string,
-  signal: AbortSignal | undefined,
-  route: Route,
-): Promise<Socket> {
-  const options = {
-    method: "CONNECT",
-    path: target,
-    headers: { host: target },
-    timeout: tunnelTimeoutMs,
-    signal,
-  };
-  const request = askProxy(proxy, options, route);
-  request.on("timeout", () => request.destroy(new Error(`no answer within ${tunnelTimeoutMs} ms`)));
-  const [response, socket] = (await once(request.end(), "connect")) as [IncomingMessage, Socket];
-  if (response.statusCode === 200) return socket.setTimeout(0);
-  socket.destroy();
-  throw new Error(`the proxy answered ${response.statusCode} ${response.statusMessage}`);
-}
-
-function askProxy(proxy: URL, options: RequestOptions, { tls }: Route): ClientRequest {
-  const login = Buffer.from(percentDecode(`${proxy.username}:${proxy.password}`)).toString(
-    "base64",
-  );
-  const authorization = proxy.username === "" ? {} : { "proxy-authorization": `Basic ${login}` };
-  const common = {
-    ...options,
-    ...dialOptions,
-    agent: false,
-    headers: { ...options.headers, ...authorization },
-  };
-  if (proxy.protocol === "http:") return httpRequest(proxy.origin, common);
-  // The proxy's certificate is verified even on the way to an insecure registry.
-  const verified = { ...tls, rejectUnauthorized: true, servername: serverName(proxy) };
-  return httpsRequest(proxy.origin, { ...common, ...verified });
-}
-
-// RFC 6066 allows no IP address as the server name.
-function serverName(url: URL): string {
-  return isIP(bareHost(url.host)) === 0 ? url.hostname : "";
+  return await openByProxy(url, options, proxy, { server: route.tls, proxy: route.tls });
 }
 
 function answering(addresses: readonly string[]): LookupFunction {

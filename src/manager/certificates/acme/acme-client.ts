@@ -1,6 +1,6 @@
 import type { Clock } from "../../../base/clock.ts";
-import { dialOptions } from "../../../base/dial-options.ts";
 import { errnoCode, errorMessage } from "../../../base/errors.ts";
+import type { Proxies } from "../../../base/http/choose-proxy.ts";
 import { field } from "../../../base/json-field.ts";
 import type { AcmeSpec } from "../../../gen/skep/AcmeSpec.ts";
 import { AccountKey } from "./account-key.ts";
@@ -35,15 +35,21 @@ export class AcmeClient {
   readonly #account: Account;
   readonly #key: AccountKey;
   readonly #clock: Clock;
+  readonly #proxies: Proxies | undefined;
   readonly #signal: AbortSignal;
   #nonce = "";
   #directory: { readonly json: unknown; readonly readAtMs: number } | undefined;
 
-  constructor(account: Account, clock: Clock, signal: AbortSignal) {
+  constructor(
+    account: Account,
+    { clock, proxies }: { readonly clock: Clock; readonly proxies?: Proxies | undefined },
+    signal: AbortSignal,
+  ) {
     this.host = new URL(account.spec.directory).host;
     this.#account = account;
     this.#key = new AccountKey(account.accountKey);
     this.#clock = clock;
+    this.#proxies = proxies;
     this.#signal = signal;
   }
 
@@ -120,7 +126,7 @@ export class AcmeClient {
   async #send(url: string, call: Pick<Call, "method" | "headers" | "body">): Promise<Answer> {
     const target = this.#checked(url);
     const { ca } = this.#account.spec;
-    const options = { ...call, ...dialOptions, timeoutMs, signal: this.#signal };
+    const options = { ...call, proxies: this.#proxies, timeoutMs, signal: this.#signal };
     try {
       return await sendRequest(this.#clock, target, ca === "" ? options : { ...options, ca });
     } catch (error) {

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { type Clock, sleep } from "../../../base/clock.ts";
 import { errorMessage } from "../../../base/errors.ts";
+import type { Proxies } from "../../../base/http/choose-proxy.ts";
 import type { Logger } from "../../../base/log.ts";
 import type { Random } from "../../../base/random.ts";
 import type { Acme } from "../../../gen/skep/Acme.ts";
@@ -24,6 +25,7 @@ export interface AcmeDeps {
   readonly store: Store;
   readonly clock: Clock;
   readonly random: Random;
+  readonly proxies?: Proxies | undefined;
   readonly log: Logger;
   /** Asks DNS and port 80 unless it is given. */
   readonly checkName?: typeof checkName;
@@ -43,7 +45,7 @@ export class AcmeSession {
     this.#account = account;
     this.#deps = deps;
     this.#signal = signal;
-    this.#client = new AcmeClient(account, deps.clock, signal);
+    this.#client = new AcmeClient(account, deps, signal);
   }
 
   /**

@@ -1,7 +1,10 @@
-import { request as httpRequest, type IncomingHttpHeaders, type IncomingMessage } from "node:http";
-import { request as httpsRequest, type RequestOptions } from "node:https";
+import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
+import type { RequestOptions } from "node:https";
+import { anySignal } from "../../../base/async/any-signal.ts";
 import { withDeadline } from "../../../base/async/deadline.ts";
 import type { Clock } from "../../../base/clock.ts";
+import { sendSingleRequest } from "../../../base/http/by-proxy.ts";
+import type { Proxies } from "../../../base/http/choose-proxy.ts";
 import { skepVersion } from "../../../base/version.ts";
 
 export interface Answer {
@@ -13,6 +16,7 @@ export interface Answer {
 export interface Call extends Omit<RequestOptions, "headers"> {
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
+  readonly proxies?: Proxies | undefined;
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
 }
@@ -22,19 +26,15 @@ const bodyBytesMax = 128 * 1024;
 
 /** Makes one request on a connection of its own, and follows no redirect. Rejects when there is no answer in time. */
 export async function sendRequest(clock: Clock, url: URL, call: Call): Promise<Answer> {
-  const { body, timeoutMs, ...options } = call;
-  const request = (url.protocol === "https:" ? httpsRequest : httpRequest)(url, {
-    ...options,
-    agent: false,
-    headers: { "user-agent": `skep/${skepVersion}`, ...options.headers },
-  });
-  const response = new Promise<IncomingMessage>((resolve, reject) => {
-    request.on("response", resolve).on("error", reject).end(body);
-  });
+  const { timeoutMs, proxies, ...options } = call;
+  const ending = new AbortController();
+  const signal = anySignal(call.signal, ending.signal);
+  const headers = { "user-agent": `skep/${skepVersion}`, ...options.headers };
+  const response = sendSingleRequest(url, { ...options, headers, signal }, proxies);
   try {
     return await withDeadline(clock, timeoutMs, "the answer", response.then(read));
   } finally {
-    request.destroy();
+    ending.abort();
   }
 }
 

@@ -1,5 +1,5 @@
 import { isIP } from "node:net";
-import { ClusterError } from "../../../base/errors.ts";
+import { ClusterError } from "../errors.ts";
 import { bareHost, isInSubnets, loopbackSubnets, portOf } from "./addresses.ts";
 
 /** The values of HTTP_PROXY, HTTPS_PROXY and NO_PROXY. Each is "" when it is not set. */
