@@ -49,7 +49,7 @@ export function contentOf(request: CreateReleaseRequest, releases: readonly Rele
 }
 
 /** Pure: without a number, each rollback goes further back, and never returns to a release that one has left. */
-export function rollbackTarget(
+function rollbackTarget(
   { stack, rollbackTo }: Pick<CreateReleaseRequest, "stack" | "rollbackTo">,
   releases: readonly Release[],
 ): Release {

@@ -8,11 +8,11 @@ import { servicesThatNeed } from "../orchestrator/needed-objects.ts";
 import { checkNotForRepository } from "../repository/spec.ts";
 
 /** The most releases of a stack. The oldest are dropped, but failed deploys never push out the last good ones. */
-export const releasesMax = 10;
+const releasesMax = 10;
 const goodKept = 3;
 
 /** Pure: those of a stack's releases (newest first) that are too many. */
-export function surplusOf(releases: readonly Release[]): Release[] {
+function surplusOf(releases: readonly Release[]): Release[] {
   const good = releases.filter(hasSucceeded).slice(0, goodKept);
   return releases.filter((one) => !good.includes(one)).slice(releasesMax - good.length);
 }
