@@ -49,7 +49,7 @@ describe("the volumes of a simulated cluster", function () {
   for (const [name, mistake, want] of mistakes) {
     it(`show ${name}`, async () => {
       await assert.rejects(async () => {
-        for (let seed = 1; seed <= seeds; seed += 1) {
+        for (let seed = 1; seed <= seedsMax; seed += 1) {
           await runClusterSim({ seed, steps, volumes: true, mistake });
         }
       }, want);
