@@ -16,7 +16,7 @@ import { replaceManager } from "../../raft/core/replace-manager.ts";
 import { RaftNode } from "../../raft/node/raft-node.ts";
 import { defaultRaftNodeOptions, type RaftNodeStatus } from "../../raft/node/raft-node-options.ts";
 import { GrpcTransport } from "../../raft/transport/grpc-transport.ts";
-import { serveRaft } from "../../raft/transport/raft-service.ts";
+import { raftProtocol, serveRaft } from "../../raft/transport/raft-service.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import type { IdentitySource } from "../../rpc/credentials.ts";
 import { hostWatches } from "../../rpc/host-watch.ts";
@@ -119,6 +119,8 @@ export class ManagerHost {
     server.add("ImageCatalog", catalog, catalogRoles);
     server.add("ImageSource", sourceHandlers(deps.imageSource), sourceRoles);
     server.add("VolumeSource", volumeSourceHandlers(deps.volumeSource), volumeSourceRoles);
+    // The leader dials a new member before that knows its id. A refusal would cost the join a backoff and a heartbeat.
+    const releaseLinks = options.state.raftId === 0 ? server.holdLinks(raftProtocol) : undefined;
     try {
       await server.listen(options.state.listenAddress);
       manager = await Manager.start(
@@ -141,6 +143,7 @@ export class ManagerHost {
               deps.onLeader(address);
               manager?.news.announce(address);
             });
+            releaseLinks?.();
             return raft;
           },
         },

@@ -173,6 +173,11 @@ export class RpcServer {
     });
   }
 
+  /** Lets new links for `protocol` wait with their messages, until the returned function is called. */
+  holdLinks(protocol: string): () => void {
+    return this.#listener.hold(protocol);
+  }
+
   /** Accepts no new links for that protocol. Existing ones stay open. */
   removeLinks(protocol: string): void {
     this.#listener.handle(protocol, undefined);

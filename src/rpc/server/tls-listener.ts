@@ -14,6 +14,8 @@ import { silenceMsMax } from "../limits.ts";
 const handshakeMs = 30_000;
 /** The number of new connections that wait in the kernel, which may have a lower limit. */
 const backlog = 4_096;
+/** The number of connections that may wait for their protocol. */
+const heldMax = 4;
 
 /**
  * Listens for TLS on the single port of a node. Several protocols share it, and the client selects one (ALPN,
@@ -23,6 +25,7 @@ const backlog = 4_096;
 export class TlsListener {
   readonly #server: Server;
   readonly #handlers = new Map<string, (socket: TLSSocket) => void>();
+  readonly #held = new Map<string, TLSSocket[]>();
   readonly #sockets = new Set<TLSSocket>();
   readonly #byPeer = new Map<string, TLSSocket>();
   readonly #unsubscribe: () => void;
@@ -33,7 +36,8 @@ export class TlsListener {
       requestCert: true,
       rejectUnauthorized: false,
       handshakeTimeout: handshakeMs,
-      ALPNCallback: ({ protocols }) => protocols.find((name) => this.#handlers.has(name)),
+      ALPNCallback: ({ protocols }) =>
+        protocols.find((name) => this.#handlers.has(name) || this.#held.has(name)),
     });
     this.#server.on("secureConnection", (socket) => {
       this.#sockets.add(socket);
@@ -45,9 +49,10 @@ export class TlsListener {
         if (this.#byPeer.get(peer) === socket) this.#byPeer.delete(peer);
       });
       socket.on("error", (error) => log.debug({ err: error.message }, "a connection broke"));
-      const handler = this.#handlers.get(String(socket.alpnProtocol));
-      if (handler === undefined) socket.destroy();
-      else handler(socket);
+      const held = this.#held.get(String(socket.alpnProtocol));
+      if (held === undefined) this.#pass(socket);
+      else if (socket.authorized && held.length < heldMax) held.push(socket);
+      else socket.destroy();
     });
     this.#server.on("tlsClientError", (error) => {
       log.debug({ err: error.message }, "a connection failed its handshake");
@@ -61,6 +66,16 @@ export class TlsListener {
   handle(protocol: string, handler: ((socket: TLSSocket) => void) | undefined): void {
     if (handler === undefined) this.#handlers.delete(protocol);
     else this.#handlers.set(protocol, handler);
+  }
+
+  /** Lets the connections of nodes for a protocol wait, unread, until the returned function is called. */
+  hold(protocol: string): () => void {
+    const held: TLSSocket[] = [];
+    this.#held.set(protocol, held);
+    return () => {
+      this.#held.delete(protocol);
+      for (const socket of held.splice(0)) if (!socket.destroyed) this.#pass(socket);
+    };
   }
 
   /**
@@ -99,5 +114,11 @@ export class TlsListener {
   /** Closes all connections. */
   destroy(): void {
     for (const socket of this.#sockets) socket.destroy();
+  }
+
+  #pass(socket: TLSSocket): void {
+    const handler = this.#handlers.get(String(socket.alpnProtocol));
+    if (handler === undefined) socket.destroy();
+    else handler(socket);
   }
 }
