@@ -1,6 +1,7 @@
 import { withAddress } from "../../../base/port-addresses/address-text.ts";
 import type { ServiceSpecJson } from "../../../rest/wire/service.ts";
 import { byText } from "../names.ts";
+import { fieldText } from "./field-text.ts";
 
 /** A field that differs between two specs. `before` or `after` is undefined when that spec does not have it. */
 export interface FieldChange {
@@ -47,7 +48,7 @@ export function compareSpecs(
     .filter((change) => change.before !== change.after);
 }
 
-/** Pure: maps the path of every field of a spec to its value as JSON. */
+/** Pure: maps the path of every field of a spec to the text of its value. */
 export function flatFields(
   spec: ServiceSpecJson,
   networkName: (id: string) => string | undefined = () => undefined,
@@ -80,7 +81,7 @@ function flatten(value: unknown, path: string, flat: Map<string, string>): void 
       else flatten(field, path === "" ? key : `${path}.${key}`, flat);
     }
   } else if (!isEmpty(value) || optionalBooleans.includes(lastName(path))) {
-    if (value !== undefined && value !== null) flat.set(path, JSON.stringify(value));
+    if (value !== undefined && value !== null) flat.set(path, fieldText(lastName(path), value));
   }
 }
 

@@ -1,0 +1,21 @@
+import { formatDuration } from "../schema/units.ts";
+
+const durations = [
+  ...["Delay", "Monitor", "Window", "StopGracePeriod"],
+  ...["Interval", "Timeout", "StartPeriod", "StartInterval"],
+];
+const sizeUnits = Object.entries({ TiB: 2 ** 40, GiB: 2 ** 30, MiB: 2 ** 20, KiB: 2 ** 10 });
+
+/**
+ * Pure: the value of a spec's field for a diff, in the unit that people write, or else as JSON. Nothing is rounded,
+ * because specs are compared by these texts.
+ */
+export function fieldText(name: string, value: unknown): string {
+  if (typeof value !== "number" || value < 0) return JSON.stringify(value);
+  if (durations.includes(name)) return formatDuration(value);
+  if (name === "Mode") return `0${value.toString(8).padStart(3, "0")}`;
+  if (name === "NanoCPUs") return `${value / 1e9} ${value === 1e9 ? "CPU" : "CPUs"}`;
+  if (!name.endsWith("Bytes")) return String(value);
+  const [unit, size] = sizeUnits.find(([, each]) => value % each === 0) ?? ["B", 1];
+  return `${value / size}${unit}`;
+}
