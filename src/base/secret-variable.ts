@@ -1,12 +1,7 @@
-import { isUtf8 } from "node:buffer";
-import { ClusterError } from "./errors.ts";
-
 // A reference to a secret whose target is "env:NAME" gives the container a variable instead of a file. Docker's clients
 // can write that target, and keep it when they update a service.
 
 const prefix = "env:";
-/** Linux starts no program with a variable of more than 128 KiB, including its name. */
-const valueBytesMax = 127 * 1024;
 
 export const variableNameRule = "letters, digits and '_', beginning with a letter or '_'";
 
@@ -21,22 +16,4 @@ export function variableTarget(name: string): string {
 /** The name of the variable that a secret's target stands for; undefined for a file. */
 export function variableOf(target: string | undefined): string | undefined {
   return target?.startsWith(prefix) ? target.slice(prefix.length) : undefined;
-}
-
-/**
- * The value that a secret gives a variable: its text without the line break that editors and `echo` add. Throws
- * INVALID_ARGUMENT, without any part of the data, if it cannot be one.
- */
-export function variableValue(secretName: string, variable: string, data: Uint8Array): string {
-  const isText = isUtf8(data) && !data.includes(0);
-  if (isText && data.length <= valueBytesMax) {
-    return Buffer.from(data)
-      .toString()
-      .replace(/\r?\n$/, "");
-  }
-  const problem = isText ? "has more than 127 KiB" : "is not text in UTF-8";
-  throw new ClusterError(
-    "INVALID_ARGUMENT",
-    `secret ${secretName} cannot be the variable ${variable}, because it ${problem}; give it to the service as a file`,
-  );
 }

@@ -16,6 +16,7 @@ import { createScriptService, scriptImage, setVersion } from "../support/script-
 import { getJson, serviceOf, TestCluster } from "../support/test-cluster.ts";
 import { binaries } from "../support/test-daemon.ts";
 import { until } from "../support/until.ts";
+import { dailyWork } from "./console-pages/daily-work.ts";
 
 const stackFile = `services:
   api:
@@ -40,7 +41,7 @@ describe("the console's service page, terminal and stack editor", function () {
   before(async () => {
     const daemonArgs = [
       "--access-file",
-      join(import.meta.dirname, "../../../test/testdata/reader-access.txt"),
+      join(import.meta.dirname, "../../../test/testdata/console-access.txt"),
     ];
     cluster = await TestCluster.create({
       managers: 1,
@@ -256,11 +257,13 @@ describe("the console's service page, terminal and stack editor", function () {
     assert.deepEqual(await getJson(cluster.first, "/secrets"), []);
   });
 
-  it("names the rights that a reader lacks", async () => {
+  dailyWork(() => ({ cluster, page, assertAccessibleTwice, becomeUser }));
+
+  async function becomeUser(user: string): Promise<Page> {
     const { first } = cluster;
     const folder = first.host.stateDir;
     // This "ssh" does what sshd does for a key with a forced command.
-    const forced = `${binaries.skep} -H unix://${first.socket} system dial-stdio --user bob`;
+    const forced = `${binaries.skep} -H unix://${first.socket} system dial-stdio --user ${user}`;
     writeFileSync(join(folder, "ssh"), `#!/bin/sh\nexec ${forced}\n`, { mode: 0o755 });
     const env = { ...process.env, PATH: `${folder}:${process.env["PATH"]}` };
     await page.close();
@@ -270,11 +273,18 @@ describe("the console's service page, terminal and stack editor", function () {
     );
     page = await browser.open(await server.newAddress());
     await see("Live from");
-    await visit(page, "services/web");
-    await page.getByLabel("Terminal in web.2").click();
-    await see('bob lacks the right "admin"');
-    await button("Scale").click();
-    await submit();
-    await page.locator("dialog").getByText("bob lacks the right").waitFor();
+    return page;
+  }
+
+  describe("with roles", () => {
+    it("names the rights that a reader lacks", async () => {
+      await becomeUser("bob");
+      await visit(page, "services/web");
+      await page.getByLabel("Terminal in web.2").click();
+      await see('bob lacks the right "admin"');
+      await button("Scale").click();
+      await submit();
+      await page.locator("dialog").getByText("bob lacks the right").waitFor();
+    });
   });
 });

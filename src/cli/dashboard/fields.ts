@@ -7,3 +7,10 @@ export function textField(body: unknown, name: string): string {
   if (typeof value === "string") return value;
   throw new ApiError(400, `The field "${name}" of the request must be a string.`);
 }
+
+/** Throws an ApiError unless the field is a whole number from 0 on. */
+export function countField(body: unknown, name: string): number {
+  const value = field(body, name);
+  if (typeof value === "number" && Number.isSafeInteger(value) && value >= 0) return value;
+  throw new ApiError(400, `The field "${name}" of the request must be a whole number.`);
+}

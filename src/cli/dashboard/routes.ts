@@ -1,6 +1,8 @@
 import { followApi } from "./proxy.ts";
 import { rollbackDiff } from "./rollback-diff.ts";
 import type { JsonRoute, SocketRoute } from "./route.ts";
+import { changeImage } from "./service-image.ts";
+import { releaseDiff, rollBackStack, undoRelease } from "./stacks/release-routes.ts";
 import {
   deployDraft,
   fileText,
@@ -13,7 +15,11 @@ import { serveTerminal } from "./terminal.ts";
 /** The POST requests that the console answers itself, by path. */
 export const jsonRoutes: Readonly<Record<string, JsonRoute>> = {
   "/console/file-text": fileText,
+  "/console/release/diff": releaseDiff,
+  "/console/release/rollback": rollBackStack,
+  "/console/release/undo": undoRelease,
   "/console/rollback-diff": rollbackDiff,
+  "/console/service-image": changeImage,
   "/console/stack/preview": previewDraft,
   "/console/stack/remove": removeNamedStack,
   "/console/stack/text": stackText,

@@ -1,4 +1,3 @@
-import { formatBytes } from "../../base/size.ts";
 import type { BackupStartedJson, BackupStatusJson } from "../../rest/wire/volume-backup.ts";
 import { escapeControl } from "../output/escape-control.ts";
 import { Progress } from "../output/progress.ts";
@@ -6,6 +5,7 @@ import { patiently } from "../patiently.ts";
 import { pacedPause } from "../pause.ts";
 import type { Session } from "../session.ts";
 import { knowingVolumes, volumePath } from "./volume-calls.ts";
+import { runningText } from "./volume-texts.ts";
 
 export interface BackUpOptions {
   readonly detach?: boolean;
@@ -47,20 +47,6 @@ export async function backUpVolume(
       return;
     }
   }
-}
-
-/** Pure: what a backup is doing. */
-export function runningText(running: BackupStatusJson["Running"]): string {
-  if (running === undefined) return "waiting to begin the backup";
-  const { Phase, Hostname, DoneBytes, TotalBytes } = running;
-  const amount = TotalBytes > 0 ? `, ${formatBytes(DoneBytes)} of ${formatBytes(TotalBytes)}` : "";
-  return {
-    queued: `waiting for node ${Hostname}`,
-    copying: `copying on node ${Hostname}${amount}`,
-    uploading: `saving to the repository${amount}`,
-    locked: "waiting for the repository, which another restic has locked",
-    expiring: "removing old backups",
-  }[Phase];
 }
 
 /** Pure: a time of the API in whole seconds, as `--at` takes it. */

@@ -5,8 +5,9 @@ import { escapeControl } from "../output/escape-control.ts";
 import { checkFormat } from "../output/list.ts";
 import { formatAge, parseTime } from "../output/units.ts";
 import { printList, type Session } from "../session.ts";
-import { runningText, timeText } from "./back-up-volume.ts";
+import { timeText } from "./back-up-volume.ts";
 import { knowingVolumes, volumePath } from "./volume-calls.ts";
+import { runningText } from "./volume-texts.ts";
 
 export interface ListBackupsOptions {
   readonly all?: boolean;

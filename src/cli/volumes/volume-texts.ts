@@ -5,6 +5,7 @@ import type {
   StaleCopyJson,
   TransferJson,
 } from "../../rest/wire/cluster-volume.ts";
+import type { BackupStatusJson } from "../../rest/wire/volume-backup.ts";
 import { formatAge, parseTime, shortId } from "../output/units.ts";
 
 // The console shows these texts too, so this file must not import modules of Node.
@@ -27,6 +28,20 @@ export function transferText({
   if (TotalBytes === 0) return `${verb} ${Hostname}`;
   const percent = Math.min(100, Math.floor((100 * CopiedBytes) / TotalBytes));
   return `${verb} ${Hostname}: ${percent}% of ${formatBytes(TotalBytes)}`;
+}
+
+/** Pure: what a backup is doing. */
+export function runningText(running: BackupStatusJson["Running"]): string {
+  if (running === undefined) return "waiting to begin the backup";
+  const { Phase, Hostname, DoneBytes, TotalBytes } = running;
+  const amount = TotalBytes > 0 ? `, ${formatBytes(DoneBytes)} of ${formatBytes(TotalBytes)}` : "";
+  return {
+    queued: `waiting for node ${Hostname}`,
+    copying: `copying on node ${Hostname}${amount}`,
+    uploading: `saving to the repository${amount}`,
+    locked: "waiting for the repository, which another restic has locked",
+    expiring: "removing old backups",
+  }[Phase];
 }
 
 /** Pure: the age of the last backup, and whether a later one has failed; "" without either. */

@@ -10,6 +10,16 @@ export class ApiError extends Error {
   }
 }
 
+/** Whether the user lacks a right. */
+export function isRefusal(error: unknown): boolean {
+  return error instanceof ApiError && error.status === 403;
+}
+
+/** Whether the daemon or the leader is too old for a request, or is not Skep's. */
+export function lacksRoute(error: unknown): boolean {
+  return error instanceof ApiError && (error.status === 501 || error.message === "page not found");
+}
+
 export const serverGone = 'Check that "skep dashboard" is still running, and any ssh tunnel to it.';
 
 const tokenName = "skep-token";

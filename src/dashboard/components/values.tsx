@@ -1,6 +1,12 @@
 import { useEffect, useState } from "preact/hooks";
 import { formatAge } from "../../cli/output/units.ts";
 
+const dateAndTime = new Intl.DateTimeFormat(undefined, {
+  dateStyle: "medium",
+  timeStyle: "medium",
+  hourCycle: "h23",
+});
+
 /** Stands for a value that is unknown or empty. */
 export const none = "–";
 
@@ -13,6 +19,11 @@ export function Age({ time }: { readonly time: string }) {
   }, []);
   const date = new Date(time);
   return <time title={date.toLocaleString()}>{formatAge(Date.now() - date.getTime())}</time>;
+}
+
+/** Such as "Mar 1, 2026, 14:30:05", in the browser's language and time zone. */
+export function timeText(time: string | number): string {
+  return dateAndTime.format(new Date(time));
 }
 
 export function Tags({ texts }: { readonly texts: readonly string[] }) {

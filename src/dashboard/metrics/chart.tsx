@@ -21,10 +21,12 @@ interface Props {
   readonly times: readonly number[];
   /** One or two curves by their names. The second is dashed. */
   readonly curves: Readonly<Record<string, CurveJson>>;
+  /** The second curve is a limit or counts errors. */
+  readonly warns?: boolean;
 }
 
 /** Curves over time. The caption has the latest values, or those under the pointer. */
-export function Chart({ title, unit, times, curves }: Props) {
+export function Chart({ title, unit, times, curves, warns = false }: Props) {
   const box = useRef<HTMLDivElement>(null);
   const [plot, setPlot] = useState<uPlot>();
   const [pointed, setPointed] = useState<number>();
@@ -53,7 +55,7 @@ export function Chart({ title, unit, times, curves }: Props) {
     [plot, times],
   );
   return (
-    <figure class="chart">
+    <figure class={warns ? "chart warns" : "chart"}>
       <figcaption class="row">
         <h3>{title}</h3>
         {Object.entries(curves).map(([name, curve]) => {
@@ -93,7 +95,7 @@ function optionsOf(
   const line = { width: 1.5, points: { size: 3 } };
   const lines = [
     { ...line, stroke: colour("--accent"), fill: `${colour("--honey")}26` },
-    { ...line, stroke: colour("--good"), dash: [5, 3] },
+    { ...line, stroke: colour("--second"), dash: [5, 3] },
   ];
   return {
     width: parent.clientWidth,

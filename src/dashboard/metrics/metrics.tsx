@@ -3,6 +3,7 @@ import "./metrics.css";
 import { useState } from "preact/hooks";
 import { formatMemory } from "../../base/size.ts";
 import type { MetricsHistoryJson } from "../../rest/wire/metrics.ts";
+import type { ResourcesJson } from "../../rest/wire/service.ts";
 import { Card, Empty, Problem } from "../components/page.tsx";
 import { usePolled } from "../state/use-polled.ts";
 import { Chart, type Unit } from "./chart.tsx";
@@ -19,17 +20,23 @@ const rate: Unit = { format: (value) => `${rounded(value)}/s`, top: 1 };
 const latency: Unit = { format: (value) => `${rounded(value)} ms`, top: 10 };
 const count: Unit = { format: String, top: 2, steps: powersOfTwo };
 
-/** The curves of the service, node or task at `path`, such as "/nodes/ID". */
-export function Metrics({
-  path,
-  title = "Metrics",
-}: {
+interface Props {
   readonly path: string;
   readonly title?: string;
-}) {
+  /** Those of one task. */
+  readonly limits?: ResourcesJson | undefined;
+}
+
+/** The curves of the service, node or task at `path`, such as "/nodes/ID". */
+export function Metrics({ path, title = "Metrics", limits = {} }: Props) {
   const [seconds, setSeconds] = useState("900");
   const { value, error } = usePolled<MetricsHistoryJson>(`${path}/metrics?seconds=${seconds}`);
   const times = value?.Times ?? [];
+  // The curves are sums, so the limit is that of all measured tasks together.
+  const limit = (ofOne = 0) =>
+    ofOne > 0 && {
+      limit: (value?.MeasuredTasks ?? []).map((tasks) => (tasks ? tasks * ofOne : null)),
+    };
   const period = (
     <select
       aria-label="Period"
@@ -59,6 +66,7 @@ export function Metrics({
                   all: value.Traffic.RequestsPerSecond,
                   "5xx": value.Traffic.ErrorsPerSecond,
                 }}
+                warns
               />
               <Chart
                 title="Latency"
@@ -68,8 +76,20 @@ export function Metrics({
               />
             </>
           )}
-          <Chart title="CPU" unit={cores} times={times} curves={{ "of a core": value.CPUs }} />
-          <Chart title="Memory" unit={bytes} times={times} curves={{ used: value.MemoryBytes }} />
+          <Chart
+            title="CPU"
+            unit={cores}
+            times={times}
+            curves={{ "of a core": value.CPUs, ...limit((limits.NanoCPUs ?? 0) / 1e9) }}
+            warns
+          />
+          <Chart
+            title="Memory"
+            unit={bytes}
+            times={times}
+            curves={{ used: value.MemoryBytes, ...limit(limits.MemoryBytes) }}
+            warns
+          />
           <Chart
             title="Network"
             unit={traffic}

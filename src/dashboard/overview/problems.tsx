@@ -38,8 +38,9 @@ function Row({ problem }: { readonly problem: ProblemJson }) {
   );
 }
 
-function linkOf({ Object: object, ObjectID }: ProblemJson): string | undefined {
+function linkOf({ Object: object, ObjectID, Kind }: ProblemJson): string | undefined {
   if (object === "service" || object === "node") return href(`${object}s`, ObjectID);
-  if (object === "stack") return href("stacks", ObjectID);
-  return object === "volume" ? href("volumes") : undefined;
+  if (object === "stack") return href("releases", ObjectID);
+  if (object === "volume") return href("volumes", ObjectID);
+  return object === "site" || Kind === "route" ? href("routes") : undefined;
 }

@@ -5,15 +5,13 @@ import { Card } from "../components/page.tsx";
 import { Table } from "../components/table.tsx";
 import { changeService } from "./change-service.ts";
 import { ago } from "./task-rows.ts";
+import { PausedWarning } from "./update.tsx";
 
 const policyLabel = "skep.autoscale";
 
 /** Sets the replicas of a replicated service, or the policy by which the autoscaler sets them. */
-export function ScaleButtons({
-  service: { ID, Spec, UpdateStatus },
-}: {
-  readonly service: ServiceJson;
-}) {
+export function ScaleButtons({ service }: { readonly service: ServiceJson }) {
+  const { ID, Spec } = service;
   const policy = Spec.Labels[policyLabel];
   const scale = (fields: FormData) =>
     changeService(ID, (spec) => ({
@@ -27,11 +25,7 @@ export function ScaleButtons({
       const isOff = text === "" || text === "off";
       return { ...spec, Labels: isOff ? others : { ...others, [policyLabel]: text } };
     });
-  const warning = UpdateStatus?.State?.endsWith("paused") && (
-    <p class="notice busy">
-      This change resumes the paused update, and a rollback then undoes only this change.
-    </p>
-  );
+  const warning = <PausedWarning service={service} />;
   return (
     <>
       {policy === undefined && (

@@ -12,7 +12,10 @@ import { serviceHealth } from "../state/health.ts";
 import { useCluster } from "../state/live.ts";
 import { TaskTerminal } from "../terminal/task-terminal.tsx";
 import { VolumesCard } from "../volumes/volumes-page.tsx";
+import { Failures } from "./failures.tsx";
+import { ChangeImage, Restart } from "./replace-tasks.tsx";
 import { Autoscaling, ScaleButtons } from "./scaling.tsx";
+import { Settings } from "./settings.tsx";
 import { ago, lastStarted, taskRows } from "./task-rows.ts";
 import { Tasks } from "./tasks.tsx";
 import { RollBack, UpdateProgress } from "./update.tsx";
@@ -63,6 +66,7 @@ interface Props {
 function Service({ service, taskId, hasTerminal }: Props) {
   const { ID, Spec, UpdateStatus } = service;
   const [, setNow] = useState(0);
+  const [warnings, setWarnings] = useState<readonly string[]>([]);
   useEffect(() => {
     const timer = setInterval(() => setNow(Date.now()), ageEveryMs);
     return () => clearInterval(timer);
@@ -73,9 +77,12 @@ function Service({ service, taskId, hasTerminal }: Props) {
   const path = selected ? `/tasks/${selected.task.ID}` : `/services/${ID}`;
   const of = selected ? ` of ${selected.name} (${selected.task.ID.slice(0, 12)})` : "";
   const names = new Map((selected ? [selected] : rows).map(({ task, name }) => [task.ID, name]));
-  const tty = (selected?.task.Spec ?? Spec.TaskTemplate).ContainerSpec?.TTY === true;
+  const task = selected?.task.Spec ?? Spec.TaskTemplate;
+  const tty = task.ContainerSpec?.TTY === true;
   const actions = (
     <>
+      <ChangeImage service={service} onWarnings={setWarnings} />
+      <Restart service={service} />
       {Spec.Mode.Replicated && <ScaleButtons service={service} />}
       {service.PreviousSpec && <RollBack service={service} />}
     </>
@@ -83,15 +90,18 @@ function Service({ service, taskId, hasTerminal }: Props) {
   return (
     <Page title={Spec.Name} subtitle={<Summary service={service} />} actions={actions}>
       {taskId !== "" && !selected && <p class="notice">The task {taskId} no longer exists.</p>}
+      {warnings.length > 0 && <p class="notice busy">{warnings.join("\n")}</p>}
       {hasTerminal && (
         <TaskTerminal task={taskId} title={`Terminal${of}`} closeHref={href("services", ID)} />
       )}
       {UpdateStatus?.State?.endsWith("completed") === false && <UpdateProgress service={service} />}
       {service.Autoscale && <Autoscaling {...service.Autoscale} />}
       <Tasks rows={rows} selected={selected} />
+      <Failures service={service} />
       {Spec.TaskTemplate.ContainerSpec?.Mounts && <VolumesCard of="service" name={Spec.Name} />}
-      <Metrics title={`Metrics${of}`} path={path} />
+      <Metrics title={`Metrics${of}`} path={path} limits={task.Resources?.Limits} />
       <Logs key={path} title={`Logs${of}`} path={path} tty={tty} names={names} />
+      <Settings task={task} />
     </Page>
   );
 }
@@ -102,6 +112,7 @@ function Summary({ service }: Pick<Props, "service">) {
   const image = Spec.TaskTemplate.ContainerSpec?.Image;
   const { tasks } = useCluster();
   const schedule = Spec.Labels["skep.schedule"];
+  const routes = Spec.Labels["skep.routes"]?.match(/[^;]+/g);
   const stack = stackOf(service);
   const ports = Endpoint.Ports?.map(
     (port) =>
@@ -122,6 +133,11 @@ function Summary({ service }: Pick<Props, "service">) {
         <code key={port} class="tag">
           {port}
         </code>
+      ))}
+      {routes?.map((text) => (
+        <a key={text} class="tag mono" href={href("routes")}>
+          {text.replace(/,.*/, "")}
+        </a>
       ))}
       {stack && <a href={href("stacks", stack)}>Stack {stack}</a>}
       {UpdateStatus?.CompletedAt && (

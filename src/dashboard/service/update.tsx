@@ -23,18 +23,20 @@ export function UpdateProgress({ service: { ID, UpdateStatus = {}, ServiceStatus
   const { busy, error, run } = useAction();
   const done = tasks.filter((task) => taskHealth(task).tone === "good").length;
   const total = Math.max(done, ServiceStatus?.DesiredTasks ?? 0);
-  const verb = State.endsWith("paused") ? "Resume" : "Pause";
-  const button = (
+  // An update that waits for its canary is not paused, but its message offers to go on.
+  const running = Message?.includes("service resume") ? ["Resume", "Pause"] : ["Pause"];
+  const buttons = (State.endsWith("paused") ? ["Resume"] : running).map((verb, at) => (
     <button
+      key={at}
       type="button"
       aria-disabled={busy}
       onClick={() => run(() => api.post(`/services/${ID}/${verb.toLowerCase()}`))}
     >
       {verb}
     </button>
-  );
+  ));
   return (
-    <Card title={State.startsWith("rollback") ? "Rollback" : "Update"} actions={button}>
+    <Card title={State.startsWith("rollback") ? "Rollback" : "Update"} actions={buttons}>
       <progress
         class="update-progress"
         aria-label="Tasks that are up to date"
@@ -46,6 +48,16 @@ export function UpdateProgress({ service: { ID, UpdateStatus = {}, ServiceStatus
       </p>
       <Problem error={error} />
     </Card>
+  );
+}
+
+/** For the dialog of any change of a service. */
+export function PausedWarning({ service: { UpdateStatus } }: Props) {
+  if (!UpdateStatus?.State?.endsWith("paused")) return null;
+  return (
+    <p class="notice busy">
+      This change resumes the paused update, and a rollback then undoes only this change.
+    </p>
   );
 }
 

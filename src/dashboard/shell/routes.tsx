@@ -1,25 +1,34 @@
 import { Empty, Page } from "../components/page.tsx";
+import { EventsPage } from "../events/events-page.tsx";
 import { NetworksPage } from "../lists/networks-page.tsx";
 import { ConfigsPage, SecretsPage } from "../lists/secrets-and-configs.tsx";
 import { ServicesPage } from "../lists/services-page.tsx";
 import { NodePage } from "../nodes/node-page.tsx";
 import { NodesPage } from "../nodes/nodes-page.tsx";
 import { OverviewPage } from "../overview/overview-page.tsx";
+import { ReleasePage } from "../releases/release-page.tsx";
+import { ReleasesPage } from "../releases/releases-page.tsx";
+import { RoutesPage } from "../routes/routes-page.tsx";
 import { ServicePage } from "../service/service-page.tsx";
 import { StackList } from "../stacks/stack-list.tsx";
 import { StackPage } from "../stacks/stack-page.tsx";
+import { VolumePage } from "../volumes/volume-page.tsx";
 import { VolumesPage } from "../volumes/volumes-page.tsx";
 import { href } from "./location.ts";
 
 /** The page for the parts of an address. */
 export function Route({ path }: { readonly path: readonly string[] }) {
-  const [section = "", id] = path;
+  const [section = "", id, number] = path;
   if (section === "") return <OverviewPage />;
   if (section === "services" && id === undefined) return <ServicesPage />;
   if (section === "services") return <ServicePage path={path.slice(1)} />;
   if (section === "stacks") return id === undefined ? <StackList /> : <StackPage name={id} />;
+  if (section === "releases" && id && number) return <ReleasePage stack={id} number={number} />;
+  if (section === "releases") return <ReleasesPage stack={id} />;
+  if (section === "routes") return <RoutesPage />;
+  if (section === "events") return <EventsPage />;
   if (section === "nodes") return id === undefined ? <NodesPage /> : <NodePage id={id} />;
-  if (section === "volumes") return <VolumesPage />;
+  if (section === "volumes") return id === undefined ? <VolumesPage /> : <VolumePage id={id} />;
   if (section === "networks") return <NetworksPage />;
   if (section === "secrets") return <SecretsPage />;
   if (section === "configs") return <ConfigsPage />;

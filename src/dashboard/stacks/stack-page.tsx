@@ -3,7 +3,7 @@ import { useState } from "preact/hooks";
 import { callConsole } from "../api/client.ts";
 import { ConfirmButton } from "../components/dialog.tsx";
 import { Page, Problem } from "../components/page.tsx";
-import { navigate } from "../shell/location.ts";
+import { href, navigate } from "../shell/location.ts";
 import { useConsoleCall } from "../state/use-console-call.ts";
 import { keepDraft, newDraft } from "./drafts.ts";
 import { StackEditor } from "./stack-editor.tsx";
@@ -31,6 +31,9 @@ export function StackPage({ name }: { readonly name: string }) {
   };
   const actions = (
     <>
+      <a class="button" href={href("releases", name)}>
+        Releases
+      </a>
       <ConfirmButton label="Start over" title="Discard your edits" action={reset}>
         <p>The editor gets the current settings of the running services.</p>
       </ConfirmButton>

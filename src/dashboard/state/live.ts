@@ -3,6 +3,7 @@ import { ApiError, callConsole, serverGone } from "../api/client.ts";
 import { openSocket } from "../api/socket.ts";
 import { applyChanges, type Cluster, emptyCluster } from "./cluster.ts";
 import { Store, useStore } from "./store.ts";
+import { whenVisible } from "./visible.ts";
 
 const retryMs = 1000;
 const cluster = new Store(emptyCluster);
@@ -18,11 +19,7 @@ export function useCluster(): Cluster {
 /** Keeps the cluster current for the life of the page. A hidden tab disconnects, so that it costs the manager nothing. */
 export async function followCluster(): Promise<never> {
   for (;;) {
-    if (document.hidden) {
-      await new Promise((resolve) => {
-        document.addEventListener("visibilitychange", resolve, { once: true });
-      });
-    }
+    await whenVisible();
     try {
       // A failed WebSocket does not tell the page why, but a request does.
       await callConsole("/console/session");

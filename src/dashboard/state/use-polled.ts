@@ -1,39 +1,70 @@
 import { useEffect, useState } from "preact/hooks";
 import { errorMessage } from "../../base/errors.ts";
-import { ApiError, api } from "../api/client.ts";
+import { api, isRefusal, lacksRoute } from "../api/client.ts";
+import { whenVisible } from "./visible.ts";
+
+/** The pause after an error of a request that is not repeated anyway, or that needs an upgrade of the daemon. */
+const slowRetryMs = 30_000;
+const tooOld = "This needs a newer version of Skep on the managers.";
 
 export interface Polled<T> {
   /** The last successful response. It stays during errors. */
   readonly value: T | undefined;
   readonly error: string | undefined;
+  /** The error is that the daemon does not have the route. */
+  readonly isMissing: boolean;
   reload(): void;
+}
+
+interface State<T> {
+  readonly path: string;
+  readonly value?: T;
+  readonly cause?: unknown;
 }
 
 /** Repeats a GET request of the daemon's API while the tab is visible. `path` may have a query. */
 export function usePolled<T>(path: string, everyMs = 3000): Polled<T> {
-  const [state, setState] = useState<{ path: string; value?: T; error?: string }>({ path });
+  return useRequest(path, everyMs, "");
+}
+
+/** Makes a GET request once for each `revision`, and also every `everyMs` if that is given. */
+export function useLoaded<T>(path: string, revision: string | number, everyMs?: number): Polled<T> {
+  return useRequest(path, everyMs, revision);
+}
+
+function useRequest<T>(
+  path: string,
+  everyMs: number | undefined,
+  revision: string | number,
+): Polled<T> {
+  const [state, setState] = useState<State<T>>({ path });
   const [round, setRound] = useState(0);
   useEffect(() => {
     let active = true;
     let timer: number | undefined;
     const poll = async (): Promise<void> => {
+      await whenVisible();
+      if (!active) return;
+      let pauseMs = everyMs;
       try {
-        const value = document.hidden ? undefined : await api.get<T>(path);
-        if (active && value !== undefined) setState({ path, value });
+        const value = await api.get<T>(path);
+        if (active) setState({ path, value });
       } catch (cause) {
-        const error = errorMessage(cause);
-        if (active) setState((old) => (old.path === path ? { ...old, error } : { path, error }));
+        if (active) setState((old) => (old.path === path ? { ...old, cause } : { path, cause }));
         // Each refusal adds a line to the audit log.
-        if (cause instanceof ApiError && cause.status === 403) return;
+        if (isRefusal(cause)) return;
+        if (pauseMs === undefined || lacksRoute(cause)) pauseMs = slowRetryMs;
       }
-      if (active) timer = setTimeout(() => void poll(), everyMs);
+      if (active && pauseMs !== undefined) timer = setTimeout(() => void poll(), pauseMs);
     };
     void poll();
     return () => {
       active = false;
       clearTimeout(timer);
     };
-  }, [path, everyMs, round]);
-  const current = state.path === path ? state : undefined;
-  return { value: current?.value, error: current?.error, reload: () => setRound((n) => n + 1) };
+  }, [path, everyMs, revision, round]);
+  const { value, cause }: State<T> = state.path === path ? state : { path };
+  const isMissing = lacksRoute(cause);
+  const error = cause === undefined ? undefined : isMissing ? tooOld : errorMessage(cause);
+  return { value, error, isMissing, reload: () => setRound((n) => n + 1) };
 }

@@ -6,13 +6,13 @@ import {
   transferText,
   volumeNotes,
 } from "../../cli/volumes/volume-texts.ts";
-import type { ClusterVolumeJson } from "../../rest/wire/cluster-volume.ts";
+import { type ClusterVolumeJson, isTracked } from "../../rest/wire/cluster-volume.ts";
+import { ServiceLink } from "../components/service-link.tsx";
 import { Status } from "../components/status.tsx";
 import { type Columns, Table } from "../components/table.tsx";
 import { none } from "../components/values.tsx";
 import { href } from "../shell/location.ts";
 import { volumeHealth } from "../state/health.ts";
-import { useCluster } from "../state/live.ts";
 import { sortedByName } from "../state/sort.ts";
 import { MoveVolume } from "./move-volume.tsx";
 
@@ -23,11 +23,10 @@ interface Props {
 
 /** All that `skep volume ls --cluster` shows. */
 export function VolumeTable({ volumes, onChange }: Props) {
-  const { services } = useCluster();
-  const serviceNames = new Set([...services.values()].map(({ Spec }) => Spec.Name));
   const nowMs = Date.now();
   const columns: Columns<ClusterVolumeJson> = {
-    Name: ({ ID }) => ID,
+    Name: (volume) =>
+      isTracked(volume) ? <a href={href("volumes", volume.ID)}>{volume.ID}</a> : volume.ID,
     Node: ({ NodeID, Hostname }) =>
       NodeID ? <a href={href("nodes", NodeID)}>{Hostname}</a> : none,
     Size: ({ NodeID, Policy, Size }) =>
@@ -37,15 +36,9 @@ export function VolumeTable({ volumes, onChange }: Props) {
         none
       ) : (
         <span class="row">
-          {Users.map((user) =>
-            serviceNames.has(user) ? (
-              <a key={user} href={href("services", user)}>
-                {user}
-              </a>
-            ) : (
-              <span key={user}>{user}</span>
-            ),
-          )}
+          {Users.map((user) => (
+            <ServiceLink key={user} name={user} />
+          ))}
         </span>
       ),
     Policy: ({ Policy }) => Policy,
@@ -55,7 +48,7 @@ export function VolumeTable({ volumes, onChange }: Props) {
       StaleCopies.length === 0
         ? none
         : StaleCopies.map((copy) => (
-            <p key={copy.ID} class="volume-note">
+            <p key={copy.ID} class="note">
               {staleCopyText(copy, nowMs)}
             </p>
           )),
@@ -78,7 +71,7 @@ function VolumeState({ volume }: { readonly volume: ClusterVolumeJson }) {
     <>
       <Status {...volumeHealth(volume)} />
       {Transfer && (
-        <div class="volume-note">
+        <div class="note transfer">
           <progress
             aria-label={`Transfer of ${ID}`}
             {...(isMeasured && { value: Transfer.CopiedBytes, max: Transfer.TotalBytes })}
@@ -87,7 +80,7 @@ function VolumeState({ volume }: { readonly volume: ClusterVolumeJson }) {
         </div>
       )}
       {notes.map((note) => (
-        <p key={note} class="volume-note">
+        <p key={note} class="note">
           {note}
         </p>
       ))}

@@ -1,8 +1,8 @@
 import type { ClusterVolumeJson } from "../../rest/wire/cluster-volume.ts";
 import { withQuery } from "../api/client.ts";
 import { useFilter } from "../components/filter.tsx";
-import { Card, Empty, Page, Problem } from "../components/page.tsx";
-import { useCluster } from "../state/live.ts";
+import { Card, Empty, Page } from "../components/page.tsx";
+import { ReadProblem } from "../components/read-problem.tsx";
 import { usePolled } from "../state/use-polled.ts";
 import { VolumeTable } from "./volume-table.tsx";
 
@@ -10,8 +10,8 @@ import { VolumeTable } from "./volume-table.tsx";
 const everyMs = 2000;
 
 export function VolumesPage() {
-  const { problem } = useCluster();
-  const { value, error, reload } = usePolled<ClusterVolumeJson[]>("/swarm/volumes", everyMs);
+  const polled = usePolled<ClusterVolumeJson[]>("/swarm/volumes", everyMs);
+  const { value, reload } = polled;
   const filter = useFilter("Filter volumes");
   const volumes = (value ?? []).filter(({ ID, Hostname, State, Users }) =>
     filter.matches(ID, Hostname, State, ...Users),
@@ -22,7 +22,7 @@ export function VolumesPage() {
       subtitle="A task runs where its volume is, and the volume follows when the task must move."
       actions={filter.field}
     >
-      {problem === undefined && <Problem error={error} />}
+      <ReadProblem of={polled} />
       {volumes.length > 0 && (
         <div class="card">
           <VolumeTable volumes={volumes} onChange={reload} />

@@ -1,5 +1,6 @@
 import { ClusterError } from "../../base/errors.ts";
-import { variableOf, variableValue } from "../../base/secret-variable.ts";
+import { variableValue } from "../../base/secret-value.ts";
+import { variableOf } from "../../base/secret-variable.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { hostNetwork } from "../../model/networks/host-network.ts";
 import type { StoreView } from "../../store/store-view.ts";

@@ -26,3 +26,11 @@ export interface StackPreviewJson {
     readonly hasChanges: boolean;
   };
 }
+
+/** The answer of POST /console/release/rollback. */
+export interface RollbackJson {
+  /** The release that the rollback is or would be. */
+  readonly number: number;
+  readonly diff: string;
+  readonly warnings: readonly string[];
+}

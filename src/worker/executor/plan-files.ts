@@ -1,5 +1,6 @@
 import { ClusterError, errorMessage } from "../../base/errors.ts";
-import { variableOf, variableValue } from "../../base/secret-variable.ts";
+import { variableValue } from "../../base/secret-value.ts";
+import { variableOf } from "../../base/secret-variable.ts";
 import { isOverBudget } from "../../base/template/budget.ts";
 import type { TemplateFunction } from "../../base/template/functions.ts";
 import type { Config } from "../../gen/skep/Config.ts";

@@ -17,9 +17,9 @@ import { checkStackName } from "../../compose/names.ts";
 import { ApiError } from "../../connection/client.ts";
 import { createRelease, lacksReleases } from "../../deploy/release-calls.ts";
 import { releaseContent } from "../../deploy/release-request.ts";
-import type { Session } from "../../session.ts";
 import { textField } from "../fields.ts";
 import type { JsonCall, SocketCall } from "../route.ts";
+import { sessionOf } from "../session-of.ts";
 import { parseDraft, readDraft } from "./read-draft.ts";
 
 /** How long a service waits for its dependencies, as in `stack deploy`. */
@@ -124,17 +124,4 @@ async function planDraft(
     },
   };
   return { preview, plan, release: hasReleases ? release : undefined };
-}
-
-/** A session for the code of the command line. A browser that leaves interrupts it like Ctrl-C. */
-function sessionOf({ client, signal }: Call, print: (line: string) => void = () => {}): Session {
-  return {
-    client,
-    print,
-    warn: print,
-    terminal: false,
-    columns: 80,
-    interrupted: signal,
-    now: Date.now,
-  };
 }

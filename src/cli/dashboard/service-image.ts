@@ -1,0 +1,40 @@
+import { field } from "../../base/json-field.ts";
+import type { ServiceUpdateResponseJson } from "../../rest/wire/service.ts";
+import { ApiError } from "../connection/client.ts";
+import { registryAuthHeaders } from "../connection/registry-auth.ts";
+import { pinImage } from "../service/pin-image.ts";
+import { updatedSpec } from "../service/update-spec.ts";
+import { getService } from "../service/write.ts";
+import { textField } from "./fields.ts";
+import type { JsonCall } from "./route.ts";
+import { sessionOf } from "./session-of.ts";
+
+/**
+ * Gives the service `id` another image, and resolves with the warnings. An image that cannot be found needs
+ * `mayBeUnknown`, because a slip of the keyboard would stop tasks.
+ */
+export async function changeImage(call: JsonCall): Promise<string[]> {
+  const { client, body } = call;
+  const image = textField(body, "image");
+  // The name becomes part of a path. The daemon checks the rest.
+  if (!/^[\w[][\w.:/@[\]-]{0,511}$/.test(image) || image.includes("..")) {
+    const text = JSON.stringify(image.slice(0, 80));
+    throw new ApiError(400, `${text} is not the name of an image, such as nginx:1.27.`);
+  }
+  const warnings: string[] = [];
+  const session = sessionOf(call, (line) => warnings.push(line));
+  const { ID, Spec, Version } = await getService(session, textField(body, "id"));
+  const auth = await registryAuthHeaders(image);
+  const spec = await pinImage(session, updatedSpec(Spec, { image }), auth);
+  const [warning] = warnings;
+  if (warning !== undefined && field(body, "mayBeUnknown") !== true) {
+    const reason = /\((.*)\)$/s.exec(warning)?.[1] ?? warning;
+    throw new ApiError(400, `Nothing was changed, because the image cannot be found: ${reason}`);
+  }
+  const { Warnings } = await client.post<ServiceUpdateResponseJson>(`/services/${ID}/update`, {
+    query: { version: Version.Index, registryAuthFrom: "spec" },
+    body: spec,
+    headers: field(body, "withRegistryAuth") === true ? auth : {},
+  });
+  return Warnings ?? [];
+}

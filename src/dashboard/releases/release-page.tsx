@@ -1,0 +1,146 @@
+import { useEffect, useState } from "preact/hooks";
+import type {
+  ReleaseJson,
+  ReleaseProgressJson,
+  ReleaseServiceJson,
+} from "../../rest/wire/release.ts";
+import { LogLines } from "../components/log-lines.tsx";
+import { Card, Empty, Facts, Page } from "../components/page.tsx";
+import { ReadProblem } from "../components/read-problem.tsx";
+import { ServiceLink } from "../components/service-link.tsx";
+import { Status } from "../components/status.tsx";
+import { Table } from "../components/table.tsx";
+import { none, timeText } from "../components/values.tsx";
+import { href } from "../shell/location.ts";
+import { useLoaded, usePolled } from "../state/use-polled.ts";
+import { ReleaseChanges } from "./release-changes.tsx";
+import { isUnderWay, releaseHealth } from "./release-state.ts";
+import { releasesPath } from "./releases-page.tsx";
+import { GoBack } from "./roll-back.tsx";
+
+const actions: Readonly<Record<ReleaseServiceJson["Action"], string>> = {
+  keep: "keep as it is",
+  create: "create",
+  update: "update",
+  retry: "run again",
+  record: "update without a run",
+  remove: "remove",
+};
+const tones = { waiting: "idle", working: "busy", done: "good", failed: "bad" } as const;
+
+export function ReleasePage({
+  stack,
+  number,
+}: {
+  readonly stack: string;
+  readonly number: string;
+}) {
+  const polled = usePolled<ReleaseJson[]>(releasesPath(stack), 2000);
+  const releases = polled.value ?? [];
+  const release = releases.find((one) => String(one.Number) === number);
+  const subtitle = (
+    <>
+      {release && <Status {...releaseHealth(release, releases)} />}
+      {release?.RollbackTo && <span>Rollback to {release.RollbackTo}</span>}
+      <a href={href("releases", stack)}>All releases</a>
+      <a href={href("stacks", stack)}>Stack {stack}</a>
+    </>
+  );
+  return (
+    <Page
+      title={`Release ${number} of ${stack}`}
+      subtitle={subtitle}
+      actions={release && <GoBack release={release} releases={releases} onChange={polled.reload} />}
+    >
+      <ReadProblem of={polled} />
+      {polled.value && !release && (
+        <Empty>There is no such release, or it is no longer kept.</Empty>
+      )}
+      {release && <Release release={release} releases={releases} />}
+    </Page>
+  );
+}
+
+interface Props {
+  readonly release: ReleaseJson;
+  readonly releases: readonly ReleaseJson[];
+}
+
+function Release({ release, releases }: Props) {
+  const { Stack, State, User, CreatedAt, EndedAt, GitCommit, Files, Failure } = release;
+  const path = `${releasesPath(Stack)}/${release.Number}`;
+  const compose = useLoaded<ReleaseJson>(path, "").value?.Compose;
+  // After a failure, the services may still be on their way back.
+  const [isWorking, setWorking] = useState(false);
+  const everyMs = isUnderWay(release) || isWorking ? 1000 : undefined;
+  const { Progress = [] } = useLoaded<ReleaseJson>(`${path}?brief=1`, State, everyMs).value ?? {};
+  useEffect(() => setWorking(Progress.some((step) => step.State === "working")));
+  const progress = new Map(State === "deployed" ? [] : Progress.map((step) => [step.Name, step]));
+  return (
+    <>
+      {Failure && (
+        <Card title="Failure">
+          <p class="notice bad">{Failure.Message}</p>
+          <LogLines lines={Failure.Log === "" ? [] : Failure.Log.split("\n")} />
+          <p>The services go back to their former settings, but a migration is not undone.</p>
+        </Card>
+      )}
+      <div class="card">
+        <Facts
+          facts={{
+            By: User,
+            Created: CreatedAt && timeText(CreatedAt),
+            Ended: EndedAt && timeText(EndedAt),
+            Commit: GitCommit && (
+              <code title={GitCommit}>{GitCommit.replace(/^([\da-f]{12})[\da-f]*/, "$1")}</code>
+            ),
+            Files: Files.join(", "),
+          }}
+        />
+      </div>
+      <Card title="Services">
+        <Table
+          label="Services"
+          rows={release.Services}
+          keyOf={({ Name }) => Name}
+          columns={{
+            Name: ({ Name }) => <ServiceLink name={Name} />,
+            Plan: ({ Action }) => actions[Action],
+            ...(progress.size > 0 && {
+              [Failure ? "Way back" : "Progress"]: ({ Name }: ReleaseServiceJson) => (
+                <StepProgress step={progress.get(Name)} />
+              ),
+            }),
+            Image: ({ Image }) =>
+              Image ? (
+                <code title={Image}>{Image.replace(/(sha256:[\da-f]{12})[\da-f]+/, "$1…")}</code>
+              ) : (
+                none
+              ),
+          }}
+        />
+      </Card>
+      <ReleaseChanges release={release} releases={releases} />
+      {compose && (
+        <Card title="Compose file">
+          <details>
+            <summary>The merged file, with its variables filled in</summary>
+            <pre>{compose}</pre>
+          </details>
+        </Card>
+      )}
+    </>
+  );
+}
+
+function StepProgress({ step }: { readonly step: ReleaseProgressJson | undefined }) {
+  if (step === undefined) return none;
+  const { State, ReadyTasks, WantedTasks, Note } = step;
+  const text = State === "working" ? `${ReadyTasks} of ${WantedTasks} ready` : State;
+  return (
+    <>
+      <Status tone={tones[State]} text={text} />
+      {Note && <p class="note">{Note}</p>}
+    </>
+  );
+}

@@ -1,0 +1,42 @@
+import type { ReleaseJson } from "../../rest/wire/release.ts";
+import type { Health } from "../state/health.ts";
+
+/** Pure: the newest release of the stack that has succeeded, among those with a number below `below`. */
+export function lastGood(
+  releases: readonly ReleaseJson[],
+  stack: string,
+  below = Infinity,
+): ReleaseJson | undefined {
+  return releases
+    .filter((one) => one.Stack === stack && one.State === "deployed" && one.Number < below)
+    .sort((a, b) => b.Number - a.Number)[0];
+}
+
+/** Pure: `releases` must contain all releases of the stack. */
+export function releaseHealth(release: ReleaseJson, releases: readonly ReleaseJson[]): Health {
+  const { State: text, Stack } = release;
+  if (text === "failed") return { tone: "bad", text };
+  if (text !== "deployed") return { tone: "busy", text };
+  const isServing = lastGood(releases, Stack)?.Number === release.Number;
+  return isServing ? { tone: "good", text: "serving" } : { tone: "idle", text: "replaced" };
+}
+
+export function isUnderWay({ State }: ReleaseJson): boolean {
+  return State === "deploying" || State === "undoing";
+}
+
+/** Pure: the services, secrets and configs that a release has created (+), removed (−) or changed. */
+export function changedNames({ Stack, Services, Secrets, Configs }: ReleaseJson): string[] {
+  const short = (name: string) =>
+    name.startsWith(`${Stack}_`) ? name.slice(Stack.length + 1) : name;
+  const signs = { create: "+ ", remove: "− ", update: "", retry: "", record: "" };
+  const files = (noun: string, list: ReleaseJson["Secrets"]) =>
+    list.flatMap(({ Name, Outcome }) => (Outcome === "changed" ? `${noun} ${short(Name)}` : []));
+  return [
+    ...Services.flatMap(({ Name, Action }) =>
+      Action === "keep" ? [] : signs[Action] + short(Name),
+    ),
+    ...files("secret", Secrets),
+    ...files("config", Configs),
+  ];
+}

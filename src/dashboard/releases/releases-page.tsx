@@ -1,0 +1,86 @@
+import type { ReleaseJson } from "../../rest/wire/release.ts";
+import { useFilter } from "../components/filter.tsx";
+import { Empty, Page } from "../components/page.tsx";
+import { ReadProblem } from "../components/read-problem.tsx";
+import { useFirstRows } from "../components/show-more.tsx";
+import { Status } from "../components/status.tsx";
+import { type Columns, Table } from "../components/table.tsx";
+import { Age, none, Tags } from "../components/values.tsx";
+import { href } from "../shell/location.ts";
+import { usePolled } from "../state/use-polled.ts";
+import { changedNames, releaseHealth } from "./release-state.ts";
+import { GoBack } from "./roll-back.tsx";
+
+/** The API's path for the releases of a stack. */
+export function releasesPath(stack: string): string {
+  return `/stacks/${encodeURIComponent(stack)}/releases`;
+}
+
+/** The releases of one stack, or of all. */
+export function ReleasesPage({ stack }: { readonly stack: string | undefined }) {
+  const polled = usePolled<ReleaseJson[]>(stack === undefined ? "/releases" : releasesPath(stack));
+  const all = polled.value ?? [];
+  const filter = useFilter("Filter releases");
+  const matching = all
+    .filter((one) => {
+      const { text } = releaseHealth(one, all);
+      return filter.matches(one.Stack, text, one.User, one.GitCommit, ...changedNames(one));
+    })
+    .sort((a, b) => Date.parse(b.CreatedAt ?? "") - Date.parse(a.CreatedAt ?? ""));
+  const { rows, more } = useFirstRows(matching, 30);
+  const columns: Columns<ReleaseJson> = {
+    Release: (one) => (
+      <a href={href("releases", one.Stack, String(one.Number))}>
+        {one.Stack} {one.Number}
+      </a>
+    ),
+    State: (one) => <Status {...releaseHealth(one, all)} />,
+    Created: ({ CreatedAt = "" }) => <Age time={CreatedAt} />,
+    By: ({ User }) => User || none,
+    Commit: ({ GitCommit }) =>
+      GitCommit ? <code>{GitCommit.replace(/^([\da-f]{8})[\da-f]*/, "$1")}</code> : none,
+    Changes: (one) => (
+      <>
+        <Tags texts={changedNames(one)} />
+        {one.RollbackTo && <p class="note">Rollback to {one.RollbackTo}</p>}
+        {one.Failure && (
+          <p class="note bad">{one.Failure.Message.replace(/ task [\da-z]{25}:( task:)?/, "")}</p>
+        )}
+      </>
+    ),
+    Actions: (one) => <GoBack release={one} releases={all} onChange={polled.reload} />,
+  };
+  return (
+    <Page
+      title={stack === undefined ? "Releases" : `Releases of ${stack}`}
+      subtitle={
+        stack === undefined ? (
+          "Each deploy or rollback of a stack is a release."
+        ) : (
+          <a href={href("stacks", stack)}>Stack {stack}</a>
+        )
+      }
+      actions={filter.field}
+    >
+      <ReadProblem of={polled} />
+      {rows.length > 0 && (
+        <div class="card">
+          <Table
+            label="Releases"
+            rows={rows}
+            keyOf={(one) => `${one.Stack} ${one.Number}`}
+            columns={columns}
+          />
+          {more}
+        </div>
+      )}
+      {all.length > 0 && rows.length === 0 && <Empty>No release matches the filter.</Empty>}
+      {polled.value?.length === 0 && (
+        <Empty>
+          There are no releases yet. <code>skep deploy</code> and the{" "}
+          <a href={href("stacks")}>editor of stacks</a> make them.
+        </Empty>
+      )}
+    </Page>
+  );
+}

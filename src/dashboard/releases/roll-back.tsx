@@ -1,0 +1,79 @@
+import { useState } from "preact/hooks";
+import type { RollbackJson } from "../../rest/wire/console-stack.ts";
+import type { ReleaseJson } from "../../rest/wire/release.ts";
+import { callConsole } from "../api/client.ts";
+import { ConfirmButton, Dialog } from "../components/dialog.tsx";
+import { Diff } from "../components/diff.tsx";
+import { Problem } from "../components/page.tsx";
+import { navigate } from "../shell/location.ts";
+import { useConsoleCall } from "../state/use-console-call.ts";
+import { lastGood } from "./release-state.ts";
+
+interface Props {
+  readonly release: ReleaseJson;
+  /** At least all releases of its stack. */
+  readonly releases: readonly ReleaseJson[];
+  readonly onChange: () => void;
+}
+
+const migrationNote = (
+  <p class="notice busy">Going back does not undo a migration: the data stays as it is.</p>
+);
+
+/** The button that returns to an earlier release or undoes a running one, if either is possible. */
+export function GoBack({ release, releases, onChange }: Props) {
+  const [isOpen, setOpen] = useState(false);
+  const { Stack: stack, Number: number, State } = release;
+  if (State === "deploying") {
+    const undo = () => callConsole("/console/release/undo", { stack, number }).then(onChange);
+    return (
+      <ConfirmButton label="Undo" title={`Undo release ${number} of ${stack}`} action={undo}>
+        <p>The deploy ends, and the services get their former settings again.</p>
+        {migrationNote}
+      </ConfirmButton>
+    );
+  }
+  if (State !== "deployed" || lastGood(releases, stack)?.Number === number) return null;
+  return (
+    <>
+      <button type="button" onClick={() => setOpen(true)}>
+        Roll back to {number}
+      </button>
+      {isOpen && <RollbackDialog stack={stack} to={number} onClose={() => setOpen(false)} />}
+    </>
+  );
+}
+
+interface DialogProps {
+  readonly stack: string;
+  readonly to: number;
+  readonly onClose: () => void;
+}
+
+function RollbackDialog({ stack, to, onClose }: DialogProps) {
+  const path = "/console/release/rollback";
+  const { value: seen, error } = useConsoleCall<RollbackJson>(path, { stack, to });
+  const action = async () => {
+    const { number } = await callConsole<RollbackJson>(path, { stack, to, diff: seen?.diff });
+    navigate("releases", stack, String(number));
+  };
+  return (
+    <Dialog
+      title={`Roll ${stack} back to release ${to}`}
+      {...(seen && { submit: { label: "Roll back", action } })}
+      onClose={onClose}
+    >
+      {error ? (
+        <Problem error={error} />
+      ) : (
+        <Diff text={seen ? seen.diff || "No setting differs." : "Comparing…"} />
+      )}
+      {seen?.warnings.map((warning) => (
+        <p key={warning} class="notice busy">
+          {warning}
+        </p>
+      ))}
+      {migrationNote}
+    </Dialog>
+  );
+}

@@ -1,0 +1,18 @@
+import type { ProxyJson, RouteCertificateJson, RouteJson } from "../../rest/wire/route.ts";
+import type { Health } from "../state/health.ts";
+
+/** Pure: whether visitors of the route reach a task. */
+export function routeHealth(route: RouteJson, proxies: readonly ProxyJson[]): Health {
+  if (route.Problem !== "") return { tone: "bad", text: "not in force" };
+  if (!proxies.some(({ Ports }) => Ports.length > 0)) return { tone: "bad", text: "no proxy" };
+  if (route.ServingTasks === 0) return { tone: "bad", text: "no tasks" };
+  return { tone: "good", text: "serving" };
+}
+
+/** Pure: who has issued the certificate, in the tone of its state. */
+export function certificateHealth(certificate: RouteCertificateJson | null): Health {
+  if (certificate === null) return { tone: "busy", text: "none yet" };
+  const { Issuer, IssuerName, Note, IsProblem } = certificate;
+  const text = { cluster: "swarm's CA", acme: IssuerName, secret: `secret ${IssuerName}` }[Issuer];
+  return { tone: IsProblem ? "bad" : Note === "" ? "good" : "busy", text };
+}

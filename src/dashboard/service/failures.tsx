@@ -1,0 +1,52 @@
+import type { FailureJson } from "../../rest/wire/problem.ts";
+import type { ServiceJson } from "../../rest/wire/service.ts";
+import { LogLines } from "../components/log-lines.tsx";
+import { Card } from "../components/page.tsx";
+import { ReadProblem } from "../components/read-problem.tsx";
+import { useFirstRows } from "../components/show-more.tsx";
+import { Age } from "../components/values.tsx";
+import { useLoaded } from "../state/use-polled.ts";
+
+/** What `skep service failures` shows, newest first. It is left out without any. */
+export function Failures({ service: { ID, Version } }: { readonly service: ServiceJson }) {
+  // The records are part of the service, so a new one changes its version.
+  const loaded = useLoaded<FailureJson[]>(`/services/${ID}/failures`, Version.Index);
+  const { rows, more } = useFirstRows((loaded.value ?? []).toReversed(), 4);
+  if (loaded.isMissing || (rows.length === 0 && loaded.error === undefined)) return null;
+  return (
+    <Card title="Failures">
+      <ReadProblem of={loaded} />
+      {rows.map((failure) => (
+        <Failure key={failure.TaskID} failure={failure} />
+      ))}
+      {more}
+    </Card>
+  );
+}
+
+function Failure({ failure }: { readonly failure: FailureJson }) {
+  const { TaskName, Node, Image, Time, Cause, Count, Log, LogError } = failure;
+  return (
+    <>
+      <details class="failure">
+        <summary>
+          <strong>{Cause.replace(/^task: /, "")}</strong>
+          {" · "}
+          <span class="muted">
+            <Age time={Time} />, {TaskName}
+            {Node && ` on ${Node}`}, {Image.replace(/@.*/, "")}
+          </span>
+        </summary>
+        <LogLines lines={Log} />
+        {(LogError || Log.length === 0) && (
+          <p class="muted">{LogError || "The task has written no log."}</p>
+        )}
+      </details>
+      {Count > 1 && (
+        <p class="muted">
+          {Count === 2 ? "1 more failure" : `${Count - 1} more failures`} without a record
+        </p>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,159 @@
+import { variableOf } from "../../base/secret-variable.ts";
+import { formatMemory } from "../../base/size.ts";
+import type {
+  FileTargetJson,
+  MountJson,
+  ResourcesJson,
+  TaskSpecJson,
+} from "../../rest/wire/service.ts";
+import { Card, Facts } from "../components/page.tsx";
+import { useFirstRows } from "../components/show-more.tsx";
+import { Table } from "../components/table.tsx";
+import { none } from "../components/values.tsx";
+import { href } from "../shell/location.ts";
+import { sortedByName } from "../state/sort.ts";
+
+interface Props {
+  readonly task: TaskSpecJson;
+}
+
+/** A mount, or the file of a secret or config. */
+interface Mounted {
+  readonly target: string;
+  readonly kind: string;
+  readonly source: string;
+  readonly link?: string;
+  readonly options: readonly (string | false | undefined)[];
+}
+
+/** What each task of a service gets. */
+export function Settings({ task }: Props) {
+  return (
+    <div class="settings">
+      <Environment task={task} />
+      <div>
+        <Limits task={task} />
+        <Mounts task={task} />
+      </div>
+    </div>
+  );
+}
+
+function Environment({ task: { ContainerSpec: { Env = [], Secrets = [] } = {} } }: Props) {
+  const plain = Env.map((text) => {
+    const [, name = "", value] = /^([^=]*)(?:=(.*))?$/s.exec(text) ?? [];
+    const shown = value ? (
+      <code class="variable">{value}</code>
+    ) : (
+      <span class="muted">{value === "" ? "empty" : "not set"}</span>
+    );
+    return { name, shown };
+  });
+  const secret = Secrets.flatMap(({ File, SecretName }) => {
+    const name = variableOf(File?.Name);
+    const shown = (
+      <span>
+        <span class="muted">from the secret</span> <a href={href("secrets")}>{SecretName}</a>
+      </span>
+    );
+    return name === undefined ? [] : { name, shown };
+  });
+  const all = sortedByName([...plain, ...secret], ({ name }) => name);
+  const { rows, more } = useFirstRows(all, 20);
+  return (
+    <Card title="Environment">
+      {rows.length === 0 ? (
+        <p class="muted">The tasks have only the variables of their image.</p>
+      ) : (
+        <dl class="variables">
+          {rows.map(({ name, shown }, at) => (
+            <div key={at}>
+              <dt class="mono">{name}</dt>
+              <dd>{shown}</dd>
+            </div>
+          ))}
+        </dl>
+      )}
+      {more}
+    </Card>
+  );
+}
+
+function Limits({ task: { Resources: { Limits = {}, Reservations = {} } = {} } }: Props) {
+  const memory = ({ MemoryBytes }: ResourcesJson) => MemoryBytes && formatMemory(MemoryBytes);
+  const cpus = ({ NanoCPUs = 0 }: ResourcesJson) => NanoCPUs / 1e9;
+  const generic = Reservations.GenericResources?.flatMap(
+    ({ NamedResourceSpec, DiscreteResourceSpec }) => {
+      const resource = NamedResourceSpec ?? DiscreteResourceSpec;
+      return resource ? `${resource.Kind}=${resource.Value}` : [];
+    },
+  );
+  return (
+    <Card title="Limits of each task">
+      <Facts
+        facts={{
+          Memory: memory(Limits) || "no limit",
+          CPUs: cpus(Limits) || "no limit",
+          Processes: Limits.Pids || undefined,
+          "Reserved memory": memory(Reservations) || undefined,
+          "Reserved CPUs": cpus(Reservations) || undefined,
+          "Reserved resources": generic?.join(", "),
+        }}
+      />
+    </Card>
+  );
+}
+
+function Mounts({ task: { ContainerSpec: container = {} } }: Props) {
+  const { Mounts = [], Secrets = [], Configs = [] } = container;
+  const rows = [
+    ...Mounts.map(mountRow),
+    ...Secrets.flatMap(({ File, SecretName }) => fileRow("secret", SecretName, File)),
+    ...Configs.flatMap(({ File, ConfigName }) => fileRow("config", ConfigName, File)),
+  ];
+  return (
+    <Card title="Mounts, secrets and configs">
+      {rows.length === 0 ? (
+        <p class="muted">The tasks have only the files of their image.</p>
+      ) : (
+        <Table
+          label="Mounts, secrets and configs"
+          rows={rows}
+          keyOf={({ kind, target }) => `${kind} ${target}`}
+          columns={{
+            Path: ({ target }) => <code>{target}</code>,
+            Source: ({ kind, source, link }) => (
+              <>
+                <span class="muted">{kind}</span> {link ? <a href={link}>{source}</a> : source}
+              </>
+            ),
+            Options: ({ options }) => options.filter(Boolean).join(", ") || none,
+          }}
+        />
+      )}
+    </Card>
+  );
+}
+
+function mountRow(mount: MountJson): Mounted {
+  const { Type = "bind", Source = "", Target = "", VolumeOptions, TmpfsOptions } = mount;
+  return {
+    target: Target,
+    kind: Type === "volume" && Source === "" ? "anonymous volume" : Type,
+    source: Source,
+    options: [
+      mount.ReadOnly && "read-only",
+      VolumeOptions?.Subpath && `subpath ${VolumeOptions.Subpath}`,
+      TmpfsOptions?.SizeBytes ? formatMemory(TmpfsOptions.SizeBytes) : undefined,
+    ],
+  };
+}
+
+function fileRow(kind: "secret" | "config", source: string, file?: FileTargetJson): Mounted[] {
+  if (file === undefined || (kind === "secret" && variableOf(file.Name) !== undefined)) return [];
+  const { Name, UID, GID, Mode } = file;
+  const target = Name.startsWith("/") ? Name : `${kind === "secret" ? "/run/secrets" : ""}/${Name}`;
+  const owner = `${UID || 0}:${GID || 0}`;
+  const options = [Mode.toString(8).padStart(4, "0"), owner !== "0:0" && `owner ${owner}`];
+  return [{ target, kind, source, link: href(`${kind}s`), options }];
+}

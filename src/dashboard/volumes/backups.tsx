@@ -1,0 +1,97 @@
+import { formatBytes } from "../../base/size.ts";
+import { runningText } from "../../cli/volumes/volume-texts.ts";
+import type { ClusterVolumeJson } from "../../rest/wire/cluster-volume.ts";
+import type { BackupStatusJson, VolumeBackupJson } from "../../rest/wire/volume-backup.ts";
+import { api } from "../api/client.ts";
+import { ConfirmButton } from "../components/dialog.tsx";
+import { Card, Empty, Facts } from "../components/page.tsx";
+import { ReadProblem } from "../components/read-problem.tsx";
+import { useFirstRows } from "../components/show-more.tsx";
+import { Status } from "../components/status.tsx";
+import { type Columns, Table } from "../components/table.tsx";
+import { Age, timeText } from "../components/values.tsx";
+import { useLoaded, usePolled } from "../state/use-polled.ts";
+
+interface Props {
+  readonly volume: ClusterVolumeJson;
+  /** The volume's path in the API. */
+  readonly path: string;
+  readonly onChange: () => void;
+}
+
+/** What `skep volume backups` shows, with buttons for `volume backup` and `volume restore`. */
+export function Backups(props: Props) {
+  const { ID, Labels } = props.volume;
+  const status = usePolled<BackupStatusJson>(`${props.path}/backup`, 2000);
+  const { Pending = [], Running, Last, Next } = status.value ?? {};
+  const backUp = () => api.post(`${props.path}/backup`).then(status.reload);
+  const button = (
+    <ConfirmButton label="Back up now" title={`Back up ${ID}`} action={backUp}>
+      <p>Its containers are frozen for a moment, while the last changes are copied.</p>
+    </ConfirmButton>
+  );
+  return (
+    <Card title="Backups" actions={status.value && button}>
+      <ReadProblem of={status} />
+      <Facts
+        facts={{
+          Schedule: <code>{Labels["skep.backup"] ?? "none"}</code>,
+          "Time zone": Labels["skep.backup.timezone"],
+          Keeps: Labels["skep.backup.keep"],
+          "Next backup": !Running && Next && timeText(Next),
+          "Last pause": Last && `${(Last.Pause / 1e9).toFixed(1)} s`,
+        }}
+      />
+      {Pending.length > 0 && (
+        <p role="status">
+          <Status tone="busy" text={runningText(Running)} />
+        </p>
+      )}
+      {Last?.Warning && <p class="notice busy">{Last.Warning}</p>}
+      {status.value && (
+        <BackupList {...props} revision={`${Last?.ID} ${Running?.Phase === "expiring"}`} />
+      )}
+    </Card>
+  );
+}
+
+// Each listing runs restic on the repository, so the list is read only when a backup has changed it.
+function BackupList({ volume, path, onChange, revision }: Props & { readonly revision: string }) {
+  const loaded = useLoaded<VolumeBackupJson[]>(`${path}/backups`, revision);
+  const { rows, more } = useFirstRows((loaded.value ?? []).toReversed(), 15);
+  const columns: Columns<VolumeBackupJson> = {
+    Time: ({ Time }) => timeText(Time),
+    Age: ({ Time }) => <Age time={Time} />,
+    Size: ({ Size }) => formatBytes(Size),
+    Node: ({ Hostname }) => Hostname,
+    ID: ({ ID }) => <code>{ID.slice(0, 8)}</code>,
+    Actions: ({ ID, Time }) => (
+      <ConfirmButton
+        label="Restore"
+        title={`Restore ${volume.ID}`}
+        danger
+        action={() => api.post(`${path}/restore`, undefined, { at: ID }).then(onChange)}
+      >
+        <p>
+          Its tasks restart with the data of <strong>{timeText(Time)}</strong>, also in the other
+          volumes that were saved with it.
+        </p>
+        <p>
+          The present data stays as a stale copy, to which <code>skep volume use</code> returns.
+        </p>
+      </ConfirmButton>
+    ),
+  };
+  return (
+    <>
+      <ReadProblem of={loaded} />
+      {rows.length > 0 && (
+        <Table label="Backups" rows={rows} keyOf={({ ID }) => ID} columns={columns} />
+      )}
+      {rows.length === 0 && loaded.error === undefined && (
+        <Empty>{loaded.value ? "The volume has no backups yet." : "Reading the repository…"}</Empty>
+      )}
+      {more}
+    </>
+  );
+}

@@ -1,0 +1,25 @@
+import { type ClusterVolumeJson, isTracked } from "../../rest/wire/cluster-volume.ts";
+import { Page } from "../components/page.tsx";
+import { ReadProblem } from "../components/read-problem.tsx";
+import { href } from "../shell/location.ts";
+import { usePolled } from "../state/use-polled.ts";
+import { Backups } from "./backups.tsx";
+import { VolumeTable } from "./volume-table.tsx";
+
+/** A volume with its backups. */
+export function VolumePage({ id }: { readonly id: string }) {
+  const path = `/swarm/volumes/${encodeURIComponent(id)}`;
+  const polled = usePolled<ClusterVolumeJson[]>(path, 2000);
+  const volume = polled.value?.find(isTracked);
+  return (
+    <Page title={id} subtitle={<a href={href("volumes")}>All volumes</a>}>
+      <ReadProblem of={polled} />
+      {polled.value && (
+        <div class="card">
+          <VolumeTable volumes={polled.value} onChange={polled.reload} />
+        </div>
+      )}
+      {volume && <Backups volume={volume} path={path} onChange={polled.reload} />}
+    </Page>
+  );
+}

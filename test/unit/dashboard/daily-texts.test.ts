@@ -1,0 +1,86 @@
+import assert from "node:assert/strict";
+import { eventRow } from "../../../src/dashboard/events/event-row.ts";
+import { lastGood, releaseHealth } from "../../../src/dashboard/releases/release-state.ts";
+import { certificateHealth, routeHealth } from "../../../src/dashboard/routes/route-health.ts";
+import type { ReleaseJson } from "../../../src/rest/wire/release.ts";
+import type { RouteJson } from "../../../src/rest/wire/route.ts";
+
+describe("an event in the console", () => {
+  const digest = `sha256:${"a".repeat(64)}`;
+  const rows: readonly (readonly [string, Record<string, string>, string[]])[] = [
+    ["create", {}, ["good", "created"]],
+    ["prune", {}, ["idle", "prune"]],
+    ["update", { "replicas.old": "2", "replicas.new": "3" }, ["idle", "changed", "replicas 2 → 3"]],
+    ["update", { "updatestate.old": "completed", "updatestate.new": "" }, ["idle", "changed"]],
+    [
+      "update",
+      { "updatestate.new": "updating", "image.old": "a:1", "image.new": `a:2@${digest}` },
+      ["busy", "update started", "image a:1 → a:2@sha256:aaaaaaaaaaaa…"],
+    ],
+    ["update", { "state.old": "ready", "state.new": "down" }, ["bad", "down"]],
+    [
+      "fail",
+      { task: "web.1", node: "", cause: "no image", count: "9" },
+      ["bad", "task failed", "web.1: no image", "9 tasks have failed since the previous record"],
+    ],
+  ];
+  for (const [Action, Attributes, want] of rows) {
+    it(want.join(", "), () => {
+      const Actor = { ID: "id", Attributes };
+      const row = eventRow({
+        Type: "service",
+        Action,
+        Actor,
+        scope: "swarm",
+        time: 0,
+        timeNano: 0,
+      });
+      assert.deepEqual([row.tone, row.text, ...row.details], want);
+    });
+  }
+});
+
+describe("a release in the console", () => {
+  const releases = [
+    { Stack: "blog", Number: 9, State: "deployed" },
+    { Stack: "shop", Number: 4, State: "deploying" },
+    { Stack: "shop", Number: 3, State: "deployed" },
+    { Stack: "shop", Number: 2, State: "failed" },
+    { Stack: "shop", Number: 1, State: "deployed" },
+  ] as ReleaseJson[];
+
+  it("is serving if it is the newest of its stack that has succeeded", () => {
+    assert.deepEqual(
+      releases.map((one) => releaseHealth(one, releases).text),
+      ["serving", "deploying", "serving", "failed", "replaced"],
+    );
+  });
+
+  it("is compared with the one that was serving before it", () => {
+    assert.equal(lastGood(releases, "shop", 3)?.Number, 1);
+    assert.equal(lastGood(releases, "shop", 1), undefined);
+  });
+});
+
+describe("a route in the console", () => {
+  for (const [Problem, ServingTasks, Ports, want] of [
+    ["", 1, [443], "serving"],
+    ["", 0, [443], "no tasks"],
+    ["", 1, [], "no proxy"],
+    ["another service has it", 1, [443], "not in force"],
+  ] as const) {
+    it(want, () => {
+      const proxy = { NodeID: "", Hostname: "", Ports: [...Ports], Problems: [] };
+      assert.equal(routeHealth({ Problem, ServingTasks } as RouteJson, [proxy]).text, want);
+    });
+  }
+
+  it("tells a certificate that is being ordered from one that needs help", () => {
+    const toneOf = (Note: string, IsProblem: boolean) =>
+      certificateHealth({ Issuer: "acme", IssuerName: "", ExpiresAt: "", Note, IsProblem }).tone;
+    assert.deepEqual(
+      [toneOf("", false), toneOf("ordering", false), toneOf("fails", true)],
+      ["good", "busy", "bad"],
+    );
+  });
+});
