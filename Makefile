@@ -63,6 +63,10 @@ bench-large-state: deps-cluster deps-certificates compile
 bench-growth: deps-cluster compile
 	@node dist/bench/growth.js
 
+## Builds and deploys the shop for 30 minutes, beside crash loops, on nodes with disks of 2 GB.
+bench-soak: deps-cluster deps-builds deps-debian-root deps-disks compile
+	@node dist/bench/soak/main.js
+
 ## Measures one manager with 100 to 2,000 agents, which join, idle, run tasks, fail, and reconnect after its restart.
 bench-agents: deps-cluster compile
 	@node dist/bench/agents.js

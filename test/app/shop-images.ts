@@ -40,7 +40,8 @@ async function shopArchive(): Promise<string> {
   return join(folder, "images.tar");
 }
 
-async function importBase(daemon: TestDaemon): Promise<void> {
+/** Gives a daemon the stand-in for the image that the Dockerfiles start from. */
+export async function importBase(daemon: TestDaemon): Promise<void> {
   const path = "ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
   await slowly(daemon, "import", "--change", path, join(await debianBase(), "root.tar"), baseTag);
 }

@@ -22,6 +22,8 @@ export interface TestClusterOptions {
   readonly daemonArgs?: readonly string[];
   /** The build that all daemons begin with, if not today's. */
   readonly build?: string;
+  /** Runs for each host before its daemon starts. */
+  readonly prepare?: (daemon: TestDaemon) => Promise<void>;
 }
 
 /** The container of a task, with its daemon and its first process. */
@@ -57,6 +59,7 @@ export class TestCluster {
     const network = await createHosts(managers + workers + spares);
     const cluster = new TestCluster(network, options);
     try {
+      for (const daemon of cluster.daemons) await options.prepare?.(daemon);
       await Promise.all(cluster.daemons.map((daemon) => daemon.start()));
       await cluster.#loadImages(images);
       if (managers > 0) await cluster.#join();
