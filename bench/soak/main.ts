@@ -13,11 +13,11 @@ import { binaries, type TestDaemon } from "../../test/support/test-daemon.ts";
 import { growthMax, levelsOf } from "./levels.ts";
 
 // Builds and deploys the shop over and over, beside crash loops, on three nodes with disks of 2 GB. Each version has
-// 60 MB of its own, so without collection the disks would be full after some twenty deploys.
+// 25 MB of its own, which a node stores packed and unpacked, so without collection the disks would be full before the end.
 // Usage: soak [--minutes 30]
 
 const { values: options } = parseArgs({ options: { minutes: { type: "string", default: "30" } } });
-const ballastBytes = 60_000_000;
+const ballastBytes = 25_000_000;
 const roundMs = 40_000;
 const slow = { timeoutMs: 600_000 };
 
