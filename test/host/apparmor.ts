@@ -46,4 +46,14 @@ export function checkApparmor(hosts: () => Hosts): void {
       ...["skep-default (enforce)", "skep-default (enforce)"],
     ]);
   });
+
+  it("confines the command of service run, and gives it a secret as a variable", async () => {
+    const runOn = (host: string) => `(
+      skep service create -d --no-resolve-image --name once-${host} --replicas 0 --network host \\
+        --constraint node.hostname==${host} --secret source=word,env=WORD nginx:1.27 >&2
+      skep service run --no-interactive --entrypoint sh once-${host} -c 'echo $WORD $(${label})') &`;
+    const output = await hosts().debian12.run(`printf hello | skep secret create word - >&2
+      ${runOn("host1")} ${runOn("host2")} wait`);
+    assert.equal(output, "hello skep-default (enforce)\n".repeat(2));
+  });
 }
