@@ -76,7 +76,8 @@ export function dailyWork(current: () => Visit): void {
       await row(/store_web update waiting/);
       await press("Undo");
       await confirm();
-      await page.getByRole("region", { name: "Failure" }).waitFor();
+      await see("it was cancelled by");
+      await page.getByText("failed", { exact: true }).first().waitFor();
     });
 
     it("shows why a release has failed, and rolls back to an earlier one", async () => {
