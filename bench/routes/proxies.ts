@@ -18,7 +18,7 @@ export interface Proxy {
 }
 
 const byHand = (pem: string, task: string) => `global
-  maxconn 32000
+  fd-hard-limit 65536
 defaults
   mode http
   timeout connect 5s

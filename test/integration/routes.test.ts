@@ -318,6 +318,18 @@ describe("routes", function () {
     await assert.rejects(client.visit(healthUrl), /ECONNREFUSED/);
   });
 
+  it("leaves a port to the service that publishes it, and takes it when that is removed", async () => {
+    await create("own", "--replicas=0", "--publish=80:8000");
+    await create("idle", "--replicas=0", "--route=idle.test:8000");
+    await client.until("https://idle.test/", 503);
+    await until("the report", waitMs, async () => (await listed()).Warnings.length > 0);
+    assert.match((await listed()).Warnings.join(), /the service own keeps port 80/);
+    await skep(node, "service", "rm", "own");
+    await client.until("http://idle.test/", 308);
+    await skep(node, "service", "rm", "idle");
+    await until("the proxy's end", waitMs, () => proxyPids(node).length === 0);
+  });
+
   it("says that HAProxy is missing", async () => {
     await node.stop();
     await node.start([

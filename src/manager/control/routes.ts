@@ -6,7 +6,7 @@ import { listProxies, routeWarnings } from "../routes/route-warnings.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 
 /** The answer to a cluster's first route waits this long for the nodes to say whether they can serve it. */
-const reportWaitMs = 2_000;
+const reportWaitMs = 3_000;
 const pollMs = 50;
 
 /** The control method behind `skep route ls`. */

@@ -4,6 +4,7 @@ import { writeFileAtomic } from "../../base/atomic-file.ts";
 import type { Clock } from "../../base/clock.ts";
 import { portsOverlap } from "../../base/port-addresses/port-uses.ts";
 import { portUseOf } from "../../model/networks/service-ports.ts";
+import { atLeast } from "../../model/task-state.ts";
 import type { HostProblem } from "../../network/firewall/describe-refusal.ts";
 import { hostListeners, useOf } from "../../network/ports/listeners.ts";
 import type { AssignmentSet } from "../agent/assignment-set.ts";
@@ -41,7 +42,10 @@ export class PortKeeper {
   }
 
   /** Those of the ports that are free to take. */
-  async free(ports: readonly number[], set: Pick<AssignmentSet, "service">): Promise<number[]> {
+  async free(
+    ports: readonly number[],
+    set: Pick<AssignmentSet, "service" | "task">,
+  ): Promise<number[]> {
     const nowMs = this.#deps.clock.monotonic();
     if (this.#stored === undefined) await this.#load(nowMs);
     const free: number[] = [];
@@ -51,7 +55,9 @@ export class PortKeeper {
       // The routing mesh keeps a port without a pause, so nothing has to be waited for when it gives it up.
       if (service !== undefined) this.#holders.set(port, { name: service, untilMs: 0 });
       else if (known === undefined || known.untilMs <= nowMs || this.#lookAtMs <= nowMs) {
-        const name = await this.#programAt(port, known?.untilMs ? known.name : "");
+        const name =
+          this.#taskAt(port, set) ??
+          (await this.#programAt(port, known?.untilMs ? known.name : ""));
         if (name !== undefined) this.#holders.set(port, { name, untilMs: nowMs + returnMs });
         else if ((known?.untilMs ?? 0) <= nowMs) free.push(port);
       }
@@ -79,6 +85,18 @@ export class PortKeeper {
         (one) => one.publishMode === "INGRESS" && portsOverlap(portUseOf(one), this.#use(port)),
       );
       if (hasIt) return `the service ${name}`;
+    }
+    return undefined;
+  }
+
+  // A task with a port in host mode has it from its assignment on, so the proxy cannot get ahead of its start.
+  #taskAt(port: number, set: Pick<AssignmentSet, "task">): string | undefined {
+    for (const { desiredState, endpoint, serviceAnnotations } of set.task.values()) {
+      if (atLeast(desiredState, "SHUTDOWN")) continue;
+      const hasIt = endpoint?.ports.some(
+        (one) => one.publishMode === "HOST" && portsOverlap(portUseOf(one), this.#use(port)),
+      );
+      if (hasIt) return `the service ${serviceAnnotations?.name}`;
     }
     return undefined;
   }

@@ -24,7 +24,7 @@ import { PortKeeper } from "./port-keeper.ts";
 import type { ProxyDeps, RunningProxy } from "./proxy-deps.ts";
 
 const checkMs = 1_000;
-/** The pause after HAProxy could not be started or reloaded. */
+/** The pause after HAProxy has failed twice in the same way. */
 const retryMs = 5_000;
 /** The leader gives a node its address on the ingress network right after the first route. */
 const addressWaitMs = 10_000;
@@ -107,10 +107,9 @@ export class ProxyLoop {
       const problems = await this.#serve(set, settings);
       if (problems !== undefined) this.#report(problems);
     } catch (error) {
-      pauseMs = retryMs;
       const problem = failureProblem(errorMessage(error));
-      if (!isDeepStrictEqual([problem], this.#problems))
-        log.error({ err: error }, "the proxy fails");
+      if (isDeepStrictEqual([problem], this.#problems)) pauseMs = retryMs;
+      else log.error({ err: error }, "the proxy fails");
       this.#report([problem]);
     }
     this.#timer ??= clock.setTimer(pauseMs, () => {
@@ -141,7 +140,7 @@ export class ProxyLoop {
     } else if (set !== this.#served) await this.#update(this.#wanted(set, settings));
     this.#served = set;
     return [
-      ...this.#lackingPorts().map((port) => this.#ports.problemOf(port)),
+      ...this.#portProblems(),
       ...this.#driver.refusedHosts(set.certificate).map(certificateProblem),
     ];
   }
@@ -168,6 +167,8 @@ export class ProxyLoop {
     try {
       this.#sockets = listenAt(fds, [], hostIp);
       this.#sockets = listenAt(fds, await this.#ports.free(this.#lackingPorts(), set), hostIp);
+      // The answer to the first route waits for this report, but not long enough for a start on a busy host.
+      if (this.#status === undefined && adopted === undefined) this.#report(this.#portProblems());
       const wanted = this.#wanted(set, settings);
       if (adopted !== undefined) await this.#update(wanted);
       else if (this.#sockets.length > 0) {
@@ -193,6 +194,10 @@ export class ProxyLoop {
     const head = planHead({ ...settings, sockets: this.#sockets, hasGuards, hasAccessLogs });
     const hasTls = !this.#lackingPorts().includes(443);
     return { head, sites, certificates: hasTls ? set.certificate : new Map() };
+  }
+
+  #portProblems(): HostProblem[] {
+    return this.#lackingPorts().map((port) => this.#ports.problemOf(port));
   }
 
   #lackingPorts(): number[] {

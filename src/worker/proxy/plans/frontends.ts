@@ -54,6 +54,8 @@ function frontend(scheme: "http" | "https", port: number, settings: FrontendSett
     ...(hasGuards ? guardRules : []),
     // CGI and its heirs read "_" in a header's name as "-".
     "del-header '^(?i:x[-_]forwarded|x[-_]real[-_]ip$|forwarded$)' -m reg",
+    // After such an upgrade, further requests would reach the task without passing these rules.
+    "del-header Upgrade if { req.hdr(upgrade) -i h2c }",
     "add-header X-Forwarded-For %[src]",
     "add-header X-Real-IP %[src]",
     "add-header X-Forwarded-Host %[req.fhdr(host)]",
