@@ -214,7 +214,10 @@ describe("routes", function () {
       assert.equal(await statusOf(`http://plain.test${path}`), status, String(path));
     }
     const headers = { host: "plain.test/ours" };
-    assert.equal((await client.visit("http://plain.test/admin", { headers })).status, 404);
+    // HAProxy 3.0 refuses such a host by itself.
+    assert.ok(
+      [400, 404].includes((await client.visit("http://plain.test/admin", { headers })).status),
+    );
   });
 
   it("takes the client's address from the PROXY protocol, only of the named balancers", async () => {
