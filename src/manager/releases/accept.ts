@@ -7,6 +7,7 @@ import type { Release } from "../../gen/skep/Release.ts";
 import type { ReleaseStep } from "../../gen/skep/ReleaseStep.ts";
 import { requireFeature } from "../../model/features/availability.ts";
 import { hasSucceeded, isUnderWay, releaseId, releasesOf } from "../../model/releases.ts";
+import { isRouted } from "../../model/routes/service-routes.ts";
 import { objectCodecs } from "../../store/object-codecs.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
 import { type FileTable, filesOf, fileTables } from "../file-versions/references.ts";
@@ -95,18 +96,32 @@ function oneAtATime({ stack, number, origin }: Release): ClusterError {
   return new ClusterError("FAILED_PRECONDITION", message);
 }
 
-// Services are removed last, unless one has a port or the like that a step needs.
+// Services are removed last. If a step needs a port or the like, those that may have it go just before that step, so
+// that they still serve while a migration runs.
 function inOrder(
   services: readonly ReleaseStep[],
   removals: readonly ReleaseStep[],
   tryOut: (steps: readonly ReleaseStep[]) => string[],
 ): { steps: ReleaseStep[]; warnings: string[] } {
-  const tried = (steps: ReleaseStep[]) => ({ steps, warnings: tryOut(steps) });
+  const tried = (early: readonly ReleaseStep[], at: number) => {
+    const late = removals.filter((step) => !early.includes(step));
+    const steps = [...services.toSpliced(at, 0, ...early), ...late];
+    return { steps, warnings: tryOut(steps) };
+  };
   try {
-    return tried([...services, ...removals]);
+    return tried([], 0);
   } catch (error) {
     if (!isClusterError(error) || removals.length === 0) throw error;
-    return tried([...removals, ...services]);
+    const at = services.findIndex(({ name }) => name === error.details["service"]);
+    const reachable = removals.filter(
+      ({ before }) => isRouted(before) || before?.endpoint?.ports.length,
+    );
+    try {
+      return tried(reachable, at);
+    } catch (again) {
+      if (!isClusterError(again)) throw again;
+      return tried(removals, at);
+    }
   }
 }
 

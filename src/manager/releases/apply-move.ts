@@ -8,6 +8,7 @@ import { toTimestamp } from "../../model/time.ts";
 import type { Transaction } from "../../store/store-view.ts";
 import type { FileTable } from "../file-versions/references.ts";
 import { makeCurrent } from "../file-versions/versions.ts";
+import { checkChangedDrivers } from "../volumes/changed-drivers.ts";
 import { type Failure, hasSpec, runsOnce, serviceOf } from "./judge-step.ts";
 import type { Move } from "./next-move.ts";
 import type { Writes } from "./writes.ts";
@@ -52,6 +53,8 @@ export function writeStep(
     return { serviceId: id, warnings: writes.createService(tx, id, spec, nowMs) };
   }
   if (step.action === "STEP_RECORD") return { serviceId, warnings: record(tx, service, spec) };
+  // The way back of a service lacks this check, and an earlier release may have had its volume elsewhere.
+  if (isRollback) checkChangedDrivers(tx, { id: serviceId, spec }, service.spec);
   const write = isRollback ? writes.returnService : writes.updateService;
   return { serviceId, warnings: write(tx, service, spec, nowMs) };
 }

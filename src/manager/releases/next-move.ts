@@ -3,10 +3,10 @@ import type { ReleaseStep } from "../../gen/skep/ReleaseStep.ts";
 import { timestampMs } from "../../model/time.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import {
-  completion,
   type Failure,
   judgeService,
   judgeStep,
+  runsOnce,
   serviceOf,
   type Verdict,
 } from "./judge-step.ts";
@@ -24,14 +24,16 @@ export type Move =
 export function nextMove(release: Release, view: StoreView, nowMs: number): Move {
   if (release.state === "RELEASE_UNDOING") return nextUndo(release, nowMs);
   const verdicts = release.steps.flatMap((step) => verdictOn(release, step, view, nowMs) ?? []);
-  const step = release.steps.find(({ action, begunAt }) => action !== "STEP_KEEP" && !begunAt);
+  const open = release.steps.filter(({ action, begunAt }) => action !== "STEP_KEEP" && !begunAt);
+  const [step] = open;
+  const gated = open.find(({ action }) => action !== "STEP_REMOVE");
   const gates =
-    step === undefined ? [] : gatesOf(release, step, view, nowMs).map((one) => one.verdict);
+    gated === undefined ? [] : gatesOf(release, gated, view, nowMs).map((one) => one.verdict);
   const all = [...verdicts, ...gates];
   const failure = all.find((verdict) => verdict.kind === "failed");
   if (failure !== undefined) return { ...failure, kind: "fail" };
-  // A service is removed only when the release no longer needs to go back to it.
-  const awaited = step === undefined || step.action === "STEP_REMOVE" ? verdicts : gates;
+  // A service is removed only when the release no longer needs to go back to it, or when its successor can begin.
+  const awaited = gated === undefined ? verdicts : gates;
   if (awaited.every(({ kind }) => kind === "done")) {
     return step === undefined ? { kind: "end" } : { kind: "begin", step };
   }
@@ -78,7 +80,7 @@ export function gatesOf(
     const other = byName.get(name);
     const service = other && serviceOf(view, other);
     // A rollback runs no job, so it waits for none.
-    if (!other || !service || (rollbackTo > 0 && condition === completion)) return [];
+    if (!other || !service || (rollbackTo > 0 && runsOnce(steps, other))) return [];
     const sinceMs = other.begunAt ? timestampMs(other.begunAt) : reachedMs;
     const verdict = judgeService(view, service, condition, { sinceMs, timeoutMs, nowMs });
     return { service: name, verdict };

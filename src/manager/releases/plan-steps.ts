@@ -72,7 +72,10 @@ export function otherServices(
   return { removals, strays: strays.sort() };
 }
 
-/** Makes all changes in a transaction that must not be committed, and returns the warnings. Throws the first refusal. */
+/**
+ * Makes all changes in a transaction that must not be committed, and returns the warnings. Throws the first
+ * refusal, with the name in `details.service`.
+ */
 export function trySteps(
   trial: Transaction,
   steps: readonly ReleaseStep[],
@@ -86,7 +89,10 @@ export function trySteps(
     } catch (cause) {
       if (!isClusterError(cause)) throw cause;
       const message = `service ${step.name} would be refused: ${cause.message}`;
-      throw new ClusterError("INVALID_ARGUMENT", message, { cause });
+      throw new ClusterError("INVALID_ARGUMENT", message, {
+        cause,
+        details: { service: step.name },
+      });
     }
   });
 }

@@ -13,7 +13,7 @@ export function progressOf(release: Release, view: StoreView, nowMs: number): St
     ({ action }) => action !== "STEP_KEEP" && action !== "STEP_RECORD",
   );
   if (release.failure !== null) return steps.flatMap((step) => wayBack(release, step, view, nowMs));
-  const next = steps.find(({ begunAt }) => begunAt === null);
+  const next = steps.find(({ action, begunAt }) => action !== "STEP_REMOVE" && begunAt === null);
   return steps.flatMap((step) => {
     if (step.action === "STEP_REMOVE") return [];
     if (release.state === "RELEASE_DEPLOYED") return shown(step, view, { kind: "done" });

@@ -96,7 +96,7 @@ async function judgeRelease(
   }
 }
 
-/** The services that the deployer has not changed, and to which an administrator has added something by hand. */
+/** The services that the deployer has not changed, and to which an administrator has added something. */
 async function withAdminSettings(
   cluster: ClusterApi,
   deployer: Deployer,
@@ -113,7 +113,10 @@ async function withAdminSettings(
   const present = (await cluster.listReleases({ stack })).releases.find(hasSucceeded);
   const isUnchanged = ({ name, spec, before }: ReleaseStep): boolean => {
     const released = present?.steps.find((step) => step.name === name)?.spec;
-    return isDeepStrictEqual(settingsOf(spec), settingsOf(released ?? withoutBinds(before)));
+    // The release has the bind mounts too if the administrator has deployed them, as the console's editor does.
+    return [released ?? null, withoutBinds(before)].some((one) =>
+      isDeepStrictEqual(settingsOf(spec), settingsOf(one)),
+    );
   };
   return privileged.filter(isUnchanged).map(({ name }) => name);
 }

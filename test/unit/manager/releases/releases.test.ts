@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { must } from "../../../../src/base/assert.ts";
 import type { CreateReleaseRequestInput } from "../../../../src/gen/skep/CreateReleaseRequest.ts";
 import { neededImages } from "../../../../src/manager/images/needed-images.ts";
+import { aNode } from "../../../support/builders.ts";
 import { named, ReleaseCluster, step } from "./release-cluster.ts";
 
 const job = { replicatedJob: { totalCompletions: 1 } };
@@ -173,6 +174,58 @@ describe("releases", () => {
       ["STEP_REMOVE", "STEP_CREATE"],
     );
     assert.deepEqual(cluster.services, ["web web:1 []"]);
+  });
+
+  it("keep a renamed service until the migration before its successor has succeeded", async () => {
+    const endpoint = { ports: [{ targetPort: 80, publishedPort: 8080 }] };
+    const site = { endpoint, replicated: { replicas: 0 } };
+    await cluster.deploy({
+      services: [step("web", "web:1", site), step("once", "migrate:1", job)],
+    });
+    const { id } = service("web");
+    const renamed = (migrate: string) => ({
+      services: [
+        step("migrate", migrate, job),
+        step("app", "app:1", site, { migrate: "service_completed_successfully" }),
+      ],
+    });
+    assert.equal((await cluster.deploy(renamed("migrate-bad:2"))).state, "RELEASE_FAILED");
+    assert.equal(service("web").id, id);
+    const { state, steps } = await cluster.deploy(renamed("migrate:3"));
+    assert.deepEqual(
+      [state, ...steps.map(({ name }) => name)],
+      ["RELEASE_DEPLOYED", "shop_migrate", "shop_web", "shop_app", "shop_once"],
+    );
+  });
+
+  it("roll back although a job that must have started has failed since", async () => {
+    const once = { ...job, task: { restart: { condition: "RESTART_NONE" as const } } };
+    const services = (migrate: string, image: string) => ({
+      services: [
+        step("migrate", migrate, once),
+        step("web", image, {}, { migrate: "service_healthy" }),
+      ],
+    });
+    await cluster.deploy(services("migrate:2", "web:2"));
+    await cluster.deploy(services("migrate:3", "web:3"));
+    await cluster.deploy(services("migrate-bad:4", "web:4"));
+    assert.equal((await cluster.deploy({ isRollback: true })).state, "RELEASE_DEPLOYED");
+  });
+
+  it("do not roll a volume back to a place without its data", async () => {
+    const db = (driverOptions: Record<string, string>) => {
+      const volume = { labels: named("data").annotations.labels, driverOptions };
+      const mounts = [{ type: "VOLUME" as const, source: "shop_data", target: "/d", volume }];
+      const more = { replicated: { replicas: 0 }, task: { container: { mounts } } };
+      return { services: [step("db", "db:1", more)] };
+    };
+    await cluster.deploy(db({}));
+    await cluster.deploy(db({ type: "nfs", device: ":/a" }));
+    const volumes = { copies: [{ name: "shop_data", state: "COPY_EXTERNAL" as const }] };
+    await cluster.memory.store.update((tx) =>
+      tx.create("node", aNode({ id: "holder", description: { volumes } })),
+    );
+    await assert.rejects(cluster.request({ isRollback: true }), /its data is on :\/a/);
   });
 
   it("leave a service that no release has had, unless they prune all", async () => {

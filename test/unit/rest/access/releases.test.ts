@@ -162,6 +162,15 @@ describe("the releases of a deployer", () => {
     }
   });
 
+  it("keep one that an administrator has deployed, as from the console", async () => {
+    const stack = (agent: object, Image: string) => ({
+      Services: [service("shop_agent", agent), service("shop_web", { Image })],
+    });
+    await release("root", stack({ Mounts }, "web:1"));
+    for (const image of ["web:2", "web:3"]) await release("ci", stack({}, image));
+    assert.equal((await inspect("shop_agent")).Spec.TaskTemplate.ContainerSpec?.Mounts?.length, 1);
+  });
+
   it("have builds with only their own tags", async () => {
     const limits: (string | undefined)[] = [];
     daemon.backend.node.builder.build = async ({ limitedTo }) => `sha256:${limits.push(limitedTo)}`;
