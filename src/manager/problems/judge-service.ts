@@ -1,5 +1,7 @@
+import { isDeepStrictEqual } from "node:util";
 import type { Service } from "../../gen/skep/Service.ts";
 import { awaitsFirstRun } from "../../model/job-schedule.ts";
+import { releasesOf } from "../../model/releases.ts";
 import { desiredReplicas, isGlobal, isJob } from "../../model/service-mode.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { causeOf, hasFailed } from "../failures/task-failure.ts";
@@ -8,10 +10,10 @@ import { failedForGood } from "../orchestrator/modes/job-failure.ts";
 import { ofIteration } from "../orchestrator/modes/replicated-job.ts";
 import { nodesOf } from "../orchestrator/service-reconciler.ts";
 import { type Slot, slotKeysOf, slotsOf } from "../orchestrator/slots.ts";
-import { shouldRun } from "../orchestrator/task-facts.ts";
+import { hasEnded, shouldRun, specVersionOf } from "../orchestrator/task-facts.ts";
 import { isUpdating } from "../orchestrator/updates/update.ts";
 import { crashOf, isUp, judgeSlot, type SlotVerdict } from "./judge-slot.ts";
-import type { ProblemKind } from "./problem.ts";
+import { type ProblemKind, serviceSubject } from "./problem.ts";
 
 /** How a service's tasks are doing. `fault.text` continues a sentence that begins with the service's name. */
 export interface ServiceVerdict {
@@ -32,6 +34,7 @@ export interface ServiceVerdict {
 /** Pure: the state of a service in one word, and what is wrong with its tasks. */
 export function judgeService(view: StoreView, service: Service, nowMs: number): ServiceVerdict {
   if (isPlainlyRunning(view, service)) return { state: "running" };
+  if (wasTakenBack(view, service)) return { state: "stopped" };
   const slots = wantedSlots(view, service);
   const context = { view, nowMs, isUpdating: isUpdating(service) };
   const verdicts = slots.map((slot) => judgeSlot(slot, context));
@@ -84,6 +87,20 @@ function isPlainlyRunning(view: StoreView, service: Service): boolean {
     if (shouldRun(task)) running += 1;
   }
   return running >= Math.max(1, desiredReplicas(service));
+}
+
+/**
+ * Whether it is a migration that has failed a deploy. It has got its former spec back without a run (decision 0082), so
+ * its tasks say nothing about it any more. The release is the problem then.
+ */
+function wasTakenBack(view: StoreView, service: Service): boolean {
+  const tasks = view
+    .tasksOfService(service.id)
+    .filter((task) => specVersionOf(task) === specVersionOf(service));
+  if (tasks.length === 0 || !tasks.every(hasEnded)) return false;
+  if (isDeepStrictEqual(tasks[0]?.spec, service.spec?.task)) return false;
+  const releases = releasesOf(view, serviceSubject(service).stack);
+  return releases.some(({ failure }) => tasks.some(({ id }) => id === failure?.taskId));
 }
 
 /** The slots that should have a task: those of a job's current run, or of a global service's nodes. */

@@ -21,15 +21,17 @@ interface Given {
   readonly service?: ServiceInput;
   readonly tasks?: readonly Task[];
   readonly volume?: VolumeInput;
+  readonly releases?: readonly ReleaseInput[];
 }
 
-function storeOf({ cluster, nodes = [], spec, service, tasks, volume }: Given) {
+function storeOf({ cluster, nodes = [], spec, service, tasks, volume, releases = [] }: Given) {
   const memory = createMemoryStore();
   memory.seed("cluster", aCluster(cluster));
   memory.seed("node", aNode(), ...nodes.map(aNode));
   if (tasks) memory.seed("service", aService({ spec: aServiceSpec(spec), ...service }));
   if (tasks) memory.seed("task", ...tasks);
   if (volume) memory.seed("volume", { id: "data", name: "data", ...volume });
+  memory.seed("release", ...releases);
   return memory;
 }
 
@@ -62,6 +64,21 @@ describe("the problems of a service", () => {
   const rolledBack = (seconds: number) =>
     ({ state: "ROLLBACK_COMPLETED", startedAt: ago(seconds), completedAt: ago(seconds) }) as const;
   const up = task("RUNNING", 900);
+  // The task has failed release 1, and release 2 has succeeded since.
+  const migration = (spec: ServiceSpecInput, more: Parameters<typeof task>[3]): Given => ({
+    spec: { ...spec, annotations: { name: "web", labels: { [stackLabel]: "shop" } } },
+    tasks: [task("FAILED", 900, exit1, { ...more, ...once, id: "blamed" })],
+    releases: [
+      {
+        id: "shop/1",
+        stack: "shop",
+        number: 1,
+        state: "RELEASE_FAILED",
+        failure: { taskId: "blamed" },
+      },
+      { id: "shop/2", stack: "shop", number: 2, state: "RELEASE_DEPLOYED" },
+    ],
+  });
 
   const rows: Record<string, [Given, state: string, ...want: RegExp[]]> = {
     "that runs": [{ tasks: [up] }, "running"],
@@ -204,6 +221,13 @@ describe("the problems of a service", () => {
       { ...job, tasks: [task("FAILED", 900, exit1, { ...run, ...once })] },
       "failed",
       /^job: job web has failed: task: non-zero/,
+    ],
+    "that is a job, whose failed deploy was undone": [migration(job.spec, run), "stopped"],
+    "that runs once, and whose failed deploy was undone": [migration({}, {}), "stopped"],
+    "that is a job, and has failed a deploy with its present spec": [
+      migration({ ...job.spec, task: once.spec }, run),
+      "failed",
+      /^job: job web has failed/,
     ],
     "that is a job without a place": [
       { ...job, tasks: [task("PENDING", 9, full, run)] },
