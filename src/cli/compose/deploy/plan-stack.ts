@@ -67,8 +67,11 @@ export function missingExternals(model: StackModel, state: StackState): string[]
   }
   for (const kind of ["secrets", "configs"] as const) {
     const names = new Set(state[kind].map(({ Spec }) => Spec.Name));
-    for (const name of externalFiles(model, kind)) {
-      if (!names.has(name)) problems.push(`${kind.slice(0, -1)} not found: ${name}`);
+    const noun = kind.slice(0, -1);
+    for (const name of externalFiles(model, kind).filter((one) => !names.has(one))) {
+      problems.push(
+        `${noun} not found: ${name}; it is external, so create it first with "skep ${noun} create ${name} FILE"`,
+      );
     }
   }
   return problems;
