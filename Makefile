@@ -8,7 +8,7 @@ help:
 	@awk '/^## / { text = substr($$0, 4); next } text { sub(/:.*/, ""); printf "%-21s %s\n", $$0, text; text = "" }' Makefile
 
 ## Shows a cluster of five hosts on this machine. `make demo KEEP=1` leaves it up.
-demo: deps-cluster compile
+demo: deps-demo compile
 	@node dist/demo/demo.js $(if $(KEEP),--keep)
 
 ## Takes the README's picture of the console, with the demo's cluster.

@@ -18,13 +18,16 @@ import { buildTestImage } from "../test/support/test-image.ts";
 import { until } from "../test/support/until.ts";
 import { webImage } from "../test/support/web-image.ts";
 import { narrator } from "./narrator.ts";
+import { showRoute } from "./route.ts";
+import { showVolume } from "./volume.ts";
 
 // A tour of a real cluster on this machine: five hosts in network namespaces, every figure measured while you watch.
 
 const replicas = 6;
 const port = 8080;
 const requestsPerSecond = 200;
-const { step, say, quote, figure } = narrator();
+const story = narrator();
+const { step, say, quote, figure, timed } = story;
 
 const keep = process.argv.includes("--keep");
 /** With --picture=FILE, the tour ends with a picture of the console as soon as the services run. */
@@ -70,6 +73,9 @@ async function tour(): Promise<void> {
   const next = await killLeader(leader, must(managers[1], "another manager"));
   await killWorker(next, must(workers[1], "another worker"));
   await restartDaemon(must(workers[0], "a worker"));
+  const living = daemons.filter((daemon) => daemon !== workers[1]);
+  await showVolume(story, next);
+  await showRoute(story, next, living);
 }
 
 function showHosts(daemons: readonly TestDaemon[]): void {
@@ -273,13 +279,6 @@ async function sameContainers(daemon: TestDaemon, before: Map<string, number>): 
 
 async function clientContainer(): Promise<TaskContainer> {
   return must((await cluster.containersOf("client", cluster.daemons))[0], "the client");
-}
-
-async function timed<T>(what: string, work: () => Promise<T>): Promise<T> {
-  const start = performance.now();
-  const result = await work();
-  figure(what, `${((performance.now() - start) / 1000).toFixed(2)} s`);
-  return result;
 }
 
 function explainKeep(): void {
