@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { runCommand } from "../../src/base/command.ts";
 import { httpGet, skep, TestCluster } from "../support/test-cluster.ts";
-import { binaries, type TestDaemon } from "../support/test-daemon.ts";
+import { binaries, projectRoot, type TestDaemon } from "../support/test-daemon.ts";
 import type { TestHost } from "../support/test-hosts.ts";
 import { until } from "../support/until.ts";
 import { Customers, type Moment } from "./customers.ts";
@@ -16,12 +16,15 @@ const port = 8080;
 const pageLength = 1000;
 const deployTimeoutMs = 300_000;
 
-/** examples/shop as the stack "shop" of a test cluster, with customers on a further host that runs no daemon. */
+/**
+ * examples/shop with prebuilt.yaml as the stack "shop" of a test cluster, with customers on a further host that runs no
+ * daemon.
+ */
 export class Shop {
   readonly cluster: TestCluster;
   /** The customers' host. */
   readonly outside: TestHost;
-  /** A copy of the example, with a password. */
+  /** A copy of the example, with a password and this suite's compose files. */
   readonly folder: string;
   readonly #givenUp = new Set<number>();
   #customers: Customers | undefined;
@@ -31,6 +34,9 @@ export class Shop {
     this.outside = outside;
     this.folder = join(outside.stateDir, "shop");
     cpSync(shopFolder, this.folder, { recursive: true });
+    for (const file of ["prebuilt.yaml", "traefik.yaml"]) {
+      cpSync(join(projectRoot, "test/app", file), join(this.folder, file));
+    }
     writeFileSync(join(this.folder, "db-password.txt"), `${randomUUID()}\n`);
   }
 
@@ -64,7 +70,7 @@ export class Shop {
     by = this.cluster.first,
     overrides = [] as string[],
   } = {}): Promise<string> {
-    const files = ["compose.yaml", ...overrides].flatMap((file) => ["-c", file]);
+    const files = ["compose.yaml", "prebuilt.yaml", ...overrides].flatMap((file) => ["-c", file]);
     const args = ["stack", "deploy", "--detach=false", ...files, "shop"];
     const { stdout, stderr } = await runCommand(
       binaries.skep,

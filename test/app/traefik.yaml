@@ -1,4 +1,4 @@
-# Puts Traefik in front of the shop: skep stack deploy -c compose.yaml -c traefik.yaml shop
+# Puts Traefik in front of the shop, as the recipe in docs/proxies.md does. It comes after prebuilt.yaml.
 services:
   proxy:
     image: traefik:v3.7.1
@@ -19,5 +19,5 @@ services:
     deploy:
       labels:
         traefik.enable: "true"
-        traefik.http.routers.shop.rule: Host(`${SHOP_HOST:-shop.example.com}`)
+        traefik.http.routers.shop.rule: Host(`shop.example.com`)
         traefik.http.services.shop.loadbalancer.server.port: "8000"
