@@ -637,7 +637,7 @@ describe("the plan of a stack", () => {
       [
         'network "l" is declared as external, but it is not in the ri',
         'network "n" is declared as external, but could not be found.',
-        'secret not found: s; it is external, so create it first with "skep secret create s FILE"',
+        "secret not found: s; it is external, so create it first with",
       ],
     );
   });
