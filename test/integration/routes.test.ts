@@ -197,6 +197,11 @@ describe("routes", function () {
       "/administer": 200,
       "/x/../admin": 400,
       "/x/%2e%2e/admin": 400,
+      "//x/admin": 400,
+      "/\\x/admin": 400,
+      "/;%2Fx/admin": 400,
+      "/;\\..\\admin": 400,
+      "/a;b=c/d//e%2Ff": 200,
     };
     const spellings = [
       "/admin/x",
@@ -213,11 +218,12 @@ describe("routes", function () {
     ]) {
       assert.equal(await statusOf(`http://plain.test${path}`), status, String(path));
     }
-    const headers = { host: "plain.test/ours" };
-    // HAProxy 3.0 refuses such a host by itself.
-    assert.ok(
-      [400, 404].includes((await client.visit("http://plain.test/admin", { headers })).status),
-    );
+    const hosts = ["plain.test/ours", "plain.test:1,b.test", "plain.test:@b.test", "b/.any.test"];
+    for (const host of hosts) {
+      const { status } = await client.visit("http://plain.test/", { headers: { host } });
+      // HAProxy 3.0 refuses some of them by itself.
+      assert.ok([400, 404].includes(status), `${host}: ${status}`);
+    }
   });
 
   it("takes the client's address from the PROXY protocol, only of the named balancers", async () => {
@@ -249,6 +255,8 @@ describe("routes", function () {
     for (const pid of pids) {
       const status = readFileSync(`/proc/${pid}/status`, "utf8");
       assert.match(status, /^Uid:(\s+60780){4}$.*^CapEff:\s+0+$/ms);
+      const files = await node.host.exec(["ls", "-l", `/proc/${pid}/fd`]);
+      assert.ok(!files.includes(node.host.stateDir), `it has files of the daemon: ${files}`);
     }
     const [first, second] = await cluster.containersOf("web");
     const task = (await tasksOf(node, "web")).find(({ ID }) => ID === first?.taskId);
@@ -285,6 +293,14 @@ describe("routes", function () {
       async () => (await seenBy("http://plain.test/")).version === "2",
     );
     assert.equal(await statusOf("http://shop.test/"), 404);
+  });
+
+  it("holds back a healthy task that does not listen on its routed port", async () => {
+    await create("deaf", "--route=deaf.test:8005", "--health-cmd=true", "--health-interval=1s");
+    await until("the task's remark", waitMs, async () =>
+      /nothing listens on the routed port 8005/.test(JSON.stringify(await tasksOf(node, "deaf"))),
+    );
+    await skep(node, "service", "rm", "deaf");
   });
 
   it("outlives the daemon, and is started again when it dies", async () => {

@@ -19,8 +19,8 @@ export interface ListeningWait {
 }
 
 /**
- * Resolves when a task listens on its routed ports. This stands in for a health check: without it, an update would stop
- * the next task while the new one still refuses connections.
+ * Resolves when a task listens on its routed ports. Without this, an update would stop the next task while the new one
+ * refuses the proxy's connections. A health check does not rule that out, because it asks localhost or another port.
  */
 export async function awaitListening(
   { pid, ports, onWait }: ListeningWait,

@@ -91,9 +91,12 @@ export class ContainerTasks implements TaskController {
     const ports = routedPorts(task.serviceAnnotations?.labels);
     if (check === undefined && ports.length === 0) return;
     const decided = new AbortController();
-    const ready = check
-      ? this.#watchHealth(id, check, 0).settled
-      : this.#untilListening(task, ports, AbortSignal.any([signal, decided.signal]));
+    const health = check ? this.#watchHealth(id, check, 0).settled : Promise.resolve("healthy");
+    const ready = health.then((status) =>
+      status === "healthy" && ports.length > 0
+        ? this.#untilListening(task, ports, AbortSignal.any([signal, decided.signal]))
+        : status,
+    );
     const first = await Promise.race([ready, runtime.wait(id, signal)]).finally(() =>
       decided.abort(),
     );

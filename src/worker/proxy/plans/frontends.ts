@@ -40,7 +40,8 @@ function frontend(scheme: "http" | "https", port: number, settings: FrontendSett
     "allow if { stopping }",
     `return status 200 content-type text/plain string "ok\\n" if { path ${healthPath} }`,
     ...challengeRules(acmeThumbprint),
-    "set-var(txn.host) req.fhdr(host),field(1,:),rtrim(.),lower",
+    // Applications build links from this header, and may read "shop.test:1,other.test" as the second name.
+    "set-var(txn.host) req.fhdr(host),field(1,:),rtrim(.),lower if { req.fhdr(host) -m reg '^[A-Za-z0-9_.-]+(:[0-9]*)?$' }",
     "set-var(txn.site) var(txn.host),map_str(hosts.map)",
     "set-var(txn.site) var(txn.host),field(2,.,0),map_str(wildcards.map) unless { var(txn.site) -m found }",
     "set-var(txn.path) path",
@@ -108,4 +109,6 @@ const guardRules = [
   `deny deny_status 400 if ${isGuarded} !{ var(txn.read) -m found }`,
   `deny deny_status 400 if ${isGuarded} { var(txn.read) -m reg '/[.][.]?(/|$)' }`,
   `deny deny_status 403 if ${isGuarded} ${lacksEntry(`var(txn.site),concat(,txn.read,/),map_beg(guards.map,${openRoute})`)}`,
+  // Parsers of URLs read "//x/admin" as a host and "/admin", and they disagree on where a parameter after ";" ends.
+  `deny deny_status 400 if ${isGuarded} { path -m reg -i '^/[/\\x5c]|;[^/]*(\\x5c|%2f|%5c)' }`,
 ];

@@ -134,7 +134,7 @@ describe("the commands for HAProxy", () => {
   });
 });
 
-describe("a routed task without a health check", () => {
+describe("a routed task", () => {
   const line = (local: string, state = "0A") =>
     `   0: ${local} 00000000:0000 ${state} 00000000:00000000\n`;
   for (const [name, tables, want] of [
