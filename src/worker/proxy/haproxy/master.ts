@@ -30,6 +30,15 @@ const unprivileged = [
   ...[`--reuid=${proxyUid}`, `--regid=${proxyUid}`, "--clear-groups"],
   ...["--no-new-privs", "--inh-caps=-all", "--bounding-set=-all"],
 ];
+/**
+ * LevelDB lets every child inherit its files, so HAProxy could write to the Raft log. This closes all but the sockets.
+ * It takes bash, because dash knows no file numbers above 9.
+ */
+const closeOthers = `for path in /proc/self/fd/*; do
+  fd=$\{path##*/}
+  if ((fd >= ${3 + inherited.length})); then exec {fd}>&-; fi
+done
+exec "$@"`;
 
 /** HAProxy's first process, which starts a worker for each configuration. It outlives the daemon. */
 export class Master {
@@ -69,7 +78,7 @@ export class Master {
     const args = [`--net=${namespacePath}`, "setpriv", ...unprivileged, ...haproxy];
     const output = openSync(this.#path("output"), "a", 0o600);
     try {
-      const child = spawn("nsenter", [...args, "-f", configFile], {
+      const child = spawn("bash", ["-c", closeOthers, "-", "nsenter", ...args, "-f", configFile], {
         cwd: this.#folder,
         detached: true,
         stdio: ["ignore", output, output, ...sockets],
