@@ -11,6 +11,7 @@ import { stackLabel } from "../../../model/validate/annotations.ts";
 import type { ClusterApi } from "../../backend/cluster-api.ts";
 import { withDefaults } from "../../translate/services/service-defaults.ts";
 import { serviceSpecJson } from "../../translate/services/service-spec.ts";
+import { withMarkedKey, withPlainKey } from "./build-keys.ts";
 import type { Deployer } from "./deployer.ts";
 import { judgeSpec, onlyScales, readStackNames } from "./judge-service.ts";
 import { networkNeeds, serviceNeeds } from "./spec-needs.ts";
@@ -32,13 +33,19 @@ export function stackReleases(cluster: ClusterApi, deployer: Deployer): Partial<
       const { releases } = await cluster.listReleases(request);
       return { releases: releases.filter(({ stack }) => deployer.deploys(stack)), progress: [] };
     },
-    listBuiltImages: async (request) => cluster.listBuiltImages(own(request)),
+    async listBuiltImages(request) {
+      const { images } = await cluster.listBuiltImages(own(request));
+      return { images: images.map(withPlainKey) };
+    },
     cancelRelease: async (request) => cluster.cancelRelease(own(request)),
     removeReleases: async (request) => cluster.removeReleases(own(request)),
-    async createRelease(request) {
+    async createRelease(given) {
+      const { images } = await cluster.listBuiltImages({ stack: own(given).stack ?? "" });
+      const services = (given.services ?? []).map((step) => withMarkedKey(step, images));
+      const request = { ...given, services, isLimited: true };
       for (let attempt = 1; ; attempt += 1) {
         try {
-          return await judgeAndCreate(cluster, deployer, { ...own(request), isLimited: true });
+          return await judgeAndCreate(cluster, deployer, request);
         } catch (error) {
           if (!isClusterError(error, "OUT_OF_DATE") || attempt === attemptsMax) throw error;
         }
