@@ -12,6 +12,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { Level } from "level";
 import { sleep, systemClock } from "../../src/base/clock.ts";
 import { Jail } from "../../src/worker/volumes/transfer/rsync/jail.ts";
 import {
@@ -182,6 +183,16 @@ memory = mmap.mmap(os.open("mapped", os.O_RDWR), 0); memory[0] = 54; print(flush
     assert.equal((await jail.output.toArray()).join(""), "own\n");
     assert.equal(await jail.ended, 0);
     sh("test ! -e written");
+  });
+
+  it("gives a script none of the files that LevelDB has open", async () => {
+    const database = new Level(join(root, "database"));
+    await database.open();
+    const script = "ls -l /proc/self/fd | grep -c database || :";
+    const jail = new Jail({ folder: source, access: "ro", script, args: [], onMessage: () => {} });
+    const output = (await jail.output.toArray()).join("");
+    await database.close();
+    assert.equal(output, "0\n");
   });
 
   it("names a source that is missing, and leaves the copy alone", async () => {

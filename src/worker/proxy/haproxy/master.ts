@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { type Clock, sleep } from "../../../base/clock.ts";
 import { tryCommand } from "../../../base/command.ts";
 import { ClusterError } from "../../../base/errors.ts";
+import { withoutInheritedFiles } from "../../../base/without-inherited-files.ts";
 import { copyFileOf } from "../../../runtime/container/kept-socket.ts";
 import {
   identifyProcess,
@@ -30,15 +31,6 @@ const unprivileged = [
   ...[`--reuid=${proxyUid}`, `--regid=${proxyUid}`, "--clear-groups"],
   ...["--no-new-privs", "--inh-caps=-all", "--bounding-set=-all"],
 ];
-/**
- * LevelDB lets every child inherit its files, so HAProxy could write to the Raft log. This closes all but the sockets.
- * It takes bash, because dash knows no file numbers above 9.
- */
-const closeOthers = `for path in /proc/self/fd/*; do
-  fd=$\{path##*/}
-  if ((fd >= ${3 + inherited.length})); then exec {fd}>&-; fi
-done
-exec "$@"`;
 
 /** HAProxy's first process, which starts a worker for each configuration. It outlives the daemon. */
 export class Master {
@@ -78,7 +70,8 @@ export class Master {
     const args = [`--net=${namespacePath}`, "setpriv", ...unprivileged, ...haproxy];
     const output = openSync(this.#path("output"), "a", 0o600);
     try {
-      const child = spawn("bash", ["-c", closeOthers, "-", "nsenter", ...args, "-f", configFile], {
+      const [shell, ...closing] = withoutInheritedFiles(3 + inherited.length);
+      const child = spawn(shell, [...closing, "nsenter", ...args, "-f", configFile], {
         cwd: this.#folder,
         detached: true,
         stdio: ["ignore", output, output, ...sockets],

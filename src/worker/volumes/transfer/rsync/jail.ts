@@ -1,6 +1,7 @@
 import { spawn } from "node:child_process";
 import { readdir, readFile } from "node:fs/promises";
 import type { Readable, Writable } from "node:stream";
+import { withoutInheritedFiles } from "../../../../base/without-inherited-files.ts";
 
 /** The rest of a longer line of messages is dropped. */
 const lineLengthMax = 2_000;
@@ -61,7 +62,8 @@ export class Jail {
 
   constructor({ folder, access, workFolder = "", script, args, onMessage }: JailOptions) {
     const words = [...namespaces, enterJail, "sh", folder, access, workFolder, script, ...args];
-    const child = spawn("setpriv", words, { stdio: "pipe" });
+    const [shell, ...closing] = withoutInheritedFiles();
+    const child = spawn(shell, [...closing, "setpriv", ...words], { stdio: "pipe" });
     this.#child = child;
     this.ended = new Promise((resolve) => child.once("close", (code) => resolve(code ?? -1)));
     child.on("error", (error) => onMessage(error.message));
