@@ -71,7 +71,7 @@ async function soak(shop: Shop, durationMs: number): Promise<void> {
 
 async function deploy({ folder }: Shop): Promise<boolean> {
   writeFileSync(join(folder, "web/ballast"), randomBytes(ballastBytes));
-  const files = ["-f", "compose.yaml", "-f", "builds.json"];
+  const files = ["compose.yaml", "prebuilt.yaml", "builds.json"].flatMap((file) => ["-f", file]);
   const args = ["-H", `unix://${cluster.first.socket}`, "deploy", "--quiet", ...files];
   const { exitCode, stdout, stderr } = await tryCommand(binaries.skep, args, {
     cwd: folder,

@@ -109,6 +109,8 @@ export const slowUnitTests = [
   "manager/orchestrator/preparation.test",
   "manager/orchestrator/reconcile-service.property.test",
   "manager/orchestrator/reconcilers.property.test",
+  "manager/problems/failures.test",
+  "manager/releases/",
   "manager/volumes/homes.test",
   "raft/storage/",
   "store/snapshot.test",

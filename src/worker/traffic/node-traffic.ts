@@ -55,14 +55,15 @@ export class NodeTraffic {
   }
 
   #lookLater(): void {
-    const timer = this.#deps.clock.setTimer(intervalMs, async () => {
+    const look = async (): Promise<void> => {
       const proxy = this.#deps.proxy();
       if (proxy !== undefined) {
         this.#tap.listenTo(this.#hasLogs ? proxy.socketPath : undefined);
         await this.meter.measure(proxy);
       }
       if (this.#timer === timer) this.#lookLater();
-    });
+    };
+    const timer = this.#deps.clock.setTimer(intervalMs, () => void look());
     this.#timer = timer;
   }
 }

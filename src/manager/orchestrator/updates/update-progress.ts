@@ -12,14 +12,7 @@ import {
   shouldRun,
   specVersionOf,
 } from "../task-facts.ts";
-
-/** A new task that has failed, or has ended by itself in another way within the monitored time. */
-export interface Failure {
-  readonly taskId: string;
-  readonly atMs: number;
-  /** Set if it has failed by its answers to requests. */
-  readonly reason?: string;
-}
+import type { Failure } from "./update-status.ts";
 
 /** The progress of an update in one slot. */
 export type SlotProgress = Stage & { readonly failure?: Failure };

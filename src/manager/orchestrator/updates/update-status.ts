@@ -7,15 +7,21 @@ import type { UpdateTraffic } from "../../../gen/skep/UpdateTraffic.ts";
 import { rollbackSettings } from "../../../model/rollback-settings.ts";
 import { timestampMs, toTimestamp } from "../../../model/time.ts";
 import type { Action } from "../actions.ts";
-import type { Judgement } from "../judging/judge-update.ts";
 import { specVersionOf } from "../task-facts.ts";
-import type { Failure } from "./update-progress.ts";
 
 // Changes of the update state. Each new spec clears the state, and a manual rollback sets ROLLBACK_STARTED.
 //   none, UPDATE_COMPLETED, ROLLBACK_COMPLETED -> UPDATING    a slot has an outdated task
 //   UPDATING -> UPDATE_COMPLETED                   all slots were updated, and nothing failed for a while
 //   UPDATING -> UPDATE_PAUSED | ROLLBACK_STARTED   too many tasks failed
 //   ROLLBACK_STARTED -> ROLLBACK_COMPLETED | ROLLBACK_PAUSED
+
+/** A new task that has failed, or has ended by itself in another way within the monitored time. */
+export interface Failure {
+  readonly taskId: string;
+  readonly atMs: number;
+  /** Set if it has failed by its answers to requests. */
+  readonly reason?: string;
+}
 
 /** Whether the update is paused until the spec changes or a user resumes it. */
 export function isPaused(service: Service): boolean {
@@ -39,7 +45,7 @@ export function startedAtMs(service: Service): number {
 export function continueUpdate(
   service: Service,
   isActive: boolean,
-  judgement: Judgement | undefined,
+  judgement: { readonly message: string; readonly traffic: UpdateTraffic } | undefined,
   nowMs: number,
 ): Action[] {
   const { message = "update in progress", traffic } = judgement ?? {};

@@ -12,7 +12,6 @@ import { mayRestart } from "../restart-policy.ts";
 import { isRunning, type Slot } from "../slots.ts";
 import { endedByItself, observedAtMs, specVersionOf } from "../task-facts.ts";
 import {
-  type Failure,
   needsUpdate,
   progressOf,
   type SlotProgress,
@@ -21,6 +20,7 @@ import {
 import {
   completeUpdate,
   continueUpdate,
+  type Failure,
   failUpdate,
   isPaused,
   isRollback,

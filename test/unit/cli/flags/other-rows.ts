@@ -359,6 +359,7 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
     rows: { "--filter": [bad("--filter", "web", "key=value")] },
   },
   "image prune": { rest: [], rows: { "--filter": [bad("--filter", "old", "key=value")] } },
+  "route logs": { rest: ["web"], rows: { ...logTimes, "--tail": tail } },
   "route ls": { rest: [], rows: list },
   "system df": { rest: [], rows: inspect },
   "image ls": { rest: [], rows: list },
