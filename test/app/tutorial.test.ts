@@ -131,7 +131,10 @@ describe("docs/tutorial.md, typed as it stands", function () {
     await switchOn(host(3));
     const printed = await reader.follow("Get it back");
     const rows = JSON.parse(printed.slice(printed.indexOf("["))) as { item: string }[];
-    assert.deepEqual(rows.map(({ item }) => item).sort(), ["honey", "wax", ...acknowledged].sort());
+    assert.deepEqual(
+      rows.map(({ item }) => item).sort((a, b) => a.localeCompare(b)),
+      ["honey", "wax", ...acknowledged].sort((a, b) => a.localeCompare(b)),
+    );
     assert.deepEqual(reader.unread, []);
   });
 });

@@ -252,12 +252,22 @@ describe("routes", function () {
 
   it("runs without privileges, reaches only routed ports, and lets no other task reach those", async () => {
     const pids = proxyPids(node);
+    let inspected = 0;
     for (const pid of pids) {
-      const status = readFileSync(`/proc/${pid}/status`, "utf8");
-      assert.match(status, /^Uid:(\s+60780){4}$.*^CapEff:\s+0+$/ms);
-      const files = await node.host.exec(["ls", "-l", `/proc/${pid}/fd`]);
-      assert.ok(!files.includes(node.host.stateDir), `it has files of the daemon: ${files}`);
+      const look = await tryCommand("sh", [
+        "-ec",
+        'ls -l "$0/fd"; cat "$0/status"',
+        `/proc/${pid}`,
+      ]);
+      if (look.exitCode !== 0) continue; // The former worker of a reload has ended meanwhile.
+      inspected += 1;
+      assert.match(look.stdout, /^Uid:(\s+60780){4}$.*^CapEff:\s+0+$/ms);
+      assert.ok(
+        !look.stdout.includes(node.host.stateDir),
+        `it has files of the daemon: ${look.stdout}`,
+      );
     }
+    assert.ok(inspected >= 2, "the first process and a worker");
     const [first, second] = await cluster.containersOf("web");
     const task = (await tasksOf(node, "web")).find(({ ID }) => ID === first?.taskId);
     const address = task?.NetworksAttachments?.[0]?.Addresses?.[0]?.split("/")[0];

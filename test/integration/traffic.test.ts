@@ -156,7 +156,7 @@ describe("the traffic of routes", function () {
       (await tasksOf(node, "shop_web"))
         .filter(({ DesiredState }) => DesiredState === "running")
         .map(({ ID }) => ID)
-        .sort();
+        .sort((a, b) => a.localeCompare(b));
     const before = await running();
     await deploy(500, "20%");
     await untilState("rollback_completed");

@@ -55,7 +55,7 @@ export class RoutedCluster extends ToyCluster {
     return this.serving
       .filter(({ id }) => weights[id] !== 0)
       .map(imageOf)
-      .sort();
+      .sort((a, b) => a.localeCompare(b));
   }
 
   deploy(image: string, change: Partial<RoutedService> = {}): void {

@@ -163,7 +163,7 @@ function outsiderWarnings(tx: Transaction, release: Release, { writes }: MoveCon
 function changesNothing(release: Release, newest: Release): boolean {
   const contentOfRelease = ({ steps, files }: Release) => [
     steps.flatMap(({ spec, dependsOn, buildKey }) => (spec ? { spec, dependsOn, buildKey } : [])),
-    files.map(({ id }) => id).sort(),
+    files.map(({ id }) => id).sort((a, b) => a.localeCompare(b)),
   ];
   return (
     hasSucceeded(newest) &&

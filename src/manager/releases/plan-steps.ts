@@ -69,7 +69,7 @@ export function otherServices(
       removals.push({ ...nothing, ...notBegun, name, action: "STEP_REMOVE", serviceId, before });
     } else strays.push(name);
   }
-  return { removals, strays: strays.sort() };
+  return { removals, strays: strays.sort((a, b) => a.localeCompare(b)) };
 }
 
 /**

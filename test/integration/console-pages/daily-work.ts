@@ -162,10 +162,10 @@ export function dailyWork(current: () => Visit): void {
         return must(volume, "the volume").StaleCopies.some(({ Aside }) => Aside);
       });
       const asked = await requestsUntil(/store_data\/backup$/, 2);
-      assert.deepEqual([...new Set(asked)].sort(), [
-        "/api/swarm/volumes/store_data",
-        "/api/swarm/volumes/store_data/backup",
-      ]);
+      assert.deepEqual(
+        [...new Set(asked)].sort((a, b) => a.localeCompare(b)),
+        ["/api/swarm/volumes/store_data", "/api/swarm/volumes/store_data/backup"],
+      );
     });
 
     it("says that an older daemon lacks a page, and leaves out what it lacks of others", async () => {

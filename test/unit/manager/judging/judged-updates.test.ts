@@ -46,7 +46,10 @@ describe("an update that is judged by traffic", () => {
     assert.deepEqual([cluster.serving.length, cluster.inRotation], [3, ["v1", "v1"]]);
     cluster.deploy("v2");
     cluster.run(3, () => cluster.serving.some((task) => imageOf(task) === "v2"));
-    assert.deepEqual(cluster.serving.map(imageOf).sort(), ["v1", "v1", "v2"]);
+    assert.deepEqual(
+      cluster.serving.map(imageOf).sort((a, b) => a.localeCompare(b)),
+      ["v1", "v1", "v2"],
+    );
   });
 
   it("counts only further tasks once it is resumed", () => {
