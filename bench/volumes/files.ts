@@ -38,7 +38,7 @@ await withHosts(async (hosts) => {
   }
 });
 
-// On a busy machine so many files need more than the default pause. This takes the way out that the error names.
+// On a very busy machine so many files need more than the default pause. This takes the way out that the error names.
 async function backUp({ skep }: BenchHosts): Promise<void> {
   try {
     process.stdout.write(await skep("volume", "backup", "data"));
