@@ -305,6 +305,16 @@ describe("routes", function () {
     assert.equal(await statusOf("http://shop.test/"), 404);
   });
 
+  it("keeps its connections to a task that has come while it ran", async () => {
+    const snmp = `/proc/${proxyPids(node)[0]}/net/snmp`;
+    const opened = () => Number(/^Tcp:(?: -?\d+){4} (\d+)/m.exec(readFileSync(snmp, "utf8"))?.[1]);
+    await cluster.converged("web", 1);
+    const before = opened();
+    const curl = ["curl", "-fs", "--noproxy", "*", "-H", "Host: plain.test"];
+    await node.host.exec([...curl, `http://${node.host.ip}/?[1-6]`]);
+    assert.ok(opened() - before <= 2, `${opened() - before} connections for 6 requests`);
+  });
+
   it("holds back a healthy task that does not listen on its routed port", async () => {
     await create("deaf", "--route=deaf.test:8005", "--health-cmd=true", "--health-interval=1s");
     await until("the task's remark", waitMs, async () =>

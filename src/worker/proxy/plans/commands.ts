@@ -2,6 +2,9 @@ import type { CertificateAssignment } from "../../../gen/skep/CertificateAssignm
 import { certificateFile, certificateLine, pemOf, serverText } from "./config.ts";
 import { type Content, type LoadedBackend, mapNames } from "./content.ts";
 
+/** The defaults of a server in the configuration. One that is added lacks them, and would open a connection per request. */
+const keepsConnections = "pool-max-conn -1 pool-purge-delay 5s";
+
 /** A line of commands must fit HAProxy's buffer of 16 KiB. */
 const lineMax = 8000;
 
@@ -57,7 +60,7 @@ function serverChanges(name: string, before: LoadedBackend | undefined, after: L
     const path = `${name}/${server}`;
     const known = before?.servers.get(server) ?? before?.retired.get(server);
     if (known === undefined) {
-      arrivals.push(`add server ${path} ${serverText(after, state)}`);
+      arrivals.push(`add server ${path} ${serverText(after, state)} ${keepsConnections}`);
       // This computes the cookies again, which a server that is added does not have.
       if (after.isSticky) arrivals.push(`enable dynamic-cookie backend ${name}`);
     } else if (known.weight !== state.weight) arrivals.push(`set weight ${path} ${state.weight}`);
