@@ -113,6 +113,7 @@ export const slowUnitTests = [
   "manager/releases/",
   "manager/volumes/homes.test",
   "raft/storage/",
+  "rpc/proto-codec.test",
   "store/snapshot.test",
   "support/linearizability.test",
 ];
