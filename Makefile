@@ -67,7 +67,7 @@ bench-growth: deps-cluster compile
 bench-soak: deps-cluster deps-builds deps-debian-root deps-disks compile
 	@node dist/bench/soak/main.js
 
-## Measures one manager with 100 to 2,000 agents, which join, idle, run tasks, fail, and reconnect after its restart.
+## Measures one manager with 1,000 and 2,000 agents, which join, idle, run tasks, fail, and reconnect after its restart.
 bench-agents: deps-cluster compile
 	@node dist/bench/agents.js
 

@@ -4,7 +4,6 @@ import { setTimeout as pause } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
 import { must } from "../src/base/assert.ts";
-import { errorMessage } from "../src/base/errors.ts";
 import { nodesOf, skep, tasksOf } from "../test/support/test-cluster.ts";
 import { TestDaemon } from "../test/support/test-daemon.ts";
 import { createHosts, type TestHost, type TestNetwork } from "../test/support/test-hosts.ts";
@@ -12,6 +11,7 @@ import { until } from "../test/support/until.ts";
 import { Crowd } from "./agents-crowd.ts";
 import { type Cost, type Figures, formatCosts, formatTargets } from "./agents-tables.ts";
 import { programPath } from "./member-process.ts";
+import { runBench } from "./run-bench.ts";
 
 // Measures a manager with many agents, each with its own certificate, connection and session. The agents join and stay
 // idle. Then a service is created and updated on them, a tenth of them vanishes, and the manager is killed and
@@ -33,13 +33,7 @@ const joinStep = 100;
 const clockTicksPerSecond = 100;
 
 let network: TestNetwork | undefined;
-for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => void leave());
-try {
-  await main();
-} catch (error) {
-  process.stderr.write(`the bench failed: ${errorMessage(error)}\n`);
-  process.exitCode = 1;
-}
+await runBench(main, () => network?.destroy());
 
 async function main(): Promise<void> {
   const machine = `${cpus().length} cores, Linux ${release()}, Node ${process.version}`;
@@ -235,9 +229,4 @@ function memoryMegabytes({ pid }: TestDaemon, field: "VmRSS" | "VmHWM"): number 
 
 function print(text: string): void {
   process.stdout.write(`${new Date().toISOString().slice(11, 19)} ${text}\n`);
-}
-
-async function leave(): Promise<never> {
-  await network?.destroy();
-  process.exit(130);
 }

@@ -1,11 +1,11 @@
 import { cpus, loadavg, release } from "node:os";
 import { parseArgs } from "node:util";
 import { must } from "../src/base/assert.ts";
-import { errorMessage } from "../src/base/errors.ts";
 import type { DaemonKind } from "../test/support/test-daemon.ts";
 import { createHosts, type TestNetwork } from "../test/support/test-hosts.ts";
 import { installPeer, said } from "./install-peer.ts";
 import { type OrchestrationFigures, runOrchestration } from "./orchestrate-script.ts";
+import { runBench } from "./run-bench.ts";
 
 // Compares a rolling update and scaling in Docker Swarm and in Skep. Usage: orchestrate [--only skepd|dockerd]
 
@@ -19,14 +19,7 @@ const targetRatio = 0.5;
 /** Pause between the two runs, so that the cleanup of the first does not slow down the second. */
 const restMs = 15_000;
 let network: TestNetwork | undefined;
-for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => void leave());
-
-try {
-  await main();
-} catch (error) {
-  process.stderr.write(`the bench failed: ${errorMessage(error)}\n`);
-  process.exitCode = 1;
-}
+await runBench(main, () => network?.destroy());
 
 async function main(): Promise<void> {
   const missing = options.only === "skepd" ? "only skepd was asked for" : await installPeer();
@@ -69,9 +62,4 @@ function seconds(value: number | undefined): string {
 
 function print(text: string): void {
   process.stdout.write(`${text}\n`);
-}
-
-async function leave(): Promise<never> {
-  await network?.destroy();
-  process.exit(130);
 }

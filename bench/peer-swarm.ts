@@ -2,25 +2,18 @@ import { writeFileSync } from "node:fs";
 import { cpus, loadavg, release } from "node:os";
 import { parseArgs } from "node:util";
 import { must } from "../src/base/assert.ts";
-import { errorMessage } from "../src/base/errors.ts";
 import type { DaemonKind } from "../test/support/test-daemon.ts";
 import { createHosts, type TestNetwork } from "../test/support/test-hosts.ts";
 import { runClientScript } from "./client-script.ts";
 import { installPeer, said } from "./install-peer.ts";
+import { runBench } from "./run-bench.ts";
 import { type Figures, formatTable } from "./targets.ts";
 
 // Runs the same client script with Docker Swarm and then with Skep. Usage: peer-swarm [--json FILE]
 
 const { values: options } = parseArgs({ options: { json: { type: "string" } } });
 let network: TestNetwork | undefined;
-for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => void leave());
-
-try {
-  await main();
-} catch (error) {
-  process.stderr.write(`the bench failed: ${errorMessage(error)}\n`);
-  process.exitCode = 1;
-}
+await runBench(main, () => network?.destroy());
 
 async function main(): Promise<void> {
   const machine = `${cpus().length} cores, Linux ${release()}, Node ${process.version}`;
@@ -52,9 +45,4 @@ async function run(kind: DaemonKind): Promise<Figures> {
 
 function print(text: string): void {
   process.stdout.write(`${text}\n`);
-}
-
-async function leave(): Promise<never> {
-  await network?.destroy();
-  process.exit(130);
 }

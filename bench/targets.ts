@@ -19,8 +19,8 @@ export interface Row {
 }
 
 export const rows: readonly Row[] = [
-  { key: "init", what: "swarm init", unit: "s" },
-  { key: "join", what: "swarm join as manager, mean of 2", unit: "s" },
+  { key: "init", what: "swarm init", unit: "s", target: { ofPeer: 1 } },
+  { key: "join", what: "swarm join as manager, mean of 2", unit: "s", target: { ofPeer: 1 } },
   {
     key: "create",
     what: "create 30 replicas, to 30/30 running",

@@ -1,10 +1,10 @@
 import { cpus, loadavg, release } from "node:os";
 import { parseArgs } from "node:util";
-import { errorMessage } from "../../src/base/errors.ts";
 import type { DaemonKind } from "../../test/support/test-daemon.ts";
 import { createHosts, type TestNetwork } from "../../test/support/test-hosts.ts";
 import { installPeer, said } from "../install-peer.ts";
 import { median } from "../median.ts";
+import { runBench } from "../run-bench.ts";
 import { type DeployFigures, runDeploys } from "./script.ts";
 
 // Compares `skep deploy` with docker build, push and stack deploy. Usage: main [--rounds 3] [--only skepd|dockerd]
@@ -15,19 +15,14 @@ const { values: options } = parseArgs({
 const ratioMax = 0.5;
 const unchangedSecondsMax = 2;
 let network: TestNetwork | undefined;
-for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => void leave());
-
-try {
-  await main();
-} catch (error) {
-  process.stderr.write(`the bench failed: ${errorMessage(error)}\n`);
-  process.exitCode = 1;
-}
+await runBench(main, () => network?.destroy());
 
 async function main(): Promise<void> {
   const rounds = Number(options.rounds);
   if (!Number.isInteger(rounds) || rounds < 1 || rounds > 20)
     throw new Error("--rounds must be from 1 to 20");
+  if (![undefined, "skepd", "dockerd"].includes(options.only))
+    throw new Error("--only must be skepd or dockerd");
   const missing = options.only === "skepd" ? "only skepd was asked for" : await installPeer();
   if (missing !== undefined) print(`Docker Swarm is skipped: ${missing}`);
   const ours = options.only === "dockerd" ? undefined : await run("skepd", rounds);
@@ -91,9 +86,4 @@ function seconds(value: number): string {
 
 function print(text: string): void {
   process.stdout.write(`${text}\n`);
-}
-
-async function leave(): Promise<never> {
-  await network?.destroy();
-  process.exit(130);
 }

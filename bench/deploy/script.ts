@@ -2,6 +2,7 @@ import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import type { ServiceJson } from "../../src/rest/wire/service.ts";
 import { DeployProject } from "../../test/support/deploy-project.ts";
+import { startRegistry } from "../../test/support/image-hosts.ts";
 import { docker, getJson, sorted } from "../../test/support/test-cluster.ts";
 import { type DaemonKind, TestDaemon } from "../../test/support/test-daemon.ts";
 import type { TestHost } from "../../test/support/test-hosts.ts";
@@ -68,7 +69,7 @@ export async function runDeploys(
     "web/Dockerfile": dockerfile,
     "web/serve.sh": serve("line0"),
   });
-  if (!isSkep) await startRegistry(project, outside);
+  if (!isSkep) await startRegistry(outside);
   const deploy = isSkep ? () => project.skep("deploy") : () => deployWithDocker(project, image);
 
   const taskIds = async () => sorted((await project.tasks()).map(({ ID }) => ID));
@@ -129,17 +130,6 @@ async function deployWithDocker(
     join(folder, "compose.yaml"),
     stack,
   );
-}
-
-async function startRegistry(project: DeployProject, host: TestHost): Promise<void> {
-  const storage = { filesystem: { rootdirectory: join(project.folder, "registry") } };
-  const http = { addr: `${host.ip}:5000` };
-  project.write({ "registry.yml": JSON.stringify({ version: 0.1, storage, http }) });
-  host.spawn("docker-registry", ["serve", join(project.folder, "registry.yml")], {
-    stdio: "ignore",
-  });
-  const ask = () => host.exec(["curl", "-sf", `http://${http.addr}/v2/`]).catch(() => "");
-  await until("the registry", 30_000, ask, 200);
 }
 
 /** Waits until the update has ended and only the replicas run, and then a second longer. */

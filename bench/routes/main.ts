@@ -1,9 +1,9 @@
 import { cpus, loadavg, release } from "node:os";
 import { parseArgs } from "node:util";
-import { errorMessage } from "../../src/base/errors.ts";
 import { TestCluster } from "../../test/support/test-cluster.ts";
 import type { TestHost } from "../../test/support/test-hosts.ts";
 import { median } from "../median.ts";
+import { runBench } from "../run-bench.ts";
 import { timeChanges } from "./changes.ts";
 import { memoryMb, startProxies } from "./proxies.ts";
 import { nginxImage, site, startSite } from "./site.ts";
@@ -20,24 +20,15 @@ const { values: options } = parseArgs({
   },
 });
 let cluster: TestCluster | undefined;
-for (const signal of ["SIGINT", "SIGTERM"] as const) {
-  process.once(
-    signal,
-    () => void Promise.resolve(cluster?.destroy()).finally(() => process.exit(1)),
-  );
-}
-try {
+await runBench(main, () => cluster?.destroy());
+
+async function main(): Promise<void> {
   if (!Object.values(options).every((text) => /^[1-9]\d{0,2}$/.test(text))) {
     throw new Error("each option takes a number from 1 to 999");
   }
   print(`${cpus().length} cores, Linux ${release()}, load average ${loadavg()[0]?.toFixed(1)}`);
   cluster = await TestCluster.create({ managers: 1, images: [nginxImage] });
   await measure(cluster);
-} catch (error) {
-  process.stderr.write(`the bench failed: ${errorMessage(error)}\n`);
-  process.exitCode = 1;
-} finally {
-  await cluster?.destroy();
 }
 
 async function measure({ first: node, network }: TestCluster): Promise<void> {

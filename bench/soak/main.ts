@@ -10,7 +10,8 @@ import { Shop } from "../../test/app/shop.ts";
 import { importBase } from "../../test/app/shop-images.ts";
 import { skep, TestCluster } from "../../test/support/test-cluster.ts";
 import { binaries, type TestDaemon } from "../../test/support/test-daemon.ts";
-import { growthMax, levelsOf } from "./levels.ts";
+import { runBench } from "../run-bench.ts";
+import { growthMax, type Levels, levelsOf } from "./levels.ts";
 
 // Builds and deploys the shop over and over, beside crash loops, on three nodes with disks of 2 GB. Each version has
 // 25 MB of its own, which a node stores packed and unpacked, so without collection the disks would be full before the end.
@@ -22,20 +23,15 @@ const roundMs = 40_000;
 const slow = { timeoutMs: 600_000 };
 
 const cluster = await TestCluster.create({ managers: 1, workers: 2, prepare: giveSmallDisk });
-process.once("SIGINT", () => void cluster.destroy().finally(() => process.exit(130)));
-let shop: Shop | undefined;
-try {
-  shop = await Shop.on(cluster);
-  await soak(shop, Number(options.minutes) * 60_000);
-} finally {
-  await (shop ?? cluster).destroy();
-}
+const shop = await Shop.on(cluster);
+await runBench(soak, () => shop.destroy());
 
-async function soak(shop: Shop, durationMs: number): Promise<void> {
+async function soak(): Promise<void> {
+  const durationMs = Number(options.minutes) * 60_000;
   await importBase(cluster.first);
   const builds = Object.fromEntries(shopParts.map((part) => [part, { build: part }]));
   writeFileSync(join(shop.folder, "builds.json"), JSON.stringify({ services: builds }));
-  let failed = Number(!(await deploy(shop)));
+  let failed = Number(!(await deploy()));
   await shop.open();
   const crash = ["shop-redis:1", "sh", "-c", "head -c 5m /dev/zero >/file; seq 2000; exit 1"];
   await skep(cluster.first, "service", "create", "-d", "--mode=global", "--name=crash", ...crash);
@@ -46,7 +42,7 @@ async function soak(shop: Shop, durationMs: number): Promise<void> {
   }));
   let deploys = 0;
   for (const endMs = performance.now() + durationMs; performance.now() < endMs; deploys += 1) {
-    const [isDeployed] = await Promise.all([deploy(shop), pause(roundMs)]);
+    const [isDeployed] = await Promise.all([deploy(), pause(roundMs)]);
     if (!isDeployed) failed += 1;
     for (const { node, disk, memory } of series) {
       disk.push(diskMegabytes(node));
@@ -66,10 +62,11 @@ async function soak(shop: Shop, durationMs: number): Promise<void> {
   const lost = shop.customers.failures().length;
   console.log(`\n${failed} of ${deploys + 1} deploys and ${lost} orders failed.`);
   console.log(`All ${rows.length} rows are there. Load average: ${loadavg()[2]?.toFixed(1)}.`);
-  if (failed > 0) process.exitCode = 1;
+  if (failed + lost > 0) process.exitCode = 1;
 }
 
-async function deploy({ folder }: Shop): Promise<boolean> {
+async function deploy(): Promise<boolean> {
+  const { folder } = shop;
   writeFileSync(join(folder, "web/ballast"), randomBytes(ballastBytes));
   const files = ["compose.yaml", "prebuilt.yaml", "builds.json"].flatMap((file) => ["-f", file]);
   const args = ["-H", `unix://${cluster.first.socket}`, "deploy", "--quiet", ...files];
@@ -102,7 +99,7 @@ function residentMegabytes({ pid }: TestDaemon): number {
   return Math.round(Number(/^VmRSS:\s+(\d+)/m.exec(status)?.[1]) / 1000);
 }
 
-function printRow(name: string, { thirds, hasLevelledOff }: ReturnType<typeof levelsOf>): void {
+function printRow(name: string, { thirds, hasLevelledOff }: Levels): void {
   console.log(`| ${name} | ${thirds.join(" | ")} | ${hasLevelledOff ? "yes" : "NO"} |`);
   if (!hasLevelledOff) process.exitCode = 1;
 }
