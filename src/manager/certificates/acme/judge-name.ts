@@ -1,4 +1,5 @@
-import { BlockList, isIPv6 } from "node:net";
+import { isIPv6 } from "node:net";
+import { isInSubnets } from "../../../base/http/addresses.ts";
 
 /** What one address of a name has answered on port 80. */
 export type Finding =
@@ -28,6 +29,7 @@ export function judgeAddresses(
     const text = "the name has no address in DNS: give it an A record for each node that serves it";
     return { text, isDoubt: false };
   }
+  const isPrivate = (address: string) => isInSubnets(address, privateSubnets);
   if (!needsPublic || !addresses.every(isPrivate)) return undefined;
   const found = `the name has only private addresses, such as ${addresses[0]}, which the authority cannot reach`;
   return { text: `${found}; if public DNS has others, run ${skip}`, isDoubt: false };
@@ -49,13 +51,4 @@ export function judgeFindings(findings: readonly Finding[]): Obstacle | undefine
   if (failed.length < findings.length) return { text: found, isDoubt: true };
   const remedy = `${record}, or open the port; if only the leader cannot reach it, run ${skip}`;
   return { text: `${found}: ${remedy}`, isDoubt: false };
-}
-
-function isPrivate(address: string): boolean {
-  const familyOf = (ip: string) => (isIPv6(ip) ? "ipv6" : "ipv4");
-  const list = new BlockList();
-  for (const [base = "", prefix] of privateSubnets.map((subnet) => subnet.split("/"))) {
-    list.addSubnet(base, Number(prefix), familyOf(base));
-  }
-  return list.check(address, familyOf(address));
 }
