@@ -3,6 +3,7 @@ import type { Cluster } from "../../gen/skep/Cluster.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { SiteCertificate } from "../../gen/skep/SiteCertificate.ts";
 import { isFeatureAvailable } from "../../model/features/availability.ts";
+import { stackOfSpec } from "../../model/releases.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { Decision, Reconciler } from "../../store/reconcile-loop.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
@@ -13,7 +14,7 @@ import {
   ownFor,
 } from "./own-certificates.ts";
 import { keptUntilMs, planCertificate } from "./plan-certificate.ts";
-import { RoutedHosts, stackOf } from "./routed-hosts.ts";
+import { RoutedHosts } from "./routed-hosts.ts";
 import { ensureSiteCa, fingerprintOf, signForSite } from "./site-ca.ts";
 
 /** Gives each routed host a certificate to serve, as `planCertificate` decides. Its keys are the hosts. */
@@ -63,7 +64,7 @@ export class CertificateReconciler implements Reconciler {
     const facts = {
       host,
       present,
-      own: ownFor(this.#own, host, stackOf(service)),
+      own: ownFor(this.#own, host, stackOfSpec(service.spec)),
       acme: cluster.acme?.spec ?? undefined,
       caFingerprint: cluster.siteCa ? fingerprintOf(cluster.siteCa) : "",
     };
@@ -82,7 +83,7 @@ export class CertificateReconciler implements Reconciler {
 
   #claimOf(service: Service): { hosts: readonly string[]; stack: string } | undefined {
     const hosts = this.#hosts.of(service);
-    return hosts.length === 0 ? undefined : { hosts, stack: stackOf(service) };
+    return hosts.length === 0 ? undefined : { hosts, stack: stackOfSpec(service.spec) };
   }
 
   #routedIn(view: StoreView): Map<string, Service> {

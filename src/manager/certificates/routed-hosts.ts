@@ -2,7 +2,6 @@ import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { routesOf } from "../../model/routes/service-routes.ts";
 import { timestampMs } from "../../model/time.ts";
-import { stackLabel } from "../../model/validate/annotations.ts";
 import type { StoreView } from "../../store/store-view.ts";
 
 /** Finds the hosts of routes, and reads each spec only once. */
@@ -25,9 +24,4 @@ export class RoutedHosts {
     this.#read.set(spec, hosts);
     return hosts;
   }
-}
-
-/** "" for a service outside of stacks. */
-export function stackOf({ spec }: Service): string {
-  return spec?.annotations?.labels[stackLabel] ?? "";
 }

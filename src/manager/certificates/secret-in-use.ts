@@ -1,4 +1,5 @@
 import type { SitePair } from "../../gen/skep/SitePair.ts";
+import { stackOfSpec } from "../../model/releases.ts";
 import { timestampMs } from "../../model/time.ts";
 import { invalid } from "../../model/validate/common-checks.ts";
 import type { StoreView } from "../../store/store-view.ts";
@@ -8,7 +9,7 @@ import {
   OwnCertificates,
   ownFor,
 } from "./own-certificates.ts";
-import { RoutedHosts, stackOf } from "./routed-hosts.ts";
+import { RoutedHosts } from "./routed-hosts.ts";
 
 /**
  * Throws INVALID_ARGUMENT if a route is served with the secret's certificate, and no other secret can take over. No
@@ -24,7 +25,7 @@ export function checkNotServed(view: StoreView, name: string, nowMs: number): vo
   for (const [host, service] of new RoutedHosts().all(view)) {
     const served = view.get("certificate", host)?.served;
     if (served?.issuer !== "ISSUER_SECRET" || served.origin !== name) continue;
-    if (ownFor(others, host, stackOf(service)).length > 0) continue;
+    if (ownFor(others, host, stackOfSpec(service.spec)).length > 0) continue;
     throw invalid(
       `secret '${name}' is in use as the certificate of ${host}`,
       `remove that route first, or run "skep secret update --label-rm ${certificateLabel} ${name}"`,

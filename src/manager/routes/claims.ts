@@ -2,8 +2,8 @@ import { ClusterError } from "../../base/errors.ts";
 import { routeName } from "../../base/routes/route-text.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
+import { stackOfSpec } from "../../model/releases.ts";
 import { isRouted, routesOf } from "../../model/routes/service-routes.ts";
-import { stackLabel } from "../../model/validate/annotations.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { specToReturnTo } from "../orchestrator/needed-objects.ts";
 import { listProxies } from "./route-warnings.ts";
@@ -22,7 +22,7 @@ export function checkRouteClaims(view: StoreView, spec: ServiceSpec, ownId: stri
   if (wanted.length === 0) return;
   const hosts = new Set(wanted.map(({ host }) => host));
   const names = new Set(wanted.map(routeName));
-  const stack = stackOf(spec);
+  const stack = stackOfSpec(spec);
   let count = wanted.length;
   for (const service of view.all("service")) {
     if (service.id === ownId || service.pendingDelete) continue;
@@ -30,7 +30,7 @@ export function checkRouteClaims(view: StoreView, spec: ServiceSpec, ownId: stri
     const routes = routesOf(service.spec?.annotations?.labels);
     count += routes.length;
     const earlier = routesOf(specToReturnTo(service)?.annotations?.labels);
-    const other = stackOf(service.spec);
+    const other = stackOfSpec(service.spec);
     const shared = [...routes, ...earlier].find(({ host }) => hosts.has(host));
     if (shared !== undefined && other !== stack) {
       const owner = other === "" ? `the service ${name}` : `the stack ${other} (service ${name})`;
@@ -70,10 +70,6 @@ function webPortsOf(spec: ServiceSpec | null | undefined): number[] {
     .filter(({ protocol, publishMode }) => protocol === "TCP" && publishMode === "INGRESS")
     .map(({ publishedPort }) => publishedPort)
     .filter((port) => port === 80 || port === 443);
-}
-
-function stackOf(spec: ServiceSpec | null): string {
-  return spec?.annotations?.labels[stackLabel] ?? "";
 }
 
 function refused(text: string): ClusterError {

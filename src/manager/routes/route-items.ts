@@ -5,10 +5,10 @@ import type { ProxyAssignment } from "../../gen/skep/ProxyAssignment.ts";
 import type { RouteAssignment } from "../../gen/skep/RouteAssignment.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import { hasFeature } from "../../model/features/features.ts";
+import { stackOfSpec } from "../../model/releases.ts";
 import { isProxyNode, proxySettingsOf } from "../../model/routes/proxy-nodes.ts";
 import { formerPortsOf, routesOf } from "../../model/routes/service-routes.ts";
 import { timestampMs } from "../../model/time.ts";
-import { stackLabel } from "../../model/validate/annotations.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { routeWeights } from "../orchestrator/judging/weights.ts";
 import { nodesOf } from "../orchestrator/service-reconciler.ts";
@@ -21,7 +21,7 @@ export function routeItem(view: StoreView, service: Service): RouteAssignment | 
   return {
     id,
     serviceName: spec?.annotations?.name ?? "",
-    stack: spec?.annotations?.labels[stackLabel] ?? "",
+    stack: stackOfSpec(spec),
     createdMs: Math.floor(timestampMs(meta?.createdAt ?? null)),
     routes,
     formerPorts: formerPortsOf(routes, service.previousSpec),
