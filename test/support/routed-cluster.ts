@@ -3,8 +3,9 @@ import type { ServiceSpecInput } from "../../src/gen/skep/ServiceSpec.ts";
 import type { Task } from "../../src/gen/skep/Task.ts";
 import type { UpdateConfigInput } from "../../src/gen/skep/UpdateConfig.ts";
 import { TrafficRecords } from "../../src/manager/metrics/traffic-records.ts";
-import { routeWeights, usualWeight } from "../../src/manager/orchestrator/judging/weights.ts";
+import { routeWeights } from "../../src/manager/orchestrator/judging/weights.ts";
 import type { DecisionContext } from "../../src/manager/orchestrator/new-task.ts";
+import { defaultWeight } from "../../src/model/routes/service-routes.ts";
 import type { TableName } from "../../src/store/objects.ts";
 import type { StoreView } from "../../src/store/store-view.ts";
 import { seededRandom } from "./seeded-random.ts";
@@ -88,7 +89,7 @@ export class RoutedCluster extends ToyCluster {
 
   #serve(): void {
     const weights = routeWeights(this.service, this.tasks, this.nodes);
-    const weightOf = ({ id }: Task): number => weights[id] ?? usualWeight;
+    const weightOf = ({ id }: Task): number => weights[id] ?? defaultWeight;
     const { serving } = this;
     const perWeight = this.perSecond() / serving.reduce((sum, task) => sum + weightOf(task), 0);
     const ofOneProxy = () =>

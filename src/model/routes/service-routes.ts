@@ -9,6 +9,9 @@ import { invalid } from "../validate/common-checks.ts";
 
 type Labels = Readonly<Record<string, string>>;
 
+/** The weight of a task that `RouteAssignment.weights` does not list. The leader and the proxies must agree on it. */
+export const defaultWeight = 100;
+
 /** The routes in the labels of a service. A malformed label, which only an earlier version can have stored, has none. */
 export function routesOf(labels: Labels | undefined): Route[] {
   const label = labels?.[routesLabel];

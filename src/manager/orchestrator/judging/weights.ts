@@ -1,12 +1,12 @@
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import { canaryPercentOf } from "../../../model/canary.ts";
+import { defaultWeight } from "../../../model/routes/service-routes.ts";
 import { hasEnded, type NodeLookup, observedState, shouldRun } from "../task-facts.ts";
 import { dirtyTest } from "../updates/dirty.ts";
 import { isPaused } from "../updates/update-status.ts";
 
-/** That of a task which is not listed. */
-export const usualWeight = 100;
+/** HAProxy's limit. */
 const weightMax = 256;
 
 /**
@@ -34,7 +34,7 @@ export function routeWeights(
   if (percent === undefined || old.length === 0 || fresh.length === 0) return weights;
   // Both weights are rounded in favour of the old tasks, which keep their usual one if they can.
   const ratio = (percent * old.length) / ((100 - percent) * fresh.length);
-  const weight = Math.min(weightMax, Math.max(1, Math.floor(usualWeight * ratio)));
+  const weight = Math.min(weightMax, Math.max(1, Math.floor(defaultWeight * ratio)));
   for (const { id } of fresh) weights[id] = weight;
   if (weight > 1 && weight < weightMax) return weights;
   for (const { id } of old) weights[id] = Math.min(weightMax, Math.ceil(weight / ratio));

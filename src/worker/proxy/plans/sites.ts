@@ -3,10 +3,8 @@ import type { EndpointAssignment } from "../../../gen/skep/EndpointAssignment.ts
 import type { Route } from "../../../gen/skep/Route.ts";
 import type { RouteAssignment } from "../../../gen/skep/RouteAssignment.ts";
 import { rankRoutes } from "../../../model/routes/routes-in-force.ts";
-import { portOnTask } from "../../../model/routes/service-routes.ts";
+import { defaultWeight, portOnTask } from "../../../model/routes/service-routes.ts";
 import type { AssignmentSet } from "../../agent/assignment-set.ts";
-
-const defaultWeight = 100;
 
 export interface Server {
   /** "address:port" */

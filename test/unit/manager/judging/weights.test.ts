@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { routeWeights, usualWeight } from "../../../../src/manager/orchestrator/judging/weights.ts";
+import { routeWeights } from "../../../../src/manager/orchestrator/judging/weights.ts";
+import { defaultWeight } from "../../../../src/model/routes/service-routes.ts";
 import { aService, aServiceSpec, aTask, aTaskSpec } from "../../../support/builders.ts";
 
 function weightsOf(percent: number, oldCount: number, freshCount: number): number[] {
@@ -15,7 +16,7 @@ function weightsOf(percent: number, oldCount: number, freshCount: number): numbe
     (task, index) => ({ ...task, id: `t${index}` }),
   );
   const weights = routeWeights(service, tasks, { get: () => undefined });
-  return tasks.map(({ id }) => weights[id] ?? usualWeight);
+  return tasks.map(({ id }) => weights[id] ?? defaultWeight);
 }
 
 describe("the weights of a canary", () => {
@@ -38,6 +39,6 @@ describe("the weights of a canary", () => {
   });
 
   it("are the usual ones without old tasks", () => {
-    assert.deepEqual(weightsOf(10, 0, 2), [usualWeight, usualWeight]);
+    assert.deepEqual(weightsOf(10, 0, 2), [defaultWeight, defaultWeight]);
   });
 });
