@@ -96,16 +96,6 @@ export function routeOptions({ isHttp2, isSticky, servesHttp, allowed }: RouteSp
   ];
 }
 
-/** Whether the text is a DNS name, which may begin with "*.". An IP address is none. */
-export function isRouteHost(text: string): boolean {
-  const labels = text.replace(/^\*\./, "").split(".");
-  return (
-    text.length <= hostMax &&
-    labels.every((label) => /^[a-z\d]([a-z\d-]{0,61}[a-z\d])?$/i.test(label)) &&
-    !/^\d+$/.test(labels.at(-1) ?? "")
-  );
-}
-
 /** An address or subnet as a subnet in canonical form; undefined for any other text. */
 export function readSubnet(text: string): string | undefined {
   const whole = text.includes("/") ? text : `${text}/${familyOf(text) === 4 ? 32 : 128}`;
@@ -120,6 +110,16 @@ export function readSubnet(text: string): string | undefined {
 export function refusal(subject: string, text: string, reason: string): ClusterError {
   const shown = JSON.stringify(text.length > shownMax ? `${text.slice(0, shownMax)}…` : text);
   return new ClusterError("INVALID_ARGUMENT", `${subject} ${shown}: ${reason}`);
+}
+
+/** Whether the text is a DNS name, which may begin with "*.". An IP address is none. */
+function isRouteHost(text: string): boolean {
+  const labels = text.replace(/^\*\./, "").split(".");
+  return (
+    text.length <= hostMax &&
+    labels.every((label) => /^[a-z\d]([a-z\d-]{0,61}[a-z\d])?$/i.test(label)) &&
+    !/^\d+$/.test(labels.at(-1) ?? "")
+  );
 }
 
 function applyOption(route: RouteSpec, option: string, fail: (reason: string) => Error): void {

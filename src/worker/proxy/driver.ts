@@ -95,7 +95,7 @@ export class Driver {
     this.#loaded = undefined;
   }
 
-  /** Changes the worker by commands. Resolves with false if it takes a new one. */
+  /** Changes the worker by commands. Resolves with false if the change needs a reload instead. */
   async change({ head, sites, certificates }: Wanted): Promise<boolean> {
     const loaded = this.#loaded;
     if (loaded?.head !== head) return false;

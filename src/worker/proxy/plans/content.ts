@@ -73,7 +73,14 @@ export function nextContent(
   return { backends, spares, maps: mapsOf(sites, backends), certificates };
 }
 
-/** `frontends.ts` has the rules that read these maps. */
+/**
+ * `frontends.ts` has the rules that read these maps:
+ * - hosts, wildcards: the route's host, by the request's host or by what follows its first label.
+ * - routes: "BACKEND:serve|redirect:GUARD[:SERVICE]", by "HOST/PATH/". GUARD is the route's name if it has `allow`, else
+ *   `openRoute`, and "-" if no route of the host has `allow`. SERVICE is the id of one that has an access log.
+ * - guards: GUARD, by "HOST/PATH/" in lower case.
+ * - allowed: an entry "GUARD|PREFIX" for each of the `hexPrefixes` of the route's subnets.
+ */
 function mapsOf({ routes }: Sites, backends: Content["backends"]): Content["maps"] {
   const names = new Map([...backends].map(([name, { key }]) => [key, name]));
   const guarded = new Set(routes.flatMap(({ route }) => (route.allowed[0] ? route.host : [])));

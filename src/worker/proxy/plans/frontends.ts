@@ -2,7 +2,7 @@ import type { ProxyAssignment } from "../../../gen/skep/ProxyAssignment.ts";
 import { accessLogRules, accessLogSection, accessLogSettings, silenceRule } from "./access-log.ts";
 import { openRoute } from "./content.ts";
 
-export const healthPath = "/.well-known/skep/health";
+const healthPath = "/.well-known/skep/health";
 const challengePath = "/.well-known/acme-challenge/";
 
 /** An inherited socket that listens. */
