@@ -18,18 +18,6 @@ export function usesFile(task: TaskSpec | null | undefined, table: FileTable, id
   return filesOf(task, table).some(([used]) => used === id);
 }
 
-/** Pure: the spec in which each reference with this name has the version `id`. */
-export function withVersion(
-  spec: ServiceSpec,
-  table: FileTable,
-  name: string,
-  id: string,
-): ServiceSpec {
-  return withFileIds(spec, table, ([before, named]) =>
-    named.toLowerCase() === name.toLowerCase() ? id : before,
-  );
-}
-
 /** Pure: the spec in which each reference has the id that `idOf` gives it. */
 export function withFileIds(
   spec: ServiceSpec,

@@ -34,21 +34,6 @@ export function versionsOf(view: StoreView, table: FileTable, name: string): Fil
   return [...view.all(table)].filter((one) => fileName(one).toLowerCase() === key);
 }
 
-/** The version of the spec's name that has the spec's content, whether it is current or not. */
-export function findVersion(
-  view: StoreView,
-  table: FileTable,
-  spec: FileSpec,
-): FileObject | undefined {
-  const hasContent = (one: FileObject): boolean =>
-    one.spec !== null &&
-    Buffer.compare(one.spec.data, spec.data) === 0 &&
-    (one.spec.templating?.name ?? "") === (spec.templating?.name ?? "");
-  const current = view.byName(table, fileName({ spec }));
-  if (current === undefined || hasContent(current)) return current;
-  return versionsOf(view, table, fileName(current)).find(hasContent);
-}
-
 /**
  * Gives a name the content and labels of `spec`, and changes no service. An earlier version with this content becomes
  * current again, so that its users need not restart. Throws INVALID_ARGUMENT for a wrong spec, and the errors of
@@ -97,8 +82,19 @@ export function makeCurrent(tx: Transaction, table: FileTable, id: string, nowMs
   return true;
 }
 
+/** The version of the spec's name that has the spec's content, whether it is current or not. */
+function findVersion(view: StoreView, table: FileTable, spec: FileSpec): FileObject | undefined {
+  const hasContent = (one: FileObject): boolean =>
+    one.spec !== null &&
+    Buffer.compare(one.spec.data, spec.data) === 0 &&
+    (one.spec.templating?.name ?? "") === (spec.templating?.name ?? "");
+  const current = view.byName(table, fileName({ spec }));
+  if (current === undefined || hasContent(current)) return current;
+  return versionsOf(view, table, fileName(current)).find(hasContent);
+}
+
 /** Throws FAILED_PRECONDITION while a manager is too old, and INVALID_ARGUMENT for a secret of the repository. */
-export function checkMayChange(view: StoreView, table: FileTable, name: string): void {
+function checkMayChange(view: StoreView, table: FileTable, name: string): void {
   requireFeature(view, "file-versions", `${table} ${name}`);
   if (table === "secret") checkNotForRepository(view, name);
 }
