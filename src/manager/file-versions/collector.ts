@@ -2,7 +2,7 @@ import { mayStillRun } from "../../model/may-still-run.ts";
 import type { Reconciler } from "../../store/reconcile-loop.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { servicesThatNeed } from "../orchestrator/needed-objects.ts";
-import { heldIds, holderTables } from "./holders.ts";
+import { heldIds, holderTables, isHeld } from "./holders.ts";
 import { type FileTable, fileTables, usesFile } from "./references.ts";
 
 /** How often a version is looked at while only tasks need it. So the many events of tasks cost nothing here. */
@@ -34,12 +34,6 @@ export const versionCollector: Reconciler = {
     return { changes: [(tx) => tx.remove(table, id)] };
   },
 };
-
-function isHeld(view: StoreView, table: FileTable, id: string): boolean {
-  return holderTables.some((kind) =>
-    [...view.all(kind)].some((object) => heldIds(kind, object, table).includes(id)),
-  );
-}
 
 // A task that has ended may be restarted with its own spec, which the orchestrator knows.
 function isNeededByTask(view: StoreView, table: FileTable, id: string): boolean {

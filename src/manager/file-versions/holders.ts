@@ -1,5 +1,6 @@
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { ObjectOf, TableName } from "../../store/objects.ts";
+import type { StoreView } from "../../store/store-view.ts";
 import { type FileTable, filesOf } from "./references.ts";
 
 /** The objects of a table that keep earlier versions of secrets and configs from being collected. */
@@ -30,4 +31,11 @@ export function heldIds<T extends TableName>(
   if (holder === undefined) return [];
   const references = holder.specsOf(object).flatMap((spec) => filesOf(spec?.task, table));
   return [...references.map(([id]) => id), ...(holder.idsOf?.(object, table) ?? [])];
+}
+
+/** Whether any holder keeps this version. It is a full scan of their tables. */
+export function isHeld(view: StoreView, table: FileTable, id: string): boolean {
+  return holderTables.some((kind) =>
+    [...view.all(kind)].some((object) => heldIds(kind, object, table).includes(id)),
+  );
 }

@@ -2,7 +2,7 @@ import { ClusterError } from "../../base/errors.ts";
 import type { Release } from "../../gen/skep/Release.ts";
 import { hasSucceeded, releasesOf, stackOfSpec } from "../../model/releases.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
-import { heldIds } from "../file-versions/holders.ts";
+import { isHeld } from "../file-versions/holders.ts";
 import { type FileTable, usesFile } from "../file-versions/references.ts";
 import { servicesThatNeed } from "../orchestrator/needed-objects.ts";
 import { checkNotForRepository } from "../repository/spec.ts";
@@ -57,11 +57,8 @@ export function isStackGone(view: StoreView, stack: string): boolean {
 function isLeftOver(view: StoreView, stack: string, table: FileTable, id: string): boolean {
   const file = view.get(table, id);
   if (file === undefined || file.superseded || stackOfSpec(file.spec) !== stack) return false;
-  const isHeld = (["release", "service"] as const).some((kind) =>
-    [...view.all(kind)].some((holder) => heldIds(kind, holder, table).includes(id)),
-  );
-  if (isHeld || servicesThatNeed(view, [], (spec) => usesFile(spec, table, id)).length > 0)
-    return false;
+  if (isHeld(view, table, id)) return false;
+  if (servicesThatNeed(view, [], (spec) => usesFile(spec, table, id)).length > 0) return false;
   try {
     if (table === "secret") checkNotForRepository(view, file.spec?.annotations?.name ?? "");
     return true;
