@@ -3,7 +3,7 @@ import { ClusterError } from "../../base/errors.ts";
 import type { ContentChange } from "../../gen/skep/ContentChange.ts";
 import type { ContentOutcome } from "../../gen/skep/ContentOutcome.ts";
 import type { Service } from "../../gen/skep/Service.ts";
-import { stackLabel } from "../../model/validate/annotations.ts";
+import { stackOfSpec } from "../../model/releases.ts";
 import type { Transaction } from "../../store/store-view.ts";
 import { checkOwnCertificate } from "../certificates/own-certificates.ts";
 import type { FileTable } from "../file-versions/references.ts";
@@ -34,7 +34,7 @@ export function changeFile(
   if (fileName({ spec: wanted }) !== name) throw onlyLabels("");
   const spec = must(stored.spec, "the spec");
   // Two stacks may give their files the same name by accident.
-  if (!change || ![stackOf(stored), ""].includes(change.deployedStack)) {
+  if (!change || ![stackOfSpec(stored.spec), ""].includes(change.deployedStack)) {
     if (wanted.data.length > 0 && Buffer.compare(wanted.data, spec.data) !== 0) {
       const foreign = change ? `${name} does not belong to stack ${change.deployedStack}: ` : "";
       throw onlyLabels(`; ${foreign}change the data with "skep ${table} update ${name} FILE"`);
@@ -49,7 +49,7 @@ export function changeFile(
   const { deployedStack, isLimited, serviceIds } = change;
   if (deployedStack !== "" && !isChanged) return { id };
   const isOutside = (service: Service) =>
-    deployedStack === "" || stackOf(service) !== deployedStack;
+    deployedStack === "" || stackOfSpec(service.spec) !== deployedStack;
   const isAllowed = (service: Service) => !isLimited || serviceIds.includes(service.id);
   const { updated, kept } = rollOut(tx, table, id, (one) => isOutside(one) && isAllowed(one));
   const updatedServices = namesOf(updated);
@@ -62,10 +62,6 @@ export function changeFile(
 // Clients know the first words from Docker.
 function onlyLabels(advice: string): ClusterError {
   return new ClusterError("INVALID_ARGUMENT", `only updates to Labels are allowed${advice}`);
-}
-
-function stackOf({ spec }: Service | FileObject): string {
-  return spec?.annotations?.labels[stackLabel] ?? "";
 }
 
 function namesOf(services: readonly Service[]): string[] {

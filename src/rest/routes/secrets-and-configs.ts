@@ -7,7 +7,7 @@ import type { ListFilters } from "../../gen/skep/ListFilters.ts";
 import type { Secret } from "../../gen/skep/Secret.ts";
 import type { SecretSpec } from "../../gen/skep/SecretSpec.ts";
 import type { Version } from "../../gen/skep/Version.ts";
-import { stackLabel } from "../../model/validate/annotations.ts";
+import { stackOfSpec } from "../../model/releases.ts";
 import type { ClusterApi } from "../backend/cluster-api.ts";
 import { readJson } from "../http/body.ts";
 import { parseFilters } from "../http/filters.ts";
@@ -116,7 +116,7 @@ function routesOf<T extends Secret | Config, Spec extends NonNullable<T["spec"]>
         const spec = kind.readSpec(await readJson(request));
         const { id } = await find(context, param(request, "id"));
         // This is how clients deploy the files of a stack. They look up its id again before they update the services.
-        const deployedStack = spec.annotations?.labels[stackLabel] ?? "";
+        const deployedStack = stackOfSpec(spec);
         const isDeploy = deployedStack !== "" && spec.data.length > 0;
         const update = { version, spec, ...(isDeploy && { content: { deployedStack } }) };
         const answer = await kind.update(context.backend.cluster, id, update);
