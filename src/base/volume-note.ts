@@ -16,3 +16,8 @@ export function isVolumeNote(text: string): boolean {
 export function mentionsVolume(text: string): boolean {
   return new RegExp(`\\b${start.trim()}s? \\S`).test(text);
 }
+
+/** Whether a task's note says that its volume is being copied. That takes as long as it must, so no wait times out. */
+export function isCopyNote(text: string): boolean {
+  return /^volume \S+ is (moving to|being restored on) /.test(text);
+}

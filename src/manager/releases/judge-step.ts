@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import { isCopyNote } from "../../base/volume-note.ts";
 import type { Release } from "../../gen/skep/Release.ts";
 import type { ReleaseStep } from "../../gen/skep/ReleaseStep.ts";
 import type { Service } from "../../gen/skep/Service.ts";
@@ -16,9 +17,6 @@ import { type Standing, standingOf } from "./standing.ts";
 
 export const completion = "service_completed_successfully";
 export const conditions = ["service_started", "service_healthy", completion];
-
-/** The note of a task whose volume is being copied. That takes as long as it must. */
-const volumeUnderWay = /^volume \S+ is (moving to|being restored on) /;
 
 /** The status of an update that goes on with `service resume`. */
 const waitsForPerson = /paused on request$|service resume/;
@@ -97,7 +95,7 @@ export function judgeService(view: StoreView, service: Service, goal: string, wa
   const error = standing.troubled?.status?.err ?? "";
   const said = isUpdating(service) || isHeld ? (service.updateStatus?.message ?? "") : "";
   const note = error || (/^(update in progress|manually)/.test(said) ? "" : said);
-  if (isHeld || volumeUnderWay.test(error)) {
+  if (isHeld || isCopyNote(error)) {
     return { kind: "working", untilMs: Number.POSITIVE_INFINITY, note };
   }
   const untilMs = quietSinceMs(service, standing, wait) + wait.timeoutMs;

@@ -1,6 +1,6 @@
 import { nodeFaultMessage } from "../../../base/node-fault-message.ts";
 import { pullNoteOf } from "../../../base/pull-note.ts";
-import { isVolumeNote } from "../../../base/volume-note.ts";
+import { isCopyNote, isVolumeNote } from "../../../base/volume-note.ts";
 import type { NodeJson } from "../../../rest/wire/node.ts";
 import type { ServiceJson } from "../../../rest/wire/service.ts";
 import type { TaskJson } from "../../../rest/wire/task.ts";
@@ -12,8 +12,6 @@ import { filterQuery, type Session } from "../../session.ts";
 import type { Dependency } from "../schema/dependencies.ts";
 
 const pollMs = 300;
-/** The note of a task whose volume is being copied. That takes as long as it must, so the time does not count. */
-const underWay = /^volume \S+ is (moving to|being restored on) /;
 
 /** The state of a `depends_on` condition. `failed` is the reason why it can no longer be fulfilled. */
 export type Progress = "fulfilled" | "waiting" | { readonly failed: string };
@@ -43,7 +41,7 @@ export async function waitForDependencies(
         );
       }
       const notes = await notesOf(session, id);
-      if (notes.some((note) => underWay.test(note))) deadlineMs = session.now() + timeoutMs;
+      if (notes.some(isCopyNote)) deadlineMs = session.now() + timeoutMs;
       if (session.now() > deadlineMs) {
         throw new Error(
           `service ${step.name} waited ${timeoutMs / 1000} s for ${service} (${condition}); see \`skep service ps ${service}\`, and deploy again`,
