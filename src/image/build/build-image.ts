@@ -13,7 +13,7 @@ import { triggersOfImage } from "./buildah/image-configs.ts";
 import { runtimeWrapper } from "./buildah/runtime-wrapper.ts";
 import { takeImage } from "./buildah/take-image.ts";
 import { checkWildcards } from "./check-wildcards.ts";
-import { buildKeyOf, type DeployImages, releaseTags, takeKnownImage } from "./deploy-builds.ts";
+import { buildKeyOf, type DeployImages, markReleaseTags, takeKnownImage } from "./deploy-builds.ts";
 import { argumentKeys } from "./dockerfile/argument-keys.ts";
 import { checkSyntax } from "./dockerfile/check-syntax.ts";
 import { contextPaths } from "./dockerfile/context-paths.ts";
@@ -76,7 +76,7 @@ export async function buildImage(
   if (deploy) {
     const knownId = await takeKnownImage(deploy, request.noCache ? "" : key, tags, deps.images);
     if (knownId !== "" || deploy.isDryRun) return { id: knownId };
-    await releaseTags(deploy, deps.images);
+    await markReleaseTags(deploy, deps.images);
   }
 
   const renewed = await withRenewals(

@@ -48,7 +48,7 @@ export async function takeKnownImage(
  * Lets the images of earlier deploys go when their releases do, even if each has a tag of its own. A new image is not
  * marked so at once, because nothing needs it until its release is made.
  */
-export async function releaseTags({ known }: DeployBuild, images: DeployImages): Promise<void> {
+export async function markReleaseTags({ known }: DeployBuild, images: DeployImages): Promise<void> {
   for (const { tag, digest } of known.map(({ reference }) => imageKey(reference))) {
     const local = images.storedImages().find((image) => image.id === digest);
     if (!local?.tags.includes(tag)) continue;

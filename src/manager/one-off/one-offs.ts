@@ -77,7 +77,7 @@ export class OneOffs {
       const write = async (output: ExecOutput): Promise<void> => {
         if (typeof output.exitCode === "number") exit = output;
         else await toCaller.write(output);
-        // They follow the first message, which says that the command has started.
+        // The warnings follow the first message, which says that the command has started.
         for (const text of output.error === "" ? warnings.splice(0) : [])
           await toCaller.write({ ...output, stderr: Buffer.from(text) });
       };

@@ -149,6 +149,7 @@ function outsiderWarnings(tx: Transaction, release: Release, { writes }: MoveCon
     : "is updated when the release has succeeded";
   return release.files.flatMap(({ table, name, id, outcome }) => {
     if (outcome !== "changed") return [];
+    // With no service chosen, this writes nothing and only lists the users.
     const users = writes.rollOutFile(tx, table as FileTable, id, () => false).kept;
     return users
       .filter((user) => !own.has(user.id))

@@ -142,7 +142,7 @@ function undoStep(
   return serviceId;
 }
 
-// The version of the spec stays, so the orchestrator sees no reason for a new task.
+// Gives a job a spec without a new run: the version of the spec stays, so the orchestrator sees no change.
 function record(tx: Transaction, service: Service, spec: ServiceSpec): string[] {
   tx.update("service", { ...service, spec });
   return [];

@@ -23,6 +23,7 @@ export function progressOf(release: Release, view: StoreView, nowMs: number): St
     const gate = gates.find(({ verdict: { kind } }) => kind !== "done");
     const why =
       gate?.verdict.kind === "working" && gate.verdict.note ? `: ${gate.verdict.note}` : "";
+    // A service that the release has not changed has no line of its own to say what is wrong.
     const isKept = release.steps.some(({ name, begunAt }) => name === gate?.service && !begunAt);
     const note = gate === undefined ? "" : `for ${gate.service}${isKept ? why : ""}`;
     return { name: step.name, state: "waiting", readyTasks: 0, wantedTasks: 0, note };

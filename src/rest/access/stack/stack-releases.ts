@@ -128,7 +128,7 @@ async function withAdminSettings(
   return privileged.filter(isUnchanged).map(({ name }) => name);
 }
 
-// They may not exist yet, and belong to the stack anyway.
+// The release's own networks, secrets and configs need no right, and may not exist yet to be looked up.
 function withoutOwnObjects(spec: ServiceSpec, { networks, files }: Release): ServiceSpec {
   const { task } = spec;
   if (!task?.container) return spec;
