@@ -1,5 +1,6 @@
-import { type Clock, sleep } from "../../base/clock.ts";
+import type { Clock } from "../../base/clock.ts";
 import type { Problem } from "../../gen/skep/Problem.ts";
+import { Slice } from "../../scheduler/slice.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { swarmBackupProblems, volumeBackupProblems } from "./backup-problems.ts";
 import { nodeProblems, quorumProblems } from "./node-problems.ts";
@@ -34,12 +35,10 @@ export function* findProblems(view: StoreView, nowMs: number): Generator<readonl
 /** Collects the result of `findProblems` without blocking the event loop. */
 export async function listProblems(view: StoreView, clock: Clock): Promise<Problem[]> {
   const problems: Problem[] = [];
-  let sliceStartMs = clock.monotonic();
+  const slice = new Slice(clock, sliceMs);
   for (const found of findProblems(view, clock.now())) {
     problems.push(...found);
-    if (clock.monotonic() - sliceStartMs < sliceMs) continue;
-    await sleep(clock, 0);
-    sliceStartMs = clock.monotonic();
+    if (slice.isTimeUp()) await slice.pause();
   }
   const more = problems.splice(problemsMax).length;
   if (more > 0) problems.push(problemOf(theSwarm, "more", `${more} more problems are not listed`));
