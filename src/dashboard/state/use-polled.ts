@@ -24,19 +24,11 @@ interface State<T> {
 
 /** Repeats a GET request of the daemon's API while the tab is visible. `path` may have a query. */
 export function usePolled<T>(path: string, everyMs = 3000): Polled<T> {
-  return useRequest(path, everyMs, "");
+  return useLoaded(path, "", everyMs);
 }
 
 /** Makes a GET request once for each `revision`, and also every `everyMs` if that is given. */
 export function useLoaded<T>(path: string, revision: string | number, everyMs?: number): Polled<T> {
-  return useRequest(path, everyMs, revision);
-}
-
-function useRequest<T>(
-  path: string,
-  everyMs: number | undefined,
-  revision: string | number,
-): Polled<T> {
   const [state, setState] = useState<State<T>>({ path });
   const [round, setRound] = useState(0);
   useEffect(() => {
