@@ -45,7 +45,7 @@ const groups: readonly Group[] = [
     load: async () => (await import("./commands/status.ts")).addStatusCommand,
   },
   {
-    words: { top: "Show the resource usage of services, nodes and tasks" },
+    words: { top: "Show the resource usage and traffic of services, nodes and tasks" },
     load: async () => (await import("./commands/top.ts")).addTopCommand,
   },
   {
