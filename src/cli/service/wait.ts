@@ -1,13 +1,13 @@
 import type { NodeJson } from "../../rest/wire/node.ts";
 import type { ServiceJson } from "../../rest/wire/service.ts";
-import type { TaskJson } from "../../rest/wire/task.ts";
 import { Progress } from "../output/progress.ts";
 import { patiently } from "../patiently.ts";
 import { pacedPause } from "../pause.ts";
-import { filterQuery, type Session } from "../session.ts";
+import type { Session } from "../session.ts";
 import { type Convergence, convergenceOf } from "./convergence.ts";
 import { isScheduled } from "./skep-labels.ts";
 import { taskFailure } from "./task-failure.ts";
+import { upToDateTasks } from "./up-to-date-tasks.ts";
 
 const pollMs = 200;
 const defaultMonitorMs = 5_000;
@@ -72,8 +72,7 @@ interface Observation {
 
 async function observe(session: Session, serviceId: string): Promise<Observation> {
   const service = await session.client.get<ServiceJson>(`/services/${serviceId}`);
-  const filters = filterQuery([], { service: [serviceId], "up-to-date": ["true"] });
-  const tasks = await session.client.get<TaskJson[]>("/tasks", { filters });
+  const tasks = await upToDateTasks(session, serviceId);
   const nodes = await session.client.get<NodeJson[]>("/nodes");
   return { service, state: convergenceOf(service, tasks, nodes) };
 }

@@ -8,6 +8,7 @@ import { Progress as ShownProgress } from "../../output/progress.ts";
 import { pause } from "../../pause.ts";
 import { convergenceOf, hasSlots, ofCurrentRun } from "../../service/convergence.ts";
 import { taskFailure } from "../../service/task-failure.ts";
+import { upToDateTasks } from "../../service/up-to-date-tasks.ts";
 import { filterQuery, type Session } from "../../session.ts";
 import type { Dependency } from "../schema/dependencies.ts";
 
@@ -68,8 +69,7 @@ export async function progressOf(
   condition: NonNullable<Dependency["condition"]>,
 ): Promise<Progress> {
   const service = await session.client.get<ServiceJson>(`/services/${id}`);
-  const filters = filterQuery([], { service: [id], "up-to-date": ["true"] });
-  const tasks = await session.client.get<TaskJson[]>("/tasks", { filters });
+  const tasks = await upToDateTasks(session, id);
   const nodes = await session.client.get<NodeJson[]>("/nodes");
   return conditionProgress(condition, service, tasks, nodes);
 }

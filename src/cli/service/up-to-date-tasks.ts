@@ -1,0 +1,23 @@
+import type { TaskJson } from "../../rest/wire/task.ts";
+import { ApiError } from "../connection/client.ts";
+import { filterQuery, type Session } from "../session.ts";
+
+/**
+ * The tasks that have a service's present spec. Under Docker's name of this filter, skepd hides a task while an update is
+ * being judged (docs/decisions/0080), so that name is only for dockerd, which knows no other.
+ */
+export async function upToDateTasks(
+  { client }: Pick<Session, "client">,
+  serviceId: string,
+): Promise<TaskJson[]> {
+  const list = (name: string) =>
+    client.get<TaskJson[]>("/tasks", {
+      filters: filterQuery([], { service: [serviceId], [name]: ["true"] }),
+    });
+  try {
+    return await list("up-to-date");
+  } catch (error) {
+    if (!(error instanceof ApiError && /invalid filter/i.test(error.message))) throw error;
+    return await list("_up-to-date");
+  }
+}
