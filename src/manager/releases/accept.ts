@@ -1,5 +1,4 @@
 import { createHash } from "node:crypto";
-import { isDeepStrictEqual } from "node:util";
 import { ClusterError, isClusterError } from "../../base/errors.ts";
 import type { CreateReleaseRequest } from "../../gen/skep/CreateReleaseRequest.ts";
 import type { CreateReleaseResponse } from "../../gen/skep/CreateReleaseResponse.ts";
@@ -11,8 +10,8 @@ import { isRouted } from "../../model/routes/service-routes.ts";
 import { objectCodecs } from "../../store/object-codecs.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
 import { type FileTable, filesOf, fileTables } from "../file-versions/references.ts";
-import type { MoveContext } from "./apply-move.ts";
-import { contentOf } from "./content.ts";
+import { type MoveContext, rollOutToOthers } from "./apply-move.ts";
+import { contentOf, haveSameContent } from "./content.ts";
 import { dropSurplus } from "./kept.ts";
 import { otherServices, serviceSteps, trySteps } from "./plan-steps.ts";
 import { putObjects } from "./put-objects.ts";
@@ -75,6 +74,11 @@ export function acceptRelease(
   const basis = basisOf(context.begin(), release);
   if (request.basis !== "" && request.basis !== basis) {
     throw new ClusterError("OUT_OF_DATE", `stack ${stack} was changed a moment ago; try again`);
+  }
+  if (release.files.some(({ outcome }) => outcome === "changed")) {
+    const trial = context.begin();
+    put(trial);
+    for (const file of release.files) rollOutToOthers(trial, release, file, context.writes);
   }
   warnings.push(
     ...strays.map(
@@ -162,16 +166,12 @@ function outsiderWarnings(tx: Transaction, release: Release, { writes }: MoveCon
 
 // A stack that was changed by other means gets a release, so that a later rollback returns to what really ran.
 function changesNothing(release: Release, newest: Release): boolean {
-  const contentOfRelease = ({ steps, files }: Release) => [
-    steps.flatMap(({ spec, dependsOn, buildKey }) => (spec ? { spec, dependsOn, buildKey } : [])),
-    files.map(({ id }) => id).sort((a, b) => a.localeCompare(b)),
-  ];
   return (
     hasSucceeded(newest) &&
     release.steps.every(({ action }) => action === "STEP_KEEP") &&
     release.files.every(({ outcome }) => outcome === "unchanged") &&
     !release.networks.some(({ isNew }) => isNew) &&
-    isDeepStrictEqual(contentOfRelease(release), contentOfRelease(newest))
+    haveSameContent(release, newest)
   );
 }
 

@@ -148,14 +148,30 @@ function record(tx: Transaction, service: Service, spec: ServiceSpec): string[] 
   return [];
 }
 
+/** Gives a release's new version of a secret or config to its users outside the release. Throws if one cannot take it. */
+export function rollOutToOthers(
+  tx: Transaction,
+  { steps, isLimited }: Release,
+  { table, id, beforeId }: Release["files"][number],
+  writes: Writes,
+): void {
+  if (isLimited || beforeId === "") return;
+  const own = new Set(steps.map(({ serviceId }) => serviceId));
+  writes.rollOutFile(tx, table as FileTable, id, (user) => !own.has(user.id));
+}
+
 function ended(tx: Transaction, release: Release, { writes, nowMs }: MoveContext): Release {
   const hasFailed = release.state === "RELEASE_UNDOING";
-  const own = new Set(release.steps.map(({ serviceId }) => serviceId));
-  for (const { name, id, beforeId, ...file } of release.files) {
+  for (const file of release.files) {
     const table = file.table as FileTable;
-    if (beforeId === "" || tx.byName(table, name)?.id !== id) continue;
-    if (hasFailed) restoreVersion(tx, table, beforeId, nowMs);
-    else if (!release.isLimited) writes.rollOutFile(tx, table, id, (user) => !own.has(user.id));
+    if (file.beforeId === "" || tx.byName(table, file.name)?.id !== file.id) continue;
+    try {
+      if (hasFailed) makeCurrent(tx, table, file.beforeId, nowMs);
+      else rollOutToOthers(tx, release, file, writes);
+    } catch (error) {
+      // Since the release was accepted, a user has removed the version, or has put the name to a use that it does not fit.
+      if (!isClusterError(error)) throw error;
+    }
   }
   return {
     ...release,
@@ -164,15 +180,6 @@ function ended(tx: Transaction, release: Release, { writes, nowMs }: MoveContext
     steps: release.steps.map((step) => ({ ...step, before: null })),
     files: release.files.map((file) => ({ ...file, beforeId: "" })),
   };
-}
-
-function restoreVersion(tx: Transaction, table: FileTable, id: string, nowMs: number): void {
-  try {
-    makeCurrent(tx, table, id, nowMs);
-  } catch (error) {
-    // A user has removed the version, or the name has come into a use in which it cannot change.
-    if (!isClusterError(error)) throw error;
-  }
 }
 
 function withStep(release: Release, step: ReleaseStep, change: Partial<ReleaseStep>): Release {

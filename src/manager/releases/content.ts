@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { ClusterError } from "../../base/errors.ts";
 import type { CreateReleaseRequest } from "../../gen/skep/CreateReleaseRequest.ts";
 import type { NetworkSpec } from "../../gen/skep/NetworkSpec.ts";
@@ -48,7 +49,19 @@ export function contentOf(request: CreateReleaseRequest, releases: readonly Rele
   return { origin, rollbackTo: 0, services, networks, files };
 }
 
-/** Pure: without a number, each rollback goes further back, and never returns to a release that one has left. */
+/** Pure: whether two releases have the same services, and the same versions of secrets and configs. */
+export function haveSameContent(a: Release, b: Release): boolean {
+  const comparable = ({ steps, files }: Release) => [
+    steps.flatMap(({ spec, dependsOn, buildKey }) => (spec ? { spec, dependsOn, buildKey } : [])),
+    new Set(files.map(({ id }) => id)),
+  ];
+  return isDeepStrictEqual(comparable(a), comparable(b));
+}
+
+/**
+ * Pure: without a number, each rollback goes further back. It never returns to a release that one has left, and passes
+ * those that equal the present one, as after a failed deploy that was followed by the former files.
+ */
 function rollbackTarget(
   { stack, rollbackTo }: Pick<CreateReleaseRequest, "stack" | "rollbackTo">,
   releases: readonly Release[],
@@ -61,8 +74,13 @@ function rollbackTarget(
   }
   if (releases.length === 0) throw noReleases(stack);
   const good = releases.filter(hasSucceeded);
-  const present = good[0]?.rollbackTo || good[0]?.number;
-  const found = good.find(({ number }) => number < (present ?? 0));
+  const [present] = good;
+  const found =
+    present &&
+    good.find(
+      (one) =>
+        one.number < (present.rollbackTo || present.number) && !haveSameContent(one, present),
+    );
   if (found !== undefined) return found;
   const message = `stack ${stack} keeps no good release from before the present one; see \`skep stack history ${stack}\``;
   throw new ClusterError("FAILED_PRECONDITION", message);

@@ -263,6 +263,47 @@ describe("releases", () => {
     assert.deepEqual(cluster.services, old);
   });
 
+  it("roll back past a release that equals the present one", async () => {
+    for (const image of ["web:2", "bad:3", "web:2"]) await cluster.deploy(web(image));
+    assert.equal((await cluster.deploy({ isRollback: true })).rollbackTo, 1);
+    assert.deepEqual(cluster.services, old);
+  });
+
+  describe("with a secret that a service of no stack cannot have as a variable", () => {
+    const withKey = (data: string) => ({
+      ...web("web:1"),
+      secrets: [{ ...named("key"), data: Buffer.from(data) }],
+    });
+    const createUser = (secretId: string) => {
+      const file = { name: "env:KEY", uid: "0", gid: "0" };
+      const container = { image: "other:1", secrets: [{ secretId, secretName: "shop_key", file }] };
+      const spec = {
+        annotations: { name: "other" },
+        replicated: { replicas: 1 },
+        task: { container },
+      };
+      return cluster.control.createService({ spec });
+    };
+    let firstId = "";
+
+    beforeEach(async () => {
+      await cluster.deploy(withKey("text"));
+      firstId = cluster.view.byName("secret", "shop_key")?.id ?? "";
+    });
+
+    it("are refused", async () => {
+      await createUser(firstId);
+      await assert.rejects(cluster.request(withKey("a\0b")), /shop_key.*KEY/);
+      assert.equal(cluster.secret("key"), "text");
+    });
+
+    it("still end if that service comes meanwhile", async () => {
+      await cluster.request({ ...withKey("a\0b"), ...web("web:2") });
+      await createUser(firstId);
+      assert.equal((await cluster.finish()).state, "RELEASE_DEPLOYED");
+    });
+  });
+
   it("are bounded, and take with them the images and secrets that only they have", async () => {
     const secret = (name: string, data: string) => ({ ...named(name), data: Buffer.from(data) });
     const needed = (tag: string) =>
