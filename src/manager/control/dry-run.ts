@@ -35,6 +35,7 @@ import { limitWarnings } from "./limit-warnings.ts";
 import { checkPublishedPorts } from "./published-ports.ts";
 import { withFreedName } from "./removed-name.ts";
 import { checkFileNames } from "./service-references.ts";
+import { trafficWarnings } from "./write-service.ts";
 
 const codec = messageCodec<ServiceInput, Service>("Service");
 
@@ -127,6 +128,7 @@ function previewOf(
     ...privilegeWarnings(spec, view.all("node")),
     ...proxyGapWarnings(spec, existing?.spec ?? null),
     ...routeWarnings(view, changed, existing?.spec ?? null),
+    ...trafficWarnings(spec),
   ];
   const facts = { name, refusal, service: changed, warnings };
   const isSame = isDeepStrictEqual(withoutLogin(spec), withoutLogin(existing?.spec));

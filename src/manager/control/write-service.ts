@@ -200,6 +200,7 @@ function jobStatusOf(
   return { ...started, jobIteration: { index } };
 }
 
-function trafficWarnings(spec: ServiceSpec | null): string[] {
+/** Names the settings for traffic that have no effect in this spec. */
+export function trafficWarnings(spec: ServiceSpec | null): string[] {
   return [...canaryWarnings(spec), ...accessLogWarnings(spec)];
 }
