@@ -81,9 +81,12 @@ export function addStackCommands(program: Command, open: OpenSession): void {
       options: DiffOptions,
     ) => {
       if (from === undefined) return await diff(open(), name, options);
-      if (options.composeFile === undefined)
+      if (options.composeFile === undefined && !options.prune && options.resolveImage === "always")
         return await diffReleases(open(), checkStackName(name), from, to);
-      throw new ClusterError("INVALID_ARGUMENT", "name either compose files or releases, not both");
+      throw new ClusterError(
+        "INVALID_ARGUMENT",
+        "name either compose files or releases, not both; --prune and --resolve-image go with files",
+      );
     },
   );
   withFiles(

@@ -73,7 +73,7 @@ export function addAcmeCommands(swarm: Command, open: OpenSession): void {
 async function set(session: Session, options: SetOptions): Promise<void> {
   const { directory, email, skipNameCheck, nameCheck } = options;
   // An empty value, as from an unset variable of a script, must not mean the public authority.
-  if (directory !== undefined && !/^https:\/\//i.test(directory)) {
+  if (directory !== undefined && !(/^https:\/\//i.test(directory) && URL.canParse(directory))) {
     throw invalid("--directory", directory, "a URL that begins with https://");
   }
   if (skipNameCheck === true && nameCheck === true) {
@@ -82,7 +82,7 @@ async function set(session: Session, options: SetOptions): Promise<void> {
   const ca = options.ca === undefined ? undefined : await readFlagFile("--ca", options.ca);
   if (ca === "") throw invalid("--ca", options.ca ?? "", "a file with a certificate as PEM");
   const { Spec: present } = await session.client.get<AcmeJson>(path);
-  const Directory = directory ?? present?.Directory ?? letsEncrypt;
+  const Directory = directory ? new URL(directory).href : (present?.Directory ?? letsEncrypt);
   const body: AcmeSetJson = {
     Directory,
     Email: email ?? present?.Email ?? "",
