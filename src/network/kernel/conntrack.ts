@@ -18,7 +18,9 @@ const closeWaitDefaultSeconds = "60";
  * 3 and 7 s. Once their entry is deleted, the next packet is balanced again. Established connections stay with
  * their task until it ends.
  */
-const stuckFlows = ["-p udp", "-p tcp --state SYN_SENT"] as const;
+const stuckFlows = { udp: "-p udp", tcp: "-p tcp --state SYN_SENT" } as const;
+
+export type FlowProtocol = keyof typeof stuckFlows;
 
 /**
  * Deletes the conntrack entries of flows to addresses that no longer serve. One process deletes all of them:
@@ -27,12 +29,15 @@ const stuckFlows = ["-p udp", "-p tcp --state SYN_SENT"] as const;
 export async function forgetFlows(
   namespace: Namespace,
   addresses: readonly string[],
+  protocols: readonly FlowProtocol[],
 ): Promise<void> {
   const entries = await listFewFlows(namespace);
   const stuck = entries === undefined ? addresses : withStuckFlows(addresses, entries);
   await deleteFlows(
     namespace,
-    stuck.flatMap((address) => stuckFlows.map((flows) => `${flows} --reply-src ${address}`)),
+    stuck.flatMap((address) =>
+      protocols.map((protocol) => `${stuckFlows[protocol]} --reply-src ${address}`),
+    ),
   );
 }
 

@@ -1,6 +1,7 @@
 import { forEachLimited } from "../../base/async/for-each-limited.ts";
 import { addressOf } from "../../base/ip.ts";
-import { forgetFlows } from "../../network/kernel/conntrack.ts";
+import type { Namespace } from "../../network/kernel/commands.ts";
+import { type FlowProtocol, forgetFlows } from "../../network/kernel/conntrack.ts";
 import { forgetUdpFlows } from "../../network/ports/udp-flows.ts";
 import type { VirtualIps } from "../sandboxes/balancer-rules.ts";
 import type { Sandbox } from "../sandboxes/sandbox.ts";
@@ -27,11 +28,10 @@ export async function rebalanceFlows(
   after: NetworkState,
   { ingressPath, sandboxes, virtualIps }: Balancers,
 ): Promise<void> {
-  const stopped = before === undefined ? [] : stoppedBackends(before, after);
-  if (stopped.length > 0) {
-    const namespaces = new Set([ingressPath, undefined, ...sandboxes.map(({ path }) => path)]);
-    await forEachLimited([...namespaces], concurrencyMax, (path) => forgetFlows(path, stopped));
-  }
+  const searches = before ? planSearches(before, after, { ingressPath, sandboxes }) : [];
+  await forEachLimited(searches, concurrencyMax, ({ path, addresses, protocols }) =>
+    forgetFlows(path, addresses, protocols),
+  );
   const known = new Set(before === undefined ? [] : virtualAddresses(before));
   if (virtualAddresses(after).every((address) => known.has(address))) return;
   await forEachLimited(sandboxes, concurrencyMax, async ({ path, record }) => {
@@ -47,6 +47,54 @@ export async function rebalanceFlows(
       (flow) => added.get(flow.address)?.includes(flow.receiver) === false,
     );
   });
+}
+
+/** A namespace, and the flows that may be stuck in it. */
+export interface FlowSearch {
+  readonly path: Namespace;
+  readonly addresses: readonly string[];
+  readonly protocols: readonly FlowProtocol[];
+}
+
+/**
+ * Pure: where flows can lead to backends that have stopped serving. Each search may walk the kernel's whole table, so a
+ * namespace gets only the addresses to which its rules have led. `PortFlows` looks after UDP through published ports.
+ */
+export function planSearches(
+  before: NetworkState,
+  after: NetworkState,
+  {
+    ingressPath,
+    sandboxes,
+  }: {
+    readonly ingressPath: string | undefined;
+    readonly sandboxes: readonly Pick<Sandbox, "path" | "record">[];
+  },
+): FlowSearch[] {
+  const stopped = stoppedBackends(before, after);
+  if (stopped.size === 0) return [];
+  const ingressId = before.networks.find(({ ingress }) => ingress)?.id ?? "";
+  const inMesh = stopped.get(ingressId) ?? [];
+  const keepsSource = before.services.some(({ ports }) => ports.some((port) => port.keepsSource));
+  const direct = sandboxes.flatMap(({ record: { attachments, bridgeAddress } }) =>
+    keepsSource &&
+    bridgeAddress !== "" &&
+    attachments.some(
+      ({ networkId, address }) => networkId === ingressId && inMesh.includes(addressOf(address)),
+    )
+      ? bridgeAddress
+      : [],
+  );
+  const searches: FlowSearch[] = [
+    { path: ingressPath, addresses: ingressPath === undefined ? [] : inMesh, protocols: ["tcp"] },
+    { path: undefined, addresses: direct, protocols: ["tcp"] },
+    ...sandboxes.map(({ path, record }) => ({
+      path,
+      addresses: record.attachments.flatMap(({ networkId }) => stopped.get(networkId) ?? []),
+      protocols: ["udp", "tcp"] as const,
+    })),
+  ];
+  return searches.filter(({ addresses }) => addresses.length > 0);
 }
 
 function virtualAddresses({ services }: NetworkState): string[] {

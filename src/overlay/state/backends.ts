@@ -33,15 +33,22 @@ export function rotate<T>(values: readonly T[], offset: number): readonly T[] {
   return [...values.slice(start), ...values.slice(0, start)];
 }
 
-/** Pure: addresses of backends that are serving in `before` but not in `after`. */
-export function stoppedBackends(before: NetworkState, after: NetworkState): readonly string[] {
+/** Pure: the addresses of backends that are serving in `before` but not in `after`, by the id of their network. */
+export function stoppedBackends(
+  before: NetworkState,
+  after: NetworkState,
+): ReadonlyMap<string, readonly string[]> {
   const serving = new Set(
     after.endpoints.filter((endpoint) => endpoint.serving).map(({ address }) => address),
   );
-  return before.endpoints
-    .filter((endpoint) => endpoint.serving && !serving.has(endpoint.address))
-    .flatMap(({ address, address6 }) => (address6 ? [address, address6] : address))
-    .map(addressOf);
+  const stopped = new Map<string, string[]>();
+  for (const { networkId, address, address6, serving: served } of before.endpoints) {
+    if (!served || serving.has(address)) continue;
+    const list = stopped.get(networkId) ?? [];
+    list.push(...(address6 ? [address, address6] : [address]).map(addressOf));
+    stopped.set(networkId, list);
+  }
+  return stopped;
 }
 
 /** Pure: the offset at which the load balancer with this name begins, a hash of the name. */

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import type { Chain } from "../../../src/network/kernel/plan-table.ts";
 import { hostNames } from "../../../src/network/names.ts";
+import { planSearches } from "../../../src/overlay/flows/balancer-flows.ts";
 import { planHostRules } from "../../../src/overlay/host/host-rules.ts";
 import { planIngressRules } from "../../../src/overlay/host/ingress-rules.ts";
 import {
@@ -8,7 +9,6 @@ import {
   type VirtualIps,
   virtualIpsByNetwork,
 } from "../../../src/overlay/sandboxes/balancer-rules.ts";
-import { stoppedBackends } from "../../../src/overlay/state/backends.ts";
 import type { NetworkState, SandboxRecord } from "../../../src/overlay/state/network-state.ts";
 import { planPublishedPorts } from "../../../src/overlay/state/published-ports.ts";
 
@@ -222,10 +222,42 @@ describe("planIngressRules", () => {
   });
 });
 
-describe("stoppedBackends", () => {
-  it("returns the addresses that are no longer serving", () => {
-    assert.deepEqual(stoppedBackends(state(true, true), state(true, false)), ["10.0.0.11"]);
-    assert.deepEqual(stoppedBackends(state(true, true), state(true)), ["10.0.0.11"]);
-    assert.deepEqual(stoppedBackends(state(false), state(true)), []);
+describe("planSearches", () => {
+  const sandbox = (path: string, networkId: string, address: string) => ({
+    path,
+    record: {
+      containerId: path,
+      attachments: [{ networkId, address }],
+      hostPorts: [],
+      external: true,
+      bridgeAddress: "172.18.0.7",
+    },
+  });
+  const node = {
+    ingressPath: "mesh",
+    sandboxes: [sandbox("task", "n1", "10.0.0.11/24"), sandbox("other", "n2", "10.0.1.3/24")],
+  };
+  const inMesh = { path: "mesh", addresses: ["10.0.0.11"], protocols: ["tcp"] };
+  const inTask = { path: "task", addresses: ["10.0.0.11"], protocols: ["udp", "tcp"] };
+
+  it("looks for a backend that no longer serves only on its network", () => {
+    for (const after of [state(true, false), state(true)])
+      assert.deepEqual(planSearches(state(true, true), after, node), [inMesh, inTask]);
+  });
+  it("looks for nothing when a backend comes", () => {
+    assert.deepEqual(planSearches(state(false), state(true), node), []);
+  });
+  it("looks on the host for a task of this node if a port leads straight to it", () => {
+    const before = state(true, true);
+    const services = before.services.map((service) => ({
+      ...service,
+      ports: service.ports.map((port) => ({ ...port, keepsSource: true })),
+    }));
+    const onHost = { path: undefined, addresses: ["172.18.0.7"], protocols: ["tcp"] };
+    assert.deepEqual(planSearches({ ...before, services }, state(true), node), [
+      inMesh,
+      onHost,
+      inTask,
+    ]);
   });
 });
