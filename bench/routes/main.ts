@@ -9,13 +9,13 @@ import { memoryMb, startProxies } from "./proxies.ts";
 import { nginxImage, site, startSite } from "./site.ts";
 
 // Compares Skep's proxy with an HAProxy that is configured by hand and with Traefik, and times changes of routes.
-// Usage: main [--seconds 5] [--rounds 3] [--services 200]
+// Usage: main [--seconds 2] [--rounds 15] [--services 200]
 
 const schemes = ["http", "https"] as const;
 const { values: options } = parseArgs({
   options: {
-    seconds: { type: "string", default: "5" },
-    rounds: { type: "string", default: "3" },
+    seconds: { type: "string", default: "2" },
+    rounds: { type: "string", default: "15" },
     services: { type: "string", default: "200" },
   },
 });
@@ -35,7 +35,7 @@ async function measure({ first: node, network }: TestCluster): Promise<void> {
   const outside = await network.addHost();
   const proxies = await startProxies(node, await startSite(node, outside));
   const rates = new Map<string, number[]>();
-  // The proxies take turns, so that a change of the machine's speed hits all alike.
+  // A shared machine's speed changes by a third within seconds. So the turns are short, and each round has its own ratio.
   for (let round = 0; round < Number(options.rounds); round += 1) {
     for (const scheme of schemes) {
       for (const proxy of proxies) {
@@ -50,15 +50,15 @@ async function measure({ first: node, network }: TestCluster): Promise<void> {
     `| | ${names.join(" | ")} | Skep to each other | target | met |\n|${" --- |".repeat(names.length + 4)}`,
   );
   for (const scheme of schemes) {
-    const figures = names.map((name) => median(rates.get(`${scheme} ${name}`) ?? []));
     row(
       `requests a second, ${scheme}`,
-      figures,
+      names.map((name) => rates.get(`${scheme} ${name}`) ?? []),
       "≥ 0.95 ×, ≥ 1.1 ×",
       (hand, traefik) => hand >= 0.95 && traefik >= 1.1,
     );
   }
-  row("memory in MB", proxies.map(memoryMb), "< 0.33 × Traefik", (_, traefik) => traefik < 1 / 3);
+  const memories = proxies.map((proxy) => [memoryMb(proxy)]);
+  row("memory in MB", memories, "< 0.33 × Traefik", (_, traefik) => traefik < 1 / 3);
   for (const proxy of proxies) proxy.stop();
   const times = await timeChanges(node, outside, Number(options.services));
   const slowest = Math.max(...times);
@@ -85,20 +85,21 @@ async function requestsPerSecond(from: TestHost, url: string): Promise<number> {
   return Number(/Requests\/sec: +([\d.]+)/.exec(output)?.[1]);
 }
 
+/** `rounds` has, for each proxy, its figure of each round. */
 function row(
   what: string,
-  figures: readonly number[],
+  rounds: readonly (readonly number[])[],
   target: string,
   isMet: (...ratios: [number, number]) => boolean,
 ): void {
-  const [own = 0, ...others] = figures;
-  const ratios = others.map((other) => own / other);
+  const [own = [], ...others] = rounds;
+  const ratios = others.map((other) => median(other.map((one, at) => (own[at] ?? 0) / one)));
   const [hand = 0, traefik] = ratios;
   const met =
     traefik === undefined ? "unknown without Traefik" : isMet(hand, traefik) ? "yes" : "NO";
   const cells = [
     what,
-    ...figures.map((one) => one.toFixed(0)),
+    ...rounds.map((figures) => median(figures).toFixed(0)),
     ratios.map((one) => `${one.toFixed(2)} ×`).join(", "),
   ];
   print(`| ${[...cells, target, met].join(" | ")} |`);
