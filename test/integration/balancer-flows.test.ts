@@ -85,6 +85,16 @@ describe("connections and UDP flows through load balancers", function () {
     }
   });
 
+  it("leave a task that has stopped serving, also among many other flows", async () => {
+    await apply([udp], "a");
+    const others = "for port in {1..600}; do echo >/dev/udp/127.0.0.1/$port; done; true";
+    await runIn(paths.client, "bash", ["-c", others]);
+    const sender = keepSending(paths.client, virtualIp, 80);
+    await until("an answer of a", 20_000, () => sender.last === "a");
+    await apply([udp], "b");
+    await until("an answer of b", 20_000, () => sender.last === "b");
+  });
+
   it("stay open while other tasks come and go, and after the last task has left the rules", async () => {
     await apply([tcp], "a");
     const sockets = [open(paths.client, virtualIp, 80), open(paths.outside, nodeIp, 9080)];

@@ -1,5 +1,6 @@
 import { createReadStream, existsSync, openSync, readFileSync, writeFileSync } from "node:fs";
 import { text } from "node:stream/consumers";
+import { familyOf } from "../../base/cidr.ts";
 import { errnoCode } from "../../base/errors.ts";
 import { canonicalIp } from "../../base/ip.ts";
 import { inNetworkNamespace } from "../../base/kernel/linux.ts";
@@ -9,6 +10,8 @@ const hostNamespace = "/proc/self/ns/net";
 const settings = "/proc/sys/net/netfilter/nf_conntrack_";
 const listing = "/proc/thread-self/net/nf_conntrack";
 const listedFlowsMax = 512;
+/** The lines of so many entries fit into the output that is kept of a command. */
+const dumpedFlowsMax = 8192;
 /** The kernel's default for how long it tracks a half-closed connection that is silent. */
 const closeWaitDefaultSeconds = "60";
 
@@ -31,7 +34,10 @@ export async function forgetFlows(
   addresses: readonly string[],
   protocols: readonly FlowProtocol[],
 ): Promise<void> {
-  const entries = await listFewFlows(namespace);
+  const isOneWalk = addresses.length * protocols.length === 1;
+  const entries =
+    (await listFewFlows(namespace)) ??
+    (isOneWalk ? undefined : await dumpFlows(namespace, addresses));
   const stuck = entries === undefined ? addresses : withStuckFlows(addresses, entries);
   await deleteFlows(
     namespace,
@@ -103,6 +109,25 @@ async function listFewFlows(namespace: Namespace): Promise<readonly string[] | u
     if (entries.size === count && countFlows(namespace) === count) return [...entries];
   }
   return undefined;
+}
+
+/**
+ * All entries of the addresses' families; undefined if they are too many. The kernel walks its whole table for each
+ * filter of a deletion, and usually nothing is stuck.
+ */
+async function dumpFlows(
+  namespace: Namespace,
+  addresses: readonly string[],
+): Promise<readonly string[] | undefined> {
+  if (countFlows(namespace) > dumpedFlowsMax) return undefined;
+  let lines = "";
+  for (const family of new Set(addresses.map(familyOf))) {
+    const args = ["-L", "-f", `ipv${family}`, "-o", "extended"];
+    const { exitCode, stdout } = await tryIn(namespace, "conntrack", args);
+    if (exitCode !== 0) return undefined;
+    lines += stdout;
+  }
+  return lines.split("\n");
 }
 
 function countFlows(namespace: Namespace): number {
