@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
-import { readdir } from "node:fs/promises";
+import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { KeyedMutex } from "../../../base/async/keyed-mutex.ts";
 import { tryCommand } from "../../../base/command.ts";
@@ -47,6 +47,8 @@ export class Buildah {
   readonly #lock = new KeyedMutex();
   readonly #env: NodeJS.ProcessEnv;
   #isPrepared = false;
+  /** Starting buildah to ask for its version would be a tenth of a small build. */
+  #known: { readonly program: string; readonly version: string } | undefined;
 
   constructor(folder: string, env: NodeJS.ProcessEnv) {
     this.folder = folder;
@@ -82,9 +84,14 @@ export class Buildah {
 
   /** The installed version, such as "1.28.2". Throws FAILED_PRECONDITION when there is none that is new enough. */
   async version(): Promise<string> {
+    const program = await this.#programIdentity();
+    if (this.#known?.program === program) return this.#known.version;
     const { stdout } = await tryCommand("env", ["buildah", "--version"], { env: this.#env });
     const version = /version (\d+\.\d+\.\d+)/.exec(stdout)?.[1];
-    if (version !== undefined && isAtLeast(version, versionMin)) return version;
+    if (version !== undefined && isAtLeast(version, versionMin)) {
+      this.#known = { program, version };
+      return version;
+    }
     throw new ClusterError(
       "FAILED_PRECONDITION",
       `builds need buildah ${versionMin} or later, and this node has ${version ?? "none"}; install the buildah package`,
@@ -143,5 +150,14 @@ export class Buildah {
     this.#imported.clear();
     this.#isPrepared = false;
     await removeFolder(this.folder);
+  }
+
+  /** A text that changes when buildah is installed, replaced or removed. */
+  async #programIdentity(): Promise<string> {
+    const folders = (this.#env["PATH"] ?? "/bin:/usr/bin").split(":");
+    const files = await Promise.all(
+      folders.map((folder) => stat(join(folder, "buildah")).catch(() => undefined)),
+    );
+    return files.map((file) => `${file?.ino} ${file?.ctimeMs}`).join();
   }
 }
