@@ -26,6 +26,10 @@ const defaultLines = [
   "option redispatch 1",
   "timeout connect 1s",
   "timeout http-request 30s",
+  // Earlier versions give a TLS handshake the time of `timeout client`.
+  ".if version_atleast(2.9)",
+  "timeout client-hs 30s",
+  ".endif",
   "timeout http-keep-alive 2m",
   "timeout client 1h",
   "timeout server 1h",
