@@ -129,8 +129,7 @@ async function deploy(session: Session, name: string, flags: DeployFlags): Promi
     await showPlan(session, plan, flags.prune ?? false);
     return;
   }
-  // Only a running release stands in the way, so a daemon that cannot say is no obstacle.
-  checkNoneUnderWay(await listReleases(session, name).catch(() => []));
+  await checkNoRelease(session, name);
   await deployStack(session, plan, {
     prune: flags.prune ?? false,
     withRegistryAuth: flags.withRegistryAuth ?? false,
@@ -139,6 +138,11 @@ async function deploy(session: Session, name: string, flags: DeployFlags): Promi
     quiet: flags.quiet ?? false,
     waitTimeoutMs,
   });
+}
+
+// Only a running release stands in the way, so a daemon that cannot say is no obstacle.
+async function checkNoRelease(session: Session, name: string): Promise<void> {
+  checkNoneUnderWay(await listReleases(session, name).catch(() => []));
 }
 
 async function diff(session: Session, name: string, options: DiffOptions): Promise<void> {
@@ -182,6 +186,7 @@ async function planOf(
   const { model, warnings } = readModel(files, options.build ? "build" : "deploy");
   for (const warning of warnings) session.warn(warning);
   if (!options.build) return await makePlan(session, name, model, when);
+  if (!options.dryRun) await checkNoRelease(session, name);
   const built = await buildImages(session, name, model, options);
   return await makePlan(session, name, built.model, when, built.images);
 }

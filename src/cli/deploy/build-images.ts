@@ -8,8 +8,9 @@ import { sendBuild } from "../build/send-build.ts";
 import type { BuiltImage } from "../compose/deploy/resolve-images.ts";
 import type { StackModel } from "../compose/stack-model.ts";
 import { readFlagBytes } from "../input/flag-file.ts";
+import { isSameReference } from "../input/image-names.ts";
 import type { Session } from "../session.ts";
-import { isSameName, type PlannedBuild, planBuilds, withImageNames } from "./plan-builds.ts";
+import { type PlannedBuild, planBuilds, withImageNames } from "./plan-builds.ts";
 
 /** Of a build whose output is not shown, so many lines are kept for its error. */
 const keptLines = 20;
@@ -56,7 +57,7 @@ export async function buildImages(
   // A service without a build may name an image that another one builds.
   for (const { image = "" } of model.services.map(({ fields }) => fields)) {
     const isOf = ({ images: names, settings }: PlannedBuild) =>
-      [...names, ...(settings.tags ?? [])].some((name) => isSameName(name, image));
+      [...names, ...(settings.tags ?? [])].some((name) => isSameReference(name, image));
     const result = results[builds.findIndex(isOf)];
     if (result !== undefined) images.set(image, result);
   }

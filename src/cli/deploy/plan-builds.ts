@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import { ClusterError } from "../../base/errors.ts";
 import type { BuildFields } from "../compose/schema/decode-service.ts";
 import type { StackModel, StackService } from "../compose/stack-model.ts";
+import { isSameReference } from "../input/image-names.ts";
 
 /** One build, for all services whose settings are the same. */
 export interface PlannedBuild {
@@ -36,7 +37,7 @@ export function planBuilds(stack: string, { services }: StackModel): PlannedBuil
     const image = imageNameOf(stack, service);
     const same = builds.find((build) => isDeepStrictEqual(build.settings, settings));
     const rival = builds.find(
-      (build) => build !== same && build.images.some((one) => isSameName(one, image)),
+      (build) => build !== same && build.images.some((one) => isSameReference(one, image)),
     );
     if (rival !== undefined) {
       const message = `services ${rival.services[0]} and ${name} both build the image ${image}, with other settings; give one another image, or no build`;
@@ -49,11 +50,6 @@ export function planBuilds(stack: string, { services }: StackModel): PlannedBuil
     }
   }
   return builds;
-}
-
-/** Whether two names of images are the same, if a missing tag is "latest". */
-export function isSameName(a: string, b: string): boolean {
-  return a.replace(/:latest$/, "") === b.replace(/:latest$/, "");
 }
 
 // As in Compose. The name of an image allows fewer spellings than those of stacks and services.
