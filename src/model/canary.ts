@@ -1,6 +1,7 @@
 import { canaryLabel, canaryShareShape, readCanaryShare } from "../base/canary-share.ts";
 import type { Service } from "../gen/skep/Service.ts";
 import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
+import { writesToMounts } from "./defaults.ts";
 import { isRouted } from "./routes/service-routes.ts";
 import { desiredReplicas, isReplicated } from "./service-mode.ts";
 import { invalid } from "./validate/common-checks.ts";
@@ -39,11 +40,6 @@ export function canaryWarnings(spec: ServiceSpec | null): string[] {
   ];
 }
 
-// Stop-first protects the data of a slot from a second writer.
 function mayOverlap(spec: ServiceSpec | null): boolean {
-  const mounts = spec?.task?.container?.mounts ?? [];
-  return (
-    spec?.update?.order === "START_FIRST" ||
-    mounts.every(({ type, source, readOnly }) => readOnly || type === "TMPFS" || source === "")
-  );
+  return spec?.update?.order === "START_FIRST" || !writesToMounts(spec);
 }

@@ -5,7 +5,8 @@ import type { RestartCondition } from "../gen/skep/RestartCondition.ts";
 import type { TaskSpec } from "../gen/skep/TaskSpec.ts";
 import type { UpdateConfig } from "../gen/skep/UpdateConfig.ts";
 import type { UpdateOrder } from "../gen/skep/UpdateOrder.ts";
-import type { HasServiceSpec } from "./service-mode.ts";
+import { isRouted } from "./routes/service-routes.ts";
+import { desiredReplicas, type HasServiceSpec } from "./service-mode.ts";
 import { durationMs } from "./time.ts";
 
 // The defaults of `docker service create` and `docker swarm init`.
@@ -64,9 +65,31 @@ export interface UpdateConfigValues {
   readonly order: UpdateOrder;
 }
 
-/** The update configuration of a service. */
-export function updateConfigOf(service: HasServiceSpec): UpdateConfigValues {
-  return updateValues(service.spec?.update);
+/**
+ * The update configuration of a service. If it names no order, and stop-first would leave its routes without a task, it
+ * is start-first, provided that two tasks can run side by side.
+ */
+export function updateConfigOf({ spec }: HasServiceSpec): UpdateConfigValues {
+  const values = updateValues(spec?.update);
+  const hasOrder = spec?.update && !spec.update.hasNoOrder;
+  if (hasOrder || !isRouted(spec) || !replacesAllAtOnce({ spec }, values.parallelism))
+    return values;
+  const hasHostPort = spec?.endpoint?.ports.some(({ publishMode }) => publishMode === "HOST");
+  return hasHostPort || writesToMounts(spec) ? values : { ...values, order: "START_FIRST" };
+}
+
+/** Whether one step of an update takes all tasks of the service. */
+export function replacesAllAtOnce({ spec }: HasServiceSpec, parallelism: number): boolean {
+  const tasks = spec?.global ? Number.POSITIVE_INFINITY : desiredReplicas({ spec });
+  return tasks > 0 && (parallelism === 0 || parallelism >= tasks);
+}
+
+/** Whether the tasks have data that outlasts them, which stop-first protects from a second writer. */
+export function writesToMounts(spec: HasServiceSpec["spec"]): boolean {
+  const mounts = spec?.task?.container?.mounts ?? [];
+  return mounts.some(
+    ({ type, source, readOnly }) => !readOnly && type !== "TMPFS" && source !== "",
+  );
 }
 
 /** The time between the stop signal and SIGKILL, in milliseconds. */

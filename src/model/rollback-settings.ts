@@ -1,6 +1,6 @@
 import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
 import type { UpdateConfig } from "../gen/skep/UpdateConfig.ts";
-import { updateValues } from "./defaults.ts";
+import { updateConfigOf, updateValues } from "./defaults.ts";
 
 /**
  * The settings of a rollback from the spec `undone` to `restored`. Those of the undone spec come first, because the
@@ -14,8 +14,8 @@ export function rollbackSettings(
   const given = [undone?.rollback, restored?.rollback].flatMap((config) => config ?? []);
   const { parallelism, failureAction, maxFailureRatio } = updateValues(given[0]);
   const { delay = null, monitor = null } = given[0] ?? {};
-  const ordered = given.find(({ hasNoOrder }) => !hasNoOrder) ?? (undone ?? restored)?.update;
-  const { order } = updateValues(ordered);
+  const ordered = given.find(({ hasNoOrder }) => !hasNoOrder);
+  const { order } = ordered ?? updateConfigOf({ spec: undone ?? restored });
   return { parallelism, delay, failureAction, monitor, maxFailureRatio, order };
 }
 
@@ -32,6 +32,7 @@ export function rollbackWarnings(spec: ServiceSpec, before: ServiceSpec | null):
 
 function hasGapInRollbacks(spec: ServiceSpec | null): boolean {
   return (
-    spec?.update?.order === "START_FIRST" && rollbackSettings(spec, null).order === "STOP_FIRST"
+    updateConfigOf({ spec }).order === "START_FIRST" &&
+    rollbackSettings(spec, null).order === "STOP_FIRST"
   );
 }

@@ -48,9 +48,9 @@ export function specOfFlags(
   if (files.configs.length > 0) container.Configs = [...files.configs];
   applyTaskFlags(task, flags);
   applyTaskLists(task, flags);
-  const update = updateConfigOf("update", flags, undefined);
+  const update = updateConfigOf("update", flags, spec);
   if (update !== undefined) spec.UpdateConfig = update;
-  const rollback = updateConfigOf("rollback", flags, undefined);
+  const rollback = updateConfigOf("rollback", flags, spec);
   if (rollback !== undefined) spec.RollbackConfig = rollback;
   return spec;
 }

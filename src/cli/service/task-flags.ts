@@ -1,4 +1,5 @@
-import type { TaskSpecJson, UpdateConfigJson } from "../../rest/wire/service.ts";
+import { routesLabel } from "../../base/routes/route-text.ts";
+import type { ServiceSpecJson, TaskSpecJson, UpdateConfigJson } from "../../rest/wire/service.ts";
 import { jsonOfFlags } from "../fields/field-flags.ts";
 import {
   limitFields,
@@ -38,7 +39,7 @@ export function applyTaskFlags(task: TaskSpecJson, flags: ServiceFlags): void {
 export function updateConfigOf(
   kind: "update" | "rollback",
   flags: ServiceFlags,
-  before: UpdateConfigJson | undefined,
+  spec: ServiceSpecJson,
 ): UpdateConfigJson | undefined {
   const changes = jsonOfFlags(kind === "update" ? updateFields : rollbackFields, flags);
   if (isEmpty(changes)) return undefined;
@@ -47,10 +48,16 @@ export function updateConfigOf(
     FailureAction: "pause",
     Monitor: 5e9,
     MaxFailureRatio: 0,
-    ...(kind === "update" && { Order: "stop-first" }),
-    ...before,
+    ...(kind === "update"
+      ? { ...defaultOrderOf(spec), ...spec.UpdateConfig }
+      : spec.RollbackConfig),
     ...changes,
   };
+}
+
+/** Docker's default order. For a service with routes, the daemon chooses. */
+export function defaultOrderOf({ Labels = {} }: ServiceSpecJson): Pick<UpdateConfigJson, "Order"> {
+  return routesLabel in Labels ? {} : { Order: "stop-first" };
 }
 
 function isEmpty(object: object): boolean {

@@ -54,9 +54,9 @@ export function updatedSpec(
   spec.Labels = withRoutes(spec.Labels, "--route-add", flags.routeAdd, flags.routeRm);
   if (flags.replicas !== undefined) setReplicas(spec, parseCount("--replicas", flags.replicas));
   changeEndpoint(spec, flags);
-  const update = updateConfigOf("update", flags, spec.UpdateConfig);
+  const update = updateConfigOf("update", flags, spec);
   if (update !== undefined) spec.UpdateConfig = update;
-  const rollback = updateConfigOf("rollback", flags, spec.RollbackConfig);
+  const rollback = updateConfigOf("rollback", flags, spec);
   if (rollback !== undefined) spec.RollbackConfig = rollback;
   return spec;
 }

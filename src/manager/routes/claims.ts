@@ -1,5 +1,6 @@
 import { ClusterError } from "../../base/errors.ts";
 import { routeName } from "../../base/routes/route-text.ts";
+import type { PortConfig } from "../../gen/skep/PortConfig.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { stackOfSpec } from "../../model/releases.ts";
@@ -53,9 +54,13 @@ export function checkRouteClaims(view: StoreView, spec: ServiceSpec, ownId: stri
 
 function checkProxyPorts(view: StoreView, spec: ServiceSpec, ownId: string): void {
   const had = webPortsOf(view.get("service", ownId)?.spec);
-  for (const port of webPortsOf(spec).filter((one) => !had.includes(one))) {
-    const proxy = listProxies(view).find(({ status }) => status?.ports.includes(port));
-    if (proxy === undefined) continue;
+  for (const { publishedPort: port, publishMode } of webPortsOf(spec)) {
+    if (had.some(({ publishedPort }) => publishedPort === port)) continue;
+    const holders = listProxies(view).filter(({ status }) => status?.ports.includes(port));
+    const [proxy] = holders;
+    // A task with a host port can run on a node that has no proxy.
+    const upCount = [...view.all("node")].filter(({ status }) => status?.state !== "DOWN").length;
+    if (proxy === undefined || (publishMode === "HOST" && holders.length < upCount)) continue;
     const isOthers = ({ id, spec, pendingDelete }: Service) =>
       id !== ownId && !pendingDelete && isRouted(spec);
     if (!isRouted(spec) && ![...view.all("service")].some(isOthers)) return;
@@ -65,11 +70,10 @@ function checkProxyPorts(view: StoreView, spec: ServiceSpec, ownId: string): voi
   }
 }
 
-function webPortsOf(spec: ServiceSpec | null | undefined): number[] {
-  return (spec?.endpoint?.ports ?? [])
-    .filter(({ protocol, publishMode }) => protocol === "TCP" && publishMode === "INGRESS")
-    .map(({ publishedPort }) => publishedPort)
-    .filter((port) => port === 80 || port === 443);
+function webPortsOf(spec: ServiceSpec | null | undefined): PortConfig[] {
+  return (spec?.endpoint?.ports ?? []).filter(
+    ({ protocol, publishedPort }) => protocol === "TCP" && [80, 443].includes(publishedPort),
+  );
 }
 
 function refused(text: string): ClusterError {

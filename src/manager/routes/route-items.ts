@@ -23,7 +23,7 @@ export function routeItem(view: StoreView, service: Service): RouteAssignment | 
     serviceName: spec?.annotations?.name ?? "",
     stack: stackOfSpec(spec),
     createdMs: Math.floor(timestampMs(meta?.createdAt ?? null)),
-    routes,
+    routes: [...routes],
     formerPorts: formerPortsOf(routes, service.previousSpec),
     weights: routeWeights(service, view.tasksOfService(id), nodesOf(view)),
     ...(hasAccessLog(spec?.annotations?.labels) && { hasAccessLog: true }),

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
-import { updateConfigOf } from "../defaults.ts";
-import { desiredReplicas, isJob } from "../service-mode.ts";
+import { replacesAllAtOnce, updateConfigOf } from "../defaults.ts";
+import { isJob } from "../service-mode.ts";
 import { traefikSendsToTasks } from "./balancer-labels.ts";
 
 /**
@@ -24,6 +24,5 @@ function hasGap(spec: ServiceSpec): boolean {
 export function stopsAllAtOnce(spec: ServiceSpec): boolean {
   if (isJob({ spec })) return false;
   const { order, parallelism } = updateConfigOf({ spec });
-  const tasks = spec.global ? Number.POSITIVE_INFINITY : desiredReplicas({ spec });
-  return order === "STOP_FIRST" && tasks > 0 && (parallelism === 0 || parallelism >= tasks);
+  return order === "STOP_FIRST" && replacesAllAtOnce({ spec }, parallelism);
 }

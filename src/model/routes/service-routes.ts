@@ -12,12 +12,17 @@ type Labels = Readonly<Record<string, string>>;
 /** The weight of a task that `RouteAssignment.weights` does not list. The leader and the proxies must agree on it. */
 export const defaultWeight = 100;
 
+/** The orchestrator asks at each change of a task, and a label may have a thousand routes. */
+const parsed = new WeakMap<Labels, readonly Route[]>();
+
 /** The routes in the labels of a service. A malformed label, which only an earlier version can have stored, has none. */
-export function routesOf(labels: Labels | undefined): Route[] {
+export function routesOf(labels: Labels | undefined): readonly Route[] {
   const label = labels?.[routesLabel];
-  if (label === undefined) return [];
+  if (labels === undefined || label === undefined) return [];
   try {
-    return parseRoutes(label);
+    const routes = parsed.get(labels) ?? parseRoutes(label);
+    parsed.set(labels, routes);
+    return routes;
   } catch {
     return [];
   }

@@ -21,6 +21,7 @@ import type { PortRequest } from "../../input/ports.ts";
 import { withKeepSource } from "../../service/keep-source.ts";
 import { withRoutes } from "../../service/route-flags.ts";
 import { withSkepLabels } from "../../service/skep-labels.ts";
+import { defaultOrderOf } from "../../service/task-flags.ts";
 import { imageLabel, objectName, scopedName, stackLabels } from "../names.ts";
 import type { ServiceFields } from "../schema/decode-service.ts";
 import { servicePorts } from "../schema/service-ports.ts";
@@ -73,7 +74,7 @@ export function serviceSpecOf(
   if (deploy.update_config !== undefined) {
     spec.UpdateConfig = {
       ...updateDefaults,
-      Order: "stop-first",
+      ...defaultOrderOf(spec),
       ...jsonOfKeys(updateFields, deploy.update_config),
     };
   }

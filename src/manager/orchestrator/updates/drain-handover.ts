@@ -3,6 +3,7 @@ import type { Task } from "../../../gen/skep/Task.ts";
 import { updateConfigOf } from "../../../model/defaults.ts";
 import { stopDelayOf } from "../../../model/networks/balancer-labels.ts";
 import { isNodeFault } from "../../../model/pressure.ts";
+import { isRouted } from "../../../model/routes/service-routes.ts";
 import { isReplicated } from "../../../model/service-mode.ts";
 import { keepGettingRejected } from "../node-faults.ts";
 import {
@@ -18,10 +19,9 @@ import { fitsNowhere } from "./handover.ts";
 import { isPaused } from "./update-status.ts";
 
 /**
- * Whether a task of a drained node runs on until its replacement does. A proxy that polls the API would otherwise see
- * a service without tasks, and fail all requests until its next poll. This is for start-first services with a stop
- * delay. The drain goes ahead once a replacement has failed or fits nowhere. A fault of a node is no such failure, unless
- * it keeps repeating. `slot` is sorted by age.
+ * Whether a task of a drained node runs on until its replacement does. This is for start-first services behind a proxy,
+ * which would otherwise see a service without tasks. The drain goes ahead once a replacement has failed or fits nowhere.
+ * A fault of a node is no such failure, unless it keeps repeating. `slot` is sorted by age.
  */
 export function awaitsReplacement(
   service: Service,
@@ -35,13 +35,13 @@ export function awaitsReplacement(
     isReplicated(service) &&
     !isPaused(service) &&
     updateConfigOf(service).order === "START_FIRST" &&
-    stopDelayOf(service.spec?.annotations?.labels).ms > 0 &&
+    isBehindProxy(service) &&
     !haveFailed(slot.slice(slot.indexOf(task) + 1))
   );
 }
 
 /**
- * The task that runs on when a drain would take all tasks of a stop-first service with a stop delay. It goes once another
+ * The task that runs on when a drain would take all tasks of a stop-first service behind a proxy. It goes once another
  * slot runs elsewhere, or once none can be expected to. So each slot still stops first, and the proxy always has a task.
  */
 export function lastToLeave(
@@ -66,8 +66,13 @@ export function keepsLastTask(service: Service): boolean {
   return (
     isReplicated(service) &&
     updateConfigOf(service).order !== "START_FIRST" &&
-    stopDelayOf(service.spec?.annotations?.labels).ms > 0
+    isBehindProxy(service)
   );
+}
+
+// A stop delay is for a proxy that polls the API.
+function isBehindProxy({ spec }: Service): boolean {
+  return stopDelayOf(spec?.annotations?.labels).ms > 0 || isRouted(spec);
 }
 
 function haveFailed(replacements: readonly Task[]): boolean {

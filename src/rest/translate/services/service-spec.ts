@@ -1,3 +1,4 @@
+import { routesLabel } from "../../../base/routes/route-text.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { UpdateConfig } from "../../../gen/skep/UpdateConfig.ts";
 import { badRequest } from "../../http/http-error.ts";
@@ -36,8 +37,10 @@ export function readServiceSpec(body: unknown): ServiceSpec {
     annotations,
     task,
     ...readMode(object.object("Mode")),
-    update: readUpdateConfig(object.object("UpdateConfig")),
-    rollback: readRollbackConfig(object.object("RollbackConfig")),
+    update: (routesLabel in annotations.labels ? readOpenConfig : readUpdateConfig)(
+      object.object("UpdateConfig"),
+    ),
+    rollback: readOpenConfig(object.object("RollbackConfig")),
     endpoint: readEndpointSpec(object.object("EndpointSpec"), annotations.labels),
   };
 }
@@ -94,7 +97,8 @@ function updateConfigJson(update: UpdateConfig): UpdateConfigJson {
   };
 }
 
-function readRollbackConfig(object: JsonObject | undefined): UpdateConfig | null {
+// Remembers that no order was given, where the default is not always stop-first.
+function readOpenConfig(object: JsonObject | undefined): UpdateConfig | null {
   const config = readUpdateConfig(object);
   return config !== null && object?.text("Order") === "" ? { ...config, hasNoOrder: true } : config;
 }

@@ -20,6 +20,16 @@ describe("the only task of a service behind a proxy, on a drained node", () => {
   const cases: { name: string; given: Given; want: string[] }[] = [
     { name: "gets a replacement first", given: {}, want: ["create RUNNING"] },
     {
+      name: "gets one first if it has a route and no order",
+      given: {
+        spec: {
+          annotations: { name: "web", labels: { "skep.routes": "a.test:80" } },
+          update: null,
+        },
+      },
+      want: ["create RUNNING"],
+    },
+    {
       name: "runs on while that starts",
       given: { next: { status: { state: "STARTING" } } },
       want: [],

@@ -1,11 +1,14 @@
 import assert from "node:assert/strict";
 import type { NodeInput } from "../../../../src/gen/skep/Node.ts";
 import type { ServiceInput } from "../../../../src/gen/skep/Service.ts";
+import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
 import { AssignmentIndex } from "../../../../src/manager/dispatcher/assignment-index.ts";
 import { NodeAssignments } from "../../../../src/manager/dispatcher/node-assignments.ts";
 import { checkRouteClaims } from "../../../../src/manager/routes/claims.ts";
 import { listRoutes } from "../../../../src/manager/routes/list-routes.ts";
 import { routeWarnings } from "../../../../src/manager/routes/route-warnings.ts";
+import { updateConfigOf } from "../../../../src/model/defaults.ts";
+import { rollbackSettings } from "../../../../src/model/rollback-settings.ts";
 import { stackLabel } from "../../../../src/model/validate/annotations.ts";
 import { aCluster, aNode, aService, aServiceSpec } from "../../../support/builders.ts";
 import { createMemoryStore } from "../../../support/memory-proposer.ts";
@@ -63,6 +66,48 @@ describe("the claim to a host name", () => {
   }
 });
 
+describe("port 80 beside the proxies", () => {
+  const plain = { id: "plain", description: { hostname: "plain", features: ["routes"] } };
+  for (const [publishMode, nodes, isRefused] of [
+    ["INGRESS", [nodeOf("a"), plain], true],
+    ["HOST", [nodeOf("a"), nodeOf("b")], true],
+    ["HOST", [nodeOf("a"), plain], false],
+  ] satisfies ["INGRESS" | "HOST", NodeInput[], boolean][]) {
+    it(`is ${isRefused ? "refused" : "allowed"} as ${publishMode} beside node ${nodes[1]?.id}`, () => {
+      const ports = [{ protocol: "TCP" as const, publishedPort: 80, targetPort: 80, publishMode }];
+      const check = () =>
+        checkRouteClaims(viewOf([shop], nodes), aServiceSpec({ endpoint: { ports } }), "new");
+      if (isRefused) assert.throws(check, /port '80' is already in use for routes on a/);
+      else assert.doesNotThrow(check);
+    });
+  }
+});
+
+describe("the order of a service with a route", () => {
+  const mounts = [{ type: "VOLUME" as const, source: "data", target: "/data" }];
+  const ports = [{ publishedPort: 81, publishMode: "HOST" as const }];
+  for (const [what, replicas, more, want] of [
+    ["one replica", 1, {}, "START_FIRST"],
+    [
+      "settings without an order",
+      2,
+      { update: { parallelism: 2, hasNoOrder: true } },
+      "START_FIRST",
+    ],
+    ["replicas that take turns", 2, {}, "STOP_FIRST"],
+    ["an order of its own", 1, { update: { parallelism: 1, order: "STOP_FIRST" } }, "STOP_FIRST"],
+    ["a writable volume", 1, { task: { container: { mounts } } }, "STOP_FIRST"],
+    ["a host port", 1, { endpoint: { ports } }, "STOP_FIRST"],
+    ["its route removed", 1, { annotations: { name: "one" } }, "STOP_FIRST"],
+  ] satisfies [string, number, ServiceSpecInput, string][]) {
+    it(`is ${want} with ${what}, also in a rollback`, () => {
+      const spec = aServiceSpec({ ...specOf("one", "", "one.test:80", replicas), ...more });
+      assert.equal(updateConfigOf({ spec }).order, want);
+      assert.equal(rollbackSettings(spec, null).order, want);
+    });
+  }
+});
+
 describe("the assignments for a proxy", () => {
   const nodes = [nodeOf("edge", [], { edge: "1" }), nodeOf("inner"), oldNode];
   const all = ["certificate", "route", "proxy"];
@@ -111,7 +156,9 @@ describe("what users are told of routes", () => {
   });
 
   it("warns of a single replica that an update would stop first", () => {
-    const single = { id: "one", spec: specOf("one", "", "one.test:80", 1) };
+    const byDefault = specOf("one", "", "one.test:80", 1);
+    assert.deepEqual(routeWarnings(viewOf([]), { id: "one", spec: byDefault }, null), []);
+    const single = { id: "one", spec: aServiceSpec({ ...byDefault, update: { parallelism: 1 } }) };
     assert.match(routeWarnings(viewOf([]), single, null).join(), /answer 503 meanwhile/);
     assert.deepEqual(routeWarnings(viewOf([]), single, single.spec), []);
   });
