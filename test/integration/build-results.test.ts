@@ -193,6 +193,20 @@ describe("builds in which buildah alone would give a wrong result", function () 
     assert.match(output, /^= \/all\/sent.log \/some\/\[id\].js \/some\/i.js 1777$/m);
   });
 
+  it("leaves out the Dockerfile and .dockerignore if that excludes them", async () => {
+    const content = `${from}\nCOPY . /all\nRUN echo = $(ls -A /all)`;
+    for (const [rules, want] of [
+      ["Dockerfile\n.*\nsent", "sent"],
+      ["*\n!Dockerfile", "Dockerfile sent"],
+      ["**/Dockerfile", ".dockerignore sent"],
+    ] as const) {
+      const files = [{ name: ".dockerignore", content: rules }, { name: "sent" }];
+      const archive = await packTar([{ name: "Dockerfile", content }, ...files]);
+      const { output } = await postContext(daemon, Readable.from([archive]));
+      assert.equal(/^= (.*)$/m.exec(output)?.[1], want, output);
+    }
+  });
+
   it("keeps setuid and setgid in a COPY, also when only they have changed", async () => {
     const stat = "RUN echo = $(stat -c '%a:%u' /f /all/d /all/d/f /owned /plain)";
     const copies = ["d/f /f", ". /all/", "--chown=7 d/* /owned", "--chmod=700 d/f /plain"];

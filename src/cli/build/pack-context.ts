@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import tar from "tar-stream";
+import { Dockerignore } from "../../base/dockerignore.ts";
 import { ClusterError, errnoCode, errorMessage } from "../../base/errors.ts";
 import { sentDockerfile } from "../../rest/wire/build.ts";
-import { Dockerignore } from "./dockerignore.ts";
 
 /** Streams a directory as a tar archive, without what its .dockerignore excludes. All files belong to root. */
 export async function packContext(directory: string, dockerfile: Buffer): Promise<Readable> {

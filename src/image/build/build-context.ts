@@ -1,15 +1,20 @@
 import { createHash, type Hash } from "node:crypto";
 import { createReadStream } from "node:fs";
-import { lstat, mkdir, readdir, readFile, readlink, realpath } from "node:fs/promises";
-import { join } from "node:path";
+import { lstat, mkdir, readdir, readFile, readlink, realpath, rm } from "node:fs/promises";
+import { basename, dirname, join, normalize } from "node:path";
 import type { Readable } from "node:stream";
 import { runCommand } from "../../base/command.ts";
+import { Dockerignore } from "../../base/dockerignore.ts";
 import { ClusterError, isClusterError } from "../../base/errors.ts";
+import { withinTime } from "../../base/time-limit.ts";
 import { buildTextBytesMax } from "../../model/images/build-request.ts";
 import { decompress } from "../layers/decompress.ts";
 import { LayerThread } from "../layers/layer-thread.ts";
 
 const searchTimeoutMs = 600_000;
+const ignoreFile = ".dockerignore";
+/** Ordinary rules take a millisecond, but the machine may be busy. */
+const matchMaxMs = 500;
 
 /** The files that a client has sent for a build, unpacked in a folder. */
 export class BuildContext {
@@ -39,6 +44,28 @@ export class BuildContext {
       (name === "Dockerfile" ? await this.#text("dockerfile") : undefined);
     if (text !== undefined) return text;
     throw new ClusterError("INVALID_ARGUMENT", `Cannot locate specified Dockerfile: ${name}`);
+  }
+
+  /**
+   * Removes the Dockerfile and .dockerignore if that excludes them. A client of the classic builder sends these two in
+   * any case, and has applied the rules to all others. Throws INVALID_ARGUMENT.
+   */
+  async dropIgnoredSettings(dockerfile: string): Promise<void> {
+    const text = await this.#text(ignoreFile);
+    if (text === undefined) return;
+    const names = [ignoreFile, normalize(dockerfile || "Dockerfile")];
+    const ignored = withinTime(matchMaxMs, () => {
+      const rules = new Dockerignore(text);
+      return names.filter((name) => rules.ignores(name));
+    });
+    if (ignored === undefined) {
+      const message = `${ignoreFile} takes too long to match; use fewer wildcards in a line`;
+      throw new ClusterError("INVALID_ARGUMENT", message);
+    }
+    for (const name of ignored) {
+      const parent = await this.#resolve(dirname(name));
+      if (parent !== undefined) await rm(join(parent, basename(name)), { force: true });
+    }
   }
 
   /** The text of a regular file; undefined when there is none. Throws INVALID_ARGUMENT above 1 MiB. */

@@ -1,13 +1,10 @@
-import { createContext, Script } from "node:vm";
+import { withinTime } from "../../base/time-limit.ts";
 import { badRequest } from "./http-error.ts";
 
 /** Maximum length of an expression. Useful ones are far shorter. */
 const patternLengthMax = 1_000;
 /** Time limit for matching a whole list. An ordinary expression takes a few microseconds for each name. */
 const timeMaxMs = 100;
-
-// The time limit of a script also interrupts regular expressions in functions that it calls.
-const call = new Script("work()");
 
 /** Whether a name matches the regular expression of a filter. An invalid expression is searched as plain text. */
 export function matchesPattern(name: string, pattern: string): boolean {
@@ -44,14 +41,9 @@ export function filterByPatterns<T>(
   const work = (): T[] => items.filter(matches);
   // On a busy machine, the time limit could hit ordinary expressions, so it applies only to potentially slow ones.
   if (patterns.every(isQuick)) return work();
-  try {
-    return call.runInContext(createContext({ work }), { timeout: timeMaxMs }) as T[];
-  } catch (error) {
-    // The error may come from the script's context, where `instanceof Error` does not work.
-    const { code } = error as { readonly code?: unknown };
-    if (code !== "ERR_SCRIPT_EXECUTION_TIMEOUT") throw error;
-    throw badRequest(
-      `invalid filter: ${patterns.join(", ")} takes too long to match; avoid nested repetitions`,
-    );
-  }
+  const found = withinTime(timeMaxMs, work);
+  if (found !== undefined) return found;
+  throw badRequest(
+    `invalid filter: ${patterns.join(", ")} takes too long to match; avoid nested repetitions`,
+  );
 }
