@@ -72,6 +72,14 @@ describe("builds in which buildah alone would give a wrong result", function () 
     });
   }
 
+  it("mounts the whole of a stage whose last step comes from the cache", async () => {
+    const stage = [`${from} AS made`, "RUN echo old > /www/page", "RUN echo new > /www/page"];
+    const mount = "RUN --mount=from=made,source=/www,target=/made echo = $(cat /made/page)";
+    for (const last of ["first", "second"]) {
+      assert.deepEqual(await printed([...stage, from, `${mount} ${last}`]), [`new ${last}`]);
+    }
+  });
+
   it("gives each argument the value that it has in Docker", async () => {
     const lines = [
       ...["ARG G=global H=global", `${from} AS parent`, `ARG P="it's" G=own`, "ARG H Q=$G-$H"],

@@ -25,7 +25,7 @@ import { withTriggerSteps } from "./dockerfile/triggers.ts";
 import { emptyContext, withWorkdirSteps } from "./dockerfile/workdir-steps.ts";
 import { digestInputs } from "./input-digests.ts";
 import { withLimits } from "./limited-builds.ts";
-import { withRenewals } from "./renewals.ts";
+import { withMountedStagesClosed, withRenewals } from "./renewals.ts";
 import { writeSecrets } from "./write-secrets.ts";
 
 /** What one build works with. `cwd` and `runFolder` are empty folders of the same name, which the caller removes afterwards. */
@@ -86,7 +86,7 @@ export async function buildImage(
     basename(cwd),
   );
   const plan = withWorkdirSteps(
-    renewed,
+    withMountedStagesClosed(renewed),
     ofBases(({ config }) => config.user),
   );
   const imageIds = ofBases((_, id) => id);

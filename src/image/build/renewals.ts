@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { BuildRequest } from "../../model/images/build-request.ts";
-import type { BuildPlan, Stage } from "./dockerfile/plan-stages.ts";
+import type { BuildPlan, Stage, Step } from "./dockerfile/plan-stages.ts";
 
 /** It is removed from the result. */
 export const renewalLabel = "skep.renewal";
@@ -37,18 +37,40 @@ export async function withRenewals(
       stages.push(stage);
       continue;
     }
-    const operands = `${renewalLabel}=${name}${limitedTo && `.${limitedTo}`}`;
-    const label = {
-      ...from,
-      keyword: "LABEL",
-      flags: [],
-      operands,
-      sources: new Map(),
-      isAdded: true,
-    };
+    const label = labelStep(from, `${name}${limitedTo && `.${limitedTo}`}`);
     stages.push({ ...stage, steps: [from, label, ...rest] });
   }
   return { ...plan, stages };
+}
+
+/**
+ * Pure: ends each stage that a RUN mounts with a step that changes no file. If the last step of a stage comes from the
+ * cache, buildah 1.28 mounts the files from before that step.
+ */
+export function withMountedStagesClosed(plan: BuildPlan): BuildPlan {
+  const sources = plan.stages
+    .flatMap(({ steps }) => steps.filter(({ keyword }) => keyword === "RUN"))
+    .flatMap((step) => [...step.sources.values()]);
+  const mounted = new Set(sources.flatMap(({ kind, name }) => (kind === "stage" ? name : [])));
+  const stages = plan.stages.map((stage) => {
+    const last = stage.steps.at(-1);
+    if (last === undefined || !mounted.has(stage.name)) return stage;
+    return { ...stage, steps: [...stage.steps, labelStep(last, "mounted")] };
+  });
+  return { ...plan, stages };
+}
+
+function labelStep({ line }: Step, value: string): Step {
+  const operands = `${renewalLabel}=${value}`;
+  return {
+    keyword: "LABEL",
+    flags: [],
+    operands,
+    heredocs: [],
+    line,
+    sources: new Map(),
+    isAdded: true,
+  };
 }
 
 // A stage stays the same while later steps are edited. One with another first RUN has no layer of RUN in common with it.
