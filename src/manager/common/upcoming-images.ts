@@ -1,38 +1,70 @@
 import type { Node } from "../../gen/skep/Node.ts";
+import type { Release } from "../../gen/skep/Release.ts";
+import type { ReleaseStep } from "../../gen/skep/ReleaseStep.ts";
 import type { Service } from "../../gen/skep/Service.ts";
+import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { UpcomingImage } from "../../gen/skep/UpcomingImage.ts";
 import { matchesConstraints, parseConstraint } from "../../model/constraint.ts";
 import { atLeast } from "../../model/task-state.ts";
+import type { StoreEvent } from "../../store/objects.ts";
 import type { StoreView } from "../../store/store-view.ts";
 
 /** Further images are fetched when their tasks arrive. */
 const imagesMax = 16;
 
 /** Pure: the image to which a running update or rollback brings a service; "" if there is none, or it is not new. */
-export function upcomingImageOf({ spec, previousSpec, updateStatus }: Service): string {
+function upcomingImageOf({ spec, previousSpec, updateStatus }: Service): string {
   const isUpdating =
     updateStatus?.state === "UPDATING" || updateStatus?.state === "ROLLBACK_STARTED";
   const image = spec?.task?.container?.image ?? "";
   return isUpdating && image !== previousSpec?.task?.container?.image ? image : "";
 }
 
-/** Pure: the new images of the services that a node runs and may go on running. It may fetch them ahead of its turn. */
+/**
+ * Pure: the new images of the services that a node runs and may go on running. It may fetch them ahead of its turn, and
+ * in a release also while the service waits for others, such as a migration.
+ */
 export function upcomingImages(view: StoreView, nodeId: string): UpcomingImage[] {
   const node = view.get("node", nodeId);
   if (!node?.description?.images || node.spec?.availability !== "ACTIVE") return [];
+  const steps = [...view.all("release")].flatMap(stepsUnderWay);
   const images = new Map<string, UpcomingImage>();
-  for (const { serviceId, desiredState } of view.tasksOfNode(nodeId)) {
-    const service = atLeast(desiredState, "SHUTDOWN") ? undefined : view.get("service", serviceId);
-    const reference = service === undefined ? "" : upcomingImageOf(service);
-    if (service === undefined || reference === "" || images.has(reference)) continue;
-    const registryAuth = service.spec?.task?.container?.registryAuth ?? "";
-    if (mayRunOn(service, node)) images.set(reference, { reference, registryAuth });
+  for (const task of view.tasksOfNode(nodeId)) {
+    const hasEnded = atLeast(task.desiredState, "SHUTDOWN");
+    const service = hasEnded ? undefined : view.get("service", task.serviceId);
+    if (service === undefined) continue;
+    const step = steps.find(
+      ({ serviceId, image }) => serviceId === service.id && image !== task.spec?.container?.image,
+    );
+    const spec = upcomingImageOf(service) === "" ? step?.spec : service.spec;
+    const { image: reference = "", registryAuth = "" } = spec?.task?.container ?? {};
+    if (!spec || reference === "" || images.has(reference)) continue;
+    if (mayRunOn(spec, node)) images.set(reference, { reference, registryAuth });
   }
   return [...images.values()]
     .sort((a, b) => a.reference.localeCompare(b.reference))
     .slice(0, imagesMax);
 }
 
-function mayRunOn({ spec }: Service, node: Node): boolean {
-  return matchesConstraints((spec?.task?.placement?.constraints ?? []).map(parseConstraint), node);
+/** Pure: the services whose upcoming images this event changes. */
+export function servicesWithNews(event: StoreEvent): string[] {
+  if (event.table === "service") {
+    const image = event.kind === "remove" ? "" : upcomingImageOf(event.object);
+    return image === upcomingImageOf(event.previous ?? event.object) ? [] : [event.object.id];
+  }
+  if (event.table !== "release" || event.object.state === event.previous?.state) return [];
+  return [event.object, event.previous ?? []]
+    .flat()
+    .flatMap(stepsUnderWay)
+    .map(({ serviceId }) => serviceId);
+}
+
+function stepsUnderWay({ state, steps }: Release): ReleaseStep[] {
+  return state === "RELEASE_DEPLOYING"
+    ? steps.filter(({ action }) => action === "STEP_UPDATE")
+    : [];
+}
+
+function mayRunOn(spec: ServiceSpec, node: Node): boolean {
+  return matchesConstraints((spec.task?.placement?.constraints ?? []).map(parseConstraint), node);
 }

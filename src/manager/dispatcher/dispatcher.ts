@@ -17,7 +17,7 @@ import type { HostWatches } from "../../rpc/host-watch.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
 import { changeNode, withState } from "../common/change-node.ts";
-import { upcomingImageOf, upcomingImages } from "../common/upcoming-images.ts";
+import { servicesWithNews, upcomingImages } from "../common/upcoming-images.ts";
 import { ExecRelay } from "../exec/exec-relay.ts";
 import { demotedIfTooOld } from "../features/manager-role.ts";
 import { Holdings } from "../images/holdings.ts";
@@ -334,7 +334,7 @@ export class Dispatcher {
       this.#silent.apply(event);
       this.metrics.apply(event);
       if (event.table === "cluster") this.peersChanged();
-      if (event.table === "service") this.#announceImage(event);
+      for (const serviceId of servicesWithNews(event)) this.#announceImages(serviceId);
       if (event.table !== "node") continue;
       const { id } = event.object;
       if (event.kind === "remove") {
@@ -350,10 +350,8 @@ export class Dispatcher {
     }
   }
 
-  #announceImage({ kind, object, previous }: StoreEvent & { table: "service" }): void {
-    const image = kind === "remove" ? "" : upcomingImageOf(object);
-    if (image === upcomingImageOf(previous ?? object)) return;
-    for (const { nodeId } of this.#deps.store.view().tasksOfService(object.id)) {
+  #announceImages(serviceId: string): void {
+    for (const { nodeId } of this.#deps.store.view().tasksOfService(serviceId)) {
       this.#sessions.get(nodeId)?.wakeup.wake();
     }
   }

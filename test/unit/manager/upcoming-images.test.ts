@@ -59,4 +59,21 @@ describe("the images that a node fetches ahead of its turn", () => {
       else assert.throws(read, { code: "PERMISSION_DENIED" });
     });
   }
+
+  for (const [state, want] of [
+    ["RELEASE_DEPLOYING", ["app:2"]],
+    ["RELEASE_UNDOING", []],
+  ] as const) {
+    it(`has [${want}] for a service that waits in a release that is ${state}`, () => {
+      const { store, seed } = createMemoryStore();
+      const specOf = (image: string) => aServiceSpec({ task: { container: { image } } });
+      seed("node", aNode({ id: "w", description: { images: {} } }));
+      seed("service", aService({ id: "s", spec: specOf("app:1") }));
+      seed("task", aTask({ serviceId: "s", nodeId: "w", spec: specOf("app:1").task }));
+      const step = { serviceId: "s", image: "app:2", spec: specOf("app:2") };
+      seed("release", { id: "shop/2", state, steps: [{ ...step, action: "STEP_UPDATE" }] });
+      const found = upcomingImages(store.view(), "w").map(({ reference }) => reference);
+      assert.deepEqual(found, want);
+    });
+  }
 });
