@@ -40,6 +40,8 @@ export class TaskNetworking {
   #set: AssignmentSet = emptyAssignmentSet;
   /** Undefined until the first assignments have arrived since the daemon started. */
   #applied: Promise<void> | undefined;
+  /** The networks that the kernel has had since an earlier message. */
+  #setUp = new Set<string>();
 
   constructor(deps: TaskNetworkingDeps) {
     this.#deps = deps;
@@ -59,6 +61,14 @@ export class TaskNetworking {
     this.#set = set;
     const applied = this.#deps.overlay.apply(planNetworkState(set, this.#deps.nodeId));
     this.#applied = applied;
+    const isStillThere = (id: string) => this.#set.network.has(id);
+    this.#setUp = new Set([...this.#setUp].filter(isStillThere));
+    applied.then(
+      () => {
+        if (this.#set === set) this.#setUp = new Set(set.network.keys());
+      },
+      () => this.#setUp.clear(),
+    );
     return applied;
   }
 
@@ -74,7 +84,17 @@ export class TaskNetworking {
     hostname: string,
     signal: AbortSignal,
   ): Promise<string> {
-    await this.networksReady(task, signal);
+    const ready = this.networksReady(task, signal);
+    const isSetUp = task.networks.every(({ networkId }) => this.#setUp.has(networkId));
+    if (!isSetUp) await ready;
+    // The rules for other tasks can change meanwhile. A sandbox is only removed once its creation has ended.
+    const created = this.#createSandbox(task, containerId, hostname);
+    await Promise.allSettled([ready, created]);
+    await ready;
+    return await created;
+  }
+
+  async #createSandbox(task: Task, containerId: string, hostname: string): Promise<string> {
     const { attachments, links } = planTaskLinks(task, this.#set);
     const networks = this.#ownNetworks(task);
     const internalOnly =
