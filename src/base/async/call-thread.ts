@@ -60,6 +60,13 @@ export class CallThread<M extends Methods> {
     return result as Awaited<ReturnType<M[Name]>>;
   }
 
+  /** Starts the thread for a call that is expected within `idleMs`. That takes a tenth of a second. */
+  prepare(): void {
+    if (this.#pending.size > 0) return;
+    this.#worker ??= this.#start();
+    this.#endLater();
+  }
+
   #start(): Worker {
     const worker = new Worker(this.#module, { resourceLimits });
     worker.on("message", (answer: Answer) => this.#settle(answer));
@@ -77,7 +84,11 @@ export class CallThread<M extends Methods> {
     if (resolve === undefined) return;
     this.#pending.delete(answer.id);
     resolve(answer);
-    if (this.#pending.size > 0) return;
+    if (this.#pending.size === 0) this.#endLater();
+  }
+
+  #endLater(): void {
+    clearTimeout(this.#idleTimer);
     this.#worker?.unref();
     this.#idleTimer = setTimeout(() => {
       void this.#worker?.terminate();

@@ -26,6 +26,11 @@ export class LayerThread {
     this.#thread = new CallThread(program, idleMs);
   }
 
+  /** Says that a layer is about to come. */
+  prepare(): void {
+    this.#thread.prepare();
+  }
+
   /** Runs `unpackLayer`. When it has ended, in whatever way, nothing more is written. */
   async unpack(
     source: AsyncIterable<Uint8Array>,

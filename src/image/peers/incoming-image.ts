@@ -19,6 +19,7 @@ export class IncomingImage {
 
   constructor(stores: FetchStores, onProgress: OnProgress = () => {}) {
     this.#content = stores.content;
+    this.#content.thread.prepare();
     this.#fetch = new LayerFetch(stores, onProgress);
   }
 

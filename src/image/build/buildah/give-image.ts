@@ -12,7 +12,10 @@ import type { Buildah, RunOptions } from "./buildah.ts";
 import { baseConfig } from "./image-configs.ts";
 
 export interface Exchange extends RunOptions {
-  readonly images: Pick<ImageStore, "withContent" | "storedImages" | "add" | "layerPaths">;
+  readonly images: Pick<
+    ImageStore,
+    "content" | "withContent" | "storedImages" | "add" | "layerPaths"
+  >;
   readonly buildah: Buildah;
 }
 
