@@ -18,6 +18,7 @@ import { argumentKeys } from "./dockerfile/argument-keys.ts";
 import { checkSyntax } from "./dockerfile/check-syntax.ts";
 import { contextPaths } from "./dockerfile/context-paths.ts";
 import { parseDockerfile } from "./dockerfile/instructions.ts";
+import { splitLastSettings } from "./dockerfile/last-settings.ts";
 import { withPlainSteps } from "./dockerfile/plain-steps.ts";
 import { planStages, type Source } from "./dockerfile/plan-stages.ts";
 import { ownContext, rewriteDockerfile } from "./dockerfile/rewrite.ts";
@@ -85,10 +86,11 @@ export async function buildImage(
     join(buildah.folder, "renewals"),
     basename(cwd),
   );
-  const plan = withWorkdirSteps(
+  const whole = withWorkdirSteps(
     withMountedStagesClosed(renewed),
     ofBases(({ config }) => config.user),
   );
+  const { rest: plan, last } = splitLastSettings(whole);
   const imageIds = ofBases((_, id) => id);
   const values = { ...options.predefined, ...request.buildArgs };
   const dockerfile = rewriteDockerfile(plan, {
@@ -105,7 +107,7 @@ export async function buildImage(
   });
   await writeRunFolder(dockerfile, deps);
 
-  const output = new BuildOutput(plan);
+  const output = new BuildOutput(whole);
   const target =
     request.platform === "" ? [] : [`--platform=${options.predefined["TARGETPLATFORM"]}`];
   const contexts = [`--build-context=${ownContext}=${context.folder}`, context.folder];
@@ -115,14 +117,18 @@ export async function buildImage(
     (part) => onOutput(output.translate(part)),
   );
   if (exitCode !== 0) throw output.failure();
+  const id = output.imageId();
+  for (const step of last) await onOutput(output.title(step));
   const platform = resultPlatform(plan, bases, request.platform);
   deploy?.onResult({ key, architecture: platform.architecture });
-  return await takeImage(
-    output.imageId(),
+  const image = await takeImage(
+    id,
     [...given.values()],
-    { tags, labels: request.labels, platform },
+    { tags, labels: request.labels, platform, last },
     deps,
   );
+  if (last.length > 0) await onOutput(` ---> ${image.id.replace("sha256:", "").slice(0, 12)}\n`);
+  return image;
 }
 
 // A client that has sent its Dockerfile apart is later asked only for the paths that the build reads.

@@ -37,6 +37,11 @@ export class BuildOutput {
     return translated + long;
   }
 
+  /** The line with which a step of the Dockerfile begins. */
+  title(step: Step): string {
+    return `Step ${this.#steps.indexOf(step) + 1}/${this.#steps.length} : ${instructionText(step)}\n`;
+  }
+
   /** The id of the image, which is the last line of a successful build. */
   imageId(): string {
     if (/^[0-9a-f]{64}$/.test(this.#lastLine)) return this.#lastLine;
@@ -100,7 +105,7 @@ export class BuildOutput {
     if (this.#isHidden) return "";
     this.#step = step;
     if (step.isTrigger) return `# Executing build trigger: ${instructionText(step)}\n`;
-    return `Step ${this.#steps.indexOf(step) + 1}/${this.#steps.length} : ${instructionText(step)}\n`;
+    return this.title(step);
   }
 }
 

@@ -3,6 +3,7 @@ import type { BuildRequest } from "../../../model/images/build-request.ts";
 import type { Platform } from "../../../model/images/image-platform.ts";
 import { type HistoryRecord, historyRecords } from "../../history-records.ts";
 import type { Image } from "../../image.ts";
+import type { Step } from "../dockerfile/plan-stages.ts";
 import { asWritten } from "../dockerfile/rewrite.ts";
 import { workdirDestination } from "../dockerfile/workdir-steps.ts";
 import { renewalLabel } from "../renewals.ts";
@@ -13,6 +14,8 @@ const baseMarker = "skep-base ";
 
 export interface ResultSettings extends Pick<BuildRequest, "tags" | "labels"> {
   readonly platform: Platform;
+  /** The steps that buildah did not get. */
+  readonly last: readonly Step[];
 }
 
 interface ConfigDocument extends Platform {
@@ -85,7 +88,10 @@ export function resultConfig(configText: string, diffIds: readonly string[]): st
  * Pure: adds labels and platform. Labels are not left to buildah, so that its cache is the same with any of them.
  * Neither is the platform, because a step from its cache brings along the platform of an earlier build.
  */
-export function withSettings(configText: string, { labels, platform }: ResultSettings): string {
+export function withSettings(
+  configText: string,
+  { labels, platform }: Omit<ResultSettings, "last">,
+): string {
   const document = JSON.parse(configText) as ConfigDocument;
   const { architecture, variant } = platform;
   const isRight = document.architecture === architecture && document.variant === variant;

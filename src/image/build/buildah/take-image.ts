@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { assert, must } from "../../../base/assert.ts";
 import type { Image } from "../../image.ts";
 import { type Descriptor, parseManifest } from "../../manifest.ts";
+import { withLastSettings } from "../dockerfile/last-settings.ts";
 import type { Exchange, GivenImage } from "./give-image.ts";
 import { type ResultSettings, resultConfig, withSettings } from "./image-configs.ts";
 
@@ -15,6 +16,7 @@ export async function takeImage(
   exchange: Exchange,
 ): Promise<Image> {
   const { images, buildah, cwd, signal } = exchange;
+  images.content.thread.prepare();
   const inspected = await buildah.run(["inspect", "--type=image", id], exchange);
   const built = (JSON.parse(inspected) as { Config: string }).Config;
   // Buildah leaves out the list if it is empty.
@@ -49,7 +51,8 @@ export async function takeImage(
             own.map(({ diffId }) => diffId),
           )
         : String(await content.readBytes(unchanged.id));
-    const config = await content.writeBytes(Buffer.from(withSettings(configText, result)));
+    const complete = withSettings(withLastSettings(configText, result.last), result);
+    const config = await content.writeBytes(Buffer.from(complete));
     signal.throwIfAborted();
     return await images.add({ id: config, layers: own, tags: result.tags, digests: [] });
   });
