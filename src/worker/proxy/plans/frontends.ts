@@ -4,6 +4,10 @@ import { openRoute } from "./content.ts";
 
 const healthPath = "/.well-known/skep/health";
 const challengePath = "/.well-known/acme-challenge/";
+const plainHost = "req.fhdr(host),field(1,:),rtrim(.),lower";
+/** Applications build links from this header, and may read "shop.test:1,other.test" as the second name. */
+const isOneHost = "{ req.fhdr(host) -m reg '^[A-Za-z0-9_.-]+(:[0-9]*)?$' }";
+const routeOfSite = "concat(,txn.path,/),map_beg(routes.map)";
 
 /** An inherited socket that listens. */
 export interface Listening {
@@ -40,16 +44,19 @@ function frontend(scheme: "http" | "https", port: number, settings: FrontendSett
     "allow if { stopping }",
     `return status 200 content-type text/plain string "ok\\n" if { path ${healthPath} }`,
     ...challengeRules(acmeThumbprint),
-    // Applications build links from this header, and may read "shop.test:1,other.test" as the second name.
-    "set-var(txn.host) req.fhdr(host),field(1,:),rtrim(.),lower if { req.fhdr(host) -m reg '^[A-Za-z0-9_.-]+(:[0-9]*)?$' }",
+    "set-var(txn.path) path",
+    // Each variable costs about 2 % of the speed, so a host without a wildcard gets no more unless other rules read them.
+    ...(hasGuards || hasAccessLogs
+      ? []
+      : [`set-var(txn.route) ${plainHost},map_str(hosts.map),${routeOfSite} if ${isOneHost}`]),
+    `set-var(txn.host) ${plainHost} if !{ var(txn.route) -m found } ${isOneHost}`,
     "set-var(txn.site) var(txn.host),map_str(hosts.map)",
     "set-var(txn.site) var(txn.host),field(2,.,0),map_str(wildcards.map) unless { var(txn.site) -m found }",
-    "set-var(txn.path) path",
-    "set-var(txn.route) var(txn.site),concat(,txn.path,/),map_beg(routes.map)",
+    `set-var(txn.route) var(txn.site),${routeOfSite}`,
     ...(hasAccessLogs ? accessLogRules : []),
     ...(redirects
       ? [
-          "redirect location https://%[var(txn.host)]%[pathq] code 308 if { var(txn.route),field(2,:) -m str redirect }",
+          `redirect location https://%[${plainHost}]%[pathq] code 308 if { var(txn.route),field(2,:) -m str redirect }`,
         ]
       : []),
     ...(hasGuards ? guardRules : []),
