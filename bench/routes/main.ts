@@ -9,13 +9,13 @@ import { memoryMb, startProxies } from "./proxies.ts";
 import { nginxImage, site, startSite } from "./site.ts";
 
 // Compares Skep's proxy with an HAProxy that is configured by hand and with Traefik, and times changes of routes.
-// Usage: main [--seconds 2] [--rounds 15] [--services 200]
+// Usage: main [--seconds 2] [--rounds 18] [--services 200]
 
 const schemes = ["http", "https"] as const;
 const { values: options } = parseArgs({
   options: {
     seconds: { type: "string", default: "2" },
-    rounds: { type: "string", default: "15" },
+    rounds: { type: "string", default: "18" },
     services: { type: "string", default: "200" },
   },
 });
@@ -38,7 +38,7 @@ async function measure({ first: node, network }: TestCluster): Promise<void> {
   // A shared machine's speed changes by a third within seconds. So the turns are short, and each round has its own ratio.
   for (let round = 0; round < Number(options.rounds); round += 1) {
     for (const scheme of schemes) {
-      for (const proxy of proxies) {
+      for (const proxy of orderIn(round, proxies)) {
         const key = `${scheme} ${proxy.name}`;
         const url = `${scheme}://${site}:${proxy.ports[scheme]}/`;
         rates.set(key, [...(rates.get(key) ?? []), await requestsPerSecond(outside, url)]);
@@ -66,6 +66,13 @@ async function measure({ first: node, network }: TestCluster): Promise<void> {
   print(
     `\nA new route beside 1,000: ${text}; target < 1,000 ms: ${slowest < 1000 ? "met" : "NOT met"}`,
   );
+}
+
+// A proxy that has had its turn still closes connections and collects garbage, so each gets every place equally often.
+function orderIn<T>(round: number, all: readonly T[]): T[] {
+  const start = Math.floor(round / 2) % all.length;
+  const rotated = [...all.slice(start), ...all.slice(0, start)];
+  return round % 2 === 0 ? rotated : rotated.reverse();
 }
 
 async function requestsPerSecond(from: TestHost, url: string): Promise<number> {
