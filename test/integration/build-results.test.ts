@@ -206,7 +206,7 @@ describe("builds in which buildah alone would give a wrong result", function () 
     for (const [rules, want] of [
       ["Dockerfile\n.*\nsent", "sent"],
       ["*\n!Dockerfile", "Dockerfile sent"],
-      ["**/Dockerfile", ".dockerignore sent"],
+      ["[z-a]\n**/Dockerfile", ".dockerignore sent"],
     ] as const) {
       const files = [{ name: ".dockerignore", content: rules }, { name: "sent" }];
       const archive = await packTar([{ name: "Dockerfile", content }, ...files]);

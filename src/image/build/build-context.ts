@@ -55,7 +55,7 @@ export class BuildContext {
     if (text === undefined) return;
     const names = [ignoreFile, normalize(dockerfile || "Dockerfile")];
     const ignored = withinTime(matchMaxMs, () => {
-      const rules = new Dockerignore(text);
+      const rules = new Dockerignore(text.split("\n").filter(isReadable).join("\n"));
       return names.filter((name) => rules.ignores(name));
     });
     if (ignored === undefined) {
@@ -104,5 +104,15 @@ export class BuildContext {
   async #resolve(path: string): Promise<string | undefined> {
     const real = await realpath(join(this.folder, path)).catch(() => "");
     return `${real}/`.startsWith(`${this.folder}/`) ? real : undefined;
+  }
+}
+
+// The client has accepted the line, and its parser knows some rare forms more.
+function isReadable(line: string): boolean {
+  try {
+    new Dockerignore(line);
+    return true;
+  } catch {
+    return false;
   }
 }
