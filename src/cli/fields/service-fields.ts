@@ -176,19 +176,14 @@ export const restartFields = {
 } as const satisfies PlainFields<RestartPolicyJson>;
 
 /** `deploy.update_config` */
-export const updateFields = replacementFields(
-  "update",
-  ["pause", "continue", "rollback"],
-  "stop-first",
-);
+export const updateFields = replacementFields("update", ["pause", "continue", "rollback"]);
 
-/** `deploy.rollback_config`. It has no usual order, because without one it follows that of the update. */
-export const rollbackFields = replacementFields("rollback", ["pause", "continue"], undefined);
+/** `deploy.rollback_config` */
+export const rollbackFields = replacementFields("rollback", ["pause", "continue"]);
 
 function replacementFields<Prefix extends string>(
   prefix: Prefix,
   actions: readonly NonNullable<UpdateConfigJson["FailureAction"]>[],
-  usualOrder: UpdateConfigJson["Order"],
 ) {
   const actionsText = `${actions.slice(0, -1).join(", ")} or ${actions.at(-1)}`;
   return {
@@ -229,7 +224,6 @@ function replacementFields<Prefix extends string>(
       json: "Order",
       kind: kinds.choice("stop-first", "start-first"),
       flag: [`--${prefix}-order <word>`, "stop-first or start-first: which task to handle first"],
-      usual: usualOrder,
     },
   } as const satisfies PlainFields<UpdateConfigJson>;
 }

@@ -17,6 +17,7 @@ import {
 } from "../../fields/service-fields.ts";
 import { isSameReference } from "../../input/image-names.ts";
 import { privilegeSettingsOf } from "../../privileges/settings.ts";
+import { defaultOrderOf } from "../../service/task-flags.ts";
 import { imageLabel } from "../names.ts";
 import { compact, ownLabels, unless } from "./export-values.ts";
 
@@ -89,7 +90,10 @@ export function deployFields(spec: ServiceSpecJson): object | undefined {
       ...keysOfJson(placementFields, Placement),
     }),
     restart_policy: compact(keysOfJson(restartFields, RestartPolicy)),
-    update_config: compact(keysOfJson(updateFields, spec.UpdateConfig ?? {})),
+    update_config: compact({
+      ...keysOfJson(updateFields, spec.UpdateConfig ?? {}),
+      order: unless(defaultOrderOf(spec).Order, spec.UpdateConfig?.Order),
+    }),
     rollback_config: compact(keysOfJson(rollbackFields, spec.RollbackConfig ?? {})),
   });
 }
