@@ -3,6 +3,7 @@ import { chmodSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { tryCommand } from "../../src/base/command.ts";
+import { runIn } from "../../src/network/kernel/commands.ts";
 import type { NetworkState, OverlayEndpoint } from "../../src/overlay/state/network-state.ts";
 import { pause } from "../support/consensus-scenario.ts";
 import { OverlayHost } from "../support/overlay-host.ts";
@@ -94,15 +95,17 @@ describe("overlay networks on a slow node", function () {
 
   it("redirect unanswered connections quickly, even if many endpoints stop serving", async () => {
     await overlay.call("apply", stateWith(30));
-    const { host } = overlay;
+    const attachments = [{ networkId, address: "10.5.0.11/24" }];
+    const request = { id: "caller", attachments, options: { hostPorts: [], external: false } };
+    const { namespacePath } = await overlay.call("createSandbox", request);
     const sides =
-      "--orig-src 192.0.2.1 --orig-dst 192.0.2.2 --reply-src 10.5.0.129 --reply-dst 192.0.2.1";
+      "--orig-src 10.5.0.11 --orig-dst 10.5.0.2 --reply-src 10.5.0.129 --reply-dst 10.5.0.11";
     const ports = "--sport 1000 --dport 80 --reply-port-src 80 --reply-port-dst 1000";
     const flow = `-p tcp --state SYN_SENT --timeout 100 ${sides} ${ports}`;
-    await host.exec(["conntrack", "-I", ...flow.split(" ")]);
+    await runIn(namespacePath, "conntrack", ["-I", ...flow.split(" ")]);
     await overlay.call("apply", stateWith(1));
     await until("the flow is forgotten", 5_000, async () => {
-      return !(await host.exec(["conntrack", "-L"])).includes("10.5.0.129");
+      return !(await runIn(namespacePath, "conntrack", ["-L"])).stdout.includes("10.5.0.129");
     });
   });
 });
