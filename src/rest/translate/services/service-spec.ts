@@ -33,14 +33,13 @@ export function readServiceSpec(body: unknown): ServiceSpec {
   // Before API 1.25, networks were a field of the service and not of the task.
   if (task.networks.length === 0) task.networks = object.objects("Networks", readAttachment);
   const annotations = readAnnotations(object);
+  const readUpdate = routesLabel in annotations.labels ? readWithOptionalOrder : readUpdateConfig;
   return {
     annotations,
     task,
     ...readMode(object.object("Mode")),
-    update: (routesLabel in annotations.labels ? readOpenConfig : readUpdateConfig)(
-      object.object("UpdateConfig"),
-    ),
-    rollback: readOpenConfig(object.object("RollbackConfig")),
+    update: readUpdate(object.object("UpdateConfig")),
+    rollback: readWithOptionalOrder(object.object("RollbackConfig")),
     endpoint: readEndpointSpec(object.object("EndpointSpec"), annotations.labels),
   };
 }
@@ -98,7 +97,7 @@ function updateConfigJson(update: UpdateConfig): UpdateConfigJson {
 }
 
 // Remembers that no order was given, where the default is not always stop-first.
-function readOpenConfig(object: JsonObject | undefined): UpdateConfig | null {
+function readWithOptionalOrder(object: JsonObject | undefined): UpdateConfig | null {
   const config = readUpdateConfig(object);
   return config !== null && object?.text("Order") === "" ? { ...config, hasNoOrder: true } : config;
 }
