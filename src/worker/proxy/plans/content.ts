@@ -1,3 +1,4 @@
+import { must } from "../../../base/assert.ts";
 import { parseCidr } from "../../../base/cidr.ts";
 import { routeName } from "../../../base/routes/route-text.ts";
 import type { CertificateAssignment } from "../../../gen/skep/CertificateAssignment.ts";
@@ -9,7 +10,15 @@ const sparesMin = 32;
 const retiredMax = 2000;
 
 /** In this order a new route can be added without a moment in which it is open to all. */
-export const mapNames = ["allowed", "guards", "routes", "hosts", "wildcards"] as const;
+export const mapNames = [
+  "allowed",
+  "guards",
+  "routes",
+  "hosts",
+  "wildcards",
+  "http",
+  "https",
+] as const;
 export type MapName = (typeof mapNames)[number];
 
 /** In place of a route's name: it is open to all, but another route of its host is not. */
@@ -80,6 +89,7 @@ export function nextContent(
  *   `openRoute`, and "-" if no route of the host has `allow`. SERVICE is the id of one that has an access log.
  * - guards: GUARD, by "HOST/PATH/" in lower case.
  * - allowed: an entry "GUARD|PREFIX" for each of the `hexPrefixes` of the route's subnets.
+ * - http, https: the backend, by the header Host, if all requests with that scheme and host go there without a check or a log.
  */
 function mapsOf({ routes }: Sites, backends: Content["backends"]): Content["maps"] {
   const names = new Map([...backends].map(([name, { key }]) => [key, name]));
@@ -91,6 +101,7 @@ function mapsOf({ routes }: Sites, backends: Content["backends"]): Content["maps
     routes: empty(),
     hosts: empty(),
     wildcards: empty(),
+    ...wholeHostMaps(routes, names),
   };
   for (const { route, backendKey, logsAs } of routes) {
     const { host, allowed, servesHttp } = route;
@@ -105,6 +116,22 @@ function mapsOf({ routes }: Sites, backends: Content["backends"]): Content["maps
     const lowered = `${name.toLowerCase()}/`;
     if (guard !== openRoute || !maps.guards.has(lowered)) maps.guards.set(lowered, guard);
     for (const prefix of allowed.flatMap(hexPrefixes)) maps.allowed.set(`${name}|${prefix}`, "1");
+  }
+  return maps;
+}
+
+function wholeHostMaps(routes: Sites["routes"], backendNames: ReadonlyMap<string, string>) {
+  const divided = new Set(
+    routes.flatMap(({ route }) => (routeName(route) === route.host ? [] : route.host)),
+  );
+  const maps = { http: new Map<string, string>(), https: new Map<string, string>() };
+  for (const { route, backendKey, logsAs } of routes) {
+    const { host, allowed, servesHttp } = route;
+    if (host.startsWith("*.") || divided.has(host) || allowed.length > 0 || logsAs !== "") continue;
+    const backend = must(backendNames.get(backendKey), "the route's backend");
+    // Browsers leave the scheme's own port out, but clients of gRPC and many libraries send it.
+    maps.https.set(host, backend).set(`${host}:443`, backend);
+    if (servesHttp) maps.http.set(host, backend).set(`${host}:80`, backend);
   }
   return maps;
 }

@@ -7,7 +7,6 @@ const challengePath = "/.well-known/acme-challenge/";
 const plainHost = "req.fhdr(host),field(1,:),rtrim(.),lower";
 /** Applications build links from this header, and may read "shop.test:1,other.test" as the second name. */
 const isOneHost = "{ req.fhdr(host) -m reg '^[A-Za-z0-9_.-]+(:[0-9]*)?$' }";
-const routeOfSite = "concat(,txn.path,/),map_beg(routes.map)";
 
 /** An inherited socket that listens. */
 export interface Listening {
@@ -44,15 +43,15 @@ function frontend(scheme: "http" | "https", port: number, settings: FrontendSett
     "allow if { stopping }",
     `return status 200 content-type text/plain string "ok\\n" if { path ${healthPath} }`,
     ...challengeRules(acmeThumbprint),
+    ...headerRules(scheme, port),
+    // The further rules cost a tenth of the speed, and most sites need none of them.
+    `set-var(txn.backend) req.fhdr(host),map_str(${scheme}.map)`,
+    "allow if { var(txn.backend) -m found }",
     "set-var(txn.path) path",
-    // Each variable costs about 2 % of the speed, so a host without a wildcard gets no more unless other rules read them.
-    ...(hasGuards || hasAccessLogs
-      ? []
-      : [`set-var(txn.route) ${plainHost},map_str(hosts.map),${routeOfSite} if ${isOneHost}`]),
-    `set-var(txn.host) ${plainHost} if !{ var(txn.route) -m found } ${isOneHost}`,
+    `set-var(txn.host) ${plainHost} if ${isOneHost}`,
     "set-var(txn.site) var(txn.host),map_str(hosts.map)",
     "set-var(txn.site) var(txn.host),field(2,.,0),map_str(wildcards.map) unless { var(txn.site) -m found }",
-    `set-var(txn.route) var(txn.site),${routeOfSite}`,
+    "set-var(txn.route) var(txn.site),concat(,txn.path,/),map_beg(routes.map)",
     ...(hasAccessLogs ? accessLogRules : []),
     ...(redirects
       ? [
@@ -60,15 +59,7 @@ function frontend(scheme: "http" | "https", port: number, settings: FrontendSett
         ]
       : []),
     ...(hasGuards ? guardRules : []),
-    // CGI and its heirs read "_" in a header's name as "-".
-    "del-header '^(?i:x[-_]forwarded|x[-_]real[-_]ip$|forwarded$)' -m reg",
-    // After such an upgrade, further requests would reach the task without passing these rules.
-    "del-header Upgrade if { req.hdr(upgrade) -i h2c }",
-    "add-header X-Forwarded-For %[src]",
-    "add-header X-Real-IP %[src]",
-    "add-header X-Forwarded-Host %[req.fhdr(host)]",
-    `add-header X-Forwarded-Proto ${scheme}`,
-    `add-header X-Forwarded-Port ${port}`,
+    "set-var(txn.backend) var(txn.route),field(1,:)",
   ];
   return [
     `frontend ${scheme}`,
@@ -83,11 +74,35 @@ function frontend(scheme: "http" | "https", port: number, settings: FrontendSett
     ...(hasAccessLogs ? accessLogSettings.map((line) => `  ${line}`) : []),
     ...rules.map((rule) => `  http-request ${rule}`),
     `  use_backend successor_${scheme} if { stopping }`,
-    "  use_backend %[var(txn.route),field(1,:)]",
+    "  use_backend %[var(txn.backend)]",
     "  default_backend no_route",
     `backend successor_${scheme}`,
     "  retries 1",
     `  server current abns@skep-${scheme} send-proxy-v2`,
+  ];
+}
+
+// CGI and its heirs read "_" in a header's name as "-". A regular expression would run once for each header of a request.
+const forgeableHeaders = [
+  "forwarded",
+  "x-forwarded -m beg",
+  "x_forwarded -m beg",
+  "x-real-ip",
+  "x-real_ip",
+  "x_real-ip",
+  "x_real_ip",
+];
+
+function headerRules(scheme: string, port: number): string[] {
+  return [
+    ...forgeableHeaders.map((match) => `del-header ${match}`),
+    // After such an upgrade, further requests would reach the task without passing these rules.
+    "del-header Upgrade if { req.hdr(upgrade) -i h2c }",
+    "add-header X-Forwarded-For %[src]",
+    "add-header X-Real-IP %[src]",
+    "add-header X-Forwarded-Host %[req.fhdr(host)]",
+    `add-header X-Forwarded-Proto ${scheme}`,
+    `add-header X-Forwarded-Port ${port}`,
   ];
 }
 

@@ -75,6 +75,8 @@ describe("the commands for HAProxy", () => {
         "add server b1/t1:80 10.0.0.1:80 weight 100 proto h2 pool-max-conn -1 pool-purge-delay 5s",
         "enable server b1/t1:80",
         "set map routes.map a.test/ b1:redirect:-",
+        "set map https.map a.test b1",
+        "set map https.map a.test:443 b1",
         "disable server b0/t1:80",
       ],
     },
@@ -87,6 +89,8 @@ describe("the commands for HAProxy", () => {
         "add map guards.map *.b.test/x/ *.b.test/X",
         "add map routes.map *.b.test/X/ b0:redirect:*.b.test/X",
         "add map wildcards.map b.test *.b.test",
+        "del map https.map a.test",
+        "del map https.map a.test:443",
         "del map hosts.map a.test",
         "del map routes.map a.test/",
       ],
@@ -122,7 +126,7 @@ describe("the commands for HAProxy", () => {
     const many = range(1000).map((number) => `h${number}.test:80`);
     assert.equal(
       commandsFor(sitesOf("h1.test:80", []), sitesOf(many.join(";"), [])).length,
-      2 * 999,
+      4 * 999,
     );
   });
 
@@ -132,6 +136,29 @@ describe("the commands for HAProxy", () => {
     assert.match(texts.join("|"), /^set ssl cert (\w+\.pem) <<\nB\nC\nK\n\|commit ssl cert \1$/);
     assert.deepEqual(planCertificateCommands(having("A"), having("A")), []);
   });
+});
+
+describe("the hosts whose requests go straight to a backend", () => {
+  const [overHttp, overHttps] = [
+    ["a.test", "a.test:80"],
+    ["a.test", "a.test:443"],
+  ];
+  for (const [name, label, want] of [
+    ["include a host with one route, but leave its redirect", "a.test:80", [[], overHttps]],
+    [
+      "include both schemes of a route that serves HTTP",
+      "a.test:80,http=serve",
+      [overHttp, overHttps],
+    ],
+    ["exclude a host with a path", "a.test:80;a.test/admin:81", [[], []]],
+    ["exclude a host with allowed clients", "a.test:80,allow=10.0.0.0/8", [[], []]],
+    ["exclude a wildcard", "*.a.test:80", [[], []]],
+  ] as const) {
+    it(name, () => {
+      const { http, https } = freshContent(sitesOf(label, [1]), new Map()).maps;
+      assert.deepEqual([[...http.keys()], [...https.keys()]], want);
+    });
+  }
 });
 
 describe("a routed task", () => {
