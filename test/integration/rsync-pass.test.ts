@@ -8,6 +8,7 @@ import {
   readdirSync,
   readFileSync,
   rmSync,
+  statSync,
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
@@ -88,6 +89,37 @@ memory = mmap.mmap(os.open("mapped", os.O_RDWR), 0); memory[0] = 54; print(flush
     sh("rm -r folder file gone link; mkdir file link; touch folder file/f link/sh");
     await pass(false);
     assertEqualTrees();
+  });
+
+  it("sends only the changed blocks of a large file, and nothing of one that was renamed", async () => {
+    sh(`head -c 4000000 /dev/urandom > 'log  1'; head -c 50000000 /dev/urandom > table
+      for name in a b c; do head -c 1000000 /dev/urandom > $name; done`);
+    await letFilesAge();
+    await pass(true);
+    sh(`mv 'log  1' 'log\n2'; mv a x; mv b a; mv x b; ln c d
+      for page in $(seq 0 50 4999); do printf x | dd of=table bs=8192 seek=$page conv=notrunc status=none; done`);
+    const sender = folderSender(source, systemClock, true);
+    let sentBytes = 0;
+    const send: typeof sender.send = (request) =>
+      sender.send({
+        ...request,
+        write: (data) => {
+          sentBytes += data.length;
+          return request.write(data);
+        },
+      });
+    await pass(false, { from: { isRemote: true, send } });
+    assertEqualTrees();
+    // These are the two files that have swapped their names, and a hundred blocks.
+    assert.ok(sentBytes < 2_000_000 + 100 * 1024 + 100_000, `${sentBytes} bytes`);
+  });
+
+  it("keeps the holes of a file that only the last pass sees", async () => {
+    await pass(true);
+    sh("truncate -s 50M sparse; echo end >> sparse");
+    await pass(false);
+    assertEqualTrees();
+    assert.ok(statSync(join(copy, "sparse")).blocks < 1_000);
   });
 
   describe("after an inventory of the copy", () => {

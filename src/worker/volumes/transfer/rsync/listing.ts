@@ -1,11 +1,13 @@
 // rsync skips a file whose size and time of modification are the same, and so misses some changes. Each pass therefore
-// begins with a listing of the source, as records "SIZE:INODE:CTIME=LOOK PATH", where only regular files have a SIZE. No
-// program can set the ctime, and the inode shows that a folder above the file was exchanged. The target makes rsync
-// compare the content of each file whose record is new. The listings lie on the target's disk, since the source's may be
-// full.
+// begins with a listing of the source, as records "SIZE:INODE:CTIME=LOOK PATH". Only regular files have a SIZE, which is
+// "BYTES+BLOCKS". No program can set the ctime, and the inode shows that a folder above the file was exchanged. The target
+// makes rsync compare the content of each file whose record is new. The listings lie on the target's disk, since the
+// source's may be full.
 
 /** Makes `find` print "LOOK PATH". The look is what an entry shares with its copy: type, links, size and time. */
 const printLook = `\\( -type d -printf 'd:%T@ %p\\0' -o -printf '%y:%n:%s:%T@ %p\\0' \\)`;
+
+const withoutRecent = "sed -z '/^[0-9+]*:[0-9]*:recent /d'";
 
 /** rsync holds a list of names in memory, so with more changes it walks through the whole tree instead. */
 const changesMax = 20_000;
@@ -24,8 +26,8 @@ export const listScript = `
 recent=$(($(date +%s) - 2))
 case $(stat -f -c %T .) in tmpfs | ramfs) recent=0 ;; esac
 [ "$1" != live ] || sync -f .
-find . \\( -type f -printf %s -o -true \\) \\
-  \\( -newerct "@$recent" -printf ':recent %p\\0' -o -printf ':%i:%C@=' ${printLook} \\) || [ "$1" = live ]
+find . \\( -type f -printf %s+%b -o -true \\) \\
+  \\( -newerct "@$recent" -printf ':%i:recent %p\\0' -o -printf ':%i:%C@=' ${printLook} \\) || [ "$1" = live ]
 `;
 
 /** Records the looks of all entries of the copy in /data. The next pass uses this inventory up. */
@@ -37,7 +39,7 @@ mv /work/looks /work/inventory
 
 // An unchanged record does not prove that the copy has the entry: its folder may have been elsewhere while rsync came by.
 const compareWithInventory = `
-sed -z '/^[0-9]*:recent /d' listing | cut -z -d = -f 2- | sort -z -S 8M -o looks
+${withoutRecent} listing | cut -z -d = -f 2- | sort -z -S 8M -o looks
 comm -z -23 looks copied | sed -z 's/^f/0:f/; t; s/^/:/' >> new
 cut -z -d ' ' -f 2- new | sort -zu -S 8M -o changed
 comm -z -13 looks copied | cut -z -d ' ' -f 2- | sort -z -S 8M | comm -z -23 - changed > gone
@@ -51,6 +53,23 @@ const writeChanges = `
 sed -z 's,^/data,.,' paths | sort -zu -S 8M - changed | sed -z '1{$!{/^\\.$/d}}' > gone
 [ "$(tr -cd '\\0' < gone | wc -c)" -gt ${changesMax} ] || mv gone ${changesFile}
 `;
+
+// A database renames its spent logs when it stops, and rsync would send them again. So the copy of a file of 1 MB or more
+// gets the new name of its inode. That is only a guess, since its record is new. `ln` replaces nothing, and stays in /data.
+const followRenames = `
+large() { sed -zEn 's/^[0-9]{7,}[+][0-9]+:([0-9]+):[^ ]* /\\1 /p' "$1" | sort -z -S 8M; }
+large listing > paths
+large "known-$2" | comm -z -23 - paths | sed -z 's,$,//,' > gone
+large new | join -z -t ' ' --nocheck-order gone - | sed -z 's,^[0-9]* ,,; s,// ,\\x00,' > changed
+(cd /data; xargs -0r -n 2 sh -c 'ln -T "$1" "$2" && rm "$1" || :' sh < /work/changed 2> /dev/null)
+`;
+
+/** Pure: a size that `markScript` prints; undefined for another line. */
+export function parseSize(line: string): { bytes: number; hasHoles: boolean } | undefined {
+  const [, bytes, blocks] = /^(\d+)\+(\d+)$/.exec(line) ?? [];
+  if (bytes === undefined) return undefined;
+  return { bytes: Number(bytes), hasHoles: Number(blocks) * 512 < Number(bytes) };
+}
 
 /**
  * Reads a listing, marks the files of /data that may differ from the source's, and prints the new records' sizes to stderr.
@@ -68,7 +87,7 @@ rm -f ${changesFile} copied
 touch "known-$2"
 sort -z -S 8M -o listing
 comm -z -13 "known-$2" listing > new
-if [ -e copied ]; then ${compareWithInventory} fi
+if [ -e copied ]; then ${compareWithInventory} else ${followRenames} fi
 sed -z '/^:/d' new | cut -z -d ' ' -f 2- > paths
 (cd /data; xargs -0r realpath -zqe -- < /work/paths || [ $? = 123 ]) > found
 sed -zn '\\,^/data/,p' found > paths
@@ -76,7 +95,7 @@ sort -zu -S 8M -o paths paths
 xargs -0r sh -c 'find "$@" -maxdepth 0 -type f \\( -links +1 -delete -o -exec touch -md @123456789 {} + \\)' sh < paths
 if [ -e copied ]; then ${writeChanges} fi
 if [ "$1" = live ]; then
-  sed -z '/^[0-9]*:recent /d' listing > kept
+  ${withoutRecent} listing > kept
   mv kept "known-$2"
 fi
 cut -z -d : -f 1 new | tr '\\0' '\\n' >&2

@@ -35,10 +35,37 @@ export function senderArguments(transport: Transport): string[] {
   return [...server, ...optionsFor(transport, `/work/${changesFile}`), ".", "/data/"];
 }
 
+const blockBytesMin = 1024;
+/** The largest block that rsync takes. */
+const blockBytesMax = 128 * 1024;
+/** The sender keeps some 40 bytes for each block of a file. */
+const blocksMax = 1024 * 1024;
+
+/**
+ * Pure: the size of the blocks that rsync compares. It sends a changed block whole, and searches for a match at each of
+ * its bytes. Its own choice for a table of 1 GB is 32 KiB, which is far more than a database changes in one place.
+ */
+export function blockBytesFor(largestFileBytes: number): number {
+  const fitting = 2 ** Math.ceil(Math.log2(largestFileBytes / blocksMax));
+  return Math.min(Math.max(fitting, blockBytesMin), blockBytesMax);
+}
+
+/** The files whose content a pass compares. */
+export interface Compared {
+  readonly largestBytes: number;
+  readonly haveHoles: boolean;
+}
+
 /** The arguments of the rsync that writes /data. Its "remote shell" only relays to the descriptors 3 and 4. */
-export function receiverArguments(transport: Transport): string[] {
+export function receiverArguments(transport: Transport, compared: Compared | undefined): string[] {
   const client = ["--rsh=sh -c 'exec 5<&0; cat <&5 >&4 & exec cat <&3'", "--blocking-io"];
   const progress = ["--info=progress2", "--no-human-readable", "--outbuf=N"];
   const paths = ["source:/data/", "/data/"];
-  return [...client, ...progress, ...optionsFor(transport, `:/work/${changesFile}`), ...paths];
+  const options = optionsFor(transport, `:/work/${changesFile}`);
+  if (compared !== undefined && transport === "remote") {
+    options.push(`--block-size=${blockBytesFor(compared.largestBytes)}`);
+  }
+  // The search for zeros doubles the time that a large file with few changes takes.
+  if (compared?.haveHoles === false) options.push("--no-sparse");
+  return [...client, ...progress, ...options, ...paths];
 }

@@ -6,7 +6,7 @@ import { anySignal } from "../../../../base/async/any-signal.ts";
 import { type Clock, sleep } from "../../../../base/clock.ts";
 import { ClusterError } from "../../../../base/errors.ts";
 import { Jail } from "./jail.ts";
-import { changesFile, inventoryScript, markScript } from "./listing.ts";
+import { changesFile, inventoryScript, markScript, parseSize } from "./listing.ts";
 import { Messages, progressOf } from "./messages.ts";
 import { receiverArguments, transportOf } from "./options.ts";
 import { checkRoom, watchRoom } from "./room.ts";
@@ -40,22 +40,34 @@ export async function runPass(options: PassOptions): Promise<void> {
   for (const folder of [to, workFolder]) await mkdir(folder, { recursive: true, mode: 0o700 });
   const bootId = (await readFile("/proc/sys/kernel/random/boot_id", "utf8")).trim();
   let totalBytes = 0;
+  const compared = { largestBytes: 0, haveHoles: false };
   await runStep(options, {
     step: "list",
     script: markScript,
     args: [isLive ? "live" : "last", bootId],
-    onNumber: (bytes) => {
-      totalBytes += bytes;
+    takeLine: (line) => {
+      const size = parseSize(line);
+      if (size === undefined) return false;
+      totalBytes += size.bytes;
+      compared.largestBytes = Math.max(compared.largestBytes, size.bytes);
+      compared.haveHoles ||= size.hasHoles;
+      return true;
     },
   });
   onProgress?.(0, totalBytes);
   const changesFolder = existsSync(join(workFolder, changesFile)) ? workFolder : undefined;
+  const transport = transportOf(from.isRemote, changesFolder);
   await runStep(options, {
     step: "rsync",
     changesFolder,
     script: '/rsync "$@" 3<&0 4>&1 >&2',
-    args: receiverArguments(transportOf(from.isRemote, changesFolder)),
-    onNumber: (bytes) => onProgress?.(Math.min(bytes, totalBytes), totalBytes),
+    // In a live pass, other files may change after the listing.
+    args: receiverArguments(transport, isLive ? undefined : compared),
+    takeLine: (line) => {
+      const bytes = progressOf(line);
+      if (bytes !== undefined) onProgress?.(Math.min(bytes, totalBytes), totalBytes);
+      return bytes !== undefined;
+    },
   });
   onProgress?.(totalBytes, totalBytes);
 }
@@ -84,13 +96,13 @@ export async function takeInventory({
 interface Step extends Pick<SendRequest, "step" | "changesFolder"> {
   readonly script: string;
   readonly args: readonly string[];
-  /** Called with each count of bytes that the script prints. */
-  readonly onNumber: (bytes: number) => void;
+  /** Called with each line that the script prints. Returns false for a message. */
+  readonly takeLine: (line: string) => boolean;
 }
 
 async function runStep(
   options: PassOptions,
-  { step, changesFolder, onNumber, ...script }: Step,
+  { step, changesFolder, takeLine, ...script }: Step,
 ): Promise<void> {
   const { from, to, workFolder, isLive, clock } = options;
   options.signal.throwIfAborted();
@@ -99,9 +111,7 @@ async function runStep(
   const signal = anySignal(options.signal, stop.signal);
   const messages = new Messages();
   const onMessage = (line: string) => {
-    const bytes = /^\d+$/.test(line) ? Number(line) : progressOf(line);
-    if (bytes === undefined) messages.add(line);
-    else onNumber(bytes);
+    if (!takeLine(line)) messages.add(line);
   };
   const jail = new Jail({ folder: to, access: "rw", workFolder, ...script, onMessage });
   if (signal.aborted) jail.kill();
