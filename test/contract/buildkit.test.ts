@@ -12,6 +12,7 @@ import { systemRandom } from "../../src/base/random.ts";
 import { BuildKitApi } from "../../src/buildkit/buildkit-api.ts";
 import { frame, unframe } from "../../src/buildkit/grpc/frames.ts";
 import { BuildContext } from "../../src/image/build/build-context.ts";
+import { LayerThread } from "../../src/image/layers/layer-thread.ts";
 import type { Builder, BuildRequest } from "../../src/model/images/build-request.ts";
 import type { AuditEntry } from "../../src/rest/access/audit.ts";
 import { RestApp } from "../../src/rest/app.ts";
@@ -40,7 +41,11 @@ describe("BuildKit's API", function () {
       ...node.builder,
       build: async (request, source) => {
         requests.push(request);
-        await BuildContext.unpack(await source.archive(["."]), join(folder, "context"));
+        await BuildContext.unpack(
+          await source.archive(["."]),
+          join(folder, "context"),
+          new LayerThread(0),
+        );
         return "sha256:built";
       },
     };

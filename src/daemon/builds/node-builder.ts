@@ -111,8 +111,14 @@ export class NodeBuilder implements Builder {
     const { host, events, swarm } = this.#deps;
     const workspace = this.#workspaceOf(id);
     await mkdir(workspace.runFolder, { recursive: true, mode: 0o700 });
+    host.images.content.thread.prepare();
     const network = await openBuildNetwork(id, request, host.localNetworks);
     const ended = new AbortController();
+    let closed: Promise<void> | undefined;
+    const closeNetwork = () => {
+      closed ??= this.#cleanUp(() => host.localNetworks.close(id));
+      return closed;
+    };
     try {
       const deps = {
         ...workspace,
@@ -124,6 +130,7 @@ export class NodeBuilder implements Builder {
         hold: (imageId: string) => host.images.hold(imageId, ended.signal),
         images: host.images,
         buildah: this.#buildah,
+        onStepsDone: () => void closeNetwork(),
       };
       const image = await buildImage(request, source, deps);
       if (request.deploy?.isDryRun) return image.id;
@@ -131,7 +138,7 @@ export class NodeBuilder implements Builder {
       return image.id;
     } finally {
       ended.abort();
-      await this.#cleanUp(() => host.localNetworks.close(id));
+      await closeNetwork();
     }
   }
 

@@ -9,7 +9,7 @@ import { ClusterError, isClusterError } from "../../base/errors.ts";
 import { withinTime } from "../../base/time-limit.ts";
 import { buildTextBytesMax } from "../../model/images/build-request.ts";
 import { decompress } from "../layers/decompress.ts";
-import { LayerThread } from "../layers/layer-thread.ts";
+import type { LayerThread } from "../layers/layer-thread.ts";
 
 const searchTimeoutMs = 600_000;
 const ignoreFile = ".dockerignore";
@@ -25,9 +25,13 @@ export class BuildContext {
   }
 
   /** Streams a tar archive into a new folder, with the checks and limits of a layer. Throws INVALID_ARGUMENT. */
-  static async unpack(archive: Readable, folder: string): Promise<BuildContext> {
+  static async unpack(
+    archive: Readable,
+    folder: string,
+    thread: LayerThread,
+  ): Promise<BuildContext> {
     await mkdir(folder, { mode: 0o755 });
-    await new LayerThread(0).unpack(decompress(archive), folder).catch((cause: unknown) => {
+    await thread.unpack(decompress(archive), folder).catch((cause: unknown) => {
       archive.destroy();
       if (!isClusterError(cause)) throw cause;
       const message = cause.message.replaceAll("the layer", "the build context");

@@ -32,7 +32,11 @@ import { writeSecrets } from "./write-secrets.ts";
 /** What one build works with. `cwd` and `runFolder` are empty folders of the same name, which the caller removes afterwards. */
 export type BuildDeps = Exchange &
   Omit<BaseImageDeps, "login"> &
-  BuildEnvironment & { readonly images: DeployImages };
+  BuildEnvironment & {
+    readonly images: DeployImages;
+    /** Called when no step needs the network any more. */
+    readonly onStepsDone: () => void;
+  };
 
 /**
  * Builds an image, and adds it to the store. Before any output, it throws INVALID_ARGUMENT for a wrong request or
@@ -48,7 +52,7 @@ export async function buildImage(
   const tags = [...new Set(request.tags.map(checkedTag))];
   const options = { ...request, predefined: platformArgs(request.platform) };
   const version = await buildah.version();
-  const { text, fetchContext } = await readDockerfile(request, source, join(cwd, "context"));
+  const { text, fetchContext } = await readDockerfile(request, source, deps);
   const { instructions, escapeCharacter } = parseDockerfile(text);
   for (const instruction of instructions) checkSyntax(instruction, version);
   const written = planStages(instructions, options);
@@ -117,6 +121,7 @@ export async function buildImage(
     (part) => onOutput(output.translate(part)),
   );
   if (exitCode !== 0) throw output.failure();
+  deps.onStepsDone();
   const id = output.imageId();
   for (const step of last) await onOutput(output.title(step));
   const platform = resultPlatform(plan, bases, request.platform);
@@ -135,10 +140,14 @@ export async function buildImage(
 async function readDockerfile(
   { dockerfile: path, isDockerfileAdded }: BuildRequest,
   source: BuildSource,
-  folder: string,
+  { cwd, images }: BuildDeps,
 ): Promise<{ text: string; fetchContext(paths: readonly string[]): Promise<BuildContext> }> {
   const fetchContext = async (paths: readonly string[]) =>
-    await BuildContext.unpack(await source.archive(paths), folder);
+    await BuildContext.unpack(
+      await source.archive(paths),
+      join(cwd, "context"),
+      images.content.thread,
+    );
   if (source.dockerfile !== undefined) return { text: source.dockerfile, fetchContext };
   const context = await fetchContext(["."]);
   const text = await context.dockerfile(path);

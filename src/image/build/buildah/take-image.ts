@@ -2,6 +2,7 @@ import { createReadStream } from "node:fs";
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { assert, must } from "../../../base/assert.ts";
+import { forEachLimited, throwCombined } from "../../../base/async/for-each-limited.ts";
 import type { Image } from "../../image.ts";
 import { type Descriptor, parseManifest } from "../../manifest.ts";
 import { withLastSettings } from "../dockerfile/last-settings.ts";
@@ -15,22 +16,21 @@ export async function takeImage(
   result: ResultSettings,
   exchange: Exchange,
 ): Promise<Image> {
-  const { images, buildah, cwd, signal } = exchange;
+  const { images, cwd, signal } = exchange;
   images.content.thread.prepare();
-  const inspected = await buildah.run(["inspect", "--type=image", id], exchange);
-  const built = (JSON.parse(inspected) as { Config: string }).Config;
-  // Buildah leaves out the list if it is empty.
-  const diffIds =
-    (JSON.parse(built) as { rootfs?: { diff_ids?: string[] } }).rootfs?.diff_ids ?? [];
   return await images.withContent(async ({ content, layers }) => {
     const stored = images.storedImages().flatMap((image) => image.layers);
     const known = new Map([
       ...stored.map((layer) => [layer.diffId, layer] as const),
       ...bases.flatMap((base) => [...base.layers]),
     ]);
-    const present = diffIds.filter((diffId) => known.has(diffId));
-    const exported =
-      present.length === diffIds.length ? [] : await exportLayers(id, present, exchange);
+    // Each start of buildah takes a tenth of a second. Neither may outlive a failure of the other.
+    const runs = [configOf(id, exchange), exportLayers(id, [...known.keys()], exchange)] as const;
+    await Promise.allSettled(runs);
+    const [built, exported] = await Promise.all(runs);
+    // Buildah leaves out the list if it is empty.
+    const diffIds =
+      (JSON.parse(built) as { rootfs?: { diff_ids?: string[] } }).rootfs?.diff_ids ?? [];
     for (const [index, { digest, size, mediaType }] of exported.entries()) {
       const diffId = must(diffIds[index], "the diff id of an exported layer");
       if (known.has(diffId)) continue;
@@ -58,6 +58,12 @@ export async function takeImage(
   });
 }
 
+// The configuration in an OCI layout lacks Docker's own fields, such as the health check.
+async function configOf(id: string, exchange: Exchange): Promise<string> {
+  const inspected = await exchange.buildah.run(["inspect", "--type=image", id], exchange);
+  return (JSON.parse(inspected) as { Config: string }).Config;
+}
+
 /** Writes an image to an OCI layout, without the content of the `present` layers, and lists all its layers. */
 async function exportLayers(
   id: string,
@@ -67,7 +73,8 @@ async function exportLayers(
   const { buildah, cwd } = exchange;
   await mkdir(exportedPath(cwd, ""), { recursive: true });
   // Buildah skips a layer when the layout has a file with its name.
-  for (const diffId of present) await writeFile(exportedPath(cwd, diffId), "");
+  const mark = (diffId: string) => writeFile(exportedPath(cwd, diffId), "");
+  throwCombined(await forEachLimited(present, 16, mark));
   await buildah.run(["push", "--quiet", "--digestfile=digest", id, "oci:result"], exchange);
   const digest = await readFile(join(cwd, "digest"), "utf8");
   const manifest = parseManifest(await readFile(exportedPath(cwd, digest)));
