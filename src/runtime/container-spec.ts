@@ -177,6 +177,8 @@ export interface ExecSpec {
   readonly tty: boolean;
   /** Whether the command gets an input stream. Otherwise it reads end-of-file. */
   readonly openStdin: boolean;
+  /** A health check: it has no input and no terminal, and its caller reads all output. That allows a cheaper start. */
+  readonly isProbe?: boolean;
   readonly privileged?: boolean;
   /** The initial size of the terminal, in characters. */
   readonly consoleSize?: { readonly height: number; readonly width: number };

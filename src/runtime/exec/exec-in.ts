@@ -28,6 +28,7 @@ export async function execIn(
       buildExecProcess(config.process, exec, user, deps.host),
     ),
     openStdin: exec.openStdin,
+    isProbe: exec.isProbe === true,
     clock: deps.clock,
   });
 }

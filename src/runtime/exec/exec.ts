@@ -2,11 +2,13 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, existsSync } from "node:fs";
 import { readFile, unlink, writeFile } from "node:fs/promises";
 import { PassThrough, type Readable, Writable } from "node:stream";
+import { finished } from "node:stream/promises";
 import { ReadStream } from "node:tty";
 import type { Clock } from "../../base/clock.ts";
 import { sleep } from "../../base/clock.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { dropOomProtection } from "../../base/kernel/oom-protection.ts";
+import { posixSpawn } from "../../base/kernel/posix-spawn.ts";
 import { signalNumber } from "../../model/containers/signal.ts";
 import { ociJson } from "../oci/limits.ts";
 import type { OciProcess } from "../oci/oci-types.ts";
@@ -36,6 +38,7 @@ export interface ExecLaunch {
   readonly folder: string;
   readonly process: OciProcess;
   readonly openStdin: boolean;
+  readonly isProbe: boolean;
   readonly clock: Clock;
 }
 
@@ -52,18 +55,13 @@ export async function launchExec(launch: ExecLaunch): Promise<ExecSession> {
   ];
   const streams = launch.process.terminal
     ? spawnWithTerminal(launch.runcPath, args, launch.process.consoleSize, launch.clock)
-    : spawnWithPipes(launch.runcPath, args, launch.openStdin);
-  const { child } = streams;
+    : launch.isProbe
+      ? spawnProbe(launch.runcPath, args)
+      : spawnWithPipes(launch.runcPath, args, launch.openStdin);
   // runc sets the container's score, but a container of an earlier version has none.
-  dropOomProtection(child.pid);
+  dropOomProtection(streams.pid);
   let exited = false;
-  const done = new Promise<number>((resolve, reject) => {
-    child.on("error", (error) => {
-      reject(new ClusterError("INTERNAL", `cannot run ${launch.runcPath}: ${error.message}`));
-    });
-    child.on("exit", (code, signal) => resolve(code ?? 128 + (signal === "SIGKILL" ? 9 : 15)));
-  });
-  const exitCode = done.then((code) => {
+  const exitCode = streams.exitCode.then((code) => {
     // runc exits with 255 and writes no pid file when it cannot run the command.
     return code === 255 && !existsSync(pidPath) ? streams.firstOutput().then(launchExitCode) : code;
   });
@@ -107,7 +105,9 @@ async function cleanUpAfter(
 }
 
 interface ExecStreams {
-  readonly child: ChildProcess;
+  /** Both are those of runc. */
+  readonly pid: number | undefined;
+  readonly exitCode: Promise<number>;
   readonly stdout: Readable;
   readonly stderr: Readable;
   readonly stdin: Writable;
@@ -124,13 +124,42 @@ function spawnWithPipes(file: string, args: readonly string[], openStdin: boolea
   child.stdin?.on("error", () => {}); // The command may close its input early.
   // Piped immediately, because Node discards output that is not read by the time a child process exits.
   return {
-    child,
+    pid: child.pid,
+    exitCode: exitCodeOf(child),
     stdout: child.stdout?.pipe(new PassThrough()) ?? emptyReadable(),
     stderr: child.stderr?.pipe(new PassThrough()) ?? emptyReadable(),
     stdin: child.stdin ?? sink(),
     resize: () => {},
     firstOutput: beginningOf(child.stderr),
   };
+}
+
+// Probes come all the time, and each fork(2) would stop the daemon for 10 ms.
+function spawnProbe(file: string, args: readonly string[]): ExecStreams {
+  const { pid, stdout, stderr, reap } = posixSpawn(file, args, {
+    input: "",
+    env: process.env,
+    cwd: undefined,
+  });
+  const closed = [stdout, stderr].map((output) => finished(output).catch(() => {}));
+  return {
+    pid,
+    exitCode: Promise.all(closed).then(reap),
+    stdout: stdout.pipe(new PassThrough()),
+    stderr: stderr.pipe(new PassThrough()),
+    stdin: sink(),
+    resize: () => {},
+    firstOutput: beginningOf(stderr),
+  };
+}
+
+function exitCodeOf(child: ChildProcess): Promise<number> {
+  return new Promise((resolve, reject) => {
+    child.on("error", (error) => {
+      reject(new ClusterError("INTERNAL", `cannot run ${child.spawnfile}: ${error.message}`));
+    });
+    child.on("exit", (code, signal) => resolve(code ?? 128 + (signal === "SIGKILL" ? 9 : 15)));
+  });
 }
 
 /** Runs runc on a pseudo terminal. runc copies between that and the terminal of the command in the container. */
@@ -154,7 +183,8 @@ function spawnWithTerminal(
   const firstOutput = beginningOf(master);
   const stdin = ptyInput(pty.masterFd, () => master.destroyed, clock);
   return {
-    child,
+    pid: child.pid,
+    exitCode: exitCodeOf(child),
     stdout,
     stderr: emptyReadable(),
     stdin,

@@ -105,6 +105,7 @@ export class HealthWatch {
         user: "",
         tty: false,
         openStdin: false,
+        isProbe: true,
       });
       let output = "";
       for (const stream of [session.stdout, session.stderr]) {
