@@ -80,7 +80,7 @@ export class AssignmentFeed {
           for (const part of partsOf(message, takesParts)) await write(part);
         }
         await subscriber.wakeup.wait(signal);
-        if (!signal.aborted) await sleep(this.#clock, this.#pace.batchMsFor(nodeId));
+        if (!signal.aborted) await this.#collect(nodeId);
       }
     } finally {
       if (this.#subscribers.get(nodeId) === subscriber) this.#subscribers.delete(nodeId);
@@ -104,6 +104,14 @@ export class AssignmentFeed {
       for (const { networkId } of networks) {
         this.#markDirty({ scope: `network/${networkId}`, key: `endpoint/${networkId}/${id}` });
       }
+    }
+  }
+
+  async #collect(nodeId: string): Promise<void> {
+    let waitedMs = 0;
+    for (let ms = this.#pace.batchMsFor(nodeId); ms >= 1; ms = this.#pace.moreMsAfter(waitedMs)) {
+      await sleep(this.#clock, ms);
+      waitedMs += ms;
     }
   }
 
@@ -133,6 +141,7 @@ export class AssignmentFeed {
   #apply(events: readonly StoreEvent[]): void {
     const view = this.#store.view();
     const stopping: Task[] = [];
+    this.#pace.noteEntry();
     for (const event of events) {
       for (const dirty of this.#index.apply(event, view)) this.#markDirty(dirty);
       if (event.table === "task" && !isOnlyProgress(event)) {

@@ -2,6 +2,8 @@ import type { Clock } from "../../base/clock.ts";
 
 const windowMs = 1_000;
 const batchMs = { min: 10, perNode: 0.5, max: 1_000 };
+/** Changes are collected until the store has been quiet for so long, but not beyond the second time. */
+const settleMs = { quiet: 20, max: 60 };
 
 /**
  * Decides how long a node's changes are collected for one message. While very many nodes have changes, they would wait
@@ -13,6 +15,7 @@ export class FeedPace {
   readonly #nodes = new Set<string>();
   #nodesBefore = 0;
   #window = 0;
+  #entryAtMs = -Infinity;
 
   constructor(clock: Pick<Clock, "monotonic">) {
     this.#clock = clock;
@@ -28,5 +31,19 @@ export class FeedPace {
     }
     const nodes = Math.max(this.#nodes.add(nodeId).size, this.#nodesBefore);
     return Math.min(Math.max(batchMs.min, nodes * batchMs.perNode), batchMs.max);
+  }
+
+  /** Records that the store has applied an entry. */
+  noteEntry(): void {
+    this.#entryAtMs = this.#clock.monotonic();
+  }
+
+  /**
+   * How much longer to collect changes after `waitedMs`. A step of an update is several entries in quick succession, and
+   * each message about them would make every node rewrite its load balancers.
+   */
+  moreMsAfter(waitedMs: number): number {
+    const untilQuietMs = this.#entryAtMs + settleMs.quiet - this.#clock.monotonic();
+    return Math.max(0, Math.min(untilQuietMs, settleMs.max - waitedMs));
   }
 }

@@ -13,7 +13,7 @@ import type { Store } from "../../store/store.ts";
 import { boundedStatus } from "./check-description.ts";
 import { afterTrial } from "./trials.ts";
 
-/** How long to collect statuses for one write. */
+/** The least time between two writes, in which statuses are collected. */
 const batchMs = 20;
 const pendingMax = 50_000;
 
@@ -43,6 +43,7 @@ export class StatusIntake {
   #waiters: Waiter[] = [];
   #timer: Timer | undefined;
   #writing: Promise<void> | undefined;
+  #writtenAtMs = -Infinity;
   #stopped = false;
 
   constructor(deps: StatusIntakeDeps) {
@@ -81,10 +82,13 @@ export class StatusIntake {
 
   #schedule(): void {
     if (this.#timer !== undefined || this.#writing !== undefined || this.#stopped) return;
-    this.#timer = this.#deps.clock.setTimer(batchMs, () => {
+    const { clock } = this.#deps;
+    const delayMs = Math.max(0, this.#writtenAtMs + batchMs - clock.monotonic());
+    this.#timer = clock.setTimer(delayMs, () => {
       this.#timer = undefined;
       this.#writing = this.#flush().finally(() => {
         this.#writing = undefined;
+        this.#writtenAtMs = clock.monotonic();
         if (this.#waiters.length > 0) this.#schedule();
       });
     });
