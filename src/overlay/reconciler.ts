@@ -133,20 +133,20 @@ export class Reconciler {
     networks.underlay = await this.#underlay.find(local);
     await Promise.all([this.#options.closeVxlanPort?.(), networks.syncTunnel(verify)]);
     if (verify) this.#verifyPresence();
-    const errors = [
-      ...(await forEachLimited(networks.state.networks, concurrencyMax, async ({ id }) => {
-        const namespace = networks.namespace(id);
-        if (verify) namespace.invalidate();
-        await namespace.sync();
-        if (verify) await namespace.sources.sync(true);
-      })),
-      ...(await forEachLimited(linkedSandboxes(this.#parts), concurrencyMax, (sandbox) =>
+    const errors = await forEachLimited(networks.state.networks, concurrencyMax, async ({ id }) => {
+      const namespace = networks.namespace(id);
+      if (verify) namespace.invalidate();
+      await namespace.sync();
+      if (verify) await namespace.sources.sync(true);
+    });
+    const ofBalancers = await Promise.all([
+      forEachLimited(linkedSandboxes(this.#parts), concurrencyMax, (sandbox) =>
         sandbox.balance(verify),
-      )),
-      ...(await attempt(() => this.#publish(verify))),
-    ];
+      ),
+      attempt(() => this.#publish(verify)),
+    ]);
     await networks.removeUnused(this.#usedNetworks());
-    throwCombined(errors);
+    throwCombined([...errors, ...ofBalancers.flat()]);
   }
 
   /** The ingress network (routing mesh), if this node is on it. */

@@ -26,6 +26,7 @@ export class MeshForwarding {
   readonly #log: Logger;
   readonly #review = new CoalescedRun(() => this.#reviewFlows());
   #path: string | undefined;
+  #targets: ReadonlySet<string> = new Set();
   /** The addresses and link indexes that are part of the loaded programs. */
   #loaded: (MeshEnds & { readonly uplink: number; readonly vxlan: number }) | undefined;
 
@@ -35,11 +36,17 @@ export class MeshForwarding {
   }
 
   /** Call this after the link and the rules are in place, at each change of the tasks and at each repair. */
-  update(link: MeshEnds): void {
+  update(link: MeshEnds, targets: ReadonlySet<string>, isRepair: boolean): void {
+    // Each review walks the kernel's whole table. A stale entry does harm only if its task has left.
+    const isDue =
+      isRepair ||
+      this.#path !== link.namespacePath ||
+      [...this.#targets].some((target) => !targets.has(target));
     this.#load(link);
+    this.#targets = targets;
     this.#path = link.namespacePath;
     // Even if the fast path is off, connections may have taken it under an earlier daemon.
-    if (supportsFastPath(release())) void this.#review.request();
+    if (isDue && supportsFastPath(release())) void this.#review.request();
   }
 
   unload(): void {

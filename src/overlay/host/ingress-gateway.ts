@@ -47,7 +47,7 @@ export class IngressGateway {
     await this.#table.rules.show(planIngressRules(link.nodeAddress, ports, offset));
     // The link comes last. Without the rules, the namespace would reset the connections that arrive by it.
     if (verify || !isDeepStrictEqual(link, this.#link)) await this.#connect(link);
-    this.#fastPath.update(link);
+    this.#fastPath.update(link, new Set(ports.flatMap(({ targets }) => targets)), verify);
   }
 
   /** Removes the link, for a node that is not on the ingress network. */

@@ -1,13 +1,8 @@
 import { CoalescedRun } from "../../base/async/coalesced-run.ts";
 import { ClusterError } from "../../base/errors.ts";
-import {
-  bridgeBatch,
-  ipBatch,
-  listJson,
-  type Namespace,
-  tryIn,
-} from "../../network/kernel/commands.ts";
+import { ipBatch, listJson, type Namespace, tryIn } from "../../network/kernel/commands.ts";
 import { allowIpv6Neighbours, canCarryIpv6 } from "../../network/kernel/ipv6-links.ts";
+import { changeEntries } from "../../network/kernel/link-entries.ts";
 import { listLinks } from "../../network/kernel/list-links.ts";
 import {
   makeNamespace,
@@ -145,7 +140,7 @@ export class NetworkNamespace {
         ...(this.#filtersLldp && observed.bridge ? [] : [filterLldpLine(networkBridge)]),
       ]);
       this.#filtersLldp = true;
-      await bridgeBatch(this.path, plan.bridgeLines);
+      await changeEntries(this.path, plan.entries);
     } catch (error) {
       throw new ClusterError("INTERNAL", `cannot set up network ${this.#options.networkId}`, {
         cause: error,

@@ -1,5 +1,6 @@
 import { isIPv4 } from "node:net";
 import { addressOf, canonicalIp, isHostAddress, macOf, parseSubnet } from "../../base/ip.ts";
+import type { EntryChange } from "../../network/kernel/link-entries.ts";
 import { networkBridge, networkPort, networkVxlan } from "../../network/names.ts";
 import type { NetworkState, OverlayNetwork, SandboxRecord } from "../state/network-state.ts";
 import { maxInnerMtu, type Underlay } from "../state/underlay.ts";
@@ -52,12 +53,12 @@ export const emptyObservedNetwork: ObservedNetwork = {
   neighbours: new Map(),
 };
 
-/** Lines for `ip -batch` and `bridge -batch`, applied in the order of the fields. */
+/** Lines for `ip -batch` and changes of entries, applied in the order of the fields. */
 export interface NetworkPlan {
   /** For the host's namespace: a VXLAN device created there keeps its outer packets there. */
   readonly hostIpLines: readonly string[];
   readonly ipLines: readonly string[];
-  readonly bridgeLines: readonly string[];
+  readonly entries: readonly EntryChange[];
   /** Wanted ports that do not exist: their sandboxes have lost the network. */
   readonly lostPorts: readonly string[];
 }
@@ -88,10 +89,11 @@ export function planNetwork(
   const neighbours = isNew ? emptyObservedNetwork.neighbours : observed.neighbours;
   return {
     hostIpLines,
-    ipLines: [...ipLines, ...linkLines, ...portLines, ...neighbourLines(wanted, neighbours)],
-    bridgeLines: [
-      ...forwardingLines(wanted, forwarding),
-      ...bridgeEntryLines(wanted, observed, isNew),
+    ipLines: [...ipLines, ...linkLines, ...portLines],
+    entries: [
+      ...neighbourChanges(wanted, neighbours),
+      ...remoteChanges(wanted, forwarding),
+      ...portChanges(wanted, observed, isNew),
     ],
     lostPorts: [...wanted.ports.keys()].filter((port) => !observed.ports.has(port)),
   };
@@ -211,59 +213,58 @@ function wantedNeighbours({ remotes, neighbours6 }: WantedNetwork): Map<string, 
   return neighbours;
 }
 
-function neighbourLines(
+function neighbourChanges(
   wanted: WantedNetwork,
   observed: ReadonlyMap<string, string>,
-): readonly string[] {
-  const lines: string[] = [];
+): EntryChange[] {
+  const changes: EntryChange[] = [];
+  const [kind, link] = ["neighbour", networkVxlan] as const;
   const neighbours = wantedNeighbours(wanted);
   for (const ip of observed.keys()) {
-    if (!neighbours.has(ip)) lines.push(`neigh del ${ip} dev ${networkVxlan}`);
+    if (!neighbours.has(ip)) changes.push({ action: "remove", kind, link, ip });
   }
   for (const [ip, mac] of neighbours) {
-    if (observed.get(ip) !== mac) {
-      lines.push(`neigh replace ${ip} lladdr ${mac} dev ${networkVxlan} nud permanent`);
-    }
+    if (observed.get(ip) !== mac) changes.push({ action: "set", kind, link, ip, mac });
   }
-  return lines;
+  return changes;
 }
 
-function forwardingLines(
+function remoteChanges(
   wanted: WantedNetwork,
   observed: ReadonlyMap<string, string>,
-): readonly string[] {
-  const lines: string[] = [];
+): EntryChange[] {
+  const changes: EntryChange[] = [];
+  const [kind, link] = ["remote", networkVxlan] as const;
   const wantedEntries = new Map([...wanted.remotes].map(([ip, via]) => [macOf(ip), via]));
   for (const mac of observed.keys()) {
-    if (!wantedEntries.has(mac)) lines.push(`fdb del ${mac} dev ${networkVxlan} self`);
+    if (!wantedEntries.has(mac)) changes.push({ action: "remove", kind, link, mac });
   }
-  for (const [mac, via] of wantedEntries) {
-    if (observed.get(mac) !== via) {
-      lines.push(`fdb replace ${mac} dev ${networkVxlan} self permanent dst ${via}`);
-    }
+  for (const [mac, ip] of wantedEntries) {
+    if (observed.get(mac) !== ip) changes.push({ action: "set", kind, link, mac, ip });
   }
-  return lines;
+  return changes;
 }
 
-function bridgeEntryLines(
+function portChanges(
   wanted: WantedNetwork,
   observed: ObservedNetwork,
   isNew: boolean,
-): readonly string[] {
-  const lines: string[] = [];
+): EntryChange[] {
+  const changes: EntryChange[] = [];
   const entries = wantedBridgeEntries(wanted);
-  for (const [mac, port] of observed.bridgeEntries) {
+  for (const [mac, link] of observed.bridgeEntries) {
     // The kernel removes the entries of a removed port; a port that is not wanted is about to be removed.
     const isLinkGone =
-      port === networkVxlan ? isNew : !observed.ports.has(port) || !wanted.ports.has(port);
-    if (!isLinkGone && entries.get(mac) !== port) lines.push(`fdb del ${mac} dev ${port} master`);
+      link === networkVxlan ? isNew : !observed.ports.has(link) || !wanted.ports.has(link);
+    if (!isLinkGone && entries.get(mac) !== link)
+      changes.push({ action: "remove", kind: "port", link, mac });
   }
-  for (const [mac, port] of entries) {
-    const lost = port !== networkVxlan && !observed.ports.has(port);
-    const isInPlace = observed.bridgeEntries.get(mac) === port && !(isNew && port === networkVxlan);
-    if (!lost && !isInPlace) lines.push(`fdb replace ${mac} dev ${port} master static`);
+  for (const [mac, link] of entries) {
+    const lost = link !== networkVxlan && !observed.ports.has(link);
+    const isInPlace = observed.bridgeEntries.get(mac) === link && !(isNew && link === networkVxlan);
+    if (!lost && !isInPlace) changes.push({ action: "set", kind: "port", link, mac });
   }
-  return lines;
+  return changes;
 }
 
 function wantedBridgeEntries(wanted: WantedNetwork): Map<string, string> {

@@ -30,7 +30,13 @@ const linkLines = [
   "link set vxlan0 type bridge_slave learning off",
   "link set vxlan0 up",
 ];
-const nothing = { hostIpLines: [], ipLines: [], bridgeLines: [], lostPorts: [] };
+const [link, mac] = ["vxlan0", "02:42:0a:00:01:06"];
+const remoteEntries = [
+  { action: "set", kind: "neighbour", link, ip: "10.0.1.6", mac },
+  { action: "set", kind: "remote", link, mac, ip: "192.0.2.2" },
+  { action: "set", kind: "port", link, mac },
+] as const;
+const nothing = { hostIpLines: [], ipLines: [], entries: [], lostPorts: [] };
 
 describe("planNetwork", () => {
   const cases: {
@@ -47,12 +53,10 @@ describe("planNetwork", () => {
           "link add br0 type bridge mcast_snooping 0",
           ...linkLines,
           "link set p0a000105 master br0 up",
-          "neigh replace 10.0.1.6 lladdr 02:42:0a:00:01:06 dev vxlan0 nud permanent",
         ],
-        bridgeLines: [
-          "fdb replace 02:42:0a:00:01:06 dev vxlan0 self permanent dst 192.0.2.2",
-          "fdb replace 02:42:0a:00:01:06 dev vxlan0 master static",
-          "fdb replace 02:42:0a:00:01:05 dev p0a000105 master static",
+        entries: [
+          ...remoteEntries,
+          { action: "set", kind: "port", link: "p0a000105", mac: "02:42:0a:00:01:05" },
         ],
         lostPorts: [],
       },
@@ -78,15 +82,8 @@ describe("planNetwork", () => {
       given: { observed: { ...settled, vxlan: { ...vxlan, local: "192.0.2.9" } } },
       want: {
         hostIpLines: [hostLine],
-        ipLines: [
-          "link del vxlan0",
-          ...linkLines,
-          "neigh replace 10.0.1.6 lladdr 02:42:0a:00:01:06 dev vxlan0 nud permanent",
-        ],
-        bridgeLines: [
-          "fdb replace 02:42:0a:00:01:06 dev vxlan0 self permanent dst 192.0.2.2",
-          "fdb replace 02:42:0a:00:01:06 dev vxlan0 master static",
-        ],
+        ipLines: ["link del vxlan0", ...linkLines],
+        entries: remoteEntries,
         lostPorts: [],
       },
     },
@@ -95,10 +92,10 @@ describe("planNetwork", () => {
       given: { wanted: { ...wanted, remotes: new Map() }, observed: settled },
       want: {
         ...nothing,
-        ipLines: ["neigh del 10.0.1.6 dev vxlan0"],
-        bridgeLines: [
-          "fdb del 02:42:0a:00:01:06 dev vxlan0 self",
-          "fdb del 02:42:0a:00:01:06 dev vxlan0 master",
+        entries: [
+          { action: "remove", kind: "neighbour", link, ip: "10.0.1.6" },
+          { action: "remove", kind: "remote", link, mac },
+          { action: "remove", kind: "port", link, mac },
         ],
       },
     },
@@ -110,7 +107,7 @@ describe("planNetwork", () => {
       },
       want: {
         ...nothing,
-        bridgeLines: ["fdb replace 02:42:0a:00:01:06 dev vxlan0 self permanent dst 192.0.2.3"],
+        entries: [{ action: "set", kind: "remote", link, mac, ip: "192.0.2.3" }],
       },
     },
     {

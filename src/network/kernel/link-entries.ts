@@ -1,0 +1,105 @@
+import { closeSync, read, write } from "node:fs";
+import { promisify } from "node:util";
+import { familyOf, ipToBigInt } from "../../base/cidr.ts";
+import { linkIndex } from "../../base/kernel/bpf.ts";
+import { inNetworkNamespace, systemError } from "../../base/kernel/linux.ts";
+import { routingSocketIn } from "../../base/kernel/namespace-socket.ts";
+
+// Each task that comes or goes changes these entries on all nodes of its networks. Starting `ip` and `bridge` for that
+// would be half of all the programs that an update runs, so they are written by rtnetlink(7).
+
+/** A permanent entry of a link. */
+export interface EntryChange {
+  readonly action: "set" | "remove";
+  /**
+   * - neighbour: `ip` has the address `mac`.
+   * - remote: a VXLAN device sends frames for `mac` to the node `ip`.
+   * - port: the bridge sends frames for `mac` to this port.
+   */
+  readonly kind: "neighbour" | "remote" | "port";
+  readonly link: string;
+  readonly mac?: string;
+  readonly ip?: string;
+}
+
+/** RTM_NEWNEIGH with NLM_F_REQUEST, NLM_F_REPLACE and NLM_F_CREATE; RTM_DELNEIGH with the first. */
+const requests = { set: { type: 28, flags: 0x501 }, remove: { type: 29, flags: 1 } } as const;
+const wantsAcknowledgement = 4;
+const families = { 4: 2, 6: 10, bridge: 7 } as const;
+/** The NUD_ and NTF_ bits of linux/neighbour.h. bridge(8) calls those of a port "master static". */
+const bitsOf = {
+  neighbour: { state: 0x80, flags: 0 },
+  remote: { state: 0xc0, flags: 2 },
+  port: { state: 0x42, flags: 4 },
+} as const;
+const fields = { ip: 1, mac: 2 } as const;
+/** struct nlmsghdr and struct ndmsg */
+const headerBytes = 28;
+/** The errors of so many messages fit into the socket's buffer. */
+const batchLength = 128;
+
+/** Changes entries in this order. After a failure, some of the later changes may have been made too. */
+export async function changeEntries(path: string, changes: readonly EntryChange[]): Promise<void> {
+  if (changes.length === 0) return;
+  const links = [...new Set(changes.map(({ link }) => link))];
+  const indexes = inNetworkNamespace(
+    path,
+    () => new Map(links.map((link) => [link, linkIndex(link)])),
+  );
+  const fd = routingSocketIn(path);
+  try {
+    for (let start = 0; start < changes.length; start += batchLength) {
+      const batch = changes.slice(start, start + batchLength);
+      const messages = batch.map((change, at) =>
+        messageOf(change, indexes.get(change.link) ?? 0, at, at === batch.length - 1),
+      );
+      // The calls wait while another process changes links, so they run in the thread pool.
+      await promisify(write)(fd, Buffer.concat(messages));
+      // The first answer is an error, or else the acknowledgement of the last message.
+      const answer = Buffer.alloc(256);
+      await promisify(read)(fd, answer, 0, answer.length, null);
+      const errno = -answer.readInt32LE(16);
+      const failed = batch[answer.readUInt32LE(8)];
+      if (errno !== 0) throw systemError(`change the entry ${JSON.stringify(failed)}`, errno);
+    }
+  } finally {
+    closeSync(fd);
+  }
+}
+
+function messageOf(
+  { action, kind, mac, ip }: EntryChange,
+  link: number,
+  sequence: number,
+  isLast: boolean,
+): Buffer {
+  const message = Buffer.concat([
+    Buffer.alloc(headerBytes),
+    ...(mac === undefined ? [] : [attribute(fields.mac, mac.replaceAll(":", ""))]),
+    ...(ip === undefined ? [] : [attribute(fields.ip, hexOf(ip))]),
+  ]);
+  message.writeUInt32LE(message.length, 0);
+  message.writeUInt16LE(requests[action].type, 4);
+  message.writeUInt16LE(requests[action].flags | (isLast ? wantsAcknowledgement : 0), 6);
+  message.writeUInt32LE(sequence, 8);
+  message.writeUInt8(families[kind === "neighbour" ? familyOf(ip ?? "") : "bridge"], 16);
+  message.writeUInt32LE(link, 20);
+  message.writeUInt16LE(bitsOf[kind].state, 24);
+  message.writeUInt8(bitsOf[kind].flags, 26);
+  return message;
+}
+
+function attribute(type: number, hex: string): Buffer {
+  const length = 4 + hex.length / 2;
+  const bytes = Buffer.alloc(Math.ceil(length / 4) * 4);
+  bytes.writeUInt16LE(length, 0);
+  bytes.writeUInt16LE(type, 2);
+  bytes.write(hex, 4, "hex");
+  return bytes;
+}
+
+function hexOf(ip: string): string {
+  return ipToBigInt(ip)
+    .toString(16)
+    .padStart(familyOf(ip) === 4 ? 8 : 32, "0");
+}
