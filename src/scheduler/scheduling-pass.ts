@@ -7,6 +7,7 @@ import { claimReserved } from "../model/resources.ts";
 import { AvoidingSpread, avoidanceOf } from "./avoidance.ts";
 import { neededAddresses } from "./filters/host-ports.ts";
 import { hasNode, pinOf } from "./filters/pin.ts";
+import { preferImageHolder } from "./image-holder.ts";
 import {
   groupKeyOf,
   hostPortsOf,
@@ -184,19 +185,27 @@ export class SchedulingPass {
   ): () => NodeLoad | undefined {
     const groupKey = groupKeyOf(first);
     const hasRoom = (load: NodeLoad) => pipeline.hasRoom(load);
-    const suits = (load: NodeLoad) =>
-      load.countOf(first.serviceId) === 0 &&
+    const isFine = (load: NodeLoad) =>
       hasRoom(load) &&
       avoidanceOf(load, groupKey, this.nowMs) === 0 &&
       !keepsFailing(load, groupKey, this.nowMs);
+    const suits = (load: NodeLoad) => load.countOf(first.serviceId) === 0 && isFine(load);
     let shared = this.#sharesOrder(group, first, set) ? set.order() : undefined;
     let spread: Spread | undefined;
-    return () => {
+    const take = () => {
       const load = shared?.take(suits);
       if (load !== undefined) return load;
       shared = undefined;
       spread ??= resultOf(this.#spreadSteps(first, set));
       return spread.take(hasRoom);
+    };
+    if (group.length > 1) return take;
+    return () => {
+      const chosen = take();
+      const holder = chosen && preferImageHolder(first, chosen, set.candidates, isFine);
+      // The order has counted the task on the other node.
+      if (holder !== chosen) this.#spread = undefined;
+      return holder;
     };
   }
 
