@@ -53,14 +53,16 @@ export class Successors {
     yield { assignments, unplaced: waiting };
   }
 
-  // A predecessor that stops first must not push its successor to another node. With a limit of replicas per node, only
-  // its own successor may use that room, because the predecessor stays if that one finds no place.
+  // A predecessor must not push its successor to another node, or an update would undo the spread. With a limit of
+  // replicas per node, only a successor that starts after it may use that room, and only its own, because the predecessor
+  // stays if that one finds no place.
   #discountPredecessor(task: Task): Placements | undefined {
-    const old = task.desiredState === "READY" ? this.#predecessorOf(task) : undefined;
+    const stopsFirst = task.desiredState === "READY";
+    const hasLimit = Boolean(task.spec?.placement?.maxReplicasPerNode);
+    const old = stopsFirst || !hasLimit ? this.#predecessorOf(task) : undefined;
     if (old === undefined) return undefined;
     this.#pass.recount(old.nodeId, old.serviceId, -1);
-    const hasLimit = Boolean(task.spec?.placement?.maxReplicasPerNode);
-    if (!hasLimit && !mayAttachOnce(old)) return undefined;
+    if (!stopsFirst || (!hasLimit && !mayAttachOnce(old))) return undefined;
     const load = this.#pass.loadOf(old.nodeId);
     const isAvoided =
       load !== undefined &&

@@ -87,6 +87,11 @@ describe("the handover from an old task to its successor", function () {
     { name: "keeps a single task on its node", given: [3, replicas(1)], want: ["v2@1", 0] },
     { name: "keeps the spread", given: [3, replicas(3)], want: ["v2@1 v2@2 v2@3", 2] },
     {
+      name: "keeps the spread if the new tasks start first",
+      given: [3, { ...replicas(3), ...startFirst }],
+      want: ["v2@1 v2@2 v2@3", 3],
+    },
+    {
       name: "reuses CPUs, for several tasks at once",
       given: [1, { ...replicas(2), ...cpus(2), ...atOnce }],
       want: ["v2@1 v2@1", 0],
