@@ -4,7 +4,7 @@ import { clusterSettingsOf } from "../../model/defaults.ts";
 import type { Store } from "../../store/store.ts";
 import { changeNode, withState } from "../common/change-node.ts";
 import { graceFactor, Heartbeats, unknownGraceFactor } from "./heartbeats.ts";
-import { ReconnectTracker } from "./reconnect-tracker.ts";
+import { periodsForCrowd, ReconnectTracker } from "./reconnect-tracker.ts";
 
 export interface NodeLivenessDeps {
   readonly store: Store;
@@ -32,7 +32,8 @@ export class NodeLiveness {
 
   /** Expects a node that has no session with this leader yet. If it never connects, it becomes down. */
   expect(nodeId: string): void {
-    this.#heartbeats.beat(nodeId, this.#periodMs(), unknownGraceFactor);
+    const periods = unknownGraceFactor + periodsForCrowd(this.#deps.store.view().count("node"));
+    this.#heartbeats.beat(nodeId, this.#periodMs(), periods);
   }
 
   /** Records a sign of life, and returns the period of heartbeats in milliseconds. */

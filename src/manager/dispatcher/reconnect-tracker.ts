@@ -6,6 +6,14 @@ const busyCount = 10;
 const nodesPerPeriod = 300;
 
 /**
+ * How many further periods a new leader waits for its nodes. Their handshakes share its processor, so in a large cluster
+ * it may take long until the first one is complete.
+ */
+export function periodsForCrowd(nodeCount: number): number {
+  return Math.floor(nodeCount / nodesPerPeriod);
+}
+
+/**
  * Tracks which nodes have connected to this leader. After a change of leader, all nodes connect at about the same time.
  * While new ones keep connecting, a missing node does not count as down yet. Each node counts once, so this phase ends.
  */
@@ -28,8 +36,7 @@ export class ReconnectTracker {
 
   /** Whether a missing node may still be waiting behind others. In a large cluster it may have had to connect again. */
   mayBeWaiting(nodeId: string, periodMs: number): boolean {
-    const periods =
-      Math.floor(this.#connected.size / nodesPerPeriod) + (this.#connected.has(nodeId) ? 0 : 1);
+    const periods = periodsForCrowd(this.#connected.size) + (this.#connected.has(nodeId) ? 0 : 1);
     const [oldestMs] = this.#lastMs;
     return (
       this.#lastMs.length === busyCount &&

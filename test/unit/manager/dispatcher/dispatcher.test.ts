@@ -296,7 +296,7 @@ describe("the dispatcher", () => {
         const task = tx.get("task", id);
         if (task) tx.update("task", { ...task, desiredState: "SHUTDOWN" });
       });
-      await memory.clock.run(10);
+      await memory.clock.run(20);
     }
 
     const brief = (message: AssignmentsMessageInput | undefined) =>
