@@ -176,7 +176,7 @@ export function nextJob(waiting: readonly Job[], running: readonly Job[]): Job |
 
 /** `spareShare` is the part of the processors' time that was idle or of low priority since a process last started. */
 export function hasFreeLane(phase: Phase, running: number, spareShare: number): boolean {
-  return running < (spareShare > 0.2 ? (phase.lanesMax ?? phase.lanes) : phase.lanes);
+  return running < (spareShare > 0.05 ? (phase.lanesMax ?? phase.lanes) : phase.lanes);
 }
 
 function isQuick(path: string): boolean {

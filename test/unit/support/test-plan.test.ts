@@ -94,7 +94,7 @@ describe("the plan of the tests", () => {
   it("opens further lanes only while the processors have time to spare", () => {
     const phase = { lanes: 2, lanesMax: 3, suites: [] };
     const freeAt = (spare: number) => [1, 2, 3].map((count) => hasFreeLane(phase, count, spare));
-    assert.deepEqual(freeAt(0.1), [true, false, false]);
+    assert.deepEqual(freeAt(0.02), [true, false, false]);
     assert.deepEqual(freeAt(0.9), [true, true, false]);
     assert.equal(hasFreeLane({ lanes: 1, suites: [] }, 1, 1), false);
   });
