@@ -34,7 +34,7 @@ export async function tryCommand(
   signal?.throwIfAborted();
   const child = posixSpawn(file, args, {
     input: options.input ?? "",
-    env: options.env ?? process.env,
+    env: options.env,
     cwd: options.cwd,
   });
   let isKilled = false;

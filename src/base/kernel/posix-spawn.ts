@@ -43,8 +43,9 @@ const allSignals = Buffer.alloc(128, 0xff);
 
 export interface SpawnOptions {
   readonly input: string | Uint8Array;
-  readonly env: Readonly<Record<string, string | undefined>>;
-  readonly cwd: string | undefined;
+  /** That of this process when absent. */
+  readonly env?: Readonly<Record<string, string | undefined>> | undefined;
+  readonly cwd?: string | undefined;
   /** Whether the child gets a session of its own, so that signals to our process group do not reach it. */
   readonly newSession?: boolean;
 }
@@ -87,7 +88,7 @@ export function posixSpawn(
     attributesDefaults(attributes, allSignals);
     const pid = [0];
     const argv = [file, ...args, null];
-    const envp = [...environment(options.env), null];
+    const envp = [...environment(options.env ?? process.env), null];
     const errno: number = posixSpawnp(pid, file, actions, attributes, argv, envp);
     if (errno !== 0) throw new ClusterError("INTERNAL", `cannot run ${file}: ${errnoName(errno)}`);
     const child = pid[0] ?? 0;

@@ -136,11 +136,7 @@ function spawnWithPipes(file: string, args: readonly string[], openStdin: boolea
 
 // Probes come all the time, and each fork(2) would stop the daemon for 10 ms.
 function spawnProbe(file: string, args: readonly string[]): ExecStreams {
-  const { pid, stdout, stderr, reap } = posixSpawn(file, args, {
-    input: "",
-    env: process.env,
-    cwd: undefined,
-  });
+  const { pid, stdout, stderr, reap } = posixSpawn(file, args, { input: "" });
   const closed = [stdout, stderr].map((output) => finished(output).catch(() => {}));
   return {
     pid,
