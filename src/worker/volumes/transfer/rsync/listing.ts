@@ -40,7 +40,7 @@ mv /work/looks /work/inventory
 // An unchanged record does not prove that the copy has the entry: its folder may have been elsewhere while rsync came by.
 const compareWithInventory = `
 ${withoutRecent} listing | cut -z -d = -f 2- | sort -z -S 8M -o looks
-comm -z -23 looks copied | sed -z 's/^f/0:f/; t; s/^/:/' >> new
+comm -z -23 looks copied | sed -z 's/^f/0+0:f/; t; s/^/:/' >> new
 cut -z -d ' ' -f 2- new | sort -zu -S 8M -o changed
 comm -z -13 looks copied | cut -z -d ' ' -f 2- | sort -z -S 8M | comm -z -23 - changed > gone
 (cd /data; xargs -0r rm -rf -- < /work/gone)
