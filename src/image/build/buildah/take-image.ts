@@ -31,9 +31,9 @@ export async function takeImage(
     // Buildah leaves out the list if it is empty.
     const diffIds =
       (JSON.parse(built) as { rootfs?: { diff_ids?: string[] } }).rootfs?.diff_ids ?? [];
-    for (const [index, { digest, size, mediaType }] of exported.entries()) {
-      const diffId = must(diffIds[index], "the diff id of an exported layer");
+    for (const [index, diffId] of diffIds.entries()) {
       if (known.has(diffId)) continue;
+      const { digest, size, mediaType } = must(exported[index], "an exported layer");
       const chunks = chunksOf(exportedPath(cwd, digest), signal);
       await (digest === diffId
         ? layers.add(chunks, diffId)
