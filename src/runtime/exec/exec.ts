@@ -53,11 +53,10 @@ export async function launchExec(launch: ExecLaunch): Promise<ExecSession> {
     ...["exec", "--process", specPath, "--pid-file", pidPath],
     launch.containerId,
   ];
-  const streams = launch.process.terminal
-    ? spawnWithTerminal(launch.runcPath, args, launch.process.consoleSize, launch.clock)
-    : launch.isProbe
-      ? spawnProbe(launch.runcPath, args)
-      : spawnWithPipes(launch.runcPath, args, launch.openStdin);
+  const streams = await spawnRunc(launch, args).catch(async (error: unknown) => {
+    await unlink(specPath);
+    throw error;
+  });
   // runc sets the container's score, but a container of an earlier version has none.
   dropOomProtection(streams.pid);
   let exited = false;
@@ -117,6 +116,15 @@ interface ExecStreams {
    * be run.
    */
   readonly firstOutput: () => Promise<string>;
+}
+
+async function spawnRunc(launch: ExecLaunch, args: readonly string[]): Promise<ExecStreams> {
+  const { runcPath, clock } = launch;
+  if (launch.process.terminal)
+    return spawnWithTerminal(runcPath, args, launch.process.consoleSize, clock);
+  return launch.isProbe
+    ? spawnProbe(runcPath, args)
+    : spawnWithPipes(runcPath, args, launch.openStdin);
 }
 
 function spawnWithPipes(file: string, args: readonly string[], openStdin: boolean): ExecStreams {
