@@ -452,11 +452,12 @@ describe("overlay networks on two hosts", function () {
       tryCommand("nsenter", [`--net=${path}`, ...args]);
     await change(network, "bridge", "fdb", "del", "02:42:0a:05:00:0b", "dev", "vxlan0", "self");
     await change(network, "ip", "link", "set", "p0a05000a", "nomaster");
+    // This comes early, because the repair that runs every 30 s may fall among the slow changes below.
+    assert.equal(await ping(pathOf("client"), "10.5.0.11"), false);
     await change(pathOf("client"), "nft", "delete", "table", "ip", "skep");
     await change(hostPath(0), "nft", "delete", "table", "ip", "skep_t");
     await change(meshPath(0), "nft", "delete", "table", "ip", "skep");
     await change(meshPath(0), "ip", "link", "del", "uplink0");
-    assert.equal(await ping(pathOf("client"), "10.5.0.11"), false);
     await at(0).overlay.call("repair");
     assert.ok(await ping(pathOf("client"), "10.5.0.11"));
     assert.ok(await ping(pathOf("client"), "10.5.0.10"));

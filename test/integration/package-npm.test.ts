@@ -12,7 +12,7 @@ import { until } from "../support/until.ts";
 const root = dirname(dirname(binaries.skep));
 
 describe("the npm package", function () {
-  this.timeout(600_000);
+  this.timeout(1_300_000);
   let network: TestNetwork;
   let host: TestHost;
 
@@ -104,6 +104,7 @@ describe("the npm package", function () {
   });
 });
 
+// A whole build takes three minutes alone, and several times as long beside six other test files.
 async function npm(cwd: string, ...words: string[]): Promise<string> {
-  return (await runCommand("npm", words, { cwd, timeoutMs: 500_000 })).stdout;
+  return (await runCommand("npm", words, { cwd, timeoutMs: 1_200_000 })).stdout;
 }
