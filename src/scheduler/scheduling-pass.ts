@@ -203,7 +203,7 @@ export class SchedulingPass {
     return () => {
       const chosen = take();
       const holder = chosen && preferImageHolder(first, chosen, set.candidates, isFine);
-      // The order has counted the task on the other node.
+      // The cached order of nodes has counted the task on `chosen`.
       if (holder !== chosen) this.#spread = undefined;
       return holder;
     };

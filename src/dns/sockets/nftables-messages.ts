@@ -1,3 +1,5 @@
+import { attribute } from "../../base/kernel/netlink-attribute.ts";
+
 // The few netlink messages of linux/netfilter/nf_tables.h that the resolver needs. Running `nft` instead would add a
 // process to the start of every container. `nft --debug=netlink` shows the expressions of which a rule consists.
 
@@ -117,12 +119,4 @@ function number(type: number, value: number): Buffer {
   const bytes = Buffer.alloc(4);
   bytes.writeUInt32BE(value);
   return attribute(type, bytes);
-}
-
-function attribute(type: number, value: Buffer): Buffer {
-  const bytes = Buffer.alloc((4 + value.length + 3) & ~3);
-  bytes.writeUInt16LE(4 + value.length, 0);
-  bytes.writeUInt16LE(type, 2);
-  bytes.set(value, 4);
-  return bytes;
 }

@@ -2,7 +2,7 @@ import type { Clock } from "../../base/clock.ts";
 
 const windowMs = 1_000;
 const batchMs = { min: 10, perNode: 0.5, max: 1_000 };
-/** Changes are collected until the store has been quiet for so long, but not beyond the second time. */
+/** Changes are collected until the store has applied nothing for `quiet`, but for no longer than `max`. */
 const settleMs = { quiet: 20, max: 60 };
 
 /**

@@ -4,6 +4,7 @@ import { familyOf, ipToBigInt } from "../../base/cidr.ts";
 import { linkIndex } from "../../base/kernel/bpf.ts";
 import { inNetworkNamespace, systemError } from "../../base/kernel/linux.ts";
 import { routingSocketIn } from "../../base/kernel/namespace-socket.ts";
+import { attribute } from "../../base/kernel/netlink-attribute.ts";
 
 // Each task that comes or goes changes these entries on all nodes of its networks. Starting `ip` and `bridge` for that
 // would be half of all the programs that an update runs, so they are written by rtnetlink(7).
@@ -75,8 +76,10 @@ function messageOf(
 ): Buffer {
   const message = Buffer.concat([
     Buffer.alloc(headerBytes),
-    ...(mac === undefined ? [] : [attribute(fields.mac, mac.replaceAll(":", ""))]),
-    ...(ip === undefined ? [] : [attribute(fields.ip, hexOf(ip))]),
+    ...(mac === undefined
+      ? []
+      : [attribute(fields.mac, Buffer.from(mac.replaceAll(":", ""), "hex"))]),
+    ...(ip === undefined ? [] : [attribute(fields.ip, bytesOf(ip))]),
   ]);
   message.writeUInt32LE(message.length, 0);
   message.writeUInt16LE(requests[action].type, 4);
@@ -89,17 +92,7 @@ function messageOf(
   return message;
 }
 
-function attribute(type: number, hex: string): Buffer {
-  const length = 4 + hex.length / 2;
-  const bytes = Buffer.alloc(Math.ceil(length / 4) * 4);
-  bytes.writeUInt16LE(length, 0);
-  bytes.writeUInt16LE(type, 2);
-  bytes.write(hex, 4, "hex");
-  return bytes;
-}
-
-function hexOf(ip: string): string {
-  return ipToBigInt(ip)
-    .toString(16)
-    .padStart(familyOf(ip) === 4 ? 8 : 32, "0");
+function bytesOf(ip: string): Buffer {
+  const digits = familyOf(ip) === 4 ? 8 : 32;
+  return Buffer.from(ipToBigInt(ip).toString(16).padStart(digits, "0"), "hex");
 }

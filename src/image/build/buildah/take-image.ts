@@ -24,7 +24,7 @@ export async function takeImage(
       ...stored.map((layer) => [layer.diffId, layer] as const),
       ...bases.flatMap((base) => [...base.layers]),
     ]);
-    // Each start of buildah takes a tenth of a second. Neither may outlive a failure of the other.
+    // These run side by side to save a tenth of a second. Both must have ended before the caller removes their folder.
     const runs = [configOf(id, exchange), exportLayers(id, [...known.keys()], exchange)] as const;
     await Promise.allSettled(runs);
     const [built, exported] = await Promise.all(runs);

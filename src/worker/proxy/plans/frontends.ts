@@ -44,7 +44,7 @@ function frontend(scheme: "http" | "https", port: number, settings: FrontendSett
     `return status 200 content-type text/plain string "ok\\n" if { path ${healthPath} }`,
     ...challengeRules(acmeThumbprint),
     ...headerRules(scheme, port),
-    // The further rules cost a tenth of the speed, and most sites need none of them.
+    // Each further rule costs speed, and a host with a single open route needs none of them.
     `set-var(txn.backend) req.fhdr(host),map_str(${scheme}.map)`,
     "allow if { var(txn.backend) -m found }",
     "set-var(txn.path) path",
