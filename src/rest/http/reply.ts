@@ -1,4 +1,5 @@
 import type { Duplex } from "node:stream";
+import { setImmediate } from "node:timers/promises";
 import { encodeWarnings, warningHeader } from "../wire/warning-header.ts";
 
 /** The reply of a route. */
@@ -46,6 +47,27 @@ export interface UpgradeReply {
 /** 200 with a JSON body. */
 export function ok(body: unknown): Reply {
   return { kind: "json", status: 200, body };
+}
+
+/** So many items of a list are translated and written at a time. */
+const itemsPerChunk = 100;
+
+/**
+ * 200 with a JSON array. A long one is translated while the client reads it, so that it neither blocks the daemon nor
+ * fills its heap.
+ */
+export function okList<T>(items: readonly T[], toJson: (item: T) => unknown): Reply {
+  const translate = (some: readonly T[]) => some.map((item) => toJson(item));
+  if (items.length <= itemsPerChunk) return ok(translate(items));
+  async function* chunks(): AsyncGenerator<string> {
+    for (let at = 0; at < items.length; at += itemsPerChunk) {
+      const array = JSON.stringify(translate(items.slice(at, at + itemsPerChunk)));
+      yield `${at === 0 ? "[" : ","}${array.slice(1, -1)}`;
+      await setImmediate();
+    }
+    yield "]\n";
+  }
+  return stream("application/json", chunks());
 }
 
 /** Like `ok`. Docker's clients expect the usual body, so warnings are sent in a header. */

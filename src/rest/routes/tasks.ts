@@ -3,7 +3,7 @@ import type { Network } from "../../gen/skep/Network.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { filterList, parseFilters } from "../http/filters.ts";
 import { clusterGet } from "../http/http-error.ts";
-import { ok, type Reply } from "../http/reply.ts";
+import { ok, okList, type Reply } from "../http/reply.ts";
 import { param, type RestContext, type RestRequest, type Route } from "../http/request.ts";
 import {
   acceptedFilters,
@@ -11,7 +11,7 @@ import {
   noFilters,
   taskFilters,
 } from "../translate/cluster/list-filters.ts";
-import { taskJson, tasksJson } from "../translate/services/task.ts";
+import { taskJson, taskTranslator } from "../translate/services/task.ts";
 import { serviceLogsReply } from "./service-logs.ts";
 
 /** /tasks and the paths below it */
@@ -37,7 +37,7 @@ async function list(request: RestRequest, context: RestContext): Promise<Reply> 
   ]);
   const { tasks } = await cluster.listTasks({ filters: taskFilters(filters, serviceIds, nodeIds) });
   const networks = await networksOf(context, tasks);
-  return ok(tasksJson(tasks, networks));
+  return okList(tasks, taskTranslator(networks));
 }
 
 async function inspect(request: RestRequest, context: RestContext): Promise<Reply> {

@@ -9,11 +9,24 @@ export const zeroTime = "0001-01-01T00:00:00Z";
 /** Formats a timestamp as RFC 3339 in UTC, without trailing zeros; `zeroTime` for null. */
 export function timestampJson(timestamp: Timestamp | null): string {
   if (timestamp === null) return zeroTime;
-  const whole = new Date(timestamp.seconds * 1000).toISOString().slice(0, 19);
+  const whole = wholeSecondsOf(timestamp.seconds);
   if (timestamp.nanos === 0) return `${whole}Z`;
   let [fraction, digits] = [timestamp.nanos, 9];
   for (; fraction % 10 === 0; fraction /= 10) digits -= 1;
   return `${whole}.${String(fraction).padStart(digits, "0")}Z`;
+}
+
+// A list of thousands of tasks has few different seconds, and formatting a Date is slow.
+const formatted = new Map<number, string>();
+const formattedMax = 256;
+
+function wholeSecondsOf(seconds: number): string {
+  const known = formatted.get(seconds);
+  if (known !== undefined) return known;
+  if (formatted.size >= formattedMax) formatted.clear();
+  const text = new Date(seconds * 1000).toISOString().slice(0, 19);
+  formatted.set(seconds, text);
+  return text;
 }
 
 /** Formats milliseconds since 1970 as RFC 3339; `zeroTime` for 0. */

@@ -9,17 +9,14 @@ import { clusterNetworkJson } from "../networks/network.ts";
 import { portJson } from "./endpoint.ts";
 import { taskSpecJson } from "./task-spec.ts";
 
-/** Docker's JSON of many tasks. Those that have the same spec share its JSON. */
-export function tasksJson(
-  tasks: readonly Task[],
-  networks: ReadonlyMap<string, Network>,
-): TaskJson[] {
+/** Translates the tasks of one list. Those that have the same spec share its JSON. */
+export function taskTranslator(networks: ReadonlyMap<string, Network>): (task: Task) => TaskJson {
   const specs = new Map<Task["spec"], TaskJson["Spec"]>();
-  return tasks.map((task) => {
+  return (task) => {
     const json = taskJson(task, networks, specs.get(task.spec));
     specs.set(task.spec, json.Spec);
     return json;
-  });
+  };
 }
 
 /** Docker's JSON of a task. Attachments to removed networks, which are missing in `networks`, are omitted. */
