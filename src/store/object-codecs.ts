@@ -39,5 +39,8 @@ export const tableOfField: ReadonlyMap<number, TableName> = new Map(
 /** Fills the missing fields of an object with their defaults. */
 export function completeObject<T extends TableName>(table: T, input: InputOf[T]): ObjectOf[T] {
   const codec: MessageCodec<InputOf[T], ObjectOf[T]> = objectCodecs[table];
-  return codec.decode(codec.encode(input));
+  const spec = table === "task" && "spec" in input ? input.spec : undefined;
+  if (!spec || !Object.isFrozen(spec)) return codec.decode(codec.encode(input));
+  // A frozen spec comes from the store and is complete. It is most of a task, and caches know it by its identity.
+  return Object.assign(codec.decode(codec.encode({ ...input, spec: null })), { spec });
 }

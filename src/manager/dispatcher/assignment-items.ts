@@ -237,6 +237,7 @@ export function sameItem(a: Assignment, b: Assignment): boolean {
 
 function sameTask(a: Task, b: Task): boolean {
   if (a === b) return true;
-  const stable = (task: Task): Task => ({ ...task, meta: null, status: null });
-  return isDeepStrictEqual(stable(a), stable(b));
+  const isSame = (key: keyof Task) =>
+    key === "status" || key === "meta" || a[key] === b[key] || isDeepStrictEqual(a[key], b[key]);
+  return [a, b].every((task) => (Object.keys(task) as (keyof Task)[]).every(isSame));
 }

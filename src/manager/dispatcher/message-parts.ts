@@ -1,6 +1,7 @@
 import type { Assignment } from "../../gen/skep/Assignment.ts";
 import type { AssignmentChange } from "../../gen/skep/AssignmentChange.ts";
 import type { AssignmentsMessage } from "../../gen/skep/AssignmentsMessage.ts";
+import type { Task } from "../../gen/skep/Task.ts";
 
 /** Maximum size of a part, so that neither side spends long on one message. */
 const partBytesMax = 4 * 1024 * 1024;
@@ -75,11 +76,22 @@ function bytesOf({ assignment, action }: AssignmentChange): number {
   if (assignment === null || assignment.item === undefined) return 0;
   // A removal contains only the item's id.
   if (action === "ASSIGNMENT_REMOVE") return removalBytes;
+  if (assignment.task) return taskBytes(assignment.task);
   if (!assignment.endpoint) return roughBytes(assignment[assignment.item]);
   const { hostname, routed } = assignment.endpoint;
   let bytes = endpointBytes + 3 * (hostname.length + (routed?.ports.length ?? 0));
   for (const alias of assignment.endpoint.aliases) bytes += 4 + 3 * alias.length;
   return bytes;
+}
+
+/** The sizes of specs, which the tasks of a service share. */
+const specBytes = new WeakMap<object, number>();
+
+function taskBytes({ spec, ...rest }: Task): number {
+  if (spec === null) return roughBytes(rest);
+  const bytes = specBytes.get(spec) ?? roughBytes(spec);
+  specBytes.set(spec, bytes);
+  return bytes + roughBytes(rest);
 }
 
 /** Estimates the encoded size of a value; the real size is not larger. */
@@ -88,8 +100,7 @@ function roughBytes(value: unknown): number {
   if (value instanceof Uint8Array) return 4 + value.length;
   if (typeof value !== "object" || value === null) return 10;
   let sum = 4;
-  for (const [name, one] of Object.entries(value)) {
-    sum += roughBytes(one) + (Array.isArray(value) ? 0 : name.length);
-  }
+  if (Array.isArray(value)) for (const one of value) sum += roughBytes(one);
+  else for (const name in value) sum += name.length + roughBytes(Reflect.get(value, name));
   return sum;
 }
