@@ -19,7 +19,7 @@ import {
   tlsServerName,
 } from "./credentials.ts";
 import { Exchange } from "./exchange.ts";
-import { callerOptions } from "./limits.ts";
+import { callerOptions, workerPings } from "./limits.ts";
 import { Link, type LinkEvents } from "./link/link.ts";
 import { serviceDefinition } from "./load-proto.ts";
 import type { NodeRoleName } from "./roles.ts";
@@ -311,8 +311,11 @@ export class ChannelPool {
     }
     const [oldest] = this.#clients.keys();
     if (this.#clients.size >= channelsMax && oldest !== undefined) this.close(oldest);
-    const credentials = channelCredentials(this.#identity.current(), this.#serverRole);
-    const client = new Client(targetOf(this.#route(address)), credentials, channelOptions);
+    const identity = this.#identity.current();
+    const credentials = channelCredentials(identity, this.#serverRole);
+    const isOneOfMany = identity.role === "worker" && this.#serverRole === "manager";
+    const options = isOneOfMany ? { ...channelOptions, ...workerPings } : channelOptions;
+    const client = new Client(targetOf(this.#route(address)), credentials, options);
     const pooled = { client, calls: 0 };
     this.#clients.set(address, pooled);
     return pooled;

@@ -8,6 +8,8 @@ import {
 import { ChannelCredentials } from "@grpc/grpc-js";
 import { dialOptions } from "../base/dial-options.ts";
 import { splitHostPort } from "../base/ip.ts";
+import { closeDeadConnections } from "../base/kernel/dead-connections.ts";
+import { silenceMsMax } from "./limits.ts";
 import { type NodeRoleName, parsePeerSubject } from "./roles.ts";
 
 /**
@@ -55,9 +57,26 @@ export function channelCredentials(
   serverRole: NodeRoleName = "manager",
 ): ChannelCredentials {
   const context = createSecureContext(contextOptions(identity));
-  return ChannelCredentials.createFromSecureContext(context, {
-    checkServerIdentity: checkServer(identity, serverRole),
-  });
+  return closingWhenSilent(
+    ChannelCredentials.createFromSecureContext(context, {
+      checkServerIdentity: checkServer(identity, serverRole),
+    }),
+  );
+}
+
+/** Has the kernel watch each connection. grpc-js shows a socket only to the connector of its credentials. */
+function closingWhenSilent(credentials: ChannelCredentials): ChannelCredentials {
+  const createConnector = credentials._createSecureConnector.bind(credentials);
+  credentials._createSecureConnector = (...settings) => {
+    const connector = createConnector(...settings);
+    const connectSecurely = connector.connect.bind(connector);
+    connector.connect = (socket) => {
+      closeDeadConnections(socket, silenceMsMax);
+      return connectSecurely(socket);
+    };
+    return connector;
+  };
+  return credentials;
 }
 
 /**

@@ -15,15 +15,25 @@ export const transportOptions = {
 } as const;
 
 /**
- * Clients send keepalives. A server leaves the detection of dead clients to the kernel, which costs a manager with
- * 1,000 agents nothing, but it must detect them as fast as they detect it. The kernel keeps sending what a client wrote
- * before it gave up. If the server still had the connection when a partition ends, it would execute a request that the
- * client has reported as failed.
+ * Clients send pings, which also detect a server that is suspended. A server leaves the detection of dead clients to
+ * the kernel, but it must detect them as fast as they detect it. The kernel keeps sending what a client wrote before it
+ * gave up. If the server still had the connection when a partition ends, it would execute a request that the client has
+ * reported as failed.
  */
 export const callerOptions = {
   ...transportOptions,
   "grpc.keepalive_time_ms": silenceMsMax / 2,
   "grpc.keepalive_timeout_ms": silenceMsMax / 2,
+} as const;
+
+/**
+ * Workers are many, so they ping a manager rarely, and wait long for its answer. Otherwise a manager that is busy for a
+ * moment would lose their connections, and be busier still with the new ones. Their kernels detect a dead host as fast
+ * as pings would, and the other managers tell them when a suspended leader has been replaced.
+ */
+export const workerPings = {
+  "grpc.keepalive_time_ms": 20_000,
+  "grpc.keepalive_timeout_ms": 20_000,
 } as const;
 
 /**

@@ -192,6 +192,30 @@ describe("failures of daemons and hosts", function () {
     await sameContainers(before, cluster.first);
   });
 
+  it("leads a worker to the new leader when only the old one is suspended", async () => {
+    const worker = must(cluster.workers[0], "the worker");
+    const id = await nodeIdOf(worker);
+    const before = pidsOf(await cluster.containersOf("web", [worker]));
+    const leader = await cluster.leader();
+    const other = must(
+      cluster.managers.find((daemon) => daemon !== leader),
+      "another manager",
+    );
+    leader.signal("SIGSTOP");
+    try {
+      await until("a new leader has heard from the worker", 30_000, async () => {
+        const nodes = await nodesOf(other).catch(() => []);
+        const state = nodes.find(({ ID }) => ID === id)?.Status.State;
+        assert.notEqual(state, "down");
+        return state === "ready" && nodes.some(({ Status }) => Status.State !== "ready");
+      });
+    } finally {
+      leader.signal("SIGCONT");
+    }
+    assertAlive(before);
+    await cluster.converged("web", 8, { by: other });
+  });
+
   it("ends the replaced containers of a node that was disconnected", async () => {
     const alone = must(cluster.workers[0], "the worker");
     const id = await nodeIdOf(alone);

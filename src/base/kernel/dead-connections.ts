@@ -1,14 +1,13 @@
-import type { Server } from "node:net";
+import type { Server, Socket } from "node:net";
 import { descriptorOf, setSocketOption } from "./socket-options.ts";
 
 /**
- * Has the kernel close each connection that this listening server accepts once its other end has answered nothing for
- * `timeoutMs`, with an error on the socket. That costs no work in this process, and a peer that is only busy answers
- * all the same (tcp(7)).
+ * Has the kernel close a connection once its other end has answered nothing for `timeoutMs`, with an error on the
+ * socket. That costs no work in either process, and a peer that is only busy answers all the same (tcp(7)). For a
+ * listening server it applies to each connection that the server accepts.
  */
-export function closeDeadConnections(server: Server, timeoutMs: number): void {
-  // Accepted sockets inherit these options from the listening one.
-  const fd = descriptorOf(server);
+export function closeDeadConnections(socket: Server | Socket, timeoutMs: number): void {
+  const fd = descriptorOf(socket);
   const probeSeconds = Math.max(1, Math.floor(timeoutMs / 2000));
   setSocketOption(fd, "SO_KEEPALIVE", 1);
   setSocketOption(fd, "TCP_KEEPIDLE", probeSeconds);

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { sleep, systemClock } from "../../../src/base/clock.ts";
 import { ClusterError, isClusterError } from "../../../src/base/errors.ts";
 import { silentLogger } from "../../../src/base/log.ts";
@@ -101,6 +102,21 @@ describe("rpc over mutual TLS", () => {
     assert.equal((await check(poolOf(worker))).status, "SERVING");
     assert.deepEqual(lastContext?.peer, { nodeId: "worker1", role: "worker" });
     assert.match(lastContext?.remoteAddress ?? "", /^127\.0\.0\.1:\d+$/);
+  });
+
+  it("has the kernel watch the caller's end of a connection", async () => {
+    await check(poolOf(worker));
+    const port = Number(lastContext?.remoteAddress.split(":")[1]);
+    const local = `0100007F:${port.toString(16).toUpperCase().padStart(4, "0")}`;
+    // The sixth column is the socket's timer. It is 02 for keepalive, once all data is acknowledged (proc_net_tcp).
+    const timer = () =>
+      readFileSync("/proc/net/tcp", "utf8")
+        .split("\n")
+        .map((line) => line.trim().split(/\s+/))
+        .find((columns) => columns[1] === local && columns[3] === "01")?.[5]
+        ?.slice(0, 2);
+    for (let tries = 0; tries < 100 && timer() !== "02"; tries++) await sleep(systemClock, 20);
+    assert.equal(timer(), "02");
   });
 
   it("permits managers what workers may do, but not the reverse", async () => {
