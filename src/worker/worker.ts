@@ -358,7 +358,7 @@ export class Worker implements SessionListener {
   }
 
   #statusChanged(taskId: string, status: TaskStatus): void {
-    this.#reporter.report(taskId, status);
+    this.#reporter.report(taskId, status, this.#set.task.get(taskId));
     this.#logFailure(this.#store.saveStatus(taskId, status));
   }
 

@@ -146,7 +146,8 @@ export function nextStatus(
   }
   if (taskStateOrder(reported.state) < taskStateOrder(stateBefore)) return undefined;
   const now = toTimestamp(nowMs);
-  const firstRunning = reported.state === "RUNNING" ? now : null;
+  // A short run may be over before it is reported. The time is this manager's all the same, like all that are compared.
+  const firstRunning = reported.state === "RUNNING" || reported.runningAt ? now : null;
   const after: TaskStatus = {
     ...reported,
     appliedBy: managerId,

@@ -1,13 +1,12 @@
 import { type Clock, sleep, type Timer } from "../../base/clock.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
+import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskState } from "../../gen/skep/TaskState.ts";
 import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
 import type { TaskStatusUpdateInput } from "../../gen/skep/TaskStatusUpdate.ts";
 
 const batchDelayMs = 5;
-/** Nothing waits for these states, and they often last only a moment. Each would cost the managers a write. */
-const passingStates: readonly TaskState[] = ["ACCEPTED", "PREPARING", "STARTING"];
 const passingDelayMs = 500;
 const updatesPerCallMax = 1_000;
 const retryDelayMs = 250;
@@ -22,7 +21,7 @@ export type SendStatuses = (updates: TaskStatusUpdateInput[]) => Promise<void>;
 export class Reporter {
   readonly #clock: Clock;
   readonly #log: Logger;
-  readonly #pending = new Map<string, TaskStatus>();
+  readonly #pending = new Map<string, { readonly status: TaskStatus; readonly mayWait: boolean }>();
   #send: SendStatuses | undefined;
   #timer: Timer | undefined;
   #dueMs = 0;
@@ -33,15 +32,16 @@ export class Reporter {
     this.#log = deps.log;
   }
 
-  report(taskId: string, status: TaskStatus): void {
-    this.#pending.set(taskId, status);
-    this.#schedule(isPassing(status) ? passingDelayMs : batchDelayMs);
+  report(taskId: string, status: TaskStatus, task?: Goal): void {
+    const mayWait = isPassing(status.state, task);
+    this.#pending.set(taskId, { status, mayWait });
+    this.#schedule(mayWait ? passingDelayMs : batchDelayMs);
   }
 
   /** Starts to send to a new leader, beginning with the latest status of every task (`statuses`). */
   connected(send: SendStatuses, statuses: Iterable<readonly [string, TaskStatus]>): void {
     for (const [taskId, status] of statuses) {
-      if (!this.#pending.has(taskId)) this.#pending.set(taskId, status);
+      if (!this.#pending.has(taskId)) this.#pending.set(taskId, { status, mayWait: false });
     }
     this.#send = send;
     this.#schedule(0);
@@ -81,11 +81,11 @@ export class Reporter {
     this.#sending = true;
     let delayMs = 0;
     try {
-      await send(batch.map(([taskId, status]) => ({ taskId, status })));
-      for (const [taskId, status] of batch) {
-        if (this.#pending.get(taskId) === status) this.#pending.delete(taskId);
+      await send(batch.map(([taskId, { status }]) => ({ taskId, status })));
+      for (const [taskId, sent] of batch) {
+        if (this.#pending.get(taskId) === sent) this.#pending.delete(taskId);
       }
-      if ([...this.#pending.values()].every(isPassing)) delayMs = passingDelayMs;
+      if ([...this.#pending.values()].every(({ mayWait }) => mayWait)) delayMs = passingDelayMs;
     } catch (error) {
       delayMs = retryDelayMs;
       this.#log.debug({ err: errorMessage(error) }, "could not report task states; will retry");
@@ -96,6 +96,14 @@ export class Reporter {
   }
 }
 
-function isPassing({ state }: TaskStatus): boolean {
-  return passingStates.includes(state);
+type Goal = Pick<Task, "desiredState" | "jobIteration">;
+
+/**
+ * Pure: whether nothing waits for this state, which often lasts only a moment. Each report costs the managers a write,
+ * and that of a running job also makes every node rewrite its load balancers twice.
+ */
+export function isPassing(state: TaskState, task: Goal | undefined): boolean {
+  if (state === "READY") return task !== undefined && task.desiredState !== "READY";
+  if (state === "RUNNING") return Boolean(task?.jobIteration);
+  return state === "ACCEPTED" || state === "PREPARING" || state === "STARTING";
 }

@@ -245,15 +245,16 @@ export class TaskRunner {
 
   #setStatus(state: TaskState, message: string, err = "", exitCode?: number): void {
     const container = this.#deps.controller.containerStatus(this.#task);
+    const timestamp = toTimestamp(this.#deps.clock.now());
     this.#status = {
-      timestamp: toTimestamp(this.#deps.clock.now()),
+      timestamp,
       state,
       message,
       err,
       container:
         container === null || exitCode === undefined ? container : { ...container, exitCode },
       portStatus: this.#status.portStatus,
-      runningAt: this.#status.runningAt,
+      runningAt: this.#status.runningAt ?? (state === "RUNNING" ? timestamp : null),
       appliedBy: "",
       appliedAt: null,
     };

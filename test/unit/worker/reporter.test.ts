@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { silentLogger } from "../../../src/base/log.ts";
 import type { TaskState } from "../../../src/gen/skep/TaskState.ts";
 import type { TaskStatus } from "../../../src/gen/skep/TaskStatus.ts";
-import { Reporter } from "../../../src/worker/agent/reporter.ts";
+import { isPassing, Reporter } from "../../../src/worker/agent/reporter.ts";
 import { aTask } from "../../support/builders.ts";
 import { FakeClock, settle } from "../../support/fake-clock.ts";
 
@@ -125,4 +125,16 @@ describe("Reporter", () => {
       [1_000, 1_000, 500],
     );
   });
+});
+
+describe("a state whose report may wait", () => {
+  for (const [name, state, task, want] of [
+    ["is READY on the way to RUNNING", "READY", { desiredState: "RUNNING" }, true],
+    ["is not READY when the manager waits for it", "READY", { desiredState: "READY" }, false],
+    ["is the RUNNING of a job", "RUNNING", { jobIteration: { index: 0 } }, true],
+    ["is not the RUNNING of a service", "RUNNING", {}, false],
+    ["is not the end of a job", "COMPLETE", { jobIteration: { index: 0 } }, false],
+  ] as const) {
+    it(name, () => assert.equal(isPassing(state, aTask(task)), want));
+  }
 });

@@ -108,6 +108,14 @@ describe("the status that a node reports for a task", () => {
     assert.deepEqual([later?.appliedBy, later?.appliedAt?.seconds], ["manager1", 5]);
   });
 
+  it("notes a run that had ended before it was reported, by the manager's clock", () => {
+    const starting = aTask({ status: { state: "STARTING" } });
+    const ranAt = (said: TaskStatusInput) =>
+      nextStatus(starting, "node1", status(said), by)?.runningAt?.seconds;
+    assert.equal(ranAt({ state: "COMPLETE", runningAt: { seconds: 900 } }), 5);
+    assert.equal(ranAt({ state: "FAILED" }), undefined);
+  });
+
   it("is written together with many others", async () => {
     const { store, seed, clock, proposer } = createMemoryStore();
     seed(
