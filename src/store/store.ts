@@ -57,6 +57,7 @@ export class Store {
   /** Number of proposals with an unknown outcome, and how many of those have been resolved since. */
   #unknown = 0;
   #resolved = 0;
+  #proposing = 0;
 
   constructor(deps: StoreDeps) {
     this.#deps = deps;
@@ -64,6 +65,11 @@ export class Store {
       onEvents: (...event) => this.#notify(this.#listeners, (fn) => fn(...event)),
       onReset: (before) => this.#notify(this.#resetListeners, (fn) => fn(before)),
     });
+  }
+
+  /** Whether a proposal of this node waits for its outcome. */
+  get isWriting(): boolean {
+    return this.#proposing > 0;
   }
 
   /** The current state. Do not keep the view over an await. */
@@ -192,12 +198,15 @@ export class Store {
   async #propose(data: Buffer): Promise<void> {
     const { stopwatch = noStopwatch, proposer } = this.#deps;
     const unknownBefore = this.#unknown;
+    this.#proposing += 1;
     try {
       await stopwatch.time("swarm_store_write_tx_latency_seconds", () => proposer.propose(data));
       this.#resolved = unknownBefore;
     } catch (error) {
       if (mayStillApply(error)) this.#unknown += 1;
       throw error;
+    } finally {
+      this.#proposing -= 1;
     }
   }
 

@@ -109,9 +109,10 @@ export class AssignmentFeed {
 
   async #collect(nodeId: string): Promise<void> {
     let waitedMs = 0;
-    for (let ms = this.#pace.batchMsFor(nodeId); ms >= 1; ms = this.#pace.moreMsAfter(waitedMs)) {
+    for (let ms = this.#pace.batchMsFor(nodeId); ms >= 1; ) {
       await sleep(this.#clock, ms);
       waitedMs += ms;
+      ms = this.#pace.moreMsAfter(waitedMs, this.#store.isWriting);
     }
   }
 

@@ -2,8 +2,8 @@ import type { Clock } from "../../base/clock.ts";
 
 const windowMs = 1_000;
 const batchMs = { min: 10, perNode: 0.5, max: 1_000 };
-/** Changes are collected until the store has applied nothing for `quiet`, but for no longer than `max`. */
-const settleMs = { quiet: 20, max: 60 };
+/** Changes are collected until the store has written nothing for `quiet`, but for no longer than `max`. */
+const settleMs = { quiet: 15, max: 120 };
 
 /**
  * Decides how long a node's changes are collected for one message. While very many nodes have changes, they would wait
@@ -42,8 +42,9 @@ export class FeedPace {
    * How much longer to collect changes after `waitedMs`. A step of an update is several entries in quick succession, and
    * each message about them would make every node rewrite its load balancers.
    */
-  moreMsAfter(waitedMs: number): number {
-    const untilQuietMs = this.#entryAtMs + settleMs.quiet - this.#clock.monotonic();
+  moreMsAfter(waitedMs: number, isWriting: boolean): number {
+    const quietMs = isWriting ? 0 : this.#clock.monotonic() - this.#entryAtMs;
+    const untilQuietMs = settleMs.quiet - quietMs;
     return Math.max(0, Math.min(untilQuietMs, settleMs.max - waitedMs));
   }
 }

@@ -38,18 +38,19 @@ describe("the time for which a node's changes are collected", () => {
 });
 
 describe("the further wait for a node's changes", () => {
-  for (const [name, sinceEntryMs, waitedMs, want] of [
-    ["lasts until the store is quiet", 5, 10, 15],
-    ["is over when it is", 20, 10, 0],
-    ["has a limit while the store stays busy", 0, 55, 5],
-    ["adds nothing to the long wait of a large cluster", 0, 400, 0],
+  for (const [name, sinceEntryMs, isWriting, waitedMs, want] of [
+    ["lasts until the store is quiet", 5, false, 10, 10],
+    ["is over when it is", 15, false, 10, 0],
+    ["goes on while a slow write is under way", 40, true, 40, 15],
+    ["has a limit while the store stays busy", 0, true, 115, 5],
+    ["adds nothing to the long wait of a large cluster", 0, true, 400, 0],
   ] as const) {
     it(name, () => {
       let nowMs = 7_000;
       const pace = new FeedPace({ monotonic: () => nowMs });
       pace.noteEntry();
       nowMs += sinceEntryMs;
-      assert.equal(pace.moreMsAfter(waitedMs), want);
+      assert.equal(pace.moreMsAfter(waitedMs, isWriting), want);
     });
   }
 });
