@@ -1,5 +1,5 @@
 import koffi from "koffi";
-import { ClusterError } from "../errors.ts";
+import { ClusterError, isClusterError } from "../errors.ts";
 import { systemError } from "./linux.ts";
 
 // The commands of bpf(2) that put a program on a network link. Maps, programs and attachments are file descriptors, and
@@ -34,6 +34,7 @@ const mapCreate = command(0, "create an eBPF map", {
 });
 const mapUpdate = command(2, "change an eBPF map", { map: u32, key: pointer, value: pointer });
 const mapDelete = command(3, "change an eBPF map", { map: u32, key: pointer });
+const mapNextKey = command(4, "read an eBPF map", { map: u32, key: pointer, next: pointer });
 const programLoad = command(5, "load an eBPF program", {
   type: u32,
   count: u32,
@@ -58,6 +59,16 @@ export function setMapEntry(map: number, key: ArrayBufferView, value: ArrayBuffe
 /** Throws if there is no such entry. */
 export function deleteMapEntry(map: number, key: ArrayBufferView): void {
   mapDelete({ map, key });
+}
+
+export function hasMapEntries(map: number, { keyBytes }: MapShape): boolean {
+  try {
+    mapNextKey({ map, key: null, next: Buffer.alloc(keyBytes) });
+    return true;
+  } catch (error) {
+    if (isClusterError(error) && error.details["errno"] === "ENOENT") return false;
+    throw error;
+  }
 }
 
 /** Returns the program's file descriptor. If the kernel's verifier refuses it, the error has the reason. */
@@ -87,7 +98,7 @@ function command<Field extends string>(
   number: number,
   operation: string,
   fields: Record<Field, string>,
-): (attributes: Record<Field, number | string | ArrayBufferView>) => number {
+): (attributes: Record<Field, number | string | ArrayBufferView | null>) => number {
   const layout = koffi.struct(fields);
   const call = libc.func("syscall", "long", ["long", "long", koffi.pointer(layout), "long"]);
   return (attributes) => {

@@ -25,9 +25,9 @@ export const admissionRules = [
   `meta mark != 0 ct mark set ${connectionMark}`,
 ] as const;
 
-/** Makes the entries of connections that have taken the fast path last as long as the host's. */
-export async function copyHostTimeouts(ingressPath: string): Promise<void> {
-  if (!hasFlows(ingressPath)) return;
+/** Makes the entries of connections that have taken the fast path last as long as the host's, and counts them. */
+export async function copyHostTimeouts(ingressPath: string): Promise<number> {
+  if (!hasFlows(ingressPath)) return 0;
   const { stdout } = await runIn(ingressPath, "conntrack", [
     "-L",
     "-p",
@@ -35,14 +35,16 @@ export async function copyHostTimeouts(ingressPath: string): Promise<void> {
     "-m",
     connectionMark,
   ]);
+  const flows = openFlows(stdout);
   const ingress = inNetworkNamespace(ingressPath, () => new ConntrackSocket());
   let host: ConntrackSocket | undefined;
   try {
     host = new ConntrackSocket();
-    for (const [index, { client, entry }] of openFlows(stdout).entries()) {
+    for (const [index, { client, entry }] of flows.entries()) {
       ingress.expireIn(client, entry, timeoutFor(host.find(entry, client)));
       if (index % flowsPerTurn === 0) await setImmediate();
     }
+    return flows.length;
   } finally {
     host?.close();
     ingress.close();

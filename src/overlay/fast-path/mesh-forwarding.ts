@@ -2,7 +2,7 @@ import { release } from "node:os";
 import { isDeepStrictEqual } from "node:util";
 import { CoalescedRun } from "../../base/async/coalesced-run.ts";
 import { addressOf } from "../../base/ip.ts";
-import { linkIndex } from "../../base/kernel/bpf.ts";
+import { hasMapEntries, linkIndex } from "../../base/kernel/bpf.ts";
 import type { Logger } from "../../base/log.ts";
 import { setSysctls } from "../../network/kernel/commands.ts";
 import { ingressUplink, networkVxlan } from "../../network/names.ts";
@@ -29,6 +29,10 @@ export class MeshForwarding {
   #targets: ReadonlySet<string> = new Set();
   /** The addresses and link indexes that are part of the loaded programs. */
   #loaded: (MeshEnds & { readonly uplink: number; readonly vxlan: number }) | undefined;
+  /** Has an entry for good once a connection has taken the loaded programs. */
+  #clientsMap: number | undefined;
+  /** Whether the last review found connections, which may have taken the programs of an earlier daemon. */
+  #hadFlows = true;
 
   constructor(options: FastPathOptions) {
     this.#programs = new LoadedPrograms(options);
@@ -41,7 +45,7 @@ export class MeshForwarding {
     const isDue =
       isRepair ||
       this.#path !== link.namespacePath ||
-      [...this.#targets].some((target) => !targets.has(target));
+      ([...this.#targets].some((target) => !targets.has(target)) && this.#mayHaveFlows());
     this.#load(link);
     this.#targets = targets;
     this.#path = link.namespacePath;
@@ -52,7 +56,13 @@ export class MeshForwarding {
   unload(): void {
     this.#path = undefined;
     this.#loaded = undefined;
+    this.#clientsMap = undefined;
     this.#programs.unload();
+  }
+
+  #mayHaveFlows(): boolean {
+    const map = this.#clientsMap;
+    return this.#hadFlows || map === undefined || hasMapEntries(map, flowMap);
   }
 
   #load(link: MeshEnds): void {
@@ -80,15 +90,19 @@ export class MeshForwarding {
       programs.attach(uplink, "egress", learningProgram(clients, tasks));
       programs.attach(vxlan, "ingress", replyProgram(clients, tasks, link.gateway));
       this.#loaded = wanted;
+      this.#clientsMap = clients.map;
     });
   }
 
   async #reviewFlows(): Promise<void> {
     const path = this.#path;
     if (path === undefined) return;
-    await copyHostTimeouts(path).catch((err: unknown) => {
+    this.#hadFlows = true;
+    try {
+      this.#hadFlows = (await copyHostTimeouts(path)) > 0;
+    } catch (err) {
       if (path === this.#path)
         this.#log.warn({ err }, "cannot review the connections on the fast path");
-    });
+    }
   }
 }
