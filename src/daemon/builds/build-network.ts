@@ -8,15 +8,17 @@ import { withHostGateway } from "../../model/networks/host-network.ts";
 import type { ContainerNetworks } from "../../worker/containers/container-networks.ts";
 import { networkKind } from "../../worker/containers/launch-network.ts";
 
+type Networks = Pick<ContainerNetworks, "find" | "open" | "hostGatewayIps">;
+
 /**
- * Connects a build to its network as a standalone container with this id would be. The caller closes the sandbox.
- * Throws NOT_FOUND for an unknown network.
+ * Returns the function that connects a build to its network, as a standalone container with this id would be. The
+ * caller closes the sandbox. Throws NOT_FOUND for an unknown network.
  */
-export async function openBuildNetwork(
+export function buildNetworkOpener(
   id: string,
   { networkMode, extraHosts: given }: BuildRequest,
-  networks: Pick<ContainerNetworks, "find" | "open" | "hostGatewayIps">,
-): Promise<BuildNetwork> {
+  networks: Networks,
+): () => Promise<BuildNetwork> {
   const extraHosts = withHostGateway(given, networks.hostGatewayIps);
   const kind = networkKind(networkMode);
   const name = `build-${id.slice(0, 12)}`;
@@ -24,27 +26,31 @@ export async function openBuildNetwork(
     const message = "a build cannot join the network of a container; name a network instead";
     throw new ClusterError("INVALID_ARGUMENT", message);
   }
-  if (kind === "host") {
-    const ofHost = (path: string): Promise<string> => readFile(path, "utf8").catch(() => "");
-    return {
-      namespace: kind,
-      hosts:
-        hostsText(buildHostname, [{ address: "127.0.0.1" }], extraHosts, "127.0.0.1") +
-        (await ofHost("/etc/hosts")),
-      resolvConf: await ofHost("/etc/resolv.conf"),
-    };
-  }
+  if (kind === "host") return () => hostNetwork(extraHosts);
   const network = networks.find(["", "default"].includes(networkMode) ? "bridge" : networkMode);
-  const { netnsPath, hosts, resolvConf } = await networks.open({
-    id,
-    name,
-    hostname: buildHostname,
-    extraHosts,
-    endpoints: kind === "none" ? [] : [{ network: network.id, aliases: [], ip: "", mac: "" }],
-    ports: [],
-    dns: [],
-    dnsSearch: [],
-    dnsOptions: [],
-  });
-  return { namespace: netnsPath, hosts, resolvConf };
+  return async () => {
+    const { netnsPath, hosts, resolvConf } = await networks.open({
+      id,
+      name,
+      hostname: buildHostname,
+      extraHosts,
+      endpoints: kind === "none" ? [] : [{ network: network.id, aliases: [], ip: "", mac: "" }],
+      ports: [],
+      dns: [],
+      dnsSearch: [],
+      dnsOptions: [],
+    });
+    return { namespace: netnsPath, hosts, resolvConf };
+  };
+}
+
+async function hostNetwork(extraHosts: BuildRequest["extraHosts"]): Promise<BuildNetwork> {
+  const ofHost = (path: string): Promise<string> => readFile(path, "utf8").catch(() => "");
+  return {
+    namespace: "host",
+    hosts:
+      hostsText(buildHostname, [{ address: "127.0.0.1" }], extraHosts, "127.0.0.1") +
+      (await ofHost("/etc/hosts")),
+    resolvConf: await ofHost("/etc/resolv.conf"),
+  };
 }

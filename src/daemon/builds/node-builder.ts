@@ -21,7 +21,7 @@ import type { ClusterMembership } from "../cluster/cluster-membership.ts";
 import type { DaemonConfig } from "../config/config.ts";
 import type { HostParts } from "../host-parts.ts";
 import { BuildCache } from "./build-cache.ts";
-import { openBuildNetwork } from "./build-network.ts";
+import { buildNetworkOpener } from "./build-network.ts";
 import { remapStepCommand } from "./remap-step.ts";
 import { swarmBases } from "./swarm-bases.ts";
 
@@ -112,7 +112,7 @@ export class NodeBuilder implements Builder {
     const workspace = this.#workspaceOf(id);
     await mkdir(workspace.runFolder, { recursive: true, mode: 0o700 });
     host.images.content.thread.prepare();
-    const network = await openBuildNetwork(id, request, host.localNetworks);
+    const openNetwork = buildNetworkOpener(id, request, host.localNetworks);
     const ended = new AbortController();
     let closed: Promise<void> | undefined;
     const closeNetwork = () => {
@@ -123,7 +123,7 @@ export class NodeBuilder implements Builder {
       const deps = {
         ...workspace,
         ...caller,
-        network,
+        openNetwork,
         remapCommand: this.#remapCommand(request),
         apparmorProfile: await host.runtime.apparmor.defaultProfile(),
         findInSwarm: swarmBases(() => swarm.member(), host.images),

@@ -6,7 +6,7 @@ import type { Image } from "../image.ts";
 import { familiarTag, parseReference } from "../reference.ts";
 import { type BaseImageDeps, platformArgs, resolveImages, resultPlatform } from "./base-images.ts";
 import { BuildContext } from "./build-context.ts";
-import { type BuildEnvironment, buildFlags } from "./buildah/build-flags.ts";
+import { type BuildEnvironment, type BuildNetwork, buildFlags } from "./buildah/build-flags.ts";
 import { BuildOutput } from "./buildah/build-output.ts";
 import { type Exchange, type GivenImage, giveImage } from "./buildah/give-image.ts";
 import { triggersOfImage } from "./buildah/image-configs.ts";
@@ -32,8 +32,10 @@ import { writeSecrets } from "./write-secrets.ts";
 /** What one build works with. `cwd` and `runFolder` are empty folders of the same name, which the caller removes afterwards. */
 export type BuildDeps = Exchange &
   Omit<BaseImageDeps, "login"> &
-  BuildEnvironment & {
+  Omit<BuildEnvironment, "network"> & {
     readonly images: DeployImages;
+    /** Called at most once, and only if a step will run. */
+    readonly openNetwork: () => Promise<BuildNetwork>;
     /** Called when no step needs the network any more. */
     readonly onStepsDone: () => void;
   };
@@ -109,14 +111,16 @@ export async function buildImage(
     argumentKeys: argumentKeys(plan, values),
     hasSetId: await context.hasSetId(),
   });
-  await writeRunFolder(dockerfile, deps);
+  const hasRun = plan.stages.some(({ steps }) => steps.some(({ keyword }) => keyword === "RUN"));
+  const place = { ...deps, network: hasRun ? await deps.openNetwork() : undefined };
+  await writeRunFolder(dockerfile, place);
 
   const output = new BuildOutput(whole);
   const target =
     request.platform === "" ? [] : [`--platform=${options.predefined["TARGETPLATFORM"]}`];
   const contexts = [`--build-context=${ownContext}=${context.folder}`, context.folder];
   const exitCode = await buildah.stream(
-    ["build", ...buildFlags(request, secretIds, deps), ...target, ...contexts],
+    ["build", ...buildFlags(request, secretIds, place), ...target, ...contexts],
     { ...deps, script: join(runFolder, "runtime") },
     (part) => onOutput(output.translate(part)),
   );
@@ -158,13 +162,13 @@ async function readDockerfile(
 
 async function writeRunFolder(
   dockerfile: string,
-  { cwd, runFolder, network, remapCommand }: BuildDeps,
+  { cwd, runFolder, network, remapCommand }: BuildDeps & BuildEnvironment,
 ): Promise<void> {
   const files = {
     Dockerfile: dockerfile,
     ignore: "",
-    hosts: network.hosts,
-    "resolv.conf": network.resolvConf,
+    hosts: network?.hosts ?? "",
+    "resolv.conf": network?.resolvConf ?? "",
   };
   for (const [name, text] of Object.entries(files)) await writeFile(join(runFolder, name), text);
   await mkdir(join(runFolder, "contexts", emptyContext), { recursive: true });

@@ -20,7 +20,8 @@ export interface BuildEnvironment {
   readonly remapCommand: readonly string[];
   /** The AppArmor profile of RUN instructions, on a host that has one. */
   readonly apparmorProfile?: string | undefined;
-  readonly network: BuildNetwork;
+  /** A build without RUN instructions needs none. */
+  readonly network: BuildNetwork | undefined;
 }
 
 /** Pure: the flags of `buildah build`. */
@@ -46,7 +47,7 @@ export function buildFlags(
     ...(place.apparmorProfile ? [`--security-opt=apparmor=${place.apparmorProfile}`] : []),
     // This is the namespace that buildah runs in, whose hostname is in /etc/hosts.
     "--uts=host",
-    `--network=${network.namespace}`,
+    ...(network ? [`--network=${network.namespace}`] : []),
     ...["--no-hosts", "--dns=none"],
     ...["hosts", "resolv.conf"].map((name) => `--volume=${runFolder}/${name}:/etc/${name}`),
     ...(request.noCache ? ["--no-cache"] : []),
