@@ -6,6 +6,7 @@ import { errorMessage, isClusterError } from "../base/errors.ts";
 import { returnFreedMemory } from "../base/freed-memory.ts";
 import { limitMajorCollections, shortenMinorCollections } from "../base/heap.ts";
 import { protectFromOomKiller } from "../base/kernel/oom-protection.ts";
+import { optimizeLater } from "../base/optimizer.ts";
 import { fileStepArgument, serveFileStep } from "../base/user-paths/file-step.ts";
 import { remountArgument, remountSocket } from "./api/mounted-sockets.ts";
 import { remapStep, remapStepArgument } from "./builds/remap-step.ts";
@@ -23,6 +24,7 @@ else void (process.argv[2] === remapStepArgument ? remapStep() : main());
 async function main(): Promise<void> {
   shortenMinorCollections();
   limitMajorCollections();
+  optimizeLater();
   returnFreedMemory();
   const { config, warnings } = configOrExit();
   const log = pino({
