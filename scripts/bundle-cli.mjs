@@ -1,8 +1,9 @@
 // Creates dist/skep/skep.cjs from the built command line, and V8's code cache for it. With both `skep` needs little
 // more time than Node itself (docs/decisions/0019-one-file-for-the-cli.md). Without them bin/skep runs the modules.
 import { spawnSync } from "node:child_process";
-import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import nodeModule, { createRequire } from "node:module";
+import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import vm from "node:vm";
@@ -52,11 +53,23 @@ async function makeBundle() {
   if (wrong.length > 0) throw new Error(`the command line must not load ${wrong[0]}`);
 }
 
+// The commands fail at their first request, by which time they have run most of the code that they need.
 function keepCode() {
   const script = new vm.Script(nodeModule.wrap(readFileSync(bundle, "utf8")), { filename: bundle });
-  process.on("exit", () => writeFileSync(codeOf, script.createCachedData()));
-  process.argv.splice(2, Infinity, "service", "create", "--help");
-  script.runInThisContext()({}, createRequire(bundle), {}, bundle, dirname(bundle));
+  const project = mkdtempSync(join(tmpdir(), "skep-code-"));
+  const file = join(project, "compose.yaml");
+  writeFileSync(file, 'services:\n  web:\n    image: "web:1"\n    ports: [8080:80]\n    deploy: { replicas: 2 }\n');
+  process.on("exit", () => {
+    rmSync(project, { recursive: true });
+    writeFileSync(codeOf, script.createCachedData());
+    process.exitCode = 0;
+  });
+  process.stderr.write = () => true;
+  const run = script.runInThisContext();
+  for (const words of [["service", "create", "--help"], ["service", "ls"], ["deploy", "-f", file]]) {
+    process.argv.splice(2, Infinity, "-H", `unix://${project}/no.sock`, ...words);
+    run({}, createRequire(bundle), {}, bundle, dirname(bundle));
+  }
 }
 
 // commander loads node:child_process, and with it Node's network modules, to run subcommands from separate files. Skep
