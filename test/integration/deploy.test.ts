@@ -122,7 +122,7 @@ describe("skep deploy", function () {
     site.write({ "web/Dockerfile": `${dockerfile}RUN echo no compiler; exit 3\n` });
     assert.match(
       await site.skep("deploy -q", 1),
-      /the build of web failed, so nothing was deployed[\s\S]*no compiler/,
+      /the build of web failed, so nothing was deployed[\s\S]*no compiler\n$/,
     );
     site.write({ "web/Dockerfile": dockerfile, "web/page": "two", "key.txt": "second-key" });
     assert.match(

@@ -1,5 +1,5 @@
-import { createInterface } from "node:readline";
 import type { BuildLineJson } from "../../rest/wire/build.ts";
+import { linesOf } from "../connection/lines-of.ts";
 import type { Session } from "../session.ts";
 
 export interface BuildCall {
@@ -24,7 +24,7 @@ export async function sendBuild(
       throw upload.errored ?? error;
     });
   let result: BuildLineJson["aux"];
-  for await (const line of createInterface({ input: body })) {
+  for await (const line of linesOf(body)) {
     const { error, stream, aux } = JSON.parse(line) as BuildLineJson;
     if (error !== undefined) throw new Error(error);
     if (stream !== undefined) onOutput(stream);

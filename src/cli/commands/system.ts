@@ -1,7 +1,7 @@
-import { createInterface } from "node:readline";
 import type { Command } from "commander";
 import { buildCommit, skepVersion } from "../../base/version.ts";
 import type { InfoJson, VersionInfoJson } from "../../rest/wire/system.ts";
+import { linesOf } from "../connection/lines-of.ts";
 import { escapeControl } from "../output/escape-control.ts";
 import { formatTemplate, isTemplate } from "../output/list.ts";
 import { timeSeconds } from "../output/logs.ts";
@@ -58,8 +58,8 @@ export function addSystemCommands(program: Command, open: OpenSession): void {
       };
       const body = await session.client.stream("GET", "/events", { query }, session.interrupted);
       try {
-        for await (const line of createInterface({ input: body })) {
-          if (line.trim() !== "") session.print(show(line), isTemplate(options.format));
+        for await (const line of linesOf(body)) {
+          session.print(show(line), isTemplate(options.format));
         }
       } catch (error) {
         if (!session.interrupted.aborted) throw error;

@@ -169,10 +169,15 @@ export class ApiClient {
       call.on("error", (error) => reject(this.#unreachable(error)));
       call.on("response", (answer) => {
         // Without this, Node keeps the rest of a refused upload until the daemon closes the idle connection.
-        answer.on("end", () => {
+        answer.on("close", () => {
           if (upload === undefined || call.writableFinished) return;
           upload.destroy();
           call.destroy();
+        });
+        // Node only says "aborted". The reader of the response gets this same error.
+        answer.on("error", (error) => {
+          if (errnoCode(error) === "ECONNRESET")
+            error.message = `the connection to the Skep daemon at ${this.#host} ended before its answer was complete`;
         });
         resolve(answer);
       });

@@ -1,7 +1,7 @@
-import { createInterface } from "node:readline";
 import { defined } from "../../base/defined.ts";
 import type { ProgressJson } from "../../rest/wire/image.ts";
 import type { CallOptions } from "../connection/client.ts";
+import { linesOf } from "../connection/lines-of.ts";
 import type { Session } from "../session.ts";
 
 /** Sends a POST request and prints the progress lines of its response. Throws for a line with an error. */
@@ -19,8 +19,7 @@ export async function followProgress(
     { ...options, ...defined({ headers }) },
     session.interrupted,
   );
-  for await (const line of createInterface({ input: body })) {
-    if (line.trim() === "") continue;
+  for await (const line of linesOf(body)) {
     const { error, stream, status, id, progressDetail } = JSON.parse(line) as ProgressJson;
     if (error !== undefined) throw new Error(error);
     if (stream !== undefined) session.print(stream.trimEnd());

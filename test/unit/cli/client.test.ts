@@ -5,7 +5,9 @@ import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
+import { setTimeout as pause } from "node:timers/promises";
 import { ApiClient } from "../../../src/cli/connection/client.ts";
+import { linesOf } from "../../../src/cli/connection/lines-of.ts";
 
 describe("cli: a server that is not skepd", () => {
   it("is mentioned in the error when a response has no message", async () => {
@@ -48,5 +50,41 @@ describe("cli: a refused upload", () => {
       server.close();
       rmSync(folder, { recursive: true });
     }
+  });
+});
+
+describe("cli: a response of lines that has not ended", () => {
+  let folder: string;
+  const server = createServer((_request, response) => void response.write("one\n\ntwo\n"));
+  const open = (signal?: AbortSignal) =>
+    new ApiClient(`unix://${join(folder, "s")}`).stream("POST", "/build", {}, signal);
+
+  before(async () => {
+    folder = mkdtempSync(join(tmpdir(), "skep-client-"));
+    await once(server.listen(join(folder, "s")), "listening");
+  });
+  after(() => {
+    server.closeAllConnections();
+    server.close();
+    rmSync(folder, { recursive: true });
+  });
+
+  it("is closed when its reader leaves, and a later abort throws nothing", async () => {
+    const failed = new AbortController();
+    const body = await open(failed.signal);
+    for await (const line of linesOf(body)) if (line === "two") break;
+    failed.abort();
+    await pause(20);
+    assert.ok(body.destroyed);
+  });
+
+  it("names the daemon when its connection breaks", async () => {
+    const seen: string[] = [];
+    await assert.rejects(async () => {
+      for await (const line of linesOf(await open())) {
+        if (seen.push(line) === 2) server.closeAllConnections();
+      }
+    }, /the connection to the Skep daemon at unix:.* ended before its answer was complete/);
+    assert.deepEqual(seen, ["one", "two"]);
   });
 });
