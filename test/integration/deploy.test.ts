@@ -117,6 +117,12 @@ describe("skep deploy", function () {
     assert.deepEqual(await taskIds(), before);
   });
 
+  it("has the documented exit codes for a wrong and for a missing file", async () => {
+    site.write({ "wrong.yaml": "services: { web: { bild: web } }" });
+    assert.match(await site.skep("deploy -f wrong.yaml", 1), /did you mean build/);
+    assert.match(await site.skep("deploy -f missing.yaml", 125), /missing\.yaml/);
+  });
+
   it("changes nothing when a build fails, or in a dry run", async () => {
     const before = await taskIds();
     site.write({ "web/Dockerfile": `${dockerfile}RUN echo no compiler; exit 3\n` });

@@ -176,7 +176,8 @@ export class ApiClient {
         });
         // Node only says "aborted". The reader of the response gets this same error.
         answer.on("error", (error) => {
-          if (errnoCode(error) === "ECONNRESET")
+          if (signal?.aborted === true) error.message = "interrupted";
+          else if (errnoCode(error) === "ECONNRESET")
             error.message = `the connection to the Skep daemon at ${this.#host} ended before its answer was complete`;
         });
         resolve(answer);

@@ -78,6 +78,13 @@ describe("cli: a response of lines that has not ended", () => {
     assert.ok(body.destroyed);
   });
 
+  it("does not blame the daemon when the user interrupts it", async () => {
+    const user = new AbortController();
+    await assert.rejects(async () => {
+      for await (const _ of linesOf(await open(user.signal))) user.abort();
+    }, /^Error: interrupted$/);
+  });
+
   it("names the daemon when its connection breaks", async () => {
     const seen: string[] = [];
     await assert.rejects(async () => {
