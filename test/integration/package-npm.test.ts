@@ -100,11 +100,12 @@ describe("the npm package", function () {
 
   it("can be installed from git", async function () {
     if (!existsSync(join(root, ".git"))) this.skip();
-    await works(await install("from-git", `git+file://${root}`));
+    // The packages for the build are in npm's cache, since this checkout has installed the same.
+    await works(await install("from-git", "--prefer-offline", `git+file://${root}`));
   });
 });
 
-// A whole build takes three minutes alone, and several times as long beside six other test files.
+// An installation from git takes a minute alone, and several times as long beside six other test files.
 async function npm(cwd: string, ...words: string[]): Promise<string> {
   return (await runCommand("npm", words, { cwd, timeoutMs: 1_200_000 })).stdout;
 }
