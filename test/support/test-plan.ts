@@ -100,22 +100,45 @@ export const slowFiles = [
   "package-debian",
 ];
 
-/** The files and folders of test/unit that `npm run check` leaves to `make test`. They take a third of the suite's time. */
+/** The files and folders of test/unit that `npm run check` leaves to `make test`. They take over half of the suite's time. */
 export const slowUnitTests = [
+  "base/big-map.test",
   "ca/ca-server.test",
+  "ca/signer.test",
   "cli/compose/files.test",
+  "cli/convergence.test",
+  "cli/definitions.test",
+  "cli/flags/bad-flags.test",
+  "daemon/dockerd-options.test",
+  "daemon/key-vault.test",
+  "file-versions/updates.test",
   "fuzz.test",
+  "image/image-store.test",
+  "image/outlines.test",
+  "manager/allocator/allocator-loop.test",
   "manager/allocator/large-swarm.test",
+  "manager/dispatcher/message-parts.test",
+  "manager/judging/judged-updates.test",
+  "manager/orchestrator/handover.test",
   "manager/orchestrator/preparation.test",
   "manager/orchestrator/reconcile-service.property.test",
   "manager/orchestrator/reconcilers.property.test",
   "manager/problems/failures.test",
+  "manager/recovery/take-over.test",
   "manager/releases/",
   "manager/volumes/homes.test",
+  "manager/volumes/transfers.test",
   "raft/storage/",
+  "rest/limits.test",
+  "rpc/held-links.test",
   "rpc/proto-codec.test",
+  "rpc/recheck.test",
+  "rpc/request-limits.test",
+  "runtime/record-exit.test",
+  "store/reconcile-loop.test",
   "store/snapshot.test",
   "support/linearizability.test",
+  "worker/volumes/volumes.test",
 ];
 
 /** A compiled test file. */
