@@ -35,6 +35,15 @@ export interface VolumeHost {
 /** The image of a task that the user allows to start beside its predecessor. */
 export const startFirstImage = "ok-start-first";
 
+/** Both tasks of a start-first update may have waited for their volume, and then either can be the first to start. */
+function mayStartBeside(task: Task, writer: Task): boolean {
+  const imageOf = ({ spec }: Task) => (spec?.container?.image ?? "").split(":");
+  const [[image, deploy], [writerImage, writerDeploy]] = [imageOf(task), imageOf(writer)];
+  const isSameSlot = task.serviceId === writer.serviceId && task.slot === writer.slot;
+  const isSuccessor = isSameSlot && Number(writerDeploy) > Number(deploy);
+  return image === startFirstImage || (isSuccessor && writerImage === startFirstImage);
+}
+
 /** Knows every acknowledged write, and checks the guarantees of volumes against the disks of all workers. */
 export class VolumeOracle {
   readonly hosts: VolumeHost[] = [];
@@ -74,7 +83,6 @@ export class VolumeOracle {
 
   /** Checks a container that is about to start. */
   starting(host: VolumeHost, { task, mounts }: SimContainer): void {
-    const mayOverlap = task.spec?.container?.image.startsWith(startFirstImage) === true;
     if (new Set(mounts.map(({ copy }) => copy.rows)).size > 1) {
       this.#report(`task ${task.id} starts on different instants: ${JSON.stringify(mounts)}`);
     }
@@ -89,7 +97,7 @@ export class VolumeOracle {
               one.isWritable && one.copy.name === copy.name && one.copy.origin === copy.origin,
           );
           if (!writer.isRunning || !writes) continue;
-          if (mayOverlap && other === host && !writer.isStopping) continue;
+          if (mayStartBeside(task, writer.task) && other === host && !writer.isStopping) continue;
           this.#report(
             `two writers of ${copy.name}: ${task.id} on ${host.name}, ${writer.task.id} on ${other.name}`,
           );
