@@ -355,7 +355,8 @@ describe("local networks", function () {
     child.kill("SIGKILL");
   });
 
-  it("are complete or absent after a kill at any time", async () => {
+  it("are complete or absent after a kill at any time", async function () {
+    this.timeout(120_000); // Six starts of a process, beside up to six other test files.
     await node.keepOnly([]);
     for (let round = 0; round < 6; round += 1) {
       // Pending operations fail when the daemon is killed.

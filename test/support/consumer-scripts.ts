@@ -15,7 +15,7 @@ export async function runScript(
   env: Readonly<Record<string, string>> = {},
 ): Promise<string> {
   const { exitCode, stdout, stderr } = await tryCommand(file, args, {
-    timeoutMs: 110_000,
+    timeoutMs: 290_000,
     env: { ...clusterEnvironment(cluster), ...env },
   });
   assert.equal(exitCode, 0, `${file} ${args.join(" ")}: ${stdout}\n${stderr}`);

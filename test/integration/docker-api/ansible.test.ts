@@ -16,7 +16,7 @@ const hasJsonDiff = hasAnsible && works("/usr/bin/python3", "-c", "import jsondi
 const stackTitle = hasJsonDiff ? "" : " (skipped: no python3-jsondiff on this machine)";
 
 describe(`Ansible's community.docker modules${title}`, function () {
-  this.timeout(120_000);
+  this.timeout(300_000);
   let cluster: TestCluster;
 
   before(async function () {

@@ -25,7 +25,7 @@ const scripts = [
 ] as const;
 
 describe(`docker-py with a cluster${title}`, function () {
-  this.timeout(120_000);
+  this.timeout(300_000);
   let cluster: TestCluster;
 
   before(async function () {

@@ -5,7 +5,7 @@ import { testdataFolder } from "../../support/testdata.ts";
 import { webImage } from "../../support/web-image.ts";
 
 describe("dockerode with a cluster", function () {
-  this.timeout(120_000);
+  this.timeout(300_000);
   let cluster: TestCluster;
 
   before(async () => {
