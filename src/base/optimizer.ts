@@ -4,8 +4,9 @@ import { setFlagsFromString } from "node:v8";
 const bytecodeBytesPerTick = 270_000;
 
 /**
- * Lets V8 wait longer before it optimizes a function. That of Node 20 has no cheap tier in between, and spends a tenth of
- * a young daemon's CPU time on functions that are only lukewarm. Later versions have that tier, and lack the flag.
+ * Makes V8 wait longer before it optimizes a function. In Node 20 it has only one optimizing compiler, which takes a
+ * tenth of a new daemon's CPU time, much of it for functions that run too seldom to gain. Later versions add a cheaper
+ * compiler, and do not know this flag.
  */
 export function optimizeLater(): void {
   if (process.versions.v8.startsWith("11.3."))

@@ -313,8 +313,8 @@ export class ChannelPool {
     if (this.#clients.size >= channelsMax && oldest !== undefined) this.close(oldest);
     const identity = this.#identity.current();
     const credentials = channelCredentials(identity, this.#serverRole);
-    const isOneOfMany = identity.role === "worker" && this.#serverRole === "manager";
-    const options = isOneOfMany ? { ...channelOptions, ...workerPings } : channelOptions;
+    const isWorkerToManager = identity.role === "worker" && this.#serverRole === "manager";
+    const options = isWorkerToManager ? { ...channelOptions, ...workerPings } : channelOptions;
     const client = new Client(targetOf(this.#route(address)), credentials, options);
     const pooled = { client, calls: 0 };
     this.#clients.set(address, pooled);

@@ -91,7 +91,7 @@ describe("problems, the webhook and records of failures", function () {
     await untilTold(/PROBLEM: service crash keeps failing.*non-zero exit \(3\)/);
     await untilKinds(cluster.first, "crash-loop");
     const top = await skep(cluster.first, "top", "--format", "{{.Name}} {{.State}}");
-    // The rows are ordered by CPU time, which either service may have.
+    // The rows are sorted by CPU use, and either service may have used more.
     assert.deepEqual(top.trim().split("\n").sort(), ["crash crashing", "once completed"]);
     const metrics = await httpGet(
       must(cluster.managers[1], "a follower").host,

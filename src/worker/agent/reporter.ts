@@ -32,7 +32,7 @@ export class Reporter {
     this.#log = deps.log;
   }
 
-  report(taskId: string, status: TaskStatus, task?: Goal): void {
+  report(taskId: string, status: TaskStatus, task?: DesiredTask): void {
     const mayWait = isPassing(status.state, task);
     this.#pending.set(taskId, { status, mayWait });
     this.#schedule(mayWait ? passingDelayMs : batchDelayMs);
@@ -96,13 +96,13 @@ export class Reporter {
   }
 }
 
-type Goal = Pick<Task, "desiredState" | "jobIteration">;
+type DesiredTask = Pick<Task, "desiredState" | "jobIteration">;
 
 /**
  * Pure: whether nothing waits for this state, which often lasts only a moment. Each report costs the managers a write,
- * and that of a running job also makes every node rewrite its load balancers twice.
+ * and reporting a job as RUNNING also makes every node rewrite its load balancers twice.
  */
-export function isPassing(state: TaskState, task: Goal | undefined): boolean {
+export function isPassing(state: TaskState, task: DesiredTask | undefined): boolean {
   if (state === "READY") return task !== undefined && task.desiredState !== "READY";
   if (state === "RUNNING") return Boolean(task?.jobIteration);
   return state === "ACCEPTED" || state === "PREPARING" || state === "STARTING";
