@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import {
   existsSync,
@@ -119,7 +118,9 @@ describe("backups of volumes", function () {
   });
 
   it("says why a backup has failed, and when it tries a scheduled one again", async () => {
-    renameSync(site.repository, `${site.repository}-away`);
+    // If the whole folder went away, a restic that is writing the swarm's own backup would make parts of it again.
+    const config = join(site.repository, "config");
+    renameSync(config, `${config}-away`);
     await refused(
       /backup of volume data failed: node h\d: there is no repository/,
       "backup",
@@ -129,8 +130,7 @@ describe("backups of volumes", function () {
       (await site.manager.skep("service", "ls")).stderr,
       /backup of volume data has failed/,
     );
-    // If the swarm's own backup was being written just then, restic has made the folder again.
-    execFileSync("cp", ["-a", `${site.repository}-away/.`, site.repository]);
+    renameSync(`${config}-away`, config);
     assert.ok(Date.parse((await site.status()).Next ?? "") <= Date.now() + 30_000);
   });
 
