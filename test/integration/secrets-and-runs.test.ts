@@ -165,6 +165,9 @@ describe("versions of secrets, secrets as variables, and service run", function 
     const twice = await manager.skep("service", "run", "s_web");
     assert.equal(twice.exitCode, 125);
     assert.match(twice.stderr, /could damage the data/);
+    const unknown = await manager.skep("service", "run", "s_wbe", "true");
+    assert.equal(unknown.exitCode, 125);
+    assert.match(unknown.stderr, /service s_wbe not found/);
   });
 
   it("removes the task of a client that is killed", async () => {

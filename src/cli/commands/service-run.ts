@@ -3,13 +3,14 @@ import { ClusterError } from "../../base/errors.ts";
 import { ApiError } from "../connection/client.ts";
 import { invalid } from "../input/values.ts";
 import { withClientValue } from "../service/items.ts";
-import { collect, type OpenSession, type Session } from "../session.ts";
+import { collect, type OpenSession, problemText, type Session } from "../session.ts";
 import { checkExecOptions, consoleSizeOf, copyStreams, type ExecOptions } from "./exec.ts";
 
 interface RunOptions extends ExecOptions {
   entrypoint?: string;
 }
 
+const refusedExitCode = 125;
 const interruptedExitCode = 130;
 const lostExitCode = 255;
 
@@ -39,8 +40,14 @@ export function addServiceRun(service: Command, open: OpenSession): void {
       }
       const given = options.entrypoint === undefined ? [] : [options.entrypoint];
       const [entrypoint, args] = options.entrypoint === "" ? [command, []] : [given, command];
-      process.exitCode = await run(open(), name, entrypoint, args, options);
+      process.exitCode = await run(open(), name, entrypoint, args, options).catch(refused);
     });
+}
+
+// The usual exit code 1 could not be told from a failure of the command.
+function refused(error: unknown): number {
+  process.stderr.write(`${problemText(error)}\n`);
+  return refusedExitCode;
 }
 
 /** Resolves with the command's exit code. */
