@@ -1,0 +1,180 @@
+import { posix } from "node:path";
+import { ClusterError } from "../../base/errors.ts";
+import type { ContainerSpec, MountSpec } from "../container-spec.ts";
+import type { HostFacts } from "../host-facts.ts";
+import type { OciMount } from "./oci-types.ts";
+
+export const initPathInContainer = "/sbin/docker-init";
+const defaultShmBytes = 64 * 1024 * 1024;
+const propagationPattern = /^r?(private|slave|shared)$/;
+
+/** The IPC that a container shares with others. */
+export interface SharedIpc {
+  /** Absent for the container that owns the namespace. */
+  readonly namespacePath?: string;
+  /** The folder of the host that becomes /dev/shm. */
+  readonly shmPath: string;
+}
+
+/** A container's spec with the paths on the host that it mounts. */
+export interface MountsInput {
+  readonly spec: ContainerSpec;
+  readonly host: HostFacts;
+  /** Host paths of the generated files for /etc. */
+  readonly etcPaths: {
+    readonly hosts: string;
+    readonly hostname: string;
+    readonly resolvConf: string;
+  };
+  /** Host paths of the entries of `spec.files`, in the same order. */
+  readonly filePaths: readonly string[];
+  readonly ipc?: SharedIpc | undefined;
+}
+
+/** The mount options of a container's own /dev/shm. */
+export function shmOptions(spec: ContainerSpec): string[] {
+  return ["mode=1777", `size=${spec.shmBytes ?? defaultShmBytes}`];
+}
+
+// Mounts propagate to or from the host only if the container's root has the same propagation. Docker sets it in this
+// way, too.
+export function rootfsPropagation(mounts: readonly MountSpec[]): { rootfsPropagation?: string } {
+  const options = new Set(mounts.flatMap((mount) => mount.options));
+  if (options.has("shared") || options.has("rshared")) return { rootfsPropagation: "shared" };
+  if (options.has("slave") || options.has("rslave")) return { rootfsPropagation: "rslave" };
+  return {};
+}
+
+/** The mounts of config.json, in the order in which runc makes them. */
+export function buildMounts(input: MountsInput): OciMount[] {
+  const { spec, host, etcPaths } = input;
+  const tmpfs = (destination: string, options: string[]): OciMount => ({
+    destination,
+    type: "tmpfs",
+    source: "tmpfs",
+    options,
+  });
+  const systemMode = spec.privileged === true ? "rw" : "ro";
+  const mounts: OciMount[] = [
+    { destination: "/proc", type: "proc", source: "proc", options: ["nosuid", "noexec", "nodev"] },
+    tmpfs("/dev", ["nosuid", "strictatime", "mode=755", "size=65536k"]),
+    {
+      destination: "/dev/pts",
+      type: "devpts",
+      source: "devpts",
+      options: ["nosuid", "noexec", "newinstance", "ptmxmode=0666", "mode=0620", "gid=5"],
+    },
+    {
+      destination: "/sys",
+      type: "sysfs",
+      source: "sysfs",
+      options: ["nosuid", "noexec", "nodev", systemMode],
+    },
+    {
+      destination: "/sys/fs/cgroup",
+      type: "cgroup",
+      source: "cgroup",
+      options: [systemMode, "nosuid", "noexec", "nodev"],
+    },
+    // Shows the message queues of the container's IPC namespace, which may be the host's.
+    {
+      destination: "/dev/mqueue",
+      type: "mqueue",
+      source: "mqueue",
+      options: ["nosuid", "noexec", "nodev"],
+    },
+    ...shmMounts(input),
+  ];
+  if (spec.init && host.initPath !== undefined) {
+    mounts.push(bind(host.initPath, initPathInContainer, true));
+  }
+  const etcFiles = [
+    bind(etcPaths.resolvConf, "/etc/resolv.conf", spec.readOnly),
+    bind(etcPaths.hostname, "/etc/hostname", spec.readOnly),
+    bind(etcPaths.hosts, "/etc/hosts", spec.readOnly),
+  ];
+  // These files are mounted over a user's mount at /etc, too. If that is read-only, they must come first, because runc
+  // cannot create mount points in it.
+  const isReadOnlyEtc = spec.mounts.some(
+    ({ target, readOnly }) => readOnly && validateTarget(target) === "/etc",
+  );
+  if (isReadOnlyEtc) mounts.push(...etcFiles);
+  const wanted = [...spec.mounts.map(userMount), ...fileMounts(input)];
+  const targets = new Set(wanted.map((mount) => mount.destination));
+  const containerMounts = [
+    ...(isReadOnlyEtc ? [] : etcFiles.filter((mount) => !targets.has(mount.destination))),
+    ...wanted,
+  ];
+  const covered = new Set(containerMounts.map((mount) => mount.destination));
+  // Parent folders are mounted first, because they would hide earlier mounts below them.
+  const ordered = containerMounts.sort((a, b) => depth(a.destination) - depth(b.destination));
+  return [...mounts.filter((mount) => !covered.has(mount.destination)), ...ordered];
+}
+
+function shmMounts({ spec, ipc }: MountsInput): OciMount[] {
+  if (spec.hostOptions?.ipc === "none") return [];
+  const source = spec.hostNamespaces?.includes("ipc") ? "/dev/shm" : ipc?.shmPath;
+  if (source !== undefined) return [bind(source, "/dev/shm", false)];
+  const options = ["nosuid", "noexec", "nodev", ...shmOptions(spec)];
+  return [{ destination: "/dev/shm", type: "tmpfs", source: "shm", options }];
+}
+
+function fileMounts({ spec, filePaths }: MountsInput): OciMount[] {
+  return spec.files.map((file, index) =>
+    bind(filePaths[index] ?? "", validateTarget(file.path), true),
+  );
+}
+
+function userMount(mount: MountSpec): OciMount {
+  const target = validateTarget(mount.target);
+  const mode = modeOptions(mount.readOnly);
+  if (mount.type === "tmpfs") {
+    return {
+      destination: target,
+      type: "tmpfs",
+      source: "tmpfs",
+      options: ["nosuid", "nodev", "noexec", ...mode, ...mount.options],
+    };
+  }
+  if (!posix.isAbsolute(mount.source)) {
+    throw new ClusterError("INVALID_ARGUMENT", `mount source "${mount.source}" must be absolute`);
+  }
+  const isPlain = !mount.options.some((option) => option === "bind" || option === "rbind");
+  const hasPropagation = mount.options.some((option) => propagationPattern.test(option));
+  return {
+    destination: target,
+    type: "bind",
+    source: mount.source,
+    options: [
+      ...(isPlain ? ["rbind"] : []),
+      ...mode,
+      ...(hasPropagation ? [] : ["rprivate"]),
+      ...mount.options,
+    ],
+  };
+}
+
+function bind(source: string, destination: string, readOnly: boolean): OciMount {
+  const options = ["rbind", ...modeOptions(readOnly), "rprivate"];
+  return { destination, type: "bind", source, options };
+}
+
+// For an explicit "rw", runc 1.2 and later would clear the flags of the source, such as ro and nosuid.
+function modeOptions(readOnly: boolean): string[] {
+  return readOnly ? ["ro"] : [];
+}
+
+function validateTarget(target: string): string {
+  const path = posix.normalize(`${target}/`).slice(0, -1);
+  if (!path.startsWith("/")) {
+    throw new ClusterError(
+      "INVALID_ARGUMENT",
+      `mount target "${target}" must be an absolute path below /`,
+    );
+  }
+  return path;
+}
+
+function depth(path: string): number {
+  return path.split("/").length;
+}
