@@ -17,7 +17,11 @@ if (env.npm_package_resolved !== undefined && env._PACOTE_NO_PREPARE_ === undefi
     execFileSync("npm", words, { env: own, stdio: ["ignore", "ignore", "inherit"] });
   if (!existsSync("node_modules/.bin/tsc"))
     npm("install", "--no-save", "--ignore-scripts", "--include=dev");
-  npm("run", "--silent", "build");
+  npm("run", "--silent", "generate");
+  rmSync("dist", { recursive: true, force: true });
+  // Checking the types would take most of an installation's time.
+  execFileSync("node_modules/.bin/tsc", ["--noCheck"], { stdio: "inherit" });
+  npm("run", "--silent", "bundle");
   // The package may be installed on a machine with another processor.
   if (env.npm_command !== "install")
     for (const cpu of processors) copyNativeParts(cpu, "dist/skep/native");
