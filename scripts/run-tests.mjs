@@ -12,7 +12,7 @@ import * as plan from "../dist/test/support/test-plan.js";
 import { concludeRuns, hasFailed } from "../dist/test/support/test-runs.js";
 
 const built = "dist/test";
-const measureMs = 3_000;
+const measureMs = 1_500;
 // Linux shares processor time between sessions first, so the session needs a low priority as well (sched(7)).
 const atLowestPriority = [
   ...["setsid", "setpriv", "--pdeathsig", "KILL", "sh", "-c"],
@@ -33,13 +33,13 @@ const times = [];
 const warnings = missingPrograms();
 
 for (const warning of warnings) console.log(warning);
-const isAlone = plan.planJobs(plan.background, files).flatMap((job) => job.paths).length === files.length;
-const inBackground = runPhase(plan.background, isAlone ? { live: true } : { prefix: atLowestPriority });
+const inBackground = [];
 for (const phase of plan.phases) {
+  inBackground.push(runInBackground(plan.backgroundOf(phase)));
   const prepares = has("host") && phase.suites.some(({ name }) => name === "integration");
   await runPhase(phase, { live: phase.lanes === 1, chore: prepares ? prepareMachines : undefined });
 }
-await inBackground;
+await Promise.all(inBackground);
 if (toRepeat.length > 0) {
   console.log("\n=== failed files again, one at a time ===");
   await timed("failed files again", async () => {
@@ -80,8 +80,14 @@ function missingPrograms() {
 
 /** Creates the missing disk images of the host suite. If that fails, the suite tries again and reports the error. */
 function prepareMachines() {
-  const args = ["--pdeathsig", "KILL", process.execPath, `${built}/support/prepare-machines.js`];
-  return timed("images of machines", () => once(spawn("setpriv", args, { stdio: "ignore" }), "exit"));
+  // In the session of all test files, the machines would get so little processor time that they miss their deadlines.
+  const args = ["setpriv", "--pdeathsig", "KILL", process.execPath, `${built}/support/prepare-machines.js`];
+  return timed("images of machines", () => once(spawn("setsid", args, { stdio: "ignore" }), "exit"));
+}
+
+function runInBackground(phase) {
+  const isAlone = plan.planJobs(phase, files).flatMap((job) => job.paths).length === files.length;
+  return runPhase(phase, isAlone ? { live: true } : { prefix: atLowestPriority });
 }
 
 /** A `chore` takes one of the phase's lanes, until it is done. */

@@ -20,7 +20,8 @@ export async function loadShopImages(daemons: readonly TestDaemon[]): Promise<vo
   await Promise.all(daemons.map((daemon) => slowly(daemon, "load", "-i", archive)));
 }
 
-async function shopArchive(): Promise<string> {
+/** The first call takes minutes, so tests make it before they start daemons, which would only idle meanwhile. */
+export async function shopArchive(): Promise<string> {
   const inputs = [idOfCached(await debianBase()), baseTag, JSON.stringify(builds), ...sources()];
   const folder = await cachedFolder("shop-images", inputs, async (draft) => {
     const builder = await TestCluster.create({ managers: 0, spares: 1 });

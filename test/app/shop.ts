@@ -10,7 +10,7 @@ import type { TestHost } from "../support/test-hosts.ts";
 import { until } from "../support/until.ts";
 import { Customers, type Moment } from "./customers.ts";
 import { shopFolder } from "./debian-base.ts";
-import { loadShopImages } from "./shop-images.ts";
+import { loadShopImages, shopArchive } from "./shop-images.ts";
 
 const port = 8080;
 const pageLength = 1000;
@@ -42,6 +42,7 @@ export class Shop {
 
   /** Creates a cluster of three managers, and opens the shop there. Always call `destroy` at the end. */
   static async start(): Promise<Shop> {
+    await shopArchive();
     const cluster = await TestCluster.create({ managers: 3 });
     try {
       await loadShopImages(cluster.members);

@@ -8,7 +8,7 @@ import { until } from "../support/until.ts";
 import { webImage } from "../support/web-image.ts";
 import { hostnameOf } from "./host-faults.ts";
 import { Shop } from "./shop.ts";
-import { loadShopImages } from "./shop-images.ts";
+import { loadShopImages, shopArchive } from "./shop-images.ts";
 import { Visitors } from "./visitors.ts";
 
 const waitMs = 180_000;
@@ -31,6 +31,7 @@ describe("the shop behind Traefik", function () {
       return this.skip();
     }
     traefik = program;
+    await shopArchive();
     cluster = await TestCluster.create({
       managers: 1,
       workers: 2,

@@ -7,7 +7,7 @@ import { docker, failed, getJson, nodesOf, skep, TestCluster } from "../support/
 import { projectRoot, type TestDaemon } from "../support/test-daemon.ts";
 import { until } from "../support/until.ts";
 import { Shop } from "./shop.ts";
-import { loadShopImages } from "./shop-images.ts";
+import { loadShopImages, shopArchive } from "./shop-images.ts";
 
 const waitMs = 120_000;
 const sleeper = { tag: "sleeper:1", cmd: ["sleep", "1000000"] };
@@ -24,6 +24,7 @@ describe("the shop during an upgrade from 0.2.0", function () {
 
   before(async () => {
     released = await releasedBuild("0.2.0");
+    await shopArchive();
     cluster = await TestCluster.create({ managers: 3, images: [sleeper], build: released });
     await cluster.heartbeatEvery("60s");
     await loadShopImages(cluster.members);

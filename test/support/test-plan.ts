@@ -22,6 +22,8 @@ export interface Phase {
   /** Further lanes open up to this number, one at a time, while the processors have time to spare. */
   readonly lanesMax?: number;
   readonly suites: readonly Suite[];
+  /** Suites that use no real time. They start with this phase, and run on the processor time that all others leave. */
+  readonly background?: readonly Suite[];
 }
 
 export const phases: readonly Phase[] = [
@@ -31,9 +33,8 @@ export const phases: readonly Phase[] = [
       { name: "unit", target: "test", processes: 2 },
       { name: "contract", target: "test", processes: 3, repeated: true },
     ],
+    background: [{ name: "simulation", target: "test", processes: 1 }],
   },
-  // The mutants keep two cores busy, and a test that times out on a busy machine would seem to detect one.
-  { lanes: 1, suites: [{ name: "mutation", target: "test-full", repeated: true }] },
   // Tests of real daemons wait for much of their time, so more of them run than the machine has cores.
   {
     lanes: 3,
@@ -43,34 +44,43 @@ export const phases: readonly Phase[] = [
       { name: "integration", target: "test-full", repeated: true },
     ],
   },
+  // The mutants keep two cores busy, and a test that times out on a busy machine would seem to detect one.
+  {
+    lanes: 1,
+    suites: [{ name: "mutation", target: "test-full", repeated: true }],
+    // From here on a quarter of the processors' time is left, which no further lane may use.
+    background: [{ name: "seeds", target: "test-full", processes: 1 }],
+  },
   // Emulated machines miss Skep's default deadlines if they have to share the processor.
   { lanes: 1, suites: [{ name: "host", target: "test-full", repeated: true }] },
 ];
 
-/** These use no real time, so they run beside all phases, on the processor time that those leave. */
-export const background: Phase = {
-  lanes: 1,
-  suites: [
-    { name: "simulation", target: "test", processes: 1 },
-    { name: "seeds", target: "test-full", processes: 1 },
-  ],
-};
+export function backgroundOf(phase: Phase): Phase {
+  return { lanes: 1, suites: phase.background ?? [] };
+}
 
-export const suites = [...phases, background].flatMap((phase) => phase.suites);
+export const suites = phases.flatMap((phase) => [...phase.suites, ...backgroundOf(phase).suites]);
 
 /** The files of test/integration that `make test` runs. They may use only the group "test" of scripts/install-deps. */
 export const mainAbilities = [
+  "alerts",
   "autoscale",
   "build-in-swarm",
   "cluster",
+  "deploy",
+  "dns",
   "docker-cli",
   "encryption",
+  "failover",
   "features",
+  "image-sharing",
   "metrics",
   "names-and-updates",
   "registries",
   "roles",
+  "rolling-update",
   "routes",
+  "secrets-and-runs",
   "service-exec",
   "service-logs",
   "stack",
@@ -98,6 +108,10 @@ export const slowFiles = [
   "mixed-versions",
   "lost-requests",
   "package-debian",
+  "scheduled-backups",
+  "host-routes",
+  "docker-api/docker-py",
+  "docker-api/dockerode",
 ];
 
 /** The files and folders of test/unit that `npm run check` leaves to `make test`. They take over half of the suite's time. */

@@ -1,6 +1,6 @@
 const pauseMinMs = 25;
 /** Benchmarks and the demo measure how long a wait takes. Tests do not, and leave the processor to other tests. */
-const pauseMaxMs = "describe" in globalThis ? 150 : pauseMinMs;
+const pauseMaxMs = "describe" in globalThis ? 400 : pauseMinMs;
 
 /**
  * Waits in real time until `check` returns a truthy value, and returns that. Fails with `what` after `timeoutMs`.

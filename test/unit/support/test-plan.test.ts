@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { sorted } from "../../support/test-cluster.ts";
 import { projectRoot } from "../../support/test-daemon.ts";
 import {
-  background,
+  backgroundOf,
   chooseFiles,
   hasFreeLane,
   type Job,
@@ -22,7 +22,8 @@ import {
 const folder = join(projectRoot, "test");
 
 function jobsFor(files: readonly TestFile[], ...names: string[]): Job[] {
-  return [...phases, background].flatMap((phase) => planJobs(phase, chooseFiles(files, names)));
+  const all = [...phases, ...phases.map(backgroundOf)];
+  return all.flatMap((phase) => planJobs(phase, chooseFiles(files, names)));
 }
 
 describe("the plan of the tests", () => {
