@@ -48,7 +48,7 @@ export function fetchPackage(name, version, integrity) {
   if (existsSync(folder)) return folder;
   const temporary = `${folder}.${process.pid}`;
   mkdirSync(temporary, { recursive: true });
-  const archive = execFileSync("npm", ["pack", "--silent", `${name}@${version}`], {
+  const archive = execFileSync("npm", ["pack", "--loglevel=error", `${name}@${version}`], {
     cwd: temporary,
     encoding: "utf8",
   }).trim();

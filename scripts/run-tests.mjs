@@ -18,8 +18,9 @@ const atLowestPriority = [
   ...["setsid", "setpriv", "--pdeathsig", "KILL", "sh", "-c"],
   '{ echo 19 >/proc/self/autogroup; } 2>/dev/null; exec nice -n 19 "$0" "$@"',
 ];
-// Node would read these certificates at the start of hundreds of processes, which takes 60 to 90 ms of CPU each. No
-// test needs them.
+// Node would read these certificates at the start of hundreds of processes, which takes 60 to 90 ms of CPU each. Only
+// npm needs them (test/support/npm-environment.ts).
+process.env.SKEP_TEST_EXTRA_CA_CERTS = process.env.NODE_EXTRA_CA_CERTS ?? "";
 delete process.env.NODE_EXTRA_CA_CERTS;
 
 const files = plan.chooseFiles(testFiles(), wantedNames());

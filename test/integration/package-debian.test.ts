@@ -3,6 +3,7 @@ import { readFile, stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { runCommand } from "../../src/base/command.ts";
 import { skepVersion } from "../../src/base/version.ts";
+import { npmEnvironment } from "../support/npm-environment.ts";
 import { binaries } from "../support/test-daemon.ts";
 import { createHosts, type TestHost, type TestNetwork } from "../support/test-hosts.ts";
 import { buildTestImage } from "../support/test-image.ts";
@@ -27,6 +28,7 @@ describe("the Debian package", function () {
     unpacked = join(host.stateDir, "package");
     scripts = join(host.stateDir, "scripts");
     const made = await runCommand("node", [join(root, "scripts/make-package.mjs")], {
+      env: npmEnvironment(),
       timeoutMs: 250_000,
     });
     file = made.stdout.trim();

@@ -5,6 +5,7 @@ import { dirname, join } from "node:path";
 import { runCommand } from "../../src/base/command.ts";
 import { skepVersion } from "../../src/base/version.ts";
 import { ConsoleProcess } from "../support/console/console-process.ts";
+import { npmEnvironment } from "../support/npm-environment.ts";
 import { binaries } from "../support/test-daemon.ts";
 import { createHosts, type TestHost, type TestNetwork } from "../support/test-hosts.ts";
 import { until } from "../support/until.ts";
@@ -107,5 +108,6 @@ describe("the npm package", function () {
 
 // An installation from git takes a minute alone, and several times as long beside six other test files.
 async function npm(cwd: string, ...words: string[]): Promise<string> {
-  return (await runCommand("npm", words, { cwd, timeoutMs: 1_200_000 })).stdout;
+  return (await runCommand("npm", words, { cwd, env: npmEnvironment(), timeoutMs: 1_200_000 }))
+    .stdout;
 }

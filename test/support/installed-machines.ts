@@ -5,6 +5,7 @@ import { cachedFolder } from "./cache-folder.ts";
 import { bootedImage, type DebianRelease } from "./machine-image.ts";
 import { type MachineImage, payloadBytes } from "./machine-process.ts";
 import { createMachines, type MachineNetwork } from "./machines.ts";
+import { npmEnvironment } from "./npm-environment.ts";
 import { savedMachine } from "./saved-machine.ts";
 import { projectRoot } from "./test-daemon.ts";
 import { buildTestImage, type TestImageOptions } from "./test-image.ts";
@@ -90,7 +91,8 @@ async function makePayload(folder: string, images: readonly TestImageOptions[]):
   const files = join(folder, "files");
   mkdirSync(files);
   const maker = join(projectRoot, "scripts/make-package.mjs");
-  const { stdout } = await runCommand(process.execPath, [maker], { timeoutMs: packageTimeoutMs });
+  const options = { env: npmEnvironment(), timeoutMs: packageTimeoutMs };
+  const { stdout } = await runCommand(process.execPath, [maker], options);
   await runCommand("cp", [stdout.trim(), join(files, "skep.deb")]);
   for (const image of images) {
     writeFileSync(join(files, `${image.tag}.tar`), await buildTestImage(image));
