@@ -81,7 +81,8 @@ function missingPrograms() {
 
 /** Creates the missing disk images of the host suite. If that fails, the suite tries again and reports the error. */
 function prepareMachines() {
-  // In the session of all test files, the machines would get so little processor time that they miss their deadlines.
+  // A session of their own gives the machines a fair share of the processors (sched(7)). If they shared one with all
+  // test files, they could miss their deadlines.
   const args = ["setpriv", "--pdeathsig", "KILL", process.execPath, `${built}/support/prepare-machines.js`];
   return timed("images of machines", () => once(spawn("setsid", args, { stdio: "ignore" }), "exit"));
 }

@@ -1,6 +1,6 @@
 /**
- * The environment for programs that download from npm's registry. scripts/run-tests.mjs keeps the host's further
- * certificates from all others, but a proxy in front of the registry may need them.
+ * The environment for programs that download from npm's registry. scripts/run-tests.mjs unsets NODE_EXTRA_CA_CERTS,
+ * and this sets it again, because the registry may be behind a proxy with a private CA.
  */
 export function npmEnvironment(): NodeJS.ProcessEnv {
   const file = process.env["SKEP_TEST_EXTRA_CA_CERTS"];

@@ -48,13 +48,14 @@ export const phases: readonly Phase[] = [
   {
     lanes: 1,
     suites: [{ name: "mutation", target: "test-full", repeated: true }],
-    // From here on a quarter of the processors' time is left, which no further lane may use.
+    // This phase and the next leave the processors partly idle, so the seeds start here.
     background: [{ name: "seeds", target: "test-full", processes: 1 }],
   },
   // Emulated machines miss Skep's default deadlines if they have to share the processor.
   { lanes: 1, suites: [{ name: "host", target: "test-full", repeated: true }] },
 ];
 
+/** The background suites of a phase, as a phase that runs one process at a time. */
 export function backgroundOf(phase: Phase): Phase {
   return { lanes: 1, suites: phase.background ?? [] };
 }

@@ -44,7 +44,7 @@ export function addServiceRun(service: Command, open: OpenSession): void {
     });
 }
 
-// The usual exit code 1 could not be told from a failure of the command.
+// With the CLI's usual exit code 1, a script could not tell a refusal from a command that has failed.
 function refused(error: unknown): number {
   process.stderr.write(`${problemText(error)}\n`);
   return refusedExitCode;
