@@ -1,5 +1,4 @@
 import type { Clock } from "../../base/clock.ts";
-import { sleep } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
 import type {
   AssignmentsMessage,
@@ -25,7 +24,6 @@ interface Subscriber {
 /** Sends each node with a session its assignments: first all of them, then changes. */
 export class AssignmentFeed {
   readonly #store: Store;
-  readonly #clock: Clock;
   readonly #index = new AssignmentIndex();
   readonly #pace: FeedPace;
   readonly #holds: StopHolds;
@@ -36,8 +34,7 @@ export class AssignmentFeed {
 
   constructor(deps: { readonly store: Store; readonly clock: Clock; readonly log: Logger }) {
     this.#store = deps.store;
-    this.#clock = deps.clock;
-    this.#pace = new FeedPace(deps.clock);
+    this.#pace = new FeedPace(deps.clock, deps.store);
     const onRelease = (task: Task) => this.#markTaskDirty(task.nodeId, `task/${task.id}`);
     this.#holds = new StopHolds({ clock: deps.clock, log: deps.log, onRelease });
     this.#proxyHolds = new ProxyHolds(deps.clock, onRelease);
@@ -80,7 +77,7 @@ export class AssignmentFeed {
           for (const part of partsOf(message, takesParts)) await write(part);
         }
         await subscriber.wakeup.wait(signal);
-        if (!signal.aborted) await this.#collect(nodeId);
+        if (!signal.aborted) await this.#pace.turn();
       }
     } finally {
       if (this.#subscribers.get(nodeId) === subscriber) this.#subscribers.delete(nodeId);
@@ -104,15 +101,6 @@ export class AssignmentFeed {
       for (const { networkId } of networks) {
         this.#markDirty({ scope: `network/${networkId}`, key: `endpoint/${networkId}/${id}` });
       }
-    }
-  }
-
-  async #collect(nodeId: string): Promise<void> {
-    let waitedMs = 0;
-    for (let ms = this.#pace.batchMsFor(nodeId); ms >= 1; ) {
-      await sleep(this.#clock, ms);
-      waitedMs += ms;
-      ms = this.#pace.moreMsAfter(waitedMs, this.#store.isWriting);
     }
   }
 

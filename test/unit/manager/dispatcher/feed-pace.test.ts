@@ -1,56 +1,56 @@
 import assert from "node:assert/strict";
-import { FeedPace } from "../../../../src/manager/dispatcher/feed-pace.ts";
+import { FeedPace, moreMsFor } from "../../../../src/manager/dispatcher/feed-pace.ts";
+import { FakeClock } from "../../../support/fake-clock.ts";
 
-describe("the time for which a node's changes are collected", () => {
-  for (const { name, nodes, changes, laterMs, want } of [
-    {
-      name: "is short for few nodes with many changes",
-      nodes: 5,
-      changes: 5_000,
-      laterMs: 0,
-      want: 10,
-    },
-    {
-      name: "grows with the nodes that have changes",
-      nodes: 800,
-      changes: 800,
-      laterMs: 0,
-      want: 400,
-    },
-    { name: "stays long in the next second", nodes: 800, changes: 800, laterMs: 1_500, want: 400 },
-    {
-      name: "is short again after a quiet second",
-      nodes: 800,
-      changes: 800,
-      laterMs: 2_000,
-      want: 10,
-    },
-    { name: "has a limit", nodes: 5_000, changes: 5_000, laterMs: 0, want: 1_000 },
-  ]) {
-    it(name, () => {
-      let nowMs = 7_000;
-      const pace = new FeedPace({ monotonic: () => nowMs });
-      for (let at = 0; at < changes; at += 1) pace.batchMsFor(`node${at % nodes}`);
-      nowMs += laterMs;
-      assert.equal(pace.batchMsFor("node0"), want);
-    });
+describe("the further wait of a round that collects changes", () => {
+  for (const [name, nodes, waitedMs, quietMs, want] of [
+    ["lasts until the store is quiet", 5, 10, 5, 10],
+    ["is over when it is", 5, 10, 15, 0],
+    ["has a limit while the store stays busy", 5, 115, 0, 5],
+    ["is over at that limit", 5, 120, 0, 0],
+    ["grows with the nodes that have changes", 800, 100, 200, 300],
+    ["is a second at most while the store is quiet", 5_000, 100, 100, 900],
+    ["outlasts a short rest of the store for many nodes", 800, 1_000, 50, 70],
+    ["has a limit for any number of nodes", 5_000, 4_000, 0, 0],
+  ] as const) {
+    it(name, () => assert.equal(moreMsFor({ nodes, waitedMs, quietMs }), want));
   }
 });
 
-describe("the further wait for a node's changes", () => {
-  for (const [name, sinceEntryMs, isWriting, waitedMs, want] of [
-    ["lasts until the store is quiet", 5, false, 10, 10],
-    ["is over when it is", 15, false, 10, 0],
-    ["goes on while a slow write is under way", 40, true, 40, 15],
-    ["has a limit while the store stays busy", 0, true, 115, 5],
-    ["adds nothing to the long wait of a large cluster", 0, true, 400, 0],
-  ] as const) {
-    it(name, () => {
-      let nowMs = 7_000;
-      const pace = new FeedPace({ monotonic: () => nowMs });
-      pace.noteEntry();
-      nowMs += sinceEntryMs;
-      assert.equal(pace.moreMsAfter(waitedMs, isWriting), want);
-    });
+describe("the pace of the feed", () => {
+  function begin() {
+    const clock = new FakeClock();
+    const store = { isWriting: false };
+    const pace = new FeedPace(clock, store);
+    const served: number[] = [];
+    const wait = (from: number, count: number): void => {
+      for (let at = from; at < from + count; at += 1) void pace.turn().then(() => served.push(at));
+    };
+    return { clock, store, served, wait };
   }
+
+  it("serves the nodes of a round together, and later ones in the next", async () => {
+    const { clock, served, wait } = begin();
+    wait(0, 1);
+    await clock.run(9);
+    wait(1, 1);
+    assert.deepEqual(served, []);
+    await clock.run(1);
+    wait(2, 1);
+    await clock.run(9);
+    assert.deepEqual(served, [0, 1]);
+    await clock.run(1);
+    assert.deepEqual(served, [0, 1, 2]);
+  });
+
+  it("lets many nodes wait for a long write, and then serves all in order", async () => {
+    const { clock, store, served, wait } = begin();
+    store.isWriting = true;
+    wait(0, 1_020);
+    await clock.run(1_500);
+    assert.deepEqual(served, []);
+    store.isWriting = false;
+    await clock.run(200);
+    assert.deepEqual(served, [...Array(1_020).keys()]);
+  });
 });
