@@ -4,6 +4,7 @@ import type { Timestamp } from "../gen/skep/Timestamp.ts";
 import { toTimestamp } from "../model/time.ts";
 import { checkChanges } from "./check-changes.ts";
 import { deepFreeze } from "./deep-freeze.ts";
+import { detachBytes } from "./detach-bytes.ts";
 import { LiveView } from "./live-view.ts";
 import { type ObjectOf, type StoreEvent, type TableName, tableNames } from "./objects.ts";
 import { shareParts } from "./share-parts.ts";
@@ -95,7 +96,7 @@ export class StoreStateMachine {
     const put = <T extends TableName>(table: T, object: ObjectOf[T]): void => {
       // Consecutive objects were often written at the same time.
       if (object.meta !== null) before = shareParts(object.meta, before);
-      tableOf(tables, table).put(deepFreeze(shareWithOthers(object, undefined, tables)));
+      tableOf(tables, table).put(toStored(table, object, undefined, tables));
     };
     const index = await readSnapshot(chunks, put, this.codec);
     const replaced = this.view();
@@ -116,7 +117,7 @@ export class StoreStateMachine {
     const before = tableOf(this.#tables, change.table).get(change.object.id);
     const meta: Meta = { version, createdAt: before?.meta?.createdAt ?? now, updatedAt: now };
     const changed = withSpecVersion(withMeta(change.object, meta), change.table, version.index);
-    const object = deepFreeze(shareWithOthers(changed, before, this.#tables));
+    const object = toStored(change.table, changed, before, this.#tables);
     const previous = tableOf(this.#tables, change.table).put(object);
     return {
       kind: previous === undefined ? "create" : "update",
@@ -125,6 +126,18 @@ export class StoreStateMachine {
       ...(previous === undefined ? {} : { previous }),
     } as StoreEvent;
   }
+}
+
+/** Makes a decoded object small and immutable. */
+function toStored<O extends ObjectOf[TableName]>(
+  table: TableName,
+  object: O,
+  before: O | undefined,
+  tables: Tables,
+): O {
+  shareWithOthers(object, before, tables);
+  if (table !== "task") detachBytes(object); // Tasks are many, and have bytes only in their shared specs.
+  return deepFreeze(object);
 }
 
 // This changes the object, which was decoded for this call. A copy with a replaced field would get its own hidden class

@@ -26,7 +26,7 @@ function varints(...values: readonly number[]): Uint8Array {
     }
     bytes.push(value);
   }
-  return Uint8Array.from(bytes);
+  return new Uint8Array(bytes);
 }
 
 /**

@@ -35,6 +35,19 @@ describe("the store", () => {
     assert.equal(proposer.proposals, 0);
   });
 
+  it("keeps no more of an entry in memory than the bytes of its objects", async () => {
+    const { store } = createMemoryStore();
+    const [csr, data] = [Buffer.from("a request"), Buffer.alloc(100_000, 7)];
+    await store.update((tx) => {
+      tx.create("node", { id: "n1", certificate: { csr } });
+      tx.create("config", { id: "c1", spec: { annotations: { name: "large" }, data } });
+    });
+    const { certificate } = must(store.view().get("node", "n1"), "the node");
+    assert.deepEqual(certificate?.csr, csr);
+    assert.equal(certificate.csr.buffer.byteLength, csr.length);
+    assert.deepEqual(store.view().get("config", "c1")?.spec?.data, data);
+  });
+
   it("rejects invalid changes", async () => {
     const { store, seed } = createMemoryStore();
     seed("service", { id: "s1", spec: aServiceSpec() });
