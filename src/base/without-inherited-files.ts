@@ -9,5 +9,6 @@ export function withoutInheritedFiles(first = 3): [string, ...string[]] {
   if ((fd >= ${first})); then exec {fd}>&-; fi
 done
 exec "$@"`;
-  return ["bash", "-c", script, "-"];
+  // Node's pipes are sockets, so bash would take the daemon for sshd, and read ~/.bashrc. With -p, it ignores $BASH_ENV.
+  return ["bash", "--norc", "-p", "-c", script, "-"];
 }

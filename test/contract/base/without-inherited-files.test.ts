@@ -1,0 +1,23 @@
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { withoutInheritedFiles } from "../../../src/base/without-inherited-files.ts";
+
+describe("a command without inherited files", () => {
+  let home: string;
+  before(() => {
+    home = mkdtempSync(join(tmpdir(), "skep-home-"));
+    writeFileSync(join(home, ".bashrc"), "echo welcome\n");
+  });
+  after(() => rmSync(home, { recursive: true }));
+
+  for (const variable of ["HOME", "BASH_ENV"]) {
+    it(`runs no start-up file that ${variable} leads to, whose output would end up in rsync's stream`, () => {
+      const [shell, ...words] = withoutInheritedFiles();
+      const env = { [variable]: variable === "HOME" ? home : join(home, ".bashrc") };
+      assert.equal(execFileSync(shell, [...words, "echo", "data"], { env }).toString(), "data\n");
+    });
+  }
+});
