@@ -55,16 +55,19 @@ export function limitMajorCollections(): void {
 /** The flags of V8 for a process with a heap of this size, and with this many handles. */
 export function flagsFor(heapBytes: number, handles: number): readonly string[] {
   const isLarge = heapBytes > largeHeapBytes;
-  const percents =
-    handles >= crowdHandles
-      ? crowd
-      : {
-          collectAtPercent,
-          growByPercent: isLarge && heapBytes < growBytesMax ? growByPercent : 0,
-        };
+  const isCrowd = handles >= crowdHandles;
+  const percents = isCrowd
+    ? crowd
+    : {
+        collectAtPercent,
+        growByPercent: isLarge && heapBytes < growBytesMax ? growByPercent : 0,
+      };
   return [
     `--gc-memory-reducer-start-delay-ms=${isLarge ? neverMs : reducerDelayMs}`,
     `--heap-growing-percent=${percents.growByPercent}`,
     `--minor-gc-task-trigger=${percents.collectAtPercent}`,
+    // A decision about thousands of tasks outlives a young collection. V8 would then allocate all later ones in the old
+    // generation, where they are a fifth of the garbage of an update.
+    `--${isCrowd ? "no-" : ""}allocation-site-pretenuring`,
   ];
 }

@@ -11,6 +11,7 @@ import type { AttachNetworkResponse } from "../../gen/skep/AttachNetworkResponse
 import type { Node } from "../../gen/skep/Node.ts";
 import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
 import type { Peer } from "../../gen/skep/Peer.ts";
+import type { RootCa } from "../../gen/skep/RootCa.ts";
 import type { SessionMessageInput } from "../../gen/skep/SessionMessage.ts";
 import type { TaskStatusUpdate } from "../../gen/skep/TaskStatusUpdate.ts";
 import type { HostWatches } from "../../rpc/host-watch.ts";
@@ -308,7 +309,7 @@ export class Dispatcher {
       sessionId: session.id,
       node: view.get("node", session.nodeId) ?? null,
       managers: this.#deps.peers().map((peer) => ({ peer, weight: 1 })),
-      rootCa: rootCa ? Buffer.from(trustBundleOf(rootCa)) : Buffer.alloc(0),
+      rootCa: rootCa ? bundleOf(rootCa) : Buffer.alloc(0),
       formerRaftIds: formerRaftIds(cluster, session.nodeId),
       ...(upcoming.length === 0 ? {} : { upcomingImages: upcoming }),
       ...this.diskOrders.ordersFor(session.nodeId),
@@ -360,6 +361,15 @@ export class Dispatcher {
     this.#sessions.get(nodeId)?.ended.abort(reason);
     this.#sessions.delete(nodeId);
   }
+}
+
+/** Each session keeps its last message, so they share these bytes. */
+const bundles = new WeakMap<RootCa, Buffer>();
+
+function bundleOf(rootCa: RootCa): Buffer {
+  const bundle = bundles.get(rootCa) ?? Buffer.from(trustBundleOf(rootCa));
+  bundles.set(rootCa, bundle);
+  return bundle;
 }
 
 function removed(nodeId: string): ClusterError {

@@ -117,16 +117,23 @@ export class NodeAssignments {
     this.#trials = index.trials.copiesFor(this.nodeId, view);
     const tasks = view.tasksOfNode(this.nodeId).concat(this.#trials);
     const after = interestsOf(tasks, index.ingressNetworks);
-    this.#interests = after;
-    for (const id of symmetricDifference(before.tasks, after.tasks)) this.#dirty.add(`task/${id}`);
-    for (const id of symmetricDifference(before.secrets, after.secrets))
-      this.#dirty.add(`secret/${id}`);
-    for (const id of symmetricDifference(before.configs, after.configs))
-      this.#dirty.add(`config/${id}`);
-    for (const id of symmetricDifference(before.networks, after.networks)) {
-      this.#dirty.add(`network/${id}`);
-      for (const key of index.keysOf(`network/${id}`)) this.#dirty.add(key);
-    }
+    // An unchanged set is kept, so that the new one is collected while it is young.
+    const compare = (kind: "task" | "secret" | "config" | "network"): ReadonlySet<string> => {
+      const [old, current] = [before[`${kind}s`], after[`${kind}s`]];
+      const changed = symmetricDifference(old, current);
+      for (const id of changed) {
+        this.#dirty.add(`${kind}/${id}`);
+        if (kind === "network")
+          for (const key of index.keysOf(`network/${id}`)) this.#dirty.add(key);
+      }
+      return changed.length === 0 ? old : current;
+    };
+    this.#interests = {
+      tasks: compare("task"),
+      secrets: compare("secret"),
+      configs: compare("config"),
+      networks: compare("network"),
+    };
   }
 
   #updateProxy({ view, index }: AssignmentSource): void {

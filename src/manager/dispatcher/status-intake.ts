@@ -148,8 +148,14 @@ export function nextStatus(
   const now = toTimestamp(nowMs);
   // A short run may be over before it is reported. The time is this manager's all the same, like all that are compared.
   const firstRunning = reported.state === "RUNNING" || reported.runningAt ? now : null;
+  // In Node 20, a spread would give each status a hidden class of its own once it is frozen.
   const after: TaskStatus = {
-    ...reported,
+    timestamp: reported.timestamp,
+    state: reported.state,
+    message: reported.message,
+    err: reported.err,
+    container: reported.container,
+    portStatus: reported.portStatus,
     appliedBy: managerId,
     appliedAt: now,
     runningAt: before?.runningAt ?? firstRunning,
@@ -164,7 +170,7 @@ function isSameReport(a: TaskStatus, b: TaskStatus): boolean {
     appliedBy: "",
     appliedAt: null,
   });
-  return isDeepStrictEqual(relevant(a), relevant(b));
+  return a.state === b.state && isDeepStrictEqual(relevant(a), relevant(b));
 }
 
 function stopped(): ClusterError {
