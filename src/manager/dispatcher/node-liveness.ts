@@ -67,7 +67,7 @@ export class NodeLiveness {
   async #heartbeatFailed(nodeId: string): Promise<void> {
     if (this.#stopped) return;
     const periodMs = this.#periodMs();
-    if (this.#reconnects.mayBeWaiting(nodeId, periodMs)) {
+    if (this.#reconnects.mayBeWaiting(nodeId, periodMs, this.#deps.store.view().count("node"))) {
       this.#heartbeats.beat(nodeId, periodMs, 1);
       return;
     }

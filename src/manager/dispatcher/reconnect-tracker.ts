@@ -2,7 +2,7 @@ import type { Clock } from "../../base/clock.ts";
 
 /** When this many nodes have connected for the first time within a period, more are probably about to connect. */
 const busyCount = 10;
-/** Each this many connected nodes add a period of patience, because connections then queue and time out. */
+/** Each this many nodes of the cluster add a period of patience, because connections then queue and time out. */
 const nodesPerPeriod = 300;
 
 /**
@@ -20,29 +20,29 @@ export function periodsForCrowd(nodeCount: number): number {
 export class ReconnectTracker {
   readonly #clock: Pick<Clock, "monotonic">;
   readonly #connected = new Set<string>();
-  /** When the last nodes connected for the first time, oldest first. */
-  readonly #lastMs: number[] = [];
+  /** When the last nodes connected for the first time, oldest first. The leader's start stands in for missing ones. */
+  readonly #lastMs: number[];
 
   constructor(clock: Pick<Clock, "monotonic">) {
     this.#clock = clock;
+    this.#lastMs = new Array<number>(busyCount).fill(clock.monotonic());
   }
 
   add(nodeId: string): void {
     if (this.#connected.has(nodeId)) return;
     this.#connected.add(nodeId);
     this.#lastMs.push(this.#clock.monotonic());
-    if (this.#lastMs.length > busyCount) this.#lastMs.shift();
+    this.#lastMs.shift();
   }
 
-  /** Whether a missing node may still be waiting behind others. In a large cluster it may have had to connect again. */
-  mayBeWaiting(nodeId: string, periodMs: number): boolean {
-    const periods = periodsForCrowd(this.#connected.size) + (this.#connected.has(nodeId) ? 0 : 1);
-    const [oldestMs] = this.#lastMs;
-    return (
-      this.#lastMs.length === busyCount &&
-      oldestMs !== undefined &&
-      this.#clock.monotonic() - oldestMs < periods * periodMs
-    );
+  /**
+   * Whether a missing node may still be waiting behind others. In a cluster of many nodes, even the heartbeats of the
+   * first ones wait behind the handshakes of the rest.
+   */
+  mayBeWaiting(nodeId: string, periodMs: number, nodeCount: number): boolean {
+    const periods = periodsForCrowd(nodeCount) + (this.#connected.has(nodeId) ? 0 : 1);
+    const [oldestMs = 0] = this.#lastMs;
+    return this.#clock.monotonic() - oldestMs < periods * periodMs;
   }
 
   /** Must be called when the node was removed. */

@@ -21,7 +21,12 @@ import type { UpdateTaskStatusRequestInput } from "../../gen/skep/UpdateTaskStat
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import { ManagerPicker } from "./manager-picker.ts";
 import type { SendStatuses } from "./reporter.ts";
-import { answerRollCall, type HeartbeatDeps, sendHeartbeats } from "./send-heartbeats.ts";
+import {
+  answerRollCall,
+  busyTimeoutMs,
+  type HeartbeatDeps,
+  sendHeartbeats,
+} from "./send-heartbeats.ts";
 
 const callTimeoutMs = 5_000;
 /** Short, because a node that leaves must not wait for an unavailable leader. */
@@ -334,7 +339,7 @@ export class DispatcherClient {
         "StreamTaskStatus",
         signal,
       );
-      return async (updates) => void (await exchange.ask({ sessionId, updates }, callTimeoutMs));
+      return async (updates) => void (await exchange.ask({ sessionId, updates }, busyTimeoutMs));
     }
     return async (updates) => {
       await channels.unary<UpdateTaskStatusRequestInput, object>(

@@ -10,7 +10,12 @@ import { usageIntervalMs, usagesPerHeartbeatMax } from "../../model/usage.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import type { UsageMeter } from "./usage-meter.ts";
 
-const timeoutMs = 5_000;
+const rollCallTimeoutMs = 5_000;
+/**
+ * Time for the answer to a heartbeat or to statuses. A repetition would queue on the same connection, and only add to
+ * the work of a busy leader. A broken connection or a new leader ends the session sooner.
+ */
+export const busyTimeoutMs = 30_000;
 const periodDefaultMs = 5_000;
 /** Delay before a heartbeat that has timed out is sent again. */
 const retryMs = 250;
@@ -43,7 +48,7 @@ export async function sendHeartbeats(
         "Dispatcher",
         "Heartbeat",
         { sessionId },
-        { timeoutMs, signal },
+        { timeoutMs: busyTimeoutMs, signal },
       );
       const periodMs = durationMs(response.period, periodDefaultMs);
       await sleep(deps.clock, periodMs / (response.takesStream ? ticksIn(periodMs) : 1), signal);
@@ -64,7 +69,9 @@ export function answerRollCall(
 ): void {
   const request: HeartbeatRequestInput = { sessionId, rollCall };
   // If this fails, the session ends too.
-  channels.unary(address, "Dispatcher", "Heartbeat", request, { timeoutMs }).catch(() => {});
+  channels
+    .unary(address, "Dispatcher", "Heartbeat", request, { timeoutMs: rollCallTimeoutMs })
+    .catch(() => {});
 }
 
 /** Resolves when the leader wants another period. */
