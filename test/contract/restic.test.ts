@@ -72,6 +72,17 @@ describe("the program restic", function () {
     assert.equal(existsSync(at("nothing")), false);
   });
 
+  it("names the reason that ssh gives, although restic has ended before it could pass it on", async () => {
+    const lateSsh = '#!/bin/sh\nexec >&-; sleep 0.5; echo "Host key verification failed." >&2\n';
+    mkdirSync(at("bin"));
+    writeFileSync(at("bin/ssh"), lateSsh, { mode: 0o755 });
+    writeFileSync(at("bin/start"), `#!/bin/sh\nPATH=${at("bin")}:$PATH exec restic "$@"\n`, {
+      mode: 0o755,
+    });
+    const remote = { ...access, location: "sftp://root@127.0.0.1:1//repository" };
+    await fails(resticOf("late", at("bin/start")).identify(remote, call), "host-key");
+  });
+
   it("frees the space of a forgotten snapshot, and keeps the other", async () => {
     const big = await save(() => Readable.from([randomBytes(bigBytes)]));
     const small = await save(() => Readable.from([Buffer.from("kept")]));

@@ -121,7 +121,7 @@ export function resticError(reason: Reason, location: string, said = ""): Cluste
   const isPlain = ["no-program", "password", "host-key", "missing"].includes(reason) || said === "";
   const quote = said
     .replaceAll(/\p{Cc}/gu, " ")
-    .replace(/^(Fatal|subprocess ssh): /, "")
+    .replace(/^Fatal: /, "")
     .trim();
   const message = `${text(location)}${isPlain ? "" : ` (${quote.slice(0, quoteLengthMax)})`}`;
   return new ClusterError(code, message, { details: { restic: reason } });

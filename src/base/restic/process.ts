@@ -53,7 +53,9 @@ const script = [
   'echo "$0" > /proc/sys/kernel/hostname',
   "mount -n -t tmpfs -o mode=700 tmpfs /dev/shm",
   ...privateFiles.map((name, at) => `cat <&${at + 3} > /dev/shm/${name}; exec ${at + 3}<&-`),
-  'exec "$@"',
+  // restic often ends before it has passed on why ssh failed, so ssh writes to restic's standard error itself.
+  `echo 'exec ssh "$@" 2>&9' > /dev/shm/ssh`,
+  'exec "$@" 9>&2',
 ].join("\n");
 
 /**
@@ -99,6 +101,8 @@ export async function runRestic(
   const ended = new AbortController();
   const code = await new Promise<number | null>((resolve) => {
     const stop = async (): Promise<void> => {
+      // An ssh that waits for a silent server outlives restic, and keeps the standard error open.
+      child.once("exit", resolve);
       for (const name of ["SIGINT", "SIGKILL"] as const) {
         child.kill(name);
         await sleep(clock, stopMs, ended.signal);
@@ -161,7 +165,8 @@ function optionsOf(access: ResticAccess): string[] {
     ...["ConnectTimeout=15", "ServerAliveInterval=15", "ServerAliveCountMax=4"],
     ...[`Port=${location.port}`, `User=${location.user}`],
   ].map((setting) => `-o${setting}`);
-  return [`--option=sftp.command=ssh -F /dev/null ${settings.join(" ")} ${location.host} -s sftp`];
+  const ssh = `sh /dev/shm/ssh -F /dev/null ${settings.join(" ")} ${location.host} -s sftp`;
+  return [`--option=sftp.command=${ssh}`];
 }
 
 function environmentOf(access: ResticAccess, folder: string): NodeJS.ProcessEnv {
