@@ -59,6 +59,10 @@ bench-startup: deps-npm compile
 bench-large-state: deps-cluster deps-certificates compile
 	@node dist/bench/large-state.js
 
+## Measures a manager's memory while global services use 70 configs of 1,000 KiB.
+bench-configs: deps-cluster deps-docker compile
+	@node dist/bench/configs.js
+
 ## Measures the live memory of a manager and a worker during ten minutes of constant changes.
 bench-growth: deps-cluster compile
 	@node dist/bench/growth.js

@@ -11,6 +11,7 @@ import { until } from "../test/support/until.ts";
 import { Crowd } from "./agents-crowd.ts";
 import { type Cost, type Figures, formatCosts, formatTargets } from "./agents-tables.ts";
 import { programPath } from "./member-process.ts";
+import { memoryMegabytes } from "./memory.ts";
 import { runBench } from "./run-bench.ts";
 
 // Measures a manager with many agents, each with its own certificate, connection and session. The agents join and stay
@@ -120,8 +121,8 @@ async function measure(
   }
 
   const { agents, sessions } = await crowd.ask(() => ({ kind: "report" }));
-  const megabytes = memoryMegabytes(manager, "VmRSS");
-  const peakMegabytes = memoryMegabytes(manager, "VmHWM");
+  const megabytes = memoryMegabytes(manager.pid, "VmRSS");
+  const peakMegabytes = memoryMegabytes(manager.pid, "VmHWM");
   const back = await part("all agents are back", async () => {
     await manager.stop("SIGKILL");
     await manager.start();
@@ -220,11 +221,6 @@ function cpuSeconds(pid: number | undefined): number {
     .replace(/^.*\) /s, "")
     .split(" ");
   return (Number(fields[11]) + Number(fields[12])) / clockTicksPerSecond;
-}
-
-function memoryMegabytes({ pid }: TestDaemon, field: "VmRSS" | "VmHWM"): number {
-  const status = readFileSync(`/proc/${pid}/status`, "utf8");
-  return (Number(new RegExp(`^${field}:\\s+(\\d+) kB$`, "m").exec(status)?.[1] ?? 0) * 1024) / 1e6;
 }
 
 function print(text: string): void {

@@ -16,6 +16,12 @@ export function residentMegabytes(pids: readonly number[]): number {
   return (pids.reduce((sum, pid) => sum + residentKilobytes(pid), 0) * 1024) / 1e6;
 }
 
+/** Resident memory of a running process in MB (10^6 bytes): now (`VmRSS`) or at its peak (`VmHWM`). */
+export function memoryMegabytes(pid: number | undefined, field: "VmRSS" | "VmHWM"): number {
+  const status = readFileSync(`/proc/${pid}/status`, "utf8");
+  return (Number(new RegExp(`^${field}:\\s+(\\d+) kB$`, "m").exec(status)?.[1] ?? 0) * 1024) / 1e6;
+}
+
 function isIn(pid: string, namespaceInode: number): boolean {
   try {
     return statSync(`/proc/${pid}/ns/net`).ino === namespaceInode;

@@ -1,9 +1,10 @@
-import { readFileSync, truncateSync, writeFileSync } from "node:fs";
+import { truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { runCommand } from "../../src/base/command.ts";
 import { TestCluster } from "../../test/support/test-cluster.ts";
 import { binaries } from "../../test/support/test-daemon.ts";
+import { memoryMegabytes } from "../memory.ts";
 import { writeProject } from "./projects.ts";
 
 // Builds from a context of 10 GB, or as many as the argument says, and prints the daemon's peak memory.
@@ -12,10 +13,7 @@ const gigabytes = Number(process.argv[2] ?? 10);
 const cluster = await TestCluster.create({ managers: 0, spares: 1 });
 try {
   const { host, socket, pid } = must(cluster.spares[0], "the daemon");
-  const peakMegabytes = (): number => {
-    const kibibytes = /VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1];
-    return Math.round((Number(kibibytes) * 1024) / 1e6);
-  };
+  const peakMegabytes = (): number => Math.round(memoryMegabytes(pid, "VmHWM"));
   await writeProject({ dockerfile: "FROM scratch\nCOPY Dockerfile /" }, host.stateDir);
   const context = join(host.stateDir, "context");
   writeFileSync(join(context, "large"), "");
