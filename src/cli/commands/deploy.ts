@@ -58,7 +58,7 @@ async function deploy(session: Session, flags: DeployFlags): Promise<void> {
     flags.projectName,
   );
   const { stack, folder, sources, unreadOverride } = project;
-  const { model, warnings } = readModel(project, "build");
+  const { model, warnings } = readModel(project, "up");
   for (const warning of warnings) session.warn(warning);
   if (unreadOverride)
     session.warn(

@@ -33,12 +33,13 @@ export function readStack(
   const problems = new Problems();
   const texts = { read: (path: string) => textOf(files, path) };
   const { tree, variables } = loadTree(sources, folder, environment, texts, problems);
-  const project = decodeProject(tree, problems, purpose === "build");
+  const project = decodeProject(tree, problems, purpose === "build" || purpose === "up");
   if (problems.errors.length === 0) checkProject(project, problems, tree.location, purpose);
   checkObjects(project, tree, problems);
   const reader = new ContentReader(variables, files, problems);
   const model: StackModel = {
     ...defined({ version: project.version, name: project.name }),
+    ...(purpose === "up" && { isUp: true }),
     services: inDeployOrder(project).map((service) => ({
       ...reader.service(service, project),
       ...defined({ build: buildOf(service, folder, variables) }),

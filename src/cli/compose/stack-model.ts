@@ -31,6 +31,8 @@ export interface StackFile {
 export interface StackModel {
   readonly version?: string;
   readonly name?: string;
+  /** Set if the files have the meaning of `docker compose up`, and not that of `docker stack deploy`. */
+  readonly isUp?: true;
   readonly services: readonly StackService[];
   readonly networks: Readonly<Record<string, NetworkFields>>;
   readonly volumes: Readonly<Record<string, StackVolumeFields>>;

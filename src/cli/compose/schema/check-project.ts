@@ -8,8 +8,11 @@ import { checkDependencies } from "./dependencies.ts";
 import { locationOf, type Project, type ProjectService } from "./project.ts";
 import { checkPublishedPorts, portUse } from "./service-ports.ts";
 
-/** Why compose files are read. "build" is a deploy that builds its images first. */
-export type Purpose = "deploy" | "build" | "print";
+/**
+ * Why compose files are read. "up" is `skep deploy`, which gives them the meaning of `docker compose up`. The others
+ * have that of `docker stack deploy`; "build" builds the images first.
+ */
+export type Purpose = "up" | "deploy" | "build" | "print";
 
 /** Pure: reports contradictions, and references to objects that do not exist. */
 export function checkProject(
