@@ -7,7 +7,8 @@ import { type BuiltImage, resolveChoices } from "../compose/deploy/resolve-image
 import { readModel } from "../compose/read-files.ts";
 import { type BuildFlags, buildImages } from "../deploy/build-images.ts";
 import { gitCommitOf } from "../deploy/git-commit.ts";
-import { openProject } from "../deploy/project.ts";
+import { pruneOf } from "../deploy/locate-project.ts";
+import { openProject, type ProjectFlags, withProjectFlags } from "../deploy/project.ts";
 import { checkNoneUnderWay, createRelease, listReleases } from "../deploy/release-calls.ts";
 import { releaseContent } from "../deploy/release-request.ts";
 import { parseChoice } from "../input/values.ts";
@@ -15,10 +16,8 @@ import { patiently } from "../patiently.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
 import { carryOut, type ReleaseFlags, timeoutOf, withReleaseFlags } from "./stack-releases.ts";
 
-interface DeployFlags extends ReleaseFlags, BuildFlags {
-  readonly file?: readonly string[];
+interface DeployFlags extends ReleaseFlags, BuildFlags, ProjectFlags {
   readonly composeFile?: readonly string[];
-  readonly projectName?: string;
   readonly resolveImage: string;
   readonly withRegistryAuth?: boolean;
 }
@@ -26,19 +25,9 @@ interface DeployFlags extends ReleaseFlags, BuildFlags {
 /** Adds `skep deploy`. */
 export function addDeployCommand(program: Command, open: OpenSession): void {
   withReleaseFlags(
-    program
-      .command("deploy")
+    withProjectFlags(program.command("deploy"))
       .description("Build and deploy the project in this folder, and go back if that fails")
-      .option(
-        "-f, --file <file>",
-        "compose file, or - for standard input; repeat the flag to merge several (default: compose.yaml)",
-        collect,
-      )
       .option("-c, --compose-file <file>", "the same as --file", collect)
-      .option(
-        "-p, --project-name <stack>",
-        "name of the stack (default: as Compose names the project)",
-      )
       .option("--no-cache", "run all steps of the builds again")
       .option("--pull", "pull base images even if the node has them")
       .option(
@@ -53,10 +42,10 @@ export function addDeployCommand(program: Command, open: OpenSession): void {
 async function deploy(session: Session, flags: DeployFlags): Promise<void> {
   const Timeout = timeoutOf(flags);
   const when = parseChoice("--resolve-image", flags.resolveImage, resolveChoices);
-  const project = await openProject(
-    [...(flags.file ?? []), ...(flags.composeFile ?? [])],
-    flags.projectName,
-  );
+  const project = await openProject({
+    ...flags,
+    file: [...(flags.file ?? []), ...(flags.composeFile ?? [])],
+  });
   const { stack, folder, sources, unreadOverride } = project;
   const { model, warnings } = readModel(project, "up");
   for (const warning of warnings) session.warn(warning);
@@ -76,7 +65,7 @@ async function deploy(session: Session, flags: DeployFlags): Promise<void> {
     ...(await releaseContent(stack, plan, built, flags.withRegistryAuth ?? false)),
     GitCommit: await commit,
     Files: sources.map(({ file }) => (file === "-" ? file : relative(folder, file))),
-    Prune: flags.prune ? ("all" as const) : ("released" as const),
+    Prune: pruneOf(flags, project.setting),
     Timeout,
   };
   if (session.interrupted.aborted) throw new Error("interrupted: nothing was deployed");

@@ -3,14 +3,14 @@ import { dirname, resolve } from "node:path";
 import { decodeText } from "../../base/decode-text.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { checkFileSize, readBounded, readFlagFile } from "../input/flag-file.ts";
-import type { ComposeSource } from "./files/load.ts";
+import type { ComposeSource, Files } from "./files/load.ts";
 import { problemLine } from "./problems.ts";
 import { readStack } from "./read-stack.ts";
 import type { Purpose } from "./schema/check-project.ts";
 import type { StackModel } from "./stack-model.ts";
 
 /** The texts of compose files on this machine. */
-export interface ComposeFiles {
+export interface ComposeFiles extends Pick<Files, "envFiles"> {
   readonly sources: readonly ComposeSource[];
   /** Where relative paths start. */
   readonly folder: string;
@@ -41,11 +41,11 @@ export async function readComposeFiles(values: readonly string[] = []): Promise<
 
 /** Like `readStack`, with the environment and the files of this machine. */
 export function parseFiles(
-  { sources, folder, variables }: ComposeFiles,
+  { sources, folder, envFiles, variables }: ComposeFiles,
   purpose: Purpose,
 ): ReturnType<typeof readStack> {
   const values = new Map(Object.entries({ ...process.env, ...variables }));
-  return readStack(sources, folder, (name) => values.get(name), { readBytes }, purpose);
+  return readStack(sources, folder, (name) => values.get(name), { envFiles, readBytes }, purpose);
 }
 
 /** Throws all errors of the files together, each with its source location. */

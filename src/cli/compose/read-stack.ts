@@ -3,7 +3,7 @@ import { decodeText } from "../../base/decode-text.ts";
 import { defined } from "../../base/defined.ts";
 import { errorMessage } from "../../base/errors.ts";
 import { seccompFileOf, seccompOption } from "../privileges/security-options.ts";
-import { assignmentsOf, type ComposeSource, loadTree } from "./files/load.ts";
+import { assignmentsOf, type ComposeSource, type Files, loadTree } from "./files/load.ts";
 import type { Variables } from "./files/substitute.ts";
 import { Problems } from "./problems.ts";
 import { checkObjects } from "./schema/check-objects.ts";
@@ -14,7 +14,7 @@ import { decodeProject, locationOf, type Project, type ProjectService } from "./
 import type { StackFile, StackModel } from "./stack-model.ts";
 
 /** Access to files. */
-export interface StackFiles {
+export interface StackFiles extends Pick<Files, "envFiles"> {
   /** Returns the content of a file, or undefined when it does not exist. */
   readBytes(path: string): Buffer | undefined;
 }
@@ -31,7 +31,7 @@ export function readStack(
   purpose: Purpose = "deploy",
 ): { readonly model: StackModel; readonly problems: Problems; readonly variables: Variables } {
   const problems = new Problems();
-  const texts = { read: (path: string) => textOf(files, path) };
+  const texts = { read: (path: string) => textOf(files, path), envFiles: files.envFiles };
   const { tree, variables } = loadTree(sources, folder, environment, texts, problems);
   const project = decodeProject(tree, problems, purpose === "build" || purpose === "up");
   if (problems.errors.length === 0) checkProject(project, problems, tree.location, purpose);

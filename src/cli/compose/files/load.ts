@@ -13,9 +13,11 @@ import { child, list, type MapTree, map, type Tree, textOf, withChild } from "./
 export interface Files {
   /** Returns the text of a file, or undefined when it does not exist. Throws when it cannot be read. */
   read(path: string): string | undefined;
+  /** The env files that take the place of the project's `.env`. */
+  readonly envFiles?: readonly ComposeSource[] | undefined;
 }
 
-/** The name and text of a compose file. */
+/** The name and text of a compose file or an env file. */
 export interface ComposeSource {
   /** The path, or "-" for standard input. */
   readonly file: string;
@@ -39,7 +41,9 @@ export function loadTree(
   problems: Problems,
 ): { readonly tree: MapTree; readonly variables: Variables } {
   const loader = new Loader(files, problems);
-  const variables = loader.dotenv(join(folder, ".env"), environment, undefined);
+  const variables = files.envFiles
+    ? envVariables(files.envFiles, environment, problems)
+    : loader.dotenv(join(folder, ".env"), environment, undefined);
   const location: SourceLocation = { file: sources[0]?.file ?? "", line: 1, column: 1 };
   let merged = map({}, location);
   for (const { file, text } of sources) {
@@ -47,6 +51,20 @@ export function loadTree(
   }
   const tree = withoutResets(merged);
   return { tree: tree.kind === "map" ? tree : merged, variables };
+}
+
+/** The environment takes precedence over env files, and a later file over an earlier one, whose variables it may use. */
+export function envVariables(
+  envFiles: readonly ComposeSource[],
+  environment: Variables,
+  problems: Problems,
+): Variables {
+  const values = new Map<string, string>();
+  const variables: Variables = (name) => environment(name) ?? values.get(name);
+  for (const { file, text } of envFiles)
+    for (const { name, value } of assignmentsOf(text, file, variables, problems))
+      if (value !== undefined) values.set(name, value);
+  return variables;
 }
 
 interface OpenedFile extends ComposeSource {
@@ -94,13 +112,7 @@ class Loader {
     if (text === undefined && location !== undefined) {
       this.#problems.error(location, `there is no env file ${path}`);
     }
-    const values = new Map(
-      assignmentsOf(text ?? "", path, environment, this.#problems).map(({ name, value }) => [
-        name,
-        value,
-      ]),
-    );
-    return (name) => environment(name) ?? values.get(name);
+    return envVariables([{ file: path, text: text ?? "" }], environment, this.#problems);
   }
 
   // Several services may extend services of the same file, so each file is parsed only once.
