@@ -1,5 +1,6 @@
 import type { Annotations } from "../gen/skep/Annotations.ts";
 import type { Release } from "../gen/skep/Release.ts";
+import { imagesOfSpec } from "./images/spec-images.ts";
 import { stackLabel } from "./validate/annotations.ts";
 
 /** The part of the store that has the releases. */
@@ -35,6 +36,9 @@ export function stackOfSpec(spec: { annotations: Annotations | null } | null | u
 /** The images to which a rollback or a failed deploy may return, and those that a deploy is about to use. */
 export function imagesOfRelease({ steps }: Release): string[] {
   return steps
-    .flatMap(({ image, before }) => [image, before?.task?.container?.image ?? ""])
+    .flatMap(({ image, spec, before }) => [
+      ...new Set([image, ...imagesOfSpec(spec?.task)]),
+      ...imagesOfSpec(before?.task),
+    ])
     .filter(Boolean);
 }

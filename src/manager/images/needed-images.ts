@@ -1,28 +1,33 @@
 import type { HeldImage } from "../../gen/skep/HeldImage.ts";
 import { imageKey } from "../../model/images/image-key.ts";
+import { imagesOfSpec } from "../../model/images/spec-images.ts";
 import { imagesOfRelease } from "../../model/releases.ts";
 import { atLeast } from "../../model/task-state.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { namesOf } from "./holdings.ts";
 
-/**
- * Pure: the ids of the images that a service runs or would roll back to, that a kept release has, or that a task of
- * an older spec still has. Every copy counts, because such a task may come to any node.
- */
-export function neededImages(view: StoreView, images: readonly HeldImage[]): string[] {
-  const references = new Set<string | undefined>();
-  for (const { spec, previousSpec } of view.all("service")) {
-    references.add(spec?.task?.container?.image).add(previousSpec?.task?.container?.image);
-  }
-  for (const image of [...view.all("release")].flatMap(imagesOfRelease)) references.add(image);
+/** Pure: the images that a service runs or would roll back to, that a kept release has, or that an older task still has. */
+export function neededReferences(view: StoreView): Set<string> {
+  const specs = new Set(
+    [...view.all("service")].flatMap(({ spec, previousSpec }) => [spec?.task, previousSpec?.task]),
+  );
   for (const { spec, desiredState } of view.all("task")) {
-    if (!atLeast(desiredState, "SHUTDOWN")) references.add(spec?.container?.image);
+    if (!atLeast(desiredState, "SHUTDOWN")) specs.add(spec);
   }
-  const keys = [...references].map((reference) => imageKey(reference ?? ""));
+  return new Set([
+    ...[...specs].flatMap(imagesOfSpec),
+    ...[...view.all("release")].flatMap(imagesOfRelease),
+  ]);
+}
+
+/** Pure: the ids of those images. Every copy counts, because a task may come to any node. */
+export function neededImages(view: StoreView, images: readonly HeldImage[]): string[] {
+  const references = neededReferences(view);
+  const keys = [...references].map(imageKey);
   const names = new Set(keys.map(({ digest, tag }) => digest || tag));
   // A service may also name an image by the beginning of its id.
   const prefixes = [...references].flatMap(
-    (text) => /^(?:sha256:)?([0-9a-f]{2,63})$/.exec(text ?? "")?.[1] ?? [],
+    (text) => /^(?:sha256:)?([0-9a-f]{2,63})$/.exec(text)?.[1] ?? [],
   );
   const isNeeded = (image: HeldImage): boolean =>
     namesOf(image).some((name) => names.has(name)) ||
