@@ -286,7 +286,7 @@ export function managerNode(id: string): ReturnType<typeof aNode> {
     id,
     spec: { annotations: {}, desiredRole: "MANAGER", availability: "DRAIN" },
     role: "MANAGER",
-    description: { hostname: id, features: [...featureNames] },
+    description: { hostname: id, features: [...featureNames], volumes: {} },
     status: { state: "UNKNOWN" },
   });
 }

@@ -8,6 +8,7 @@ export interface WorkerTask {
   readonly hours?: number | undefined;
   readonly heaviest: boolean;
   readonly volumes?: boolean | undefined;
+  readonly edits?: boolean | undefined;
 }
 
 export type WorkerAnswer =
@@ -58,7 +59,7 @@ const failuresMax = 3;
 
 /** Runs the seeds on all cores, each in its own thread. */
 export async function runSeeds(options: RunsOptions): Promise<RunsResult> {
-  const { from, seeds, steps, hours, heaviest, volumes, jobs, onSeed, onProgress } = options;
+  const { from, seeds, steps, hours, heaviest, volumes, edits, jobs, onSeed, onProgress } = options;
   const failures: string[] = [];
   const counts = new Map<string, number>();
   const total = { steps: 0, simulatedMs: 0, operations: 0 };
@@ -86,7 +87,7 @@ export async function runSeeds(options: RunsOptions): Promise<RunsResult> {
   const threads = Math.min(jobs ?? availableParallelism(), seeds);
   await Promise.all(
     Array.from({ length: threads }, () =>
-      runThread({ steps, hours, heaviest, volumes }, nextSeed, take),
+      runThread({ steps, hours, heaviest, volumes, edits }, nextSeed, take),
     ),
   );
   return { failures, ...total, counts };
@@ -94,7 +95,8 @@ export async function runSeeds(options: RunsOptions): Promise<RunsResult> {
 
 /** Returns the command that repeats a failed seed. */
 export function replayCommand(seed: number, task: WorkerTask): string {
-  const { steps, hours, heaviest, volumes } = task;
+  const { steps, hours, heaviest, volumes, edits } = task;
+  if (edits) return `npm run test:sim -- --from ${seed} --seeds 1 --edits`;
   const kind = `${heaviest ? " --heaviest" : ""}${volumes ? " --volumes" : ""}`;
   const length = hours === undefined ? `--steps ${steps}` : `--hours ${hours}`;
   return `npm run test:sim -- --from ${seed} --seeds 1 ${length}${kind}`;

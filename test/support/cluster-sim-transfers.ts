@@ -8,6 +8,12 @@ import type { SimCopy, VolumeOracle } from "./cluster-sim-volume-oracle.ts";
 import type { SimNetwork } from "./sim-network.ts";
 import type { Timeline } from "./sim-timeline.ts";
 
+/** What the simulated workers tell the oracle of a run, and what the run asks it. */
+export type DataOracle = Pick<
+  VolumeOracle,
+  "hosts" | "write" | "starting" | "checkInstant" | "check" | "whyUnfinished"
+>;
+
 /** A worker, as the source or target of a move. */
 export interface TransferNode {
   readonly name: string;
@@ -24,7 +30,7 @@ export interface TransferSurroundings<N extends TransferNode = TransferNode> {
   readonly network: SimNetwork;
   readonly random: Random;
   readonly nodes: ReadonlyMap<string, N>;
-  readonly oracle: VolumeOracle;
+  readonly oracle: DataOracle;
   readonly repository: SimRepository;
   readonly mistake: Mistake | undefined;
   /** Is called at each step of a move, a backup and a restore. A node that is not known is "". */

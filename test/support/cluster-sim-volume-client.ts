@@ -24,7 +24,7 @@ export interface VolumeClientSurroundings {
   report(violation: string): void;
 }
 
-type Request = (control: ControlMethods, store: Store) => Promise<unknown>;
+export type Request = (control: ControlMethods, store: Store) => Promise<unknown>;
 
 const mount = (source: string, readOnly = false): MountInput => {
   return { type: "VOLUME", source, target: `/${source.slice(0, 4)}`, readOnly };
@@ -159,7 +159,7 @@ export class VolumeClient {
 }
 
 // The API sets a repository only after restic has opened it.
-function backUp(ref: string): Request {
+export function backUp(ref: string): Request {
   const { repository } = aCluster({ repository: { id: "r", spec: { location: "/backups" } } });
   return async (control, store) => {
     await store.update((tx) => {
@@ -180,7 +180,7 @@ function prune(oracle: VolumeOracle): Request {
   };
 }
 
-function setAvailability(ref: string, availability: "ACTIVE" | "DRAIN"): Request {
+export function setAvailability(ref: string, availability: "ACTIVE" | "DRAIN"): Request {
   return async (control) => {
     const { node } = await control.getNode({ ref });
     const spec = node?.spec ? { ...node.spec, availability } : null;

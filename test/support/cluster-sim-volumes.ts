@@ -4,9 +4,10 @@ import type { StoreView } from "../../src/store/store-view.ts";
 import type { SimAgent } from "./cluster-sim-agent.ts";
 import type { Mistake, SimManager } from "./cluster-sim-manager.ts";
 import { repositoryHost, SimRepository } from "./cluster-sim-repository.ts";
+import type { DataOracle } from "./cluster-sim-transfers.ts";
 import { VolumeClient } from "./cluster-sim-volume-client.ts";
 import { SimVolumeNode } from "./cluster-sim-volume-node.ts";
-import { VolumeOracle } from "./cluster-sim-volume-oracle.ts";
+import type { VolumeOracle } from "./cluster-sim-volume-oracle.ts";
 import type { SimNetwork } from "./sim-network.ts";
 import type { Timeline } from "./sim-timeline.ts";
 
@@ -14,6 +15,7 @@ export interface VolumesSurroundings {
   readonly timeline: Timeline;
   readonly network: SimNetwork;
   readonly random: Random;
+  readonly oracle: DataOracle;
   readonly seed: number;
   readonly managers: ReadonlyMap<number, SimManager>;
   readonly agents: readonly SimAgent[];
@@ -54,21 +56,21 @@ export function faultsFor(source: string, target: string): (typeof aimedFaults)[
 
 /** The volumes of a simulated cluster: the workers' disks, their user, the aimed faults, and the checks. */
 export class SimVolumes {
-  readonly oracle: VolumeOracle;
+  readonly oracle: DataOracle;
   readonly #world: VolumesSurroundings;
   readonly #nodes = new Map<string, SimVolumeNode>();
   readonly #repository = new SimRepository();
   readonly #stepsHit = new Set<string>();
-  #client: VolumeClient | undefined;
+  #client: { readonly isStopping: boolean } | undefined;
+  #hitsEachKind = false;
 
   constructor(world: VolumesSurroundings) {
     this.#world = world;
-    this.oracle = new VolumeOracle(world.report, world.count);
+    this.oracle = world.oracle;
   }
 
   addNode(name: string): SimVolumeNode {
     const more = {
-      oracle: this.oracle,
       repository: this.#repository,
       nodes: this.#nodes,
       reached: this.#reached,
@@ -79,14 +81,21 @@ export class SimVolumes {
   }
 
   /** Returns the user of a round. Faults are aimed until it stops. */
-  newClient(): VolumeClient {
-    this.#client = new VolumeClient({
+  newClient(oracle: VolumeOracle): VolumeClient {
+    const client = new VolumeClient({
       ...this.#world,
-      oracle: this.oracle,
+      oracle,
       repository: this.#repository,
       workers: [...this.#nodes.keys()],
     });
-    return this.#client;
+    this.aimFaults(client, true);
+    return client;
+  }
+
+  /** Aims faults until the user stops: by chance, and with `atEachKind` also at the first step of each kind. */
+  aimFaults(user: { readonly isStopping: boolean }, atEachKind: boolean): void {
+    this.#client = user;
+    this.#hitsEachKind = atEachKind;
   }
 
   /** Is called after every step. */
@@ -107,7 +116,7 @@ export class SimVolumes {
     const { timeline, random, seed, count } = this.#world;
     count(`volume step: ${step}`);
     if (this.#client?.isStopping !== false) return;
-    const isFirst = !this.#stepsHit.has(step);
+    const isFirst = this.#hitsEachKind && !this.#stepsHit.has(step);
     if (!isFirst && random.float() >= faultShare) return;
     this.#stepsHit.add(step);
     const fitting = faultsFor(source, target);

@@ -10,7 +10,7 @@ import type { WorkerAnswer, WorkerTask } from "./cluster-sim-runs.ts";
 Error.stackTraceLimit = 0;
 
 const port = must(parentPort ?? undefined, "a parent");
-const { steps, hours, heaviest, volumes } = workerData as WorkerTask;
+const { steps, hours, heaviest, volumes, edits } = workerData as WorkerTask;
 
 port.on("message", (seed: number | undefined) => {
   if (seed === undefined) port.close();
@@ -26,6 +26,7 @@ async function run(seed: number): Promise<void> {
       steps,
       heaviest,
       volumes,
+      edits,
       ...(hours === undefined ? {} : { hours, onRound }),
     });
     answer = { seed, result: { ...result, counts: [...counts] } };

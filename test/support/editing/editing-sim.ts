@@ -1,0 +1,74 @@
+import { errorMessage } from "../../../src/base/errors.ts";
+import { type Random, randomInteger } from "../../../src/base/random.ts";
+import { type SimProfile, volumesProfileOf } from "../cluster-sim-profile.ts";
+import { healedMaxMs, SimWorld, type WorldOptions } from "../cluster-sim-world.ts";
+import { EditingOracle } from "./editing-oracle.ts";
+import { EditingUser } from "./editing-user.ts";
+
+/** One run of the editing user: edits under faults, and then a plain deploy that must serve the right data. */
+export class EditingSim {
+  readonly world: SimWorld;
+  readonly operations: number;
+  readonly #oracle: EditingOracle;
+  readonly #user: EditingUser;
+
+  constructor(options: WorldOptions) {
+    const world = new SimWorld(options, editingProfileOf);
+    this.world = world;
+    this.operations = randomInteger(world.surroundings().random, 2, 6);
+    this.#oracle = new EditingOracle(world.report, world.count);
+    this.#user = new EditingUser(world, this.#oracle);
+    world.addVolumes(this.#oracle).aimFaults(this.#user, false);
+  }
+
+  async run(): Promise<void> {
+    try {
+      await this.#edit();
+      await this.#conclude();
+    } catch (cause) {
+      throw new Error([errorMessage(cause), ...this.#user.story].join("\n"), { cause });
+    }
+  }
+
+  async #edit(): Promise<void> {
+    const { world } = this;
+    await world.begin();
+    await this.#settle();
+    world.faults.start();
+    this.#user.run(this.operations).catch((error: unknown) => world.report(String(error)));
+    while (!this.#user.isStopping) await world.step();
+    world.faults.heal();
+  }
+
+  async #conclude(): Promise<void> {
+    const { world } = this;
+    const user = this.#user;
+    await this.#settle();
+    await world.mustAnswer("end of the drains", () => user.endDrains());
+    await world.mustAnswer("deploy", () => user.deployLast());
+    await world.untilAllRuns();
+    const failure = user.newestRelease()?.failure;
+    if (failure) throw new Error(`the last release has failed: ${failure.message}`);
+    this.#oracle.conclude();
+    await world.step();
+  }
+
+  async #settle(): Promise<void> {
+    const why = () => this.world.whyUnsettled();
+    await this.world.until(
+      () => why() === undefined,
+      healedMaxMs,
+      () => why() ?? "it did at last",
+    );
+  }
+}
+
+// Most of a run with three managers is spent in Raft, which has its own seeds. A lone leader is replaced too, when it restarts.
+function editingProfileOf(random: Random): SimProfile {
+  return {
+    ...volumesProfileOf(random),
+    managers: random.float() < 0.1 ? 3 : 1,
+    faultEveryMs: 2_000 + 8_000 * random.float(),
+    snapshotEntries: 100,
+  };
+}
