@@ -1,0 +1,38 @@
+// How a service's spec says what became of a project's files and folders. It uses only targets of secrets and labels,
+// because Docker's clients keep those when they update a service.
+
+/**
+ * What a node does with the archive in a secret:
+ * - files: mounts it read-only.
+ * - files-rw: mounts a copy that ends with the task.
+ * - lay: writes the changed files into the volume that is mounted at the path.
+ * - import: writes all files into that volume, if it is empty.
+ */
+const uses = ["files", "files-rw", "lay", "import"] as const;
+
+export interface FilesTarget {
+  readonly use: (typeof uses)[number];
+  /** In the container. */
+  readonly path: string;
+}
+
+/** On a secret and on the mount of a volume: the path in the project that it stands for, such as "./data". */
+export const folderLabel = "skep.folder";
+/** On the mount of a volume: the path that the service names, which may lie below that of the volume. */
+export const sourceLabel = "skep.folder.source";
+/** On the mount of a volume: the value of `x-skep-mounts` that was chosen or found. */
+export const kindLabel = "skep.folder.kind";
+/** On the mount of a volume whose subpath is a file. */
+export const fileLabel = "skep.folder.file";
+/** On a secret that has only a key: the id of the image with the encrypted archive. */
+export const sealedLabel = "skep.folder.image";
+
+export function filesTarget({ use, path }: FilesTarget): string {
+  return `${use}:${path}`;
+}
+
+/** Undefined for the target of an ordinary secret. */
+export function filesTargetOf(target = ""): FilesTarget | undefined {
+  const use = uses.find((one) => target.startsWith(`${one}:/`));
+  return use && { use, path: target.slice(use.length + 1) };
+}
