@@ -127,6 +127,7 @@ const rows = {
     since: "0.3.0",
     task: (_, labels) => hasStopDelayLabel(labels),
   },
+  "agreed-time": { title: "backups that do not depend on one clock", since: "0.4.0" },
 } satisfies Record<string, FeatureRow>;
 
 export type Feature = keyof typeof rows;
