@@ -10,9 +10,32 @@ export function decodeText(bytes: Uint8Array, file: string): string {
   return decoded(bytes, file).replaceAll(/\r\n?/g, "\n");
 }
 
-function decoded(bytes: Uint8Array, file: string): string {
+/** Pure: the text of a file that begins with a byte order mark of UTF-16; undefined for all others. */
+export function utf16Text(bytes: Uint8Array): string | undefined {
   if (bytes[0] === 0xff && bytes[1] === 0xfe) return new TextDecoder("utf-16le").decode(bytes);
   if (bytes[0] === 0xfe && bytes[1] === 0xff) return new TextDecoder("utf-16be").decode(bytes);
+  return undefined;
+}
+
+/**
+ * Pure: like `decodeText`, but refuses nothing. It is for formats whose comments may have any encoding. PowerShell's
+ * `>>` appends UTF-16 to a file in UTF-8, and such lines are readable without their NUL bytes.
+ */
+export function decodeLeniently(bytes: Uint8Array): string {
+  const text = utf16Text(bytes) ?? new TextDecoder().decode(bytes);
+  return text.replaceAll("\0", "").replaceAll(/\r\n?/g, "\n");
+}
+
+/** Pure: PEM without what editors, mail and `cat` add around its lines: blanks, byte order marks and empty lines. */
+export function cleanPem(given: Uint8Array | string): string {
+  const text = typeof given === "string" ? given : decodeLeniently(given);
+  const lines = text.split(/[\r\n]/).map((line) => line.trim());
+  return lines.map((line) => line && `${line}\n`).join("");
+}
+
+function decoded(bytes: Uint8Array, file: string): string {
+  const wide = utf16Text(bytes);
+  if (wide !== undefined) return wide;
   // UTF-16 without a byte order mark is often valid UTF-8, but contains NUL bytes.
   if (isUtf8(bytes) && !bytes.includes(0)) return new TextDecoder().decode(bytes);
   throw new ClusterError(

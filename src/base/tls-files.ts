@@ -1,6 +1,6 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { readFileSync, statSync } from "node:fs";
-import { decodeText } from "./decode-text.ts";
+import { cleanPem } from "./decode-text.ts";
 import { ClusterError, errorMessage } from "./errors.ts";
 
 const fileBytesMax = 1024 * 1024;
@@ -37,12 +37,7 @@ function readPem<T>(
     const stats = statSync(path);
     if (!stats.isFile() || stats.size > fileBytesMax)
       throw new Error("not a file of at most 1 MiB");
-    const bytes = readFileSync(path);
-    // Text around the PEM blocks may have any encoding, so only UTF-16 with its byte order mark is decoded strictly.
-    const pem =
-      (bytes[0] ?? 0) >= 0xfe
-        ? decodeText(bytes, path)
-        : bytes.toString().replaceAll(/\r\n?/g, "\n");
+    const pem = cleanPem(readFileSync(path));
     if (!pem.includes("-----BEGIN ")) throw new Error("it has no line -----BEGIN …");
     return { pem, parsed: parse(pem) };
   } catch (error) {

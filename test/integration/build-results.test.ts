@@ -215,6 +215,21 @@ describe("builds in which buildah alone would give a wrong result", function () 
     }
   });
 
+  it("applies the ignore file of a Dockerfile, which classic clients do not know", async () => {
+    const archive = await packTar([
+      {
+        name: "Dockerfile",
+        content: `${from}\nCOPY . /all\nRUN cd /all && echo = $(find . | sort)`,
+      },
+      { name: "Dockerfile.dockerignore", content: "Dockerfile*\n**/.env\nkeys\nlogs\n!*/public" },
+      ...[".env", "a/.env", "a/b", "keys/private", "keys/public", "logs/x"].map((name) => ({
+        name,
+      })),
+    ]);
+    const { output } = await postContext(daemon, Readable.from([archive]));
+    assert.equal(/^= (.*)$/m.exec(output)?.[1], ". ./a ./a/b ./keys ./keys/public", output);
+  });
+
   it("keeps setuid and setgid in a COPY, also when only they have changed", async () => {
     const stat = "RUN echo = $(stat -c '%a:%u' /f /all/d /all/d/f /owned /plain)";
     const copies = ["d/f /f", ". /all/", "--chown=7 d/* /owned", "--chmod=700 d/f /plain"];

@@ -162,6 +162,8 @@ describe("the console's service page, terminal and stack editor", function () {
     await button("Resume").click();
     await see("update in progress");
     await button("Roll back").click();
+    await see("- TaskTemplate.ContainerSpec.Env[VERSION]: (hidden)");
+    await page.getByRole("dialog").getByRole("button", { name: "Show values" }).click();
     await see('- TaskTemplate.ContainerSpec.Env[VERSION]: "2"');
     await submit();
     await closed();
@@ -238,6 +240,7 @@ describe("the console's service page, terminal and stack editor", function () {
   it("starts from the running stack, and refuses an outdated preview", async () => {
     await visit(page, "stacks");
     await page.getByRole("link", { name: "shop", exact: true }).click();
+    await button("Show and edit").click();
     await button("Preview").click();
     await see("no changes");
     const editor = page.getByLabel("YAML");

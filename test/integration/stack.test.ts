@@ -149,7 +149,7 @@ describe("skep stack on a real cluster", function () {
   });
 
   it("updates changed services and prunes removed ones", async () => {
-    const [exitCode, text] = await diff("second.yml", "--prune");
+    const [exitCode, text] = await diff("second.yml", "--prune", "--show-values");
     assert.equal(exitCode, 2, text);
     assert.match(text, /~ service shop_web\n/);
     assert.match(text, /ContainerSpec\.Env\[COLOUR\]: "red" -> "blue"/);

@@ -1,4 +1,4 @@
-import { decodeText } from "../decode-text.ts";
+import { cleanPem, decodeText } from "../decode-text.ts";
 import { ClusterError } from "../errors.ts";
 
 /** What restic needs to use a repository. The message RepositoryAccess has these fields, and describes them. */
@@ -74,7 +74,7 @@ export function parseHostKeys(text: string): string[] {
 
 /** Pure: the text of a key as people save it, without the space around it. Throws INVALID_ARGUMENT. */
 export function keyText(bytes: Uint8Array, what: string): string {
-  return decodeText(bytes, what).trim();
+  return cleanPem(decodeText(bytes, what)).trim();
 }
 
 function invalid(message: string): ClusterError {

@@ -1,5 +1,6 @@
 import { posix } from "node:path";
 import { Readable } from "node:stream";
+import { decodeLeniently } from "../../base/decode-text.ts";
 import { ignorePatterns } from "../../base/dockerignore.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { type BuildSource, buildTextBytesMax } from "../../model/images/build-request.ts";
@@ -35,7 +36,7 @@ export async function sessionSource(session: Session, inputs: Inputs): Promise<B
     const rules =
       (await read("dockerfile", `${name}.dockerignore`)) ??
       (await read("context", ".dockerignore"));
-    const excluded = ignorePatterns(rules?.toString() ?? "");
+    const excluded = ignorePatterns(rules ? decodeLeniently(rules) : "");
     return folderArchive(new ClientFolder(session, { folder: "context", paths, excluded }));
   };
   return {

@@ -1,4 +1,5 @@
 import { createPrivateKey, type KeyObject, type X509Certificate } from "node:crypto";
+import { cleanPem } from "../../base/decode-text.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { readCertificate, signatureOf, validityOf } from "../x509/certificate.ts";
 import { splitPem } from "../x509/pem.ts";
@@ -65,7 +66,7 @@ function readKey(text: string): KeyObject {
     throw invalid("ca-key", "it is encrypted; decrypt it first (openssl pkey -in KEY)");
   }
   try {
-    return createPrivateKey(text);
+    return createPrivateKey(cleanPem(text));
   } catch (error) {
     throw invalid("ca-key", "it is not a private key in PEM", error);
   }

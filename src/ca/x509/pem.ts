@@ -1,3 +1,4 @@
+import { cleanPem } from "../../base/decode-text.ts";
 import { ClusterError } from "../../base/errors.ts";
 
 const pemCharsMax = 16 * 1024;
@@ -6,7 +7,7 @@ const blocksMax = 16;
 /** Decodes a text that consists of one PEM block with this label. Throws INVALID_ARGUMENT for anything else. */
 export function decodePem(text: string, label: string): Uint8Array {
   if (text.length > pemCharsMax) throw invalid(label, `is longer than ${pemCharsMax} characters`);
-  const lines = text.trim().split(/\r?\n/);
+  const lines = cleanPem(text).trim().split("\n");
   if (lines.shift() !== `-----BEGIN ${label}-----` || lines.pop() !== `-----END ${label}-----`) {
     throw invalid(label, "is not one PEM block of that kind");
   }

@@ -4,17 +4,27 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import tar from "tar-stream";
+import { decodeLeniently } from "../../base/decode-text.ts";
 import { Dockerignore } from "../../base/dockerignore.ts";
 import { ClusterError, errnoCode, errorMessage } from "../../base/errors.ts";
 import { sentDockerfile } from "../../rest/wire/build.ts";
 
-/** Streams a directory as a tar archive, without what its .dockerignore excludes. All files belong to root. */
-export async function packContext(directory: string, dockerfile: Buffer): Promise<Readable> {
-  const rules = await readFile(join(directory, ".dockerignore"), "utf8").catch((error: unknown) => {
-    if (errnoCode(error) === "ENOENT") return "";
-    throw error;
-  });
-  const ignore = new Dockerignore(rules);
+export interface ContextFiles {
+  readonly directory: string;
+  readonly dockerfile: Buffer;
+  /** Undefined if the Dockerfile is not a file. */
+  readonly dockerfilePath: string | undefined;
+}
+
+/** Streams a directory as a tar archive, without what its ignore file excludes. All files belong to root. */
+export async function packContext({
+  directory,
+  dockerfile,
+  dockerfilePath,
+}: ContextFiles): Promise<Readable> {
+  // As with BuildKit, the rules beside a Dockerfile replace those of the context.
+  const own = dockerfilePath && (await readRules(`${dockerfilePath}.dockerignore`));
+  const ignore = new Dockerignore(own ?? (await readRules(join(directory, ".dockerignore"))) ?? "");
   const pack = tar.pack();
   pack.entry({ name: sentDockerfile }, dockerfile);
   addDirectory(pack, directory, "", ignore).then(
@@ -25,6 +35,15 @@ export async function packContext(directory: string, dockerfile: Buffer): Promis
     },
   );
   return Readable.from(pack, { objectMode: false });
+}
+
+function readRules(path: string): Promise<string | undefined> {
+  return readFile(path).then(decodeLeniently, (cause: unknown) => {
+    if (errnoCode(cause) === "ENOENT") return undefined;
+    throw new ClusterError("INVALID_ARGUMENT", `cannot read ${path}: ${errorMessage(cause)}`, {
+      cause,
+    });
+  });
 }
 
 async function addDirectory(

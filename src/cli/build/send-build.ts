@@ -1,23 +1,22 @@
 import type { BuildLineJson } from "../../rest/wire/build.ts";
 import { linesOf } from "../connection/lines-of.ts";
 import type { Session } from "../session.ts";
+import type { ContextFiles } from "./pack-context.ts";
 
-export interface BuildCall {
+export interface BuildCall extends ContextFiles {
   readonly query: URLSearchParams;
   readonly headers: Readonly<Record<string, string>>;
-  readonly directory: string;
-  readonly dockerfile: Buffer;
 }
 
 /** Sends a build with its context, passes its output on, and resolves with what the daemon says of the image. */
 export async function sendBuild(
   session: Session,
-  { query, headers, directory, dockerfile }: BuildCall,
+  { query, headers, ...files }: BuildCall,
   onOutput: (text: string) => void,
 ): Promise<BuildLineJson["aux"]> {
   // Loading this module late keeps `--help` and completion fast.
   const { packContext } = await import("./pack-context.ts");
-  const upload = await packContext(directory, dockerfile);
+  const upload = await packContext(files);
   const body = await session.client
     .stream("POST", `/build?${query}`, { headers, upload }, session.interrupted)
     .catch((error: unknown) => {

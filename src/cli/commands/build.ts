@@ -56,5 +56,6 @@ async function build(session: Session, directory: string, options: BuildOptions)
     : readFlagBytes("--file", file));
   // Like a log, this is the output of programs, with their colours and progress bars.
   const print = (text: string): void => session.print(text.replace(/\n$/, ""), true);
-  await sendBuild(session, { query, headers, directory, dockerfile }, print);
+  const dockerfilePath = file === "-" ? undefined : file;
+  await sendBuild(session, { query, headers, directory, dockerfile, dockerfilePath }, print);
 }

@@ -6,6 +6,7 @@ import { makePlan } from "../compose/deploy/make-plan.ts";
 import { type BuiltImage, resolveChoices } from "../compose/deploy/resolve-images.ts";
 import { readModel } from "../compose/read-files.ts";
 import { type BuildFlags, buildImages } from "../deploy/build-images.ts";
+import { printCluster } from "../deploy/first-deploy.ts";
 import { gitCommitOf } from "../deploy/git-commit.ts";
 import { pruneOf } from "../deploy/locate-project.ts";
 import { openProject, type ProjectFlags, withProjectFlags } from "../deploy/project.ts";
@@ -54,8 +55,11 @@ async function deploy(session: Session, flags: DeployFlags): Promise<void> {
       `${unreadOverride} is not read; name both files with -f if it is meant for the cluster`,
     );
   const commit = gitCommitOf(folder);
+  const releases = await listReleases(session, stack);
   // The leader checks that too, but only after the builds.
-  checkNoneUnderWay(await listReleases(session, stack));
+  checkNoneUnderWay(releases);
+  if (!flags.quiet && !releases.some(({ State }) => State === "deployed"))
+    await printCluster(session, stack);
   const built = await buildImages(session, stack, model, flags);
   const plan = await patiently(session, () =>
     makePlan(session, stack, built.model, when, built.images),

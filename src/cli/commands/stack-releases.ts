@@ -21,6 +21,7 @@ import {
   historyColumns,
   historyRows,
 } from "../deploy/release-texts.ts";
+import { shownDiff, type ValueFlags, withValueFlag } from "../deploy/shown-values.ts";
 import { invalid, parseDuration } from "../input/values.ts";
 import { escapeControlInLines } from "../output/escape-control.ts";
 import { checkFormat, formatHelp } from "../output/list.ts";
@@ -30,7 +31,7 @@ import { type OpenSession, printList, type Session } from "../session.ts";
 export const changesExitCode = 2;
 
 /** The flags that `deploy` and `stack rollback` share. */
-export interface ReleaseFlags {
+export interface ReleaseFlags extends ValueFlags {
   readonly dryRun?: boolean;
   readonly detach?: boolean;
   readonly quiet?: boolean;
@@ -41,8 +42,7 @@ export interface ReleaseFlags {
 /** Adds `skep stack history` and `skep stack rollback`. */
 export function addStackReleases(stack: Command, open: OpenSession): void {
   const ofFolder = "(default: that of the compose file in this folder)";
-  stack
-    .command("history")
+  withValueFlag(stack.command("history"))
     .description("List the releases of a stack, or show one with its images and compose file")
     .argument("[stack]", ofFolder)
     .argument("[release]")
@@ -64,7 +64,7 @@ export function addStackReleases(stack: Command, open: OpenSession): void {
 }
 
 export function withReleaseFlags(command: Command): Command {
-  return command
+  return withValueFlag(command)
     .option("--dry-run", "only show the changes (exit code 2 if there are any)")
     .option("--prune", "also remove the stack's services that are not part of the present release")
     .option("-d, --detach", "do not wait for the outcome")
@@ -96,7 +96,7 @@ export async function carryOut(
     session.print(`No changes: release ${release.Number} of stack ${Stack} is serving.`);
     return false;
   }
-  const changes = escapeControlInLines(changesText(release, flags.dryRun ?? false));
+  const changes = shownDiff(changesText(release, flags.showValues ?? false), flags);
   if (flags.dryRun) {
     session.print(changes || "no changes");
     if (changes !== "") process.exitCode = changesExitCode;
@@ -116,6 +116,7 @@ export async function diffReleases(
   stack: string,
   from: string,
   to: string | undefined,
+  flags: ValueFlags,
 ): Promise<void> {
   const numbers = [
     parseNumber("<from>", from),
@@ -127,7 +128,7 @@ export async function diffReleases(
     await getRelease(session, stack, first),
     await getRelease(session, stack, second),
   );
-  session.print(text === "" ? "no changes" : escapeControlInLines(text));
+  session.print(text === "" ? "no changes" : shownDiff(text, flags));
   if (text !== "") process.exitCode = changesExitCode;
 }
 
@@ -135,7 +136,7 @@ async function history(
   session: Session,
   name: string | undefined,
   numberText: string | undefined,
-  options: { readonly format?: string },
+  options: ValueFlags & { readonly format?: string },
 ): Promise<void> {
   checkFormat(options.format);
   const number = numberText === undefined ? undefined : parseNumber("<release>", numberText);
@@ -148,7 +149,8 @@ async function history(
     return;
   }
   const release = await getRelease(session, stack, number);
-  if (options.format === undefined) session.print(escapeControlInLines(detailsText(release)));
+  if (options.format === undefined)
+    session.print(escapeControlInLines(detailsText(release, options)));
   else if (options.format === "json") session.print(JSON.stringify(release));
   else throw invalid("--format", options.format, "json for one release");
 }

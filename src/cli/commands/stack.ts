@@ -12,6 +12,7 @@ import { configText } from "../compose/print-config.ts";
 import { readComposeFiles, readModel } from "../compose/read-files.ts";
 import { buildImages } from "../deploy/build-images.ts";
 import { checkNoneUnderWay, listReleases } from "../deploy/release-calls.ts";
+import { shownDiff, type ValueFlags, withValueFlag } from "../deploy/shown-values.ts";
 import { parseChoice, parseDuration } from "../input/values.ts";
 import { escapeControlInLines } from "../output/escape-control.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
@@ -23,7 +24,7 @@ interface FileOptions {
   readonly composeFile?: readonly string[];
 }
 
-interface DiffOptions extends FileOptions {
+interface DiffOptions extends FileOptions, ValueFlags {
   readonly prune?: boolean;
   readonly resolveImage: string;
 }
@@ -82,7 +83,7 @@ export function addStackCommands(program: Command, open: OpenSession): void {
     ) => {
       if (from === undefined) return await diff(open(), name, options);
       if (options.composeFile === undefined && !options.prune && options.resolveImage === "always")
-        return await diffReleases(open(), checkStackName(name), from, to);
+        return await diffReleases(open(), checkStackName(name), from, to, options);
       throw new ClusterError(
         "INVALID_ARGUMENT",
         "name either compose files or releases, not both; --prune and --resolve-image go with files",
@@ -113,7 +114,7 @@ function withFiles(command: Command): Command {
 }
 
 function withPlanFlags(command: Command): Command {
-  return withFiles(command)
+  return withValueFlag(withFiles(command))
     .option("--prune", "remove services that are no longer in the compose files")
     .option(
       "--resolve-image <when>",
@@ -126,7 +127,7 @@ async function deploy(session: Session, name: string, flags: DeployFlags): Promi
   const waitTimeoutMs = parseDuration("--wait-timeout", flags.waitTimeout) / 1e6;
   const plan = await planOf(session, name, flags);
   if (flags.dryRun === true) {
-    await showPlan(session, plan, flags.prune ?? false);
+    await showPlan(session, plan, flags);
     return;
   }
   await checkNoRelease(session, name);
@@ -149,15 +150,16 @@ async function diff(session: Session, name: string, options: DiffOptions): Promi
   const prune = options.prune ?? false;
   const plan = await planOf(session, name, options);
   const preview = await tryDryRun(session, plan, prune);
-  printChanges(session, withChangedSecrets(plan, preview?.ChangedSecrets ?? []), prune);
+  printChanges(session, withChangedSecrets(plan, preview?.ChangedSecrets ?? []), options);
 }
 
-async function showPlan(session: Session, plan: StackPlan, prune: boolean): Promise<void> {
+async function showPlan(session: Session, plan: StackPlan, options: DiffOptions): Promise<void> {
+  const { prune = false } = options;
   const first = await dryRun(session, withChangedSecrets(plan, []), prune);
   const complete = withChangedSecrets(plan, first.ChangedSecrets);
   // The users of a changed secret get new tasks.
   const result = first.ChangedSecrets.length > 0 ? await dryRun(session, complete, prune) : first;
-  printChanges(session, complete, prune);
+  printChanges(session, complete, options);
   session.print(`\nPlacement:\n${escapeControlInLines(placementText(result))}`);
   const refused = result.Services.filter(({ Refusal }) => Refusal !== "").map(({ Name }) => Name);
   if (refused.length > 0) {
@@ -168,10 +170,11 @@ async function showPlan(session: Session, plan: StackPlan, prune: boolean): Prom
   }
 }
 
-function printChanges(session: Session, plan: StackPlan, prune: boolean): void {
+function printChanges(session: Session, plan: StackPlan, options: DiffOptions): void {
+  const { prune = false } = options;
   for (const warning of plan.warnings) session.warn(warning);
   const shown = diffText(plan, prune);
-  session.print(shown === "" ? "no changes" : escapeControlInLines(shown));
+  session.print(shown === "" ? "no changes" : shownDiff(shown, options));
   if (hasChanges(plan, prune)) process.exitCode = changesExitCode;
 }
 

@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import { cleanPem } from "../../base/decode-text.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { AcmeJson, AcmeSetJson, SiteCaJson } from "../../rest/wire/swarm-acme.ts";
 import { readFlagFile } from "../input/flag-file.ts";
@@ -79,7 +80,8 @@ async function set(session: Session, options: SetOptions): Promise<void> {
   if (skipNameCheck === true && nameCheck === true) {
     throw new ClusterError("INVALID_ARGUMENT", "give either --skip-name-check or --name-check");
   }
-  const ca = options.ca === undefined ? undefined : await readFlagFile("--ca", options.ca);
+  const ca =
+    options.ca === undefined ? undefined : cleanPem(await readFlagFile("--ca", options.ca));
   if (ca === "") throw invalid("--ca", options.ca ?? "", "a file with a certificate as PEM");
   const { Spec: present } = await session.client.get<AcmeJson>(path);
   const Directory = directory ? new URL(directory).href : (present?.Directory ?? letsEncrypt);

@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import type { Command } from "commander";
+import { cleanPem } from "../../base/decode-text.ts";
 import type { NodeJson } from "../../rest/wire/node.ts";
 import type { ExternalCaJson, SwarmJson, SwarmSpecJson } from "../../rest/wire/swarm.ts";
 import { readFlagFile } from "../input/flag-file.ts";
@@ -133,7 +134,7 @@ async function parseExternalCa(text: string): Promise<ExternalCaJson> {
 
 async function readCertificate(path: string): Promise<string> {
   const text = await readFlagFile("--external-ca cacert", path);
-  if (text.includes("-----BEGIN CERTIFICATE-----")) return text;
+  if (text.includes("-----BEGIN CERTIFICATE-----")) return cleanPem(text);
   throw invalid("--external-ca cacert", path, "a PEM file with a certificate");
 }
 

@@ -1,5 +1,6 @@
 import { createReadStream } from "node:fs";
 import type { Command } from "commander";
+import { decodeLeniently } from "../../base/decode-text.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { NodeJson } from "../../rest/wire/node.ts";
 import type { SwarmJson } from "../../rest/wire/swarm.ts";
@@ -88,7 +89,7 @@ async function fromFile(
   const key =
     options.keyFile === undefined
       ? await readSecret("Please enter the backup's key: ")
-      : (await readFlagBytes("--key-file", options.keyFile)).toString();
+      : decodeLeniently(await readFlagBytes("--key-file", options.keyFile));
   // The key is sent as a header, which must be printable ASCII. The daemon checks the key itself.
   if (!/^[ -~]+$/.test(key.trim())) {
     throw invalid("--key-file", options.keyFile ?? "", "a file with the key of the backup");

@@ -83,6 +83,7 @@ async function buildOne(
     query: queryOf(stack, planned, flags),
     headers: await secretsHeaders(contents),
     directory: context,
+    dockerfilePath: inline ? undefined : resolve(context, dockerfile),
     dockerfile: inline
       ? Buffer.from(inline)
       : await readFlagBytes("dockerfile", resolve(context, dockerfile)),

@@ -4,6 +4,8 @@ import { compareSpecs } from "../compose/deploy/compare-specs.ts";
 import { changeLine, newServiceLines } from "../compose/deploy/print-diff.ts";
 import type { Column } from "../output/list.ts";
 import { formatAge, parseTime } from "../output/units.ts";
+import { serviceSummary } from "./first-deploy.ts";
+import { shownCompose, type ValueFlags } from "./shown-values.ts";
 
 type NetworkNames = ReadonlyMap<string, string>;
 
@@ -42,7 +44,7 @@ export function historyRows(releases: readonly ReleaseJson[], nowMs: number): st
 }
 
 /** Pure: all that is known of one release. */
-export function detailsText(release: ReleaseJson): string {
+export function detailsText(release: ReleaseJson, flags: ValueFlags): string {
   const { Stack, State, User, CreatedAt, EndedAt, GitCommit, Files, Failure, Compose } = release;
   const facts = {
     Release: `${release.Number} of stack ${Stack}`,
@@ -65,7 +67,7 @@ export function detailsText(release: ReleaseJson): string {
     ),
     ...section("Last log lines", Failure?.Log),
     ...section("Images", images.join("\n")),
-    ...section("Compose file", Compose),
+    ...section("Compose file", shownCompose(Compose ?? "", flags)),
   ].join("\n");
 }
 
@@ -125,7 +127,8 @@ function stepLines(service: ReleaseServiceJson, names: NetworkNames, isFull: boo
     case "keep":
       return [];
     case "create":
-      return isFull && Spec ? newServiceLines(Spec, (id) => names.get(id)) : [`+ service ${Name}`];
+      if (Spec === undefined) return [`+ service ${Name}`];
+      return isFull ? newServiceLines(Spec, (id) => names.get(id)) : serviceSummary(Spec);
     case "remove":
       return [`- service ${Name}`];
     case "retry":

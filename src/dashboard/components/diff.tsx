@@ -1,4 +1,6 @@
 import "./diff.css";
+import { withoutValues } from "../../base/diff-values.ts";
+import { useShowValues } from "./show-values.tsx";
 
 const tones: Readonly<Record<string, string>> = {
   "+": "good",
@@ -9,11 +11,16 @@ const tones: Readonly<Record<string, string>> = {
 
 /** Output of `stack diff` or `--dry-run`, with each line in the colour of its sign. */
 export function Diff({ text }: { readonly text: string }) {
+  const { isShown, button } = useShowValues();
+  const hidden = withoutValues(text);
   return (
-    <pre class="diff">
-      {text.split("\n").map((line) => (
-        <span class={tones[line.trimStart().charAt(0)]}>{`${line}\n`}</span>
-      ))}
-    </pre>
+    <>
+      <pre class="diff">
+        {(isShown ? text : hidden).split("\n").map((line) => (
+          <span class={tones[line.trimStart().charAt(0)]}>{`${line}\n`}</span>
+        ))}
+      </pre>
+      {hidden !== text && <p>{button}</p>}
+    </>
   );
 }

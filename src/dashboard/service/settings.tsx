@@ -1,3 +1,4 @@
+import { hiddenValue } from "../../base/diff-values.ts";
 import { variableOf } from "../../base/secret-variable.ts";
 import { formatMemory } from "../../base/size.ts";
 import type {
@@ -8,6 +9,7 @@ import type {
 } from "../../rest/wire/service.ts";
 import { Card, Facts } from "../components/page.tsx";
 import { useFirstRows } from "../components/show-more.tsx";
+import { useShowValues } from "../components/show-values.tsx";
 import { Table } from "../components/table.tsx";
 import { none } from "../components/values.tsx";
 import { href } from "../shell/location.ts";
@@ -40,10 +42,11 @@ export function Settings({ task }: Props) {
 }
 
 function Environment({ task: { ContainerSpec: { Env = [], Secrets = [] } = {} } }: Props) {
+  const { isShown, button } = useShowValues();
   const plain = Env.map((text) => {
     const [, name = "", value] = /^([^=]*)(?:=(.*))?$/s.exec(text) ?? [];
     const shown = value ? (
-      <code class="variable">{value}</code>
+      <code class="variable">{isShown ? value : hiddenValue}</code>
     ) : (
       <span class="muted">{value === "" ? "empty" : "not set"}</span>
     );
@@ -61,7 +64,7 @@ function Environment({ task: { ContainerSpec: { Env = [], Secrets = [] } = {} } 
   const all = sortedByName([...plain, ...secret], ({ name }) => name);
   const { rows, more } = useFirstRows(all, 20);
   return (
-    <Card title="Environment">
+    <Card title="Environment" actions={Env.length > 0 && button}>
       {rows.length === 0 ? (
         <p class="muted">The tasks have only the variables of their image.</p>
       ) : (

@@ -2,16 +2,17 @@ import "./stacks.css";
 import { useState } from "preact/hooks";
 import { callConsole } from "../api/client.ts";
 import { ConfirmButton } from "../components/dialog.tsx";
-import { Page, Problem } from "../components/page.tsx";
+import { Card, Page, Problem } from "../components/page.tsx";
 import { href, navigate } from "../shell/location.ts";
 import { useConsoleCall } from "../state/use-console-call.ts";
-import { keepDraft, newDraft } from "./drafts.ts";
+import { keepDraft, keptDraft, newDraft } from "./drafts.ts";
 import { StackEditor } from "./stack-editor.tsx";
 import { newStack, StackServices, useStackServices } from "./stack-list.tsx";
 
 /** The editor for a running stack, or for a new one. */
 export function StackPage({ name }: { readonly name: string }) {
   const [round, setRound] = useState(0);
+  const [isOpen, setOpen] = useState(keptDraft(name) !== undefined);
   const exists = useStackServices(name).length > 0;
   if (name === newStack) {
     return (
@@ -50,7 +51,20 @@ export function StackPage({ name }: { readonly name: string }) {
       subtitle={exists ? <StackServices name={name} /> : "This stack has no services."}
       actions={actions}
     >
-      <RunningStack key={round} name={name} />
+      {isOpen ? (
+        <RunningStack key={round} name={name} />
+      ) : (
+        <Card
+          title="Compose file"
+          actions={
+            <button type="button" onClick={() => setOpen(true)}>
+              Show and edit
+            </button>
+          }
+        >
+          <p class="muted">It has the values of all variables, which may be passwords.</p>
+        </Card>
+      )}
     </Page>
   );
 }

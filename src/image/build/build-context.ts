@@ -3,7 +3,9 @@ import { createReadStream } from "node:fs";
 import { lstat, mkdir, readdir, readFile, readlink, realpath, rm } from "node:fs/promises";
 import { basename, dirname, join, normalize } from "node:path";
 import type { Readable } from "node:stream";
+import { setImmediate } from "node:timers/promises";
 import { runCommand } from "../../base/command.ts";
+import { decodeLeniently } from "../../base/decode-text.ts";
 import { Dockerignore } from "../../base/dockerignore.ts";
 import { ClusterError, isClusterError } from "../../base/errors.ts";
 import { withinTime } from "../../base/time-limit.ts";
@@ -43,42 +45,57 @@ export class BuildContext {
   /** The text of the Dockerfile; "" stands for its usual names. Throws INVALID_ARGUMENT. */
   async dockerfile(path: string): Promise<string> {
     const name = path || "Dockerfile";
-    const text =
-      (await this.#text(name)) ??
-      (name === "Dockerfile" ? await this.#text("dockerfile") : undefined);
-    if (text !== undefined) return text;
+    const bytes =
+      (await this.#bytes(name)) ??
+      (name === "Dockerfile" ? await this.#bytes("dockerfile") : undefined);
+    if (bytes !== undefined) return bytes.toString();
     throw new ClusterError("INVALID_ARGUMENT", `Cannot locate specified Dockerfile: ${name}`);
   }
 
   /**
-   * Removes the Dockerfile and .dockerignore if that excludes them. A client of the classic builder sends these two in
-   * any case, and has applied the rules to all others. Throws INVALID_ARGUMENT.
+   * Removes what a client of the classic builder has sent although it is excluded. It sends the Dockerfile and
+   * .dockerignore in any case, and does not know the ignore file of a Dockerfile. Throws INVALID_ARGUMENT.
    */
-  async dropIgnoredSettings(dockerfile: string): Promise<void> {
-    const text = await this.#text(ignoreFile);
-    if (text === undefined) return;
-    const names = [ignoreFile, normalize(dockerfile || "Dockerfile")];
-    const ignored = withinTime(matchMaxMs, () => {
-      const rules = new Dockerignore(text.split("\n").filter(isReadable).join("\n"));
-      return names.filter((name) => rules.ignores(name));
-    });
-    if (ignored === undefined) {
-      const message = `${ignoreFile} takes too long to match; use fewer wildcards in a line`;
-      throw new ClusterError("INVALID_ARGUMENT", message);
-    }
-    for (const name of ignored) {
+  async dropIgnored(path: string): Promise<void> {
+    const dockerfile = normalize(path || "Dockerfile");
+    const own = await this.#rules(`${dockerfile}${ignoreFile}`);
+    if (own !== undefined) return await this.#dropBelow("", own);
+    const rules = await this.#rules(ignoreFile);
+    for (const name of inTime(() =>
+      [ignoreFile, dockerfile].filter((one) => rules?.ignores(one)),
+    )) {
       const parent = await this.#resolve(dirname(name));
       if (parent !== undefined) await rm(join(parent, basename(name)), { force: true });
     }
   }
 
-  /** The text of a regular file; undefined when there is none. Throws INVALID_ARGUMENT above 1 MiB. */
-  async #text(path: string): Promise<string | undefined> {
+  async #dropBelow(folder: string, rules: Dockerignore): Promise<void> {
+    for (const entry of await readdir(join(this.folder, folder), { withFileTypes: true })) {
+      const name = join(folder, entry.name);
+      const path = join(this.folder, name);
+      const isIgnored = inTime(() => rules.ignores(name));
+      // Other work gets its turn between two matches.
+      await setImmediate();
+      const isEntered = entry.isDirectory() && (!isIgnored || rules.mayIncludeBelow(name));
+      if (isEntered) await this.#dropBelow(name, rules);
+      if (isIgnored && !(isEntered && (await readdir(path)).length > 0))
+        await rm(path, { recursive: true });
+    }
+  }
+
+  async #rules(path: string): Promise<Dockerignore | undefined> {
+    const bytes = await this.#bytes(path);
+    const lines = bytes && decodeLeniently(bytes).split("\n");
+    return lines && inTime(() => new Dockerignore(lines.filter(isReadable).join("\n")));
+  }
+
+  /** The content of a regular file; undefined when there is none. Throws INVALID_ARGUMENT above 1 MiB. */
+  async #bytes(path: string): Promise<Buffer | undefined> {
     const file = await this.#resolve(path);
     if (file === undefined) return undefined;
     const found = await lstat(file);
     if (!found.isFile()) return undefined;
-    if (found.size <= buildTextBytesMax) return await readFile(file, "utf8");
+    if (found.size <= buildTextBytesMax) return await readFile(file);
     throw new ClusterError("INVALID_ARGUMENT", `${path} is larger than ${buildTextBytesMax} bytes`);
   }
 
@@ -109,6 +126,13 @@ export class BuildContext {
     const real = await realpath(join(this.folder, path)).catch(() => "");
     return `${real}/`.startsWith(`${this.folder}/`) ? real : undefined;
   }
+}
+
+function inTime<T>(match: () => T): T {
+  const result = withinTime(matchMaxMs, () => ({ value: match() }));
+  if (result !== undefined) return result.value;
+  const message = `${ignoreFile} takes too long to match; use fewer wildcards in a line`;
+  throw new ClusterError("INVALID_ARGUMENT", message);
 }
 
 // The client has accepted the line, and its parser knows some rare forms more.

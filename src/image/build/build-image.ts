@@ -156,7 +156,7 @@ async function readDockerfile(
   const context = await fetchContext(["."]);
   const text = await context.dockerfile(path);
   if (isDockerfileAdded) await rm(join(context.folder, path));
-  else await context.dropIgnoredSettings(path);
+  else await context.dropIgnored(path);
   return { text, fetchContext: async () => context };
 }
 

@@ -1,3 +1,4 @@
+import { cleanPem } from "../../base/decode-text.ts";
 import { isClusterError } from "../../base/errors.ts";
 import type { Secret } from "../../gen/skep/Secret.ts";
 import type { SecretSpec } from "../../gen/skep/SecretSpec.ts";
@@ -89,7 +90,7 @@ function readOwn({ annotations, data, templating }: Spec): OwnCertificate {
     throw invalid(subject, `the label ${certificateLabel} must be true or false`);
   }
   if (templating?.name) throw invalid(subject, "a certificate cannot be a template");
-  const { names, ...pair } = readPair(subject, data.toString("latin1"));
+  const { names, ...pair } = readPair(subject, cleanPem(data));
   return {
     pair: { ...pair, issuer: "ISSUER_SECRET", origin: name },
     names,

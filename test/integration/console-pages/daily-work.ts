@@ -50,6 +50,9 @@ export function dailyWork(current: () => Visit): void {
     it("shows a service's settings as text, and its limits in the curves", async () => {
       await visit(page, "services/store_web");
       const environment = page.getByRole("region", { name: "Environment" });
+      await environment.getByText("(hidden)").first().waitFor();
+      assert.doesNotMatch(await page.content(), /sale/);
+      await press("Show values");
       await environment.getByText("<b>sale</b>").waitFor();
       await see(/PGPASSWORD\s*from the secret store_password/);
       await row("/run/secrets/password secret store_password 0444");

@@ -7,7 +7,7 @@ export interface Assignment {
   readonly line: number;
 }
 
-/** An error or warning about a line of an env file. */
+/** An error or warning about a line of an env file. It never quotes the line, which may have a password. */
 export interface DotenvProblem {
   readonly line: number;
   readonly message: string;
@@ -21,10 +21,10 @@ export interface Dotenv {
 }
 
 const escapes: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t" };
-const shownMax = 80;
 
 /**
- * Pure: parses the `NAME=value` lines of an env file (Compose specification, "env_file"). `export` is skipped, and `#`
+ * Pure: parses the `NAME=value` and `NAME: value` lines of an env file (Compose specification, "env_file").
+ * `export` is skipped, and `#`
  * after a blank starts a comment. Text in single quotes is literal; double quotes allow escapes and variables. Quoted
  * values may span lines. A `$` without a variable that is set stays unchanged, with a warning: other tools treat it
  * differently, and passwords contain it.
@@ -53,20 +53,17 @@ class DotenvReader implements Dotenv {
   /** Parses one assignment, comment or empty line. Returns false at the end of the text. */
   next(): boolean {
     if (this.#offset >= this.#text.length) return false;
-    const start = this.#offset;
     const line = this.#line;
     const [, name, equals] =
       this.#take(
-        /[^\S\n]*(?:export[^\S\n]+)?(?:([^\s=#]+(?==)|[A-Za-z_][\w.-]*)[^\S\n]*(=[^\S\n]*)?)?/y,
+        /[^\S\n]*(?:export[^\S\n]+)?(?:([^\s=#]+(?==)|[A-Za-z_][\w.-]*)[^\S\n]*(=[^\S\n]*|:[^\S\n]+)?)?/y,
       ) ?? [];
     const value = equals === undefined ? undefined : this.#value(line);
     const rest = this.#restOfLine().trim();
     this.#offset += 1;
     this.#line += 1;
     if (rest !== "" && !rest.startsWith("#")) {
-      const whole = this.#text.slice(start, this.#offset).trim();
-      const shown = whole.length > shownMax ? `${whole.slice(0, shownMax)}…` : whole;
-      this.problems.push({ line, message: `"${shown}" is not NAME=value` });
+      this.problems.push({ line, message: "this line is not NAME=value" });
     } else if (name !== undefined) {
       if (value !== undefined) this.#own.set(name, value);
       this.assignments.push({ name, value, line });
@@ -110,7 +107,8 @@ class DotenvReader implements Dotenv {
     const unsetNames = new Set<string>();
     try {
       return substitute(text, this.#variables, (_, whole) => {
-        unsetNames.add(whole);
+        // Without braces it is usually the rest of a password.
+        unsetNames.add(whole.endsWith("}") ? whole : "a $name in this value");
         return whole;
       });
     } catch (error) {

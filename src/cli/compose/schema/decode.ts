@@ -163,10 +163,14 @@ export const command: Decode<string[]> = decoder(
     if (tree.kind !== "scalar" || typeof tree.value !== "string") {
       return reportWrongType(tree, path, "a string or a list of strings", problems);
     }
-    return (
-      shellWords(tree.value) ??
-      reportWrongType(tree, path, "a command without unclosed quotes", problems)
-    );
+    const words = shellWords(tree.value);
+    // The text is not shown, because the quote is often a part of a password.
+    if (words === undefined)
+      problems.error(
+        tree.location,
+        `${path} must be a command without unclosed quotes, also in its variables`,
+      );
+    return words;
   },
 );
 

@@ -2,6 +2,7 @@ import { X509Certificate } from "node:crypto";
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { createSecureContext, rootCertificates, type SecureContext } from "node:tls";
+import { cleanPem } from "../../../base/decode-text.ts";
 import { ClusterError, errnoCode, errorMessage } from "../../../base/errors.ts";
 import type { RegistrySettings } from "../registry-settings.ts";
 
@@ -21,14 +22,14 @@ export async function readSecureContext(
       ? createSecureContext()
       : await withPathInError(`${client}.cert and ${client}.key`, async () =>
           createSecureContext({
-            cert: await readFile(`${client}.cert`),
-            key: await readFile(`${client}.key`),
+            cert: cleanPem(await readFile(`${client}.cert`)),
+            key: cleanPem(await readFile(`${client}.key`)),
           }),
         );
   const authorities = await hostAuthorities(settings.authorityFiles ?? []);
   for (const file of files.filter((name) => name.endsWith(".crt"))) {
     await withPathInError(file, async () => {
-      const certificates = splitPem(await readFile(file, "utf8"));
+      const certificates = splitPem(cleanPem(await readFile(file)));
       if (certificates.length === 0) throw new Error("it has no certificate in PEM format");
       authorities.push(...certificates.map((pem) => new X509Certificate(pem).toString()));
     });

@@ -142,9 +142,9 @@ describe("env files", () => {
     {
       given: "p$ss#word",
       want: "p$ss#word",
-      warns: /no variable is set for \$ss, so the text stays unchanged/,
+      warns: /no variable is set for a \$name in this value, so the text stays unchanged/,
     },
-    { given: "$apr1$x$SET", want: "$apr1$xset", warns: /for \$apr1, \$x, so the text/ },
+    { given: "$apr1$x$SET", want: "$apr1$xset", warns: /for a \$name in this value, so the text/ },
     { given: '"a${NONE}\\t"', want: "a${NONE}\t", warns: /for \$\{NONE\}/ },
     { given: "cost $5", want: "cost $5", warns: /is not part of a variable name/ },
     { given: "a$$b", want: "a$b", warns: /\$\$ is read as one \$; put the value in single quotes/ },

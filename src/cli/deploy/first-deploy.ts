@@ -1,0 +1,54 @@
+import { withAddress } from "../../base/port-addresses/address-text.ts";
+import type { ServiceSpecJson } from "../../rest/wire/service.ts";
+import type { InfoJson } from "../../rest/wire/system.ts";
+import type { Session } from "../session.ts";
+
+/** Further items of a line are only counted. */
+const itemsMax = 6;
+
+/** Says where a stack goes, so that a wrong context is noticed before the builds. */
+export async function printCluster(session: Session, stack: string): Promise<void> {
+  const { Name, Swarm } = await session.client.get<InfoJson>("/info");
+  const size = Swarm.Nodes === 1 ? "1 node" : `${Swarm.Nodes} nodes`;
+  session.print(
+    `Stack ${stack} goes to the cluster of ${Name} (${size}), at ${session.client.host}`,
+  );
+}
+
+/** Pure: a new service in at most five lines. */
+export function serviceSummary(spec: ServiceSpecJson): string[] {
+  const { Image = "", Env = [], Mounts = [] } = spec.TaskTemplate.ContainerSpec ?? {};
+  const lists = {
+    ports: (spec.EndpointSpec?.Ports ?? []).map(
+      ({ HostIP, PublishedPort, TargetPort, Protocol = "tcp" }) =>
+        withAddress(HostIP, `${PublishedPort || "*"}:${TargetPort}/${Protocol}`),
+    ),
+    volumes: Mounts.filter(({ Type, Source }) => Type === "volume" && Source).map(
+      ({ Source, Target }) => `${Source}:${Target}`,
+    ),
+    variables: Env.map((text) => text.replace(/=.*/s, "")),
+  };
+  return [
+    `+ service ${spec.Name}`,
+    `    ${modeText(spec.Mode)} of ${Image.replace(/@.*/, "")}`,
+    ...Object.entries(lists).flatMap(([title, items]) => {
+      const more = items.length > itemsMax ? ` and ${items.length - itemsMax} more` : "";
+      return items.length === 0
+        ? []
+        : `    ${title}: ${items.slice(0, itemsMax).join(", ")}${more}`;
+    }),
+  ];
+}
+
+function modeText({
+  Replicated,
+  Global,
+  ReplicatedJob,
+  GlobalJob,
+}: ServiceSpecJson["Mode"]): string {
+  if (Global) return "on each node, a task";
+  if (GlobalJob) return "on each node, a job";
+  if (ReplicatedJob) return "a job";
+  const count = Replicated?.Replicas ?? 1;
+  return count === 1 ? "1 replica" : `${count} replicas`;
+}
