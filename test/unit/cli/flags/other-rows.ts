@@ -238,6 +238,8 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
     rows: {
       "--file": [{ args: ["--file=/does/not/exist"], want: /\/does\/not\/exist/ }],
       "--compose-file": [bad("--compose-file", "/does/not/exist", file)],
+      "--env-file": [{ args: ["--env-file=/none"], want: /there is no file \/none/ }],
+      "--project-directory": [{ args: ["--project-directory=/none"], want: /no folder \/none/ }],
       "--project-name": [
         { args: ["--project-name=a/b"], want: /"a\/b" cannot be the name of a stack/ },
       ],
