@@ -10,7 +10,7 @@ export interface Snapshot {
   readonly paths: readonly string[];
 }
 
-/** A line of `restic backup --json` or `restic restore --json`. */
+/** A line of `restic backup`, `restore` or `ls` with `--json`. */
 export interface Message {
   readonly message_type?: string;
   readonly bytes_done?: number;
@@ -19,6 +19,9 @@ export interface Message {
   readonly snapshot_id?: string;
   readonly total_bytes_processed?: number;
   readonly data_added?: number;
+  readonly path?: string;
+  readonly type?: string;
+  readonly mode?: number;
 }
 
 interface ListedSnapshot {

@@ -14,8 +14,8 @@ export interface Command {
   readonly input?: (() => AsyncIterable<Uint8Array>) | undefined;
   /** restic finds it in `newPasswordFile`. */
   readonly newPassword?: string;
-  /** Receives the standard output. If it throws, restic is ended. */
-  readonly onOutput?: ((chunk: Buffer) => void) | undefined;
+  /** Receives the standard output. If it throws, restic is ended. If it returns a promise, restic waits for that. */
+  readonly onOutput?: ((chunk: Buffer) => unknown) | undefined;
 }
 
 /** Where and how a command runs. */
@@ -119,7 +119,10 @@ export async function runRestic(
     child.on("close", resolve).on("error", fail);
     child.stdout.on("data", (chunk: Buffer) => {
       try {
-        if (failure === undefined) command.onOutput?.(chunk);
+        const taken = failure === undefined ? command.onOutput?.(chunk) : undefined;
+        if (!(taken instanceof Promise)) return;
+        child.stdout.pause();
+        void taken.catch(fail).then(() => child.stdout.resume());
       } catch (error) {
         fail(error);
       }

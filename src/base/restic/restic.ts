@@ -1,3 +1,6 @@
+import { once } from "node:events";
+import { PassThrough } from "node:stream";
+import { anySignal } from "../async/any-signal.ts";
 import type { Clock } from "../clock.ts";
 import { ClusterError } from "../errors.ts";
 import type { Random } from "../random.ts";
@@ -149,6 +152,58 @@ export class Restic {
     call: CallOptions,
   ): Promise<Buffer[]> {
     return this.#output(access, ["dump", "--", snapshotId, `/${file}`], call);
+  }
+
+  /** Reads a file of a snapshot, or a folder as a tar archive, no faster than the caller takes it. */
+  async *stream(
+    access: ResticAccess,
+    snapshotId: string,
+    path: string,
+    call: CallOptions,
+  ): AsyncGenerator<Buffer> {
+    const ended = new AbortController();
+    const signal = anySignal(call.signal, ended.signal);
+    const output = new PassThrough().setMaxListeners(0);
+    let passedBytes = 0;
+    const command = (): Command => {
+      let readBytes = 0;
+      // A second attempt begins with what the first has passed on.
+      const onOutput = (chunk: Buffer) => {
+        const fresh = chunk.subarray(passedBytes - readBytes);
+        readBytes += chunk.length;
+        passedBytes += fresh.length;
+        return output.write(fresh) || once(output, "drain", { signal });
+      };
+      return { args: ["dump", "--", snapshotId, `/${path}`], onOutput };
+    };
+    const done = this.#read(access, command, { ...call, signal }).then(
+      () => output.end(),
+      (error: Error) => output.destroy(signal.aborted ? signal.reason : error),
+    );
+    try {
+      yield* output;
+    } finally {
+      ended.abort();
+      await done;
+    }
+  }
+
+  /** What a snapshot has at a path: "file", "dir", "symlink" and so on. Only the folders on the way are read. */
+  async entry(
+    access: ResticAccess,
+    snapshotId: string,
+    path: string,
+    call: CallOptions,
+  ): Promise<{ type: string; mode: number } | undefined> {
+    let found: { type: string; mode: number } | undefined;
+    const command = (): Command => ({
+      args: ["ls", "--json", "--", snapshotId, `/${path}`],
+      onOutput: messageReader(({ path: listed, type = "", mode = 0 }) => {
+        if (listed === `/${path}`) found = { type, mode: mode & 0o777 };
+      }),
+    });
+    await this.#read(access, command, call);
+    return found;
   }
 
   /** Whether this restic can restore sparse files without filling their holes. */

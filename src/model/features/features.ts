@@ -122,6 +122,7 @@ const rows = {
   },
   routes: { title: "routes", since: "0.3.0", task: (_, labels) => routesOf(labels).length > 0 },
   releases: { title: "releases of stacks", since: "0.3.0", table: "release" },
+  restores: { title: "verified backups and restores into other volumes", since: "0.4.0" },
   "stop-delay": {
     title: "--stop-delay",
     since: "0.3.0",
