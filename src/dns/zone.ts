@@ -109,7 +109,9 @@ function ofServices(answers: readonly ServiceAnswer[]): ZoneName {
     const best = chosen.get(answer.service)?.servingCount ?? -1;
     if (answer.servingCount > best) chosen.set(answer.service, answer);
   }
-  return merged([...chosen.values()]);
+  // A renamed service may have its old name as an alias, while the stopped one is kept until the release has succeeded.
+  const serving = [...chosen.values()].filter(({ servingCount }) => servingCount > 0);
+  return merged(serving.length > 0 ? serving : [...chosen.values()]);
 }
 
 function ownAddresses({ attachments, ownNames }: ZoneOwner, networkId: string, name: string) {
