@@ -36,6 +36,8 @@ export interface ZoneOwner {
   readonly ownNames: readonly string[];
   /** The name of its stack, if any. */
   readonly stack?: string;
+  /** Its service, if the names of that lead it to tasks instead of the virtual IP, as in Compose. */
+  readonly directServiceId?: string;
   /** The options in its resolv.conf. */
   readonly dnsOptions?: readonly string[];
 }
@@ -63,7 +65,7 @@ export function makeZone(owner: ZoneOwner, ...indexes: readonly NameIndex[]): Zo
       const endpoints: EndpointAnswer[] = [];
       for (const { network, index, suffix } of named) {
         for (const each of name.endsWith(suffix) ? [name.slice(0, -suffix.length), name] : [name]) {
-          services.push(...index.serviceAnswers(network.id, each));
+          services.push(...serviceAnswers(owner, index, network.id, each));
           const found = index.endpointAnswer(network.id, each);
           endpoints.push({
             ...found,
@@ -81,6 +83,30 @@ export function makeZone(owner: ZoneOwner, ...indexes: readonly NameIndex[]): Zo
       return undefined;
     },
   };
+}
+
+// A program may listen on its own name, and its health check may call that before the task is in rotation.
+function serviceAnswers(
+  owner: ZoneOwner,
+  index: NameIndex,
+  networkId: string,
+  name: string,
+): readonly ServiceAnswer[] {
+  const answers = index.serviceAnswers(networkId, name);
+  const { directServiceId, attachments, stack = "" } = owner;
+  if (directServiceId === undefined || name.startsWith("tasks.")) return answers;
+  // Compose calls the first container of a service PROJECT-SERVICE-1.
+  if (answers.length === 0 && name.startsWith(`${stack}-`) && name.endsWith("-1")) {
+    return serviceAnswers(owner, index, networkId, `${stack}_${name.slice(stack.length + 1, -2)}`);
+  }
+  const isOwn = ({ service }: ServiceAnswer) => service.id === directServiceId;
+  const own = attachments.find((one) => one.networkId === networkId)?.address;
+  return answers.map((answer) => {
+    if (!isOwn(answer) || !own) return answer;
+    const serving = index.serviceAnswers(networkId, `tasks.${name}`).find(isOwn)?.addresses ?? [];
+    const addresses = serving.includes(addressOf(own)) ? serving : [addressOf(own)];
+    return { ...answer, addresses, volatile: true };
+  });
 }
 
 // Whoever deploys a stack chooses its aliases and hostnames freely. Outside that stack, real names therefore hide them.

@@ -15,7 +15,8 @@ const containerSpecFields = table({
   ...each("Image Command Args Hostname Env Dir User Groups Init TTY OpenStdin ReadOnly", free),
   ...each("StopSignal StopGracePeriod Hosts Sysctls CapabilityDrop", free),
   Labels: applied("`io.skep.*` hold devices and further privileges", {
-    deployers: "of `io.skep.*` only `io.skep.shm-size`; not the name of another stack",
+    deployers:
+      "of `io.skep.*` only those that give nothing of the host; not the name of another stack",
   }),
   CapabilityAdd: applied("", { deployers: "the default capabilities" }),
   OomScoreAdj: applied("", { deployers: "from 0" }),

@@ -4,12 +4,12 @@ import type { NodeJson } from "../../rest/wire/node.ts";
 import type { RouteListJson } from "../../rest/wire/route.ts";
 import { makePlan } from "../compose/deploy/make-plan.ts";
 import { type BuiltImage, resolveChoices } from "../compose/deploy/resolve-images.ts";
-import { readModel } from "../compose/read-files.ts";
 import { type BuildFlags, buildImages } from "../deploy/build-images.ts";
 import { printCluster } from "../deploy/first-deploy.ts";
 import { gitCommitOf } from "../deploy/git-commit.ts";
 import { pruneOf } from "../deploy/locate-project.ts";
 import { openProject, type ProjectFlags, withProjectFlags } from "../deploy/project.ts";
+import { readUp, type UpFlags, withUpFlags } from "../deploy/read-up.ts";
 import { checkNoneUnderWay, createRelease, listReleases } from "../deploy/release-calls.ts";
 import { releaseContent } from "../deploy/release-request.ts";
 import { parseChoice } from "../input/values.ts";
@@ -17,7 +17,7 @@ import { patiently } from "../patiently.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
 import { carryOut, type ReleaseFlags, timeoutOf, withReleaseFlags } from "./stack-releases.ts";
 
-interface DeployFlags extends ReleaseFlags, BuildFlags, ProjectFlags {
+interface DeployFlags extends ReleaseFlags, BuildFlags, ProjectFlags, UpFlags {
   readonly composeFile?: readonly string[];
   readonly resolveImage: string;
   readonly withRegistryAuth?: boolean;
@@ -26,7 +26,7 @@ interface DeployFlags extends ReleaseFlags, BuildFlags, ProjectFlags {
 /** Adds `skep deploy`. */
 export function addDeployCommand(program: Command, open: OpenSession): void {
   withReleaseFlags(
-    withProjectFlags(program.command("deploy"))
+    withUpFlags(withProjectFlags(program.command("deploy")))
       .description("Build and deploy the project in this folder, and go back if that fails")
       .option("-c, --compose-file <file>", "the same as --file", collect)
       .option("--no-cache", "run all steps of the builds again")
@@ -48,7 +48,8 @@ async function deploy(session: Session, flags: DeployFlags): Promise<void> {
     file: [...(flags.file ?? []), ...(flags.composeFile ?? [])],
   });
   const { stack, folder, sources, unreadOverride } = project;
-  const { model, warnings } = readModel(project, "up");
+  const { model, warnings, lines, untouched } = await readUp(session, project, flags);
+  for (const line of flags.quiet ? [] : lines) session.print(line);
   for (const warning of warnings) session.warn(warning);
   if (unreadOverride)
     session.warn(
@@ -70,6 +71,7 @@ async function deploy(session: Session, flags: DeployFlags): Promise<void> {
     GitCommit: await commit,
     Files: sources.map(({ file }) => (file === "-" ? file : relative(folder, file))),
     Prune: pruneOf(flags, project.setting),
+    Untouched: untouched,
     Timeout,
   };
   if (session.interrupted.aborted) throw new Error("interrupted: nothing was deployed");

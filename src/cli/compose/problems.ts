@@ -21,7 +21,7 @@ function locationText({ file, line, column }: SourceLocation): string {
 /** Collects errors and warnings, so that all of them are reported together. */
 export class Problems {
   readonly #errors: Problem[] = [];
-  readonly #warnings: Problem[] = [];
+  #warnings: Problem[] = [];
 
   error(location: SourceLocation, message: string): void {
     this.#errors.push({ location, message });
@@ -29,6 +29,15 @@ export class Problems {
 
   warn(location: SourceLocation, message: string): void {
     this.#warnings.push({ location, message });
+  }
+
+  /** Forgets the warnings about values that do not count, and those that repeat an earlier one in another place. */
+  dropWarningsAt(locations: ReadonlySet<SourceLocation>): void {
+    const seen = new Set<string>();
+    this.#warnings = this.#warnings.filter(
+      ({ location, message }) =>
+        !locations.has(location) && !seen.has(message) && seen.add(message),
+    );
   }
 
   /** Sorted by file and line, without duplicates. An alias can repeat a problem. */

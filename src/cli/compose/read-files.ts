@@ -8,10 +8,13 @@ import { problemLine } from "./problems.ts";
 import { readStack } from "./read-stack.ts";
 import type { Purpose } from "./schema/check-project.ts";
 import type { StackModel } from "./stack-model.ts";
+import type { UpContext } from "./up/draft.ts";
 
 /** The texts of compose files on this machine. */
 export interface ComposeFiles extends Pick<Files, "envFiles"> {
   readonly sources: readonly ComposeSource[];
+  /** For the purpose "up". */
+  readonly context?: UpContext;
   /** Where relative paths start. */
   readonly folder: string;
   /** Variables that come before those of the environment. */
@@ -41,11 +44,18 @@ export async function readComposeFiles(values: readonly string[] = []): Promise<
 
 /** Like `readStack`, with the environment and the files of this machine. */
 export function parseFiles(
-  { sources, folder, envFiles, variables }: ComposeFiles,
+  { sources, folder, envFiles, variables, context }: ComposeFiles,
   purpose: Purpose,
 ): ReturnType<typeof readStack> {
   const values = new Map(Object.entries({ ...process.env, ...variables }));
-  return readStack(sources, folder, (name) => values.get(name), { envFiles, readBytes }, purpose);
+  return readStack(
+    sources,
+    folder,
+    (name) => values.get(name),
+    { envFiles, readBytes },
+    purpose,
+    context,
+  );
 }
 
 /** Throws all errors of the files together, each with its source location. */

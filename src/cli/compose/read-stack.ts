@@ -12,6 +12,9 @@ import type { BuildFields } from "./schema/decode-service.ts";
 import { dependenciesOf, inDeployOrder } from "./schema/dependencies.ts";
 import { decodeProject, locationOf, type Project, type ProjectService } from "./schema/project.ts";
 import type { StackFile, StackModel } from "./stack-model.ts";
+import type { Surroundings } from "./up/container.ts";
+import { noContext, type UpContext } from "./up/draft.ts";
+import { decodeUpProject, finishUpModel } from "./up/up-project.ts";
 
 /** Access to files. */
 export interface StackFiles extends Pick<Files, "envFiles"> {
@@ -29,17 +32,28 @@ export function readStack(
   environment: Variables,
   files: StackFiles,
   purpose: Purpose = "deploy",
+  context: UpContext = noContext,
 ): { readonly model: StackModel; readonly problems: Problems; readonly variables: Variables } {
   const problems = new Problems();
   const texts = { read: (path: string) => textOf(files, path), envFiles: files.envFiles };
-  const { tree, variables } = loadTree(sources, folder, environment, texts, problems);
-  const project = decodeProject(tree, problems, purpose === "build" || purpose === "up");
+  const { tree, variables } = loadTree(
+    sources,
+    folder,
+    environment,
+    texts,
+    problems,
+    purpose === "up",
+  );
+  const reader = new ContentReader(variables, files, problems);
+  const { project, up } =
+    purpose === "up"
+      ? decodeUpProject(tree, context, reader.surroundings(), problems)
+      : { project: decodeProject(tree, problems, purpose === "build"), up: undefined };
   if (problems.errors.length === 0) checkProject(project, problems, tree.location, purpose);
   checkObjects(project, tree, problems);
-  const reader = new ContentReader(variables, files, problems);
   const model: StackModel = {
     ...defined({ version: project.version, name: project.name }),
-    ...(purpose === "up" && { isUp: true }),
+    ...(up && { isUp: true, up }),
     services: inDeployOrder(project).map((service) => ({
       ...reader.service(service, project),
       ...defined({ build: buildOf(service, folder, variables) }),
@@ -49,7 +63,7 @@ export function readStack(
     secrets: reader.contents("secret", named(project.secrets), project),
     configs: reader.contents("config", named(project.configs), project),
   };
-  return { model, problems, variables };
+  return { model: up ? finishUpModel(model, context) : model, problems, variables };
 }
 
 // An argument without a value takes that of the environment, or else is left to the Dockerfile.
@@ -75,6 +89,20 @@ class ContentReader {
     this.#environment = environment;
     this.#files = files;
     this.#problems = problems;
+  }
+
+  surroundings(): Surroundings {
+    return {
+      variables: this.#environment,
+      exists: (path) => this.#files.readBytes(path) !== undefined,
+      assignments: (path) => {
+        const text = textOf(this.#files, path);
+        if (text === undefined) return undefined;
+        return Object.fromEntries(
+          this.#dotenv(text, path).map(([name, value = ""]) => [name, value]),
+        );
+      },
+    };
   }
 
   // The service's `environment` takes precedence over env files. Names without a value get the client's value.

@@ -27,12 +27,34 @@ export interface StackFile {
   readonly data?: Buffer;
 }
 
+/** What `skep deploy` knows of a service besides its fields. */
+export interface UpService {
+  /** Whether it keeps the meaning of `docker stack deploy`, with which it runs. */
+  readonly isEarlier: boolean;
+  /** The keys that have no effect for that reason. */
+  readonly heldKeys: readonly string[];
+  /** Its dependencies with `restart: true`. */
+  readonly restartsWith: readonly string[];
+  /** What `pull_policy` leaves of `--resolve-image always`. */
+  readonly resolveImage: "always" | "changed" | "never";
+}
+
+/** Services are listed by their keys in the file. */
+export interface UpFacts {
+  readonly services: ReadonlyMap<string, UpService>;
+  /** The profiles of each service that is left out. */
+  readonly inactive: ReadonlyMap<string, readonly string[]>;
+  /** All that the files name. */
+  readonly profiles: ReadonlySet<string>;
+}
+
 /** The checked content of the compose files. Services are in the order of deployment. */
 export interface StackModel {
   readonly version?: string;
   readonly name?: string;
   /** Set if the files have the meaning of `docker compose up`, and not that of `docker stack deploy`. */
   readonly isUp?: true;
+  readonly up?: UpFacts;
   readonly services: readonly StackService[];
   readonly networks: Readonly<Record<string, NetworkFields>>;
   readonly volumes: Readonly<Record<string, StackVolumeFields>>;

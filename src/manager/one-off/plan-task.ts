@@ -8,6 +8,7 @@ import type { TaskSpecInput } from "../../gen/skep/TaskSpec.ts";
 import { requireFeature } from "../../model/features/availability.ts";
 import { isServing } from "../../model/networks/endpoint-assignments.ts";
 import { desiredReplicas, isGlobal, isGlobalJob } from "../../model/service-mode.ts";
+import { confinedOptionLabels } from "../../model/task-options.ts";
 import { checkContainer } from "../../model/validate/container.ts";
 import { namedVolumesOf } from "../../model/volumes/task-volumes.ts";
 import { dataVolumesOf } from "../../model/volumes/tracking.ts";
@@ -107,7 +108,9 @@ function specOf(like: Task, command: ExecCommand, hasNode: boolean): TaskSpecInp
     ...own,
     // Proxies that read the labels of containers must not find it.
     labels: Object.fromEntries(
-      Object.entries(own.labels).filter(([key]) => /^(skep|com\.docker\.stack)\./.test(key)),
+      Object.entries(own.labels).filter(
+        ([key]) => /^(skep|com\.docker\.stack)\./.test(key) || confinedOptionLabels.includes(key),
+      ),
     ),
     command: entrypoint.length > 0 ? entrypoint : own.command,
     args: command.args.length + entrypoint.length > 0 ? command.args : own.args,

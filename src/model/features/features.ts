@@ -16,6 +16,7 @@ import { isOverlay } from "../networks/network-drivers.ts";
 import { hasBoundPorts } from "../networks/service-ports.ts";
 import { usedPrivilegeKeys } from "../privileges/task-privileges.ts";
 import { routesOf } from "../routes/service-routes.ts";
+import { hasOptions } from "../task-options.ts";
 import { policyLabel } from "../volumes/volume-policy.ts";
 
 type Labels = Readonly<Record<string, string>>;
@@ -123,6 +124,11 @@ const rows = {
   routes: { title: "routes", since: "0.3.0", task: (_, labels) => routesOf(labels).length > 0 },
   releases: { title: "releases of stacks", since: "0.3.0", table: "release" },
   restores: { title: "verified backups and restores into other volumes", since: "0.4.0" },
+  "container-options": {
+    title: "network_mode none, hooks, cpu_shares and other options of Compose",
+    since: "0.4.0",
+    task: hasOptions,
+  },
   "stop-delay": {
     title: "--stop-delay",
     since: "0.3.0",

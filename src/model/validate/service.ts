@@ -9,6 +9,7 @@ import { usesHostNetwork } from "../networks/host-network.ts";
 import { checkRebalance } from "../rebalance-label.ts";
 import { checkRoutes } from "../routes/service-routes.ts";
 import { serviceModeOf } from "../service-mode.ts";
+import { checkOptions } from "../task-options.ts";
 import { checkDnsName } from "./annotations.ts";
 import { checkInteger, checkSize, firstDuplicate, invalid } from "./common-checks.ts";
 import { checkContainer } from "./container.ts";
@@ -45,6 +46,7 @@ export function validateServiceSpec(spec: ServiceSpec, whole?: Budget): void {
   checkUpdateConfig("rollback", spec.rollback);
   checkEndpoint(spec.endpoint);
   if (usesHostNetwork(task)) checkHostNetwork(spec);
+  checkOptions(spec);
   checkSchedule(spec);
   checkRebalance(spec);
   checkAutoscale(spec);

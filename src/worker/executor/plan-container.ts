@@ -1,4 +1,5 @@
 import { must } from "../../base/assert.ts";
+import { hasNoNetwork } from "../../base/compose-labels.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { Config } from "../../gen/skep/Config.ts";
 import type { ContainerSpec as TaskContainerSpec } from "../../gen/skep/ContainerSpec.ts";
@@ -18,9 +19,11 @@ import {
 } from "../../model/placeholder.ts";
 import { placeholderContext } from "../../model/placeholder-context.ts";
 import { containerIdOf, taskName } from "../../model/task-name.ts";
+import { optionOf } from "../../model/task-options.ts";
 import type { ContainerSpec, MountSpec } from "../../runtime/container-spec.ts";
 import { type HostNames, hostsFile, resolvConfFile } from "./name-files.ts";
 import { planFiles } from "./plan-files.ts";
+import { withOptions } from "./plan-options.ts";
 import { planPrivileges } from "./plan-privileges.ts";
 
 export interface PlanContainerInput {
@@ -29,7 +32,7 @@ export interface PlanContainerInput {
   readonly node: NodeDescription;
   readonly image: ImageConfig;
   readonly layerPaths: readonly string[];
-  /** Undefined for a task that uses the host's network. */
+  /** Undefined for a task that uses the host's network, or none. */
   readonly networkNamespacePath: string | undefined;
   /** The prepared mounts of the task (see `taskMounts`). */
   readonly mounts: readonly MountSpec[];
@@ -50,7 +53,10 @@ export function planContainer(input: PlanContainerInput): ContainerSpec {
   const context = placeholderContext(task, input.nodeId, input.node);
   const id = containerIdOf(task.id);
   const logDriver = task.spec?.logDriver ?? task.logDriver;
-  const defaultHostname = usesHostNetwork(task.spec) ? input.node.hostname : id.slice(0, 12);
+  const defaultHostname =
+    usesHostNetwork(task.spec) || optionOf(task.spec, "uts")
+      ? input.node.hostname
+      : id.slice(0, 12);
   const hostname =
     spec.hostname === ""
       ? defaultHostname
@@ -61,11 +67,11 @@ export function planContainer(input: PlanContainerInput): ContainerSpec {
   ];
   const ofSecrets = planFiles({ ...input, spec, context, env });
   const { secretEnv = {} } = ofSecrets;
-  return {
+  return withOptions(task, {
     id,
     name: taskName(task),
     layerPaths: input.layerPaths,
-    args: commandOf(spec, image),
+    args: commandOf(spec, optionOf(task.spec, "entrypoint") ? { ...image, entrypoint: [] } : image),
     env: env.filter((text) => !Object.hasOwn(secretEnv, text.slice(0, text.indexOf("=")))),
     ...(task.spec?.oneOff && { isIdle: true }),
     cwd: spec.dir || image.workingDir || "/",
@@ -85,7 +91,7 @@ export function planContainer(input: PlanContainerInput): ContainerSpec {
     ulimits: spec.ulimits,
     ...(spec.oomScoreAdj === 0 ? {} : { oomScoreAdj: spec.oomScoreAdj }),
     ...(input.networkNamespacePath === undefined
-      ? { hostNetwork: true }
+      ? { hostNetwork: !hasNoNetwork(spec.labels) }
       : { networkNamespacePath: input.networkNamespacePath }),
     etcFiles: {
       hosts: hostsFile(task, hostname, input.host),
@@ -96,7 +102,7 @@ export function planContainer(input: PlanContainerInput): ContainerSpec {
     stopSignal: spec.stopSignal || image.stopSignal || "SIGTERM",
     stopGraceMs: stopGracePeriodMs(spec),
     log: { driver: logDriver?.name ?? "", options: logDriver?.options ?? {}, image: spec.image },
-  };
+  });
 }
 
 /**

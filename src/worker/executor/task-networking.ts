@@ -1,5 +1,6 @@
 import type { Clock } from "../../base/clock.ts";
 import { sleep } from "../../base/clock.ts";
+import { composeServiceLabel } from "../../base/compose-labels.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { localNames } from "../../dns/local-names.ts";
 import { NameIndex } from "../../dns/name-index.ts";
@@ -192,9 +193,16 @@ export class TaskNetworking {
     const ownNames = [containerId.slice(0, 12), taskName(task)];
     const stack = task.serviceAnnotations?.labels[stackLabel] ?? "";
     const dnsOptions = task.spec?.container?.dns?.options ?? [];
+    const isOfCompose = task.spec?.container?.labels[composeServiceLabel] !== undefined;
     // Resolvers cache answers as long as they get the same zone object, so a change needs a new one.
     const zone = makeZone(
-      { attachments, ownNames, stack, dnsOptions },
+      {
+        attachments,
+        ownNames,
+        stack,
+        dnsOptions,
+        ...(isOfCompose && { directServiceId: task.serviceId }),
+      },
       this.#names,
       ...this.#neighbours(task),
     );

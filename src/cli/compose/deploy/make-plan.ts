@@ -1,8 +1,10 @@
 import { withholdPrivileges } from "../../privileges/withhold.ts";
 import type { Session } from "../../session.ts";
+import { fittedKey, scopedName } from "../names.ts";
 import type { FileIds } from "../specs/stack-container.ts";
 import { serviceSpecOf } from "../specs/stack-service.ts";
 import type { StackModel } from "../stack-model.ts";
+import { withUpSteps } from "../up/present-services.ts";
 import { warnOfMissingVolumes } from "./external-volumes.ts";
 import { withFailedJobs } from "./jobs.ts";
 import { missingExternals, planStack, type StackPlan } from "./plan-stack.ts";
@@ -24,8 +26,16 @@ export async function makePlan(
   const ids = fileIds(state);
   const specs = model.services.map((service) => serviceSpecOf(stack, service, model, ids));
   const withheld = await withholdPrivileges(session.client, specs);
-  const resolved = await resolveImages(session, specs, state.services, resolveImage, built);
-  const plan = planStack(stack, model, resolved, state);
+  const policies = new Map(
+    [...(model.up?.services ?? [])].map(([key, service]) => [
+      scopedName(stack, fittedKey(stack, key)),
+      service.resolveImage,
+    ]),
+  );
+  const when = ({ Name }: { Name: string }) =>
+    (resolveImage === "always" && policies.get(Name)) || resolveImage;
+  const resolved = await resolveImages(session, specs, state.services, when, built);
+  const plan = withUpSteps(stack, model, planStack(stack, model, resolved, state));
   return await withFailedJobs(session, { ...plan, warnings: [...plan.warnings, ...withheld] });
 }
 

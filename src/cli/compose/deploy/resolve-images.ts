@@ -27,7 +27,7 @@ export async function resolveImages(
   session: Session,
   specs: readonly ServiceSpecJson[],
   services: readonly ServiceJson[],
-  when: ResolveImage,
+  choice: ResolveImage | ((spec: ServiceSpecJson) => ResolveImage),
   built: ReadonlyMap<string, BuiltImage> = new Map(),
 ): Promise<ServiceSpecJson[]> {
   const resolved: ServiceSpecJson[] = [];
@@ -42,6 +42,7 @@ export async function resolveImages(
       resolved.push(own.id === "" ? spec : withDigest(spec, own.id, platforms));
       continue;
     }
+    const when = typeof choice === "string" ? choice : choice(spec);
     const isSame = current !== undefined && current.Labels[imageLabel] === image;
     if (when === "never" || (when === "changed" && isSame)) {
       resolved.push(isSame ? withImageOf(spec, current) : spec);

@@ -39,8 +39,9 @@ export function loadTree(
   environment: Variables,
   files: Files,
   problems: Problems,
+  isUp = false,
 ): { readonly tree: MapTree; readonly variables: Variables } {
-  const loader = new Loader(files, problems);
+  const loader = new Loader(files, problems, isUp);
   const variables = files.envFiles
     ? envVariables(files.envFiles, environment, problems)
     : loader.dotenv(join(folder, ".env"), environment, undefined);
@@ -76,9 +77,12 @@ class Loader {
   readonly #files: Files;
   readonly #problems: Problems;
   readonly #parsed = new Map<string, MapTree | undefined>();
+  /** Whether the files have the meaning of `docker compose up`. */
+  readonly #isUp: boolean;
   #included = 0;
 
-  constructor(files: Files, problems: Problems) {
+  constructor(files: Files, problems: Problems, isUp: boolean) {
+    this.#isUp = isUp;
     this.#files = files;
     this.#problems = problems;
   }
@@ -120,7 +124,7 @@ class Loader {
     const key = `${file}\n${folder}\n${text}`;
     if (!this.#parsed.has(key)) {
       const tree = this.#bounded(parseFile(text, file, this.#problems));
-      const filled = tree && interpolate(tree, variables, this.#problems);
+      const filled = tree && interpolate(tree, variables, this.#problems, this.#isUp);
       this.#parsed.set(key, filled && toLongForms(filled, folder, this.#problems));
     }
     return this.#parsed.get(key);
@@ -178,10 +182,7 @@ class Loader {
     const folderTree = child(item, "project_directory");
     const folder =
       folderTree === undefined ? dirname(first) : absolute(source.folder, textOf(folderTree) ?? "");
-    let variables = this.dotenv(join(folder, ".env"), source.variables, undefined);
-    for (const { text: path, location } of textsOf(child(item, "env_file"))) {
-      variables = this.dotenv(absolute(source.folder, path), variables, location);
-    }
+    const variables = this.#includedVariables(item, source, folder);
     for (const { text: path, location } of paths) {
       const file = absolute(source.folder, path);
       this.#included += 1;
@@ -201,8 +202,28 @@ class Loader {
     return merged;
   }
 
+  // For Compose, named env files take the place of `.env`, and the last one takes precedence.
+  #includedVariables(item: Tree, source: OpenedFile, folder: string): Variables {
+    const named = textsOf(child(item, "env_file")).map(({ text, location }) => ({
+      file: absolute(source.folder, text),
+      location,
+    }));
+    if (this.#isUp && named.length > 0) {
+      const texts = named.map(({ file, location }) => ({
+        file,
+        text: this.#read(file, location) ?? "",
+      }));
+      return envVariables(texts, source.variables, this.#problems);
+    }
+    let variables = this.dotenv(join(folder, ".env"), source.variables, undefined);
+    for (const { file, location } of named) variables = this.dotenv(file, variables, location);
+    return variables;
+  }
+
   // Objects of an included file cannot be redefined by the including file (Compose specification, "Include").
+  // Compose itself merges them, and files rely on that for the networks that they share.
   #checkNoDuplicates(before: MapTree, after: MapTree): void {
+    if (this.#isUp) return;
     for (const section of objectSections) {
       const included = child(before, section);
       const including = child(after, section);

@@ -59,6 +59,10 @@ class LongForms {
     const emptyValue: Change = (item) => scalar("", item.location);
     const noValue: Change = (item) => scalar(null, item.location);
     const noFields: Change = (item) => map({}, item.location);
+    const hooks: Change = (value) =>
+      eachItem(value, (item) => [
+        changed(item, { environment: (pairs) => this.#pairs(pairs, noValue) }),
+      ]);
     return changed(tree, {
       build: (value) =>
         changed(this.#build(toMap(value, "context")), {
@@ -75,6 +79,12 @@ class LongForms {
       depends_on: (value) => namesToMap(value, noFields),
       env_file: (value) =>
         eachItem(toList(value), (item) => [this.#pathOf(toMap(item, "path"), "path")]),
+      label_file: (value) =>
+        eachItem(toList(value), (item) => [
+          child(this.#pathOf(toMap(item, "path"), "path"), "path") ?? item,
+        ]),
+      post_start: hooks,
+      pre_stop: hooks,
       dns: toList,
       dns_search: toList,
       tmpfs: toList,

@@ -32,17 +32,22 @@ export function substitute(
   text: string,
   variables: Variables,
   onUnset: OnUnset = () => "",
+  keepsLoneDollars = false,
 ): string {
-  return text.includes("$") ? new Substitution(text, variables, onUnset).all() : text;
+  return text.includes("$")
+    ? new Substitution(text, variables, onUnset, keepsLoneDollars).all()
+    : text;
 }
 
 class Substitution {
   readonly #text: string;
   readonly #variables: Variables;
   readonly #onUnset: OnUnset;
+  readonly #keepsLoneDollars: boolean;
   #offset = 0;
 
-  constructor(text: string, variables: Variables, onUnset: OnUnset) {
+  constructor(text: string, variables: Variables, onUnset: OnUnset, keepsLoneDollars: boolean) {
+    this.#keepsLoneDollars = keepsLoneDollars;
     this.#text = text;
     this.#variables = variables;
     this.#onUnset = onUnset;
@@ -76,6 +81,11 @@ class Substitution {
     if (plain !== null) {
       this.#offset += plain[0].length;
       return this.#value(plain[1] ?? "", plain[0], isUsed, depth > 0);
+    }
+    // Compose takes "^a$" and "$(date)" literally.
+    if (this.#keepsLoneDollars && this.#text.charAt(this.#offset + 1) !== "{") {
+      this.#offset += 1;
+      return "$";
     }
     const braced = this.#match(/\$\{([A-Za-z_]\w*)(:?[-?+]|\})/y);
     if (braced === null || depth > depthMax) {

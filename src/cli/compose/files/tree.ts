@@ -85,6 +85,18 @@ export function withChild(tree: MapTree, key: string, value: Tree | undefined): 
   return { ...tree, entries };
 }
 
+/** Returns a copy of the map without these keys. */
+export function withoutKeys(tree: MapTree, keys: Iterable<string>): MapTree {
+  const entries = new Map(tree.entries);
+  for (const key of keys) entries.delete(key);
+  return { ...tree, entries };
+}
+
+/** The items of a list; none for any other value. */
+export function itemsOf(tree: Tree | undefined): readonly Tree[] {
+  return tree?.kind === "list" ? tree.items : [];
+}
+
 /** The type of a value for error messages: "map", "list", "number" and so on. */
 export function kindName(tree: Tree): string {
   if (tree.kind !== "scalar") return tree.kind;

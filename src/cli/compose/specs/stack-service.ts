@@ -1,3 +1,4 @@
+import { hasNoNetwork } from "../../../base/compose-labels.ts";
 import { defined } from "../../../base/defined.ts";
 import type {
   NetworkAttachmentConfigJson,
@@ -130,6 +131,7 @@ function attachments(
   { name, fields }: StackService,
   { networks }: StackModel,
 ): NetworkAttachmentConfigJson[] {
+  if (hasNoNetwork(fields.labels)) return [];
   const attached = fields.networks ?? {};
   const wanted = Object.keys(attached).length === 0 ? { default: null } : attached;
   return Object.entries(wanted)

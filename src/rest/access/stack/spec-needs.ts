@@ -12,6 +12,7 @@ import { defaultVxlanPort, workerImagePort } from "../../../model/defaults.ts";
 import { defaultWireguardPort } from "../../../model/networks/encrypted-network.ts";
 import { hostNetwork } from "../../../model/networks/host-network.ts";
 import { adminPrivilegeKeys } from "../../../model/privileges/task-privileges.ts";
+import { confinedOptionLabels } from "../../../model/task-options.ts";
 import { stackLabel } from "../../../model/validate/annotations.ts";
 import { serviceSpecJson } from "../../translate/services/service-spec.ts";
 import type { Need } from "../refusal.ts";
@@ -66,6 +67,7 @@ function* valueNeeds(spec: ServiceSpec, names: StackNames): Iterable<Need> {
   if (!container) return;
   for (const key of adminPrivilegeKeys(container)) yield admin(`set ${key}`);
   const { [privilegeLabels.shm_size]: _likeTmpfs, ...labels } = container.labels;
+  for (const label of confinedOptionLabels) delete labels[label];
   yield* labelNeeds("containers", labels);
   for (const name of container.capabilityAdd) {
     // Hardened services drop all capabilities, and add some of the default ones again.

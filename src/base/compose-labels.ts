@@ -1,0 +1,36 @@
+/**
+ * Compose's container label for the key of a service. `skep deploy` sets it on the services to which it gives Compose's
+ * meaning. In their tasks, the service's own name leads to tasks and not to the virtual IP.
+ */
+export const composeServiceLabel = "com.docker.compose.service";
+
+/** The container labels for options that Docker's API has only for standalone containers, by their compose keys. */
+export const optionLabels = {
+  cpu_shares: "io.skep.cpu-shares",
+  cpuset: "io.skep.cpuset",
+  mem_reservation: "io.skep.memory-reservation",
+  memswap_limit: "io.skep.memory-swap",
+  mem_swappiness: "io.skep.memory-swappiness",
+  network_mode: "io.skep.network",
+  entrypoint: "io.skep.entrypoint",
+  post_start: "io.skep.post-start",
+  pre_stop: "io.skep.pre-stop",
+  ipc: "io.skep.ipc",
+  uts: "io.skep.uts",
+  cgroup: "io.skep.cgroupns",
+} as const;
+
+export type OptionKey = keyof typeof optionLabels;
+
+/** A command that runs in a container after its start or before its stop. Their labels have a list of these as JSON. */
+export interface Hook {
+  readonly args: readonly string[];
+  readonly env: readonly string[];
+  readonly user: string;
+  readonly cwd: string;
+}
+
+/** Whether a container with these labels has only a loopback interface. */
+export function hasNoNetwork(labels: Readonly<Record<string, string>> | undefined): boolean {
+  return labels?.[optionLabels.network_mode] === "none";
+}

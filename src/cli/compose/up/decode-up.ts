@@ -1,0 +1,68 @@
+import { hookKeys, upKeys } from "../../../fields/compose-up-keys.ts";
+import { textOf } from "../files/tree.ts";
+import {
+  anyText,
+  bytes,
+  choice,
+  command,
+  cpus,
+  type Decoded,
+  decoder,
+  flag,
+  integer,
+  list,
+  mapOf,
+  nonEmptyText,
+  record,
+  text,
+  textOrNumber,
+} from "../schema/decode.ts";
+
+const bytesOrUnlimited = decoder("a size such as 512m, or -1", (tree, path, problems) =>
+  textOf(tree) === "-1" ? -1 : bytes(tree, path, problems),
+);
+
+const hooks = list(
+  record(
+    { command, user: textOrNumber, working_dir: text, environment: mapOf(anyText, null) },
+    hookKeys,
+  ),
+);
+
+export const profileNames = list(textOrNumber);
+
+/** Decodes the keys of a service that only `skep deploy` applies. */
+export const upService = record(
+  {
+    cgroup: choice("host", "private"),
+    container_name: textOrNumber,
+    cpu_period: integer(0, 1_000_000),
+    cpu_quota: integer(-1),
+    cpu_shares: integer(0, 262_144),
+    cpus,
+    cpuset: textOrNumber,
+    domainname: text,
+    external_links: list(nonEmptyText),
+    ipc: text,
+    label_file: list(nonEmptyText),
+    links: list(nonEmptyText),
+    mem_limit: bytesOrUnlimited,
+    mem_reservation: bytes,
+    mem_swappiness: integer(-1, 100),
+    memswap_limit: bytesOrUnlimited,
+    network_mode: text,
+    pids_limit: integer(-1),
+    platform: text,
+    post_start: hooks,
+    pre_stop: hooks,
+    profiles: profileNames,
+    pull_policy: text,
+    scale: integer(),
+    use_api_socket: flag,
+    uts: choice("host"),
+    volumes_from: list(nonEmptyText),
+  },
+  upKeys,
+);
+
+export type UpFields = Decoded<typeof upService>;

@@ -1,0 +1,105 @@
+import { composeServiceLabel, type OptionKey, optionLabels } from "../../../base/compose-labels.ts";
+import type { ServiceSpecJson } from "../../../rest/wire/service.ts";
+import { fittedKey, scopedName } from "../names.ts";
+import type { Problems } from "../problems.ts";
+import type { ServiceFields } from "../schema/decode-service.ts";
+import { locationOf, type ProjectService } from "../schema/project.ts";
+import type { UpFields } from "./decode-up.ts";
+
+/** What the meaning of a file depends on besides its text. */
+export interface UpContext {
+  readonly stack: string;
+  readonly profiles: readonly string[];
+  /** The services that the command names. They are active whatever their profiles are. */
+  readonly named: readonly string[];
+  /** The stack's services in the cluster. */
+  readonly present: readonly ServiceSpecJson[];
+  /** The user's word that these get Compose's meaning too. */
+  readonly convertsAll: boolean;
+  /** Empty if the user may not list them. */
+  readonly nodes: readonly { readonly hostname: string; readonly architecture: string }[];
+}
+
+/** The context of a first deploy, on a cluster of which nothing is known. */
+export const noContext: UpContext = {
+  stack: "",
+  profiles: [],
+  named: [],
+  present: [],
+  convertsAll: false,
+  nodes: [],
+};
+
+/** The spec that the cluster has for the service with this key. */
+export function presentSpec(
+  { stack, present }: UpContext,
+  key: string,
+): ServiceSpecJson | undefined {
+  const name = scopedName(stack, fittedKey(stack, key));
+  return present.find(({ Name }) => Name === name);
+}
+
+export function hasComposeMeaning({ TaskTemplate }: ServiceSpecJson): boolean {
+  return TaskTemplate.ContainerSpec?.Labels?.[composeServiceLabel] !== undefined;
+}
+
+/** A service while Compose's keys in `up` are rewritten into its `fields`. */
+export class Draft {
+  readonly service: ProjectService;
+  readonly name: string;
+  readonly fields: ServiceFields;
+  readonly up: UpFields;
+  readonly present: ServiceSpecJson | undefined;
+  /** Whether it runs with the meaning of `docker stack deploy`, and must stay what it is. */
+  readonly isEarlier: boolean;
+  /** The keys that are not applied for that reason. */
+  readonly heldKeys = new Set<string>();
+  readonly #problems: Problems;
+
+  constructor(service: ProjectService, up: UpFields, context: UpContext, problems: Problems) {
+    this.service = service;
+    this.name = service.name;
+    this.fields = service.fields;
+    this.up = up;
+    this.present = presentSpec(context, service.name);
+    this.isEarlier =
+      this.present !== undefined && !hasComposeMeaning(this.present) && !context.convertsAll;
+    this.#problems = problems;
+  }
+
+  /** Whether a key that `docker stack deploy` ignores may take effect. If not, the user is told. */
+  takes(key: string): boolean {
+    if (this.isEarlier) this.heldKeys.add(key);
+    return !this.isEarlier;
+  }
+
+  setOption(key: OptionKey, value: string | number): void {
+    this.fields.labels = { ...this.fields.labels, [optionLabels[key]]: String(value) };
+  }
+
+  setDeploy(values: NonNullable<ServiceFields["deploy"]>): void {
+    this.fields.deploy = { ...this.fields.deploy, ...values };
+  }
+
+  dependOn(name: string): void {
+    this.fields.depends_on = { [name]: {}, ...this.fields.depends_on };
+  }
+
+  error(key: string, text: string): void {
+    this.#problems.error(locationOf(this.service, key), `services.${this.name}.${key}: ${text}`);
+  }
+
+  warn(key: string, text: string): void {
+    this.#problems.warn(locationOf(this.service, key), `services.${this.name}.${key}: ${text}`);
+  }
+
+  /** Reports what cannot work on a cluster. That does not stop a service that has run in spite of it. */
+  refuse(key: string, text: string): void {
+    if (!this.isEarlier) {
+      this.error(key, text);
+      return;
+    }
+    this.heldKeys.add(key);
+    this.warn(key, text);
+  }
+}

@@ -1,0 +1,118 @@
+import type { NetworkFields } from "../schema/decode-objects.ts";
+import type { Draft } from "./draft.ts";
+
+type Networks = Record<string, NetworkFields>;
+
+const bridgeOption = "com.docker.network.bridge.";
+
+/** Gives the services their networks and further names, and returns the networks of the stack. */
+export function rewriteNetworks(drafts: readonly Draft[], written: Readonly<Networks>): Networks {
+  const networks = Object.fromEntries(
+    Object.entries(written).map(([key, one]) => [key, asOverlay(one)]),
+  );
+  for (const draft of drafts) {
+    setMode(draft, networks);
+    applyBridgeOptions(draft, written);
+    const { container_name: name = draft.name, external_links: links = [] } = draft.up;
+    if (name !== draft.name && draft.takes("container_name"))
+      addAlias(draft, name, networksOf(draft));
+    for (const [target, alias = target] of links.map((link) => link.split(":"))) {
+      if (alias === target) continue;
+      draft.refuse(
+        "external_links",
+        `${target} cannot get the name ${alias} from here; give it that alias on a common network`,
+      );
+    }
+  }
+  for (const draft of drafts) for (const link of draft.up.links ?? []) addLink(draft, link, drafts);
+  return networks;
+}
+
+// A bridge joins the containers of one host, as an overlay joins those of a cluster.
+function asOverlay(network: NetworkFields): NetworkFields {
+  const { driver = "bridge", driver_opts: options, ...rest } = network;
+  if (driver !== "bridge" && driver !== "default") return network;
+  const kept = Object.entries(options ?? {}).filter(([key]) => !key.startsWith(bridgeOption));
+  return kept.length === 0 ? rest : { ...rest, driver_opts: Object.fromEntries(kept) };
+}
+
+function applyBridgeOptions(draft: Draft, networks: Readonly<Networks>): void {
+  for (const key of networksOf(draft)) {
+    const option = (name: string) => networks[key]?.driver_opts?.[bridgeOption + name];
+    const address = option("host_binding_ipv4");
+    for (const port of draft.fields.ports ?? []) {
+      if (address && port.host_ip === undefined && draft.takes("host_binding_ipv4"))
+        port.host_ip = address;
+    }
+    for (const name of ["enable_icc", "enable_ip_masquerade"]) {
+      if (!/^(false|0)$/i.test(option(name) ?? "")) continue;
+      draft.warn(
+        "networks",
+        `${name} of ${key} is ignored; isolate services by separate networks, and by internal: true`,
+      );
+    }
+  }
+}
+
+function setMode(draft: Draft, networks: Networks): void {
+  const {
+    fields,
+    up: { network_mode: mode = "default" },
+  } = draft;
+  if (mode === "default" || mode === "bridge") return;
+  const [, other] = /^(?:service|container):(.*)/.exec(mode) ?? [];
+  if (other !== undefined) {
+    const way = `remove the key and call ${other} by its name instead of localhost, or run both programs in one container`;
+    draft.refuse("network_mode", `tasks cannot share a network namespace; ${way}`);
+  } else if (Object.keys(fields.networks ?? {}).length > 0) {
+    draft.refuse("network_mode", "it cannot stand beside networks; remove one");
+  } else if (draft.takes("network_mode")) {
+    // Docker publishes nothing in these modes either.
+    if (mode === "none" || mode === "host") delete fields.ports;
+    if (mode === "none") draft.setOption("network_mode", mode);
+    else {
+      networks[`mode.${mode}`] = { external: true, name: mode };
+      fields.networks = { [`mode.${mode}`]: null };
+    }
+  }
+}
+
+function addLink(draft: Draft, link: string, drafts: readonly Draft[]): void {
+  const [name = "", alias = name] = link.split(":");
+  const target = drafts.find((one) => one.name === name);
+  if (target === undefined) {
+    draft.refuse("links", `there is no active service ${name}`);
+    return;
+  }
+  if (!draft.isEarlier) draft.dependOn(name);
+  if (alias === name || !draft.takes("links")) return;
+  const common = networksOf(draft).filter((key) => networksOf(target).includes(key));
+  const answers = (one: Draft, key: string) =>
+    common.includes(key) &&
+    (one.name === alias || one.fields.networks?.[key]?.aliases?.includes(alias));
+  const rival = drafts.find(
+    (one) => one !== target && networksOf(one).some((key) => answers(one, key)),
+  );
+  if (rival === undefined) addAlias(target, alias, common);
+  else
+    draft.error(
+      "links",
+      `${alias} would name both ${name} and ${rival.name} on their network; choose another alias`,
+    );
+}
+
+/** The keys of the service's networks. */
+export function networksOf({ fields }: Draft): string[] {
+  const keys = Object.keys(fields.networks ?? {});
+  return keys.length === 0 ? ["default"] : keys;
+}
+
+/** Gives the service a further name on these networks. */
+export function addAlias(draft: Draft, alias: string, keys: readonly string[]): void {
+  const entries = networksOf(draft).map((key) => {
+    const options = draft.fields.networks?.[key] ?? null;
+    const aliases = [...new Set([...(options?.aliases ?? []), alias])];
+    return [key, keys.includes(key) ? { ...options, aliases } : options] as const;
+  });
+  draft.fields.networks = Object.fromEntries(entries);
+}

@@ -1,0 +1,94 @@
+import { createHash } from "node:crypto";
+import { posix } from "node:path";
+import { scopedName } from "../names.ts";
+import type { StackVolumeFields } from "../schema/decode-objects.ts";
+import type { VolumeFields } from "../schema/decode-service.ts";
+import type { Draft } from "./draft.ts";
+
+type Volumes = Record<string, StackVolumeFields>;
+
+const apiSocket = "/var/run/docker.sock";
+
+/** Gives the services the mounts that they inherit, and returns the volumes that the stack needs besides its own. */
+export function rewriteVolumes(drafts: readonly Draft[], stack: string): Volumes {
+  const volumes: Volumes = {};
+  const lenders = drafts
+    .flatMap(({ up }) => up.volumes_from ?? [])
+    .map((text) => text.split(":")[0]);
+  for (const draft of drafts) {
+    Object.assign(volumes, nameAnonymous(draft, stack, lenders.includes(draft.name)));
+    if (draft.up.use_api_socket && draft.takes("use_api_socket")) {
+      addMounts(draft, [{ type: "bind", source: apiSocket, target: apiSocket }]);
+    }
+  }
+  const seen = new Set<Draft>();
+  for (const draft of drafts) inherit(draft, drafts, seen);
+  return volumes;
+}
+
+// Compose hands an anonymous volume to the container's successor, but a task would get a new one. The first replica's
+// volume has no number, so it stays the same when another service begins to share it.
+function nameAnonymous(draft: Draft, stack: string, isShared: boolean): Volumes {
+  const volumes: Volumes = {};
+  const { deploy, volumes: mounts = [] } = draft.fields;
+  const present = draft.present?.TaskTemplate.ContainerSpec?.Mounts ?? [];
+  const isSingle =
+    (deploy?.replicas ?? draft.up.scale ?? 1) <= 1 &&
+    !draft.fields["x-autoscale"] &&
+    !deploy?.["x-autoscale"];
+  for (const mount of mounts) {
+    const { type = "volume", source, target } = mount;
+    if (type !== "volume" || source !== undefined || target === undefined) continue;
+    // A mount stays what it is, since another volume would be empty. Several replicas must stay free to move.
+    const before = present.find(({ Type, Target }) => Type === "volume" && Target === target);
+    const isNamed = before ? Boolean(before.Source) : isSingle;
+    if (!isShared && (!isNamed || (deploy?.mode ?? "replicated") !== "replicated")) continue;
+    const path = posix.resolve(target);
+    const hash = createHash("sha256").update(path).digest("hex").slice(0, 6);
+    const key = `${draft.name}-${posix
+      .basename(path)
+      .replace(/[^\w.-]/g, "")
+      .slice(0, 40)}-${hash}`;
+    const perSlot = `${scopedName(stack, key)}{{if ne .Task.Slot "1"}}-{{.Task.Slot}}{{end}}`;
+    volumes[key] = isShared || isSingle ? {} : { name: perSlot };
+    mount.source = key;
+  }
+  return volumes;
+}
+
+function inherit(draft: Draft, drafts: readonly Draft[], seen: Set<Draft>): void {
+  if (seen.has(draft)) return;
+  seen.add(draft);
+  // The service's own mounts take precedence, and then those of later entries.
+  for (const text of draft.up.volumes_from?.toReversed() ?? []) {
+    const [, name, mode] = /^([^:]+)(?::(ro|rw))?$/.exec(text) ?? [];
+    const lender = drafts.find((one) => one.name === name);
+    if (lender !== undefined) inherit(lender, drafts, seen);
+    const mounts = lender?.fields.volumes?.filter(({ type }) => type !== "tmpfs") ?? [];
+    if (lender === undefined) {
+      draft.error(
+        "volumes_from",
+        `"${text}" must be SERVICE[:ro] with a service of this project; otherwise mount the volume by its name`,
+      );
+    } else if (mounts.length === 0) {
+      draft.error(
+        "volumes_from",
+        `${name} has no volumes in this file; list the paths that it shares under its volumes`,
+      );
+    } else {
+      draft.dependOn(lender.name);
+      addMounts(
+        draft,
+        mounts.map((mount) => ({ ...mount, ...(mode === "ro" && { read_only: true }) })),
+      );
+    }
+  }
+}
+
+function addMounts({ fields }: Draft, mounts: readonly VolumeFields[]): void {
+  const own = fields.volumes ?? [];
+  fields.volumes = [
+    ...own,
+    ...mounts.filter(({ target }) => !own.some((one) => one.target === target)),
+  ];
+}

@@ -1,0 +1,60 @@
+import type { Command } from "commander";
+import type { NodeJson } from "../../rest/wire/node.ts";
+import { servicesOf } from "../compose/deploy/stack-state.ts";
+import { readModel } from "../compose/read-files.ts";
+import type { StackModel } from "../compose/stack-model.ts";
+import { noContext, type UpContext } from "../compose/up/draft.ts";
+import { type UpNotes, upNotes } from "../compose/up/present-services.ts";
+import { ApiError } from "../connection/client.ts";
+import { collect, type Session } from "../session.ts";
+import type { Project } from "./project.ts";
+
+export interface UpFlags {
+  readonly profile?: readonly string[];
+  readonly asCompose?: boolean;
+  readonly prune?: boolean;
+}
+
+/** Adds `--profile` and `--as-compose`. */
+export function withUpFlags(command: Command): Command {
+  return command
+    .option(
+      "--profile <name>",
+      "also deploy the services of this profile, or with * of all (default: COMPOSE_PROFILES)",
+      collect,
+    )
+    .option(
+      "--as-compose",
+      "give Compose's meaning also to services from `stack deploy` or a version before 0.4.0, which restarts them",
+    );
+}
+
+/** Reads a project as `docker compose up` does. The `named` services are active. Throws all errors of the files together. */
+export async function readUp(
+  session: Session,
+  project: Project,
+  flags: UpFlags,
+  named: readonly string[] = [],
+): Promise<UpNotes & { readonly model: StackModel }> {
+  const { stack, setting } = project;
+  const profiles = (flags.profile ?? [setting("COMPOSE_PROFILES") ?? ""])
+    .flatMap((list) => list.split(","))
+    .flatMap((name) => name.trim() || []);
+  const chosen = { ...noContext, stack, profiles, named, convertsAll: flags.asCompose ?? false };
+  const [services, nodes] = await Promise.all([servicesOf(session, stack), nodesOf(session)]);
+  const context = { ...chosen, present: services.map(({ Spec }) => Spec), nodes };
+  const { model, warnings } = readModel({ ...project, context }, "up");
+  const notes = upNotes(model, context, flags);
+  return { ...notes, model, warnings: [...warnings, ...notes.warnings] };
+}
+
+async function nodesOf({ client }: Session): Promise<UpContext["nodes"]> {
+  const nodes = await client.get<NodeJson[]>("/nodes").catch((error: unknown) => {
+    if (error instanceof ApiError) return [];
+    throw error;
+  });
+  return nodes.map(({ Description }) => ({
+    hostname: Description.Hostname ?? "",
+    architecture: Description.Platform?.Architecture ?? "",
+  }));
+}

@@ -1,0 +1,35 @@
+import { applied, each, refused, table } from "./field.ts";
+
+export const hookKeys = table(
+  {
+    ...each("command user working_dir environment", applied()),
+    privileged: refused("give the service the capability under cap_add", { except: [false] }),
+  },
+  "list",
+);
+
+/** The keys of a service that `skep deploy` applies, although `skep stack deploy` ignores or refuses them. */
+export const upKeys = table({
+  ...each("profiles scale label_file domainname use_api_socket", applied()),
+  ...each("cpus cpu_quota cpu_period cpu_shares cpuset pids_limit", applied()),
+  ...each("mem_limit memswap_limit", applied()),
+  mem_reservation: applied("a soft limit, which is also reserved on the node"),
+  mem_swappiness: applied("only cgroup v1 has it"),
+  container_name: applied("a further name on the service's networks"),
+  links: applied("all services on the common networks know the alias"),
+  external_links: applied("without an alias"),
+  network_mode: applied("not `service:NAME` and `container:NAME`"),
+  ...each("ipc uts cgroup", applied("`host` needs `admin`")),
+  volumes_from: applied("the mounts that the file gives the other service"),
+  platform: applied("tasks run on the nodes of that architecture"),
+  pull_policy: applied("`missing` and `never` keep the digest that the service has"),
+  post_start: hookKeys,
+  pre_stop: hookKeys,
+});
+
+/** The keys of a service that change nothing in its containers on Linux. `skep deploy` passes them without a warning. */
+export const idleUpKeys: readonly string[] = [
+  ...["attach", "develop", "expose", "cpu_count", "cpu_percent", "pull_refresh_after"],
+  ...["build.cache_from", "build.cache_to", "ports.app_protocol"],
+  ...["volumes.consistency", "volumes.bind.selinux"],
+];

@@ -1,0 +1,105 @@
+import { type Hook, hasNoNetwork, type OptionKey, optionLabels } from "../base/compose-labels.ts";
+import { routesLabel } from "../base/routes/route-text.ts";
+import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
+import type { TaskSpec } from "../gen/skep/TaskSpec.ts";
+import { invalid } from "./validate/common-checks.ts";
+
+type Spec = TaskSpec | null | undefined;
+type Syntax = readonly [isValid: (text: string) => boolean, wanted: string];
+
+const hooksMax = 32;
+
+const word = (wanted: string): Syntax => [(text) => text === wanted, wanted];
+const number = (min: number, max = Number.MAX_SAFE_INTEGER): Syntax => [
+  (text) => /^-?\d+$/.test(text) && Number(text) >= min && Number(text) <= max,
+  `a whole number from ${min} to ${max}`,
+];
+const hooks: Syntax = [
+  (text) => readHooks(text) !== undefined,
+  `a JSON list of up to ${hooksMax} commands, each with args, env, user and cwd`,
+];
+
+const syntax: Readonly<Record<OptionKey, Syntax>> = {
+  cpu_shares: number(2, 262_144),
+  cpuset: [(text) => text.split(",").every(isCpuRange), "a list of processors such as 0-2,4"],
+  mem_reservation: number(1),
+  memswap_limit: number(-1),
+  mem_swappiness: number(0, 100),
+  network_mode: word("none"),
+  entrypoint: word("none"),
+  post_start: hooks,
+  pre_stop: hooks,
+  ipc: word("host"),
+  uts: word("host"),
+  cgroup: word("host"),
+};
+
+const optionKeys = Object.keys(syntax) as readonly OptionKey[];
+
+/** The labels of the options that give a container nothing of its host, so that deployers may set them. */
+export const confinedOptionLabels: readonly string[] = optionKeys
+  .filter((key) => !["ipc", "uts", "cgroup"].includes(key))
+  .map((key) => optionLabels[key]);
+
+/** The value of one of `optionLabels`. It is undefined if it is malformed, which `checkOptions` refuses. */
+export function optionOf(spec: Spec, key: OptionKey): string | undefined {
+  const text = spec?.container?.labels[optionLabels[key]];
+  return text !== undefined && syntax[key][0](text) ? text : undefined;
+}
+
+export function hasOptions(spec: Spec): boolean {
+  return optionKeys.some((key) => spec?.container?.labels[optionLabels[key]] !== undefined);
+}
+
+/** A task of `service run` has no hooks, because they are about the service's own program. */
+export function hooksOf(spec: Spec, key: "post_start" | "pre_stop"): readonly Hook[] {
+  return spec?.oneOff ? [] : (readHooks(optionOf(spec, key) ?? "[]") ?? []);
+}
+
+/** Throws INVALID_ARGUMENT for a malformed option, and for one that contradicts the spec. */
+export function checkOptions({ task, endpoint, annotations }: ServiceSpec): void {
+  const labels = task?.container?.labels;
+  for (const key of optionKeys) {
+    const text = labels?.[optionLabels[key]];
+    if (text === undefined || optionOf(task, key) !== undefined) continue;
+    const shown = JSON.stringify(text.slice(0, 200));
+    throw invalid(
+      key,
+      `the container label ${optionLabels[key]} must be ${syntax[key][1]}, not ${shown}`,
+    );
+  }
+  const memoryBytes = task?.resources?.limits?.memoryBytes ?? 0;
+  const swapBytes = Number(optionOf(task, "memswap_limit") ?? -1);
+  if (swapBytes >= 0 && (memoryBytes === 0 || swapBytes < memoryBytes)) {
+    throw invalid(
+      "memswap_limit",
+      "it counts memory and swap together, so it needs a memory limit that is not above it",
+    );
+  }
+  const isReached =
+    task?.networks.length || endpoint?.ports.length || annotations?.labels[routesLabel];
+  if (hasNoNetwork(labels) && isReached) {
+    throw invalid("network_mode none", "such a service can have no networks, ports or routes");
+  }
+}
+
+function isCpuRange(text: string): boolean {
+  const [, first, last = first] = /^(\d{1,4})(?:-(\d{1,4}))?$/.exec(text) ?? [];
+  return Number(first) <= Number(last);
+}
+
+function readHooks(text: string): Hook[] | undefined {
+  try {
+    const list: unknown = JSON.parse(text);
+    return Array.isArray(list) && list.length <= hooksMax && list.every(isHook) ? list : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function isHook(value: unknown): value is Hook {
+  const { args, env, user, cwd } = Object(value) as Record<string, unknown>;
+  const areTexts = (list: unknown): list is string[] =>
+    Array.isArray(list) && list.every((one) => typeof one === "string" && !one.includes("\0"));
+  return areTexts(args) && args.length > 0 && areTexts(env) && areTexts([user, cwd]);
+}
