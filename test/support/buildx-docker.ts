@@ -7,7 +7,7 @@ import type { TestDaemon } from "./test-daemon.ts";
 
 const buildxVersion = "0.34.1";
 /** Compose 2.26, as in Debian 13, has a client of BuildKit built in. Compose 5 runs buildx. */
-const composePackages = { 2: "docker-compose=2.26.1", 5: "docker-compose=5.5.1" };
+export const composePackages = { 2: "docker-compose=2.26.1", 5: "docker-compose=5.5.1" };
 
 /** Runs a shell script in a folder. Its `docker` talks to the daemon, and no variable tells it how to build. */
 export type DockerShell = (
