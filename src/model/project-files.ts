@@ -22,10 +22,17 @@ export function sealedImagesOfTask(
   );
 }
 
+/** The paths in a task's container at which files of its project are mounted. */
+export function projectPathsOf(spec: TaskSpec | null): string[] {
+  return (spec?.container?.secrets ?? []).flatMap(
+    ({ file }) => filesTargetOf(file?.name)?.path ?? [],
+  );
+}
+
 export function usesProjectFiles(spec: TaskSpec | null): boolean {
-  const { secrets = [], mounts = [] } = spec?.container ?? {};
+  const mounts = spec?.container?.mounts ?? [];
   return (
-    secrets.some(({ file }) => filesTargetOf(file?.name)) ||
+    projectPathsOf(spec).length > 0 ||
     mounts.some(({ volume }) => volume?.labels[folderLabel] !== undefined)
   );
 }

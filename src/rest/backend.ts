@@ -14,6 +14,7 @@ import type { ImageWriter } from "./backend/image-writer.ts";
 import type { LocalImages } from "./backend/images.ts";
 import type { NetworkBackend } from "./backend/networks.ts";
 import type { NodeInfoData, SwarmStateData, VersionData } from "./backend/node-info.ts";
+import type { ProjectArchives } from "./backend/project-files.ts";
 import type { RunRequest, StartRun } from "./backend/runs.ts";
 import type { RestoredSwarm, RestoreSwarmOptions, SwarmBackup } from "./backend/swarm-backup.ts";
 import type { SwarmImages } from "./backend/swarm-images.ts";
@@ -124,6 +125,7 @@ export interface LocalNode {
   readonly repository: SwarmRepository;
   readonly images: LocalImages;
   readonly swarmImages: SwarmImages;
+  readonly projectArchives: ProjectArchives;
   readonly builder: Builder;
   readonly buildKit: LocalBuildKit;
   readonly imageWriter: ImageWriter;

@@ -31,6 +31,7 @@ import { shutDownTasks } from "./executor/shut-down-tasks.ts";
 import { TaskNetworking } from "./executor/task-networking.ts";
 import { ImageSharing } from "./images/image-sharing.ts";
 import { LogPublisher } from "./log-publisher.ts";
+import { TaskFiles } from "./project-files/task-files.ts";
 import { NodeProxy } from "./proxy/node-proxy.ts";
 import { NodeTraffic } from "./traffic/node-traffic.ts";
 import { createVolumeParts } from "./volume-parts.ts";
@@ -112,6 +113,12 @@ export class Worker implements SessionListener {
       volumes: new TaskVolumes({
         ...deps,
         agent: this.#volumes,
+        tasks: () => this.#executor.states(),
+      }),
+      files: new TaskFiles({
+        ...deps,
+        taskImages: this.sharing.tasks,
+        assignments: () => this.#set,
         tasks: () => this.#executor.states(),
       }),
       onContainer: deps.onContainer,

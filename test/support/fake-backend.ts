@@ -96,6 +96,7 @@ export class FakeBackend implements Backend {
       unlockKey: async () => "SWMKEY-1-right",
       images: this.#makeImages(),
       carryOutDiskOrder: async () => emptyDiskReport,
+      projectArchives: { find: async (_, keys) => keys.map(() => ""), store: async () => "" },
       swarmImages: { resolve: async () => undefined, release: async () => ({ kind: "free" }) },
       builder: {
         build: async () => anImage().id,

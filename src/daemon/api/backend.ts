@@ -35,6 +35,7 @@ import type { LocalEvents } from "./local-events.ts";
 import { NodeImages } from "./local-images.ts";
 import { NodeVolumes } from "./local-volumes.ts";
 import { defaultAddressWarnings, portWarnings } from "./port-warnings.ts";
+import { projectArchives } from "./project-archives.ts";
 import { swarmImages } from "./swarm-images.ts";
 
 export interface BackendDeps {
@@ -175,6 +176,7 @@ function makeLocalNode(deps: BackendDeps): Omit<LocalNode, "carryOutDiskOrder"> 
     containers,
     ...builders(deps),
     swarmImages: swarmImages(() => swarm.member(), clock),
+    projectArchives: projectArchives(() => managerOf(swarm).store.view(), host.images, clock),
     volumes: new NodeVolumes(host.volumes, random),
     networks: localNetworks(host.localNetworks, swarm),
     events: (sinceMs, signal) => events.follow(sinceMs, signal),

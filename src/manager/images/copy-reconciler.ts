@@ -1,11 +1,12 @@
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Service } from "../../gen/skep/Service.ts";
+import { sealedImageOf, sealedImages } from "../../model/project-files.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import { type Reconciler, restAfter } from "../../store/reconcile-loop.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
 import { changeNode } from "../common/change-node.ts";
 import { Holdings } from "./holdings.ts";
-import { ownImagesOf, planCopies } from "./second-copies.ts";
+import { ownImagesNamed, planCopies } from "./second-copies.ts";
 
 /** The key that stands for all others, so that an event of a node costs little. */
 const everything = "";
@@ -29,10 +30,11 @@ export function copyReconciler(): Reconciler {
       }
       const context = { view, holdings, nowMs };
       const services = [...view.all("service")].filter((service) => imageOf(service) === key);
-      const plans = services
-        .slice(0, 1)
-        .flatMap((service) => ownImagesOf(context, service))
-        .map((own) => ({ reference: own.reference, ...planCopies(context, own, services) }));
+      const isNeeded = services.length > 0 || sealedImages(view).includes(key);
+      const plans = (isNeeded ? ownImagesNamed(context, key) : []).map((own) => ({
+        reference: own.reference,
+        ...planCopies(context, own, services),
+      }));
       const changes = [...view.all("node")].flatMap((node) => {
         const wanted = plans.find(({ nodeIds }) => nodeIds.includes(node.id))?.reference;
         const present = node.imageOrders.find(({ image }) => image === key)?.reference;
@@ -52,6 +54,7 @@ export function copyReconciler(): Reconciler {
 
 function concernsCopies(event: StoreEvent): boolean {
   if (event.table === "node") return true;
+  if (event.table === "secret") return sealedImageOf(event.object) !== undefined;
   if (event.table !== "service") return false;
   return event.kind !== "update" || imageOf(event.object) !== imageOf(event.previous);
 }
@@ -59,7 +62,7 @@ function concernsCopies(event: StoreEvent): boolean {
 function keysIn(view: StoreView): string[] {
   const ordered = [...view.all("node")].flatMap(({ imageOrders }) => imageOrders);
   const keys = [...[...view.all("service")].map(imageOf), ...ordered.map(({ image }) => image)];
-  return [...new Set(keys)].filter((key) => key !== everything);
+  return [...new Set([...keys, ...sealedImages(view)])].filter((key) => key !== everything);
 }
 
 function imageOf(service: Service | undefined): string {

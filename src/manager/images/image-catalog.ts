@@ -4,7 +4,8 @@ import type { HeldImage } from "../../gen/skep/HeldImage.ts";
 import type { LocateImageRequest } from "../../gen/skep/LocateImageRequest.ts";
 import type { LocateImageResponse } from "../../gen/skep/LocateImageResponse.ts";
 import { imageKey } from "../../model/images/image-key.ts";
-import { imagesOfRelease } from "../../model/releases.ts";
+import { sealedImageOf, sealedImagesOfTask } from "../../model/project-files.ts";
+import { imagesOfRelease, stackOfSpec } from "../../model/releases.ts";
 import { taskStateOrder } from "../../model/task-state.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { upcomingImages } from "../common/upcoming-images.ts";
@@ -100,6 +101,9 @@ export class ImageCatalog {
         .some(({ digest, tag }) => lostNames.has(digest || tag));
       if (isUser) return `${release.stack} (release ${release.number})`;
     }
+    const key = [...view.all("secret")].find((secret) => sealedImageOf(secret) === image.id);
+    if (key !== undefined && (lostNames.has(image.id) || scarceNames.has(image.id)))
+      return `${stackOfSpec(key.spec)} (files of its project)`;
     if (copies.some(({ node }) => node.id === nodeId)) {
       this.#released.set(`${nodeId}/${image.id}`, nowMs + releaseMs);
     }
@@ -120,7 +124,7 @@ export function checkReader(view: StoreView, nodeId: string, reference: string):
     .tasksOfNode(nodeId)
     .some(
       ({ spec, desiredState }) =>
-        spec?.container?.image === reference &&
+        [spec?.container?.image, ...sealedImagesOfTask(view, spec)].includes(reference) &&
         taskStateOrder(desiredState) <= taskStateOrder("COMPLETE"),
     );
   const isWanted =

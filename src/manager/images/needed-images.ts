@@ -1,6 +1,7 @@
 import type { HeldImage } from "../../gen/skep/HeldImage.ts";
 import { imageKey } from "../../model/images/image-key.ts";
 import { imagesOfSpec } from "../../model/images/spec-images.ts";
+import { sealedImages } from "../../model/project-files.ts";
 import { imagesOfRelease } from "../../model/releases.ts";
 import { atLeast } from "../../model/task-state.ts";
 import type { StoreView } from "../../store/store-view.ts";
@@ -16,6 +17,7 @@ export function neededReferences(view: StoreView): Set<string> {
   }
   return new Set([
     ...[...specs].flatMap(imagesOfSpec),
+    ...sealedImages(view),
     ...[...view.all("release")].flatMap(imagesOfRelease),
   ]);
 }

@@ -37,7 +37,11 @@ type Context = TagContext & { readonly view: Pick<StoreView, "tasksOfService"> }
 /** Pure: the images of a service that no registry has. A tag that is not pinned may mean one for each architecture. */
 export function ownImagesOf(context: TagContext, { spec, pendingDelete }: Service): OwnImage[] {
   const reference = spec?.task?.container?.image ?? "";
-  if (pendingDelete || reference === "") return [];
+  return pendingDelete || reference === "" ? [] : ownImagesNamed(context, reference);
+}
+
+/** Pure: the same for one reference. */
+export function ownImagesNamed(context: TagContext, reference: string): OwnImage[] {
   const { tag, digest } = imageKey(reference);
   if (digest !== "") {
     const held = context.holdings.find(context.view.all("node"), digest);
@@ -88,7 +92,7 @@ function canKeep(node: Node, image: HeldImage): boolean {
   return (
     node.status?.state !== "DOWN" &&
     node.description?.images?.takesOrders === true &&
-    architectureOf(node) === image.architecture
+    ["", architectureOf(node)].includes(image.architecture)
   );
 }
 

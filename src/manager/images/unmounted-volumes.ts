@@ -6,6 +6,7 @@ import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
 import { imageKey } from "../../model/images/image-key.ts";
+import { projectPathsOf } from "../../model/project-files.ts";
 import { isJob } from "../../model/service-mode.ts";
 import { timestampMs } from "../../model/time.ts";
 import { policyOf } from "../../model/volumes/volume-policy.ts";
@@ -72,5 +73,8 @@ function warningsOf(spec: TaskSpec | null, nodes: Iterable<Node>, holdings: Hold
   const paths = holdings.find(nodes, digest || tag).flatMap((holding) => holding.image.volumes);
   // The path of a mount with a template is known only on the node.
   if (mounts.some(({ target }) => target.includes("{{"))) return [];
-  return [...new Set(paths)].flatMap((path) => lossWarning(path, mounts) ?? []);
+  const covered = projectPathsOf(spec);
+  return [...new Set(paths)]
+    .filter((path) => !covered.includes(posix.resolve("/", path)))
+    .flatMap((path) => lossWarning(path, mounts) ?? []);
 }

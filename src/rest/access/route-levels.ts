@@ -64,6 +64,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
         ...stackObjects.map((list) => `${list}/create`),
         ...below("/services", "dry-run {id}/update {id}/rebalance {id}/pause {id}/resume"),
         "/services/privileges/dry-run",
+        ...below("/stacks/{name}", "files files/dry-run"),
         ...["/secrets/{id}/versions", "/configs/{id}/versions"],
         ...["/services/{id}/run", ...below("/runs/{id}", "start resize interrupt")],
         ...below("/stacks/{name}", "releases releases/dry-run rollback rollback/dry-run cancel"),

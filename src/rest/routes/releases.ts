@@ -28,6 +28,7 @@ import { JsonObject } from "../translate/fields/json-object.ts";
 import { readNetworkSpec } from "../translate/networks/network.ts";
 import { addressLabelWarnings } from "../translate/services/port-addresses.ts";
 import type { ReleaseCreatedJson } from "../wire/release.ts";
+import { findFiles, storeFiles } from "./project-files.ts";
 import { readSpec } from "./services.ts";
 
 const handlers: readonly (readonly [method: string, pattern: string, handler: Handler])[] = [
@@ -38,6 +39,12 @@ const handlers: readonly (readonly [method: string, pattern: string, handler: Ha
   ["POST", "/stacks/{name}/releases/dry-run", deploy],
   ["POST", "/stacks/{name}/rollback", rollback],
   ["POST", "/stacks/{name}/rollback/dry-run", rollback],
+  ["POST", "/stacks/{name}/files", (call, context) => storeFiles(stackOf(call), call, context)],
+  [
+    "POST",
+    "/stacks/{name}/files/dry-run",
+    (call, context) => findFiles(stackOf(call), call, context),
+  ],
   ["POST", "/stacks/{name}/cancel", cancel],
   ["DELETE", "/stacks/{name}/releases", remove],
 ];

@@ -8,6 +8,7 @@ import type { Task } from "../../gen/skep/Task.ts";
 import type { ImageStore } from "../../image/image-store.ts";
 import { usesHostNetwork } from "../../model/networks/host-network.ts";
 import { taskHostname } from "../../model/networks/task-hostname.ts";
+import { usesProjectFiles } from "../../model/project-files.ts";
 import { routedPorts } from "../../model/routes/service-routes.ts";
 import { containerIdOf } from "../../model/task-name.ts";
 import { durationMs } from "../../model/time.ts";
@@ -15,6 +16,8 @@ import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import type { ExitStatus } from "../../runtime/container-spec.ts";
 import type { AssignmentSet } from "../agent/assignment-set.ts";
 import type { TaskImages } from "../images/task-images.ts";
+import type { TaskFiles } from "../project-files/task-files.ts";
+import type { PrepareMounts } from "../volumes/mount-preparer.ts";
 import type { TaskVolumes } from "../volumes/task-volumes.ts";
 import { awaitListening } from "./await-listening.ts";
 import { type HealthCheck, type HealthStatus, planHealthCheck } from "./health-check.ts";
@@ -50,6 +53,7 @@ export interface ContainerTaskDeps {
   readonly runtime: ContainerRuntime;
   readonly networking: TaskNetworking;
   readonly volumes: TaskVolumes;
+  readonly files: TaskFiles;
   readonly assignments: () => AssignmentSet;
   readonly onContainer: OnContainer;
   /** Is told what a task waits for, and "" when that is over. */
@@ -131,7 +135,7 @@ export class ContainerTasks implements TaskController {
       };
     }
     this.#emitExit(id, ended);
-    await this.#release(id);
+    await this.#release(task);
     if (ended.exitCode === 0) return { exitCode: 0, error: "" };
     return { exitCode: ended.exitCode, error: failureOf(ended) };
   }
@@ -164,7 +168,7 @@ export class ContainerTasks implements TaskController {
       this.#emitExit(id, exit);
       exitCode = exit.exitCode;
     }
-    await this.#release(id);
+    await this.#release(task);
     return { exitCode, error: "" };
   }
 
@@ -184,7 +188,7 @@ export class ContainerTasks implements TaskController {
   }
 
   async #create(id: string, task: Task, signal: AbortSignal, ended: AbortSignal): Promise<void> {
-    const { images, runtime, networking, volumes } = this.#deps;
+    const { images, runtime, networking, volumes, files } = this.#deps;
     const container = must(task.spec?.container, "container of a task");
     // The image is held until the runtime knows the container. A lease for so long would stop all removals.
     const image = await images.lease(async () => {
@@ -210,8 +214,11 @@ export class ContainerTasks implements TaskController {
       imageVolumes: image.config.volumes,
       waiter: { signal, onWait: (reason: string) => this.#deps.onWait?.(task.id, reason) },
     };
-    const mounts = await volumes.prepare(request, task, signal);
+    const prepare = (wanted: PrepareMounts) => volumes.prepare(wanted, task, signal);
     try {
+      const mounts = usesProjectFiles(task.spec)
+        ? await files.prepare(task, container.user || image.config.user, request, signal, prepare)
+        : await prepare(request);
       const spec = planContainer({
         task,
         nodeId: this.#deps.nodeId,
@@ -247,6 +254,7 @@ export class ContainerTasks implements TaskController {
     const { layerPaths } = runtime.spec(id);
     const request = { containerId: id, layerPaths, mounts, imageVolumes: [] };
     await volumes.beforeStart(request, task, signal);
+    await this.#deps.files.beforeStart(task, signal);
     signal.throwIfAborted();
   }
 
@@ -285,10 +293,12 @@ export class ContainerTasks implements TaskController {
   }
 
   // Releases the addresses, names and mounts of an exited container. Its logs are kept.
-  async #release(id: string): Promise<void> {
+  async #release(task: Task): Promise<void> {
+    const id = containerIdOf(task.id);
     this.#stopHealth(id);
     await this.#deps.volumes.release(id);
     await this.#deps.networking.detach(id);
+    await this.#deps.files.handBack(task);
   }
 
   #healthCheck(task: Task): HealthCheck | undefined {

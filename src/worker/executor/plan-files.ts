@@ -1,4 +1,5 @@
 import { ClusterError, errorMessage } from "../../base/errors.ts";
+import { filesTargetOf } from "../../base/project-files/marks.ts";
 import { variableValue } from "../../base/secret-value.ts";
 import { variableOf } from "../../base/secret-variable.ts";
 import { isOverBudget } from "../../base/template/budget.ts";
@@ -107,7 +108,8 @@ class MissingPayload extends Error {
 }
 
 function secretPayloads({ spec, secrets, isComplete }: PlanFilesInput): Payload[] {
-  return spec.secrets.map(({ secretId, secretName, file }) => {
+  const plain = spec.secrets.filter(({ file }) => filesTargetOf(file?.name) === undefined);
+  return plain.map(({ secretId, secretName, file }) => {
     const secret = secrets.get(secretId);
     if (secret === undefined) throw notAvailable("secret", secretName, isComplete);
     const name = file?.name || secretName;
@@ -165,7 +167,8 @@ function payloadFunctions(
   };
 }
 
-function notAvailable(kind: string, name: string, isComplete: boolean): ClusterError {
+/** The error for a secret or config that the node lacks. */
+export function notAvailable(kind: string, name: string, isComplete: boolean): ClusterError {
   if (isComplete) {
     return new ClusterError(
       "FAILED_PRECONDITION",

@@ -85,7 +85,8 @@ function realFolder(root: string, path: string): string | undefined {
   }
 }
 
-async function withImage(
+/** Lets `use` read the files of an image. */
+export async function withImage(
   layerPaths: readonly string[],
   viewFolder: string,
   use: (root: string) => Promise<void>,

@@ -46,6 +46,8 @@ export interface PrepareMounts {
   readonly admit?: (name: string) => { readonly mayFill: boolean };
   /** Set for tasks. The volumes that get the options of their mounts also if they exist with others. */
   readonly appliedVolumes?: readonly string[];
+  /** Writes into the folder of a volume on this node's disk, before its subpath is opened. */
+  readonly furnish?: (mount: PlannedVolume, folder: string) => Promise<void>;
 }
 
 export interface MountPreparerDeps {
@@ -172,6 +174,7 @@ export class MountPreparer {
         ...(mount.isAnonymous ? { madeFor: containerId } : {}),
       });
       const volume = await this.#deps.drivers.mount(ensured, signal);
+      if (!needsMount(volume)) await request.furnish?.(mount, volume.mountpoint);
       const fill = mayFill ? this.#fillOf(request, mount, volume) : undefined;
       await useVolume(
         this.#deps.records,

@@ -200,6 +200,11 @@ export class Volumes {
     }
   }
 
+  /** Where mounts may be made for a container. `prepare` and `release` remove them. */
+  mountFolderOf(containerId: string): string {
+    return join(this.#execRoot, containerId);
+  }
+
   /** See `MountPreparer.fill`. */
   async fill(request: PrepareMounts, mounts: readonly PlannedVolume[]): Promise<void> {
     await this.#mounts.fill(request, mounts);

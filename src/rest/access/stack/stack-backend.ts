@@ -24,6 +24,10 @@ export function stackBackend({ cluster, node }: Backend, deployer: Deployer): Ba
         }),
     });
   const { networks, images, containers, swarmImages, builder } = node;
+  const own = (stack: string): string => {
+    deployer.require([{ right: `deploy=${stack}`, action: `access the stack ${stack}` }]);
+    return stack;
+  };
   const manageNode = "manage this node";
   const local: Partial<Backend["node"]> = {
     info: () => node.info(),
@@ -64,6 +68,10 @@ export function stackBackend({ cluster, node }: Backend, deployer: Deployer): Ba
       },
       manageNode,
     ),
+    projectArchives: {
+      find: async (stack, keys) => node.projectArchives.find(own(stack), keys),
+      store: async (stack, ...rest) => node.projectArchives.store(own(stack), ...rest),
+    },
     containers: only(containers, { list: async () => [] }, manageNode),
     images: only(
       images,

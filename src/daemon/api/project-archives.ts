@@ -1,0 +1,75 @@
+import { Readable } from "node:stream";
+import { pipeline } from "node:stream/promises";
+import type { Clock } from "../../base/clock.ts";
+import { ClusterError } from "../../base/errors.ts";
+import { sealedFileName } from "../../base/project-files/seal.ts";
+import { createImage } from "../../image/commit/create-image.ts";
+import type { ImageStore } from "../../image/image-store.ts";
+import { canServe, Holdings } from "../../manager/images/holdings.ts";
+import { sealedImageOf } from "../../model/project-files.ts";
+import { stackOfSpec } from "../../model/releases.ts";
+import type { ProjectArchives } from "../../rest/backend/project-files.ts";
+import type { StoreView } from "../../store/store-view.ts";
+
+/** Nothing needs a new archive until its release is made. For so long it is not collected. */
+const holdMs = 30 * 60_000;
+
+/** Keeps archives in the image store, from which they travel between nodes as images do. */
+export function projectArchives(
+  viewOf: () => StoreView,
+  images: ImageStore,
+  clock: Clock,
+): ProjectArchives {
+  const holdings = new Holdings();
+  return {
+    async find(stack, keys) {
+      const view = viewOf();
+      const served = [...view.all("secret")].filter(
+        (secret) =>
+          stackOfSpec(secret.spec) === stack &&
+          holdings
+            .find(view.all("node"), sealedImageOf(secret) ?? "")
+            .some(({ node }) => canServe(node)),
+      );
+      return keys.map(
+        (key) => sealedImageOf(served.find(({ spec }) => spec && key.equals(spec.data))) ?? "",
+      );
+    },
+    async store(stack, archive, size) {
+      const pack = (await import("tar-stream")).default.pack();
+      pipeline(
+        exactly(archive, size),
+        pack.entry({ name: sealedFileName, size, mode: 0o600 }),
+      ).then(
+        () => pack.finalize(),
+        (error: Error) => pack.destroy(error),
+      );
+      const image = {
+        ...{ name: "", author: "", createdBy: "skep deploy", config: {} },
+        base: { os: "linux", architecture: "" },
+        createdAtMs: clock.now(),
+        comment: `encrypted files of the stack ${stack}`,
+      };
+      // The error of an archive that fails before it is read is thrown by the first read.
+      const layer = Readable.from(
+        pack.on("error", () => {}),
+        { objectMode: false },
+      );
+      const { id } = await createImage(images, image, layer);
+      images.hold(id, AbortSignal.timeout(holdMs));
+      await images.update(id, (stored) => ({ ...stored, isSpare: true }));
+      return id;
+    },
+  };
+}
+
+async function* exactly(source: AsyncIterable<Buffer>, size: number): AsyncGenerator<Buffer> {
+  let left = size;
+  for await (const chunk of source) {
+    left -= chunk.length;
+    if (left < 0) break;
+    yield chunk;
+  }
+  if (left !== 0)
+    throw new ClusterError("INVALID_ARGUMENT", `the archive does not have ${size} bytes`);
+}

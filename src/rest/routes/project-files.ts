@@ -1,0 +1,42 @@
+import { field } from "../../base/json-field.ts";
+import { saltBytes, sealedBytesMax } from "../../base/project-files/seal.ts";
+import { detachedBody, readJson } from "../http/body.ts";
+import { badRequest } from "../http/http-error.ts";
+import { queryInteger } from "../http/query.ts";
+import { created, ok, type Reply } from "../http/reply.ts";
+import type { RestContext, RestRequest } from "../http/request.ts";
+import type { FilesFoundJson, FilesStoredJson } from "../wire/project-files.ts";
+
+const keysMax = 1_000;
+
+/** POST /stacks/{name}/files/dry-run */
+export async function findFiles(
+  stack: string,
+  request: RestRequest,
+  { backend }: RestContext,
+): Promise<Reply> {
+  const keys = field(await readJson(request), "Keys");
+  if (!Array.isArray(keys) || keys.length > keysMax || keys.some((key) => typeof key !== "string"))
+    throw badRequest(`Keys must be a list of up to ${keysMax} strings`);
+  const Images = await backend.node.projectArchives.find(
+    stack,
+    keys.map((key) => Buffer.from(key, "base64")),
+  );
+  return ok({ Images } satisfies FilesFoundJson);
+}
+
+/** POST /stacks/{name}/files */
+export async function storeFiles(
+  stack: string,
+  request: RestRequest,
+  { backend }: RestContext,
+): Promise<Reply> {
+  const size = queryInteger(request.query, "size", 0);
+  if (size < saltBytes || size > sealedBytesMax)
+    throw badRequest(`size must be between ${saltBytes} and ${sealedBytesMax} bytes`);
+  const body = detachedBody(request);
+  const Image = await backend.node.projectArchives
+    .store(stack, body, size)
+    .finally(() => body.destroy());
+  return created({ Image } satisfies FilesStoredJson);
+}

@@ -1,0 +1,202 @@
+import { lchown, opendir, rename, rm, rmdir, stat, unlink } from "node:fs/promises";
+import { posix } from "node:path";
+import type { Owner, ReadEntry } from "../../base/project-files/archive.ts";
+import { createEntry, inRoot, look, readFlags, statOf, withOpen } from "./entry-files.ts";
+import { type Ledger, ledgerName, readLedger, writeLedger } from "./ledger.ts";
+import { hasChanged, type LayStep, nextLayStep } from "./next-lay-step.ts";
+
+/** In place of a version, while an import is incomplete. */
+const importing = "importing";
+
+/** The part of a volume that a task mounts. */
+export interface VolumePlace {
+  /** The volume's folder on the host. */
+  readonly root: string;
+  /** "" for the whole volume. */
+  readonly subpath: string;
+  /** Who gets what nobody but root owns. */
+  readonly user: Owner;
+}
+
+export interface Files {
+  /** The id of their secret. */
+  readonly version: string;
+  readonly time: Date;
+  readonly read: () => AsyncIterable<ReadEntry>;
+}
+
+/** Creates the subpath if it is missing, and lets the user write to it. */
+export async function ensurePlace(
+  { root, subpath, user }: VolumePlace,
+  isFile: boolean,
+): Promise<void> {
+  await makeParents(root, subpath);
+  const empty = {
+    type: isFile ? "file" : "folder",
+    mode: isFile ? 0o600 : 0o755,
+    content: "",
+  } as const;
+  const isRoots = await inRoot(root, subpath, async (place) => {
+    const stats = await statOf(place);
+    if (stats === undefined) await createEntry(place, empty, [], user);
+    return stats?.uid === 0;
+  });
+  if (!isRoots || user.uid === 0) return;
+  // A service that runs as root came first. The top is last, so that an interrupted change is repeated.
+  const below = [...(await readLedger(root)).laid.keys(), ledgerName].filter((path) =>
+    isBelow(path, subpath),
+  );
+  for (const path of [...below, subpath]) {
+    await inRoot(root, path, async (place) => {
+      if ((await statOf(place))?.uid === 0) await lchown(place, user.uid, user.gid);
+    });
+  }
+}
+
+/** Writes the files that the project has changed since the last time. Returns the paths that tasks had changed too. */
+export async function layFiles(at: VolumePlace, files: Files): Promise<string[]> {
+  const { root, subpath } = at;
+  const ledger = await readLedger(root);
+  if (ledger.versions.get(subpath) === files.version) return [];
+  // If this is interrupted, the former version must not count as complete either.
+  if (ledger.versions.delete(subpath)) await writeLedger(root, ledger, await stat(root));
+  await makeParents(root, subpath);
+  const gone = new Set([...ledger.laid.keys()].filter((path) => isBelow(path, subpath)));
+  const conflicts: string[] = [];
+  try {
+    for await (const read of files.read()) {
+      const path = pathOf(subpath, read);
+      gone.delete(path);
+      const step = await layEntry(at, ledger, read, files);
+      if (step === "yield" || step === "set-aside") conflicts.push(path);
+    }
+    await removeGone(root, ledger, gone);
+    ledger.versions.set(subpath, files.version);
+  } finally {
+    await writeLedger(root, ledger, await stat(root));
+  }
+  return conflicts;
+}
+
+/** Writes all files once, unless the place has content. From then on they count as written by tasks. */
+export async function importFiles(
+  { root, subpath, user }: VolumePlace,
+  files: Files,
+): Promise<void> {
+  const ledger = await readLedger(root);
+  if (ledger.versions.get(subpath) !== importing) {
+    if (ledger.versions.has(subpath) || (await hasContent(root, subpath))) return;
+    ledger.versions.set(subpath, importing);
+    await writeLedger(root, ledger, user);
+  }
+  await makeParents(root, subpath);
+  for await (const read of files.read()) {
+    await inRoot(root, pathOf(subpath, read), async (place) => {
+      const step = (await statOf(place))?.isDirectory() ? "chmod" : "write";
+      await carryOut(step, place, read, user, files);
+    });
+  }
+  ledger.versions.set(subpath, files.version);
+  await writeLedger(root, ledger, await stat(root));
+}
+
+async function layEntry(
+  { root, subpath, user }: VolumePlace,
+  ledger: Ledger,
+  read: ReadEntry,
+  files: Files,
+): Promise<LayStep | undefined> {
+  const { type, mode, content, isLocal } = read.entry;
+  const path = pathOf(subpath, read);
+  const laid = ledger.laid.get(path);
+  if (!hasChanged(read.entry, laid)) return "none";
+  await makeParents(root, path, user);
+  return await inRoot(root, path, async (place) => {
+    const step = nextLayStep(read.entry, laid, await look(place));
+    await carryOut(step, place, read, user, files);
+    // The project has got a copy of what a task wrote, which does not make that the project's to remove.
+    const isOfTask = step === "chmod" && (laid?.content !== content || laid.isLocal);
+    ledger.laid.set(path, { type, mode, content, ...((isLocal || isOfTask) && { isLocal: true }) });
+    return step;
+  });
+}
+
+async function carryOut(
+  step: LayStep,
+  place: string,
+  { entry, chunks }: ReadEntry,
+  user: Owner,
+  { time }: Files,
+): Promise<void> {
+  if (step === "chmod") {
+    await withOpen(place, readFlags, async (file) => {
+      if (entry.owner) await file.chown(entry.owner.uid, entry.owner.gid);
+      await file.chmod(entry.mode & 0o7777);
+    });
+  }
+  if (step !== "write" && step !== "set-aside") return;
+  const folder = posix.dirname(place);
+  const before = await statOf(place);
+  // Many images start as root, and give their folders to the user that the program then runs as.
+  const owner = entry.owner ?? [before, await stat(folder)].find((one) => one?.uid) ?? user;
+  const fresh = `${folder}/${ledgerName}.part`;
+  if (entry.type !== "folder") {
+    await rm(fresh, { force: true });
+    await createEntry(fresh, entry, chunks, owner, time);
+  }
+  if (step === "set-aside") {
+    const name = posix.basename(place).slice(0, 50);
+    await rename(place, `${folder}/.${name}.skep-kept-${before?.ino}`);
+  }
+  if (entry.type !== "folder") return await rename(fresh, place);
+  await rm(place, { force: true });
+  await createEntry(place, entry, [], owner);
+}
+
+async function removeGone(
+  root: string,
+  { laid }: Ledger,
+  paths: ReadonlySet<string>,
+): Promise<void> {
+  for (const path of [...paths].sort().reverse()) {
+    await inRoot(root, path, async (place) => {
+      const found = await look(place);
+      if (nextLayStep(undefined, laid.get(path), found) !== "remove") return;
+      // A folder stays if tasks have put something into it.
+      await (found?.type === "folder" ? rmdir(place).catch(() => {}) : unlink(place));
+    });
+    if (!laid.get(path)?.isLocal) laid.delete(path);
+  }
+}
+
+async function makeParents(
+  root: string,
+  path: string,
+  owner: Owner = { uid: 0, gid: 0 },
+): Promise<void> {
+  const parent = posix.dirname(path);
+  if (parent === "." || (await inRoot(root, path, async () => true))) return;
+  await makeParents(root, parent, owner);
+  await inRoot(root, parent, async (place) => {
+    if (await statOf(place)) return;
+    await createEntry(place, { type: "folder", mode: 0o755, content: "" }, [], owner);
+  });
+}
+
+async function hasContent(root: string, subpath: string): Promise<boolean | undefined> {
+  return await inRoot(root, subpath, async (place) => {
+    const stats = await statOf(place);
+    if (!stats?.isDirectory()) return (stats?.size ?? 0) > 0;
+    for await (const { name } of await opendir(place))
+      if (!name.startsWith(ledgerName)) return true;
+    return false;
+  });
+}
+
+function pathOf(subpath: string, { entry }: ReadEntry): string {
+  return [subpath, entry.path].filter(Boolean).join("/");
+}
+
+function isBelow(path: string, folder: string): boolean {
+  return folder === "" ? path !== "" : path.startsWith(`${folder}/`);
+}

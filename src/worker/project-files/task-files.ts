@@ -1,0 +1,224 @@
+import { join, posix } from "node:path";
+import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts";
+import type { Logger } from "../../base/log.ts";
+import type { Owner } from "../../base/project-files/archive.ts";
+import {
+  type FilesTarget,
+  fileLabel,
+  filesTargetOf,
+  folderLabel,
+} from "../../base/project-files/marks.ts";
+import type { SecretReference } from "../../gen/skep/SecretReference.ts";
+import type { Task } from "../../gen/skep/Task.ts";
+import { usedPrivilegeKeys } from "../../model/privileges/task-privileges.ts";
+import { projectPathsOf } from "../../model/project-files.ts";
+import { containerIdOf } from "../../model/task-name.ts";
+import { resolveUser } from "../../runtime/container/make-container.ts";
+import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
+import type { MountSpec } from "../../runtime/container-spec.ts";
+import { hostOwner } from "../../runtime/userns/id-map.ts";
+import type { AssignmentSet } from "../agent/assignment-set.ts";
+import { notAvailable } from "../executor/plan-files.ts";
+import { withImage } from "../volumes/fill-volume.ts";
+import type { PrepareMounts } from "../volumes/mount-preparer.ts";
+import { type PlannedVolume, planMounts } from "../volumes/plan-mounts.ts";
+import type { NeighbourTask } from "../volumes/task-volumes.ts";
+import type { Volumes } from "../volumes/volumes.ts";
+import { ensurePlace, type Files, importFiles, layFiles, type VolumePlace } from "./lay-files.ts";
+import { readLedger } from "./ledger.ts";
+import { MemoryMounts } from "./memory-mounts.ts";
+import { type OpenFilesDeps, openFiles } from "./open-files.ts";
+
+const rootUser: Owner = { uid: 0, gid: 0 };
+/** How long the end of a task may wait for the files of the tasks that stay. */
+const handBackTimeoutMs = 60_000;
+const conflictsLoggedMax = 20;
+
+type Reference = SecretReference & FilesTarget;
+
+export interface TaskFilesDeps extends OpenFilesDeps {
+  readonly volumes: Volumes;
+  readonly runtime: Pick<ContainerRuntime, "remap">;
+  readonly assignments: () => AssignmentSet;
+  readonly tasks: () => readonly NeighbourTask[];
+  readonly log: Logger;
+}
+
+/** Gives tasks the files and folders of their projects. */
+export class TaskFiles {
+  readonly #deps: TaskFilesDeps;
+  readonly #memory = new MemoryMounts();
+
+  constructor(deps: TaskFilesDeps) {
+    this.#deps = deps;
+  }
+
+  /** Lets `prepare` make the mounts of a container that runs as `userName`, and adds the project's files to them. */
+  async prepare(
+    task: Task,
+    userName: string,
+    request: PrepareMounts,
+    signal: AbortSignal,
+    prepare: (request: PrepareMounts) => Promise<MountSpec[]>,
+  ): Promise<MountSpec[]> {
+    const user = await this.#ownerFor(task, userName, request.layerPaths);
+    const covered = projectPathsOf(task.spec);
+    const mounts = await prepare({
+      ...request,
+      imageVolumes: request.imageVolumes.filter(
+        (path) => !covered.includes(posix.resolve("/", path)),
+      ),
+      furnish: (mount, root) => this.#furnish(task, user, mount, root, signal),
+    });
+    return [...mounts, ...(await this.#mounts(task, user, signal))];
+  }
+
+  async #ownerFor(task: Task, user: string, layerPaths: readonly string[]): Promise<Owner> {
+    let owner = rootUser;
+    if (user === "") return owner;
+    await withImage(layerPaths, join(this.#folderOf(task), "image"), async (root) => {
+      owner = resolveUser(root, user, []);
+    });
+    return owner;
+  }
+
+  /** The mounts of the files that travel with the release. They end when the container's volumes are released. */
+  async #mounts(task: Task, user: Owner, signal: AbortSignal): Promise<MountSpec[]> {
+    // Before Linux 6.3 a tmpfs has no idmapped mounts. A privileged container is not remapped.
+    const isPrivileged = usedPrivilegeKeys(task.spec?.container).includes("privileged");
+    const maps = isPrivileged ? undefined : this.#deps.runtime.remap?.maps;
+    const ownerOf = (owner = user) => (maps ? hostOwner(maps, owner) : owner);
+    const mounts: MountSpec[] = [];
+    for (const reference of referencesOf(task).filter((one) => !isForVolume(one))) {
+      const readOnly = reference.use === "files";
+      const source = await this.#with(reference, signal, (files) =>
+        this.#memory.mount(this.#folderOf(task), files, ownerOf, readOnly),
+      );
+      mounts.push({ type: "bind", source, target: reference.path, readOnly, options: [] });
+    }
+    return mounts;
+  }
+
+  /** Readies a volume that stands for a folder of the project. The caller has the volume's lock. */
+  async #furnish(
+    task: Task,
+    user: Owner,
+    mount: PlannedVolume,
+    root: string,
+    signal: AbortSignal,
+  ): Promise<void> {
+    if (mount.labels[folderLabel] === undefined) return;
+    const at = placeOf(mount, root, mount.readOnly ? rootUser : user);
+    await this.#lay(referenceAt(task, mount), at, signal);
+    await ensurePlace(at, mount.labels[fileLabel] !== undefined);
+  }
+
+  /** A task of another release may have laid its files since this one was prepared. */
+  async beforeStart(task: Task, signal: AbortSignal): Promise<void> {
+    for (const mount of laidMounts(task))
+      await this.#change(mount, (at) => this.#lay(referenceAt(task, mount), at, signal));
+  }
+
+  /** When an update fails, the old tasks may run on. They get their files back when the last new one has ended. Never rejects. */
+  async handBack(ended: Task): Promise<void> {
+    const { volumes, tasks, log } = this.#deps;
+    try {
+      for (const mount of laidMounts(ended)) {
+        const version = referenceAt(ended, mount)?.secretId;
+        const running = volumes.users.runningWith(mount.name);
+        const staying = tasks()
+          .filter(
+            ({ task, isStopping }) =>
+              !isStopping && task.id !== ended.id && task.serviceId === ended.serviceId,
+          )
+          .filter(({ task }) => running.includes(containerIdOf(task.id)))
+          .flatMap(({ task }) => referenceAt(task, mount) ?? []);
+        if (staying.length === 0 || staying.some(({ secretId }) => secretId === version)) continue;
+        await this.#change(mount, async (at) => {
+          if (((await readLedger(at.root)).versions.get(at.subpath) ?? version) !== version) return;
+          await this.#lay(staying[0], at, AbortSignal.timeout(handBackTimeoutMs));
+        });
+      }
+    } catch (error) {
+      log.warn(
+        { taskId: ended.id, err: errorMessage(error) },
+        "a volume keeps the files of a task that has ended",
+      );
+    }
+  }
+
+  async #change(mount: PlannedVolume, work: (at: VolumePlace) => Promise<void>): Promise<void> {
+    const { volumes } = this.#deps;
+    await volumes.copies.change(mount.name, async () => {
+      const volume = await volumes.find(mount.name);
+      if (volume === undefined || volumes.copies.underName(mount.name)?.isSealed) return;
+      await work(placeOf(mount, volume.mountpoint, rootUser));
+    });
+  }
+
+  async #lay(
+    reference: Reference | undefined,
+    at: VolumePlace,
+    signal: AbortSignal,
+  ): Promise<void> {
+    if (reference === undefined) return;
+    await this.#with(reference, signal, async (files) => {
+      if (reference.use === "import") return await importFiles(at, files);
+      const paths = (await layFiles(at, files)).slice(0, conflictsLoggedMax);
+      if (paths.length > 0)
+        this.#deps.log.warn(
+          { folder: at.root, paths },
+          "both the project and tasks have changed files",
+        );
+    });
+  }
+
+  async #with<T>(
+    { secretId, secretName, path }: Reference,
+    signal: AbortSignal,
+    use: (files: Files) => Promise<T>,
+  ): Promise<T> {
+    const { secret: secrets, isComplete } = this.#deps.assignments();
+    const secret = secrets.get(secretId);
+    if (secret === undefined) throw notAvailable("secret", secretName, isComplete);
+    try {
+      return await use(openFiles(secret, this.#deps, signal));
+    } catch (cause) {
+      signal.throwIfAborted();
+      const message = `the project's files for ${path}: ${errorMessage(cause)}`;
+      throw new ClusterError(isClusterError(cause) ? cause.code : "INTERNAL", message, { cause });
+    }
+  }
+
+  #folderOf({ id }: Task): string {
+    return this.#deps.volumes.mountFolderOf(containerIdOf(id));
+  }
+}
+
+function referencesOf({ spec }: Task): Reference[] {
+  return (spec?.container?.secrets ?? []).flatMap((reference) => {
+    const target = filesTargetOf(reference.file?.name);
+    return target === undefined ? [] : { ...reference, ...target };
+  });
+}
+
+function isForVolume({ use }: Reference): boolean {
+  return use === "lay" || use === "import";
+}
+
+function referenceAt(task: Task, { target }: PlannedVolume): Reference | undefined {
+  return referencesOf(task).find((one) => isForVolume(one) && one.path === target);
+}
+
+function laidMounts(task: Task): PlannedVolume[] {
+  const mounts = (task.spec?.container?.mounts ?? []).filter(
+    ({ volume }) => volume?.labels[folderLabel],
+  );
+  return planMounts({ containerId: "", mounts, imageVolumes: [] }).flatMap((mount) =>
+    mount.kind === "volume" && referenceAt(task, mount)?.use === "lay" ? mount : [],
+  );
+}
+
+function placeOf({ subpath }: PlannedVolume, root: string, user: Owner): VolumePlace {
+  return { root, subpath: posix.resolve("/", subpath).slice(1), user };
+}
