@@ -1,3 +1,5 @@
+import type { Entry } from "./archive.ts";
+
 // How a service's spec says what became of a project's files and folders. It uses only targets of secrets and labels,
 // because Docker's clients keep those when they update a service.
 
@@ -24,8 +26,25 @@ export const sourceLabel = "skep.folder.source";
 export const kindLabel = "skep.folder.kind";
 /** On the mount of a volume whose subpath is a file. */
 export const fileLabel = "skep.folder.file";
+/** On the mount of a volume: the mode and owner with which it begins, such as "777" or "755:2000:2000". */
+export const accessLabel = "skep.folder.access";
 /** On a secret that has only a key: the id of the image with the encrypted archive. */
 export const sealedLabel = "skep.folder.image";
+
+export type Access = Pick<Entry, "mode" | "owner">;
+
+export function accessText({ mode, owner }: Access): string {
+  return [mode.toString(8), ...(owner ? [owner.uid, owner.gid] : [])].join(":");
+}
+
+export function accessOf(text = ""): Access | undefined {
+  const [, mode, uid, gid] = /^([0-7]{1,4})(?::(\d{1,9}):(\d{1,9}))?$/.exec(text) ?? [];
+  if (mode === undefined) return undefined;
+  return {
+    mode: Number.parseInt(mode, 8),
+    ...(uid && { owner: { uid: Number(uid), gid: Number(gid) } }),
+  };
+}
 
 export function filesTarget({ use, path }: FilesTarget): string {
   return `${use}:${path}`;

@@ -1,3 +1,4 @@
+import type { ProjectPaths } from "../folders/project-paths.ts";
 import type { NetworkFields, StackVolumeFields } from "./schema/decode-objects.ts";
 import type { BuildFields, ServiceFields } from "./schema/decode-service.ts";
 import type { Dependency } from "./schema/dependencies.ts";
@@ -55,6 +56,8 @@ export interface StackModel {
   /** Set if the files have the meaning of `docker compose up`, and not that of `docker stack deploy`. */
   readonly isUp?: true;
   readonly up?: UpFacts;
+  /** Set where the paths of the project get a meaning in the cluster. */
+  readonly paths?: ProjectPaths;
   readonly services: readonly StackService[];
   readonly networks: Readonly<Record<string, NetworkFields>>;
   readonly volumes: Readonly<Record<string, StackVolumeFields>>;

@@ -6,6 +6,7 @@ import { sealedFileName } from "../../base/project-files/seal.ts";
 import { createImage } from "../../image/commit/create-image.ts";
 import type { ImageStore } from "../../image/image-store.ts";
 import { canServe, Holdings } from "../../manager/images/holdings.ts";
+import { requireFeature, requireOfNodes } from "../../model/features/availability.ts";
 import { sealedImageOf } from "../../model/project-files.ts";
 import { stackOfSpec } from "../../model/releases.ts";
 import type { ProjectArchives } from "../../rest/backend/project-files.ts";
@@ -24,6 +25,7 @@ export function projectArchives(
   return {
     async find(stack, keys) {
       const view = viewOf();
+      checkVersions(view, stack);
       const served = [...view.all("secret")].filter(
         (secret) =>
           stackOfSpec(secret.spec) === stack &&
@@ -61,6 +63,16 @@ export function projectArchives(
       return id;
     },
   };
+}
+
+// An older leader would accept the specs without understanding them. An older worker that joins later gets no such tasks.
+function checkVersions(view: StoreView, stack: string): void {
+  if (view.cluster()?.features.includes("project-files")) return;
+  requireFeature(view, "project-files", `stack ${stack}`);
+  const usable = [...view.all("node")].filter(
+    ({ spec, status }) => spec?.availability === "ACTIVE" && status?.state !== "DOWN",
+  );
+  requireOfNodes(usable, "project-files", `stack ${stack}`);
 }
 
 async function* exactly(source: AsyncIterable<Buffer>, size: number): AsyncGenerator<Buffer> {

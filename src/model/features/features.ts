@@ -15,6 +15,7 @@ import { usesHostNetwork } from "../networks/host-network.ts";
 import { isOverlay } from "../networks/network-drivers.ts";
 import { hasBoundPorts } from "../networks/service-ports.ts";
 import { usedPrivilegeKeys } from "../privileges/task-privileges.ts";
+import { usesProjectFiles } from "../project-files.ts";
 import { routesOf } from "../routes/service-routes.ts";
 import { hasOptions } from "../task-options.ts";
 import { policyLabel } from "../volumes/volume-policy.ts";
@@ -135,6 +136,11 @@ const rows = {
     task: (_, labels) => hasStopDelayLabel(labels),
   },
   "agreed-time": { title: "backups that do not depend on one clock", since: "0.4.0" },
+  "project-files": {
+    title: "files and folders of projects",
+    since: "0.4.0",
+    task: usesProjectFiles,
+  },
 } satisfies Record<string, FeatureRow>;
 
 export type Feature = keyof typeof rows;

@@ -25,10 +25,11 @@ export interface Files {
   readonly read: () => AsyncIterable<ReadEntry>;
 }
 
-/** Creates the subpath if it is missing, and lets the user write to it. */
+/** Creates the subpath if it is missing, and lets the user write to it. An empty one gets `mode`. */
 export async function ensurePlace(
   { root, subpath, user }: VolumePlace,
   isFile: boolean,
+  mode?: number,
 ): Promise<void> {
   await makeParents(root, subpath);
   const empty = {
@@ -39,6 +40,8 @@ export async function ensurePlace(
   const isRoots = await inRoot(root, subpath, async (place) => {
     const stats = await statOf(place);
     if (stats === undefined) await createEntry(place, empty, [], user);
+    if (mode !== undefined && !(await hasContent(root, subpath)))
+      await withOpen(place, readFlags, (file) => file.chmod(mode));
     return stats?.uid === 0;
   });
   if (!isRoots || user.uid === 0) return;

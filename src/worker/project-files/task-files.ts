@@ -3,6 +3,8 @@ import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts
 import type { Logger } from "../../base/log.ts";
 import type { Owner } from "../../base/project-files/archive.ts";
 import {
+  accessLabel,
+  accessOf,
   type FilesTarget,
   fileLabel,
   filesTargetOf,
@@ -110,7 +112,12 @@ export class TaskFiles {
     if (mount.labels[folderLabel] === undefined) return;
     const at = placeOf(mount, root, mount.readOnly ? rootUser : user);
     await this.#lay(referenceAt(task, mount), at, signal);
-    await ensurePlace(at, mount.labels[fileLabel] !== undefined);
+    const access = accessOf(mount.labels[accessLabel]);
+    await ensurePlace(
+      { ...at, user: access?.owner ?? at.user },
+      mount.labels[fileLabel] !== undefined,
+      access?.mode,
+    );
   }
 
   /** A task of another release may have laid its files since this one was prepared. */

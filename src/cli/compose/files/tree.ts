@@ -20,6 +20,8 @@ export interface ScalarTree extends TreeBase {
   readonly value: string | number | boolean | null;
   /** The value as it is written, without quotes. Unlike `value`, it keeps the zeros of 0440 and 1.10. */
   readonly text: string;
+  /** For a path that was made absolute: what it was before. */
+  readonly writtenPath?: string;
 }
 
 export interface ListTree extends TreeBase {
