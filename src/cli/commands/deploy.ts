@@ -61,7 +61,8 @@ async function deploy(session: Session, flags: DeployFlags): Promise<void> {
   checkNoneUnderWay(releases);
   if (!flags.quiet && !releases.some(({ State }) => State === "deployed"))
     await printCluster(session, stack);
-  const built = await buildImages(session, stack, model, flags);
+  const parallelMax = Number(project.setting("COMPOSE_PARALLEL_LIMIT") ?? 0);
+  const built = await buildImages(session, stack, model, flags, parallelMax);
   const plan = await patiently(session, () =>
     makePlan(session, stack, built.model, when, built.images),
   );

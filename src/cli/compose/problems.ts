@@ -23,6 +23,13 @@ export class Problems {
   readonly #errors: Problem[] = [];
   #warnings: Problem[] = [];
 
+  /** Whether the files are read for `skep deploy`. */
+  readonly isUp: boolean;
+
+  constructor(isUp = false) {
+    this.isUp = isUp;
+  }
+
   error(location: SourceLocation, message: string): void {
     this.#errors.push({ location, message });
   }

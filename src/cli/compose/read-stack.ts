@@ -34,7 +34,7 @@ export function readStack(
   purpose: Purpose = "deploy",
   context: UpContext = noContext,
 ): { readonly model: StackModel; readonly problems: Problems; readonly variables: Variables } {
-  const problems = new Problems();
+  const problems = new Problems(purpose === "up");
   const texts = { read: (path: string) => textOf(files, path), envFiles: files.envFiles };
   const { tree, variables } = loadTree(
     sources,

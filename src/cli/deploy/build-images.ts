@@ -1,6 +1,7 @@
 import { stat } from "node:fs/promises";
 import { resolve } from "node:path";
 import { stripVTControlCharacters } from "node:util";
+import { forEachLimited } from "../../base/async/for-each-limited.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
 import { sentDockerfile } from "../../rest/wire/build.ts";
 import { secretsHeaders } from "../build/build-call.ts";
@@ -30,12 +31,13 @@ export interface BuiltStack {
   readonly images: ReadonlyMap<string, BuiltImage>;
 }
 
-/** Builds the images of a stack on the daemon. If one build fails, the others are ended. */
+/** Builds the images of a stack on the daemon, by default all at once. If one build fails, the others are ended. */
 export async function buildImages(
   session: Session,
   stack: string,
   written: StackModel,
   flags: BuildFlags,
+  parallelMax = 0,
 ): Promise<BuiltStack> {
   const builds = planBuilds(stack, written);
   const failed = new AbortController();
@@ -50,7 +52,11 @@ export async function buildImages(
       return undefined;
     }
   };
-  const results = await Promise.all(builds.map(build));
+  const results: (BuiltImage | undefined)[] = [];
+  const limit = parallelMax >= 1 ? Math.min(parallelMax, builds.length) : builds.length;
+  await forEachLimited(builds.entries(), limit, async ([at, planned]) => {
+    if (!failed.signal.aborted) results[at] = await build(planned);
+  });
   failed.signal.throwIfAborted();
   const model = withImageNames(stack, written);
   const images = new Map<string, BuiltImage>();

@@ -9,10 +9,8 @@ import {
 } from "../../base/privileges/device-requests.ts";
 import { deviceRequestKeys } from "../../fields/compose-service-keys.ts";
 import { textOf } from "../compose/files/tree.ts";
-import { Problems } from "../compose/problems.ts";
 import {
   choice,
-  type Decode,
   type Decoded,
   decoder,
   flag,
@@ -21,6 +19,7 @@ import {
   record,
   textOrNumber,
 } from "../compose/schema/decode.ts";
+import { lenient } from "../compose/schema/lenient.ts";
 import { size } from "../fields/value-kinds.ts";
 import { normalOption, securitySyntax } from "./security-options.ts";
 import type { PrivilegeSettings } from "./settings.ts";
@@ -122,17 +121,4 @@ export function settingsOfKeys(
 
 function gpusOf({ count = "all", device_ids: ids = [] }: DeviceRequest): string {
   return ids.length > 0 ? gpuText(ids) : count === "-1" ? "all" : count;
-}
-
-// Stack files could have any value under these keys while they were ignored, and must still deploy.
-function lenient<T>(decode: Decode<T>): Decode<T> {
-  return decoder(decode.shape, (tree, path, problems) => {
-    const own = new Problems();
-    const value = decode(tree, path, own);
-    for (const { location, message } of own.warnings) problems.warn(location, message);
-    for (const { location, message } of own.errors) {
-      problems.warn(location, `${path} is ignored: ${message.replace(`${path} `, "it ")}`);
-    }
-    return own.errors.length === 0 ? value : undefined;
-  });
 }

@@ -55,7 +55,6 @@ describe("bound ports in compose files", () => {
   }
 
   const wrong = [
-    [withPorts("{ host_ip: localhost, target: 2 }"), /host_ip must be an address or a subnet/],
     [withPorts('"127.0.0.1:1:2", "1:2"'), /published twice, also as 127.0.0.1:1/],
     [withPorts('"10.0.0.1:1:2"', label), /label skep.host-ip: it has another address/],
     [

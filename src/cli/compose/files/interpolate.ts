@@ -1,6 +1,9 @@
-import type { Problems } from "../problems.ts";
+import { Problems } from "../problems.ts";
 import { SubstitutionError, substitute, type Variables } from "./substitute.ts";
 import type { Entry, MapTree, Tree } from "./tree.ts";
+
+/** Skep reads these keys, but a file may have them for a purpose of its own. */
+const sharedKeys = ["x-routes", "x-access-log", "x-canary"];
 
 /** Pure: replaces the variables in values, but not in keys. It warns of variables that are not set. */
 export function interpolate(
@@ -9,13 +12,23 @@ export function interpolate(
   problems: Problems,
   isUp = false,
 ): MapTree {
-  return entriesOf(tree, (value) => filled(value, variables, problems, isUp));
+  const entries = new Map<string, Entry>();
+  for (const [key, entry] of tree.entries) {
+    const isShared = sharedKeys.includes(key);
+    const isForeign = /^x-(?!autoscale$|skep-)/.test(key) && !isShared;
+    const reported = isShared && !isUp ? new Problems() : problems;
+    entries.set(
+      key,
+      isForeign ? entry : { ...entry, value: filled(entry.value, variables, reported, isUp) },
+    );
+  }
+  return { ...tree, entries };
 }
 
 function filled(tree: Tree, variables: Variables, problems: Problems, isUp: boolean): Tree {
   switch (tree.kind) {
     case "map":
-      return entriesOf(tree, (value) => filled(value, variables, problems, isUp));
+      return interpolate(tree, variables, problems, isUp);
     case "list":
       return { ...tree, items: tree.items.map((item) => filled(item, variables, problems, isUp)) };
     case "scalar": {
@@ -41,13 +54,4 @@ function filled(tree: Tree, variables: Variables, problems: Problems, isUp: bool
       }
     }
   }
-}
-
-function entriesOf(tree: MapTree, change: (value: Tree) => Tree): MapTree {
-  const entries = new Map<string, Entry>();
-  for (const [key, entry] of tree.entries) {
-    const isForeign = key.startsWith("x-") && key !== "x-autoscale";
-    entries.set(key, isForeign ? entry : { ...entry, value: change(entry.value) });
-  }
-  return { ...tree, entries };
 }

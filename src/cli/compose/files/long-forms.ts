@@ -66,8 +66,8 @@ class LongForms {
     return changed(tree, {
       build: (value) =>
         changed(this.#build(toMap(value, "context")), {
-          args: (args) => this.#pairs(args, noValue),
-          labels: (labels) => this.#pairs(labels, emptyValue),
+          args: (args) => this.#buildPairs(args, noValue),
+          labels: (labels) => this.#buildPairs(labels, emptyValue),
           extra_hosts: hosts,
           secrets: (secrets) => eachItem(secrets, (item) => [toMap(item, "source")]),
         }),
@@ -169,6 +169,13 @@ class LongForms {
     return file === undefined
       ? item
       : scalar(`seccomp=${absolute(this.#folder, file)}`, item.location);
+  }
+
+  // A mistake in `build` counts only if the image is built, so it is left to the decoder.
+  #buildPairs(tree: Tree, missing: Change): Tree {
+    const isWrong =
+      tree.kind === "list" && tree.items.some((item) => !/^[^=]/.test(textOf(item) ?? ""));
+    return isWrong ? tree : this.#pairs(tree, missing);
   }
 
   // A build context may be a URL instead of a path.

@@ -25,6 +25,7 @@ import {
   textOrNumber,
 } from "./decode.ts";
 import { autoscale } from "./decode-autoscale.ts";
+import { lenient } from "./lenient.ts";
 
 const canaryShare: Decode<string> = decoder(canaryShareShape, (tree, path, problems) => {
   const text = anyText(tree, path, problems);
@@ -41,7 +42,7 @@ export const deploy = record(
     replicas: integer(),
     "x-autoscale": autoscale,
     labels: mapOf(anyText, ""),
-    update_config: record({ ...decodersOf(updateFields), "x-canary": canaryShare }),
+    update_config: record({ ...decodersOf(updateFields), "x-canary": lenient(canaryShare) }),
     rollback_config: record(decodersOf(rollbackFields)),
     resources: record({
       limits: record(decodersOf(limitFields)),

@@ -35,7 +35,8 @@ import {
 } from "./decode.ts";
 import { autoscale } from "./decode-autoscale.ts";
 import { deploy, healthcheck } from "./decode-deploy.ts";
-import { routes } from "./decode-routes.ts";
+import { extensionRoutes, routes } from "./decode-routes.ts";
+import { lenient, lenientInStacks } from "./lenient.ts";
 import { readTmpfsItem } from "./tmpfs-item.ts";
 
 const absolutePath: Decode<string> = decoder("an absolute path", (tree, path, problems) => {
@@ -47,17 +48,23 @@ const absolutePath: Decode<string> = decoder("an absolute path", (tree, path, pr
 
 const portAddress: Decode<string> = decoder(portAddressShape, (tree, path, problems) => {
   const given = optionalText(tree, path, problems);
-  const address = given && readPortAddress(given);
+  const address = given && readPortAddress(plainAddress(given));
   if (given !== undefined && address === undefined) {
     problems.error(tree.location, `${path} must be ${portAddressShape}, not "${given}"`);
   }
   return address;
 });
 
+// Zeros before a number only line addresses up; Docker has never read them as octal.
+function plainAddress(text: string): string {
+  if (/^localhost\.?$/i.test(text)) return "127.0.0.1";
+  return /^[\d./]+$/.test(text) ? text.replace(/\b0+\B/g, "") : text;
+}
+
 const port = record(
   {
     mode: choice("ingress", "host"),
-    host_ip: portAddress,
+    host_ip: lenientInStacks(portAddress),
     source: choice("keep", "hide"),
     target: integer(1, 65_535),
     published: integer(0, 65_535),
@@ -77,7 +84,7 @@ const volume = record(
       {
         propagation: choice("shared", "slave", "private", "rshared", "rslave", "rprivate"),
         create_host_path: flag,
-        recursive: choice(...recursiveWords),
+        recursive: lenientInStacks(choice(...recursiveWords)),
       },
       bindKeys,
     ),
@@ -200,9 +207,9 @@ export const service = record(
     tmpfs: list(tmpfs),
     ulimits: mapOf(limit),
     volumes: list(volume),
-    "x-access-log": flag,
+    "x-access-log": lenient(flag),
     "x-autoscale": autoscale,
-    "x-routes": routes,
+    "x-routes": extensionRoutes,
   },
   serviceKeys,
 );
