@@ -11,6 +11,7 @@ import { fileStepArgument, serveFileStep } from "../base/user-paths/file-step.ts
 import { remountArgument, remountSocket } from "./api/mounted-sockets.ts";
 import { remapStep, remapStepArgument } from "./builds/remap-step.ts";
 import { type DaemonConfig, readConfig } from "./config/config.ts";
+import { checkForeignFolders } from "./config/foreign-folders.ts";
 import { refusalOfUser } from "./config/option-checks.ts";
 import { Daemon } from "./daemon.ts";
 import { fileSteps } from "./file-steps.ts";
@@ -26,7 +27,10 @@ async function main(): Promise<void> {
   limitMajorCollections();
   optimizeLater();
   returnFreedMemory();
-  const { config, warnings } = configOrExit();
+  const { config, warnings: ofOptions } = configOrExit();
+  const foreign = checkForeignFolders(config);
+  if (foreign.refusal !== undefined) refuse(foreign.refusal);
+  const warnings = ofOptions.concat(foreign.warning ?? []);
   const log = pino({
     level: config.logLevel,
     redact: ["token", "key", "unlockKey", "*.token", "*.privateKeyPem", "*.caKey"],
@@ -40,10 +44,7 @@ async function main(): Promise<void> {
   }
   for (const warning of warnings) log.warn({}, warning);
   const refusal = refusalOfUser(process.geteuid?.() ?? 0);
-  if (refusal !== undefined) {
-    process.stderr.write(`skepd: ${refusal}\n`);
-    process.exit(1);
-  }
+  if (refusal !== undefined) refuse(refusal);
   if (!protectFromOomKiller()) {
     log.info(
       {},
@@ -105,6 +106,11 @@ async function end(
   if (!isMachineEnding) return await started?.stop();
   const daemon = await starting;
   await daemon.shutDown();
+}
+
+function refuse(reason: string): never {
+  process.stderr.write(`skepd: ${reason}\n`);
+  process.exit(1);
 }
 
 function configOrExit(): { config: DaemonConfig; warnings: string[] } {

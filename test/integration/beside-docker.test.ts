@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { mkdirSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
-import { docker, getJson, skep } from "../support/test-cluster.ts";
-import { TestDaemon } from "../support/test-daemon.ts";
+import { tryCommand } from "../../src/base/command.ts";
+import { releasedBuild } from "../support/released-build.ts";
+import { docker, failed, getJson, skep } from "../support/test-cluster.ts";
+import { binaries, projectRoot, TestDaemon } from "../support/test-daemon.ts";
 import { createHosts, type TestNetwork } from "../support/test-hosts.ts";
 import { buildTestImage } from "../support/test-image.ts";
 import { until } from "../support/until.ts";
@@ -20,7 +22,7 @@ describe(`a daemon beside a Docker Engine on the same host${title}`, function ()
 
   before(async function () {
     if (!hasDockerd) this.skip();
-    network = await createHosts(2);
+    network = await createHosts(3);
     images = join(must(network.hosts[0], "a host").stateDir, "web.tar");
     writeFileSync(images, await buildTestImage(webImage("one")));
   });
@@ -71,6 +73,47 @@ describe(`a daemon beside a Docker Engine on the same host${title}`, function ()
     );
     await skep(ours, "swarm", "init", "--listen-addr", "0.0.0.0:2378");
     await runsOverlayTask(ours);
+  });
+
+  it("refuses Docker's folders, and deletes nothing there if an earlier version has taken them", async () => {
+    const host = must(network.hosts[2], "a host");
+    const at = (path: string) => join(host.stateDir, path);
+    const theirs = new TestDaemon(host, "dockerd");
+    await theirs.start();
+    await docker(theirs, "swarm", "init", "--advertise-addr", host.ip);
+    await docker(theirs, "volume", "create", "rows");
+    writeFileSync(at("d/volumes/rows/_data/count"), "42");
+    const swarmId = () => docker(theirs, "info", "--format", "{{.Swarm.Cluster.ID}}");
+    const id = await swarmId();
+    await theirs.stop();
+
+    const ours = new TestDaemon(host, "skepd", ["--exec-root", at("own")]);
+    await assert.rejects(ours.start(), /ended/);
+    assert.match(readFileSync(ours.logFile, "utf8"), /skepd: the data-root \S+ is Docker's/);
+    assert.ok(!existsSync(at("d/ip-reach")));
+    const validate = ["--validate", "--data-root", at("new"), "--exec-root", at("x")];
+    assert.match(
+      failed("skepd", await tryCommand(binaries.skepd, validate)),
+      /exec-root \S+ is Docker's/,
+    );
+
+    await ours.restartAs(await releasedBuild("0.3.0"));
+    await ours.restartAs(projectRoot);
+    assert.doesNotMatch(await skep(ours, "info"), /leave --force/);
+    assert.match(failed("leave", await ours.skep("swarm", "leave", "--force")), /Docker's swarm/);
+    failed("init", await ours.skep("swarm", "init", "--force-new-cluster"));
+    assert.match(
+      failed("create", await ours.docker("volume", "create", "rows")),
+      /volume of Docker/,
+    );
+    await docker(ours, "volume", "rm", "--force", "rows");
+    await docker(ours, "system", "prune", "--force", "--all", "--volumes");
+    await ours.stop();
+
+    await theirs.start();
+    await until("Docker's swarm", 60_000, async () => (await swarmId().catch(() => "")) === id);
+    assert.equal(readFileSync(at("d/volumes/rows/_data/count"), "utf8"), "42");
+    await theirs.stop();
   });
 
   it("does not disturb Docker's tasks if Docker's swarm comes second", async () => {

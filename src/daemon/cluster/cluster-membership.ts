@@ -137,6 +137,7 @@ export class ClusterMembership {
     await this.#member?.stop();
     this.#member = undefined;
     this.#deps.view.stopped(true);
+    stateDir.checkOwnSwarm();
     try {
       await stateDir.writeMember({ ...onlyManager, managers: [onlyManager.advertiseAddress] });
       this.#deps.view.starting(onlyManager);
@@ -216,6 +217,7 @@ export class ClusterMembership {
       if (member === undefined && this.#error === "") {
         throw new ClusterError("UNAVAILABLE", "This node is not part of a swarm");
       }
+      this.#deps.stateDir.checkOwnSwarm();
       if (member?.isLocked === true && !force) throw lockedLeaveError();
       const manager = member?.manager();
       if (manager !== undefined && !force) {

@@ -3,7 +3,7 @@ import { mkdir, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
 import { writeFileAtomic } from "../../base/atomic-file.ts";
-import { errnoCode } from "../../base/errors.ts";
+import { ClusterError, errnoCode } from "../../base/errors.ts";
 import {
   damagedMember,
   decodeMember,
@@ -11,6 +11,7 @@ import {
   type MemberState,
   missingMember,
 } from "../cluster/member-file.ts";
+import { foreignSwarm } from "./foreign-folders.ts";
 
 /** The folders and files of one daemon below its data root. */
 export class StateDir {
@@ -71,7 +72,7 @@ export class StateDir {
 
   /** Creates missing folders. First completes a `clearMember` that was interrupted. */
   async prepare(): Promise<void> {
-    if (existsSync(this.#leaving)) await this.#clear();
+    if (existsSync(this.#leaving) && !foreignSwarm(this.root)) await this.#clear();
     for (const folder of [this.root, this.swarm, this.certificates, this.worker]) {
       await mkdir(folder, { recursive: true, mode: 0o700 });
     }
@@ -88,6 +89,7 @@ export class StateDir {
       text = await readFile(path, "utf8");
     } catch (error) {
       if (errnoCode(error) !== "ENOENT") throw damagedMember(path, error);
+      this.checkOwnSwarm();
       // Without this check, joining a swarm would overwrite the rest of the old membership.
       if (existsSync(join(this.certificates, "swarm-node.crt"))) throw missingMember(path);
       return undefined;
@@ -105,6 +107,7 @@ export class StateDir {
    * is interrupted.
    */
   async clearMember(): Promise<void> {
+    this.checkOwnSwarm();
     await this.#mutex.run("", async () => {
       await mkdir(this.swarm, { recursive: true, mode: 0o700 }); // an operator may have deleted it
       // Deleting must also work on a full disk, where this file cannot be written.
@@ -116,7 +119,14 @@ export class StateDir {
 
   /** Deletes the Raft log of a manager that became a worker. */
   async clearRaft(): Promise<void> {
+    this.checkOwnSwarm();
     await remove(this.raft);
+  }
+
+  /** Throws FAILED_PRECONDITION if Docker keeps its swarm in this data root. */
+  checkOwnSwarm(): void {
+    const refusal = foreignSwarm(this.root);
+    if (refusal !== undefined) throw new ClusterError("FAILED_PRECONDITION", refusal);
   }
 
   get #leaving(): string {

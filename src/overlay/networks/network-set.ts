@@ -44,7 +44,9 @@ export class NetworkSet {
     for (const name of fileNames) {
       if (name.startsWith(filePrefix)) this.namespace(name.slice(filePrefix.length));
     }
-    return fileNames.filter((name) => !name.startsWith(filePrefix));
+    // Earlier versions accepted Docker's exec root, in which its namespaces have these names.
+    const ofDocker = /^([0-9a-f]{12}|\d+-\w+|lb_\w+|ingress_sbox|default)$/;
+    return fileNames.filter((name) => !name.startsWith(filePrefix) && !ofDocker.test(name));
   }
 
   /** The network in the wanted state. Throws FAILED_PRECONDITION if it is not there. */

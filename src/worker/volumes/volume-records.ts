@@ -57,6 +57,7 @@ export class VolumeRecords {
   async create(volume: Volume): Promise<void> {
     const { name, mountpoint } = volume;
     const folder = join(this.#root, name);
+    await checkNotDockers(folder);
     const link = await readlink(mountpoint).catch(() => undefined);
     if (link !== undefined && (await ifPresent(stat(mountpoint))) === undefined) {
       const message = `volume ${name}: ${mountpoint} is a link to ${link}, which does not exist; mount its disk, or remove the link`;
@@ -76,6 +77,7 @@ export class VolumeRecords {
   async write(volume: Volume): Promise<void> {
     const folder = join(this.#root, volume.name);
     if (needsMount(volume)) {
+      await checkNotDockers(folder);
       await mkdir(folder, { recursive: true, mode: 0o755 });
       // With `recursive`, Node would look at what is mounted there, which may never answer.
       await mkdir(volume.mountpoint, { mode: 0o755 }).catch((error: unknown) => {
@@ -89,6 +91,18 @@ export class VolumeRecords {
   async remove({ name, copyId }: Volume): Promise<void> {
     await ifPresent(this.#trash.put(join(this.#root, name), copyId));
   }
+}
+
+/**
+ * Throws FAILED_PRECONDITION for the folder of a volume that Docker has filled. Earlier versions accepted Docker's data
+ * root as their own, and a volume that Skep takes over there would be deleted with `volume rm`.
+ */
+export async function checkNotDockers(folder: string): Promise<void> {
+  if (!(await ifPresent(stat(join(folder, "../metadata.db"))))?.isFile()) return;
+  if (await ifPresent(stat(join(folder, "volume.json")))) return;
+  if (!(await ifPresent(readdir(join(folder, "_data"))))?.length) return;
+  const message = `${folder} is a volume of Docker; choose another name, or give skepd a data-root of its own`;
+  throw new ClusterError("FAILED_PRECONDITION", message);
 }
 
 /** The record in a volume's folder. Throws DATA_LOSS if it is damaged. */

@@ -5,7 +5,7 @@ import { syncFolder } from "../../../base/atomic-file.ts";
 import { bytesToBase36 } from "../../../base/ids.ts";
 import { optionsDigestOf } from "../../../model/volumes/other-options.ts";
 import { isAnonymous, isVolumeName, needsMount, type Volume } from "../volume.ts";
-import { readRecord, writeRecord } from "../volume-records.ts";
+import { checkNotDockers, readRecord, writeRecord } from "../volume-records.ts";
 import { type Copy, isCopyId, isUnderName, type NewCopy } from "./copy.ts";
 import { ifPresent, isEmptyFolder, moveFolder, setMarker, syncFileSystemOf } from "./files.ts";
 import type { Trash } from "./trash.ts";
@@ -91,6 +91,7 @@ export class CopyFolders {
   }
 
   async createIncoming({ id, name, labels }: NewCopy, nowMs: number): Promise<void> {
+    await checkNotDockers(join(this.#root, name));
     const folder = join(this.#others, id);
     const mountpoint = join(folder, "_data");
     await mkdir(this.#others, { recursive: true, mode: 0o700 });
@@ -128,6 +129,7 @@ export class CopyFolders {
     }
     await this.setSealed(copy, false);
     const target = join(this.#root, copy.name);
+    await checkNotDockers(target);
     // What is left of a volume may lie there. Data whose record is gone is kept, since nobody has asked to delete it.
     if (await hasData(target)) await moveFolder(target, join(this.#others, `before-${copy.id}`));
     else if (await exists(target)) await this.#trash.put(target);
