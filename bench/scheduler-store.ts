@@ -40,6 +40,10 @@ export class PlainStore implements PlacementStore {
     return undefined;
   }
 
+  tasksOfService(): readonly Task[] {
+    return [];
+  }
+
   tasksOfSlot(): readonly Task[] {
     return [];
   }
@@ -71,6 +75,7 @@ export class PlainStore implements PlacementStore {
       all: this.all.bind(this),
       cluster: this.cluster,
       tasksOfNode: this.tasksOfNode.bind(this),
+      tasksOfService: this.tasksOfService,
       tasksOfSlot: this.tasksOfSlot,
       volumesNamed: this.volumesNamed,
       update: <T extends TableName>(table: T, object: ObjectOf[T]) => {

@@ -9,6 +9,7 @@ import type { VolumeInventory } from "../../src/gen/skep/VolumeInventory.ts";
 import type { VolumeOrder } from "../../src/gen/skep/VolumeOrder.ts";
 import { startAllocator } from "../../src/manager/allocator/allocator-loop.ts";
 import { completeRequests, createControl } from "../../src/manager/control/local-control.ts";
+import { releaseWrites } from "../../src/manager/control/release-writes.ts";
 import { startOrchestration } from "../../src/manager/orchestrator/orchestration.ts";
 import {
   hasEnded,
@@ -82,6 +83,20 @@ export class VolumeCluster {
     const { warnings } = await (old === undefined
       ? this.control.createService({ spec })
       : this.control.updateService({ ...request, serviceId: old.id, version: old.specVersion }));
+    await this.settle();
+    return warnings;
+  }
+
+  /** Like `deploy`, but writes the service as the step of a release does. */
+  async release(name: string, given: ServiceSpecInput): Promise<string[]> {
+    const spec = aServiceSpec({ ...given, annotations: { ...given.annotations, name } });
+    const [writes, nowMs] = [releaseWrites(), this.memory.clock.now()];
+    const warnings = await this.memory.store.update((tx) => {
+      const old = tx.byName("service", name);
+      return old === undefined
+        ? writes.createService(tx, `id-of-${name}`, spec, nowMs)
+        : writes.updateService(tx, old, spec, nowMs);
+    });
     await this.settle();
     return warnings;
   }

@@ -126,9 +126,11 @@ async function observe(session: Session, nodeId: string) {
 }
 
 function warnOfIdle(session: Session, name: string, idle: readonly ClusterVolumeJson[]): void {
-  if (idle.length === 0) return;
+  for (const { Note } of idle) if (Note) session.warn(Note);
+  const unnamed = idle.filter(({ Note }) => !Note);
+  if (unnamed.length === 0) return;
   session.warn(
-    `${name} keeps ${namesOf(idle)}, which no service names; \`skep volume move VOLUME NODE\` moves a volume`,
+    `${name} keeps ${namesOf(unnamed)}, which no service names; \`skep volume move VOLUME NODE\` moves a volume`,
   );
 }
 

@@ -5,7 +5,7 @@ import { clusterSettingsOf } from "../../model/defaults.ts";
 import { timestampMs, toTimestamp } from "../../model/time.ts";
 import { validateNodeSpec } from "../../model/validate/node.ts";
 import { copiesOf, hostnameOf } from "../../model/volumes/copies.ts";
-import { currentUsersOf } from "../../model/volumes/tracking.ts";
+import { servicesNeeding } from "../../model/volumes/tracking.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { allEndedMs } from "../ca/ca-state.ts";
 import { checkVersion, required, resolve } from "../common/resolve.ts";
@@ -105,7 +105,7 @@ function checkVolumes(view: StoreView, node: Node): void {
   const needed = [...view.all("volume")].filter(
     (volume) =>
       volume.home?.nodeId === node.id &&
-      currentUsersOf(volume).length > 0 &&
+      servicesNeeding(volume).length > 0 &&
       !copiesOf(others, volume.name).some(({ copy }) => copy.id === volume.home?.copyId),
   );
   const [first] = needed;
@@ -113,7 +113,7 @@ function checkVolumes(view: StoreView, node: Node): void {
   const more = needed.length > 1 ? `, and of ${needed.length - 1} more` : "";
   throw new ClusterError(
     "FAILED_PRECONDITION",
-    `node ${hostnameOf(node)} has the only valid copy of volume ${first.id}, which service ${currentUsersOf(first)[0]} names${more}: bring the node back or let its host join again, and drain it; or restore a backup with "skep volume restore ${first.id}"; with --force the node is removed, and the service waits for its data`,
+    `node ${hostnameOf(node)} has the only valid copy of volume ${first.id}, which service ${servicesNeeding(first)[0]} names${more}: bring the node back or let its host join again, and drain it; or restore a backup with "skep volume restore ${first.id}"; with --force the node is removed, and the service waits for its data`,
   );
 }
 

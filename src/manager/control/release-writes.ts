@@ -15,6 +15,8 @@ import {
   writeUpdate,
 } from "./write-service.ts";
 
+const origin = { isReleased: true };
+
 /** The writes for releases, with the checks and warnings that a single request gets. */
 export function releaseWrites(): Writes {
   const holdings = new Holdings();
@@ -33,11 +35,16 @@ export function releaseWrites(): Writes {
     },
     createService(tx, id, spec, nowMs) {
       validateServiceSpec(spec);
-      return [...writeNewService(tx, id, spec, nowMs), ...warningsOf(tx, id, nowMs)];
+      return [...writeNewService(tx, id, spec, nowMs, origin), ...warningsOf(tx, id, nowMs)];
     },
     updateService(tx, service, spec, nowMs) {
       validateServiceSpec(spec);
-      const warnings = writeUpdate(tx, service, { spec, registryAuthFrom: "spec" }, nowMs);
+      const warnings = writeUpdate(
+        tx,
+        { ...service, ...origin },
+        { spec, registryAuthFrom: "spec" },
+        nowMs,
+      );
       return [...warnings, ...warningsOf(tx, service.id, nowMs)];
     },
     returnService: (tx, service, previousSpec, nowMs) =>

@@ -31,6 +31,7 @@ export function writeNewService(
   id: string,
   wanted: ServiceSpec,
   nowMs: number,
+  origin: Pick<Service, "isReleased"> = {},
 ): string[] {
   const { spec: resolved, warnings } = admitSpec(tx, resolveReferences(tx, wanted));
   checkName(tx, resolved);
@@ -40,9 +41,9 @@ export function writeNewService(
   checkRouteClaims(tx, resolved, id);
   checkChangedDrivers(tx, { id, spec: resolved }, null);
   const jobStatus = jobStatusOf(resolved, undefined, nowMs);
-  const ofVolumes = volumeWarnings(tx, { id, spec: resolved }, null);
+  const ofVolumes = volumeWarnings(tx, { id, spec: resolved, ...origin }, null);
   const applied = appliedVolumesOf(resolved, undefined);
-  tx.create("service", { id, spec: resolved, specVersion: null, jobStatus, ...applied });
+  tx.create("service", { id, spec: resolved, specVersion: null, jobStatus, ...applied, ...origin });
   return [...warnings, ...ofVolumes, ...limitWarnings(tx, resolved), ...trafficWarnings(resolved)];
 }
 

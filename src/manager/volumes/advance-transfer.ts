@@ -33,9 +33,13 @@ export function advanceTransfer(
   if (failure !== "") return undoneBy(failure);
   // Nodes connect anew after a change of leader, and what they reported before may be out of date.
   if (node.status?.state !== "READY_NODE") return { volumes };
-  if (!volumes.every((volume) => isStageDone(volume, node))) return { volumes };
   const tasks = volumes.flatMap((volume) => tasksAtHome(view, volume));
-  if (transfer.stage === "STAGE_FINAL") {
+  const stopTaskIds = [...new Set(tasks.filter(isLive).map(({ id }) => id))];
+  const isFinal = transfer.stage === "STAGE_FINAL";
+  // There may be more replicas than one entry can stop.
+  if (isFinal && stopTaskIds.length > 0) return { volumes, stopTaskIds };
+  if (!volumes.every((volume) => isStageDone(volume, node))) return { volumes };
+  if (isFinal) {
     // Only the user can ask to leave a node that is down, and has then accepted that its task may still be running.
     const hasWriter = tasks.some((task) => !isDown(view.get("node", task.nodeId)));
     return { volumes: hasWriter ? volumes : volumes.map((one) => switched(one, node, nowMs)) };
@@ -47,7 +51,7 @@ export function advanceTransfer(
       ...one,
       transfer: one.transfer && { ...one.transfer, ...final },
     })),
-    stopTaskIds: [...new Set(tasks.filter(isLive).map(({ id }) => id))],
+    stopTaskIds,
   };
 }
 

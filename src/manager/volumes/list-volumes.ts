@@ -12,9 +12,10 @@ import {
 } from "../../model/volumes/copies.ts";
 import { namedVolumesOf, ownerOfSlot } from "../../model/volumes/task-volumes.ts";
 import { currentUsersOf } from "../../model/volumes/tracking.ts";
+import { whereIs } from "../../model/volumes/volume-notes.ts";
 import { policyOf } from "../../model/volumes/volume-policy.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { conditionOf, transferInfoOf } from "./describe-volume.ts";
+import { type Condition, conditionOf, transferInfoOf } from "./describe-volume.ts";
 import { expiryMsOf } from "./settle-volume.ts";
 import { isLive } from "./users.ts";
 
@@ -136,12 +137,21 @@ function recordedInfo(view: StoreView, volume: Volume, copies: readonly HeldCopy
     hostname: home?.hostname ?? "",
     sizeBytes: own?.copy.sizeBytes ?? 0,
     users: [...currentUsersOf(volume), ...(own?.copy.containers ?? [])],
-    ...conditionOf(view, volume),
+    ...listedCondition(view, volume),
     transfer: transferInfoOf(view, volume),
     failure,
     otherCopies: others.map((held) => otherCopyOf(held, volume)),
     backups,
   };
+}
+
+// A split is no error of the tasks, so only the list tells of it.
+function listedCondition(view: StoreView, volume: Volume): Condition {
+  const condition = conditionOf(view, volume);
+  const user = volume.users.find(({ isSplit }) => isSplit);
+  if (user === undefined || condition.note !== "") return condition;
+  const note = `${whereIs(volume)} and does not follow service ${user.service}, whose replicas use each node's own copy until it is scaled to 1`;
+  return { ...condition, note };
 }
 
 function otherCopyOf({ node, copy }: HeldCopy, volume?: Volume): OtherCopy {

@@ -2,6 +2,7 @@ import { formatBytes } from "../../base/size.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
+import { desiredReplicas } from "../../model/service-mode.ts";
 import { activeCopyOn, hostnameOf, inventoryOf } from "../../model/volumes/copies.ts";
 import { homeStateOf } from "../../model/volumes/home-state.ts";
 import { volumesOfTask } from "../../model/volumes/tracking.ts";
@@ -12,6 +13,7 @@ import { nodeInfoOf } from "../../scheduler/node-info.ts";
 import { schedule } from "../../scheduler/schedule.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { createTask } from "../orchestrator/new-task.ts";
+import { isUnassigned } from "../orchestrator/task-facts.ts";
 import { isLive } from "./users.ts";
 import { type Consumer, tasksNaming, tasksOf } from "./volume-tasks.ts";
 
@@ -95,7 +97,9 @@ export function placementObstacle(
   }
   const own = new Set(consumers.flatMap((consumer) => tasksOf(view, consumer)));
   const others = view.tasksOfNode(node.id).filter((task) => !own.has(task));
-  const tasks = consumers.map((consumer) => trialTask(consumer, node));
+  const tasks = consumers.flatMap((consumer) =>
+    Array.from({ length: replicasOf(view, consumer) }, () => trialTask(consumer, node)),
+  );
   const [refusal] = schedule({ tasks, nodes: [nodeInfoOf(node, others)], nowMs: 0 }).unplaced;
   if (refusal === undefined) return "";
   const reason = refusal.explanation.replace(/^no suitable node \((.*) on 1 node\)$/, "$1");
@@ -105,6 +109,13 @@ export function placementObstacle(
 /** The size of the volume's home at its last measurement. */
 export function sizeOf(view: StoreView, { name, home }: Volume): number {
   return activeCopyOn(view.get("node", home?.nodeId ?? ""), name)?.sizeBytes ?? 0;
+}
+
+// Replicas that have no room on the present node need none on the next.
+function replicasOf(view: StoreView, consumer: Consumer): number {
+  const placed = tasksOf(view, consumer).filter((task) => isLive(task) && !isUnassigned(task));
+  const slots = new Set(placed.map(({ slot }) => slot)).size;
+  return Math.max(1, Math.min(slots, desiredReplicas(consumer.service)));
 }
 
 function trialTask({ service, next }: Consumer, node: Node): Task {

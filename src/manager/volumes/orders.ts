@@ -4,7 +4,7 @@ import type { SendOrder } from "../../gen/skep/SendOrder.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import type { VolumeOrder } from "../../gen/skep/VolumeOrder.ts";
 import { copiesOn, inventoryOf } from "../../model/volumes/copies.ts";
-import { currentUsersOf } from "../../model/volumes/tracking.ts";
+import { currentUsersOf, servicesNeeding } from "../../model/volumes/tracking.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { backupOrderFor } from "./backup-order.ts";
@@ -25,7 +25,7 @@ export function orderFor(
     id,
     name,
     home: isHome
-      ? { copyId: home.copyId, activate: home.isNew, neededBy: currentUsersOf(volume) }
+      ? { copyId: home.copyId, activate: home.isNew, neededBy: servicesNeeding(volume) }
       : null,
     receive: volume.transfer?.toNodeId === nodeId ? receiveOrder(view, volume) : null,
     send: isHome ? sendOrder(volume) : null,

@@ -1,38 +1,28 @@
 import { isDeepStrictEqual } from "node:util";
-import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { nodesWithoutInventory } from "../../model/volumes/home-state.ts";
+import { isSingle, type VolumeService } from "../../model/volumes/sharing.ts";
 import { ownerOfSlot } from "../../model/volumes/task-volumes.ts";
-import {
-  dataVolumesOf,
-  isSingle,
-  trackedVolumesOf,
-  volumeOfUser,
-} from "../../model/volumes/tracking.ts";
+import { trackedVolumesOf, volumeOfUser } from "../../model/volumes/tracking.ts";
 import { listOf } from "../../model/volumes/volume-notes.ts";
-import { policyLabel } from "../../model/volumes/volume-policy.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { backupWarnings } from "./backup-warnings.ts";
 import { optionWarnings } from "./option-warnings.ts";
+import { replicaWarnings } from "./replica-warnings.ts";
 import { volumeFor } from "./users.ts";
 
 /** Pure: what a user should know about the volumes of a spec. `view` does not have the spec yet. */
 export function volumeWarnings(
   view: StoreView,
-  service: Pick<Service, "id" | "spec">,
+  service: VolumeService,
   before: ServiceSpec | null,
 ): string[] {
-  const known = before === null ? [] : sharedNames(view, { ...service, spec: before });
-  const shared = sharedNames(view, service).filter((name) => !known.includes(name));
   const isSame = isDeepStrictEqual(
     [before?.task, before?.update?.order],
     [service.spec?.task, service.spec?.update?.order],
   );
   return [
-    ...shared.map(
-      (name) =>
-        `volume ${name} is mounted by several replicas, so each node has its own data under that name, which is neither moved nor backed up: name it ${name}-{{.Task.Slot}} to give each replica a volume that stays with it, or add the label ${policyLabel}=cache if its data may be lost`,
-    ),
+    ...replicaWarnings(view, service, before),
     ...(isSame ? [] : twoWriters(view, service)),
     ...separateVolumes(view, service),
     ...optionWarnings(view, service),
@@ -41,23 +31,17 @@ export function volumeWarnings(
   ];
 }
 
-function sharedNames(view: StoreView, service: Pick<Service, "id" | "spec">): string[] {
-  if (isSingle(service)) return [];
-  const volumes = dataVolumesOf(view, service, ownerOfSlot(service, 1));
-  return volumes.filter(({ isPerSlot }) => !isPerSlot).map(({ name }) => name);
-}
-
-function twoWriters(view: StoreView, service: Pick<Service, "id" | "spec">): string[] {
+function twoWriters(view: StoreView, service: VolumeService): string[] {
   if (service.spec?.update?.order !== "START_FIRST") return [];
   return trackedVolumesOf(view, service, ownerOfSlot(service, 1))
-    .filter(({ isWritable }) => isWritable)
+    .filter(({ isWritable, isPerSlot }) => isWritable && (isPerSlot || isSingle(service)))
     .map(
       ({ name }) =>
         `with the update order start-first, two tasks will write to volume ${name} at once, which damages most databases: use stop-first unless the program allows it`,
     );
 }
 
-function separateVolumes(view: StoreView, service: Pick<Service, "id" | "spec">): string[] {
+function separateVolumes(view: StoreView, service: VolumeService): string[] {
   const serviceName = service.spec?.annotations?.name ?? "";
   return trackedVolumesOf(view, service, ownerOfSlot(service, 1)).flatMap(({ name }) => {
     const { id } = volumeFor(view, service, name);
@@ -68,7 +52,7 @@ function separateVolumes(view: StoreView, service: Pick<Service, "id" | "spec">)
   });
 }
 
-function unseenCopies(view: StoreView, service: Pick<Service, "id" | "spec">): string[] {
+function unseenCopies(view: StoreView, service: VolumeService): string[] {
   const unknown = trackedVolumesOf(view, service, ownerOfSlot(service, 1)).filter(
     ({ name }) => view.volumesNamed(name).length === 0,
   );

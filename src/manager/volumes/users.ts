@@ -3,11 +3,17 @@ import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
+import type { VolumeUser } from "../../gen/skep/VolumeUser.ts";
 import { desiredReplicas } from "../../model/service-mode.ts";
 import { allows } from "../../model/volumes/allowed-nodes.ts";
 import { hostnameOf } from "../../model/volumes/copies.ts";
 import { namedVolumesOf, ownerOfSlot, type VolumeOwner } from "../../model/volumes/task-volumes.ts";
-import { ownLabelsOf, trackedVolumesOf, volumeOfUser } from "../../model/volumes/tracking.ts";
+import {
+  dataVolumesOf,
+  ownLabelsOf,
+  trackedVolumesOf,
+  volumeOfUser,
+} from "../../model/volumes/tracking.ts";
 import { completeObject } from "../../store/object-codecs.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { hasEnded, isUnassigned, shouldRun } from "../orchestrator/task-facts.ts";
@@ -29,10 +35,15 @@ export function planUsers(view: StoreView, serviceName: string): Volume[] {
   const service = found?.pendingDelete ? undefined : found;
   const needs = service === undefined ? new Map<string, Need>() : needsOf(view, service);
   const changed = new Map<string, Volume>();
+  const split = service === undefined ? [] : splitVolumesOf(view, service, needs);
+  for (const volume of split) {
+    const user = { service: serviceName, slot: 0, isCurrent: false, hasUsed: true, isSplit: true };
+    changed.set(volume.id, withUser(volume, user));
+  }
   for (const volume of view.all("volume")) {
-    if (needs.has(volume.name) || !volume.users.some((one) => one.service === serviceName))
-      continue;
-    changed.set(volume.id, released(view, volume, serviceName, service));
+    const user = volume.users.find((one) => one.service === serviceName);
+    if (user === undefined || needs.has(volume.name) || changed.has(volume.id)) continue;
+    changed.set(volume.id, released(view, volume, user, service));
   }
   for (const [name, need] of needs) {
     if (service === undefined) break;
@@ -44,7 +55,15 @@ export function planUsers(view: StoreView, serviceName: string): Volume[] {
     }
     changed.set(volume.id, joined(view, volume, serviceName, need.slot, runningOn));
   }
-  return [...changed.values()].filter((one) => !isDeepStrictEqual(one, view.get("volume", one.id)));
+  return [...changed.values()].filter((one) => isChanged(view, one));
+}
+
+/** Whether the volume differs from the stored one. Decoding adds a marker for each optional field, which does not count. */
+export function isChanged(view: StoreView, volume: Volume): boolean {
+  const stored = view.get("volume", volume.id);
+  if (stored === undefined) return true;
+  if (isDeepStrictEqual(volume, stored)) return false;
+  return !isDeepStrictEqual(completeObject("volume", volume), completeObject("volume", stored));
 }
 
 /**
@@ -123,6 +142,18 @@ function needsOf(view: StoreView, service: Service): Map<string, Need> {
   return needs;
 }
 
+// The volumes with a home of which the replicas use their nodes' own copies. The service returns to that home later.
+function splitVolumesOf(
+  view: StoreView,
+  service: Service,
+  needs: ReadonlyMap<string, Need>,
+): Volume[] {
+  return dataVolumesOf(view, service, ownerOfSlot(service, 1))
+    .filter(({ name }) => !needs.has(name))
+    .map(({ name }) => volumeFor(view, service, name))
+    .filter(({ home }) => home !== null);
+}
+
 /** Whether the task should run and has not ended. */
 export function isLive(task: Task): boolean {
   return shouldRun(task) && !hasEnded(task);
@@ -142,27 +173,30 @@ function joined(
     (node ? { nodeId: node.id, copyId: "", hostname: hostnameOf(node), isNew: false } : null);
   const before = volume.users.find((user) => user.service === service);
   const hasUsed = before?.hasUsed === true || home?.nodeId === runningOn;
-  const user = { service, slot, isCurrent: true, hasUsed };
-  if (before !== undefined) {
-    return { ...volume, home, users: volume.users.map((one) => (one === before ? user : one)) };
-  }
-  const forgotten = volume.users.filter(({ isCurrent }) => !isCurrent).slice(0, -formerUsersMax);
-  const users = [...volume.users.filter((one) => !forgotten.includes(one)), user];
-  return { ...volume, home, users };
+  return withUser({ ...volume, home }, { service, slot, isCurrent: true, hasUsed });
 }
 
-// A service that now has several replicas, or uses the volume as a cache, writes to other copies too. The home counts as
-// its data only while one of its slots stays there.
+function withUser(volume: Volume, user: VolumeUser): Volume {
+  const before = volume.users.find(({ service }) => service === user.service);
+  if (before !== undefined) {
+    return { ...volume, users: volume.users.map((one) => (one === before ? user : one)) };
+  }
+  const former = volume.users.filter(({ isCurrent, isSplit }) => !isCurrent && !isSplit);
+  const forgotten = former.slice(0, -formerUsersMax);
+  return { ...volume, users: [...volume.users.filter((one) => !forgotten.includes(one)), user] };
+}
+
+// A service that now uses the volume as a cache writes to other copies too. The home counts as its data only while one
+// of its slots stays there.
 function released(
   view: StoreView,
   volume: Volume,
-  name: string,
+  { service: name, slot, hasUsed }: VolumeUser,
   service: Service | undefined,
 ): Volume {
   const names = (task: VolumeOwner): boolean =>
     namedVolumesOf(task).some((one) => one.name === volume.name);
-  const slot = volume.users.find((user) => user.service === name)?.slot || 1;
-  const owner = service && ownerOfSlot(service, slot);
+  const owner = service && ownerOfSlot(service, slot || 1);
   const isUntracked =
     service !== undefined &&
     owner !== undefined &&
@@ -173,10 +207,7 @@ function released(
     const isForgotten = rest.users.length === 0 && rest.transfer === null;
     return isForgotten ? { ...rest, home: null, hadHome: false } : rest;
   }
-  const users = volume.users.map((one) =>
-    one.service === name ? { ...one, isCurrent: false } : one,
-  );
-  return { ...volume, users };
+  return withUser(volume, { service: name, slot, hasUsed, isCurrent: false });
 }
 
 // Whether a slot has had a task on the node, and has no live one elsewhere.

@@ -1,17 +1,18 @@
-import { isDeepStrictEqual } from "node:util";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import { isFeatureAvailable } from "../../model/features/availability.ts";
 import { hasNamedVolumes, namedVolumesOf } from "../../model/volumes/task-volumes.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { Decision, Reconciler } from "../../store/reconcile-loop.ts";
+import { batchActionsMax } from "../../store/store.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
 import { advanceTransfer } from "./advance-transfer.ts";
+import { assertVolumeChange } from "./invariants.ts";
 import { type GroupPlan, planMove } from "./plan-move.ts";
 import { expiryMsOf, settleVolume } from "./settle-volume.ts";
 import type { TransferContext } from "./start-transfer.ts";
-import { planUsers } from "./users.ts";
-import { groupOf } from "./volume-tasks.ts";
+import { isChanged, planUsers } from "./users.ts";
+import { groupOf, straysOf } from "./volume-tasks.ts";
 
 const everything = "all/";
 
@@ -28,7 +29,7 @@ export const volumeReconciler: Reconciler = {
     if (!isFeatureAvailable(view, "volumes")) return { changes: [] };
     const id = key.slice(key.indexOf("/") + 1);
     if (key.startsWith("volume/")) return reconcileVolume(view, id, context);
-    return { changes: planUsers(view, id).map((volume) => (tx) => putVolume(tx, volume)) };
+    return { changes: planUsers(view, id).map((volume) => (tx) => write(tx, [volume], [])) };
   },
 };
 
@@ -44,13 +45,18 @@ function reconcileVolume(view: StoreView, id: string, context: TransferContext):
   const volume = settleVolume(view, stored, context.nowMs);
   if (volume === undefined) return { changes: [(tx) => tx.remove("volume", id)] };
   // The write causes an event, after which the next step is planned.
-  if (!isDeepStrictEqual(volume, stored)) return { changes: [(tx) => tx.update("volume", volume)] };
+  if (isChanged(view, volume)) return { changes: [(tx) => write(tx, [volume], [])] };
   const plan = planGroup(view, stored, context);
-  const changed = plan.volumes.filter((one) => !isDeepStrictEqual(one, view.get("volume", one.id)));
+  const changed = plan.volumes.filter((one) => isChanged(view, one));
+  // The events of these tasks bring the turn of the others.
+  const stopIds = [
+    ...(plan.stopTaskIds ?? []),
+    ...straysOf(view, stored).map((task) => task.id),
+  ].slice(0, batchActionsMax);
   const times = [plan.wakeAtMs, ...stored.replaced.map(expiryMsOf)];
   const wakeAtMs = Math.min(...times.map((ms) => (ms && ms > context.nowMs ? ms : Infinity)));
   return {
-    changes: changed.length === 0 ? [] : [(tx) => write(tx, changed, plan.stopTaskIds ?? [])],
+    changes: changed.length + stopIds.length === 0 ? [] : [(tx) => write(tx, changed, stopIds)],
     ...(wakeAtMs === Infinity ? {} : { wakeAtMs }),
   };
 }
@@ -71,7 +77,10 @@ function planGroup(view: StoreView, volume: Volume, context: TransferContext): G
 }
 
 function write(tx: Transaction, volumes: readonly Volume[], stopTaskIds: readonly string[]): void {
-  for (const volume of volumes) tx.update("volume", volume);
+  for (const volume of volumes) {
+    assertVolumeChange(tx, volume);
+    putVolume(tx, volume);
+  }
   for (const task of stopTaskIds.flatMap((id) => tx.get("task", id) ?? [])) {
     tx.update("task", { ...task, desiredState: "SHUTDOWN", moving: true });
   }

@@ -42,6 +42,16 @@ export function tasksNaming(view: StoreView, nodeId: string, name: string): Task
     .filter((task) => !isUnassigned(task) && mayStillRun(task) && names(task, name));
 }
 
+/** The live tasks that run with another copy than the home, which is left from a time when the volume was split. */
+export function straysOf(view: StoreView, volume: Volume): Task[] {
+  if (volume.home === null) return [];
+  return consumersOf(view, volume)
+    .filter(({ user }) => user.hasUsed)
+    .flatMap((consumer) => tasksOf(view, consumer))
+    .filter((task) => isLive(task) && !isUnassigned(task) && task.nodeId !== volume.home?.nodeId)
+    .filter((task) => volumesOfTask(view, task).some(({ id }) => id === volume.id));
+}
+
 export function names(task: VolumeOwner, name: string): boolean {
   return namedVolumesOf(task).some((one) => one.name === name);
 }

@@ -1,17 +1,12 @@
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
-import { policyOf as autoscalingOf } from "../autoscale.ts";
-import { desiredReplicas, isGlobal, isGlobalJob } from "../service-mode.ts";
+import { isGlobal, isGlobalJob } from "../service-mode.ts";
 import { copiesOf } from "./copies.ts";
+import { splitReasonOf, type VolumeService } from "./sharing.ts";
 import { type NamedVolume, namedVolumesOf, type VolumeOwner } from "./task-volumes.ts";
 import { policyLabel, policyOf } from "./volume-policy.ts";
 import type { VolumeView } from "./volume-view.ts";
-
-/** Whether the service has at most one task at a time, also under load. */
-export function isSingle(service: Pick<Service, "spec">): boolean {
-  return (autoscalingOf(service.spec)?.max ?? desiredReplicas(service)) <= 1;
-}
 
 /** The volumes of a task whose data matters: those that are neither caches nor kept outside the node. */
 export function dataVolumesOf(
@@ -29,13 +24,15 @@ export function dataVolumesOf(
   });
 }
 
-/** The volumes of a task that the cluster keeps with it: those that no other task of its service has. */
+/** The volumes of a task that the cluster keeps with it: its slot's own, and those that all replicas share. */
 export function trackedVolumesOf(
   view: VolumeView,
-  service: Pick<Service, "spec">,
+  service: VolumeService,
   task: VolumeOwner,
 ): NamedVolume[] {
-  return dataVolumesOf(view, service, task).filter((one) => one.isPerSlot || isSingle(service));
+  return dataVolumesOf(view, service, task).filter(
+    ({ name, isPerSlot }) => isPerSlot || splitReasonOf(view, service, name) === undefined,
+  );
 }
 
 /** The volume of this name that a service uses or has used. */
@@ -75,7 +72,12 @@ export function ownLabelsOf(
   return labels.find((one) => policyLabel in one) ?? labels[0] ?? {};
 }
 
-/** The names of the services that name the volume now. */
+/** The names of the services with whose tasks the volume is kept now. */
 export function currentUsersOf({ users }: Volume): string[] {
   return users.filter(({ isCurrent }) => isCurrent).map(({ service }) => service);
+}
+
+/** The names of the services that need the home: the current users, and those whose replicas have split the volume. */
+export function servicesNeeding({ users }: Volume): string[] {
+  return users.filter((user) => user.isCurrent || user.isSplit).map(({ service }) => service);
 }

@@ -9,6 +9,7 @@ export interface VolumeView extends FeatureView {
   get(table: "node", id: string): Node | undefined;
   get(table: "service", id: string): Service | undefined;
   tasksOfNode(nodeId: string): readonly Task[];
+  tasksOfService(serviceId: string): readonly Task[];
   tasksOfSlot(serviceId: string, slot: number): readonly Task[];
   volumesNamed(name: string): readonly Volume[];
 }

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import { isFeatureAvailable } from "../../model/features/availability.ts";
@@ -37,7 +38,7 @@ export function anchorOf(view: VolumeView, task: Task): Anchor {
   const preferred = last === undefined || last.moving ? "" : last.nodeId;
   const tracked = trackedVolumesOf(view, service, task);
   if (tracked.length === 0 || !isFeatureAvailable(view, "volumes")) {
-    return { kind: "free", preferred };
+    return { kind: "free", preferred: preferred || unusedHomeOf(view, service, task) };
   }
   const volumes = volumesOfTask(view, task);
   if (volumes.length < tracked.length) return briefWait; // The volume loop has yet to record one.
@@ -96,6 +97,13 @@ function anchorAt(view: VolumeView, volume: Volume, task: Task, last: Task | und
       return { kind: "home", pin, volume };
     }
   }
+}
+
+/** The home of a split volume, for the first slot of a new service; "" otherwise. */
+function unusedHomeOf(view: VolumeView, service: Service, task: Task): string {
+  if (task.slot !== 1 || view.tasksOfSlot(service.id, 1).length > 1) return "";
+  const volumes = dataVolumesOf(view, service, task).flatMap(({ name }) => view.volumesNamed(name));
+  return volumes.find(({ home }) => home !== null)?.home?.nodeId ?? "";
 }
 
 /** The newest other task of the slot that got a node. */

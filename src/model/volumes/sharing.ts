@@ -1,0 +1,124 @@
+import type { Service } from "../../gen/skep/Service.ts";
+import type { Volume } from "../../gen/skep/Volume.ts";
+import { policyOf as autoscalingOf } from "../autoscale.ts";
+import { mayStillRun } from "../may-still-run.ts";
+import { usesHostNetwork } from "../networks/host-network.ts";
+import { amountsOf } from "../resources.ts";
+import { desiredReplicas } from "../service-mode.ts";
+import { atLeast } from "../task-state.ts";
+import { allows } from "./allowed-nodes.ts";
+import { activeCopyOn, copiesOf } from "./copies.ts";
+import { namedVolumesOf } from "./task-volumes.ts";
+import type { VolumeView } from "./volume-view.ts";
+
+/** A service, which may not be stored yet. */
+export type VolumeService = Pick<Service, "id" | "spec" | "isReleased">;
+
+/** Why each node has its own data under a name that all replicas of a service mount. */
+export type SplitReason =
+  | "max replicas"
+  | "host port"
+  | "host network"
+  | "reservations"
+  | "constraints"
+  | "split already"
+  /** Docker's meaning of a new volume. */
+  | "new";
+
+/** Whether the service has at most one task at a time, also under load. */
+export function isSingle(service: Pick<Service, "spec">): boolean {
+  return mostReplicas(service) <= 1;
+}
+
+/** Pure: why the replicas of a service do not share one copy of a volume; undefined if they do. */
+export function splitReasonOf(
+  view: VolumeView,
+  service: VolumeService,
+  name: string,
+): SplitReason | undefined {
+  if (isSingle(service)) return undefined;
+  const forbidden = placementReasonOf(service);
+  if (forbidden !== undefined) return forbidden;
+  const serviceName = service.spec?.annotations?.name;
+  const userOf = ({ users }: Volume) => users.find((user) => user.service === serviceName);
+  const hasOthers = ({ users }: Volume) =>
+    users.some((user) => user.isCurrent && user.service !== serviceName);
+  const volumes = view.volumesNamed(name);
+  const withData = volumes.filter(mayHaveData);
+  if (withData.some((volume) => userOf(volume)?.isCurrent)) return undefined;
+  const volume =
+    withData.find(userOf) ??
+    withData.find((one) => mayRunAtHome(view, service, one)) ??
+    withData.find((one) => !hasOthers(one));
+  if (hasDataElsewhere(view, service, name, volume?.home?.nodeId)) return "split already";
+  if (withData.length > 0) return volume === undefined ? "constraints" : undefined;
+  const filled = copiesOf(view.all("node"), name).filter(
+    ({ copy }) => copy.state === "COPY_ACTIVE" && !copy.isEmpty,
+  );
+  if (filled.length > 1) return "split already";
+  // One replica gives its volume a home, even if the autoscaler may add more.
+  if (!service.isReleased && desiredReplicas(service) > 1) return "new";
+  return fitsOnOneNode(view, service) ? undefined : "reservations";
+}
+
+function mostReplicas(service: Pick<Service, "spec">): number {
+  return autoscalingOf(service.spec)?.max ?? desiredReplicas(service);
+}
+
+// Only the spec counts, so a volume with a home is never split without a request, which gets a warning.
+function placementReasonOf(service: VolumeService): SplitReason | undefined {
+  const { task, endpoint } = service.spec ?? {};
+  if ((task?.placement?.maxReplicasPerNode || Infinity) < mostReplicas(service)) {
+    return "max replicas";
+  }
+  if (endpoint?.ports.some((port) => port.publishMode === "HOST" && port.publishedPort > 0)) {
+    return "host port";
+  }
+  return usesHostNetwork(task) ? "host network" : undefined;
+}
+
+function mayHaveData({ home, transfer, hadHome, mayHaveBackup }: Volume): boolean {
+  return home !== null || transfer !== null || hadHome || mayHaveBackup;
+}
+
+// Nobody knows whether the constraints allow a node that was removed.
+function mayRunAtHome(view: VolumeView, service: VolumeService, { home }: Volume): boolean {
+  const node = view.get("node", home?.nodeId ?? "");
+  return node === undefined || allows(service.spec?.task, node);
+}
+
+// Tasks that have ended count too, so that a restart changes nothing.
+function hasDataElsewhere(
+  view: VolumeView,
+  service: VolumeService,
+  name: string,
+  homeNodeId: string | undefined,
+): boolean {
+  return view
+    .tasksOfService(service.id)
+    .some(
+      (task) =>
+        ![homeNodeId, ""].includes(task.nodeId) &&
+        atLeast(task.status?.state ?? "NEW", "ASSIGNED") &&
+        namedVolumesOf(task).some((volume) => volume.name === name) &&
+        (mayStillRun(task) || activeCopyOn(view.get("node", task.nodeId), name) !== undefined),
+    );
+}
+
+function fitsOnOneNode(view: VolumeView, service: VolumeService): boolean {
+  const spec = service.spec?.task;
+  const each = amountsOf(spec?.resources?.reservations);
+  const replicas = desiredReplicas(service);
+  const offers = [...view.all("node")]
+    .filter((node) => allows(spec, node))
+    .map((node) => amountsOf(node.description?.resources));
+  return (
+    offers.length === 0 ||
+    offers.some(
+      ({ nanoCpus, memoryBytes, generic }) =>
+        each.nanoCpus * replicas <= nanoCpus &&
+        each.memoryBytes * replicas <= memoryBytes &&
+        [...each.generic].every(([kind, count]) => count * replicas <= (generic.get(kind) ?? 0)),
+    )
+  );
+}
