@@ -57,18 +57,20 @@ export function dispatcherHandlers(
       active().watchHost(nodeIdOf(context), context.remoteAddress);
       await active().session(nodeIdOf(context), { description, address }, write, context.signal);
     },
-    async heartbeat({ sessionId, leaving, rollCall }, context) {
+    async heartbeat({ sessionId, leaving, rollCall, clockMs }, context) {
       if (leaving) {
         await active().left(nodeIdOf(context), sessionId);
         return { period: null };
       }
       const periodMs = active().heartbeat(nodeIdOf(context), sessionId);
+      active().clocks.report(nodeIdOf(context), clockMs);
       if (rollCall) active().rollCalls.answer(nodeIdOf(context), rollCall);
       return { period: toDuration(periodMs), takesStream: true };
     },
     async streamHeartbeats(heartbeats, context) {
-      for await (const { sessionId, period, usages } of heartbeats) {
+      for await (const { sessionId, period, usages, clockMs } of heartbeats) {
         const wantedMs = active().heartbeat(nodeIdOf(context), sessionId);
+        active().clocks.report(nodeIdOf(context), clockMs);
         if (usages.length > 0) active().metrics.report(nodeIdOf(context), usages);
         if (!fitsPeriod(durationMs(period, 0), wantedMs)) break;
       }

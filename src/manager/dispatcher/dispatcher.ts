@@ -28,6 +28,7 @@ import { ClusterMetrics } from "../metrics/cluster-metrics.ts";
 import { ProbeOrders } from "../network-check/probe-orders.ts";
 import { OneOffs } from "../one-off/one-offs.ts";
 import { AssignmentFeed } from "./assignment-feed.ts";
+import { NodeClocks } from "./clocks/node-clocks.ts";
 import { DiskOrders } from "./disk-orders.ts";
 import { nextBeatMs } from "./heartbeats.ts";
 import { NetworkAttacher } from "./network-attacher.ts";
@@ -71,6 +72,7 @@ export class Dispatcher {
   readonly diskOrders: DiskOrders;
   readonly rollCalls: RollCalls;
   readonly metrics: ClusterMetrics;
+  readonly clocks: NodeClocks;
   readonly #deps: DispatcherDeps;
   readonly #log: Logger;
   readonly #sessions = new Map<string, Session>();
@@ -104,6 +106,7 @@ export class Dispatcher {
       this.#liveness.beat(nodeId); // One of the two machines is alive.
       wakeSession(nodeId);
     });
+    this.clocks = new NodeClocks(deps);
     this.metrics = new ClusterMetrics(deps);
     this.#sessionLimit = new SessionRateLimit(deps.clock);
     this.#liveness = new NodeLiveness({

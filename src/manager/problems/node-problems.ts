@@ -1,3 +1,4 @@
+import { elapsedInWords } from "../../base/elapsed.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Problem } from "../../gen/skep/Problem.ts";
 import { shortagesOf } from "../../model/pressure.ts";
@@ -18,6 +19,18 @@ export function nodeProblems(node: Node): Problem[] {
   if (shortages.length === 0) return [];
   const text = `node ${name} is under pressure: ${shortages.join("; ")}`;
   return [problemOf(subject, "node-pressure", text)];
+}
+
+/** Pure: the nodes whose clocks differ from those of the others. */
+export function clockProblems(view: StoreView): Problem[] {
+  return (view.cluster()?.agreedTime?.wrongClocks ?? []).flatMap(({ nodeId, aheadMs }) => {
+    const node = view.get("node", nodeId);
+    if (node === undefined) return [];
+    const name = hostnameOf(node);
+    const how = `${elapsedInWords(Math.abs(aheadMs)).toLowerCase()} ${aheadMs > 0 ? "ahead of" : "behind"}`;
+    const text = `the clock of node ${name} is ${how} the others: check it with "timedatectl"`;
+    return problemOf({ object: "node", objectId: nodeId, name, stack: "" }, "node-clock", text);
+  });
 }
 
 /** Pure: that managers are missing. A swarm with only one or two managers has them by choice. */

@@ -8,6 +8,7 @@ export type ProblemKind =
   | "quorum"
   | "node-down"
   | "node-pressure"
+  | "node-clock"
   | "replicas"
   | "crash-loop"
   | "volume"

@@ -47,7 +47,7 @@ export async function sendHeartbeats(
         address,
         "Dispatcher",
         "Heartbeat",
-        { sessionId },
+        { sessionId, clockMs: deps.clock.now() },
         { timeoutMs: busyTimeoutMs, signal },
       );
       const periodMs = durationMs(response.period, periodDefaultMs);
@@ -93,9 +93,10 @@ async function streamHeartbeats(
     const ticks = ticksIn(periodMs);
     for (let tick = 0; ; tick += 1) {
       const usages = (await meter?.measure()) ?? [];
-      if (usages.length === 0 && tick % ticks === 0) await call.write({ sessionId, period });
+      const beat = { sessionId, period, clockMs: clock.now() };
+      if (usages.length === 0 && tick % ticks === 0) await call.write(beat);
       while (usages.length > 0) {
-        await call.write({ sessionId, period, usages: usages.splice(0, usagesPerHeartbeatMax) });
+        await call.write({ ...beat, usages: usages.splice(0, usagesPerHeartbeatMax) });
       }
       await sleep(clock, periodMs / ticks, stopped);
     }

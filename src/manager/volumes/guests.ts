@@ -1,0 +1,67 @@
+import type { Service } from "../../gen/skep/Service.ts";
+import type { Volume } from "../../gen/skep/Volume.ts";
+import { backupLabels, hasBackupSchedule } from "../../model/backups/backup-labels.ts";
+import { stackLabel } from "../../model/validate/annotations.ts";
+import { namedVolumesOf } from "../../model/volumes/task-volumes.ts";
+import type { StoreView } from "../../store/store-view.ts";
+import { type Consumer, consumersOf } from "./volume-tasks.ts";
+
+type Labels = Volume["labels"];
+
+/**
+ * Pure: the stack to which a volume belongs; "" for none. It stays with the stack of its label, until that no longer
+ * mounts it and another one declares it. Without a label its name decides, and then its first user.
+ */
+export function ownerOf(view: StoreView, volume: Volume): string {
+  const consumers = consumersOf(view, volume);
+  const stacks = consumers.map(({ service }) => stackOf(service));
+  const labelled = volume.labels[stackLabel] ?? volume.ownLabels[stackLabel];
+  if (labelled !== undefined && stacks.includes(labelled)) return labelled;
+  const declared = consumers.map((one) => mountLabels(one, volume)[stackLabel]).find(Boolean);
+  const named = stacks
+    .filter((stack) => volume.name.startsWith(`${stack}_`))
+    .sort((a, b) => b.length - a.length)[0];
+  return declared ?? labelled ?? named ?? (stacks.includes("") ? "" : (stacks[0] ?? ""));
+}
+
+/** Pure: whether the service belongs to another stack than the volume. Only administrators make services without one. */
+export function isGuest(view: StoreView, volume: Volume, service: Pick<Service, "spec">): boolean {
+  return !["", ownerOf(view, volume)].includes(stackOf(service));
+}
+
+/** Pure: the consumers that are no guests. */
+export function ownConsumersOf(view: StoreView, volume: Volume): Consumer[] {
+  return consumersOf(view, volume).filter(({ service }) => !isGuest(view, volume, service));
+}
+
+/**
+ * Pure: the labels of a volume. While its owner does not mount it, it keeps the last ones, so that its backups go on.
+ * A guest's mount can only give a schedule to a volume whose owner says nothing of backups, and then none expires.
+ */
+export function labelsOf(view: StoreView, volume: Volume): Labels {
+  const mounted = ownConsumersOf(view, volume)
+    .flatMap(({ next }) => namedVolumesOf(next))
+    .filter(({ name }) => name === volume.name);
+  const all =
+    mounted.length === 0
+      ? [volume.labels]
+      : [volume.ownLabels, ...mounted.map(({ labels }) => labels)];
+  const entries = all.flatMap((one) => Object.entries(one));
+  const isOfBackups = ([key]: [string, string]) => key.startsWith(backupLabels.schedule);
+  if (entries.some(isOfBackups)) return Object.fromEntries(entries);
+  const offered = consumersOf(view, volume)
+    .map((one) => mountLabels(one, volume))
+    .find(hasBackupSchedule);
+  const added = Object.entries(offered ?? {})
+    .filter(isOfBackups)
+    .filter(([key]) => key !== backupLabels.keep);
+  return Object.fromEntries([...entries, ...added]);
+}
+
+function mountLabels({ next }: Consumer, { name }: Volume): Labels {
+  return namedVolumesOf(next).find((one) => one.name === name)?.labels ?? {};
+}
+
+function stackOf({ spec }: Pick<Service, "spec">): string {
+  return spec?.annotations?.labels[stackLabel] ?? "";
+}

@@ -1,0 +1,26 @@
+import type { Cluster } from "../gen/skep/Cluster.ts";
+import { timestampMs } from "./time.ts";
+
+// Decisions about data go by the time on which most nodes agree, because any single clock can be wrong by years.
+
+interface ClusterView {
+  cluster(): Pick<Cluster, "agreedTime"> | undefined;
+}
+
+/** Clocks that differ by no more than this agree. */
+export const clockToleranceMs = 5 * 60_000;
+
+/** A time that has certainly passed, for deciding what to delete. It lags by up to an hour, and is 0 at first. */
+export function confirmedMs(view: ClusterView): number {
+  return timestampMs(view.cluster()?.agreedTime?.at);
+}
+
+/** The present time, given the cluster's, which stays ahead for long after a leader with a wrong clock. */
+export function agreedNowMs(view: ClusterView, clusterNowMs: number): number {
+  return clusterNowMs - (view.cluster()?.agreedTime?.clusterAheadMs ?? 0);
+}
+
+/** How far a node's clock is ahead of the agreed time: negative if it is behind, and 0 if it agrees. */
+export function clockAheadMs(view: ClusterView, nodeId: string): number {
+  return view.cluster()?.agreedTime?.wrongClocks.find((one) => one.nodeId === nodeId)?.aheadMs ?? 0;
+}
