@@ -12,6 +12,7 @@ import { openProject, type ProjectFlags, withProjectFlags } from "../deploy/proj
 import { readUp, type UpFlags, withUpFlags } from "../deploy/read-up.ts";
 import { checkNoneUnderWay, createRelease, listReleases } from "../deploy/release-calls.ts";
 import { releaseContent } from "../deploy/release-request.ts";
+import { placeFolders } from "../folders/place-folders.ts";
 import { parseChoice } from "../input/values.ts";
 import { patiently } from "../patiently.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
@@ -62,7 +63,8 @@ async function deploy(session: Session, flags: DeployFlags): Promise<void> {
   if (!flags.quiet && !releases.some(({ State }) => State === "deployed"))
     await printCluster(session, stack);
   const parallelMax = Number(project.setting("COMPOSE_PARALLEL_LIMIT") ?? 0);
-  const built = await buildImages(session, stack, model, flags, parallelMax);
+  const placed = await placeFolders(session, stack, model, flags);
+  const built = await buildImages(session, stack, placed, flags, parallelMax);
   const plan = await patiently(session, () =>
     makePlan(session, stack, built.model, when, built.images),
   );

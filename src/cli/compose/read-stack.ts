@@ -2,6 +2,7 @@ import { must } from "../../base/assert.ts";
 import { decodeText } from "../../base/decode-text.ts";
 import { defined } from "../../base/defined.ts";
 import { errorMessage } from "../../base/errors.ts";
+import { readProjectPaths } from "../folders/project-paths.ts";
 import { seccompFileOf, seccompOption } from "../privileges/security-options.ts";
 import { assignmentsOf, type ComposeSource, type Files, loadTree } from "./files/load.ts";
 import type { Variables } from "./files/substitute.ts";
@@ -18,6 +19,8 @@ import { decodeUpProject, finishUpModel } from "./up/up-project.ts";
 
 /** Access to files. */
 export interface StackFiles extends Pick<Files, "envFiles"> {
+  /** Whether mounts such as ./data mean these files, as they always do for the purpose "up". */
+  readonly mountsPaths?: boolean;
   /** Returns the content of a file, or undefined when it does not exist. */
   readBytes(path: string): Buffer | undefined;
 }
@@ -54,6 +57,7 @@ export function readStack(
   const model: StackModel = {
     ...defined({ version: project.version, name: project.name }),
     ...(up && { isUp: true, up }),
+    ...((up || files.mountsPaths) && { paths: readProjectPaths(tree, folder, sources, problems) }),
     services: inDeployOrder(project).map((service) => ({
       ...reader.service(service, project),
       ...defined({ build: buildOf(service, folder, variables) }),

@@ -147,7 +147,7 @@ function guess(source: Source, around: Surroundings, scan: Scan): Content {
     return { kind: "volume", refusal: dataRefusal(source, around, scan) };
   if (hasOwn && !isData) return withFiles(source, around, scan);
   const [top] = scan.entries;
-  const isOnPurpose = top !== undefined && (top.owner !== undefined || (top.mode & 0o002) !== 0);
+  const isOnPurpose = top && (top.owner || top.type === "file" || (top.mode & 0o002) !== 0);
   return ofPlain(source, around, scan, isOnPurpose ? accessText(top) : undefined);
 }
 

@@ -122,7 +122,7 @@ class Scanner {
     else if (this.#mayBeData(path) && (!isBesideOwn || isStateName(name))) {
       if (!isPlaceholder(name)) this.#scan.ignored.push(path);
     } else {
-      this.#scan.hasFiles ||= !isPlaceholder(name);
+      this.#scan.hasFiles ||= path === this.#top ? stats.size > 0 : !isPlaceholder(name);
       this.#add(path, stats);
     }
   }

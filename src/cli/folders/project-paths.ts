@@ -1,7 +1,8 @@
 import { relative } from "node:path";
 import { absolute } from "../compose/files/long-forms.ts";
 import { child, type MapTree, type Tree, textOf } from "../compose/files/tree.ts";
-import type { Problems } from "../compose/problems.ts";
+import { Problems } from "../compose/problems.ts";
+import { flag } from "../compose/schema/decode.ts";
 
 export const mountsKey = "x-skep-mounts";
 export const kinds = ["release", "volume", "volume-with-files", "import", "bind"] as const;
@@ -16,28 +17,37 @@ export interface ProjectPaths {
   readonly own: readonly string[];
   /** Those that begin with "~", which may mean this machine or a node. */
   readonly ofHome: readonly string[];
+  /** Those that some service writes, even one whose profile is not active. */
+  readonly writable: readonly string[];
   readonly choices: ReadonlyMap<string, Kind>;
 }
 
-/** Pure: `usesPwd` says that the files may spell "./data" as "$PWD/data". */
+/** Pure: `tree` is the merged content of the files. */
 export function readProjectPaths(
   tree: MapTree,
   folder: string,
-  usesPwd: boolean,
+  files: readonly { readonly text: string }[],
   problems: Problems,
 ): ProjectPaths {
   const sources = partsOf(child(tree, "services"))
     .flatMap((service) => partsOf(child(service, "volumes")))
-    .map((mount) => child(mount, "source"))
-    .flatMap((one) =>
-      one?.kind === "scalar" && one.writtenPath ? { path: one.text, written: one.writtenPath } : [],
-    );
+    .flatMap((mount) => {
+      const source = child(mount, "source");
+      if (source?.kind !== "scalar" || !source.writtenPath) return [];
+      // The decoder of the service reports a wrong value.
+      const value = child(mount, "read_only");
+      const isReadOnly = value !== undefined && flag(value, "", new Problems());
+      return { path: source.text, written: source.writtenPath, isReadOnly };
+    });
+  // Some files spell "./data" as "$PWD/data".
+  const usesPwd = files.some(({ text }) => /\$\{?PWD\b/.test(text));
   const own = sources.filter(
     ({ path, written }) => !/^[/~]/.test(written) || (usesPwd && isWithin(path, folder)),
   );
   return {
     folder,
     own: own.map(({ path }) => path),
+    writable: sources.filter(({ isReadOnly }) => !isReadOnly).map(({ path }) => path),
     ofHome: sources.filter(({ written }) => written.startsWith("~")).map(({ path }) => path),
     choices: readChoices(
       child(tree, mountsKey),

@@ -1,5 +1,5 @@
 import { join, posix, relative } from "node:path";
-import { scopedName } from "../compose/names.ts";
+import { byText, scopedName } from "../compose/names.ts";
 import type { StackModel } from "../compose/stack-model.ts";
 import type { KnownBind, Memory } from "./memory.ts";
 import {
@@ -25,21 +25,20 @@ export interface Source {
 /** Pure: the sources of all bind mounts, each parent before what lies below it. */
 export function sourcesOf(stack: string, { services }: StackModel, paths: ProjectPaths): Source[] {
   const all = services.flatMap(({ name, fields }) =>
-    (fields.volumes ?? []).flatMap(({ type, source = "", target = "", read_only }) =>
+    (fields.volumes ?? []).flatMap(({ type, source = "", target = "" }) =>
       type === "bind"
         ? {
             source,
             service: scopedName(stack, name),
             target: posix.resolve("/", target),
-            read_only,
           }
         : [],
     ),
   );
-  return [...new Set(all.map(({ source }) => source))].sort().map((path) => {
+  return [...new Set(all.map(({ source }) => source))].sort(byText).map((path) => {
     const mounts = all.filter(({ source }) => source === path);
     const isOwn = paths.own.includes(path);
-    const isWritten = mounts.some(({ read_only }) => !read_only);
+    const isWritten = paths.writable.includes(path);
     const shown = isOwn ? shownPath(paths.folder, path) : path;
     return { path, shown, isOwn, isWritten, mounts, choice: paths.choices.get(path) };
   });

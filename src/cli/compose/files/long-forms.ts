@@ -189,7 +189,8 @@ class LongForms {
     if (tree.kind !== "map" || path?.kind !== "scalar" || typeof path.value !== "string") {
       return tree;
     }
-    return withChild(tree, key, scalar(absolute(this.#folder, path.value), path.location));
+    const whole = scalar(absolute(this.#folder, path.value), path.location);
+    return withChild(tree, key, { ...whole, writtenPath: path.value });
   }
 }
 

@@ -1,6 +1,6 @@
 import { basename, relative } from "node:path";
 import { decodeText } from "../../../base/decode-text.ts";
-import { ClusterError } from "../../../base/errors.ts";
+import { ClusterError, errorMessage } from "../../../base/errors.ts";
 import { field } from "../../../base/json-field.ts";
 import type {
   StackDraftJson,
@@ -11,7 +11,10 @@ import { checkStackName } from "../../compose/names.ts";
 import { type Problem, problemLine } from "../../compose/problems.ts";
 import { readStack, type StackFiles } from "../../compose/read-stack.ts";
 import type { StackModel } from "../../compose/stack-model.ts";
+import { type Disk, emptyScan } from "../../folders/disk.ts";
+import { placeFolders } from "../../folders/place-folders.ts";
 import { checkFileSize } from "../../input/flag-file.ts";
+import type { Session } from "../../session.ts";
 import { textField } from "../fields.ts";
 
 const root = "/<editor>";
@@ -43,8 +46,46 @@ export function readDraft(
   checkFileSize(bytes.length, file);
   const sources = [{ file, text: decodeText(bytes, file) }];
   const { model, problems } = readStack(sources, folder, () => undefined, filesOf(draft));
-  const errors = [...problems.errors.map(problemJson), ...relativeBinds(model)];
+  const errors = problems.errors.map(problemJson);
   return { model, errors, warnings: problems.warnings.map(problemJson) };
+}
+
+/** Gives relative mounts the attached files, or else what they have in the running stack. */
+export async function placeDraft(
+  session: Session,
+  draft: StackDraftJson,
+  written: StackModel,
+  dryRun: boolean,
+): Promise<{ readonly model: StackModel; readonly errors: StackProblemJson[] }> {
+  if (!written.paths?.own.length && !written.paths?.choices.size)
+    return { model: written, errors: [] };
+  try {
+    const model = await placeFolders(session, draft.name, written, {
+      dryRun,
+      quiet: true,
+      disk: diskOf(filesOf(draft)),
+    });
+    return { model, errors: relativeBinds(model) };
+  } catch (error) {
+    return { model: written, errors: [{ message: withRelativePaths(errorMessage(error)) }] };
+  }
+}
+
+// A browser does not tell the mode of a file.
+function diskOf({ readBytes }: StackFiles): Disk {
+  const bytesOf = (path: string) => readBytes(path) ?? Buffer.alloc(0);
+  return {
+    typeOf: (path) => (readBytes(path) === undefined ? "unknown" : "file"),
+    read: (path) => [bytesOf(path)],
+    scan(path) {
+      const bytes = bytesOf(path);
+      const mode = bytes.toString("latin1", 0, 2) === "#!" ? 0o755 : 0o644;
+      return {
+        ...emptyScan([{ path: "", type: "file", mode, size: bytes.length, content: "" }]),
+        hasFiles: true,
+      };
+    },
+  };
 }
 
 // A browser tells only the name of a file, and not its folder.
@@ -52,6 +93,7 @@ function filesOf({ files, variables }: StackDraftJson): StackFiles {
   const contents = new Map(Object.entries(files));
   const paths = new Map<string, string>();
   return {
+    mountsPaths: true,
     readBytes(path) {
       if (path === `${folder}/.env` && variables !== "") return Buffer.from(variables);
       const name = basename(path);

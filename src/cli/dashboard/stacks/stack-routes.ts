@@ -20,7 +20,7 @@ import { releaseContent } from "../../deploy/release-request.ts";
 import { textField } from "../fields.ts";
 import type { JsonCall, SocketCall } from "../route.ts";
 import { sessionOf } from "../session-of.ts";
-import { parseDraft, readDraft } from "./read-draft.ts";
+import { parseDraft, placeDraft, readDraft } from "./read-draft.ts";
 
 /** How long a service waits for its dependencies, as in `stack deploy`. */
 const waitTimeoutMs = 600_000;
@@ -49,7 +49,7 @@ export async function deployDraft(call: SocketCall): Promise<void> {
   const { socket, signal } = call;
   const body: unknown = JSON.parse(String((await once(socket, "message", { signal }))[0]));
   const draft = parseDraft(body);
-  const { preview, plan, release } = await planDraft(call, draft);
+  const { preview, plan, release } = await planDraft(call, draft, true);
   if (
     plan === undefined ||
     preview.errors.length > 0 ||
@@ -82,15 +82,18 @@ type Call = Pick<JsonCall, "client" | "signal">;
 async function planDraft(
   call: Call,
   draft: StackDraftJson,
+  sendsFiles = false,
 ): Promise<{
   preview: StackPreviewJson;
   plan?: StackPlan;
   release?: ReleaseRequestJson | undefined;
 }> {
-  const { model, ...problems } = readDraft(draft);
+  const { model: written, ...problems } = readDraft(draft);
   if (problems.errors.length > 0) return { preview: problems };
   const printed: string[] = [];
   const session = sessionOf(call, (line) => printed.push(line));
+  const { model, errors } = await placeDraft(session, draft, written, !sendsFiles);
+  if (errors.length > 0) return { preview: { ...problems, errors } };
   const unchecked = await makePlan(session, draft.name, model, "always");
   const result = await tryDryRun(session, unchecked, draft.prune);
   const plan = withChangedSecrets(unchecked, result?.ChangedSecrets ?? []);

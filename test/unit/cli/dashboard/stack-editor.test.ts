@@ -6,7 +6,11 @@ import { exportStack } from "../../../../src/cli/compose/export/export-stack.ts"
 import { readStack } from "../../../../src/cli/compose/read-stack.ts";
 import { serviceSpecOf } from "../../../../src/cli/compose/specs/stack-service.ts";
 import type { StackModel } from "../../../../src/cli/compose/stack-model.ts";
-import { parseDraft, readDraft } from "../../../../src/cli/dashboard/stacks/read-draft.ts";
+import {
+  parseDraft,
+  placeDraft,
+  readDraft,
+} from "../../../../src/cli/dashboard/stacks/read-draft.ts";
 import { composeFolder } from "../../../support/compose-files.ts";
 
 const read = (text: string, more = {}) =>
@@ -14,6 +18,31 @@ const read = (text: string, more = {}) =>
 const web = (fields: string) => `services:\n  web:\n    image: a\n    ${fields}\n`;
 
 describe("a draft of the stack editor", () => {
+  const place = (text: string, more = {}) => {
+    const draft = parseDraft({ name: "shop", text, variables: "", ...more });
+    const client = { get: async () => [], post: async () => ({ Images: [] }) };
+    return placeDraft({ client, now: () => 0 } as never, draft, readDraft(draft).model, true);
+  };
+
+  it("refuses relative mounts of which it knows nothing", async () => {
+    for (const [text, want] of [
+      [web("volumes: [./html:/www]"), / \.\/html: it is relative/],
+      [web("volumes: [../../x:/www]"), / \.\.\/\.\.\/x: it is relative/],
+      [`${web("volumes: [./x:/www]")}x-skep-mounts: {./x: bind}`, / \.\/x is relative/],
+    ] as const)
+      assert.match((await place(text)).errors[0]?.message ?? "", want);
+  });
+
+  it("mounts an attached file, and a folder that is called a volume", async () => {
+    const text = `${web("volumes: [./a.conf:/a:ro, ./data:/data]")}x-skep-mounts: {./data: volume}`;
+    const { model } = await place(text, { files: { "a.conf": btoa("hello") } });
+    assert.match(String(Object.values(model.secrets)[0]?.data), /hello$/);
+    assert.deepEqual(
+      Object.values(model.volumes).map(({ name }) => name),
+      ["shop_data"],
+    );
+  });
+
   const refused = [
     [
       "a file on this machine",
@@ -21,8 +50,6 @@ describe("a draft of the stack editor", () => {
       /^4 .*no file .*Attach files/,
     ],
     ["a missing file", "env_file: ../a.env", /^4 .*no file \.\.\/a\.env;/],
-    ["a relative bind mount", "volumes: [./html:/www]", / \.\/html is relative/],
-    ["a bind mount of a parent folder", "volumes: [../../x:/www]", / \.\.\/\.\.\/x is relative/],
   ] as const;
   for (const [name, fields, want] of refused) {
     it(`refuses ${name}`, () => {
