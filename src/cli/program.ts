@@ -25,6 +25,10 @@ const groups: readonly Group[] = [
     load: async () => (await import("./commands/deploy.ts")).addDeployCommand,
   },
   {
+    words: { rollback: "Return the project's stack to an earlier release" },
+    load: async () => (await import("./commands/stack-releases.ts")).addRollback,
+  },
+  {
     words: { swarm: "Manage the swarm" },
     load: async () => (await import("./commands/swarm.ts")).addSwarmCommands,
   },

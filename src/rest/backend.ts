@@ -5,6 +5,7 @@ import type { LogMessage } from "../gen/skep/LogMessage.ts";
 import type { NodeAvailability } from "../gen/skep/NodeAvailability.ts";
 import type { PortConfig } from "../gen/skep/PortConfig.ts";
 import type { Service } from "../gen/skep/Service.ts";
+import type { StackSelector } from "../gen/skep/StackSelector.ts";
 import type { Builder } from "../model/images/build-request.ts";
 import type { LocalBuildKit } from "./backend/buildkit.ts";
 import type { ClusterApi } from "./backend/cluster-api.ts";
@@ -62,6 +63,9 @@ export interface ServiceLogsRequest {
   readonly taskIds: readonly string[];
   /** The service whose access log is wanted instead. */
   readonly accessLogOf?: string;
+  readonly stack?: StackSelector;
+  /** Includes the logs of removed tasks. */
+  readonly withKept?: boolean;
   readonly stdout: boolean;
   readonly stderr: boolean;
   readonly follow: boolean;

@@ -249,6 +249,11 @@ export class ContainerRuntime {
     return readLines(this.containerLogs.source(this.#get(id)), options);
   }
 
+  /** The current file of the container's log. */
+  logPath(id: string): string {
+    return this.#get(id).folders.log;
+  }
+
   /** The container's standard input. Its output is read with `logs`. Throws FAILED_PRECONDITION without `openStdin`. */
   attachInput(id: string): Writable {
     const container = this.#running(id);

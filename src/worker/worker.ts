@@ -30,7 +30,8 @@ import type { HealthView } from "./executor/health-watch.ts";
 import { shutDownTasks } from "./executor/shut-down-tasks.ts";
 import { TaskNetworking } from "./executor/task-networking.ts";
 import { ImageSharing } from "./images/image-sharing.ts";
-import { LogPublisher } from "./log-publisher.ts";
+import { KeptLogs } from "./logs/kept-logs.ts";
+import { LogPublisher } from "./logs/log-publisher.ts";
 import { TaskFiles } from "./project-files/task-files.ts";
 import { NodeProxy } from "./proxy/node-proxy.ts";
 import { NodeTraffic } from "./traffic/node-traffic.ts";
@@ -103,7 +104,9 @@ export class Worker implements SessionListener {
       random,
       log: deps.log.child({ module: "proxy" }),
     });
+    const keptLogs = new KeptLogs(join(options.stateDir, "logs"), deps);
     this.#controller = new ContainerTasks({
+      keptLogs,
       nodeId: options.nodeId,
       describe: deps.describe,
       images: deps.images,
@@ -173,6 +176,7 @@ export class Worker implements SessionListener {
       log: deps.log.child({ module: "traffic" }),
     });
     this.#logs = new LogPublisher({
+      keptLogs,
       accessLogs: this.#traffic.accessLogs,
       nodeId: options.nodeId,
       channels: deps.channels,
@@ -191,6 +195,7 @@ export class Worker implements SessionListener {
     const store = await AssignmentStore.open(join(options.stateDir, "tasks"));
     const worker = new Worker(options, deps, store);
     try {
+      worker.#logs.start();
       await worker.#adopt();
       const { sharing, volumeSource } = worker;
       // The first inventory of volumes needs the listener's address: without one, the leader undoes this node's moves.
@@ -200,6 +205,7 @@ export class Worker implements SessionListener {
     } catch (error) {
       // A new worker could not open the store otherwise, and two workers could drive the same tasks.
       await worker.#executor.stop();
+      await worker.#logs.stop();
       await worker.#volumes.stop();
       await worker.sharing.stop();
       await store.close();

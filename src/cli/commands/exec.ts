@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import type { Command } from "commander";
 import type { ApiClient } from "../connection/client.ts";
+import { hasUnreadInput } from "../input/unread-input.ts";
 import { invalid } from "../input/values.ts";
 import { frames } from "../output/logs.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
@@ -37,6 +38,8 @@ export function addExec(parent: Command, open: OpenSession, target: ExecTarget):
     .action(async (name: string, command: string[], options: ExecOptions) => {
       checkExecOptions(options);
       const session = open();
+      if (!options.interactive && hasUnreadInput())
+        session.warn("standard input is not read; add -i to pass it to the command");
       process.exitCode = await exec(session, await target.pathOf(session, name), command, options);
     });
 }

@@ -2,6 +2,7 @@ import type { Command } from "commander";
 import type { FailureJson } from "../../rest/wire/problem.ts";
 import { explainOldDaemon } from "../connection/old-daemon.ts";
 import { escapeControl } from "../output/escape-control.ts";
+import { jsonOption } from "../output/json-option.ts";
 import { formatAge, parseTime, shortId } from "../output/units.ts";
 import type { OpenSession } from "../session.ts";
 
@@ -12,6 +13,7 @@ export function addServiceFailures(service: Command, open: OpenSession): void {
     .description("Show the first and latest failures of a service, with their last log lines")
     .argument("<service>")
     .option("--json", "print JSON")
+    .addOption(jsonOption())
     .action(async (name: string, { json }: { json?: boolean }) => {
       const session = open();
       const failures = await session.client

@@ -2,12 +2,14 @@ import type { Command } from "commander";
 import type { ServiceJson } from "../../rest/wire/service.ts";
 import type { TaskJson } from "../../rest/wire/task.ts";
 import { formatPort } from "../input/ports.ts";
+import { withLogFlags } from "../logs/print-lines.ts";
 import { autoscaleLines } from "../output/autoscale.ts";
 import { addInspect } from "../output/inspect.ts";
 import { formatHelp } from "../output/list.ts";
 import { prettyService } from "../output/pretty-service.ts";
 import { printTasks, type TaskListOptions } from "../output/tasks.ts";
 import { shortId } from "../output/units.ts";
+import { takeShortNames } from "../project/short-names.ts";
 import { addCreateFlags, addUpdateFlags, type ServiceFlags } from "../service/flags.ts";
 import { type ServiceLogOptions, showLogs } from "../service/logs.ts";
 import {
@@ -98,6 +100,7 @@ export function addServiceCommands(program: Command, open: OpenSession): void {
   addServicePause(service, open);
   addServiceRebalance(service, open);
   addQueries(service, open);
+  takeShortNames(service.commands, "service", open);
 }
 
 function addQueries(service: Command, open: OpenSession): void {
@@ -140,14 +143,9 @@ function addQueries(service: Command, open: OpenSession): void {
     },
     pretty: prettyService,
   });
-  service
-    .command("logs")
+  withLogFlags(service.command("logs"))
     .description("Show the logs of a service's tasks, or of one task")
     .argument("<service|task>")
-    .option("-f, --follow", "keep showing new lines")
-    .option("--since <time>", "first time to show: RFC 3339, or a duration before now such as 10m")
-    .option("--until <time>", "last time to show: RFC 3339, or a duration before now such as 10m")
-    .option("-n, --tail <n>", "number of lines to show from the end of each log", "all")
     .option("-t, --timestamps", "show timestamps")
     .option("--no-resolve", "show IDs instead of names")
     .option("--no-task-ids", "do not show task IDs")

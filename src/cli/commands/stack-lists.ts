@@ -2,9 +2,11 @@ import type { Command } from "commander";
 import type { ServiceJson } from "../../rest/wire/service.ts";
 import type { TaskJson } from "../../rest/wire/task.ts";
 import { checkStackName, stackLabel } from "../compose/names.ts";
+import { chosenStack, type ProjectFlags, withProjectFlags } from "../deploy/project.ts";
 import { invalid, splitPair } from "../input/values.ts";
 import { checkFormat, formatHelp } from "../output/list.ts";
 import { printTasks, type TaskListOptions } from "../output/tasks.ts";
+import { ofProject } from "../project/stack-and-services.ts";
 import { collect, filterQuery, type OpenSession, printList } from "../session.ts";
 import { printServices, type ServiceListOptions } from "./service.ts";
 
@@ -43,15 +45,16 @@ export function addStackLists(stack: Command, open: OpenSession): void {
       );
       printList(session, columns, rows, options);
     });
-  stack
+  const ofServices = stack
     .command("services")
     .description("List the services of a stack")
-    .argument("<stack>")
+    .argument("[stack]", ofProject)
     .option("-f, --filter <filter>", "filter by key=value, such as name=web", collect)
     .option("--format <format>", formatHelp)
     .option("--no-trunc", "do not shorten IDs")
     .option("-q, --quiet", "print only IDs")
-    .action(async (name: string, options: ServiceListOptions) => {
+    .action(async (given: string | undefined, options: ServiceListOptions & ProjectFlags) => {
+      const name = await chosenStack(given, options);
       checkFormat(options.format);
       const session = open();
       const filters = stackFilters(name, options.filter);
@@ -64,23 +67,30 @@ export function addStackLists(stack: Command, open: OpenSession): void {
       }
       printServices(session, services, options);
     });
-  stack
+  const ofTasks = stack
     .command("ps")
     .description("List the tasks of a stack")
-    .argument("<stack>")
+    .argument("[stack]", ofProject)
     .option("-f, --filter <filter>", "filter by key=value, such as name=web", collect)
     .option("--format <format>", formatHelp)
     .option("--no-resolve", "show IDs instead of names")
     .option("--no-trunc", "do not shorten IDs and errors")
     .option("-q, --quiet", "print only IDs")
-    .action(async (name: string, options: TaskListOptions & { filter?: string[] }) => {
-      checkFormat(options.format);
-      const session = open();
-      const filters = stackFilters(name, options.filter);
-      const tasks = await session.client.get<TaskJson[]>("/tasks", { filters });
-      if (tasks.length === 0) throw new Error(`nothing found in stack: ${name}`);
-      await printTasks(session, tasks, options);
-    });
+    .action(
+      async (
+        given: string | undefined,
+        options: TaskListOptions & StackListOptions & ProjectFlags,
+      ) => {
+        const name = await chosenStack(given, options);
+        checkFormat(options.format);
+        const session = open();
+        const filters = stackFilters(name, options.filter);
+        const tasks = await session.client.get<TaskJson[]>("/tasks", { filters });
+        if (tasks.length === 0) throw new Error(`nothing found in stack: ${name}`);
+        await printTasks(session, tasks, options);
+      },
+    );
+  for (const command of [ofServices, ofTasks]) withProjectFlags(command);
 }
 
 function nameParts(filters: readonly string[] = []): string[] {

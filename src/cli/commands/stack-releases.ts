@@ -6,7 +6,7 @@ import {
   hasMigration,
   migrationNote,
 } from "../deploy/follow-release.ts";
-import { chosenStack } from "../deploy/project.ts";
+import { chosenStack, type ProjectFlags, withProjectFlags } from "../deploy/project.ts";
 import {
   cancelRelease,
   createRelease,
@@ -25,6 +25,7 @@ import { shownDiff, type ValueFlags, withValueFlag } from "../deploy/shown-value
 import { invalid, parseDuration } from "../input/values.ts";
 import { escapeControlInLines } from "../output/escape-control.ts";
 import { checkFormat, formatHelp } from "../output/list.ts";
+import { ofProject, stackAndReleases } from "../project/stack-and-services.ts";
 import { type OpenSession, printList, type Session } from "../session.ts";
 
 /** The exit code of diffs and dry runs when something differs. */
@@ -41,22 +42,25 @@ export interface ReleaseFlags extends ValueFlags {
 
 /** Adds `skep stack history` and `skep stack rollback`. */
 export function addStackReleases(stack: Command, open: OpenSession): void {
-  const ofFolder = "(default: that of the compose file in this folder)";
-  withValueFlag(stack.command("history"))
+  withValueFlag(withProjectFlags(stack.command("history")))
     .description("List the releases of a stack, or show one with its images and compose file")
-    .argument("[stack]", ofFolder)
+    .argument("[stack]", ofProject)
     .argument("[release]")
     .option("--format <format>", formatHelp)
     .action((name: string | undefined, number: string | undefined, options: { format?: string }) =>
       history(open(), name, number, options),
     );
+  addRollback(stack, open);
+}
+
+/** Adds `rollback`, which is a command of both `skep` and `skep stack`. */
+export function addRollback(parent: Command, open: OpenSession): void {
   withReleaseFlags(
-    stack
-      .command("rollback")
+    withProjectFlags(parent.command("rollback"))
       .description(
         "Return a stack to an earlier release, or undo a running deploy; a migration is not undone",
       )
-      .argument("[stack]", ofFolder)
+      .argument("[stack]", ofProject)
       .option("--to <release>", "number of the release (default: the good one before the present)"),
   ).action((name: string | undefined, flags: ReleaseFlags & { to?: string }) =>
     rollback(open(), name, flags),
@@ -136,11 +140,11 @@ async function history(
   session: Session,
   name: string | undefined,
   numberText: string | undefined,
-  options: ValueFlags & { readonly format?: string },
+  options: ValueFlags & ProjectFlags & { readonly format?: string },
 ): Promise<void> {
   checkFormat(options.format);
-  const number = numberText === undefined ? undefined : parseNumber("<release>", numberText);
-  const stack = await chosenStack(name);
+  const { stack, numbers } = await stackAndReleases(session, [name, numberText], options);
+  const number = numbers[0] === undefined ? undefined : parseNumber("<release>", numbers[0]);
   const releases = await listReleases(session, stack);
   if (number === undefined) {
     if (releases.length === 0)
@@ -158,14 +162,14 @@ async function history(
 async function rollback(
   session: Session,
   name: string | undefined,
-  flags: ReleaseFlags & { to?: string },
+  flags: ReleaseFlags & ProjectFlags & { to?: string },
 ): Promise<void> {
   const request = {
     Timeout: timeoutOf(flags),
     Prune: flags.prune ? ("all" as const) : ("released" as const),
   };
   const to = flags.to === undefined ? 0 : parseNumber("--to", flags.to);
-  const stack = await chosenStack(name);
+  const stack = await chosenStack(name, flags);
   const [newest] = await listReleases(session, stack);
   if (to === 0 && !flags.dryRun && newest !== undefined && isUnderWay(newest)) {
     await cancelRelease(session, stack);

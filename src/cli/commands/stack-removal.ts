@@ -2,11 +2,13 @@ import type { Command } from "commander";
 import type { NetworkJson } from "../../rest/wire/network.ts";
 import type { TaskJson } from "../../rest/wire/task.ts";
 import { servicesOf } from "../compose/deploy/stack-state.ts";
-import { checkStackName, stackLabel } from "../compose/names.ts";
+import { stackLabel } from "../compose/names.ts";
 import { ApiError } from "../connection/client.ts";
+import { chosenStack, type ProjectFlags, withProjectFlags } from "../deploy/project.ts";
 import { removeReleases } from "../deploy/release-calls.ts";
 import { escapeControl } from "../output/escape-control.ts";
 import { pause } from "../pause.ts";
+import { ofProject } from "../project/stack-and-services.ts";
 import { filterQuery, type OpenSession, problemText, type Session } from "../session.ts";
 import { volumesIfKnown } from "../volumes/volume-calls.ts";
 
@@ -15,21 +17,20 @@ const networkGoneMs = 30_000;
 
 /** Adds `skep stack rm` */
 export function addStackRemoval(stack: Command, open: OpenSession): void {
-  stack
-    .command("rm")
+  withProjectFlags(stack.command("rm"), { hasFileLetter: false })
     .alias("remove")
     .alias("down")
     .description(
       "Remove stacks with their services, secrets, configs, networks and releases; volumes are kept",
     )
-    .argument("<stack...>")
+    .argument("[stack...]", ofProject)
     .option("-d, --detach", "do not wait until the tasks have ended", true)
     .option("--no-detach", "wait for the result; the same as --detach=false")
-    .action(async (names: string[], options: { detach: boolean }) => {
+    .action(async (names: string[], options: { detach: boolean } & ProjectFlags) => {
       const session = open();
       const problems: string[] = [];
-      for (const name of names) {
-        checkStackName(name);
+      for (const given of names.length > 0 ? names : [undefined]) {
+        const name = await chosenStack(given, options);
         problems.push(...(await removeStack(session, name, options.detach)));
       }
       if (problems.length > 0) throw new Error(problems.join("\n"));

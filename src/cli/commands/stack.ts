@@ -8,19 +8,28 @@ import { hasChanges, type StackPlan } from "../compose/deploy/plan-stack.ts";
 import { diffText, placementText } from "../compose/deploy/print-diff.ts";
 import { resolveChoices } from "../compose/deploy/resolve-images.ts";
 import { checkStackName } from "../compose/names.ts";
-import { configText } from "../compose/print-config.ts";
-import { readComposeFiles, readModel } from "../compose/read-files.ts";
+import { configOf, configText } from "../compose/print-config.ts";
+import { type ComposeFiles, readComposeFiles, readModel } from "../compose/read-files.ts";
 import { buildImages } from "../deploy/build-images.ts";
+import {
+  chosenStack,
+  openProject,
+  type ProjectFlags,
+  withProjectFlags,
+} from "../deploy/project.ts";
 import { checkNoneUnderWay, listReleases } from "../deploy/release-calls.ts";
 import { shownDiff, type ValueFlags, withValueFlag } from "../deploy/shown-values.ts";
 import { parseChoice, parseDuration } from "../input/values.ts";
+import { addStackLogs } from "../logs/stack-logs.ts";
 import { escapeControlInLines } from "../output/escape-control.ts";
+import { jsonOption } from "../output/json-option.ts";
+import { ofProject, stackAndReleases } from "../project/stack-and-services.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
 import { addStackLists } from "./stack-lists.ts";
 import { addStackReleases, changesExitCode, diffReleases } from "./stack-releases.ts";
 import { addStackRemoval } from "./stack-removal.ts";
 
-interface FileOptions {
+interface FileOptions extends ProjectFlags {
   readonly composeFile?: readonly string[];
 }
 
@@ -66,24 +75,35 @@ export function addStackCommands(program: Command, open: OpenSession): void {
     )
     .action(async (name: string, flags: DeployFlags) => deploy(open(), name, flags));
   withPlanFlags(
-    stack
-      .command("diff")
+    withProjectFlags(stack.command("diff"))
       .description(
         "Show what deploy would change, or what differs between two releases (exit code 2 if anything does)",
       )
-      .argument("<stack>")
+      .argument("[stack]", ofProject)
       .argument("[from]", "number of a release, in place of compose files")
       .argument("[to]", "number of another release (default: the present one)"),
   ).action(
     async (
-      name: string,
-      from: string | undefined,
-      to: string | undefined,
+      first: string | undefined,
+      second: string | undefined,
+      third: string | undefined,
       options: DiffOptions,
     ) => {
-      if (from === undefined) return await diff(open(), name, options);
+      const session = open();
+      const dryDeploy = async ({ projectName }: ProjectFlags) =>
+        diff(session, await chosenStack(projectName, options), options);
+      if (first === undefined) return await dryDeploy({});
+      if (options.composeFile && second === undefined)
+        return await diff(session, await chosenStack(first, options), options);
+      const { stack: name, numbers } = await stackAndReleases(
+        session,
+        [first, second, third],
+        options,
+      );
+      const [from, to] = numbers;
+      if (from === undefined) return await dryDeploy({ projectName: name });
       if (options.composeFile === undefined && !options.prune && options.resolveImage === "always")
-        return await diffReleases(open(), checkStackName(name), from, to, options);
+        return await diffReleases(session, name, from, to, options);
       throw new ClusterError(
         "INVALID_ARGUMENT",
         "name either compose files or releases, not both; --prune and --resolve-image go with files",
@@ -91,18 +111,28 @@ export function addStackCommands(program: Command, open: OpenSession): void {
     },
   );
   withFiles(
-    stack
-      .command("config")
+    withProjectFlags(stack.command("config"))
+      .addOption(jsonOption())
       .description("Print the merged compose files with variables replaced, in long syntax"),
-  ).action(async (options: FileOptions) => {
-    const { model, warnings } = readModel(await readComposeFiles(options.composeFile), "print");
+  ).action(async (options: FileOptions & { json?: boolean }) => {
+    const files = options.composeFile ? filesOf(options) : openProject(options);
+    const { model, warnings } = readModel(await files, "print");
     for (const warning of warnings)
       process.stderr.write(`WARNING: ${escapeControlInLines(warning)}\n`);
-    process.stdout.write(`${configText(model)}\n`);
+    process.stdout.write(`${options.json ? JSON.stringify(configOf(model)) : configText(model)}\n`);
   });
   addStackRemoval(stack, open);
   addStackReleases(stack, open);
   addStackLists(stack, open);
+  addStackLogs(stack, open);
+}
+
+// With -c alone, files are read as Docker reads them.
+function filesOf({ composeFile = [], ...flags }: FileOptions): Promise<ComposeFiles> {
+  const { file, envFile, projectDirectory, projectName } = flags;
+  if ((file ?? envFile ?? projectDirectory ?? projectName) === undefined)
+    return readComposeFiles(composeFile);
+  return openProject({ ...flags, file: [...(file ?? []), ...composeFile] });
 }
 
 function withFiles(command: Command): Command {
@@ -185,7 +215,7 @@ async function planOf(
 ): Promise<StackPlan> {
   checkStackName(name);
   const when = parseChoice("--resolve-image", options.resolveImage, resolveChoices);
-  const files = await readComposeFiles(options.composeFile);
+  const files = await filesOf(options);
   const { model, warnings } = readModel(files, options.build ? "build" : "deploy");
   for (const warning of warnings) session.warn(warning);
   if (!options.build) return await makePlan(session, name, model, when);

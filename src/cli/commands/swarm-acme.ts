@@ -4,6 +4,7 @@ import { ClusterError } from "../../base/errors.ts";
 import type { AcmeJson, AcmeSetJson, SiteCaJson } from "../../rest/wire/swarm-acme.ts";
 import { readFlagFile } from "../input/flag-file.ts";
 import { invalid } from "../input/values.ts";
+import { jsonOption } from "../output/json-option.ts";
 import { outline } from "../output/outline.ts";
 import { pacedPause } from "../pause.ts";
 import type { OpenSession, Session } from "../session.ts";
@@ -41,6 +42,7 @@ export function addAcmeCommands(swarm: Command, open: OpenSession): void {
     .command("show")
     .description("Show the authority and the swarm's account there")
     .option("--json", "print JSON")
+    .addOption(jsonOption())
     .action((options: { json?: boolean }) => show(open(), options));
   acme
     .command("retry")

@@ -4,6 +4,7 @@ import type { WebhookJson, WebhookSpecJson } from "../../rest/wire/problem.ts";
 import { explainOldDaemon } from "../connection/old-daemon.ts";
 import { readSecret } from "../input/read-secret.ts";
 import { parseChoice, parseDuration } from "../input/values.ts";
+import { jsonOption } from "../output/json-option.ts";
 import { outline } from "../output/outline.ts";
 import { formatAge, parseTime } from "../output/units.ts";
 import type { OpenSession, Session } from "../session.ts";
@@ -38,6 +39,7 @@ export function addWebhookCommands(swarm: Command, open: OpenSession): void {
     .command("show")
     .description("Show the webhook without its URL, and its last delivery")
     .option("--json", "print JSON")
+    .addOption(jsonOption())
     .action((options: { json?: boolean }) => show(open(), options));
   webhook
     .command("test")

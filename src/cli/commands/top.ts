@@ -1,6 +1,7 @@
 import type { Command } from "commander";
 import { invalid, parseChoice, splitPair } from "../input/values.ts";
 import { checkFormat, formatHelp } from "../output/list.ts";
+import { fullServiceNames } from "../project/short-names.ts";
 import { collect, type OpenSession, printList } from "../session.ts";
 import { fetchMetrics } from "../top/fetch-metrics.ts";
 import { showLive } from "../top/live.ts";
@@ -25,8 +26,10 @@ export function addTopCommand(program: Command, open: OpenSession): void {
     .option("--format <format>", `print once as ${formatHelp}`)
     .option("--no-stream", "print one table and exit, as on a pipe")
     .action(async (view: string, options: TopOptions) => {
-      const selection = selectionOf(view, options);
+      const typed = selectionOf(view, options);
       checkFormat(options.format);
+      const [service = ""] = typed.service ? await fullServiceNames(open, [typed.service], {}) : [];
+      const selection = { ...typed, service };
       const session = open();
       const metrics = await fetchMetrics(session.client, selection, session.interrupted);
       if (metrics === undefined) return;

@@ -6,6 +6,7 @@ import { ApiError } from "../connection/client.ts";
 import { invalid, parseLabels } from "../input/values.ts";
 import { addInspect } from "../output/inspect.ts";
 import { formatHelp } from "../output/list.ts";
+import { takeShortNames } from "../project/short-names.ts";
 import {
   collect,
   filterQuery,
@@ -117,6 +118,12 @@ export function addVolumeCommands(program: Command, open: OpenSession): void {
   addRemovals(volume, open);
   addTransferCommands(volume, open);
   addBackupCommands(volume, open);
+  // To delete data takes its full name.
+  takeShortNames(
+    volume.commands.filter((command) => command.name() !== "rm"),
+    "volume",
+    open,
+  );
 }
 
 async function getLocal(session: Session, name: string): Promise<VolumeJson> {

@@ -23,6 +23,11 @@ export function fittedKey(stack: string, key: string): string {
   return `${key.replaceAll(".", "-").slice(0, Math.max(0, room - 7))}-${hash}`;
 }
 
+/** The name of the service that has this key in the compose file. */
+export function serviceNameOf(stack: string, key: string): string {
+  return scopedName(stack, fittedKey(stack, key));
+}
+
 /** The name of a top-level object in the cluster: its `name`, or else its key with the stack's prefix. */
 export function objectName(stack: string, key: string, object: { readonly name?: string }): string {
   return object.name ?? scopedName(stack, key);

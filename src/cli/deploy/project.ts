@@ -24,13 +24,16 @@ export interface Project extends ComposeFiles, Pick<ProjectLocation, "unreadOver
 }
 
 /** Adds the flags of `ProjectFlags`. A name or letter that the command already has keeps its meaning. */
-export function withProjectFlags(command: Command): Command {
+export function withProjectFlags(
+  command: Command,
+  { hasEnvFile = true, hasFileLetter = true } = {},
+): Command {
   const has = (flag: string) =>
     command.options.some(({ short, long }) => flag === short || flag === long);
   const letter = (flag: string) => (has(flag) ? "" : `${flag}, `);
   if (!has("--file"))
     command.option(
-      `${letter("-f")}--file <file>`,
+      `${hasFileLetter ? letter("-f") : ""}--file <file>`,
       "compose file, or - for standard input; repeat the flag to merge several (default: compose.yaml)",
       collect,
     );
@@ -39,7 +42,7 @@ export function withProjectFlags(command: Command): Command {
       `${letter("-p")}--project-name <stack>`,
       "name of the stack (default: as Compose names the project)",
     );
-  if (!has("--env-file"))
+  if (hasEnvFile && !has("--env-file"))
     command.option(
       "--env-file <file>",
       "variables for the compose file, in place of .env; a later file takes precedence",

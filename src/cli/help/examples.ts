@@ -124,6 +124,8 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   "stack history": ["skep stack history", "skep stack history shop 4"],
   "stack rollback": ["skep stack rollback", "skep stack rollback --to 3 shop"],
   "stack config": ["skep stack config -c compose.yml -c production.yml"],
+  rollback: ["skep rollback", "skep rollback --to 3 -p staging"],
+  "stack logs": ["skep stack logs -f", "skep stack logs --since 1h web db", "skep stack logs shop"],
   "stack rm": ["skep stack rm shop"],
   "stack ls": ["skep stack ls", "skep stack ls -q --filter name=shop"],
   "stack services": ["skep stack services shop"],

@@ -18,26 +18,22 @@ export interface LogFlags {
   readonly tty?: boolean;
   /** Asks for a service's access log instead of the output of its tasks. */
   readonly access?: boolean;
+  /** Also asks for the logs of removed tasks. */
+  readonly kept?: boolean;
 }
 
 /** Copies the logs at `path` to standard output and standard error, until they end or Ctrl-C is pressed. */
 export async function copyLogs(session: Session, path: string, flags: LogFlags): Promise<void> {
-  if (flags.tail !== "all" && !/^\d+$/.test(flags.tail)) {
-    throw invalid("--tail", flags.tail, "a number of lines or all");
-  }
-  const time = (flag: string, text: string | undefined): number | undefined =>
-    text === undefined ? undefined : timeSeconds(flag, text, session.now());
   const { prefix, timestamps = false, details = false } = flags;
   const isOrdered = flags.merged === true && flags.tty !== true && flags.follow !== true;
   const query = {
     stdout: 1,
     stderr: 1,
     follow: flags.follow ? 1 : 0,
-    tail: flags.tail,
+    ...logRange(flags, session.now()),
     timestamps: timestamps || isOrdered ? 1 : 0,
     details: prefix === undefined && !details ? 0 : 1,
-    since: time("--since", flags.since),
-    until: time("--until", flags.until),
+    ...(flags.kept && { kept: 1 }),
     ...(flags.access && { access: 1 }),
   };
   const body = await session.client.stream("GET", path, { query }, session.interrupted);
@@ -54,6 +50,18 @@ export async function copyLogs(session: Session, path: string, flags: LogFlags):
   } catch (error) {
     if (!session.interrupted.aborted) throw error;
   }
+}
+
+/** Pure: the parameters that choose a part of a log. Throws INVALID_ARGUMENT. */
+export function logRange(
+  { tail, since, until }: LogFlags,
+  nowMs: number,
+): { tail: string; since: number | undefined; until: number | undefined } {
+  if (tail !== "all" && !/^\d+$/.test(tail))
+    throw invalid("--tail", tail, "a number of lines or all");
+  const time = (flag: string, text: string | undefined): number | undefined =>
+    text === undefined ? undefined : timeSeconds(flag, text, nowMs);
+  return { tail, since: time("--since", since), until: time("--until", until) };
 }
 
 export interface Frame {

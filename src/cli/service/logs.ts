@@ -1,6 +1,10 @@
 import type { ServiceJson } from "../../rest/wire/service.ts";
 import type { TaskJson } from "../../rest/wire/task.ts";
 import { ApiError } from "../connection/client.ts";
+import { type ProjectFlags, projectStack } from "../deploy/project.ts";
+import type { LogRoute } from "../logs/merged-lines.ts";
+import { printLines } from "../logs/print-lines.ts";
+import { stackLogRoute } from "../logs/stack-logs.ts";
 import { escapeControl } from "../output/escape-control.ts";
 import { copyLogs, type LogFlags } from "../output/logs.ts";
 import { noNames, type ObjectNames, objectNames, taskLabel } from "../output/tasks.ts";
@@ -8,7 +12,8 @@ import { shortId } from "../output/units.ts";
 import type { Session } from "../session.ts";
 import { getService } from "./write.ts";
 
-export interface ServiceLogOptions {
+export interface ServiceLogOptions extends ProjectFlags {
+  format?: string;
   follow?: boolean;
   since?: string;
   until?: string;
@@ -32,7 +37,14 @@ export async function showLogs(
   name: string,
   options: ServiceLogOptions,
 ): Promise<void> {
-  const { path, tasks, tty } = await findSource(session, name);
+  const source = await findSource(session, name).catch(async (error: unknown) => {
+    const isMissing = error instanceof ApiError && error.status === 404;
+    const route = isMissing ? await routeOfRemoved(session, name, options) : undefined;
+    if (route === undefined) throw error;
+    return route;
+  });
+  if (!("tasks" in source) || options.format) return await printLines(session, source, options);
+  const { path, tasks, tty } = source;
   const { resolve, taskIds, trunc, raw, ...flags } = options;
   let names = resolve ? await objectNames(session) : noNames;
   const tasksById = new Map(tasks.map((task) => [task.ID, task] as const));
@@ -51,7 +63,22 @@ export async function showLogs(
     return sourceLabel(details, tasksById, names, { resolve, taskIds, trunc });
   };
   const framed = raw === true || tty ? {} : { prefix };
-  await copyLogs(session, path, { ...flags, tty, merged: true, ...framed });
+  await copyLogs(session, path, { ...flags, tty, merged: true, kept: true, ...framed });
+}
+
+// A failed first deploy removes its services again, and then their logs are needed most.
+async function routeOfRemoved(
+  session: Session,
+  name: string,
+  flags: ProjectFlags,
+): Promise<LogRoute | undefined> {
+  const prefixes = /^[\w-]{1,63}$/.test(name) ? [...name.matchAll(/_/g)] : [];
+  const own = await projectStack(flags).catch(() => undefined);
+  for (const stack of new Set([own, ...prefixes.map(({ index }) => name.slice(0, index))])) {
+    const route = stack && (await stackLogRoute(session, stack, [name]).catch(() => undefined));
+    if (route) return route;
+  }
+  return undefined;
 }
 
 /**
@@ -69,8 +96,9 @@ export function sourceLabel(
   const short = (id: string): string => (options.trunc ? shortId(id) : id);
   const task = tasks.get(taskId);
   const node = names.nodes.get(nodeId) ?? short(nodeId);
-  if (!options.resolve || task === undefined) return escapeControl(`${short(taskId)}@${node}`);
-  const label = taskLabel(task, names.services);
+  const ofRemoved = details.get("com.docker.swarm.task.name")?.replace(`.${taskId}`, "");
+  const label = task === undefined ? ofRemoved : taskLabel(task, names.services);
+  if (!options.resolve || !label) return escapeControl(`${short(taskId)}@${node}`);
   return escapeControl(`${options.taskIds ? `${label}.${short(taskId)}` : label}@${node}`);
 }
 

@@ -112,7 +112,15 @@ const onByDefault = { resolveImage: true, healthcheck: true };
 
 // A rollback restores the previous spec unchanged, so it cannot be combined with other flags.
 function checkRollback(flags: ServiceFlags): void {
-  const alone = ["rollback", "detach", "quiet"];
+  const alone = [
+    "rollback",
+    "detach",
+    "quiet",
+    "projectName",
+    "file",
+    "envFile",
+    "projectDirectory",
+  ];
   // Commander sets flags that have a `--no-…` form to true when they are not given.
   const otherFlags = Object.entries(flags).filter(
     ([key, value]) => !alone.includes(key) && !(value === true && key in onByDefault),

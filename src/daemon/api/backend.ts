@@ -10,6 +10,7 @@ import type { ServiceSpecInput } from "../../gen/skep/ServiceSpec.ts";
 import { goArchitecture } from "../../image/parse-image-config.ts";
 import { subnetsOf } from "../../local-networks/local-state.ts";
 import { requireFeature } from "../../model/features/availability.ts";
+import { taskName } from "../../model/task-name.ts";
 import { toTimestamp } from "../../model/time.ts";
 import type { ClusterApi } from "../../rest/backend/cluster-api.ts";
 import type { NetworkBackend } from "../../rest/backend/networks.ts";
@@ -195,13 +196,16 @@ async function* serviceLogs(
   request: ServiceLogsRequest,
   signal: AbortSignal,
 ): AsyncGenerator<LogMessage, void, void> {
-  const { stdout, stderr, follow, tail, sinceMs, untilMs, accessLogOf } = request;
-  const stream = managerOf(swarm).logs.subscribe(
+  const { stdout, stderr, follow, tail, sinceMs, untilMs, accessLogOf, stack, withKept } = request;
+  const manager = managerOf(swarm);
+  const stream = manager.logs.subscribe(
     {
       selector: {
         serviceIds: [...request.serviceIds],
         taskIds: [...request.taskIds],
         ...(accessLogOf && { accessLogOf }),
+        ...(stack && { stack }),
+        ...(withKept && { withKept }),
       },
       options: {
         streams: [
@@ -216,7 +220,13 @@ async function* serviceLogs(
     },
     signal,
   );
-  for await (const { messages } of stream) yield* messages;
+  // Nodes and leaders before 0.4.0 pass on no names.
+  const named = (message: LogMessage): LogMessage => {
+    const { context } = message;
+    const task = context && !context.taskName && manager.store.view().get("task", context.taskId);
+    return task ? { ...message, context: { ...context, taskName: taskName(task) } } : message;
+  };
+  for await (const { messages } of stream) yield* messages.map(named);
 }
 
 function managerOf(swarm: ClusterMembership) {

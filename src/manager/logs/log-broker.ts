@@ -93,6 +93,11 @@ export class LogBroker {
     });
     try {
       for (const nodeId of selectedNodes(store.view(), selector)) this.#ask(subscription, nodeId);
+      // Any node may have the logs of removed tasks.
+      for (const nodeId of selector.withKept ? this.#listeners.keys() : []) {
+        if (store.view().get("node", nodeId)?.status?.state !== "DOWN")
+          this.#ask(subscription, nodeId);
+      }
       this.#settle(subscription);
       if (!signal.aborted && !this.#stopping.signal.aborted) await finished;
     } finally {

@@ -1,15 +1,11 @@
 import type { LogSelector } from "../../gen/skep/LogSelector.ts";
 import type { Task } from "../../gen/skep/Task.ts";
+import { logOwnerOf, selects } from "../../model/log-selector.ts";
 import type { StoreView } from "../../store/store-view.ts";
 
 /** Whether the task's logs are selected. A task without a node has none. */
 export function isSelected(task: Task, selector: LogSelector): boolean {
-  if (task.nodeId === "") return false;
-  return (
-    selector.taskIds.includes(task.id) ||
-    selector.serviceIds.includes(task.serviceId) ||
-    selector.nodeIds.includes(task.nodeId)
-  );
+  return task.nodeId !== "" && selects(selector, logOwnerOf(task));
 }
 
 /** The nodes that have selected logs. */

@@ -36,7 +36,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
           "/swarm/site-ca",
           "/swarm/volumes",
           "/releases",
-          ...below("/stacks/{name}", "releases releases/{number}"),
+          ...below("/stacks/{name}", "logs releases releases/{number}"),
           "/swarm/volumes/{name}",
           ...below("/swarm/volumes/{name}", "backup backups"),
         ],

@@ -22,6 +22,7 @@ import { secretAndConfigRoutes } from "./secrets-and-configs.ts";
 import { serviceRunRoutes } from "./service-run.ts";
 import { serviceRoutes } from "./services.ts";
 import { siteRoutes } from "./site-routes.ts";
+import { stackLogRoutes } from "./stack-logs.ts";
 import { swarmRoutes } from "./swarm.ts";
 import { swarmAcmeRoutes } from "./swarm-acme.ts";
 import { swarmBackupRoutes } from "./swarm-backup.ts";
@@ -47,6 +48,7 @@ export const allRoutes: readonly Route[] = [
   ...serviceRoutes,
   ...siteRoutes,
   ...releaseRoutes,
+  ...stackLogRoutes,
   ...dryRunRoutes,
   ...serviceRunRoutes,
   ...privilegeRoutes,

@@ -1,26 +1,30 @@
 import type { LogMessage } from "../../gen/skep/LogMessage.ts";
+import type { StackSelector } from "../../gen/skep/StackSelector.ts";
 import { badRequest } from "../http/http-error.ts";
 import { queryFlag, queryTail, queryTimeMs } from "../http/query.ts";
 import { type Reply, stream } from "../http/reply.ts";
 import type { RestContext, RestRequest } from "../http/request.ts";
 import {
   frame,
+  jsonLine,
   logDetails,
   logTimestamp,
   multiplexedType,
   rawType,
   withErrorLine,
 } from "../streams.ts";
+import type { LogLineJson } from "../wire/log-line.ts";
 
 export interface LogSubject {
   readonly serviceIds: readonly string[];
   readonly taskIds: readonly string[];
   readonly accessLogOf?: string;
+  readonly stack?: StackSelector;
   /** The tasks have terminals, so their output is not framed. */
   readonly tty: boolean;
 }
 
-/** The reply for GET /services/{id}/logs and /tasks/{id}/logs. */
+/** The reply for the logs of a service, task or stack. The parameters `kept` and `json` are not part of Docker's API. */
 export function serviceLogsReply(
   request: RestRequest,
   { backend }: RestContext,
@@ -32,7 +36,10 @@ export function serviceLogsReply(
   if (!stdout && !stderr) {
     throw badRequest("Bad parameters: you must choose at least one stream");
   }
+  const { stack } = subject;
+  const withKept = !subject.accessLogOf && (stack !== undefined || queryFlag(query, "kept"));
   const options: LineOptions = {
+    names: withKept,
     details: queryFlag(query, "details"),
     timestamps: queryFlag(query, "timestamps"),
     raw: subject.tty,
@@ -42,6 +49,8 @@ export function serviceLogsReply(
       serviceIds: subject.serviceIds,
       taskIds: subject.taskIds,
       ...(subject.accessLogOf && { accessLogOf: subject.accessLogOf }),
+      ...(stack && { stack }),
+      ...(withKept && { withKept }),
       stdout,
       stderr,
       follow: queryFlag(query, "follow"),
@@ -51,6 +60,10 @@ export function serviceLogsReply(
     },
     signal,
   );
+  if (stack !== undefined || queryFlag(query, "json")) {
+    const lines = withErrorLine(jsonLines(messages), (error) => jsonLine({ error }), signal);
+    return stream("application/x-ndjson", lines);
+  }
   const chunks = withErrorLine<Uint8Array>(
     formatAll(messages, options),
     (text) => frame("system-error", Buffer.from(`Error grabbing logs: ${text}\n`)),
@@ -60,7 +73,27 @@ export function serviceLogsReply(
   return stream(framed ? multiplexedType : rawType, chunks);
 }
 
+async function* jsonLines(messages: AsyncIterable<LogMessage>) {
+  for await (const { context, timestamp, stream: name, data } of messages) {
+    const { taskName = "", taskId = "", nodeId = "" } = context ?? {};
+    const parts = taskName.split(".");
+    yield jsonLine({
+      Time: logTimestamp(timestamp?.seconds ?? 0, timestamp?.nanos ?? 0),
+      Service: parts[0] ?? "",
+      Task: parts.slice(0, 2).join("."),
+      TaskID: taskId,
+      NodeID: nodeId,
+      Stream: name === "STDERR" ? "stderr" : "stdout",
+      Text: Buffer.from(data)
+        .toString()
+        .replace(/\r?\n$/, ""),
+    } satisfies LogLineJson);
+  }
+}
+
 interface LineOptions {
+  /** The details have the task's name, which a client cannot look up once the task is gone. */
+  readonly names: boolean;
   readonly details: boolean;
   readonly timestamps: boolean;
   readonly raw: boolean;
@@ -77,6 +110,7 @@ function formatLogMessage(message: LogMessage, options: LineOptions): Uint8Array
     "com.docker.swarm.node.id": context?.nodeId ?? "",
     "com.docker.swarm.service.id": context?.serviceId ?? "",
     "com.docker.swarm.task.id": context?.taskId ?? "",
+    ...(options.names && { "com.docker.swarm.task.name": context?.taskName ?? "" }),
   });
   const line = Buffer.concat([
     Buffer.from(

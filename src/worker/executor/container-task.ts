@@ -6,6 +6,7 @@ import type { ContainerStatus } from "../../gen/skep/ContainerStatus.ts";
 import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { ImageStore } from "../../image/image-store.ts";
+import { logOwnerOf } from "../../model/log-selector.ts";
 import { usesHostNetwork } from "../../model/networks/host-network.ts";
 import { taskHostname } from "../../model/networks/task-hostname.ts";
 import { usesProjectFiles } from "../../model/project-files.ts";
@@ -16,6 +17,7 @@ import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import type { ExitStatus } from "../../runtime/container-spec.ts";
 import type { AssignmentSet } from "../agent/assignment-set.ts";
 import type { TaskImages } from "../images/task-images.ts";
+import type { KeptLogs } from "../logs/kept-logs.ts";
 import type { TaskFiles } from "../project-files/task-files.ts";
 import type { PrepareMounts } from "../volumes/mount-preparer.ts";
 import type { TaskVolumes } from "../volumes/task-volumes.ts";
@@ -53,6 +55,7 @@ export interface ContainerTaskDeps {
   readonly runtime: ContainerRuntime;
   readonly networking: TaskNetworking;
   readonly volumes: TaskVolumes;
+  readonly keptLogs?: Pick<KeptLogs, "keep">;
   readonly files: TaskFiles;
   readonly assignments: () => AssignmentSet;
   readonly onContainer: OnContainer;
@@ -173,7 +176,11 @@ export class ContainerTasks implements TaskController {
   }
 
   async remove(task: Task): Promise<void> {
-    await this.#clear(containerIdOf(task.id));
+    const { runtime, keptLogs } = this.#deps;
+    const id = containerIdOf(task.id);
+    if (keptLogs && runtime.find(id) && runtime.spec(id).log?.driver !== "none")
+      await keptLogs.keep(logOwnerOf(task), runtime.logPath(id));
+    await this.#clear(id);
   }
 
   containerStatus(task: Task): ContainerStatus | null {

@@ -34,7 +34,13 @@ export function stackBackend({ cluster, node }: Backend, deployer: Deployer): Ba
     version: () => node.version(),
     swarmState: () => node.swarmState(),
     portWarnings: async (ports) => (await node.portWarnings?.(ports)) ?? [],
-    serviceLogs: (...args) => node.serviceLogs(...args), // The routes read the service or task first.
+    // The routes read a service or task first. A stack may have nothing left but its logs.
+    serviceLogs(request, signal) {
+      const stack = request.stack?.name;
+      if (stack !== undefined)
+        deployer.require([{ right: `deploy=${stack}`, action: `access the stack ${stack}` }]);
+      return node.serviceLogs(request, signal);
+    },
     // The command can do what the spec allows, so the user must be able to deploy that spec.
     async prepareRun(service, request) {
       await judgeSpec(cluster, deployer, must(service.spec, "the service's spec"));

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import type { Command } from "commander";
+import { jsonOption } from "../../../../src/cli/output/json-option.ts";
 import { allCommands, flagNames } from "../../../support/cli-commands.ts";
 import { ControlDaemon } from "../../../support/control-daemon.ts";
 import { sorted } from "../../../support/test-cluster.ts";
@@ -39,7 +40,21 @@ describe("wrong values of flags", () => {
       const own = services.find((each) => each.command === path);
       const rows = own?.rows ?? otherRows[path]?.rows ?? {};
       const wanted = own === undefined ? valuedFlags(command) : flagNames(command);
-      assert.deepEqual(sorted(Object.keys(rows)), sorted(wanted), `rows of ${path}`);
+      const tested = new Set([...Object.keys(rows), ...sharedFlags(command)]);
+      assert.deepEqual(sorted(tested), sorted(wanted), `rows of ${path}`);
+    }
+  });
+
+  it("are refused for the flags that many commands share", async () => {
+    for (const { path, command } of await allCommands()) {
+      const rest = command.registeredArguments.flatMap((argument, at) =>
+        argument.required || argument.name() === "volume" ? (at === 0 ? "web:" : "80") : [],
+      );
+      for (const flag of sharedFlags(command)) {
+        const outcome = await daemon.skep(...path.split(" "), `${flag}=/no/such`, ...rest);
+        assert.match(outcome.output, /\/no\/such/, `${path} ${flag}`);
+        assert.deepEqual([outcome.exitCode, outcome.writes], [125, []], `${path} ${flag}`);
+      }
     }
   });
 
@@ -81,6 +96,21 @@ describe("wrong values of flags", () => {
     );
   }
 });
+
+/** Those that find a project, and `--format` where it takes only json. */
+function sharedFlags(command: Command): string[] {
+  const names = flagNames(command);
+  const ofProject = ["--file", "--project-name", "--env-file", "--project-directory"];
+  const hasJson = command.options.some(
+    ({ description }) => description === jsonOption().description,
+  );
+  return [
+    ...(names.includes("--project-directory")
+      ? ofProject.filter((flag) => names.includes(flag))
+      : []),
+    ...(hasJson ? ["--format"] : []),
+  ];
+}
 
 function valuedFlags(command: Command): string[] {
   return command.options

@@ -239,6 +239,7 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
       "--file": [{ args: ["--file=/does/not/exist"], want: /\/does\/not\/exist/ }],
       "--compose-file": [bad("--compose-file", "/does/not/exist", file)],
       "--env-file": [{ args: ["--env-file=/none"], want: /there is no file \/none/ }],
+      "--profile": { none: "only the compose files say which profiles there are" },
       "--project-directory": [{ args: ["--project-directory=/none"], want: /no folder \/none/ }],
       "--project-name": [
         { args: ["--project-name=a/b"], want: /"a\/b" cannot be the name of a stack/ },
@@ -253,6 +254,14 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
   "stack history": {
     rest: ["shop"],
     rows: { "--format": [bad("--format", "wide", "table, json")] },
+  },
+  "stack logs": { rest: ["shop"], rows: { ...logTimes, "--tail": tail } },
+  rollback: {
+    rest: ["shop"],
+    rows: {
+      "--to": [bad("--to", "last", "the number of a release")],
+      "--wait-timeout": [bad("--wait-timeout", "soon", duration)],
+    },
   },
   "stack rollback": {
     rest: ["shop"],

@@ -1,32 +1,40 @@
-import { anySignal } from "../base/async/any-signal.ts";
-import type { Clock } from "../base/clock.ts";
-import { sleep } from "../base/clock.ts";
-import { errorMessage } from "../base/errors.ts";
-import type { Logger } from "../base/log.ts";
-import type { ListenSubscriptionsRequestInput } from "../gen/skep/ListenSubscriptionsRequest.ts";
-import type { LogMessageInput } from "../gen/skep/LogMessage.ts";
-import type { LogSelector } from "../gen/skep/LogSelector.ts";
-import type { PublishLogsMessageInput } from "../gen/skep/PublishLogsMessage.ts";
-import type { PublishLogsResponse } from "../gen/skep/PublishLogsResponse.ts";
-import type { SubscriptionMessage } from "../gen/skep/SubscriptionMessage.ts";
-import type { Task } from "../gen/skep/Task.ts";
-import { containerIdOf } from "../model/task-name.ts";
-import { timestampMs } from "../model/time.ts";
-import type { ChannelPool, UploadCall } from "../rpc/channel-pool.ts";
-import type { ContainerRuntime } from "../runtime/container-runtime.ts";
-import type { LogEntry } from "../runtime/logs/log-parser.ts";
-import type { LogOptions } from "../runtime/logs/log-reader.ts";
-import type { AccessLogFiles } from "./traffic/access-log-files.ts";
+import { anySignal } from "../../base/async/any-signal.ts";
+import type { Clock } from "../../base/clock.ts";
+import { sleep } from "../../base/clock.ts";
+import { errorMessage } from "../../base/errors.ts";
+import type { Logger } from "../../base/log.ts";
+import type { ListenSubscriptionsRequestInput } from "../../gen/skep/ListenSubscriptionsRequest.ts";
+import type { LogMessageInput } from "../../gen/skep/LogMessage.ts";
+import type { PublishLogsMessageInput } from "../../gen/skep/PublishLogsMessage.ts";
+import type { PublishLogsResponse } from "../../gen/skep/PublishLogsResponse.ts";
+import type { SubscriptionMessage } from "../../gen/skep/SubscriptionMessage.ts";
+import type { Task } from "../../gen/skep/Task.ts";
+import { type LogOwner, logOwnerOf, selects } from "../../model/log-selector.ts";
+import { containerIdOf } from "../../model/task-name.ts";
+import { timestampMs } from "../../model/time.ts";
+import type { ChannelPool, UploadCall } from "../../rpc/channel-pool.ts";
+import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
+import type { LogEntry } from "../../runtime/logs/log-parser.ts";
+import type { LogOptions } from "../../runtime/logs/log-reader.ts";
+import type { AccessLogFiles } from "../traffic/access-log-files.ts";
+import type { KeptLog } from "./expiry.ts";
+import type { KeptLogs } from "./kept-logs.ts";
 
 const retryMs = 500;
 const newTaskPollMs = 250;
 const messagesPerPushMax = 100;
+
+type Source = Pick<LogOwner, "serviceId" | "taskId" | "taskName">;
+type Read = (options: LogOptions) => AsyncIterable<LogEntry>;
+/** Sends one log, and resolves with the number of its lines. */
+type Send = (source: Source, read: Read) => Promise<number>;
 
 export interface LogPublisherDeps {
   readonly nodeId: string;
   readonly channels: ChannelPool;
   readonly runtime: ContainerRuntime;
   readonly accessLogs: Pick<AccessLogFiles, "read">;
+  readonly keptLogs: KeptLogs;
   readonly tasks: () => readonly Task[];
   readonly clock: Clock;
   readonly log: Logger;
@@ -39,6 +47,10 @@ export class LogPublisher {
 
   constructor(deps: LogPublisherDeps) {
     this.#deps = deps;
+  }
+
+  start(): void {
+    this.#deps.keptLogs.start();
   }
 
   /** Starts to listen for log subscriptions of a new leader. */
@@ -56,6 +68,7 @@ export class LogPublisher {
 
   async stop(): Promise<void> {
     this.disconnected();
+    await this.#deps.keptLogs.stop();
   }
 
   async #listen(address: string, signal: AbortSignal): Promise<void> {
@@ -117,34 +130,64 @@ export class LogPublisher {
     upload: UploadCall<PublishLogsMessageInput, PublishLogsResponse>,
     signal: AbortSignal,
   ): Promise<void> {
-    const { clock, nodeId, runtime, accessLogs } = this.#deps;
-    const serviceId = subscription.selector?.accessLogOf;
+    const { clock, runtime, accessLogs } = this.#deps;
+    const { selector, options } = subscription;
+    if (selector === null) return;
+    const send: Send = (owner, read) => this.#send(read, owner, subscription, upload, signal);
+    const serviceId = selector.accessLogOf;
     if (serviceId) {
-      const read = (options: LogOptions) => accessLogs.read(serviceId, options);
-      return await this.#send(read, { serviceId, id: "" }, subscription, upload, signal);
+      await send({ serviceId, taskId: "", taskName: "" }, (range) =>
+        accessLogs.read(serviceId, range),
+      );
+      return;
     }
-    const readers = new Map<string, Promise<void>>();
+    const begun = new Set<string>();
+    const readers: Promise<unknown>[] = [];
+    const isNew = (owner: LogOwner) => !begun.has(owner.taskId) && selects(selector, owner);
     for (;;) {
-      for (const task of this.#deps.tasks()) {
-        if (readers.has(task.id) || !isSelected(task, nodeId, subscription.selector)) continue;
-        if (runtime.find(containerIdOf(task.id)) === undefined) continue;
-        if (runtime.spec(containerIdOf(task.id)).log?.driver === "none") continue;
-        const read = (options: LogOptions) => runtime.logLines(containerIdOf(task.id), options);
-        readers.set(task.id, this.#send(read, task, subscription, upload, signal));
+      for (const owner of this.#deps.tasks().map(logOwnerOf).filter(isNew)) {
+        const id = containerIdOf(owner.taskId);
+        if (runtime.find(id) === undefined || runtime.spec(id).log?.driver === "none") continue;
+        begun.add(owner.taskId);
+        const reader = send(owner, (range) => runtime.logLines(id, range));
+        reader.catch(() => {}); // It is awaited below, unless the subscription ends before.
+        readers.push(reader);
       }
-      if (subscription.options?.follow !== true) break;
+      const kept = selector.withKept ? (await this.#deps.keptLogs.list()).filter(isNew) : [];
+      for (const { taskId } of kept) begun.add(taskId);
+      await this.#sendKept(kept, options, send);
+      if (options?.follow !== true) break;
       await sleep(clock, newTaskPollMs, signal);
     }
-    await Promise.all(readers.values());
+    await Promise.all(readers);
+  }
+
+  /** There may be thousands, so they are read in turn, and for `tail` those of a service count as one log. */
+  async #sendKept(
+    newestFirst: readonly KeptLog[],
+    options: SubscriptionMessage["options"],
+    send: Send,
+  ): Promise<void> {
+    const counts = new Map<string, number>();
+    const { tail: wanted = -1, since = null } = options ?? {};
+    for (const kept of wanted < 0 ? newestFirst.toReversed() : newestFirst) {
+      const count = counts.get(kept.serviceName) ?? 0;
+      if ((wanted >= 0 && count >= wanted) || kept.keptAtMs < timestampMs(since)) continue;
+      const tail = wanted < 0 ? {} : { tail: wanted - count };
+      const sent = await send(kept, (range) =>
+        this.#deps.keptLogs.read(kept, { ...range, ...tail }),
+      );
+      counts.set(kept.serviceName, count + sent);
+    }
   }
 
   async #send(
-    read: (options: LogOptions) => AsyncIterable<LogEntry>,
-    { serviceId, id: taskId }: Pick<Task, "serviceId" | "id">,
+    read: Read,
+    { serviceId, taskId, taskName }: Source,
     { id, options }: SubscriptionMessage,
     upload: UploadCall<PublishLogsMessageInput, PublishLogsResponse>,
     signal: AbortSignal,
-  ): Promise<void> {
+  ): Promise<number> {
     const streams = options?.streams ?? [];
     const entries = read({
       follow: options?.follow ?? false,
@@ -155,7 +198,8 @@ export class LogPublisher {
       stderr: streams.length === 0 || streams.includes("STDERR"),
       signal,
     });
-    const context = { serviceId, nodeId: this.#deps.nodeId, taskId };
+    const context = { serviceId, nodeId: this.#deps.nodeId, taskId, taskName };
+    let count = 0;
     let batch: LogMessageInput[] = [];
     const flush = async (): Promise<void> => {
       const messages = batch;
@@ -163,6 +207,7 @@ export class LogPublisher {
       if (messages.length > 0) await upload.write({ subscriptionId: id, messages });
     };
     for await (const { atMs, nanos, stream, data } of entries) {
+      count += 1;
       batch.push({
         context,
         timestamp: { seconds: Math.floor(atMs / 1000), nanos },
@@ -172,14 +217,6 @@ export class LogPublisher {
       if (batch.length >= messagesPerPushMax || options?.follow === true) await flush();
     }
     await flush();
+    return count;
   }
-}
-
-function isSelected(task: Task, nodeId: string, selector: LogSelector | null): boolean {
-  if (selector === null) return false;
-  return (
-    selector.taskIds.includes(task.id) ||
-    selector.serviceIds.includes(task.serviceId) ||
-    selector.nodeIds.includes(nodeId)
-  );
 }

@@ -1,0 +1,94 @@
+import { ClusterError } from "../../base/errors.ts";
+import type { LogErrorJson, LogLineJson } from "../../rest/wire/log-line.ts";
+import { explainOldDaemon } from "../connection/old-daemon.ts";
+import { type LogFlags, logRange } from "../output/logs.ts";
+import { patiently } from "../patiently.ts";
+import { pause } from "../pause.ts";
+import { problemText, type Session } from "../session.ts";
+import { jsonLines } from "./json-lines.ts";
+import { SeenLines } from "./seen-lines.ts";
+import { sortedByTime } from "./sort-lines.ts";
+
+const retryMs = 1_000;
+
+/** A route with logs, and the parameters that choose among them. */
+export interface LogRoute {
+  readonly path: string;
+  readonly query?: readonly [string, string][];
+}
+
+/**
+ * The existing lines in the order of time, and with `follow` the new ones as they come, also from a new leader.
+ * Without `follow`, it throws after the last line if a node's lines are missing.
+ */
+export async function* mergedLines(
+  session: Session,
+  route: LogRoute,
+  flags: LogFlags,
+): AsyncGenerator<LogLineJson> {
+  const { tail, since = 0, until } = logRange(flags, session.now());
+  const isOver = () => session.interrupted.aborted || session.now() / 1000 > (until ?? Infinity);
+  const seen = new SeenLines(tail !== "all");
+  let problem: unknown;
+  const onProblem = (error: unknown): void => {
+    if (!session.interrupted.aborted) problem = error;
+  };
+  // Following needs the last line of each log, to know where the new ones begin.
+  const past = await request(session, route, { tail: Number(tail) === 0 ? 1 : tail, since, until });
+  for await (const line of sortedByTime(untilProblem(past, onProblem))) {
+    if (session.interrupted.aborted) return;
+    seen.add(line);
+    if (Number(tail) !== 0) yield line;
+  }
+  let warned = "";
+  while (flags.follow && !isOver()) {
+    if (problem !== undefined && problemText(problem) !== warned) {
+      warned = problemText(problem);
+      session.warn(warned);
+    }
+    problem = undefined;
+    const { sinceSeconds, isNew } = seen.resume();
+    const query = { follow: 1, since: Math.max(since, sinceSeconds), until };
+    const lines = await patiently(session, () => request(session, route, query));
+    for await (const line of untilProblem(lines, onProblem)) {
+      if (!isNew(line)) continue;
+      seen.add(line);
+      yield line;
+    }
+    if (isOver() || !(await pause(session.interrupted, retryMs))) return;
+  }
+  if (problem !== undefined) throw problem;
+}
+
+type Lines = AsyncIterable<LogLineJson | LogErrorJson>;
+
+async function request(
+  { client, interrupted }: Session,
+  route: LogRoute,
+  range: Readonly<Record<string, string | number | undefined>>,
+): Promise<Lines> {
+  const query = new URLSearchParams(route.query);
+  for (const [key, value] of Object.entries({ ...range, stdout: 1, stderr: 1, json: 1, kept: 1 })) {
+    if (value) query.set(key, String(value));
+  }
+  const body = await client
+    .stream("GET", `${route.path}?${query}`, {}, AbortSignal.any([interrupted]))
+    .catch(explainOldDaemon("skep stack logs"));
+  if (body.headers["content-type"]?.includes("json")) return jsonLines(body);
+  body.destroy();
+  throw new ClusterError("UNIMPLEMENTED", "logs as JSON need Skep 0.4.0 or later on this manager");
+}
+
+async function* untilProblem(
+  lines: Lines,
+  onProblem: (error: unknown) => void,
+): AsyncGenerator<LogLineJson> {
+  try {
+    for await (const line of lines) {
+      if ("error" in line) throw new Error(line.error.replace(/^warning: /, ""));
+      yield line;
+    }
+  } catch (error) {
+    onProblem(error);
+  }
+}

@@ -1,0 +1,48 @@
+import type { Command } from "commander";
+import { servicesOf } from "../compose/deploy/stack-state.ts";
+import { scopedName, serviceNameOf } from "../compose/names.ts";
+import { type ProjectFlags, withProjectFlags } from "../deploy/project.ts";
+import { listReleases } from "../deploy/release-calls.ts";
+import { logRange } from "../output/logs.ts";
+import { namesInStack, stackAndServices } from "../project/stack-and-services.ts";
+import type { OpenSession, Session } from "../session.ts";
+import { type LogRoute, mergedLines } from "./merged-lines.ts";
+import { type LineFlags, printLines, withLogFlags } from "./print-lines.ts";
+
+/** Adds `skep stack logs`. */
+export function addStackLogs(parent: Command, open: OpenSession): void {
+  const command = parent
+    .command("logs")
+    .description("Show the logs of a stack in the order of time, also those of removed tasks")
+    .argument("[name...]", "services of the project; or a stack, and services of that");
+  withLogFlags(command)
+    .option("-t, --timestamps", "show timestamps")
+    .option("--raw", "show only the output, without the names of the tasks");
+  withProjectFlags(command).action(async (words: string[], flags: LineFlags & ProjectFlags) => {
+    const session = open();
+    logRange(flags, session.now());
+    const { stack, names } = await stackAndServices(session, words, flags);
+    const route = await stackLogRoute(session, stack, names);
+    await printLines(session, route, flags, scopedName(stack, ""));
+  });
+}
+
+/** Throws NOT_FOUND for a stack or service that does not exist, is in no release, and has left no log. */
+export async function stackLogRoute(
+  session: Session,
+  stack: string,
+  names: readonly string[],
+): Promise<LogRoute> {
+  const path = `/stacks/${stack}/logs`;
+  const releases = await listReleases(session, stack).catch(() => []);
+  const known = new Set([
+    ...(await servicesOf(session, stack)).map(({ Spec }) => Spec.Name),
+    ...releases.flatMap(({ Services }) => Services.map(({ Name }) => Name)),
+  ]);
+  const isKnown = (name: string) => known.has(name) || known.has(serviceNameOf(stack, name));
+  if (known.size === 0 || !names.every(isKnown)) {
+    for await (const { Service } of mergedLines(session, { path }, { tail: "1" }))
+      known.add(Service);
+  }
+  return { path, query: namesInStack(stack, names, [...known]).map((name) => ["service", name]) };
+}

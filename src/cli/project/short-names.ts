@@ -1,0 +1,115 @@
+import type { Command } from "commander";
+import type { ServiceJson } from "../../rest/wire/service.ts";
+import { scopedName, serviceNameOf, stackLabel } from "../compose/names.ts";
+import { type ProjectFlags, projectStack, withProjectFlags } from "../deploy/project.ts";
+import { type OpenSession, problemText, type Session } from "../session.ts";
+import { volumePath, volumesIfKnown } from "../volumes/volume-calls.ts";
+
+/** The project in which a command runs. */
+export interface Scope {
+  readonly stack: string;
+  /** Whether a flag has chosen it. Then nothing outside of it is meant. */
+  readonly isChosen: boolean;
+}
+
+/** Pure: the object that `name` means. `existing` has the names of all such objects, each with its stack or "". */
+export function fullName(
+  name: string,
+  { stack, isChosen }: Scope,
+  existing: ReadonlyMap<string, string>,
+): string {
+  const scoped = scopedName(stack, name);
+  if (existing.has(name)) return isChosen && existing.get(name) !== stack ? scoped : name;
+  // The daemon would also take "db" for the start of an ID in any stack.
+  const isShort =
+    isChosen && !/^[a-z0-9]{12,}$/.test(name) && !name.startsWith(scopedName(stack, ""));
+  return isShort || existing.get(scoped) === stack ? scoped : name;
+}
+
+/** Lets each command of a group whose first argument names services or volumes take their short names. */
+export function takeShortNames(
+  commands: readonly Command[],
+  kind: "service" | "volume",
+  open: OpenSession,
+): void {
+  const expand = kind === "service" ? fullServiceNames : fullVolumeNames;
+  for (const command of commands) {
+    if (!command.registeredArguments[0]?.name().startsWith(kind)) continue;
+    withScopeFlags(command).hook("preAction", async () => {
+      const given: string | string[] | undefined = command.processedArgs[0];
+      if (given === undefined) return;
+      const names = await expand(open, [given].flat(), command.opts());
+      command.processedArgs[0] = Array.isArray(given) ? names : names[0];
+    });
+  }
+}
+
+/** Takes names such as "web", "web.2" and "web=3". */
+export async function fullServiceNames(
+  open: OpenSession,
+  words: readonly string[],
+  flags: ProjectFlags,
+): Promise<readonly string[]> {
+  const scope = await scopeOf(open, flags);
+  if (scope === undefined) return words;
+  const session = open();
+  const services = await session.client.get<ServiceJson[]>("/services");
+  const existing = new Map(services.map(({ Spec }) => [Spec.Name, Spec.Labels[stackLabel] ?? ""]));
+  return words.map((word) => {
+    const key = word.replace(/\.\d+$|=.*/, "");
+    const fitted = serviceNameOf(scope.stack, key);
+    if (!existing.has(key) && existing.get(fitted) === scope.stack)
+      return fitted + word.slice(key.length);
+    return word.replace(/^[^.=]+/, (name) => meant(session, name, scope, existing));
+  });
+}
+
+export async function fullVolumeNames(
+  open: OpenSession,
+  names: readonly string[],
+  flags: ProjectFlags,
+): Promise<readonly string[]> {
+  const scope = await scopeOf(open, flags);
+  if (scope === undefined) return names;
+  const session = open();
+  const volumes = await volumesIfKnown(session, {});
+  const existing = new Map(volumes.map(({ ID, Labels }) => [ID, Labels[stackLabel] ?? ""]));
+  for (const name of names.filter((one) => !existing.has(one))) {
+    // A volume that is gone lives on in its backups, and a restore must not replace another one for it.
+    const path = `${volumePath(name)}/backups`;
+    const backups = await session.client.get<unknown[]>(path).catch(() => []);
+    if (backups.length > 0) existing.set(name, "");
+  }
+  return names.map((name) => meant(session, name, scope, existing));
+}
+
+function meant(
+  session: Session,
+  name: string,
+  scope: Scope,
+  existing: ReadonlyMap<string, string>,
+): string {
+  const [full, scoped] = [fullName(name, scope, existing), scopedName(scope.stack, name)];
+  if (full !== scoped && existing.get(scoped) === scope.stack)
+    session.warn(`${name} exists under that very name, so it is meant, and not ${scoped}`);
+  return full;
+}
+
+async function scopeOf(open: OpenSession, flags: ProjectFlags): Promise<Scope | undefined> {
+  const { projectName, file, envFile, projectDirectory } = flags;
+  const isChosen = (projectName ?? file ?? envFile ?? projectDirectory) !== undefined;
+  const stack = await projectStack(flags).catch((error: unknown) => {
+    if (isChosen) throw error;
+    // Full names must work whatever lies in the folder.
+    open().warn(`short names do not work here: ${problemText(error)}`);
+  });
+  return stack ? { stack, isChosen } : undefined;
+}
+
+// Users would take -f for "force", and --env-file beside --env for variables of the container.
+function withScopeFlags(command: Command): Command {
+  const setsVariables = command.options.some(
+    ({ long }) => long === "--env" || long === "--env-add",
+  );
+  return withProjectFlags(command, { hasEnvFile: !setsVariables, hasFileLetter: false });
+}

@@ -1,0 +1,35 @@
+import type { LogSelector } from "../gen/skep/LogSelector.ts";
+import type { Task } from "../gen/skep/Task.ts";
+import { taskName } from "./task-name.ts";
+import { stackLabel } from "./validate/annotations.ts";
+
+/** Whose log it is. Nodes store this with the log of a task that is removed. */
+export interface LogOwner {
+  readonly taskId: string;
+  /** Such as "shop_web.2.TASKID". */
+  readonly taskName: string;
+  readonly nodeId: string;
+  readonly serviceId: string;
+  readonly serviceName: string;
+  /** "" outside of stacks. */
+  readonly stack: string;
+}
+
+export function logOwnerOf(task: Task): LogOwner {
+  const { id: taskId, nodeId, serviceId, serviceAnnotations } = task;
+  const serviceName = serviceAnnotations?.name ?? "";
+  const stack = serviceAnnotations?.labels[stackLabel] ?? "";
+  return { taskId, taskName: taskName(task), nodeId, serviceId, serviceName, stack };
+}
+
+/** Pure: whether a reader has asked for this log. */
+export function selects(selector: LogSelector, owner: LogOwner): boolean {
+  const { name = "", services = [] } = selector.stack ?? {};
+  const isOfStack = name !== "" && owner.stack === name;
+  return (
+    selector.taskIds.includes(owner.taskId) ||
+    selector.serviceIds.includes(owner.serviceId) ||
+    selector.nodeIds.includes(owner.nodeId) ||
+    (isOfStack && (services.length === 0 || services.includes(owner.serviceName)))
+  );
+}

@@ -1,0 +1,18 @@
+/** A line of GET /stacks/{name}/logs, and of a service's or task's logs with `json=1`. */
+export interface LogLineJson {
+  /** RFC 3339 with nine fractional digits, by the node's clock. */
+  readonly Time: string;
+  readonly Service: string;
+  /** The service with the slot or the node's ID, such as "shop_web.2". */
+  readonly Task: string;
+  readonly TaskID: string;
+  readonly NodeID: string;
+  readonly Stream: "stdout" | "stderr";
+  /** Without the line break. */
+  readonly Text: string;
+}
+
+/** The last line of a log that is incomplete. */
+export interface LogErrorJson {
+  readonly error: string;
+}

@@ -1,0 +1,138 @@
+import { copyFile, link, mkdir, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
+import { basename, join } from "node:path";
+import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
+import type { Clock, Timer } from "../../base/clock.ts";
+import { diskRoomAt } from "../../base/disk-room.ts";
+import { errnoCode, errorMessage } from "../../base/errors.ts";
+import type { Logger } from "../../base/log.ts";
+import type { LogOwner } from "../../model/log-selector.ts";
+import { containerIdOf } from "../../model/task-name.ts";
+import { keptFiles } from "../../runtime/logs/kept-files.ts";
+import type { LogEntry } from "../../runtime/logs/log-parser.ts";
+import type { LogOptions } from "../../runtime/logs/log-reader.ts";
+import { readLines } from "../../runtime/logs/whole-lines.ts";
+import { budgetBytes, expiredLogs, type KeptLog } from "./expiry.ts";
+
+const expireEveryMs = 10_000;
+/** Of a longer log only the newest files are kept. */
+const taskBytesMax = 128 * 2 ** 20;
+const logFile = "container.log";
+const recordFile = "task.json";
+
+export interface KeptLogsDeps {
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+/** Keeps the logs of this node's removed tasks. A failure costs a log, and never holds up a task. */
+export class KeptLogs {
+  readonly #folder: string;
+  readonly #deps: KeptLogsDeps;
+  readonly #logs = new Map<string, KeptLog>();
+  readonly #mutex = new KeyedMutex();
+  #timer: Timer | undefined;
+
+  constructor(folder: string, deps: KeptLogsDeps) {
+    this.#folder = folder;
+    this.#deps = deps;
+  }
+
+  /** Reads the records, deletes what a crash has left half done, and lets logs expire from now on. */
+  start(): void {
+    void this.#inTurn(async () => {
+      for (const name of await readdir(this.#folder).catch(() => [])) {
+        const kept = await readRecord(join(this.#folder, name, recordFile));
+        if (kept) this.#logs.set(kept.taskId, kept);
+        else await rm(join(this.#folder, name), { recursive: true, force: true });
+      }
+    });
+    const tick = (): void => {
+      void this.#inTurn(() => this.#expire());
+      this.#timer = this.#deps.clock.setTimer(expireEveryMs, tick);
+    };
+    tick();
+  }
+
+  async stop(): Promise<void> {
+    this.#timer?.cancel();
+    await this.list();
+  }
+
+  /** Newest first. */
+  async list(): Promise<KeptLog[]> {
+    await this.#inTurn(async () => {});
+    return [...this.#logs.values()].sort((a, b) => b.keptAtMs - a.keptAtMs);
+  }
+
+  /** Keeps the log at `path`, whose container is about to be removed. */
+  async keep(owner: LogOwner, path: string): Promise<void> {
+    const folder = this.#folderOf(owner);
+    await this.#inTurn(async () => {
+      const current = await stat(path).catch(() => undefined);
+      if (current === undefined || this.#logs.has(owner.taskId)) return;
+      const earlier = keptFiles(path).filter(({ inode }) => inode !== current.ino);
+      if (current.size === 0 && earlier.length === 0) return;
+      try {
+        await mkdir(folder, { recursive: true, mode: 0o700 });
+        await linkOrCopy(path, join(folder, logFile));
+        let bytes = current.size;
+        for (const file of earlier.reverse()) {
+          if (bytes + file.bytes > taskBytesMax) break;
+          await linkOrCopy(file.path, join(folder, basename(file.path)));
+          bytes += file.bytes;
+        }
+        const kept = { ...owner, bytes, keptAtMs: this.#deps.clock.now() };
+        await writeFile(join(folder, recordFile), JSON.stringify(kept));
+        this.#logs.set(owner.taskId, kept);
+      } catch (error) {
+        await rm(folder, { recursive: true, force: true });
+        throw error;
+      }
+    });
+  }
+
+  /** A log that has expired meanwhile has no lines. */
+  read(owner: LogOwner, options: LogOptions): AsyncIterable<LogEntry> {
+    const path = join(this.#folderOf(owner), logFile);
+    const source = { path, ended: Promise.resolve(), clock: this.#deps.clock, onLost() {} };
+    return readLines(source, { ...options, follow: false });
+  }
+
+  async #expire(): Promise<void> {
+    const logs = [...this.#logs.values()];
+    if (logs.length === 0) return;
+    await mkdir(this.#folder, { recursive: true, mode: 0o700 }); // Operators may delete it to make room.
+    const budget = budgetBytes(await diskRoomAt(this.#folder), logs);
+    for (const kept of expiredLogs(logs, budget, this.#deps.clock.now())) {
+      await rm(this.#folderOf(kept), { recursive: true, force: true });
+      this.#logs.delete(kept.taskId);
+    }
+  }
+
+  #folderOf({ taskId }: LogOwner): string {
+    return join(this.#folder, containerIdOf(taskId));
+  }
+
+  async #inTurn(work: () => Promise<void>): Promise<void> {
+    await this.#mutex.run("", work).catch((error: unknown) => {
+      const err = errorMessage(error);
+      this.#deps.log.warn({ err }, "could not keep or delete the log of a removed task");
+    });
+  }
+}
+
+async function linkOrCopy(from: string, to: string): Promise<void> {
+  await link(from, to).catch((error: unknown) =>
+    // The last rotation may have just deleted an old file.
+    errnoCode(error) === "ENOENT" ? undefined : copyFile(from, to),
+  );
+}
+
+async function readRecord(path: string): Promise<KeptLog | undefined> {
+  try {
+    const kept = JSON.parse(await readFile(path, "utf8")) as KeptLog;
+    return [kept.keptAtMs, kept.bytes].every(Number.isSafeInteger) ? kept : undefined;
+  } catch {
+    return undefined;
+  }
+}
