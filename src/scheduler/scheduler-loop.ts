@@ -10,6 +10,7 @@ import { isTerminal } from "../model/task-state.ts";
 import { toTimestamp } from "../model/time.ts";
 import { hasNamedVolumes } from "../model/volumes/task-volumes.ts";
 import type { StoreEvent } from "../store/objects.ts";
+import { holdForHandovers } from "./handover-wait.ts";
 import { IdSet } from "./id-set.ts";
 import { NodeCache } from "./node-cache.ts";
 import type { PlacementStore, PlacementTransaction } from "./placement-store.ts";
@@ -211,7 +212,8 @@ export class SchedulerLoop {
       if (this.#readMore(slice)) continue;
       const ids = this.#queue.take(batchTasks);
       if (ids.length === 0) break;
-      const batch = this.#beginPlacing(ids);
+      const { batch, held } = holdForHandovers(store.view(), this.#beginPlacing(ids));
+      placements.push(held);
       const place: PlaceSteps = this.#mayHavePredecessors(batch)
         ? (tasks) => successors.place(tasks)
         : (tasks) => placeSteps(pass, tasks);
@@ -351,6 +353,7 @@ function partsOf<T>(all: readonly T[]): (readonly T[])[] {
 function makesRoom(event: StoreEvent): boolean {
   if (event.table === "node") return event.kind !== "remove";
   if (event.table === "volume") return true;
+  if (event.table === "service" && event.previous?.handover) return true;
   if (event.table === "service") return hasNamedVolumes(event.previous?.spec?.task);
   if (event.table !== "task") return false;
   if (event.previous !== undefined && hasClaim(event.previous) && !hasClaim(event.object)) {

@@ -4,6 +4,7 @@ import { claimMessage, hasClaim } from "../model/claim.ts";
 import { hasNamedVolumes } from "../model/volumes/task-volumes.ts";
 import { isWithItsVolume } from "../model/volumes/tracking.ts";
 import { isUp, takesTasks } from "./filters/ready.ts";
+import { handoverWaitOf } from "./handover-wait.ts";
 import type { PlacementTransaction } from "./placement-store.ts";
 import { needsScheduling } from "./schedule.ts";
 import type { Assignment } from "./scheduling-pass.ts";
@@ -30,6 +31,7 @@ export function writeAssignment(
     const accepts = isWithItsVolume(tx, { ...task, nodeId }) ? isUp : takesTasks;
     if (node === undefined || !accepts(node)) return task;
   }
+  if (handoverWaitOf(tx, task) !== undefined) return task;
   if (hasNamedVolumes(task.spec) && !writeHomes(tx, task, nodeId)) return task;
   tx.update("task", assigned(task, nodeId, generic, now));
   return undefined;

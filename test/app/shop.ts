@@ -26,6 +26,8 @@ export class Shop {
   readonly outside: TestHost;
   /** A copy of the example, with a password and this suite's compose files. */
   readonly folder: string;
+  /** The service that runs PostgreSQL. */
+  database = "shop_db";
   readonly #givenUp = new Set<number>();
   #customers: Customers | undefined;
 
@@ -105,7 +107,7 @@ export class Shop {
 
   /** Waits until PostgreSQL runs on one of these daemons, and returns that one. */
   async databaseNode(among: readonly TestDaemon[] = this.cluster.members): Promise<TestDaemon> {
-    const find = async () => (await this.cluster.containersOf("shop_db", among))[0]?.daemon;
+    const find = async () => (await this.cluster.containersOf(this.database, among))[0]?.daemon;
     return await until("the database's container", 120_000, find, 200);
   }
 
@@ -115,14 +117,17 @@ export class Shop {
    */
   async assertAllRows(at: readonly TestDaemon[] = this.cluster.members): Promise<number[]> {
     // Otherwise a database that is about to be replaced could answer.
-    await this.cluster.converged("shop_db", 1, { timeoutMs: 120_000, by: must(at[0], "a node") });
+    await this.cluster.converged(this.database, 1, {
+      timeoutMs: 120_000,
+      by: must(at[0], "a node"),
+    });
     await this.customers.served(at.map(addressOf));
     const wanted = this.customers.rows("acknowledged").filter((row) => !this.#givenUp.has(row));
     const rows = await this.#storedRows(must(at[0], "a node"));
     const stored = new Set(rows);
     const lost = wanted.filter((row) => !stored.has(row));
     if (lost.length > 0) {
-      const tasks = await skep(must(at[0], "a node"), "service", "ps", "shop_db").catch(String);
+      const tasks = await skep(must(at[0], "a node"), "service", "ps", this.database).catch(String);
       const range = `from ${lost[0]} to ${lost.at(-1)}`;
       assert.fail(
         `${lost.length} of ${wanted.length} acknowledged rows are lost, ${range}\n${tasks}`,

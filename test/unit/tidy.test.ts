@@ -68,6 +68,7 @@ const innerLayers: Readonly<Record<string, readonly (readonly string[])[]>> = {
       "events",
       "exec",
       "features",
+      "handover",
       "logs",
       "membership",
       "network-check",

@@ -64,7 +64,13 @@ export function failureText(release: ReleaseJson, serving: number | undefined): 
   if (Failure?.Log) lines.push("its last log lines:", Failure.Log);
   const stuck = wayBack.filter(({ State }) => State === "failed");
   lines.push(...stuck.map(({ Note }) => `on the way back: ${Note}`));
-  if (stuck.length > 0)
+  const staying = wayBack.filter(({ State }) => State === "stays").map(({ Name }) => Name);
+  if (staying.length > 0) {
+    lines.push(
+      `The deploy was undone, except for ${staying.join(", ")}, whose data may still be being set up.`,
+      `Deploy again, or remove the rest with \`skep stack rm ${Stack}\`. Volumes are kept.`,
+    );
+  } else if (stuck.length > 0)
     lines.push("The services have their former specs again, but not all of them run.");
   else if (serving !== undefined)
     lines.push(`The deploy was undone, and release ${serving} is serving.`);
@@ -95,6 +101,6 @@ function stepLine(step: ReleaseProgressJson, isWayBack: boolean): string {
   const { Name, State, ReadyTasks, WantedTasks, Note } = step;
   if (State === "waiting") return `${Name}: waiting ${Note}`.trimEnd();
   if (State === "done") return `${Name}: ${isWayBack ? "back" : "done"}`;
-  if (State === "failed") return `${Name}: failed`;
+  if (State === "failed" || State === "stays") return `${Name}: ${State}`;
   return `${Name}: ${ReadyTasks}/${WantedTasks} ${isWayBack ? "back" : "ready"}${Note && `; ${Note}`}`;
 }

@@ -15,7 +15,7 @@ export async function releaseContent(
   withRegistryAuth: boolean,
 ): Promise<ReleaseRequestJson> {
   const Services = [];
-  for (const { spec, present, changes, dependsOn } of plan.services) {
+  for (const { spec, present, changes, dependsOn } of inReleaseOrder(plan)) {
     const image = spec.Labels[imageLabel] ?? "";
     const built = images.get(image);
     const login = withRegistryAuth && built === undefined ? await registryAuthHeaders(image) : {};
@@ -36,6 +36,13 @@ export async function releaseContent(
     Configs: plan.configs.map(({ request }) => request),
     Compose: configText(withoutBuildInputs(model)),
   };
+}
+
+// An application may exit until its database runs, without saying so. In a new stack, a service that waits for that
+// application must therefore not hold up the database.
+function inReleaseOrder({ services }: StackPlan): StackPlan["services"] {
+  if (services.some(({ present }) => present !== undefined)) return services;
+  return services.toSorted((a, b) => Math.sign(a.dependsOn.length) - Math.sign(b.dependsOn.length));
 }
 
 // Readers see the text, and the arguments of a build may be tokens. The data of secrets is never printed.

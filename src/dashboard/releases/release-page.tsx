@@ -26,7 +26,13 @@ const actions: Readonly<Record<ReleaseServiceJson["Action"], string>> = {
   record: "update without a run",
   remove: "remove",
 };
-const tones = { waiting: "idle", working: "busy", done: "good", failed: "bad" } as const;
+const tones = {
+  waiting: "idle",
+  stays: "idle",
+  working: "busy",
+  done: "good",
+  failed: "bad",
+} as const;
 
 export function ReleasePage({
   stack,

@@ -22,6 +22,7 @@ import { needsScheduling, schedule } from "../../scheduler/schedule.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
 import { tryResolve } from "../common/resolve.ts";
 import { admitService } from "../features/admit.ts";
+import { checkServiceEdit } from "../handover/check-edit.ts";
 import type { DecisionContext } from "../orchestrator/new-task.ts";
 import { reconcileService } from "../orchestrator/reconcile-service.ts";
 import { nodesOf } from "../orchestrator/service-reconciler.ts";
@@ -123,6 +124,7 @@ function previewOf(
   const live = tasks.filter(({ desiredState }) => !atLeast(desiredState, "SHUTDOWN"));
   const changed = serviceOf(spec, existing, context);
   const warnings = [
+    ...checkServiceEdit(view, spec),
     ...volumeWarnings(view, changed, existing?.spec ?? null),
     ...limitWarnings(view, spec),
     ...privilegeWarnings(spec, view.all("node")),
@@ -208,6 +210,7 @@ function refusalOf(view: StoreView, spec: ServiceSpec, ownId: string, templates:
     checkPublishedPorts(view, spec, ownId);
     checkRouteClaims(view, spec, ownId);
     checkChangedDrivers(view, { id: ownId, spec }, view.get("service", ownId)?.spec ?? null);
+    checkServiceEdit(view, spec);
     return "";
   } catch (error) {
     return errorMessage(error);

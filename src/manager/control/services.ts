@@ -4,6 +4,7 @@ import type { Service } from "../../gen/skep/Service.ts";
 import { isReplicated } from "../../model/service-mode.ts";
 import { validateServiceSpec } from "../../model/validate/service.ts";
 import { checkVersion, isPendingDelete, required, resolve } from "../common/resolve.ts";
+import { checkServiceEdit } from "../handover/check-edit.ts";
 import { Holdings } from "../images/holdings.ts";
 import { matchesService } from "./filters.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
@@ -54,7 +55,10 @@ export function serviceMethods(deps: ControlDeps): ServiceMethods {
       const wanted = required(spec, "the service's spec");
       validateServiceSpec(wanted);
       const id = newId(random);
-      const warnings = await store.update((tx) => writeNewService(tx, id, wanted, clock.now()));
+      const warnings = await store.update((tx) => [
+        ...checkServiceEdit(tx, wanted),
+        ...writeNewService(tx, id, wanted, clock.now()),
+      ]);
       return written(id, warnings);
     },
     async updateService(request) {
@@ -64,9 +68,10 @@ export function serviceMethods(deps: ControlDeps): ServiceMethods {
         const service = resolve(tx, "service", request.serviceId);
         checkVersion(service, request.version);
         const change = { spec: wanted, registryAuthFrom: request.registryAuthFrom };
+        const ofData = wanted === null ? [] : checkServiceEdit(tx, wanted);
         const ofSpec = writeUpdate(tx, service, change, clock.now());
         const ofFiles = request.rollback ? earlierVersionWarnings(tx, service.previousSpec) : [];
-        return { id: service.id, warnings: [...ofSpec, ...ofFiles] };
+        return { id: service.id, warnings: [...ofData, ...ofSpec, ...ofFiles] };
       });
       return written(id, warnings);
     },

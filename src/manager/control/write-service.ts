@@ -12,6 +12,7 @@ import { toTimestamp } from "../../model/time.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
 import { admitSpec } from "../autoscaler/admit-spec.ts";
 import { admitService } from "../features/admit.ts";
+import { takeOverAlone } from "../handover/take-over.ts";
 import type { TagContext } from "../images/tag-claims.ts";
 import { tagWarnings } from "../images/tag-warnings.ts";
 import { unmountedVolumeWarnings } from "../images/unmounted-volumes.ts";
@@ -41,9 +42,18 @@ export function writeNewService(
   checkRouteClaims(tx, resolved, id);
   checkChangedDrivers(tx, { id, spec: resolved }, null);
   const jobStatus = jobStatusOf(resolved, undefined, nowMs);
+  const taken = takeOverAlone(tx, { id, spec: resolved });
   const ofVolumes = volumeWarnings(tx, { id, spec: resolved, ...origin }, null);
   const applied = appliedVolumesOf(resolved, undefined);
-  tx.create("service", { id, spec: resolved, specVersion: null, jobStatus, ...applied, ...origin });
+  tx.create("service", {
+    id,
+    spec: resolved,
+    specVersion: null,
+    jobStatus,
+    ...applied,
+    ...taken,
+    ...origin,
+  });
   return [...warnings, ...ofVolumes, ...limitWarnings(tx, resolved), ...trafficWarnings(resolved)];
 }
 
@@ -58,8 +68,9 @@ export function writeUpdate(
     spec === null
       ? { updated: rolledBack(tx, service, nowMs), warnings: [] }
       : changed(tx, service, spec, registryAuthFrom, nowMs);
+  const taken = takeOverAlone(tx, updated, service, spec === null);
   const ofVolumes = volumeWarnings(tx, updated, service.spec);
-  tx.update("service", { ...updated, ...appliedVolumesOf(updated.spec, service) });
+  tx.update("service", { ...updated, ...taken, ...appliedVolumesOf(updated.spec, service) });
   const ofLimits = limitWarnings(tx, updated.spec);
   return [...warnings, ...ofVolumes, ...ofLimits, ...trafficWarnings(updated.spec)];
 }

@@ -18,6 +18,8 @@ export type Action =
       readonly specVersion?: number;
     }
   | { readonly kind: "setDesired"; readonly taskId: string; readonly desired: DesiredState }
+  /** Stops a task in such a way that it is replaced whatever its restart policy says. */
+  | { readonly kind: "interrupt"; readonly taskId: string }
   /** Asks a node whether it can prepare a task that has no place yet. */
   | { readonly kind: "setTrial"; readonly taskId: string; readonly trial: Trial }
   /** Sets an observed state that an agent cannot report (its node is lost) or must not decide (constraints). */

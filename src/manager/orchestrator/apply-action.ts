@@ -6,7 +6,7 @@ import { taskStateOrder } from "../../model/task-state.ts";
 import { toTimestamp } from "../../model/time.ts";
 import type { Transaction } from "../../store/store-view.ts";
 import type { Action } from "./actions.ts";
-import { hasEnded, isUnassigned, specVersionOf } from "./task-facts.ts";
+import { hasEnded, isUnassigned, shouldRun, specVersionOf } from "./task-facts.ts";
 
 /** The part of a transaction that actions need. */
 export type ActionStore = Pick<Transaction, "get" | "create" | "update" | "remove">;
@@ -41,6 +41,9 @@ export function applyAction(tx: ActionStore, action: Action, nowMs: number): voi
       tx.update("task", { ...task, desiredState: action.desired });
       return;
     }
+    case "interrupt":
+      interrupt(tx, action.taskId);
+      return;
     case "setTrial": {
       const task = tx.get("task", action.taskId);
       if (task && isUnassigned(task)) tx.update("task", { ...task, trial: action.trial });
@@ -82,6 +85,12 @@ export function applyAction(tx: ActionStore, action: Action, nowMs: number): voi
     default:
       unreachable(action);
   }
+}
+
+function interrupt(tx: ActionStore, taskId: string): void {
+  const task = tx.get("task", taskId);
+  if (task && shouldRun(task))
+    tx.update("task", { ...task, desiredState: "SHUTDOWN", moving: true });
 }
 
 function currentService(

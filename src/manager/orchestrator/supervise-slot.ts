@@ -1,6 +1,7 @@
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { hasCanaryBesideOld } from "../../model/canary.ts";
+import { isBarred } from "../../model/handover/bars.ts";
 import type { Action } from "./actions.ts";
 import { createTask, type DecisionContext } from "./new-task.ts";
 import { promotionTimeMs, replacementTimeMs } from "./restart-policy.ts";
@@ -31,6 +32,8 @@ export function superviseSlot(
   context: DecisionContext,
 ): Action[] {
   const actions: Action[] = slot.lost.map(stopTask);
+  const barred = stopBarred(service, slot);
+  if (barred.length > 0) return [...actions, ...barred];
   const standIn = rules.mayCreate(slot) ? planStandIn(service, slot, nodes, context) : undefined;
   actions.push(...(standIn ?? []));
   if (!isOccupied(slot)) {
@@ -67,6 +70,16 @@ export function superviseSlot(
     }
   }
   return actions;
+}
+
+/** Stops the tasks that write what the service has yielded. One without a node may wait, if the next would be barred too. */
+function stopBarred(service: Service, slot: Slot): Action[] {
+  if (!service.handover) return [];
+  return [...slot.clean, ...slot.dirty].flatMap((task): Action | [] => {
+    if (!isBarred(service, task)) return [];
+    if (!isUnassigned(task)) return { kind: "interrupt", taskId: task.id };
+    return isBarred(service) ? [] : stopTask(task);
+  });
 }
 
 /** Sorts running tasks before others, then older ones before newer ones. */

@@ -10,11 +10,14 @@ import { isRouted } from "../../model/routes/service-routes.ts";
 import { objectCodecs } from "../../store/object-codecs.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
 import { type FileTable, filesOf, fileTables } from "../file-versions/references.ts";
+import { checkStackEdit } from "../handover/check-edit.ts";
 import { type MoveContext, rollOutToOthers } from "./apply-move.ts";
 import { contentOf, haveSameContent } from "./content.ts";
+import { assertRelease } from "./invariants.ts";
 import { dropSurplus } from "./kept.ts";
 import { otherServices, serviceSteps, trySteps } from "./plan-steps.ts";
 import { putObjects } from "./put-objects.ts";
+import { withUntouched } from "./untouched.ts";
 
 /** A release is written again with each move, in one entry of the log. */
 const releaseBytesMax = 4 * 1024 * 1024;
@@ -28,12 +31,13 @@ export interface AcceptContext extends MoveContext {
 /** Writes a release with the objects that its services need. Throws if the cluster would refuse any part of it. */
 export function acceptRelease(
   tx: Transaction,
-  request: CreateReleaseRequest,
+  given: CreateReleaseRequest,
   context: AcceptContext,
 ): CreateReleaseResponse {
-  const { stack } = request;
+  const { stack } = given;
   requireFeature(tx, "releases", `stack ${stack}`);
   const releases = releasesOf(tx, stack);
+  const request = withUntouched(tx, given, releases.find(hasSucceeded));
   const requestId = request.origin?.requestId;
   const repeated = releases.find(({ origin }) => requestId && origin?.requestId === requestId);
   if (repeated) return { release: repeated, isUnchanged: false, warnings: [], basis: "" };
@@ -45,7 +49,7 @@ export function acceptRelease(
   const idOf = (key: string) => ids.set(key, ids.get(key) ?? context.newId()).get(key) ?? "";
   const put = (into: Transaction) => putObjects(into, content, { ...context, stack, idOf });
   const objects = put(tx);
-  const { removals, strays } = otherServices(tx, request, content, releases.find(hasSucceeded));
+  const { removals, strays } = otherServices(tx, request, content, releases);
   const { steps, warnings } = inOrder(
     serviceSteps(tx, request, content, objects),
     removals,
@@ -80,7 +84,17 @@ export function acceptRelease(
     put(trial);
     for (const file of release.files) rollOutToOthers(trial, release, file, context.writes);
   }
+  const specs = steps.flatMap(
+    ({ action, spec, serviceId }) =>
+      (action === "STEP_KEEP" ? tx.get("service", serviceId)?.spec : spec) ?? [],
+  );
   warnings.push(
+    ...checkStackEdit(
+      tx,
+      stack,
+      specs,
+      removals.map(({ name }) => name),
+    ),
     ...strays.map(
       (name) => `service ${name} is not part of this release and stays; --prune removes it`,
     ),
@@ -90,6 +104,7 @@ export function acceptRelease(
     return { release: newest, isUnchanged: true, warnings, basis };
   }
   checkSize(release);
+  assertRelease(tx, release);
   tx.create("release", release);
   dropSurplus(tx, stack);
   return { release, isUnchanged: false, warnings, basis };

@@ -4,13 +4,19 @@ import type { Release } from "../../gen/skep/Release.ts";
 import type { ReleaseStep } from "../../gen/skep/ReleaseStep.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
+import { wantedPathsOf } from "../../model/handover/storages.ts";
 import { toTimestamp } from "../../model/time.ts";
 import type { Transaction } from "../../store/store-view.ts";
 import type { FileTable } from "../file-versions/references.ts";
 import { makeCurrent } from "../file-versions/versions.ts";
+import { yieldPaths } from "../handover/take-over.ts";
 import { checkChangedDrivers } from "../volumes/changed-drivers.ts";
+import { staysForSetup } from "./first-start.ts";
+import { goalsAhead, goalsBack, handOverTo } from "./handovers.ts";
+import { assertProgress, assertRelease } from "./invariants.ts";
 import { type Failure, hasSpec, runsOnce, serviceOf } from "./judge-step.ts";
 import type { Move } from "./next-move.ts";
+import { isAtRest } from "./standing.ts";
 import type { Writes } from "./writes.ts";
 
 export interface MoveContext {
@@ -26,7 +32,10 @@ export function applyMove(
   move: Exclude<Move, { kind: "wait" }>,
   context: MoveContext,
 ): void {
-  tx.update("release", moved(tx, release, move, context));
+  const next = moved(tx, release, move, context);
+  assertRelease(tx, next);
+  assertProgress(release, next);
+  tx.update("release", next);
 }
 
 /** Pure: the release as it begins to go back. */
@@ -38,12 +47,13 @@ export function failed(release: Release, { message, taskId }: Failure, nowMs: nu
 /** Does to the service what the step says, and returns its id with the warnings. Throws the cluster's refusal. */
 export function writeStep(
   tx: Transaction,
+  steps: readonly ReleaseStep[],
   step: ReleaseStep,
   isRollback: boolean,
   { writes, nowMs, newId }: MoveContext,
 ): { readonly serviceId: string; readonly warnings: string[] } {
-  const service = serviceOf(tx, step);
   const { serviceId, spec } = step;
+  const service = handOverTo(tx, step, spec, goalsAhead(steps));
   if (spec === null) {
     if (service !== undefined) writes.removeService(tx, service);
     return { serviceId, warnings: [] };
@@ -87,7 +97,7 @@ function begun(
 ): Release {
   const before = serviceOf(tx, step)?.spec ?? null;
   try {
-    const { serviceId } = writeStep(tx, step, release.rollbackTo > 0, context);
+    const { serviceId } = writeStep(tx, release.steps, step, release.rollbackTo > 0, context);
     // The service may have got something on the way, such as stored credentials.
     const spec = step.spec && must(tx.get("service", serviceId), "the service").spec;
     return withStep(release, step, {
@@ -111,7 +121,10 @@ function undone(
 ): Release {
   const undoneAt = toTimestamp(context.nowMs);
   try {
-    return withStep(release, step, { undoneAt, serviceId: undoStep(tx, release, step, context) });
+    const serviceId = undoStep(tx, release, step, context);
+    const barred = step.wasBarred ? tx.get("service", serviceId) : undefined;
+    if (barred !== undefined) yieldPaths(tx, barred, wantedPathsOf(barred.spec));
+    return withStep(release, step, { undoneAt, serviceId });
   } catch (error) {
     if (!isClusterError(error)) throw error;
     const failure = must(release.failure, "the failure");
@@ -123,21 +136,28 @@ function undone(
 // Returns the id of the service.
 function undoStep(
   tx: Transaction,
-  { steps }: Release,
+  release: Release,
   step: ReleaseStep,
   { writes, nowMs, newId }: MoveContext,
 ): string {
-  const { action, before, serviceId } = step;
-  if (action === "STEP_REMOVE" && before !== null) {
+  const { steps } = release;
+  const { action, before, serviceId, begunAt } = step;
+  const takeBack = (spec: ServiceSpec | null) => handOverTo(tx, step, spec, goalsBack(steps));
+  if (action === "STEP_REMOVE" && begunAt !== null && before !== null) {
+    takeBack(before);
     const id = newId();
     writes.createService(tx, id, before, nowMs);
     return id;
   }
-  const service = serviceOf(tx, step);
-  // The service has rolled back by itself, or somebody else has changed it.
-  if (service === undefined || !hasSpec(service, step.spec)) return serviceId;
+  const found = serviceOf(tx, step);
+  if (found === undefined || staysForSetup(tx, release, step)) return serviceId;
+  // Its step has not begun, it has rolled back by itself, or somebody else has changed it.
+  const keepsSpec = begunAt === null || !hasSpec(found, step.spec);
+  const service = must(takeBack(keepsSpec ? found.spec : before), "the service");
+  if (keepsSpec) return serviceId;
   if (before === null) writes.removeService(tx, service);
-  else if (runsOnce(steps, step)) record(tx, service, before);
+  else if (runsOnce(steps, step) || (step.hadCompleted && isAtRest(tx, service)))
+    record(tx, service, before);
   else if (action !== "STEP_RETRY") writes.returnService(tx, service, before, nowMs);
   return serviceId;
 }

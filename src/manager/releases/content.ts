@@ -25,13 +25,15 @@ export interface Content {
   readonly origin: ReleaseOrigin | null;
   readonly rollbackTo: number;
   readonly services: readonly ReleaseStep[];
+  /** In a rollback: the services that ran to their end in the earlier release. */
+  readonly completed: readonly string[];
   readonly networks: readonly NetworkSpec[];
   readonly files: readonly FileContent[];
 }
 
 /** Pure: `releases` are those of the stack, newest first. Throws INVALID_ARGUMENT, NOT_FOUND and FAILED_PRECONDITION. */
 export function contentOf(request: CreateReleaseRequest, releases: readonly Release[]): Content {
-  if (request.isRollback) return earlierContent(request, rollbackTarget(request, releases));
+  if (request.isRollback) return earlierContent(request, releases);
   const { origin, networks, secrets, configs } = request;
   const services = request.services.map((step) => ({ ...step, name: nameOf(step.spec) }));
   checkObjects(
@@ -46,13 +48,17 @@ export function contentOf(request: CreateReleaseRequest, releases: readonly Rele
   const filesOf = (table: FileTable, specs: readonly FileSpec[]) =>
     specs.map((spec) => ({ table, name: nameOf(spec), spec }));
   const files = [...filesOf("secret", secrets), ...filesOf("config", configs)];
-  return { origin, rollbackTo: 0, services, networks, files };
+  return { origin, rollbackTo: 0, services, completed: [], networks, files };
 }
 
 /** Pure: whether two releases have the same services, and the same versions of secrets and configs. */
 export function haveSameContent(a: Release, b: Release): boolean {
   const comparable = ({ steps, files }: Release) => [
-    steps.flatMap(({ spec, dependsOn, buildKey }) => (spec ? { spec, dependsOn, buildKey } : [])),
+    new Map(
+      steps
+        .filter(({ spec }) => spec)
+        .map(({ name, spec, dependsOn, buildKey }) => [name, { spec, dependsOn, buildKey }]),
+    ),
     new Set(files.map(({ id }) => id)),
   ];
   return isDeepStrictEqual(comparable(a), comparable(b));
@@ -86,17 +92,22 @@ function rollbackTarget(
   throw new ClusterError("FAILED_PRECONDITION", message);
 }
 
-function earlierContent({ origin }: CreateReleaseRequest, earlier: Release): Content {
+function earlierContent(request: CreateReleaseRequest, releases: readonly Release[]): Content {
+  const { origin } = request;
+  const earlier = rollbackTarget(request, releases);
+  const following = releases.findLast(({ number }) => number > earlier.number);
   const names = new Map(earlier.networks.map(({ id, name }) => [id, name]));
-  const { gitCommit = "", files = [], compose = "" } = earlier.origin ?? {};
+  const { gitCommit = "", files = [], compose = "", place } = earlier.origin ?? {};
   return {
-    origin: origin && { ...origin, gitCommit, files, compose },
+    origin: origin && { ...origin, gitCommit, files, compose, ...(place && { place }) },
     rollbackTo: earlier.rollbackTo || earlier.number,
     services: earlier.steps.flatMap((step) =>
       step.spec === null
         ? []
         : { ...step, spec: withNetworks(step.spec, (id) => names.get(id) ?? id) },
     ),
+    completed:
+      following?.steps.flatMap(({ name, hadCompleted }) => (hadCompleted ? name : [])) ?? [],
     networks: earlier.networks.flatMap(({ spec }) => spec ?? []),
     files: earlier.files.map(({ table, name, id }) => ({ table: table as FileTable, name, id })),
   };

@@ -13,6 +13,7 @@ import type { StoreView } from "../../store/store-view.ts";
 import { byAge, createdAtMs, endedByItself } from "../orchestrator/task-facts.ts";
 import { isUpdating } from "../orchestrator/updates/update.ts";
 import { isPaused } from "../orchestrator/updates/update-status.ts";
+import { patientUntilMs } from "./first-start.ts";
 import { type Standing, standingOf } from "./standing.ts";
 
 export const completion = "service_completed_successfully";
@@ -38,6 +39,8 @@ export interface Wait {
   readonly sinceMs: number;
   readonly timeoutMs: number;
   readonly nowMs: number;
+  /** Until when tasks that exit and are restarted do not fail the service. */
+  readonly patientUntilMs?: () => number;
 }
 
 /** The service of a step; undefined before it is created, and once it is removed. */
@@ -70,7 +73,12 @@ export function judgeStep(
   service: Service,
   nowMs: number,
 ): Verdict {
-  const wait = { sinceMs: timestampMs(step.begunAt), timeoutMs: release.timeoutMs, nowMs };
+  const wait = {
+    sinceMs: timestampMs(step.begunAt),
+    timeoutMs: release.timeoutMs,
+    nowMs,
+    patientUntilMs: () => patientUntilMs(view, release, step),
+  };
   const state = service.updateStatus?.state ?? "";
   const isRolledBack = release.rollbackTo === 0 && state.startsWith("ROLLBACK");
   if (isRolledBack) return updateFailure(view, service, wait);
@@ -91,7 +99,7 @@ export function judgeService(view: StoreView, service: Service, goal: string, wa
     if (wait.nowMs >= untilMs) return { kind: "done" };
     return { kind: "working", untilMs, note: "watching that the tasks keep running" };
   }
-  if (standing.failed !== undefined) return taskFailure(service, standing.failed);
+  if (standing.failed !== undefined) return judgeFailure(service, standing, standing.failed, wait);
   const error = standing.troubled?.status?.err ?? "";
   const said = isUpdating(service) || isHeld ? (service.updateStatus?.message ?? "") : "";
   const note = error || (/^(update in progress|manually)/.test(said) ? "" : said);
@@ -104,6 +112,15 @@ export function judgeService(view: StoreView, service: Service, goal: string, wa
   const message = `service ${nameOf(service)} has made no progress for ${wait.timeoutMs / 1000} s: ${note || count}`;
   const blamed = standing.troubled ?? tasksSince(view, service, wait).at(-1);
   return { kind: "failed", message, taskId: blamed?.id ?? "" };
+}
+
+function judgeFailure(service: Service, { hasGivenUp }: Standing, task: Task, wait: Wait): Verdict {
+  const mayPass = !hasGivenUp && task.status?.state !== "REJECTED";
+  const patientMs = mayPass ? (wait.patientUntilMs?.() ?? 0) : 0;
+  const untilMs = Math.min(patientMs, wait.sinceMs + wait.timeoutMs);
+  if (wait.nowMs >= untilMs) return taskFailure(service, task);
+  const note = `${task.status?.err || "it has ended"}; it is restarted while the other services set themselves up`;
+  return { kind: "working", untilMs, note };
 }
 
 // An update pauses between its tasks, and one that has just been resumed has not moved a task yet.

@@ -2,6 +2,8 @@ import type { Release } from "../../gen/skep/Release.ts";
 import type { ReleaseStep } from "../../gen/skep/ReleaseStep.ts";
 import { timestampMs } from "../../model/time.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { patientUntilMs } from "./first-start.ts";
+import { stoppedEarly } from "./handovers.ts";
 import {
   type Failure,
   judgeService,
@@ -22,7 +24,7 @@ export type Move =
 
 /** Pure: what the leader does next for a release that is under way. */
 export function nextMove(release: Release, view: StoreView, nowMs: number): Move {
-  if (release.state === "RELEASE_UNDOING") return nextUndo(release, nowMs);
+  if (release.state === "RELEASE_UNDOING") return nextUndo(release, view, nowMs);
   const verdicts = release.steps.flatMap((step) => verdictOn(release, step, view, nowMs) ?? []);
   const open = release.steps.filter(({ action, begunAt }) => action !== "STEP_KEEP" && !begunAt);
   const [step] = open;
@@ -80,16 +82,29 @@ export function gatesOf(
     const other = byName.get(name);
     const service = other && serviceOf(view, other);
     // A rollback runs no job, so it waits for none.
-    if (!other || !service || (rollbackTo > 0 && runsOnce(steps, other))) return [];
+    if (
+      !other ||
+      !service ||
+      (rollbackTo > 0 && runsOnce(steps, other)) ||
+      other.action === "STEP_RECORD"
+    )
+      return [];
     const sinceMs = other.begunAt ? timestampMs(other.begunAt) : reachedMs;
-    const verdict = judgeService(view, service, condition, { sinceMs, timeoutMs, nowMs });
+    const verdict = judgeService(view, service, condition, {
+      sinceMs,
+      timeoutMs,
+      nowMs,
+      patientUntilMs: () => patientUntilMs(view, release, other),
+    });
     return { service: name, verdict };
   });
 }
 
 // In reverse order, each service finds its ports free again.
-function nextUndo({ steps, failure }: Release, nowMs: number): Move {
-  const step = steps.findLast(({ begunAt, undoneAt }) => begunAt && !undoneAt);
+function nextUndo(release: Release, view: StoreView, nowMs: number): Move {
+  const { steps, failure } = release;
+  const step =
+    steps.findLast(({ begunAt, undoneAt }) => begunAt && !undoneAt) ?? stoppedEarly(view, release);
   const untilMs = timestampMs(failure?.at) + logWaitMs;
   const needsLog = failure !== null && failure.taskId !== "" && !failure.isLogRead;
   // A service takes the logs of its tasks with it.

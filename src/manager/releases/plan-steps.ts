@@ -8,8 +8,9 @@ import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec, ServiceSpecInput } from "../../gen/skep/ServiceSpec.ts";
 import type { StepAction } from "../../gen/skep/StepAction.ts";
 import { withAutoscaledReplicas } from "../../model/autoscale.ts";
+import { restartPolicyOf } from "../../model/defaults.ts";
 import { withStoredLogin } from "../../model/images/stored-login.ts";
-import { stackOfSpec } from "../../model/releases.ts";
+import { hasSucceeded, stackOfSpec } from "../../model/releases.ts";
 import { desiredReplicas, serviceModeOf } from "../../model/service-mode.ts";
 import { messageCodec } from "../../rpc/load-proto.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
@@ -17,12 +18,12 @@ import { filesOf, fileTables } from "../file-versions/references.ts";
 import { isPaused } from "../orchestrator/updates/update-status.ts";
 import { type MoveContext, writeStep } from "./apply-move.ts";
 import type { Content } from "./content.ts";
+import { isStoppedByBar } from "./handovers.ts";
 import { runsOnce } from "./judge-step.ts";
 import { checkOwner, type Objects, withObjectIds } from "./put-objects.ts";
-import { standingOf } from "./standing.ts";
+import { hasRunToEnd, isAtRest, standingOf } from "./standing.ts";
 
 const codec = messageCodec<ServiceSpecInput, ServiceSpec>("ServiceSpec");
-const notBegun = { begunAt: null, undoneAt: null };
 
 /** Pure: a step for each service of the content. `view` has the objects of the release. */
 export function serviceSteps(
@@ -37,7 +38,9 @@ export function serviceSteps(
     const bound = withObjectIds(view, must(wanted.spec, "the spec"), objects);
     const spec = codec.decode(codec.encode(service ? withStateOf(service, bound) : bound));
     checkFiles(view, spec);
-    const isOnce = runsOnce(content.services, wanted);
+    const isOnce =
+      runsOnce(content.services, wanted) ||
+      (content.completed.includes(wanted.name) && (!service || isAtRest(view, service)));
     // A job runs when it is created, so a rollback leaves out one that is gone.
     if (service === undefined && isOnce && request.isRollback) return [];
     const isKept = service !== undefined && request.keptServices.includes(wanted.name);
@@ -46,27 +49,46 @@ export function serviceSteps(
       : actionFor(view, service, spec, isOnce, request.isRollback);
     const image = spec.task?.container?.image ?? "";
     const before = action === "STEP_KEEP" ? null : (service?.spec ?? null);
-    return { ...wanted, ...notBegun, spec, image, action, before, serviceId: service?.id ?? "" };
+    return {
+      name: wanted.name,
+      dependsOn: wanted.dependsOn,
+      buildKey: wanted.buildKey,
+      ...notBegun(view, service),
+      spec,
+      image,
+      action,
+      before,
+      serviceId: service?.id ?? "",
+    };
   });
 }
 
 /** Pure: the removals of the stack's other services, and the names of those that stay. */
 export function otherServices(
   view: StoreView,
-  { stack, prune }: CreateReleaseRequest,
+  { stack, prune, untouchedServices }: CreateReleaseRequest,
   content: Content,
-  present: Release | undefined,
+  releases: readonly Release[],
 ): { readonly removals: ReleaseStep[]; readonly strays: string[] } {
   const wanted = new Set(content.services.map(({ name }) => name.toLowerCase()));
-  const released = new Set(present?.steps.flatMap(({ name, spec }) => (spec ? name : [])));
+  for (const name of untouchedServices) wanted.add(name.toLowerCase());
+  const released = releasedNames(view, releases);
   const removals: ReleaseStep[] = [];
   const strays: string[] = [];
-  for (const { id: serviceId, spec: before, pendingDelete } of view.all("service")) {
+  for (const service of view.all("service")) {
+    const { id: serviceId, spec: before, pendingDelete } = service;
     const name = before?.annotations?.name ?? "";
     if (pendingDelete || stackOfSpec(before) !== stack || wanted.has(name.toLowerCase())) continue;
     if (prune === "all" || (prune === "released" && released.has(name))) {
       const nothing = { spec: null, image: "", buildKey: "", dependsOn: [] };
-      removals.push({ ...nothing, ...notBegun, name, action: "STEP_REMOVE", serviceId, before });
+      removals.push({
+        ...nothing,
+        ...notBegun(view, service),
+        name,
+        action: "STEP_REMOVE",
+        serviceId,
+        before,
+      });
     } else strays.push(name);
   }
   return { removals, strays: strays.sort((a, b) => a.localeCompare(b)) };
@@ -85,7 +107,7 @@ export function trySteps(
   return steps.flatMap((step) => {
     if (step.action === "STEP_KEEP") return [];
     try {
-      return writeStep(trial, step, isRollback, context).warnings;
+      return writeStep(trial, steps, step, isRollback, context).warnings;
     } catch (cause) {
       if (!isClusterError(cause)) throw cause;
       const message = `service ${step.name} would be refused: ${cause.message}`;
@@ -95,6 +117,29 @@ export function trySteps(
       });
     }
   });
+}
+
+// The services of the present release, and those that a failed one has created and left.
+function releasedNames(view: StoreView, releases: readonly Release[]): Set<string> {
+  const present = releases.find(hasSucceeded);
+  const left = releases
+    .filter(({ number }) => number > (present?.number ?? 0))
+    .flatMap(({ steps }) => steps)
+    .filter(({ action, serviceId }) => action === "STEP_CREATE" && view.get("service", serviceId));
+  return new Set(
+    [...(present?.steps ?? []), ...left].flatMap(({ name, spec }) => (spec ? name : [])),
+  );
+}
+
+function notBegun(view: StoreView, service: Service | undefined) {
+  const wasBarred = service !== undefined && isStoppedByBar(service);
+  const hadCompleted = service !== undefined && hasRunToEnd(view, service);
+  return {
+    begunAt: null,
+    undoneAt: null,
+    ...(wasBarred && { wasBarred }),
+    ...(hadCompleted && { hadCompleted }),
+  };
 }
 
 function actionFor(
@@ -113,8 +158,10 @@ function actionFor(
   const isSame = isDeepStrictEqual(spec, service.spec);
   if (isOnce && isRollback) return isSame ? "STEP_KEEP" : "STEP_RECORD";
   if (!isSame) return "STEP_UPDATE";
-  const isStuck = isOnce ? standingOf(view, service).failed !== undefined : isPaused(service);
-  return isStuck ? "STEP_RETRY" : "STEP_KEEP";
+  const staysDown = isOnce || restartPolicyOf(spec.task).condition === "RESTART_NONE";
+  const isStuck =
+    (staysDown && standingOf(view, service).failed !== undefined) || (!isOnce && isPaused(service));
+  return isStuck || isStoppedByBar(service) ? "STEP_RETRY" : "STEP_KEEP";
 }
 
 // These parts of a spec are no settings of a stack. Another count of forced updates would replace all tasks.

@@ -37,8 +37,11 @@ function wayBack(
   nowMs: number,
 ): StepProgress[] {
   const service = serviceOf(view, step);
-  const hasRestarted = step.action === "STEP_UPDATE" && !runsOnce(release.steps, step);
+  const hasRestarted =
+    step.action === "STEP_UPDATE" && !runsOnce(release.steps, step) && !step.hadCompleted;
   if (service === undefined || step.undoneAt === null) return [];
+  if (step.action === "STEP_CREATE")
+    return [{ ...shown(step, view, { kind: "done" }), state: "stays" }];
   if (!hasRestarted && step.action !== "STEP_REMOVE") return [];
   const wait = { sinceMs: timestampMs(step.undoneAt), timeoutMs: release.timeoutMs, nowMs };
   return [shown(step, view, judgeService(view, service, "service_healthy", wait))];

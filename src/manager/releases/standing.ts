@@ -40,6 +40,10 @@ export interface Standing {
   readonly movedAtMs: number;
   /** The last task of a slot that gets no further one, or whose tasks keep failing. */
   readonly failed: Task | undefined;
+  /** Whether a task of the spec has failed, even if another one runs now. */
+  readonly hasCrashed: boolean;
+  /** Whether a slot gets no further task, although it has not completed. */
+  readonly hasGivenUp: boolean;
   /** The task that says most about why the service is not ready. */
   readonly troubled: Task | undefined;
 }
@@ -73,11 +77,26 @@ export function standingOf(
       observedAtMs,
     ),
     failed: behind.map((slot) => failedTaskOf(service, slot, sinceMs)).find(Boolean),
+    hasCrashed: calm.length < slots.length,
+    hasGivenUp: behind.some(({ finished }) => finished),
     troubled:
       notes.find(({ status }) => !isPullNote(status?.err)) ??
       behind.map((slot) => failuresOf(service, slot).at(-1)).find(Boolean) ??
       notes[0],
   };
+}
+
+/** Pure: whether a service has ended with exit code 0 like a script, and is not restarted. */
+export function hasRunToEnd(view: StoreView, service: Service): boolean {
+  if (isJob(service) || restartPolicyOf(service.spec?.task ?? null).condition === "RESTART_ANY")
+    return false;
+  const { completed, wanted } = standingOf(view, service);
+  return wanted > 0 && completed >= wanted;
+}
+
+/** Pure: whether none of the service's tasks runs or is about to. */
+export function isAtRest(view: StoreView, service: Service): boolean {
+  return wantedSlots(view, service).slots.every(({ finished }) => finished);
 }
 
 function wantedSlots(view: StoreView, service: Service): { slots: Slot[]; wanted: number } {

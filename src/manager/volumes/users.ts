@@ -4,6 +4,7 @@ import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import type { VolumeUser } from "../../gen/skep/VolumeUser.ts";
+import { isBarred } from "../../model/handover/bars.ts";
 import { desiredReplicas } from "../../model/service-mode.ts";
 import { allows } from "../../model/volumes/allowed-nodes.ts";
 import { hostnameOf } from "../../model/volumes/copies.ts";
@@ -99,7 +100,9 @@ export function volumeFor(
 
 // Whether the volume can come to a node that the service is allowed on, without being taken from another service.
 function mayShare(view: StoreView, volume: Volume, name: string, spec: TaskSpec | null): boolean {
-  const others = volume.users.filter(({ service, isCurrent }) => isCurrent && service !== name);
+  const others = volume.users.filter(
+    ({ service, isCurrent }) => isCurrent && service !== name && stillNames(view, service, volume),
+  );
   const specOf = (service: string) => view.byName("service", service)?.spec?.task;
   if (volume.home !== null) {
     const node = view.get("node", volume.home.nodeId);
@@ -116,6 +119,12 @@ function mayShare(view: StoreView, volume: Volume, name: string, spec: TaskSpec 
   });
 }
 
+// The record of a user that has just given the volume up may not say so yet.
+function stillNames(view: StoreView, serviceName: string, { name }: Volume): boolean {
+  const service = view.byName("service", serviceName);
+  return service !== undefined && needsOf(view, service).has(name);
+}
+
 // The volumes of the live tasks, and of the slots that the service has or would get when it is scaled up from 0.
 function needsOf(view: StoreView, service: Service): Map<string, Need> {
   const name = service.spec?.annotations?.name ?? "";
@@ -130,7 +139,7 @@ function needsOf(view: StoreView, service: Service): Map<string, Need> {
     tasks.filter((task) => !isUnassigned(task)).map((task) => [task, task.nodeId]),
   );
   const needs = new Map<string, Need>();
-  for (const owner of [...tasks, ...planned]) {
+  for (const owner of [...tasks, ...planned].filter((one) => !isBarred(service, one))) {
     for (const volume of trackedVolumesOf(view, service, owner)) {
       const slot = volume.isPerSlot ? owner.slot : 0;
       const need = needs.get(volume.name) ?? { slot, nodeIds: new Set() };
@@ -148,6 +157,7 @@ function splitVolumesOf(
   service: Service,
   needs: ReadonlyMap<string, Need>,
 ): Volume[] {
+  if (isBarred(service)) return [];
   return dataVolumesOf(view, service, ownerOfSlot(service, 1))
     .filter(({ name }) => !needs.has(name))
     .map(({ name }) => volumeFor(view, service, name))

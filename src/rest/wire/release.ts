@@ -33,13 +33,24 @@ export interface ReleaseRequestJson extends ReleaseOptionsJson {
     /** From the answer of POST /build?stack=. */
     readonly BuildKey?: string;
   }[];
+  /** The full names of services that `Services` lacks, and that stay as they run. */
+  readonly Untouched?: readonly string[];
   readonly Networks?: readonly object[];
   readonly Secrets?: readonly object[];
   readonly Configs?: readonly object[];
   readonly GitCommit?: string;
+  readonly Place?: ProjectPlaceJson;
   readonly Files?: readonly string[];
   /** The merged compose files, which readers see. */
   readonly Compose?: string;
+}
+
+/** Where the files of a release were. */
+export interface ProjectPlaceJson {
+  readonly Folder: string;
+  /** Clones of one git repository have one of these in common. */
+  readonly RepositoryMarks: readonly string[];
+  readonly FolderInRepository: string;
 }
 
 export interface ReleaseServiceJson {
@@ -63,7 +74,8 @@ export interface ReleaseFileJson {
 
 export interface ReleaseProgressJson {
   readonly Name: string;
-  readonly State: "waiting" | "working" | "done" | "failed";
+  /** "stays" is for a new service that outlasts the failure of a first deploy. */
+  readonly State: "waiting" | "working" | "done" | "failed" | "stays";
   readonly ReadyTasks: number;
   readonly WantedTasks: number;
   readonly Note: string;
@@ -79,6 +91,7 @@ export interface ReleaseJson {
   readonly EndedAt?: string;
   /** Ends in "-dirty" if files differed from it. Empty outside of a repository. */
   readonly GitCommit: string;
+  readonly Place?: ProjectPlaceJson;
   readonly Files: readonly string[];
   /** Absent in brief answers. */
   readonly Compose?: string;

@@ -3,6 +3,7 @@ import type { FileVersionJson } from "../../../rest/wire/file-version.ts";
 import type { NetworkCreateResponseJson } from "../../../rest/wire/network.ts";
 import type {
   ServiceCreateResponseJson,
+  ServiceJson,
   ServiceUpdateResponseJson,
 } from "../../../rest/wire/service.ts";
 import { ApiError } from "../../connection/client.ts";
@@ -11,6 +12,7 @@ import { requirePortAddresses, withNamedAddresses } from "../../service/bound-po
 import { waitForService } from "../../service/wait.ts";
 import { problemText, type Session } from "../../session.ts";
 import { withVersions } from "./file-versions.ts";
+import { checkOrphans, stopGivers } from "./handovers.ts";
 import { mayFailForGood } from "./jobs.ts";
 import {
   type FileStep,
@@ -45,7 +47,8 @@ export async function deployStack(
     session.client,
     plan.services.map(({ spec }) => spec),
   );
-  for (const warning of plan.warnings) session.warn(warning);
+  const ofOrphans = options.prune ? [] : checkOrphans(plan);
+  for (const warning of [...plan.warnings, ...ofOrphans]) session.warn(warning);
   if (options.prune) {
     for (const { ID, Spec } of plan.orphans) {
       session.print(`Removing service ${Spec.Name}`);
@@ -62,12 +65,18 @@ export async function deployStack(
   };
   const deployed = new Map<string, string>();
   const steps = plan.services.map((step) => withVersions(step, ids));
-  for (const step of steps) {
+  const stopped = new Map<string, ServiceJson>();
+  for (const [index, step] of steps.entries()) {
     await waitForDependencies(session, step, deployed, options.waitTimeoutMs);
     if (session.interrupted.aborted) {
       throw new Error(`interrupted: service ${step.name} and those after it were not deployed`);
     }
-    deployed.set(step.name, await putService(session, step, options));
+    await stopGivers(session, step, steps.slice(index + 1), stopped);
+    const present = stopped.get(step.name);
+    deployed.set(
+      step.name,
+      await putService(session, present ? { ...step, present } : step, options),
+    );
   }
   const { quiet, detach, awaitsJobs = false } = options;
   const untilMs = detach ? session.now() + options.waitTimeoutMs : Number.POSITIVE_INFINITY;

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import { restartPolicyOf } from "../../../model/defaults.ts";
+import { isBarred } from "../../../model/handover/bars.ts";
 import { isJob } from "../../../model/service-mode.ts";
 import type { Action } from "../actions.ts";
 import { createTask, type DecisionContext } from "../new-task.ts";
@@ -42,7 +43,7 @@ export function fallbackOf(service: Service, slot: Slot): Task | undefined {
   const writtenAt = last?.meta?.version?.index ?? 0;
   const isStale = slot.key.nodeId !== "" && writtenAt < (service.previousSpecVersion?.index ?? 0);
   if (last === undefined || (hasEnded(last) && isStale)) return undefined;
-  return mayRestart(last, slot.tasks) ? last : undefined;
+  return mayRestart(last, slot.tasks) && !isBarred(service, last) ? last : undefined;
 }
 
 /**

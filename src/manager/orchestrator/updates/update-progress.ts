@@ -1,5 +1,6 @@
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
+import { restartPolicyOf } from "../../../model/defaults.ts";
 import { isNodeFault } from "../../../model/pressure.ts";
 import { timestampMs } from "../../../model/time.ts";
 import type { Slot } from "../slots.ts";
@@ -62,12 +63,14 @@ function progressOfTask(task: Task, monitorMs: number): SlotProgress {
   const upAtMs = runningAtMs(task);
   if (endedByItself(task)) {
     const endMs = observedAtMs(task);
+    const isDone =
+      observedState(task) === "COMPLETE" && restartPolicyOf(task.spec).condition === "RESTART_NONE";
     const counts =
       observedState(task) === "FAILED" || upAtMs === undefined || endMs - upAtMs <= monitorMs;
     return {
       kind: "tried",
       atMs: Math.min(endMs, upAtMs ?? endMs),
-      ...(counts ? { failure: { taskId: task.id, atMs: endMs } } : {}),
+      ...(counts && !isDone ? { failure: { taskId: task.id, atMs: endMs } } : {}),
     };
   }
   return upAtMs === undefined ? { kind: "busy" } : { kind: "tried", atMs: upAtMs };

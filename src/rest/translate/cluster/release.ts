@@ -53,6 +53,13 @@ export function releaseJson(release: Release): ReleaseJson {
     ...(meta?.createdAt && { CreatedAt: timestampJson(meta.createdAt) }),
     ...(endedAt && { EndedAt: timestampJson(endedAt) }),
     GitCommit: origin?.gitCommit ?? "",
+    ...(origin?.place && {
+      Place: {
+        Folder: origin.place.folder,
+        RepositoryMarks: origin.place.repositoryMarks,
+        FolderInRepository: origin.place.folderInRepository,
+      },
+    }),
     Files: origin?.files ?? [],
     ...(origin?.compose && { Compose: origin.compose }),
     ...(rollbackTo > 0 && { RollbackTo: rollbackTo }),
@@ -81,6 +88,7 @@ export function readReleaseOptions(
   body: JsonObject,
   identity: WhoAmIJson | undefined,
 ): CreateReleaseRequestInput {
+  const place = body.object("Place");
   const files = body.texts("Files");
   if (files.length > filesMax) throw body.refusal("Files", `there are more than ${filesMax}`);
   return {
@@ -90,7 +98,15 @@ export function readReleaseOptions(
       files,
       compose: body.text("Compose"),
       requestId: shortText(body, "RequestID"),
+      ...(place && {
+        place: {
+          folder: shortText(place, "Folder"),
+          repositoryMarks: place.texts("RepositoryMarks"),
+          folderInRepository: shortText(place, "FolderInRepository"),
+        },
+      }),
     },
+    untouchedServices: body.texts("Untouched"),
     prune: body.enumValue("Prune", pruneWords, "released"),
     timeoutMs: Math.ceil(body.integer("Timeout", { max: timeoutNanosMax }) / 1e6),
   };

@@ -32,7 +32,10 @@ export const named = (name: string, stack = "shop") => ({
   annotations: { name: `${stack}_${name}`, labels: { [stackLabel]: stack } },
 });
 
-/** A service of the stack "shop". The tasks of an image with "bad" in its name fail, and those with "hangs" never start. */
+/**
+ * A service of the stack "shop". The tasks of an image with "bad" in its name fail, those with "hangs" never start,
+ * and those with "slow" take five seconds to stop.
+ */
 export function step(
   name: string,
   image: string,
@@ -52,11 +55,14 @@ export function step(
 export class ReleaseCluster {
   /** The images of the tasks that have run, in their order. */
   readonly started: string[] = [];
+  /** Once it is set, the tasks of bad images keep running. */
+  isHealed = false;
   readonly #leader = new LeaderLoops(2);
   readonly memory = this.#leader.memory;
   readonly control = completeRequests(
     createControl({ ...this.memory, random: seededRandom(7_000_000), readBarrier: async () => {} }),
   ) as unknown as ClusterApi;
+  readonly #stopTicks = new Map<string, number>();
   #loops = this.#start();
   #writesLeft = Number.POSITIVE_INFINITY;
 
@@ -101,6 +107,14 @@ export class ReleaseCluster {
   /** After so many entries of the log the leader writes no more, and another one starts from the store alone. */
   killLeaderAfter(writes: number): void {
     this.#writesLeft = writes;
+  }
+
+  /** A node that is down reports nothing, and its tasks run on. */
+  async setNodeState(id: string, state: "DOWN" | "READY_NODE"): Promise<void> {
+    await this.memory.store.update((tx) => {
+      const node = must(tx.get("node", id), id);
+      tx.update("node", { ...node, status: { ...must(node.status, "the status"), state } });
+    });
   }
 
   request(request: CreateReleaseRequestInput) {
@@ -167,7 +181,13 @@ export class ReleaseCluster {
 
   #reported(task: Task): Task | undefined {
     const state = nextState(task);
-    if (state === observedState(task)) return undefined;
+    if (state === observedState(task) || (state === "FAILED" && this.isHealed)) return undefined;
+    if (this.view.get("node", task.nodeId)?.status?.state === "DOWN") return undefined;
+    if (state === "SHUTDOWN" && task.spec?.container?.image.includes("slow")) {
+      const ticks = (this.#stopTicks.get(task.id) ?? 0) + 1;
+      this.#stopTicks.set(task.id, ticks);
+      if (ticks < 5) return undefined;
+    }
     if (state === "RUNNING") this.started.push(task.spec?.container?.image ?? "");
     const nowMs = this.memory.clock.now();
     const err = state === "FAILED" ? "exit 1" : "";

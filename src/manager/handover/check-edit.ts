@@ -1,0 +1,50 @@
+import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
+import { stackOfSpec } from "../../model/releases.ts";
+import type { StoreView } from "../../store/store-view.ts";
+import { type Edit, nameOf } from "./edit.ts";
+import { leftBehindWarnings } from "./left-behind.ts";
+import { checkOtherStacks, checkStrays } from "./other-writers.ts";
+
+/**
+ * Pure: the warnings for what a release would do to data. Throws FAILED_PRECONDITION if it would plainly damage some.
+ * `removed` has the names of the services that it removes.
+ */
+export function checkStackEdit(
+  view: StoreView,
+  stack: string,
+  requested: readonly ServiceSpec[],
+  removed: readonly string[],
+): string[] {
+  return check(view, { stack, requested, isWhole: true }, removed);
+}
+
+/** Pure: the same for a request that creates or updates one service. `view` does not have the spec yet. */
+export function checkServiceEdit(view: StoreView, spec: ServiceSpec): string[] {
+  if (!spec.task?.container?.mounts.length) return [];
+  return check(view, { stack: stackOfSpec(spec), requested: [spec], isWhole: false }, []);
+}
+
+function check(
+  view: StoreView,
+  request: Omit<Edit, "before" | "after">,
+  removed: readonly string[],
+): string[] {
+  const { stack, requested } = request;
+  const replaced = new Set([...requested.map(nameOf), ...removed]);
+  const isOwn = (spec: ServiceSpec) =>
+    replaced.has(nameOf(spec)) || (stack !== "" && stackOfSpec(spec) === stack);
+  const all = [...view.all("service")].flatMap((one) =>
+    one.pendingDelete ? [] : (one.spec ?? []),
+  );
+  const before = all.filter(isOwn);
+  const after = [...requested, ...before.filter((spec) => !replaced.has(nameOf(spec)))];
+  const edit = { ...request, before, after };
+  const foreign = all.filter((spec) => !isOwn(spec) && stackOfSpec(spec) !== stack);
+  return [
+    ...new Set([
+      ...checkOtherStacks(view, edit, foreign),
+      ...checkStrays(edit),
+      ...leftBehindWarnings(view, edit),
+    ]),
+  ];
+}

@@ -1,0 +1,97 @@
+import assert from "node:assert/strict";
+import type { MountInput } from "../../../../src/gen/skep/Mount.ts";
+import type { ReleaseStepInput } from "../../../../src/gen/skep/ReleaseStep.ts";
+import { stackLabel } from "../../../../src/model/validate/annotations.ts";
+import { named, ReleaseCluster, step } from "./release-cluster.ts";
+import { share, writer } from "./writers.ts";
+
+const own = (stack: string, more: MountInput = {}) =>
+  share("v", { ...more, volume: { labels: { [stackLabel]: stack } } });
+const db = writer("db", "postgres:16", own("shop"));
+const web = step("web", "shop-web");
+const staged = (name: string, image: string, mount: MountInput) =>
+  writer(name, image, mount, named(name, "staging"));
+const stagedWeb = step("web", "staging-web", named("web", "staging"));
+const nothing = /^$/;
+
+describe("an edit that concerns data", () => {
+  const cluster = new ReleaseCluster();
+  before(() => cluster.deploy({ services: [db, web] }));
+  const answerTo = (services: readonly ReleaseStepInput[], more = {}) =>
+    cluster.request({ services: [...services], isDryRun: true, ...more }).then(
+      ({ warnings }) => warnings.filter((text) => /left behind| write /.test(text)).join("\n"),
+      (error: Error) => `refused: ${error.message}`,
+    );
+
+  for (const [name, services, want] of [
+    [
+      "another volume",
+      [writer("db", "postgres:16", "w")],
+      /^service shop_db gets volume w at \/data instead of volume v: .*`name: v`/,
+    ],
+    [
+      "a subpath",
+      [writer("db", "postgres:16", share("v", { volume: { subpath: "a" } }))],
+      /gets volume v\/a .* instead of volume v:/,
+    ],
+    [
+      "a folder",
+      [writer("db", "postgres:16", { type: "BIND", source: "/srv", target: "/data/" })],
+      /gets folder \/srv .* instead of volume v:/,
+    ],
+    [
+      "new names for service and volume",
+      [writer("pg", "postgres:16", "w")],
+      /^service shop_pg gets volume w .* instead of volume v:/,
+    ],
+    ["a lost mount", [step("db", "postgres:16")], /no longer has volume v at \/data/],
+    ["a renamed service", [writer("pg", "postgres:16", own("shop"))], nothing],
+    ["a handover", [step("db", "postgres:16"), writer("pg", "postgres:16", own("shop"))], nothing],
+    ["another path", [writer("db", "postgres:16", own("shop", { target: "/db" }))], nothing],
+    ["a removed service", [web], nothing],
+  ] as const) {
+    it(`gets ${want === nothing ? "no" : "a"} warning for ${name}`, async () => {
+      assert.match(await answerTo(services), want);
+    });
+  }
+
+  const refused = /^refused: stack staging is a second copy of stack shop.*volume v.*external/;
+  const warned =
+    /^service staging_\w+ will write volume v, which service shop_db of stack shop writes too/;
+  for (const [name, services, want] of [
+    ["a second copy", [staged("db", "postgres:17", own("staging")), stagedWeb], refused],
+    [
+      "a copy that is a rename ahead",
+      [staged("pg", "postgres:16", own("staging")), stagedWeb],
+      refused,
+    ],
+    [
+      "a copy with an external volume",
+      [staged("db", "postgres:16", share("v")), stagedWeb],
+      warned,
+    ],
+    ["another project", [staged("dump", "postgres:16", own("staging"))], warned],
+    ["a reader", [staged("db", "postgres:16", own("staging", { readOnly: true }))], nothing],
+  ] as const) {
+    it(`is judged in another stack for ${name}`, async () => {
+      assert.match(await answerTo(services, { stack: "staging" }), want);
+    });
+  }
+
+  it("is refused if a renamed service would stay", async () => {
+    const answer = await answerTo([writer("pg", "postgres:16", "v")], { prune: "none" });
+    assert.match(
+      answer,
+      /^refused: service shop_pg would write volume v beside service shop_db.*--prune/,
+    );
+  });
+
+  it("leaves a second copy alone that has the volume already", async () => {
+    const copy = staged("db", "postgres:17", own("staging"));
+    await assert.rejects(cluster.control.createService({ spec: copy.spec ?? {} }), /second copy/);
+    await cluster.control.createService({
+      spec: staged("db", "postgres:16", share("v")).spec ?? {},
+    });
+    assert.match(await answerTo([copy], { stack: "staging" }), nothing);
+  });
+});
