@@ -1,4 +1,5 @@
 import type { Clock } from "../base/clock.ts";
+import type { Proxies } from "../base/http/choose-proxy.ts";
 import type { Logger } from "../base/log.ts";
 import type { Random } from "../base/random.ts";
 import { ChannelPool } from "../rpc/channel-pool.ts";
@@ -23,6 +24,7 @@ export interface VolumePartsDeps {
   readonly channels: ChannelPool;
   readonly identity: IdentitySource;
   readonly addresses: NodeAddresses;
+  readonly proxies?: Proxies | undefined;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;

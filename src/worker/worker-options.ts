@@ -1,4 +1,5 @@
 import type { Clock } from "../base/clock.ts";
+import type { Proxies } from "../base/http/choose-proxy.ts";
 import type { Logger } from "../base/log.ts";
 import type { Random } from "../base/random.ts";
 import type { DnsServer } from "../dns/server.ts";
@@ -25,6 +26,8 @@ export interface WorkerOptions {
 
 export interface WorkerDeps extends Pick<ImageSharingDeps, "identity" | "addresses"> {
   readonly channels: ChannelPool;
+  /** For the repository of backups. */
+  readonly proxies?: Proxies | undefined;
   /** The addresses of the managers, beginning with the most likely leader. */
   readonly managers: () => readonly string[];
   readonly describe: () => NodeDescription;

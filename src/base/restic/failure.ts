@@ -59,7 +59,7 @@ const kinds: Readonly<Record<Reason, Kind>> = {
   },
   denied: {
     code: "FAILED_PRECONDITION",
-    sign: /permission denied|access ?denied|access key id|signature we calculated|read-only file system|Load key/i,
+    sign: /permission denied|access ?denied|access key id|signature we calculated|SignatureDoesNotMatch|InvalidAccessKeyId|read-only file system|Load key/i,
     text: (at) => `access to the repository ${at} is denied: check its keys and their rights`,
   },
   unreachable: {
@@ -70,7 +70,7 @@ const kinds: Readonly<Record<Reason, Kind>> = {
   },
   missing: {
     code: "NOT_FOUND",
-    sign: /repository does not exist|unable to open config file.*(no such file|does not exist)/,
+    sign: /(repository|bucket) does not exist|unable to open config file.*(no such file|does not exist)/,
     text: (at) =>
       `there is no repository at ${at}: ${at.startsWith("/") ? "the same shared folder must be mounted there on every node" : "check the location"}`,
   },
@@ -86,9 +86,9 @@ const kinds: Readonly<Record<Reason, Kind>> = {
   },
   damaged: {
     code: "DATA_LOSS",
-    sign: /ciphertext verification failed|invalid data returned|not found in (repository|index)|hash (does not match|mismatch)|wrong data returned|is damaged|file is too short|(Load\(<|StreamPack|ReadFull).*(no such file|does not exist|EOF)|Unknown blob/i,
+    sign: /ciphertext verification failed|invalid data returned|not found in (repository|index)|hash (does not match|mismatch)|wrong data returned|is damaged|file is too short|(Load\(<|StreamPack|ReadFull).*(no such file|does not exist|EOF)|Unknown blob|blob <\S+> not found/i,
     text: (at) =>
-      `data in the repository ${at} is damaged: use another snapshot, and examine the repository with "restic check --read-data"`,
+      `data in the repository ${at} is damaged: use another snapshot, and run "skep swarm repository repair"`,
   },
   incomplete: {
     code: "ABORTED",
@@ -98,6 +98,7 @@ const kinds: Readonly<Record<Reason, Kind>> = {
 };
 
 const quoteLengthMax = 300;
+const retried = /returned error, retrying after \S+ (.*)/;
 
 /** Pure: the error for a restic that has failed. `otherwise` is the reason if its output shows none. */
 export function explainExit(
@@ -110,16 +111,30 @@ export function explainExit(
     const line = lines.findLast((one) => sign?.test(withoutPaths(one, location)));
     if (line !== undefined) return resticError(reason as Reason, location, line);
   }
+  // restic 0.18 retries whatever the server answers, and when it is stopped it says only that it was cancelled.
+  const answer = lines.map((line) => retried.exec(line)?.[1]).findLast(Boolean);
+  if (answer && otherwise === "unreachable") return resticError("unknown", location, answer);
   const said = lines.find((line) => line.includes("Fatal:")) ?? lines[0];
   const ended = exit.code === null ? "it was killed" : `exit code ${exit.code}`;
   return resticError(otherwise, location, otherwise === "unknown" ? (said ?? ended) : "");
 }
 
+/** Pure: whether restic says that it will repeat a request which the server has refused for good. */
+export function retriesInVain(location: string, line: string): boolean {
+  return (
+    retried.test(line) &&
+    failedFor(explainExit(location, { code: 1, errors: line }), "denied", "missing")
+  );
+}
+
 /** Pure: an error in plain words, followed by restic's own. */
 export function resticError(reason: Reason, location: string, said = ""): ClusterError {
   const { code, text } = kinds[reason];
-  const isPlain = ["no-program", "password", "host-key", "missing"].includes(reason) || said === "";
-  const quote = said
+  const isPlain =
+    ["no-program", "password", "host-key"].includes(reason) ||
+    (reason === "missing" && !said.includes("bucket does not exist")) ||
+    said === "";
+  const quote = (retried.exec(said)?.[1] ?? said)
     .replaceAll(/\p{Cc}/gu, " ")
     .replace(/^Fatal: /, "")
     .trim();

@@ -52,6 +52,11 @@ export function parseSnapshots(json: string): Snapshot[] {
     .sort((a, b) => a.timeMs - b.timeMs || a.id.localeCompare(b.id));
 }
 
+/** Pure: the ids in the output of `restic list`, sorted. */
+export function parseIds(output: string): string[] {
+  return [...(output.match(/^[\da-f]{64}$/gm) ?? [])].sort((a, b) => (a < b ? -1 : 1));
+}
+
 /** Pure: the key in use, from the output of `restic key list --json`. */
 export function currentKeyId(json: string): string {
   const keys = listIn<{ readonly id: string; readonly current: boolean }>("key list", json);

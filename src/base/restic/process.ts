@@ -1,9 +1,11 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
-import { Writable } from "node:stream";
+import { createInterface } from "node:readline";
+import { type Readable, Writable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { type Clock, sleep } from "../clock.ts";
+import type { Proxies } from "../http/choose-proxy.ts";
 import { dropOomProtectionLine } from "../kernel/oom-protection.ts";
 import { keyText, parseLocation, type ResticAccess } from "./access.ts";
 
@@ -16,6 +18,8 @@ export interface Command {
   readonly newPassword?: string;
   /** Receives the standard output. If it throws, restic is ended. If it returns a promise, restic waits for that. */
   readonly onOutput?: ((chunk: Buffer) => unknown) | undefined;
+  /** Receives each line of the standard error. If it returns true, restic is ended. */
+  readonly endsAt?: (line: string) => boolean;
 }
 
 /** Where and how a command runs. */
@@ -25,6 +29,8 @@ export interface Surroundings {
   readonly program: string;
   /** The hostname that restic writes into its locks. */
   readonly lockName: string;
+  /** The daemon's. Without them, those of the environment count. */
+  readonly proxies?: Proxies | undefined;
   readonly clock: Clock;
   readonly signal: AbortSignal;
 }
@@ -65,7 +71,7 @@ const script = [
 export async function runRestic(
   access: ResticAccess,
   command: Command,
-  { folder, program, lockName, clock, signal }: Surroundings,
+  { folder, program, lockName, proxies, clock, signal }: Surroundings,
 ): Promise<Exit> {
   signal.throwIfAborted();
   const files = filesOf(access, command);
@@ -80,7 +86,7 @@ export async function runRestic(
     ],
     {
       cwd: command.cwd ?? "/",
-      env: environmentOf(access, folder),
+      env: { ...environmentOf(access, folder), ...proxyVariables(proxies) },
       stdio: ["pipe", "pipe", "pipe", ...privateFiles.map(() => "pipe" as const)],
       // Without a terminal, ssh can ask no questions.
       detached: true,
@@ -116,6 +122,7 @@ export async function runRestic(
     const onAbort = (): void => void stop().catch(ignore);
     if (signal.aborted) onAbort();
     signal.addEventListener("abort", onAbort, { signal: ended.signal });
+    watchLines(child.stderr, command, onAbort);
     child.on("close", resolve).on("error", fail);
     child.stdout.on("data", (chunk: Buffer) => {
       try {
@@ -185,6 +192,24 @@ function environmentOf(access: ResticAccess, folder: string): NodeJS.ProcessEnv 
     AWS_ACCESS_KEY_ID: keyText(access.s3AccessKey, "the S3 access key"),
     AWS_SECRET_ACCESS_KEY: keyText(access.s3SecretKey, "the S3 secret key"),
     AWS_DEFAULT_REGION: access.s3Region,
+  };
+}
+
+function watchLines(errors: Readable, { endsAt }: Command, end: () => void): void {
+  if (endsAt === undefined) return;
+  const lines = createInterface({ input: errors }).on("line", (line) => {
+    if (!endsAt(line)) return;
+    lines.removeAllListeners("line");
+    end();
+  });
+}
+
+function proxyVariables(proxies: Proxies | undefined): NodeJS.ProcessEnv {
+  if (proxies === undefined) return {};
+  const { httpProxy, httpsProxy, noProxy } = proxies;
+  return {
+    ...{ HTTP_PROXY: httpProxy, HTTPS_PROXY: httpsProxy, NO_PROXY: noProxy },
+    ...{ http_proxy: httpProxy, https_proxy: httpsProxy, no_proxy: noProxy },
   };
 }
 

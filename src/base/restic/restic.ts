@@ -1,9 +1,7 @@
 import { once } from "node:events";
 import { PassThrough } from "node:stream";
 import { anySignal } from "../async/any-signal.ts";
-import type { Clock } from "../clock.ts";
 import { ClusterError } from "../errors.ts";
-import type { Random } from "../random.ts";
 import type { ResticAccess } from "./access.ts";
 import { failedFor, resticError } from "./failure.ts";
 import {
@@ -14,7 +12,8 @@ import {
   type Snapshot,
 } from "./output.ts";
 import { type Command, newPasswordFile } from "./process.ts";
-import { type CallOptions, type ResticOptions, Runner } from "./runner.ts";
+import { type CallOptions, type ResticDeps, type ResticOptions, Runner } from "./runner.ts";
+import { Upkeep } from "./upkeep.ts";
 
 export type OnProgress = (doneBytes: number, totalBytes: number) => void;
 
@@ -56,10 +55,12 @@ const forgottenAtOnceMax = 1000;
  * the errors of `failure.ts`. Only `open` creates a repository.
  */
 export class Restic {
+  readonly upkeep: Upkeep;
   readonly #runner: Runner;
 
-  constructor(options: ResticOptions, deps: { readonly clock: Clock; readonly random: Random }) {
+  constructor(options: ResticOptions, deps: ResticDeps) {
     this.#runner = new Runner(options, deps);
+    this.upkeep = new Upkeep(this.#runner, options.folder);
   }
 
   /** Returns the repository's id. */
@@ -298,7 +299,8 @@ function backupCommand({ host }: ResticAccess, request: BackupRequest): Command 
   const args = [
     ...["backup", "--json", `--host=${host}`, ...tags.map((tag) => `--tag=${tag}`)],
     ...(time === "" ? [] : [`--time=${time.slice(0, 10)} ${time.slice(11, 19)}`]),
-    ...(rereadsAll ? ["--force"] : []),
+    // A stream has no use for the last snapshot, which may be damaged.
+    ...(rereadsAll || "file" in source ? ["--force"] : []),
   ];
   return "folder" in source
     ? { args: [...args, "--", ...source.entries], cwd: source.folder }

@@ -4,10 +4,13 @@ import { join } from "node:path";
 import { anySignal } from "../async/any-signal.ts";
 import { setPatientTimer } from "../async/patient-timer.ts";
 import { type Clock, sleep } from "../clock.ts";
+import type { Proxies } from "../http/choose-proxy.ts";
 import { newId } from "../ids.ts";
 import type { Random } from "../random.ts";
 import type { ResticAccess } from "./access.ts";
-import { explainExit, failedFor, resticError } from "./failure.ts";
+import { explainExit, failedFor, resticError, retriesInVain } from "./failure.ts";
+import { type Lock, lockExpiryMs, nextUnlock, parseLock } from "./locks.ts";
+import { parseIds } from "./output.ts";
 import { type Command, type Exit, runRestic } from "./process.ts";
 
 export interface ResticOptions {
@@ -19,6 +22,12 @@ export interface ResticOptions {
   readonly answerMs?: number;
 }
 
+export interface ResticDeps {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly proxies?: Proxies | undefined;
+}
+
 export interface CallOptions {
   /** Ends restic. The call then rejects with the signal's reason. */
   readonly signal: AbortSignal;
@@ -28,8 +37,6 @@ export interface CallOptions {
   readonly onLocked?: () => void;
 }
 
-/** restic renews its locks every 5 minutes, and `unlock` removes those that are older than this. */
-const lockExpiryMs = 30 * 60_000;
 const lockPauseMsMax = 30_000;
 /** A command is ended when the repository has failed to answer so many times in a row. */
 const silencesMax = 2;
@@ -39,13 +46,17 @@ export class Runner {
   readonly #options: Required<ResticOptions>;
   readonly #clock: Clock;
   readonly #random: Random;
+  readonly #proxies: Proxies | undefined;
+  /** The locks of the last listing, by their ids. */
+  readonly #seenLocks = new Map<string, ReturnType<typeof parseLock> & { seenAtMs: number }>();
   /** The lock names of running commands. Each also has a file in `locks/`, which outlasts a crash. */
   readonly #running = new Set<string>();
 
-  constructor(options: ResticOptions, deps: { readonly clock: Clock; readonly random: Random }) {
+  constructor(options: ResticOptions, deps: ResticDeps) {
     this.#options = { program: "restic", answerMs: 30_000, ...options };
     this.#clock = deps.clock;
     this.#random = deps.random;
+    this.#proxies = deps.proxies;
   }
 
   /** Opens the repository and returns its id. Throws if it is not the one that `access` expects. */
@@ -73,7 +84,7 @@ export class Runner {
     try {
       const exit = await this.#run(
         access,
-        { args, onOutput },
+        { args, onOutput, endsAt: (line) => retriesInVain(access.location, line) },
         lockName,
         anySignal(signal, late.signal),
       );
@@ -119,7 +130,9 @@ export class Runner {
         if (!failedFor(error, "locked") || isLate) throw error;
       }
       call.onLocked?.();
-      await this.briefly(access, ["unlock"], call.signal);
+      const unlock = nextUnlock(await this.#locks(access, call.signal));
+      if (unlock === "expired") await this.briefly(access, ["unlock"], call.signal);
+      if (unlock === "all") await this.briefly(access, ["unlock", "--remove-all"], call.signal);
       await this.removeOwnLocks(access, call.signal);
       // Two commands that lock at the same time both give up, so their pauses must differ.
       const pauseMs = Math.min(500 * 2 ** attempt, lockPauseMsMax) * (0.5 + this.#random.float());
@@ -133,10 +146,31 @@ export class Runner {
     for (const name of await readdir(folder)) {
       if (this.#running.has(name)) continue;
       const file = await stat(join(folder, name)).catch(() => undefined);
+      if (file === undefined) continue;
+      if (nextUnlock(await this.#locks(access, signal)) === "unsafe") return;
       // Under the lock's hostname, restic checks whether its process exists, and does not wait for it to expire.
-      if (file !== undefined) await this.briefly(access, ["unlock"], signal, name);
+      await this.briefly(access, ["unlock"], signal, name);
       await rm(join(folder, name), { force: true });
     }
+  }
+
+  async #locks(access: ResticAccess, signal: AbortSignal): Promise<Lock[]> {
+    const ids = parseIds(await this.briefly(access, ["list", "locks", "--no-lock"], signal));
+    for (const id of this.#seenLocks.keys()) if (!ids.includes(id)) this.#seenLocks.delete(id);
+    for (const id of ids.filter((one) => !this.#seenLocks.get(one)?.hostname)) {
+      // Its command may have ended meanwhile.
+      const json = await this.briefly(access, ["cat", "lock", id, "--no-lock"], signal).catch(
+        () => "",
+      );
+      const seenAtMs = this.#seenLocks.get(id)?.seenAtMs ?? this.#clock.monotonic();
+      this.#seenLocks.set(id, { ...parseLock(json), seenAtMs });
+    }
+    const names = await readdir(await this.#folder("locks"));
+    return [...this.#seenLocks.values()].map(({ timeMs, hostname: name, seenAtMs }) => ({
+      ageMs: this.#clock.now() - timeMs,
+      watchedMs: this.#clock.monotonic() - seenAtMs,
+      isOwn: names.includes(name) && !this.#running.has(name),
+    }));
   }
 
   async #recorded(access: ResticAccess, command: Command, signal: AbortSignal): Promise<Exit> {
@@ -182,6 +216,7 @@ export class Runner {
       folder,
       program,
       lockName,
+      proxies: this.#proxies,
       clock: this.#clock,
       signal,
     });

@@ -288,6 +288,7 @@ export class NodeRunner {
         onSession: (message) => this.#onSession(message),
         onAssignments: () => this.#followFeatures(),
         carryOutDiskOrder: this.#deps.carryOutDiskOrder,
+        proxies: this.#deps.config.registries.proxies,
         onRefused: (reason, isFinal) => {
           this.#onRefused(reason);
           // A copy of a node must not get certificates in its name.

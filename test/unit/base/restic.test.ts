@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { explainExit, failedFor, type Reason } from "../../../src/base/restic/failure.ts";
+import { withLine } from "../../../src/base/restic/findings.ts";
+import { nextUnlock } from "../../../src/base/restic/locks.ts";
 import {
   currentKeyId,
   type Message,
@@ -82,6 +84,14 @@ describe("restic's output", () => {
     assert.deepEqual(["null\n", "[]\n"].map(parseSnapshots), [[], []]);
   });
 
+  it("takes a failing server for no damage", () => {
+    const lines = [
+      "Load(<data/0123>, 9, 0) failed: connection reset",
+      "Fatal: repository contains errors",
+    ];
+    assert.equal(lines.reduce(withLine, undefined), undefined);
+  });
+
   it("finds the key in use", () => {
     assert.equal(currentKeyId('[{"id":"a","current":false},{"id":"b","current":true}]'), "b");
     assert.equal(currentKeyId("[]"), "");
@@ -97,4 +107,23 @@ describe("restic's output", () => {
       assert.deepEqual(messages, [{ bytes_done: 1 }, { snapshot_id: "é" }], `cut at ${cut}`);
     }
   });
+});
+
+describe("the removal of locks", () => {
+  // In minutes.
+  const lock = (age: number, watched: number, isOwn = false) => ({
+    ageMs: age * 60_000,
+    watchedMs: watched * 60_000,
+    isOwn,
+  });
+  const cases = [
+    ["leaves a fresh one", [lock(4, 1)], "nothing"],
+    ["does not trust a date alone", [lock(900, 5)], "unsafe"],
+    ["takes an old one that is not renewed", [lock(31, 8), lock(1, 0)], "expired"],
+    ["waits while it would take a live one too", [lock(900, 40), lock(900, 1)], "unsafe"],
+    ["need not watch one of its own", [lock(900, 0, true)], "expired"],
+    ["takes a dead one from the future", [lock(-900, 31)], "all"],
+    ["leaves that one beside a live one", [lock(-900, 31), lock(1, 1)], "nothing"],
+  ] as const;
+  for (const [name, locks, want] of cases) it(name, () => assert.equal(nextUnlock(locks), want));
 });

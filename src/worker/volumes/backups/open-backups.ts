@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import type { Clock } from "../../../base/clock.ts";
+import type { Proxies } from "../../../base/http/choose-proxy.ts";
 import type { Logger } from "../../../base/log.ts";
 import type { Random } from "../../../base/random.ts";
 import { Restic } from "../../../base/restic/restic.ts";
@@ -14,17 +15,26 @@ export interface OpenBackupsDeps {
   readonly stateDir: string;
   readonly agent: VolumeAgent;
   readonly runtime: Pick<ContainerRuntime, "freezer">;
+  readonly proxies?: Proxies | undefined;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
 }
 
 /** Creates the part that makes backups, and the function with which transfers restore them. */
-export function openBackups({ stateDir, agent, runtime, clock, random, log }: OpenBackupsDeps): {
+export function openBackups({
+  stateDir,
+  agent,
+  runtime,
+  proxies,
+  clock,
+  random,
+  log,
+}: OpenBackupsDeps): {
   backups: VolumeBackups;
   fillFromSnapshot: FillFromSnapshot;
 } {
-  const restic = new Restic({ folder: join(stateDir, "restic") }, { clock, random });
+  const restic = new Restic({ folder: join(stateDir, "restic") }, { clock, random, proxies });
   const backups = new VolumeBackups({
     restic,
     clock,
