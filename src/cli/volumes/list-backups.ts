@@ -36,6 +36,12 @@ export async function listBackups(
     session.client.get<VolumeBackupJson[]>(path, { all: options.all }),
   );
   const notes = name === undefined ? [] : await notesOf(session, name, backups.length > 0);
+  for (const { ID, KeptUntil } of name === undefined ? [] : backups) {
+    if (KeptUntil === undefined || parseTime(KeptUntil) < session.now()) continue;
+    notes.push(
+      `backup ${ID.slice(0, 8)} is kept at least until ${timeText(KeptUntil)}, because later ones may lack its data`,
+    );
+  }
   const rows = backups
     .sort((a, b) => a.Volume.localeCompare(b.Volume, "en", { numeric: true }))
     .map(({ ID, Volume, Time, Size, Hostname, Foreign }) => [

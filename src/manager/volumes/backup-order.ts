@@ -1,19 +1,23 @@
 import type { Volume } from "../../gen/skep/Volume.ts";
 import type { VolumeOrder } from "../../gen/skep/VolumeOrder.ts";
+import { clockAheadMs, confirmedMs } from "../../model/agreed-time.ts";
 import { backupLabels, maxPauseMsOf } from "../../model/backups/backup-labels.ts";
+import { hasFeature } from "../../model/features/features.ts";
+import { stackLabel } from "../../model/validate/annotations.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { repositoryAccess } from "../repository/access.ts";
 
 /** Pure: the part of a node's order that is about backups. Only a node that must run restic gets the repository's keys. */
 export function backupOrderFor(
   view: StoreView,
-  { backups, transfer, labels }: Volume,
+  volume: Volume,
   nodeId: string,
 ): Pick<VolumeOrder, "backup" | "repository"> {
+  const { backups, transfer, labels } = volume;
   const run = backups?.run?.nodeId === nodeId ? backups.run : null;
   const restore = transfer?.kind === "TRANSFER_RESTORE" ? transfer : null;
-  // The backup that is being restored must not expire.
-  const keep = restore === null ? (labels[backupLabels.keep] ?? "") : "";
+  // An older node would remove backups that are held, so the leader does its part.
+  const knowsHolds = hasFeature(view.get("node", nodeId)?.description ?? null, "agreed-time");
   const needsKeys = run !== null || restore?.toNodeId === nodeId;
   const repository = needsKeys ? repositoryAccess(view) : undefined;
   return {
@@ -21,9 +25,25 @@ export function backupOrderFor(
       id: run.id,
       copyId: run.copyId,
       maxPauseMs: maxPauseMsOf(labels),
-      keep,
+      keep: (knowsHolds && keepRuleOf(view, volume)) || "",
+      dataId: run.dataId ?? "",
+      stack: labels[stackLabel] ?? "",
+      confirmedMs: confirmedMs(view),
+      clockAheadMs: clockAheadMs(view, nodeId),
       ...(run.group && { group: run.group }),
     },
     ...(repository && { repository }),
   };
+}
+
+/**
+ * Pure: the label that says which backups stay, or "". It is undefined while none may expire: a restore may be reading
+ * the backups of any volume, and in a damaged repository an old backup may be the only sound one.
+ */
+export function keepRuleOf(view: StoreView, { labels }: Volume): string | undefined {
+  const isRead = [...view.all("volume")].some(
+    ({ transfer }) => transfer?.kind === "TRANSFER_RESTORE",
+  );
+  if (isRead || view.cluster()?.repository?.status?.damage) return undefined;
+  return labels[backupLabels.keep] ?? "";
 }

@@ -1,14 +1,14 @@
 import { ClusterError } from "../../base/errors.ts";
 import type { ResticAccess } from "../../base/restic/access.ts";
 import type { Snapshot } from "../../base/restic/output.ts";
-import { expired, type Retention } from "./retention.ts";
+import { holdsAmong } from "./holds.ts";
+import { orderOf, pairsOf, receiptTag, tagOf, tagsOf } from "./snapshot-tags.ts";
 
 // restic also saves a snapshot when it could not read some files, and cannot change a snapshot's tags while other
 // backups run. So a backup is two snapshots with the same tag "pair=": the data, and a tiny receipt that is written once
 // restic has reported success. Data without a receipt is no backup. Volumes that were saved at one instant share the pair.
 
 const volumeTag = "skep-volume";
-const receiptTag = "receipt";
 
 /** The name of the volume's folder in a snapshot. */
 export const dataEntry = "_data";
@@ -23,6 +23,8 @@ export interface VolumeBackup extends BackupFacts {
   readonly timeMs: number;
   /** Another swarm has made it, and not one from which this swarm was restored later. */
   readonly isForeign: boolean;
+  /** Set if the volume was replaced or has collapsed after it. It does not expire before this time. */
+  readonly heldUntilMs?: number | undefined;
 }
 
 /** What a receipt says. */
@@ -33,6 +35,8 @@ export interface BackupFacts {
   readonly diskBytes: number;
   /** The ids of the other volumes that were saved at the same instant. */
   readonly companions: readonly string[];
+  /** The stack that owned the volume; "" if none did, or the backup is from before 0.4.0. */
+  readonly stack?: string;
 }
 
 /** Which backup a user wants. Without either field it is the latest. */
@@ -59,23 +63,32 @@ export function receiptTags(volumeId: string, pair: string, facts: BackupFacts):
   const node = facts.hostname.replaceAll(/[^\w.-]/g, "_");
   const sizes = [`size=${facts.sizeBytes}`, `disk=${facts.diskBytes}`];
   const companions = facts.companions.map((id) => `with=${id}`);
-  return [...dataTags(volumeId, pair), receiptTag, `node=${node}`, ...sizes, ...companions];
+  const stack = facts.stack ? [`stack=${facts.stack.replaceAll(/[^\w.-]/g, "?")}`] : [];
+  return [
+    ...dataTags(volumeId, pair),
+    receiptTag,
+    ...stack,
+    `node=${node}`,
+    ...sizes,
+    ...companions,
+  ];
 }
 
-/** Pure: the complete backups among snapshots, in their order. */
+/** Pure: the complete backups among snapshots, in the order in which they were made. */
 export function backupsAmong(snapshots: readonly Snapshot[], hosts: Hosts): VolumeBackup[] {
   const complete = pairsOf(snapshots);
   // The swarm from which this one was restored may still be running, and its later backups are not ours.
-  const forkedMs = new Map<string, number>();
+  const forkedAt = new Map<string, number>();
   for (const { data } of complete) {
     const volumeId = tagOf(data, "volume");
-    if (data.host === hosts.host && !forkedMs.has(volumeId)) forkedMs.set(volumeId, data.timeMs);
+    if (data.host === hosts.host && !forkedAt.has(volumeId)) forkedAt.set(volumeId, orderOf(data));
   }
+  const holds = holdsAmong(snapshots.filter(({ host }) => host === hosts.host));
   return complete.map(({ data, receipt }) => {
     const { id, timeMs, host } = data;
     const volumeId = tagOf(data, "volume");
     const isInherited =
-      hosts.earlierHosts.includes(host) && timeMs <= (forkedMs.get(volumeId) ?? Infinity);
+      hosts.earlierHosts.includes(host) && orderOf(data) <= (forkedAt.get(volumeId) ?? Infinity);
     return {
       id,
       volumeId,
@@ -83,38 +96,13 @@ export function backupsAmong(snapshots: readonly Snapshot[], hosts: Hosts): Volu
       isForeign: host !== hosts.host && !isInherited,
       pair: tagOf(data, "pair"),
       companions: tagsOf(receipt, "with"),
+      stack: tagOf(receipt, "stack"),
+      heldUntilMs: holds.get(tagOf(data, "pair")),
       hostname: tagOf(receipt, "node"),
       sizeBytes: Number(tagOf(receipt, "size")) || 0,
       diskBytes: Number(tagOf(receipt, "disk")) || 0,
     };
   });
-}
-
-/**
- * Pure: the ids of the snapshots of one volume to remove after the backup `pair` has succeeded: those that have expired,
- * and halves of backups that were interrupted. Other swarms' are left alone. Receipts come first.
- */
-export function forgettable(
-  snapshots: readonly Snapshot[],
-  { host }: Hosts,
-  pair: string,
-  retention: Retention,
-): string[] {
-  const own = snapshots.filter((one) => one.host === host && tagOf(one, "pair") !== "");
-  const complete = pairsOf(own).map((one) => ({ ...one, timeMs: one.data.timeMs }));
-  const latest = complete.find(({ data }) => tagOf(data, "pair") === pair);
-  if (latest === undefined) return [];
-  // A backup from the future, made with a wrong clock, must not push out the others.
-  const old = expired(
-    complete.filter(({ timeMs }) => timeMs <= latest.timeMs),
-    retention,
-  );
-  const gone = new Set(old.filter((one) => one !== latest));
-  const kept = new Set(complete.flatMap((one) => (gone.has(one) ? [] : [one.data, one.receipt])));
-  return own
-    .filter((one) => !kept.has(one) && one.timeMs <= latest.timeMs)
-    .sort((a, b) => Number(isReceipt(b)) - Number(isReceipt(a)))
-    .map(({ id }) => id);
 }
 
 /** Pure: chooses among the backups of one volume, which are oldest first. Throws NOT_FOUND or INVALID_ARGUMENT. */
@@ -147,25 +135,4 @@ export function chooseBackup(
       ? 'no backup in the repository: "skep volume backups" lists those of all volumes'
       : `only backups that another swarm has made: find one with "skep volume backups --all ${volumeId}", and give its ID with --at`,
   );
-}
-
-function pairsOf(snapshots: readonly Snapshot[]): { data: Snapshot; receipt: Snapshot }[] {
-  const keyOf = (one: Snapshot) => `${tagOf(one, "pair")} ${tagOf(one, "volume")}`;
-  const receipts = new Map(snapshots.filter(isReceipt).map((one) => [keyOf(one), one]));
-  return snapshots.flatMap((data) => {
-    const receipt = isReceipt(data) ? undefined : receipts.get(keyOf(data));
-    return receipt === undefined ? [] : { data, receipt };
-  });
-}
-
-function isReceipt({ tags }: Snapshot): boolean {
-  return tags.includes(receiptTag);
-}
-
-function tagOf(snapshot: Snapshot, key: string): string {
-  return tagsOf(snapshot, key)[0] ?? "";
-}
-
-function tagsOf({ tags }: Snapshot, key: string): string[] {
-  return tags.flatMap((tag) => (tag.startsWith(`${key}=`) ? tag.slice(key.length + 1) : []));
 }

@@ -28,12 +28,12 @@ export function parseRetention(text: string): Retention | undefined {
   return rules;
 }
 
-/** Pure: the backups that no rule keeps. The newest is never among them. */
+/** Pure: the backups that no rule keeps. They are given in the order in which they were made, and the last stays. */
 export function expired<T extends { readonly timeMs: number }>(
   backups: readonly T[],
   retention: Retention,
 ): T[] {
-  const newestFirst = [...backups].sort((a, b) => b.timeMs - a.timeMs);
+  const newestFirst = backups.toReversed();
   const kept = new Set(newestFirst.slice(0, 1));
   for (const [period, count] of retention) {
     const seen = new Set<number>();

@@ -11,6 +11,8 @@ export interface VolumeBackupJson {
   Size: number;
   /** Another swarm has made it. Such backups are only listed with `all`. */
   Foreign: boolean;
+  /** Set on the last backup before the volume was replaced or has collapsed. */
+  KeptUntil?: string;
 }
 
 /** The response of POST /swarm/volumes/{name}/backup. */

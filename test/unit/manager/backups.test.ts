@@ -7,6 +7,7 @@ import type { VolumeInventoryInput } from "../../../src/gen/skep/VolumeInventory
 import { planBackup } from "../../../src/manager/backups/plan-backup.ts";
 import { restoreTarget } from "../../../src/manager/backups/restore-target.ts";
 import { backupOrderFor } from "../../../src/manager/volumes/backup-order.ts";
+import { featureNames } from "../../../src/model/features/features.ts";
 import { toTimestamp } from "../../../src/model/time.ts";
 import { completeObject } from "../../../src/store/object-codecs.ts";
 import { aCluster, aNode } from "../../support/builders.ts";
@@ -21,6 +22,7 @@ interface Given {
 
 const nowMs = Date.parse("2026-03-01T12:30Z");
 const ago = (seconds: number) => toTimestamp(nowMs - seconds * 1000);
+const features = [...featureNames];
 const hourly = { "skep.backup": "@hourly", "skep.backup.keep": "2" };
 const down = { status: { state: "DOWN" } } as const;
 const running = { backups: { run: { id: "b1", nodeId: "n1", copyId: "c1" } } };
@@ -32,7 +34,7 @@ function stage({ volume, home, inventory, noRepository }: Given) {
   const repository = { id: "r", spec: { location: "/r" } };
   memory.seed("cluster", aCluster(noRepository ? {} : { repository }));
   const node = (id: string, volumes: VolumeInventoryInput, more: NodeInput = {}) =>
-    memory.seed("node", aNode({ id, description: { hostname: id, volumes }, ...more }));
+    memory.seed("node", aNode({ id, description: { hostname: id, volumes, features }, ...more }));
   node("n1", { copies: [{ id: "c1", name: "data" }], freeBytes: 100, ...inventory }, home);
   node("n2", { freeBytes: 200 });
   node("n3", { freeBytes: 300 });

@@ -7,14 +7,16 @@ import {
   backupsAmong,
   chooseBackup,
   dataTags,
-  forgettable,
   receiptTags,
 } from "../../../src/model/backups/backup-series.ts";
 import { chooseBackupSet } from "../../../src/model/backups/backup-set.ts";
+import { forgettable } from "../../../src/model/backups/expiry.ts";
 import { expired, parseRetention } from "../../../src/model/backups/retention.ts";
 
 const hosts = { host: "us", earlierHosts: ["parent"] };
 const rules = (text: string) => must(parseRetention(text), text);
+
+const keepOne = { host: "us", snapshotId: "new", retention: rules("1"), confirmedMs: 0 };
 
 function backup(id: string, timeMs: number, host = "us"): [data: Snapshot, receipt: Snapshot] {
   const facts = { hostname: "n1", sizeBytes: 2, diskBytes: 1, companions: [] };
@@ -85,20 +87,17 @@ describe("the retention of backups", () => {
     ["removes the half of an interrupted one", [backup("a", 1)[0]], ["a"]],
     ["leaves those of other swarms", [...backup("a", 1, "parent"), ...backup("b", 2, "other")], []],
     ["is not misled by one from the future", backup("a", 99), []],
-    ["keeps the new one beside one of the same second", backup("a", 5), []],
+    ["keeps the new one of two in the same second", backup("a", 5), ["a-receipt", "a"]],
   ];
   for (const [name, others, want] of series) {
     it(name, () => {
-      assert.deepEqual(
-        forgettable([...others, ...backup("new", 5)], hosts, "new", rules("1")),
-        want,
-      );
+      assert.deepEqual(forgettable([...others, ...backup("new", 5)], keepOne), want);
     });
   }
 
   it("removes nothing unless the new backup is complete", () => {
     const snapshots = [...backup("a", 1), ...backup("b", 2), backup("new", 5)[0]];
-    assert.deepEqual(forgettable(snapshots, hosts, "new", rules("1")), []);
+    assert.deepEqual(forgettable(snapshots, keepOne), []);
   });
 });
 

@@ -20,6 +20,7 @@ export function volumeBackupJson(backup: VolumeBackup): VolumeBackupJson {
     Hostname: backup.hostname,
     Size: backup.diskBytes,
     Foreign: backup.isForeign,
+    ...(backup.heldUntilMs ? { KeptUntil: millisJson(backup.heldUntilMs) } : {}),
   };
 }
 

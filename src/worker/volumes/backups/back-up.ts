@@ -6,6 +6,7 @@ import { runCommand } from "../../../base/command.ts";
 import { ClusterError, errorMessage } from "../../../base/errors.ts";
 import { newId } from "../../../base/ids.ts";
 import type { Random } from "../../../base/random.ts";
+import type { Snapshot } from "../../../base/restic/output.ts";
 import type { Restic } from "../../../base/restic/restic.ts";
 import type { BackupOrder } from "../../../gen/skep/BackupOrder.ts";
 import type { BackupPhase } from "../../../gen/skep/BackupPhase.ts";
@@ -14,11 +15,13 @@ import type { RepositoryAccess } from "../../../gen/skep/RepositoryAccess.ts";
 import {
   dataEntry,
   dataTags,
-  forgettable,
   receiptTags,
   seriesTags,
 } from "../../../model/backups/backup-series.ts";
+import { forgettable } from "../../../model/backups/expiry.ts";
+import { holdTags } from "../../../model/backups/holds.ts";
 import { parseRetention } from "../../../model/backups/retention.ts";
+import { orderTag } from "../../../model/backups/snapshot-tags.ts";
 import { toTimestamp } from "../../../model/time.ts";
 import type { VolumeFreezer } from "../../../runtime/freezer/volume-freezer.ts";
 import type { Copies } from "../copies/copies.ts";
@@ -26,7 +29,7 @@ import { diskUsage } from "../copies/copy-sizes.ts";
 import { ifPresent } from "../copies/files.ts";
 import { makeInstantCopy } from "./instant-copy.ts";
 
-/** Removing snapshots needs the repository for itself. After this wait it is left to the next backup. */
+/** Removing snapshots needs the repository for itself. After this wait it is left to the leader. */
 const forgetWaitMs = 10_000;
 const treeTimeoutMs = 3_600_000;
 
@@ -60,19 +63,19 @@ interface Saved extends BackupMember {
 /** Makes a backup of each member, and removes those that have expired. Only one job may run at a time. */
 export async function backUp(job: BackupJob, deps: BackUpDeps): Promise<BackupResult[]> {
   const { access, signal } = job;
-  const pair = newId(deps.random);
   job.onProgress("BACKUP_COPYING");
-  await deps.restic.identify(access, { signal }); // No task is paused for a backup that cannot be stored.
+  // This comes first, so that no task is paused for a backup that cannot be stored.
+  const earlier = await deps.restic.snapshots(access, seriesTags(""), { signal });
   await removeScratch(deps.copies);
   let saved: Saved[];
   try {
-    saved = await save(job, pair, deps);
+    saved = await save(job, earlier, deps);
   } finally {
     await removeScratch(deps.copies);
   }
   const results: BackupResult[] = [];
   for (const member of saved) {
-    results.push({ ...member.result, warning: await expire(job, member, pair, deps) });
+    results.push({ ...member.result, warning: await expire(job, member, deps) });
   }
   return results;
 }
@@ -90,38 +93,52 @@ function scratchOf({ root }: Pick<Copies, "root">): string {
 // Resolves with a warning, or "".
 async function expire(
   { access, signal, onProgress }: BackupJob,
-  { volume, order }: BackupMember,
-  pair: string,
+  { order, result }: Saved,
   { restic }: BackUpDeps,
 ): Promise<string> {
   const retention = parseRetention(order().keep);
   if (retention === undefined) return "";
   onProgress("BACKUP_EXPIRING");
   try {
-    const snapshots = await restic.snapshots(access, seriesTags(volume.id), { signal });
-    const ids = order().keep === "" ? [] : forgettable(snapshots, access, pair, retention);
+    const snapshots = await restic.snapshots(access, seriesTags(""), { signal });
+    const rules = {
+      host: access.host,
+      snapshotId: result.snapshotId,
+      retention,
+      confirmedMs: order().confirmedMs ?? 0,
+    };
+    const ids = order().keep === "" ? [] : forgettable(snapshots, rules);
     await restic.forget(access, ids, { signal, lockWaitMs: forgetWaitMs });
     return "";
   } catch (error) {
-    return `old backups stay until the next one: ${errorMessage(error)}`;
+    return `old backups are removed later: ${errorMessage(error)}`;
   }
 }
 
-async function save(job: BackupJob, pair: string, deps: BackUpDeps): Promise<Saved[]> {
+async function save(
+  job: BackupJob,
+  earlier: readonly Snapshot[],
+  deps: BackUpDeps,
+): Promise<Saved[]> {
   const { members, access, signal } = job;
   const folderOf = (index: number) => join(scratchOf(deps.copies), String(index));
-  const { atMs, pauseMs } = await copyVolumes(job, folderOf, deps);
+  const pair = newId(deps.random);
+  const own = earlier.filter(({ host }) => host === access.host);
+  const { atMs: byOwnClockMs, pauseMs } = await copyVolumes(job, folderOf, deps);
+  const atMs = byOwnClockMs - (members[0]?.order().clockAheadMs ?? 0);
   job.onProgress("BACKUP_UPLOADING");
   const call = { signal, onLocked: () => job.onProgress("BACKUP_LOCKED") };
   const saved: Saved[] = [];
   for (const [index, member] of members.entries()) {
     const { id } = member.volume;
     const folder = folderOf(index);
-    const { snapshotId } = await deps.restic.backup(
+    const { dataId = "", stack = "", confirmedMs = 0 } = member.order();
+    const place = orderTag(earlier, id, atMs);
+    const { snapshotId, totalBytes: fileBytes } = await deps.restic.backup(
       access,
       {
         source: { folder, entries: [dataEntry] },
-        tags: dataTags(id, pair),
+        tags: [...dataTags(id, pair), place],
         timeMs: atMs,
         rereadsAll: true,
         onProgress: (done, total) => job.onProgress("BACKUP_UPLOADING", done, total),
@@ -133,7 +150,8 @@ async function save(job: BackupJob, pair: string, deps: BackUpDeps): Promise<Sav
     async function* content(): AsyncGenerator<Uint8Array> {
       yield Buffer.from(`The backup of volume ${id} with the tag pair=${pair} is complete.\n`);
     }
-    const tags = receiptTags(id, pair, facts);
+    const holds = holdTags(own, { volumeId: id, timeMs: atMs, dataId, fileBytes }, confirmedMs);
+    const tags = [...receiptTags(id, pair, { ...facts, stack }), place, ...holds];
     await deps.restic.backup(
       access,
       { source: { file: "receipt", content }, tags, timeMs: atMs },
