@@ -34,7 +34,9 @@ export function leavingVolumes(
   const named = here.filter(
     ({ Users, Transfer }) => Transfer || Users.some((user) => services.has(user)),
   );
-  const stuck = named.filter(({ State }) => ["blocked", "unreachable", "lost"].includes(State));
+  const stuck = named.filter(({ State }) =>
+    ["blocked", "unreachable", "lost", "outdated"].includes(State),
+  );
   return {
     moving: named.filter((volume) => !stuck.includes(volume)),
     stuck,

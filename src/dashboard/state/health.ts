@@ -34,7 +34,8 @@ export function nodeHealth({ Status, Spec, ManagerStatus }: NodeJson): Health {
 }
 
 export function volumeHealth({ State: text }: ClusterVolumeJson): Health {
-  if (["unreachable", "lost", "undecided", "blocked"].includes(text)) return { tone: "bad", text };
+  if (["unreachable", "lost", "outdated", "undecided", "blocked"].includes(text))
+    return { tone: "bad", text };
   if (["new", "removing"].includes(text)) return { tone: "idle", text };
   return { tone: text === "ready" ? "good" : "busy", text };
 }

@@ -31,6 +31,8 @@ export function backupObstacle(view: StoreView, volume: Volume): BackupObstacle 
   const state = homeStateOf(view, name, home);
   if (state.kind === "unreachable") return fails(`node ${home.hostname} is down`);
   if (state.kind === "lost") return fails(`its data is no longer on node ${home.hostname}`);
+  if (state.kind === "outdated")
+    return fails(`its data on node ${home.hostname} is older than what the cluster has seen`);
   if (state.kind === "activating") return switching;
   const problem =
     lackOf(state.node, "restic") || lackOf(state.node, "rsync") || backupLabelProblem(labels);

@@ -2,6 +2,7 @@ import type { Node } from "../../gen/skep/Node.ts";
 import type { TransferReport } from "../../gen/skep/TransferReport.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import type { VolumeTransfer } from "../../gen/skep/VolumeTransfer.ts";
+import { agreedNowMs, confirmedMs } from "../../model/agreed-time.ts";
 import { timestampMs, toTimestamp } from "../../model/time.ts";
 import { copiesOn, hostnameOf, inventoryOf, isDown } from "../../model/volumes/copies.ts";
 import type { StoreView } from "../../store/store-view.ts";
@@ -42,7 +43,8 @@ export function advanceTransfer(
   if (isFinal) {
     // Only the user can ask to leave a node that is down, and has then accepted that its task may still be running.
     const hasWriter = tasks.some((task) => !isDown(view.get("node", task.nodeId)));
-    return { volumes: hasWriter ? volumes : volumes.map((one) => switched(one, node, nowMs)) };
+    const atMs = Math.max(agreedNowMs(view, nowMs), confirmedMs(view));
+    return { volumes: hasWriter ? volumes : volumes.map((one) => switched(one, node, atMs)) };
   }
   if (waitsForJob(view, volumes)) return { volumes };
   const final = { stage: "STAGE_FINAL", since: toTimestamp(nowMs) } as const;
@@ -130,12 +132,13 @@ function switched(volume: Volume, node: Node, nowMs: number): Volume {
   if (transfer === null) return volume;
   const { copyId, kind } = transfer;
   const at = toTimestamp(nowMs);
+  const dataId = kind === "TRANSFER_MOVE" && home ? (home.dataId ?? home.copyId) : transfer.id;
   const old = home?.copyId
     ? [{ copyId: home.copyId, nodeId: home.nodeId, at, expires: kind === "TRANSFER_MOVE" }]
     : [];
   return {
     ...volume,
-    home: { nodeId: node.id, copyId, hostname: hostnameOf(node), isNew: true },
+    home: { nodeId: node.id, copyId, hostname: hostnameOf(node), isNew: true, dataId },
     transfer: null,
     failure: null,
     replaced: [...volume.replaced, ...old]

@@ -6,6 +6,7 @@ import { hostnameOf } from "../../model/volumes/copies.ts";
 import { choiceOf, homeStateOf } from "../../model/volumes/home-state.ts";
 import {
   lostNote,
+  outdatedNote,
   undecidedNote,
   unreachableNote,
   whereIs,
@@ -42,6 +43,8 @@ export function conditionOf(view: StoreView, volume: Volume): Condition {
       return { state: "unreachable", note: unreachableNote(view, volume) };
     case "lost":
       return { state: "lost", note: lostNote(volume) };
+    case "outdated":
+      return { state: "outdated", note: outdatedNote(volume) };
     case "activating":
       return { state: "switching", note: `${noteOn(id)} is arriving on node ${home.hostname}` };
     case "ready": {

@@ -27,7 +27,15 @@ export function assertVolumeChange(view: StoreView, after: Volume): void {
     "only a copy that a transfer has left behind is deleted unasked",
   );
 
-  if (!old?.copyId || old.copyId === home?.copyId) return;
+  if (!old?.copyId) return;
+  if (old.copyId === home?.copyId) {
+    const isKept = (home.generation ?? 0) >= (old.generation ?? 0);
+    holds(
+      isKept || transfer?.copyId === old.copyId,
+      "only the user accepts an older state of a copy",
+    );
+    return;
+  }
   const oldNode = view.get("node", old.nodeId);
   if (home === null) {
     const isRemoved = inventoryOf(oldNode)?.removedCopyIds.includes(old.copyId) === true;

@@ -1,3 +1,4 @@
+import { defined } from "../../base/defined.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { ReceiveOrder } from "../../gen/skep/ReceiveOrder.ts";
 import type { SendOrder } from "../../gen/skep/SendOrder.ts";
@@ -25,7 +26,12 @@ export function orderFor(
     id,
     name,
     home: isHome
-      ? { copyId: home.copyId, activate: home.isNew, neededBy: servicesNeeding(volume) }
+      ? {
+          copyId: home.copyId,
+          activate: home.isNew,
+          neededBy: servicesNeeding(volume),
+          ...defined({ generation: home.generation }),
+        }
       : null,
     receive: volume.transfer?.toNodeId === nodeId ? receiveOrder(view, volume) : null,
     send: isHome ? sendOrder(volume) : null,

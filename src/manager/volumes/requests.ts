@@ -3,6 +3,7 @@ import type { Node } from "../../gen/skep/Node.ts";
 import type { TransferResponse } from "../../gen/skep/TransferResponse.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import { hostnameOf } from "../../model/volumes/copies.ts";
+import { isOlder } from "../../model/volumes/generation.ts";
 import type { Transaction } from "../../store/store-view.ts";
 import { undone } from "./advance-transfer.ts";
 import { isHome } from "./list-volumes.ts";
@@ -71,8 +72,10 @@ export function requestUse(
       `node ${hostnameOf(node)} has no copy of volume ${ref}: bring the data there with "skep volume move", or add --empty to begin without it`,
     );
   }
-  const held = chooseCopy(ref, there, copy);
-  if (isHome(volume, held) && held.copy.state === "COPY_ACTIVE") return nothingToDo;
+  const older = there.find((one) => isHome(volume, one) && isOlder(one.copy, volume.home ?? {}));
+  const held = chooseCopy(ref, there, copy || (older?.copy.id ?? ""));
+  if (held !== older && isHome(volume, held) && held.copy.state === "COPY_ACTIVE")
+    return nothingToDo;
   return started({ kind: "TRANSFER_USE", node, copyId: held.copy.id });
 }
 

@@ -1,6 +1,7 @@
 import type { ReplacedCopy } from "../../gen/skep/ReplacedCopy.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import type { VolumeHome } from "../../gen/skep/VolumeHome.ts";
+import { confirmedMs } from "../../model/agreed-time.ts";
 import { timestampMs } from "../../model/time.ts";
 import {
   activeCopyOn,
@@ -9,10 +10,11 @@ import {
   inventoryOf,
   isDown,
 } from "../../model/volumes/copies.ts";
+import { isOlder } from "../../model/volumes/generation.ts";
 import { choiceOf, homeStateOf, nodesWithoutInventory } from "../../model/volumes/home-state.ts";
-import { namedVolumesOf } from "../../model/volumes/task-volumes.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { isUnassigned } from "../orchestrator/task-facts.ts";
+import { labelsOf } from "./guests.ts";
 import { isLive } from "./users.ts";
 import { consumersOf, names, tasksAtHome, tasksOf } from "./volume-tasks.ts";
 
@@ -20,8 +22,11 @@ import { consumersOf, names, tasksAtHome, tasksOf } from "./volume-tasks.ts";
 export const oldCopyKeptMs = 7 * 24 * 60 * 60 * 1000;
 
 /** Pure: the volume after what its nodes have reported; undefined when there is nothing left to remember. */
-export function settleVolume(view: StoreView, stored: Volume, nowMs: number): Volume | undefined {
-  const volume = withCopiesTidied(view, withHome(view, withLabels(view, stored)), nowMs);
+export function settleVolume(view: StoreView, stored: Volume): Volume | undefined {
+  const volume = withCopiesTidied(
+    view,
+    withHome(view, { ...stored, labels: labelsOf(view, stored) }),
+  );
   const isNeeded =
     volume.home !== null ||
     volume.transfer !== null ||
@@ -43,16 +48,6 @@ export function isHomeSound(view: StoreView, { name, home }: Volume): boolean {
   return state?.kind === "ready" && state.copy !== undefined;
 }
 
-// A volume that no service mounts keeps its last labels, so that its backups go on.
-function withLabels(view: StoreView, volume: Volume): Volume {
-  const mounts = consumersOf(view, volume)
-    .flatMap(({ next }) => namedVolumesOf(next))
-    .filter(({ name }) => name === volume.name);
-  if (mounts.length === 0) return volume;
-  const all = [volume.ownLabels, ...mounts.map(({ labels }) => labels)];
-  return { ...volume, labels: Object.fromEntries(all.flatMap((one) => Object.entries(one))) };
-}
-
 function withHome(view: StoreView, volume: Volume): Volume {
   const { home } = volume;
   if (home === null) return { ...volume, home: adoptedHome(view, volume) };
@@ -65,8 +60,15 @@ function withHome(view: StoreView, volume: Volume): Volume {
   // The copy is known by its id, so it is found again when its host has joined under a new node id.
   const holder = isDown(node) && held !== undefined && !isDown(held.node) ? held.node : node;
   if (holder === undefined) return volume;
-  const isNew = home.isNew && activeCopyOn(holder, volume.name)?.id !== home.copyId;
-  return { ...volume, home: { ...home, nodeId: holder.id, hostname: hostnameOf(holder), isNew } };
+  const active = activeCopyOn(holder, volume.name);
+  const copy = active?.id === home.copyId ? active : undefined;
+  const isNew = home.isNew && copy === undefined;
+  const seen =
+    copy?.generation === undefined || isOlder(copy, home) ? {} : { generation: copy.generation };
+  return {
+    ...volume,
+    home: { ...home, ...seen, nodeId: holder.id, hostname: hostnameOf(holder), isNew },
+  };
 }
 
 function adoptedHome(view: StoreView, volume: Volume): VolumeHome | null {
@@ -103,7 +105,7 @@ function firstHome(view: StoreView, volume: Volume, home: VolumeHome): VolumeHom
 
 // A replaced copy of a removed node is remembered, because that host may join again. A copy expires only while the home
 // is sound, because it may be the last one otherwise.
-function withCopiesTidied(view: StoreView, volume: Volume, nowMs: number): Volume {
+function withCopiesTidied(view: StoreView, volume: Volume): Volume {
   if (volume.replaced.length + volume.discardedCopyIds.length === 0) return volume;
   const held = new Set(copiesOf(view.all("node"), volume.name).map(({ copy }) => copy.id));
   const known = volume.replaced.filter(
@@ -111,7 +113,8 @@ function withCopiesTidied(view: StoreView, volume: Volume, nowMs: number): Volum
   );
   const mayExpire = volume.transfer === null && isHomeSound(view, volume);
   const expired = known.filter(
-    (one) => mayExpire && held.has(one.copyId) && (expiryMsOf(one) ?? Infinity) <= nowMs,
+    (one) =>
+      mayExpire && held.has(one.copyId) && (expiryMsOf(one) ?? Infinity) <= confirmedMs(view),
   );
   const discarded = [...volume.discardedCopyIds, ...expired.map(({ copyId }) => copyId)];
   return {

@@ -9,7 +9,7 @@ import type { StoreView, Transaction } from "../../store/store-view.ts";
 import { advanceTransfer } from "./advance-transfer.ts";
 import { assertVolumeChange } from "./invariants.ts";
 import { type GroupPlan, planMove } from "./plan-move.ts";
-import { expiryMsOf, settleVolume } from "./settle-volume.ts";
+import { settleVolume } from "./settle-volume.ts";
 import type { TransferContext } from "./start-transfer.ts";
 import { isChanged, planUsers } from "./users.ts";
 import { groupOf, straysOf } from "./volume-tasks.ts";
@@ -42,7 +42,7 @@ export function putVolume(tx: Transaction, volume: Volume): void {
 function reconcileVolume(view: StoreView, id: string, context: TransferContext): Decision {
   const stored = view.get("volume", id);
   if (stored === undefined) return { changes: [] };
-  const volume = settleVolume(view, stored, context.nowMs);
+  const volume = settleVolume(view, stored);
   if (volume === undefined) return { changes: [(tx) => tx.remove("volume", id)] };
   // The write causes an event, after which the next step is planned.
   if (isChanged(view, volume)) return { changes: [(tx) => write(tx, [volume], [])] };
@@ -53,11 +53,10 @@ function reconcileVolume(view: StoreView, id: string, context: TransferContext):
     ...(plan.stopTaskIds ?? []),
     ...straysOf(view, stored).map((task) => task.id),
   ].slice(0, batchActionsMax);
-  const times = [plan.wakeAtMs, ...stored.replaced.map(expiryMsOf)];
-  const wakeAtMs = Math.min(...times.map((ms) => (ms && ms > context.nowMs ? ms : Infinity)));
+  const { wakeAtMs = 0 } = plan;
   return {
     changes: changed.length + stopIds.length === 0 ? [] : [(tx) => write(tx, changed, stopIds)],
-    ...(wakeAtMs === Infinity ? {} : { wakeAtMs }),
+    ...(wakeAtMs > context.nowMs ? { wakeAtMs } : {}),
   };
 }
 
@@ -90,6 +89,11 @@ function* keysOf(event: StoreEvent, view: StoreView): Iterable<string> {
   switch (event.table) {
     case "node":
       yield everything;
+      return;
+    case "cluster":
+      // The agreed time lets old copies expire.
+      for (const { id, replaced } of view.all("volume"))
+        if (replaced.length > 0) yield `volume/${id}`;
       return;
     case "service": {
       const specs = [event.object.spec, event.previous?.spec];

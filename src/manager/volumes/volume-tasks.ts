@@ -3,6 +3,7 @@ import type { Task } from "../../gen/skep/Task.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import type { VolumeUser } from "../../gen/skep/VolumeUser.ts";
 import { mayStillRun } from "../../model/may-still-run.ts";
+import { homeStateOf } from "../../model/volumes/home-state.ts";
 import { namedVolumesOf, ownerOfSlot, type VolumeOwner } from "../../model/volumes/task-volumes.ts";
 import { volumesOfTask } from "../../model/volumes/tracking.ts";
 import type { StoreView } from "../../store/store-view.ts";
@@ -42,13 +43,15 @@ export function tasksNaming(view: StoreView, nodeId: string, name: string): Task
     .filter((task) => !isUnassigned(task) && mayStillRun(task) && names(task, name));
 }
 
-/** The live tasks that run with another copy than the home, which is left from a time when the volume was split. */
+/** The live tasks that have the wrong data: an outdated home, or a copy from a time when the volume was split. */
 export function straysOf(view: StoreView, volume: Volume): Task[] {
   if (volume.home === null) return [];
+  const isOutdated = homeStateOf(view, volume.name, volume.home).kind === "outdated";
   return consumersOf(view, volume)
     .filter(({ user }) => user.hasUsed)
     .flatMap((consumer) => tasksOf(view, consumer))
-    .filter((task) => isLive(task) && !isUnassigned(task) && task.nodeId !== volume.home?.nodeId)
+    .filter((task) => isLive(task) && !isUnassigned(task))
+    .filter((task) => isOutdated || task.nodeId !== volume.home?.nodeId)
     .filter((task) => volumesOfTask(view, task).some(({ id }) => id === volume.id));
 }
 

@@ -5,6 +5,7 @@ import type { VolumeCopy } from "../../gen/skep/VolumeCopy.ts";
 import type { VolumeHome } from "../../gen/skep/VolumeHome.ts";
 import { allows } from "./allowed-nodes.ts";
 import { activeCopyOn, copiesOf, type HeldCopy, inventoryOf, isDown } from "./copies.ts";
+import { isOlder } from "./generation.ts";
 import type { VolumeView } from "./volume-view.ts";
 
 /** Whether tasks can use a volume that has a home. */
@@ -15,6 +16,8 @@ export type HomeState =
   | { readonly kind: "unreachable" }
   /** The node has yet to put the copy under the volume's name. */
   | { readonly kind: "activating" }
+  /** The node has the copy in an earlier state than it has reported before. */
+  | { readonly kind: "outdated" }
   /** The node is up, and does not have the copy. */
   | { readonly kind: "lost" };
 
@@ -37,6 +40,7 @@ export function homeStateOf(view: VolumeView, name: string, home: VolumeHome): H
     return { kind: "unreachable" };
   }
   const copy = activeCopyOn(node, name);
+  if (copy?.id === home.copyId && isOlder(copy, home)) return { kind: "outdated" };
   if (home.copyId === "" || copy?.id === home.copyId) return { kind: "ready", node, copy };
   if (inventoryOf(node) === undefined) {
     return home.isNew ? { kind: "activating" } : { kind: "ready", node, copy };

@@ -22,6 +22,11 @@ export function lostNote(volume: Volume): string {
   return `${start}: check the node's disk, ${otherCopyWays(volume)}`;
 }
 
+/** For a home that has gone back in time. */
+export function outdatedNote({ id, home }: Volume): string {
+  return `${noteOn(id)} on node ${home?.hostname} is older than what the cluster has seen of it, as after a restore of the host from a snapshot: bring the newer disk back, restore a backup with "skep volume restore ${id}", or go on with the older data with "skep volume use ${id} ${home?.hostname}"`;
+}
+
 /** For a volume without a home; undefined unless the user must choose one. */
 export function undecidedNote({ id }: Volume, choice: Choice): string | undefined {
   const ways = `choose with "skep volume use ${id} NODE", or add --empty for a new one`;

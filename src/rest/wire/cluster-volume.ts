@@ -66,7 +66,7 @@ export interface RemovedCopiesJson {
 /** The values of `State`. */
 export const volumeStates = [
   ...["ready", "new", "moving", "restoring", "switching"],
-  ...["unreachable", "lost", "undecided", "blocked", "removing"],
+  ...["unreachable", "lost", "outdated", "undecided", "blocked", "removing"],
 ];
 
 /** The values of `Policy`. */

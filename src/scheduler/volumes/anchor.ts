@@ -11,6 +11,7 @@ import { namedVolumesOf } from "../../model/volumes/task-volumes.ts";
 import { dataVolumesOf, trackedVolumesOf, volumesOfTask } from "../../model/volumes/tracking.ts";
 import {
   lostNote,
+  outdatedNote,
   undecidedNote,
   unreachableNote,
   whereIs,
@@ -84,6 +85,8 @@ function anchorAt(view: VolumeView, volume: Volume, task: Task, last: Task | und
       return { kind: "wait", explanation: unreachableNote(view, volume) };
     case "lost":
       return { kind: "wait", explanation: lostNote(volume) };
+    case "outdated":
+      return { kind: "wait", explanation: outdatedNote(volume) };
     case "activating":
       return briefWait;
     case "ready": {

@@ -83,6 +83,11 @@ export class Copies {
     return isUnderName(copy) && this.#deps.users.of(copy.name).some(({ isActive }) => isActive);
   }
 
+  /** Whether `change` would have to wait. */
+  isChanging(name: string): boolean {
+    return this.#changing.has(name);
+  }
+
   isHeld(id: string): boolean {
     return [...this.#holds].some((hold) => hold.id === id);
   }

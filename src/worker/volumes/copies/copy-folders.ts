@@ -8,6 +8,7 @@ import { isAnonymous, isVolumeName, needsMount, type Volume } from "../volume.ts
 import { checkNotDockers, readRecord, writeRecord } from "../volume-records.ts";
 import { type Copy, isCopyId, isUnderName, type NewCopy } from "./copy.ts";
 import { ifPresent, isEmptyFolder, moveFolder, setMarker, syncFileSystemOf } from "./files.ts";
+import { readGeneration } from "./generation-file.ts";
 import type { Trash } from "./trash.ts";
 
 const placeLengthMax = 120;
@@ -74,7 +75,8 @@ export class CopyFolders {
     const isEmpty = await ifPresent(isEmptyFolder(dataPath));
     if (isEmpty === undefined) return undefined;
     const isSealed = await exists(join(folder, "sealed"));
-    return { ...common, state: "COPY_ACTIVE", dataPath, isEmpty, isSealed };
+    const generation = await readGeneration(folder);
+    return { ...common, ...generation, state: "COPY_ACTIVE", dataPath, isEmpty, isSealed };
   }
 
   /** An incoming or set-aside copy. */

@@ -37,17 +37,14 @@ export function pauseAfter(tookMs: number): number {
 
 /** The space that a folder takes on disk. It runs `du`, so a large tree costs this process neither time nor memory. */
 export async function diskUsage(path: string): Promise<number> {
-  // The exit code is 1 if a file vanishes meanwhile, and the sum is still printed.
-  const { stdout } = await tryCommand("du", ["-skx", "--", `${path}/.`], {
-    timeoutMs: measureTimeoutMs,
-  });
-  return Number.parseInt(stdout, 10) * 1024;
+  return Number.parseInt(await runDu(path), 10) * 1024;
 }
 
 /** Measures copies in the background. */
 export class CopySizes {
   readonly #clock: Clock;
   readonly #sizes = new Map<string, ReportedSize>();
+  readonly #fingerprints = new Map<string, string>();
   readonly #dueAtMs = new Map<string, number>();
   readonly #running = new Set<string>();
 
@@ -60,6 +57,11 @@ export class CopySizes {
     return this.#sizes.get(id)?.bytes ?? 0;
   }
 
+  /** The copy's size and the date of its last change, which is only good for telling whether it has changed again. */
+  fingerprintOf(id: string): string | undefined {
+    return this.#fingerprints.get(id);
+  }
+
   /** Begins to measure those that have been due longest. Half of the places are first offered to the `urgent` ones. */
   measureDue(copies: readonly Copy[], isUrgent: (copy: Copy) => boolean): void {
     const ids = new Set(copies.map(({ id }) => id));
@@ -67,6 +69,7 @@ export class CopySizes {
       if (ids.has(id)) continue;
       this.#dueAtMs.delete(id);
       this.#sizes.delete(id);
+      this.#fingerprints.delete(id);
     }
     const nowMs = this.#clock.monotonic();
     const dueAtMs = ({ id }: Copy): number => this.#dueAtMs.get(id) ?? -1;
@@ -74,7 +77,7 @@ export class CopySizes {
       .filter((copy) => copy.state !== "COPY_EXTERNAL" && !this.#running.has(copy.id))
       .filter((copy) => dueAtMs(copy) <= nowMs)
       .sort((a, b) => dueAtMs(a) - dueAtMs(b));
-    for (const copy of due) if (copy.isEmpty) this.#note(copy.id, 0, 0);
+    for (const copy of due) if (copy.isEmpty) this.#note(copy.id, "0", 0);
     const filled = due.filter(({ isEmpty }) => !isEmpty);
     const queue = new Set([...filled.filter(isUrgent).slice(0, runningMax / 2), ...filled]);
     for (const copy of [...queue].slice(0, runningMax - this.#running.size)) {
@@ -85,14 +88,24 @@ export class CopySizes {
   async #measure({ id, dataPath }: Copy): Promise<void> {
     this.#running.add(id);
     const startMs = this.#clock.monotonic();
-    const bytes = await diskUsage(dataPath).catch(() => Number.NaN);
-    this.#note(id, bytes, this.#clock.monotonic() - startMs);
+    const line = await runDu(dataPath, "--time=ctime", "--time-style=full-iso").catch(() => "");
+    this.#note(id, line.split("\t", 2).join(" "), this.#clock.monotonic() - startMs);
     this.#running.delete(id);
   }
 
-  #note(id: string, bytes: number, tookMs: number): void {
+  #note(id: string, fingerprint: string, tookMs: number): void {
+    const bytes = Number.parseInt(fingerprint, 10) * 1024;
     const nowMs = this.#clock.monotonic();
-    if (!Number.isNaN(bytes)) this.#sizes.set(id, nextSize(this.#sizes.get(id), bytes, nowMs));
+    if (!Number.isNaN(bytes)) {
+      this.#sizes.set(id, nextSize(this.#sizes.get(id), bytes, nowMs));
+      this.#fingerprints.set(id, fingerprint);
+    }
     this.#dueAtMs.set(id, nowMs + pauseAfter(tookMs));
   }
+}
+
+// The exit code is 1 if a file vanishes meanwhile, and the sum is still printed.
+async function runDu(path: string, ...flags: string[]): Promise<string> {
+  const args = ["-skx", ...flags, "--", `${path}/.`];
+  return (await tryCommand("du", args, { timeoutMs: measureTimeoutMs })).stdout;
 }

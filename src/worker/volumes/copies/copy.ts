@@ -1,8 +1,9 @@
 import type { CopyState } from "../../../gen/skep/CopyState.ts";
 import type { CopyStorage } from "../../../gen/skep/CopyStorage.ts";
+import type { Generation } from "./generation-file.ts";
 
-/** A folder on this node with the data of a named volume, as it was at the last look. */
-export interface Copy {
+/** A folder on this node with the data of a named volume, as it was at the last look. An active one has a generation. */
+export interface Copy extends Partial<Generation> {
   readonly id: string;
   /** The name of the volume. */
   readonly name: string;

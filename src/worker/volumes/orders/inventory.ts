@@ -28,6 +28,7 @@ export function describeCopy(
     labels: reportedLabels(copy.labels),
     containers: containers.toSorted().slice(0, containersMax),
     since: toTimestamp(copy.sinceMs),
+    ...(copy.generation !== undefined && { generation: copy.generation }),
     ...(copy.storage && { storage: copy.storage }),
   };
 }

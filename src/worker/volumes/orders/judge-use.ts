@@ -1,4 +1,5 @@
 import type { VolumeOrder } from "../../../gen/skep/VolumeOrder.ts";
+import { isOutdatedBy } from "./generations.ts";
 import { type CopyFacts, isReplaced, isSentFinally } from "./next-copy-step.ts";
 
 /** Why a task may not use a volume now. */
@@ -36,6 +37,11 @@ export function judgeUse({ name, service, orders, copy }: VolumeUse): Objection 
     );
   }
   if (copy === undefined) return undefined;
+  if (orders.some((order) => isOutdatedBy(order, copy))) {
+    return refuse(
+      "this node's copy is older than what the cluster has seen of it; see `skep volume ls --cluster`",
+    );
+  }
   if (isReplaced(orders, copy.id)) {
     return refuse("this node's copy is out of date, and is set aside once no container has it");
   }

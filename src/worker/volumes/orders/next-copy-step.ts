@@ -2,7 +2,7 @@ import type { VolumeOrder } from "../../../gen/skep/VolumeOrder.ts";
 import { type Copy, isUnderName } from "../copies/copy.ts";
 
 /** What decisions need to know of a copy. */
-export type CopyFacts = Pick<Copy, "id" | "state" | "isSealed">;
+export type CopyFacts = Pick<Copy, "id" | "state" | "isSealed" | "generation">;
 
 export interface CopyStep<C extends CopyFacts> {
   readonly kind: "seal" | "unseal" | "set aside" | "activate" | "discard";

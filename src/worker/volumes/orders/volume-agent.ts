@@ -12,6 +12,7 @@ import { isUnderName } from "../copies/copy.ts";
 import { CopySizes } from "../copies/copy-sizes.ts";
 import { roomOf } from "../transfer/rsync/room.ts";
 import type { Volumes } from "../volumes.ts";
+import { Generations, isOutdatedBy } from "./generations.ts";
 import { describeCopy, limitCopies, nextFreeBytes } from "./inventory.ts";
 import { OrderFollower } from "./order-follower.ts";
 import type { VolumePart } from "./volume-part.ts";
@@ -34,6 +35,7 @@ export class VolumeAgent {
   readonly #deps: VolumeAgentDeps;
   readonly #follower: OrderFollower;
   readonly #sizes: CopySizes;
+  readonly #generations: Generations;
   readonly #updates = new EventEmitter().setMaxListeners(0);
   readonly #stop = new AbortController();
   #parts: readonly VolumePart[] = [];
@@ -52,10 +54,13 @@ export class VolumeAgent {
     const ordersOf = (name: string) => this.ordersOf(name);
     this.#follower = new OrderFollower({ ...deps, copies: this.copies, ordersOf });
     this.#sizes = new CopySizes(deps.clock);
+    const fingerprintOf = (id: string) => this.#sizes.fingerprintOf(id);
+    this.#generations = new Generations({ ...deps, copies: this.copies, ordersOf, fingerprintOf });
   }
 
   /** When this resolves, `inventory` is complete except for the sizes. */
   async start(parts: readonly VolumePart[]): Promise<void> {
+    await this.#generations.open();
     this.#parts = parts;
     for (const part of parts) await part.start?.();
     this.#unsubscribe = this.copies.onChange(() => this.reportNow());
@@ -96,7 +101,11 @@ export class VolumeAgent {
       this.#ordersByName.set(order.name, [...(this.ordersOf(order.name) ?? []), order]);
     }
     void this.#deps.volumes.homes.follow(orders);
-    for (const part of this.#parts) part.follow(orders);
+    // A backup may have been ordered before the leader learnt that the copy is outdated.
+    const valid = orders.map((order) =>
+      isOutdatedBy(order, this.copies.underName(order.name)) ? { ...order, backup: null } : order,
+    );
+    for (const part of this.#parts) part.follow(valid);
     this.reportNow();
   }
 
@@ -143,6 +152,7 @@ export class VolumeAgent {
 
   async #look(names: readonly string[]): Promise<void> {
     await this.copies.look(names);
+    await this.#generations.advance();
     await this.#deps.volumes.homes.saved();
     const space = await statfs(this.copies.root).catch(() => undefined);
     if (space) this.#freeBytes = nextFreeBytes(this.#freeBytes, Math.max(0, roomOf(space)));

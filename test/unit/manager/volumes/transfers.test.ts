@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { must } from "../../../../src/base/assert.ts";
 import { oldCopyKeptMs } from "../../../../src/manager/volumes/settle-volume.ts";
+import { toTimestamp } from "../../../../src/model/time.ts";
 import { copiesOf } from "../../../../src/model/volumes/copies.ts";
 import { aServiceSpec } from "../../../support/builders.ts";
 import {
@@ -162,10 +163,18 @@ describe("a volume follows its task", () => {
     });
   }
 
-  it("deletes the old copy after some days, but not while the home is unreachable", async () => {
+  it("deletes the old copy after some days of the agreed time, but not while the home is unreachable", async () => {
     await move("n2");
-    await cluster.changeNode("n2", withState("DOWN"));
     await cluster.memory.clock.run(oldCopyKeptMs);
+    await cluster.changeNode("n3", withState("DOWN"));
+    await cluster.settle();
+    assert.equal(copies().length, 2, "the leader's clock alone deletes nothing");
+    await cluster.changeNode("n2", withState("DOWN"));
+    const at = toTimestamp(cluster.memory.clock.now());
+    const agreedTime = { at, clusterAheadMs: 0, wrongClocks: [] };
+    await cluster.memory.store.update((tx) =>
+      tx.update("cluster", { ...must(tx.cluster(), "the cluster"), agreedTime }),
+    );
     await cluster.settle();
     assert.equal(copies().length, 2);
     await cluster.changeNode("n2", withState("READY_NODE"));
