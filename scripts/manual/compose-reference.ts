@@ -7,7 +7,9 @@ import {
 } from "../../src/cli/compose/schema/decode-objects.ts";
 import { service } from "../../src/cli/compose/schema/decode-service.ts";
 import type { Shape } from "../../src/cli/compose/schema/shape.ts";
+import { upService } from "../../src/cli/compose/up/decode-up.ts";
 import { composeKeys } from "../../src/fields/compose-keys.ts";
+import { idleUpKeys, upKeys } from "../../src/fields/compose-up-keys.ts";
 import { type Row, rowsOf, type Treatment } from "../../src/fields/field.ts";
 import { byPath, noteOf } from "./fields-reference.ts";
 import { code, literal, page, table } from "./markdown.ts";
@@ -54,6 +56,18 @@ export function composeReference(): string {
         table(["refused", "note"], notes("refused")),
       ];
     }),
+    "## A service in `skep deploy`",
+    "`skep deploy` gives a file [Compose's meaning](../compose.md), whatever its `version` is. For these keys, this table holds instead of those above.",
+    table(
+      ["key", "value", "note"],
+      rowsOf(upKeys)
+        .sort(byPath)
+        .map(([path, row]) => {
+          const found = valuesOf(upService.shape, "").find(([key]) => withoutItems(key) === path);
+          return [code(found?.[0] ?? path), literal(found?.[1] ?? row.treatment), noteOf(row)];
+        }),
+    ),
+    `These change nothing in a container, and get no warning: ${idleUpKeys.map((key) => code(key)).join(", ")}.`,
   ]);
 }
 

@@ -132,7 +132,7 @@ export const serviceKeys = table(
     routes: applied(),
     "x-access-log": applied(),
     "x-routes": applied("the same, in a file that Docker Compose must accept too"),
-    restart: applied("a warning says if it is `no`, or stands beside deploy.restart_policy"),
+    restart: applied("`stack deploy` warns if it is `no`, or stands beside deploy.restart_policy"),
     ulimits: applied("each a number, or a map with soft and hard"),
     extends: applied("a name, or a map with service and file"),
     env_file: table(each("path required format", applied()), "list"),

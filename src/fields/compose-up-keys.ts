@@ -23,6 +23,7 @@ export const upKeys = table({
   volumes_from: applied("the mounts that the file gives the other service"),
   platform: applied("tasks run on the nodes of that architecture"),
   pull_policy: applied("`missing` and `never` keep the digest that the service has"),
+  runtime: applied("`runc`, or `nvidia`, which stands for `gpus: all`"),
   post_start: hookKeys,
   pre_stop: hookKeys,
 });

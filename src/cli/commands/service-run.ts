@@ -1,12 +1,14 @@
 import type { Command } from "commander";
 import { ClusterError } from "../../base/errors.ts";
 import { ApiError } from "../connection/client.ts";
+import type { ProjectFlags } from "../deploy/project.ts";
+import { withTool } from "../deploy/run-tool.ts";
 import { invalid } from "../input/values.ts";
 import { withClientValue } from "../service/items.ts";
 import { collect, type OpenSession, problemText, type Session } from "../session.ts";
 import { checkExecOptions, consoleSizeOf, copyStreams, type ExecOptions } from "./exec.ts";
 
-interface RunOptions extends ExecOptions {
+interface RunOptions extends ExecOptions, ProjectFlags {
   entrypoint?: string;
 }
 
@@ -40,7 +42,10 @@ export function addServiceRun(service: Command, open: OpenSession): void {
       }
       const given = options.entrypoint === undefined ? [] : [options.entrypoint];
       const [entrypoint, args] = options.entrypoint === "" ? [command, []] : [given, command];
-      process.exitCode = await run(open(), name, entrypoint, args, options).catch(refused);
+      const session = open();
+      process.exitCode = await withTool(session, name, options, (service) =>
+        run(session, service, entrypoint, args, options),
+      ).catch(refused);
     });
 }
 

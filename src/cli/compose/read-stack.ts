@@ -39,14 +39,7 @@ export function readStack(
 ): { readonly model: StackModel; readonly problems: Problems; readonly variables: Variables } {
   const problems = new Problems(purpose === "up");
   const texts = { read: (path: string) => textOf(files, path), envFiles: files.envFiles };
-  const { tree, variables } = loadTree(
-    sources,
-    folder,
-    environment,
-    texts,
-    problems,
-    purpose === "up",
-  );
+  const { tree, variables } = loadTree(sources, folder, environment, texts, problems);
   const reader = new ContentReader(variables, files, problems);
   const { project, up } =
     purpose === "up"

@@ -1,5 +1,6 @@
 import { must } from "../../base/assert.ts";
 import type { Clock } from "../../base/clock.ts";
+import { hasNoNetwork } from "../../base/compose-labels.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import type { ContainerStatus } from "../../gen/skep/ContainerStatus.ts";
@@ -26,6 +27,7 @@ import { type HealthCheck, type HealthStatus, planHealthCheck } from "./health-c
 import { type HealthView, HealthWatch } from "./health-watch.ts";
 import { readHostNames } from "./name-files.ts";
 import { planContainer, taskMounts } from "./plan-container.ts";
+import { runHooks } from "./run-hooks.ts";
 import type { TaskNetworking } from "./task-networking.ts";
 import type { TaskController, TaskExit } from "./task-runner.ts";
 
@@ -94,6 +96,7 @@ export class ContainerTasks implements TaskController {
       this.#emit("start", id);
     }
     this.#watchOom(id);
+    await runHooks(task, "post_start", this.#deps, signal);
     const check = this.#healthCheck(task);
     const ports = routedPorts(task.serviceAnnotations?.labels);
     if (check === undefined && ports.length === 0) return;
@@ -156,6 +159,10 @@ export class ContainerTasks implements TaskController {
         "stopping a task without waiting for its connections",
       );
     }
+    await runHooks(task, "pre_stop", this.#deps, signal).catch((err: unknown) => {
+      signal.throwIfAborted();
+      this.#deps.log.warn({ taskId: task.id, err }, "stopping a task whose pre_stop has failed");
+    });
   }
 
   async shutdown(task: Task): Promise<TaskExit> {
@@ -209,9 +216,10 @@ export class ContainerTasks implements TaskController {
     });
     const node = this.#deps.describe();
     const hostname = taskHostname(task, { id: this.#deps.nodeId, description: node });
-    const networkNamespacePath = usesHostNetwork(task.spec)
-      ? undefined
-      : await networking.attach(task, id, hostname, signal);
+    const networkNamespacePath =
+      usesHostNetwork(task.spec) || hasNoNetwork(container.labels)
+        ? undefined
+        : await networking.attach(task, id, hostname, signal);
     const assignments = this.#deps.assignments();
     const layerPaths = images.layerPaths(image);
     const request = {

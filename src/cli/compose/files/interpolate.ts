@@ -10,27 +10,28 @@ export function interpolate(
   tree: MapTree,
   variables: Variables,
   problems: Problems,
-  isUp = false,
+  hasUserKeys = false,
 ): MapTree {
   const entries = new Map<string, Entry>();
   for (const [key, entry] of tree.entries) {
     const isShared = sharedKeys.includes(key);
-    const isForeign = /^x-(?!autoscale$|skep-)/.test(key) && !isShared;
-    const reported = isShared && !isUp ? new Problems() : problems;
+    const isForeign = /^x-(?!autoscale$|skep-)/.test(key) && !isShared && !hasUserKeys;
+    const reported = isShared && !problems.isUp ? new Problems() : problems;
+    const isUsers = problems.isUp && ["environment", "labels", "args"].includes(key);
     entries.set(
       key,
-      isForeign ? entry : { ...entry, value: filled(entry.value, variables, reported, isUp) },
+      isForeign ? entry : { ...entry, value: filled(entry.value, variables, reported, isUsers) },
     );
   }
   return { ...tree, entries };
 }
 
-function filled(tree: Tree, variables: Variables, problems: Problems, isUp: boolean): Tree {
+function filled(tree: Tree, variables: Variables, problems: Problems, hasUserKeys = false): Tree {
   switch (tree.kind) {
     case "map":
-      return interpolate(tree, variables, problems, isUp);
+      return interpolate(tree, variables, problems, hasUserKeys);
     case "list":
-      return { ...tree, items: tree.items.map((item) => filled(item, variables, problems, isUp)) };
+      return { ...tree, items: tree.items.map((item) => filled(item, variables, problems)) };
     case "scalar": {
       if (typeof tree.value !== "string" || !tree.value.includes("$")) return tree;
       try {
@@ -44,7 +45,7 @@ function filled(tree: Tree, variables: Variables, problems: Problems, isUp: bool
             problems.warn(tree.location, `variable ${name} is not set, so ${result}`);
             return "";
           },
-          isUp,
+          problems.isUp,
         );
         return { ...tree, value: text, text };
       } catch (error) {

@@ -39,9 +39,8 @@ export function loadTree(
   environment: Variables,
   files: Files,
   problems: Problems,
-  isUp = false,
 ): { readonly tree: MapTree; readonly variables: Variables } {
-  const loader = new Loader(files, problems, isUp);
+  const loader = new Loader(files, problems);
   const variables = files.envFiles
     ? envVariables(files.envFiles, environment, problems)
     : loader.dotenv(join(folder, ".env"), environment, undefined);
@@ -77,12 +76,9 @@ class Loader {
   readonly #files: Files;
   readonly #problems: Problems;
   readonly #parsed = new Map<string, MapTree | undefined>();
-  /** Whether the files have the meaning of `docker compose up`. */
-  readonly #isUp: boolean;
   #included = 0;
 
-  constructor(files: Files, problems: Problems, isUp: boolean) {
-    this.#isUp = isUp;
+  constructor(files: Files, problems: Problems) {
     this.#files = files;
     this.#problems = problems;
   }
@@ -124,7 +120,7 @@ class Loader {
     const key = `${file}\n${folder}\n${text}`;
     if (!this.#parsed.has(key)) {
       const tree = this.#bounded(parseFile(text, file, this.#problems));
-      const filled = tree && interpolate(tree, variables, this.#problems, this.#isUp);
+      const filled = tree && interpolate(tree, variables, this.#problems);
       this.#parsed.set(key, filled && toLongForms(filled, folder, this.#problems));
     }
     return this.#parsed.get(key);
@@ -208,7 +204,7 @@ class Loader {
       file: absolute(source.folder, text),
       location,
     }));
-    if (this.#isUp && named.length > 0) {
+    if (this.#problems.isUp && named.length > 0) {
       const texts = named.map(({ file, location }) => ({
         file,
         text: this.#read(file, location) ?? "",
@@ -223,7 +219,7 @@ class Loader {
   // Objects of an included file cannot be redefined by the including file (Compose specification, "Include").
   // Compose itself merges them, and files rely on that for the networks that they share.
   #checkNoDuplicates(before: MapTree, after: MapTree): void {
-    if (this.#isUp) return;
+    if (this.#problems.isUp) return;
     for (const section of objectSections) {
       const included = child(before, section);
       const including = child(after, section);

@@ -139,7 +139,10 @@ class LongForms {
   #ports(item: Tree): Tree[] {
     const text = textOf(item);
     if (text === undefined) return [item];
-    const ports = parseShortPort(text);
+    // An unset variable in place of the address leaves ":80:80".
+    const ports = parseShortPort(
+      this.#problems.isUp ? text.replace(/^:(?=[\d-]*:[^:]*$)/, "") : text,
+    );
     if (typeof ports === "string") {
       this.#problems.error(item.location, ports);
       return [];

@@ -33,7 +33,7 @@ export function checkProject(
     check.references();
   }
   checkPublishedPorts(project, problems);
-  checkDependencies(project, problems, purpose === "up");
+  checkDependencies(project, problems);
 }
 
 class ServiceCheck {

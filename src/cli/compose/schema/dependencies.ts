@@ -37,7 +37,7 @@ export function inDeployOrder(project: Project): readonly ProjectService[] {
 }
 
 /** Pure: reports dependencies that are missing, circular, or can never be fulfilled. */
-export function checkDependencies(project: Project, problems: Problems, isUp: boolean): void {
+export function checkDependencies(project: Project, problems: Problems): void {
   const services = new Map(project.services.map((service) => [service.name, service]));
   for (const service of project.services) {
     const path = `services.${service.name}.depends_on`;
@@ -50,7 +50,7 @@ export function checkDependencies(project: Project, problems: Problems, isUp: bo
         const text = `${path}: there is no service ${name}`;
         if (required && condition !== undefined) problems.error(location, text);
         else if (required) problems.warn(location, text);
-      } else if (condition === undefined && !isUp) {
+      } else if (condition === undefined && !problems.isUp) {
         problems.warn(
           location,
           `${path}.${name} only sets the order of deployment; add a condition such as service_healthy to wait for the service`,

@@ -32,6 +32,13 @@ export function rewriteContainer(
   setNamespaces(draft);
   setHooks(draft, surroundings.variables);
   setPlatform(draft, context);
+  if (fields.tmpfs) fields.tmpfs = [...new Set(fields.tmpfs)];
+  if (up.runtime === "nvidia") {
+    if (!fields.deploy?.resources?.reservations?.devices && draft.takes("runtime"))
+      fields.gpus ??= "all";
+  } else if ((up.runtime ?? "runc") !== "runc") {
+    draft.refuse("runtime", "tasks run with the runtime of their node; remove the key");
+  }
   if (fields.healthcheck?.disable) delete fields.healthcheck.test;
   if (fields.entrypoint?.join(" ") === "" && draft.takes("entrypoint")) {
     delete fields.entrypoint;

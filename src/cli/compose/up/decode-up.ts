@@ -57,6 +57,7 @@ export const upService = record(
     pre_stop: hooks,
     profiles: profileNames,
     pull_policy: text,
+    runtime: text,
     scale: integer(),
     use_api_socket: flag,
     uts: choice("host"),

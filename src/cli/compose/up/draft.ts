@@ -43,6 +43,12 @@ export function hasComposeMeaning({ TaskTemplate }: ServiceSpecJson): boolean {
   return TaskTemplate.ContainerSpec?.Labels?.[composeServiceLabel] !== undefined;
 }
 
+/** Whether the service runs with the meaning of `docker stack deploy`, and must stay what it is. */
+export function isEarlier(context: UpContext, key: string): boolean {
+  const spec = presentSpec(context, key);
+  return spec !== undefined && !hasComposeMeaning(spec) && !context.convertsAll;
+}
+
 /** A service while Compose's keys in `up` are rewritten into its `fields`. */
 export class Draft {
   readonly service: ProjectService;
@@ -50,9 +56,8 @@ export class Draft {
   readonly fields: ServiceFields;
   readonly up: UpFields;
   readonly present: ServiceSpecJson | undefined;
-  /** Whether it runs with the meaning of `docker stack deploy`, and must stay what it is. */
   readonly isEarlier: boolean;
-  /** The keys that are not applied for that reason. */
+  /** The keys that are not applied because it is an earlier service. */
   readonly heldKeys = new Set<string>();
   readonly #problems: Problems;
 
@@ -62,8 +67,7 @@ export class Draft {
     this.fields = service.fields;
     this.up = up;
     this.present = presentSpec(context, service.name);
-    this.isEarlier =
-      this.present !== undefined && !hasComposeMeaning(this.present) && !context.convertsAll;
+    this.isEarlier = isEarlier(context, service.name);
     this.#problems = problems;
   }
 

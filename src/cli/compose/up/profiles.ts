@@ -23,7 +23,7 @@ export interface ActiveTree {
 export function withoutInactive(tree: MapTree, context: UpContext, problems: Problems): ActiveTree {
   const all = child(tree, "services");
   if (all?.kind !== "map") return { tree, inactive: new Map() };
-  const inactive = inactiveOf(all, context, problems);
+  const inactive = inactiveOf(all, context);
   let services = withoutKeys(all, inactive.keys());
   if (services.entries.size === 0 && inactive.size > 0) {
     const known = [...new Set([...inactive.values()].flat())].join(", ");
@@ -68,14 +68,15 @@ export function sourcesOf(services: MapTree, section: string): Set<string> {
   return new Set(items.flatMap((item) => textOf(child(item, "source")) ?? []));
 }
 
-function inactiveOf(services: MapTree, { profiles, named }: UpContext, problems: Problems) {
+function inactiveOf(services: MapTree, { profiles, named }: UpContext) {
   const wanted = new Set(named);
   for (const name of wanted) for (const other of neededBy(child(services, name))) wanted.add(other);
   const inactive = new Map<string, readonly string[]>();
   for (const [name, { value }] of services.entries) {
     const written = child(value, "profiles");
     if (written === undefined || isNull(written)) continue;
-    const own = profileNames(written, `services.${name}.profiles`, problems) ?? [];
+    // A service with a wrong value stays, and so is reported when it is decoded.
+    const own = profileNames(written, "", new Problems()) ?? [];
     // Without a choice, Compose has the profile "".
     const isChosen = (profiles.length === 0 ? [""] : profiles).some(
       (one) => one === "*" || own.includes(one),

@@ -28,9 +28,10 @@ const replace =
 const changes: readonly (readonly [path: string, change: Change])[] = [
   ...idleUpKeys.map((path) => [path, drop] as const),
   ["depends_on.*.restart", drop],
-  ["runtime", dropIf(/^(runc)?$/)],
   ["oom_kill_disable", dropIf(/^false$/)],
   ["userns_mode", dropIf(/^$/)],
+  ["image", dropIf(/^$/)],
+  ["env_file.format", dropIf(/^dotenv$/)],
   // "${UID}:${GID}" becomes ":" in a shell that does not export them.
   ["user", replace(/:$/, "")],
   ["user", replace(/^:/, "0:")],

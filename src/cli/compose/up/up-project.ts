@@ -1,3 +1,5 @@
+import { serviceKeys } from "../../../fields/compose-service-keys.ts";
+import { isRow } from "../../../fields/field.ts";
 import {
   child,
   itemsOf,
@@ -9,12 +11,12 @@ import {
   withoutKeys,
 } from "../files/tree.ts";
 import { fittedKey } from "../names.ts";
-import type { Problems, SourceLocation } from "../problems.ts";
+import { Problems, type SourceLocation } from "../problems.ts";
 import { decodeProject, type Project } from "../schema/project.ts";
 import type { StackModel, UpFacts, UpService } from "../stack-model.ts";
 import { rewriteContainer, type Surroundings, withLiteralBraces } from "./container.ts";
 import { type UpFields, upService } from "./decode-up.ts";
-import { Draft, presentSpec, type UpContext } from "./draft.ts";
+import { Draft, isEarlier, presentSpec, type UpContext } from "./draft.ts";
 import { withFittedNames } from "./fit-names.ts";
 import { addAlias, networksOf, rewriteNetworks } from "./networks.ts";
 import { checkOneHost } from "./one-host.ts";
@@ -74,7 +76,7 @@ function decodeDrafts(tree: MapTree, context: UpContext, problems: Problems) {
     const { common, up } = splitService(value);
     services = withChild(services, name, common);
     further.set(name, {
-      up: upService(up, `services.${name}`, problems) ?? {},
+      up: decodeUp(up, name, context, problems),
       tree: { ...value, location: keyLocation },
     });
   }
@@ -86,8 +88,25 @@ function decodeDrafts(tree: MapTree, context: UpContext, problems: Problems) {
   return { decoded, drafts };
 }
 
+// An earlier service may have any value under a key that was ignored, and must still deploy.
+function decodeUp(tree: MapTree, name: string, context: UpContext, problems: Problems): UpFields {
+  const fields: UpFields = {};
+  for (const [key, entry] of tree.entries) {
+    const row = serviceKeys.fields[key];
+    const wasIgnored = isEarlier(context, name) && row && isRow(row) && row.treatment === "warned";
+    const own = wasIgnored ? new Problems(true) : problems;
+    Object.assign(
+      fields,
+      upService({ ...tree, entries: new Map([[key, entry]]) }, `services.${name}`, own),
+    );
+    for (const { location, message } of wasIgnored ? own.errors : [])
+      problems.warn(location, message);
+  }
+  return fields;
+}
+
 function factsOf(draft: Draft): UpService {
-  const { fields, up, service, heldKeys, isEarlier } = draft;
+  const { fields, up, service, heldKeys } = draft;
   const { pull_policy: policy = "always" } = up;
   if (
     !/^(always|never|missing|if_not_present|build|refresh|daily|weekly|every_\w+)$/.test(policy)
@@ -107,7 +126,7 @@ function factsOf(draft: Draft): UpService {
       : ["missing", "if_not_present"].includes(policy)
         ? "changed"
         : "always";
-  return { isEarlier, heldKeys: [...heldKeys], restartsWith, resolveImage };
+  return { isEarlier: draft.isEarlier, heldKeys: [...heldKeys], restartsWith, resolveImage };
 }
 
 // Compose does not look for the content of a secret or config that no service uses.

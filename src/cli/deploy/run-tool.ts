@@ -1,0 +1,103 @@
+import { randomBytes } from "node:crypto";
+import { must } from "../../base/assert.ts";
+import { deployStack } from "../compose/deploy/deploy-stack.ts";
+import { makePlan } from "../compose/deploy/make-plan.ts";
+import type { StackPlan } from "../compose/deploy/plan-stack.ts";
+import { readState } from "../compose/deploy/stack-state.ts";
+import { fittedKey, scopedName } from "../compose/names.ts";
+import { parseFiles } from "../compose/read-files.ts";
+import { toolModel } from "../compose/up/tool-model.ts";
+import { ApiError } from "../connection/client.ts";
+import { placeFolders } from "../folders/place-folders.ts";
+import { problemText, type Session } from "../session.ts";
+import { buildImages } from "./build-images.ts";
+import { withImageNames } from "./plan-builds.ts";
+import { openProject, type Project, type ProjectFlags } from "./project.ts";
+import { readUp } from "./read-up.ts";
+
+/**
+ * Calls `run` with the name of a service. If `name` is a *tool*, a service of the project that has a profile and is not
+ * deployed, the cluster has a service without tasks for it meanwhile. That makes no release, so no rollback meets it.
+ */
+export async function withTool<T>(
+  session: Session,
+  name: string,
+  flags: ProjectFlags,
+  run: (service: string) => Promise<T>,
+): Promise<T> {
+  const tool = await findTool(session, name, flags);
+  if (tool === undefined) return await run(name);
+  // Standard output belongs to the command.
+  const silent = { ...session, print: () => {} };
+  const plan = await planTool(silent, tool.project, tool.key);
+  const service = must(plan.services[0], "the tool's service").name;
+  try {
+    await deployStack(silent, plan, {
+      prune: false,
+      withRegistryAuth: false,
+      detach: true,
+      quiet: true,
+      waitTimeoutMs: 0,
+    });
+    return await run(service);
+  } finally {
+    const files = (["secrets", "configs"] as const).flatMap((kind) =>
+      plan[kind].map(({ request }) => `/${kind}/${request.Name}`),
+    );
+    for (const path of [`/services/${service}`, ...files]) {
+      await session.client.delete(path).catch((error: unknown) => {
+        if (!isMissing(error))
+          session.warn(`${path.slice(1)} was not removed: ${problemText(error)}`);
+      });
+    }
+  }
+}
+
+async function findTool({ client }: Session, name: string, flags: ProjectFlags) {
+  const lacks = (service: string) =>
+    client.get(`/services/${encodeURIComponent(service)}`).then(() => false, isMissing);
+  // Outside a project, the daemon's error about the name is the right one.
+  const project = (await lacks(name)) ? await openProject(flags).catch(() => undefined) : undefined;
+  if (project === undefined) return undefined;
+  const fullName = (key: string) => scopedName(project.stack, fittedKey(project.stack, key));
+  const withProfile = parseFiles(project, "up").model.up?.inactive.keys() ?? [];
+  const key = [...withProfile].find((one) => one === name || fullName(one) === name);
+  return key !== undefined && (await lacks(fullName(key))) ? { project, key } : undefined;
+}
+
+async function planTool(session: Session, project: Project, key: string): Promise<StackPlan> {
+  const { stack } = project;
+  const { model } = await readUp(session, project, {}, [key]);
+  const state = await readState(session, stack);
+  const isTool = ({ name }: { readonly name: string }) => name === fittedKey(stack, key);
+  const { dependsOn, fields } = must(model.services.find(isTool), "the tool");
+  for (const { service } of dependsOn) {
+    if (state.services.some(({ Spec }) => Spec.Name === scopedName(stack, service))) continue;
+    throw new Error(
+      `service ${key} depends on ${service}, which is not deployed; run \`skep deploy ${service}\` first`,
+    );
+  }
+  // Other services decide with the tool what a folder becomes, and one of them may build its image.
+  const placed = await placeFolders(session, stack, model, { quiet: true });
+  const services = withImageNames(stack, placed).services.filter(
+    (one) => isTool(one) || one.fields.image === fields.image,
+  );
+  const built = await buildImages(session, stack, { ...placed, services }, { quiet: true });
+  const present = {
+    secrets: state.secrets.map(({ Spec }) => Spec.Name),
+    configs: state.configs.map(({ Spec }) => Spec.Name),
+  };
+  const tool = must(built.model.services.find(isTool), "the tool");
+  const alone = toolModel(
+    stack,
+    built.model,
+    tool,
+    present,
+    `run-${randomBytes(3).toString("hex")}`,
+  );
+  return await makePlan(session, stack, alone, "never", built.images);
+}
+
+function isMissing(error: unknown): boolean {
+  return error instanceof ApiError && error.status === 404;
+}
