@@ -16,6 +16,7 @@ import { tunnelKeysReconciler } from "./encryption/tunnel-keys.ts";
 import { featureRecorder } from "./features/record-features.ts";
 import { versionCollector } from "./file-versions/collector.ts";
 import { copyReconciler } from "./images/copy-reconciler.ts";
+import { imageRecorder } from "./images/saved/record-images.ts";
 import { tagUpgrader } from "./images/tag-records.ts";
 import type { RaftControl } from "./membership/raft-control.ts";
 import { RoleManager } from "./membership/role-manager.ts";
@@ -56,6 +57,7 @@ export function startLeaderLoops(deps: LeaderLoopDeps): { stop(): Promise<void> 
   const tags = new ReconcileLoop(tagUpgrader(), deps);
   // By then the tasks of a new service have their nodes, which may fetch the image anyway.
   const copies = new ReconcileLoop(copyReconciler(), { ...deps, debounceMs: 2_000 });
+  const savedImages = new ReconcileLoop(imageRecorder(), { ...deps, debounceMs: 200 });
   const releases = new ReconcileLoop(releaseReconciler(releaseWrites()), {
     ...deps,
     debounceMs: 10,
@@ -63,6 +65,7 @@ export function startLeaderLoops(deps: LeaderLoopDeps): { stop(): Promise<void> 
   features.start();
   tags.start();
   copies.start();
+  savedImages.start();
   releases.start();
   volumes.start();
   backups.start();
@@ -88,6 +91,7 @@ export function startLeaderLoops(deps: LeaderLoopDeps): { stop(): Promise<void> 
         features.stop(),
         tags.stop(),
         copies.stop(),
+        savedImages.stop(),
         releases.stop(),
         volumes.stop(),
         backups.stop(),

@@ -7,6 +7,7 @@ import type {
 } from "../../rest/wire/swarm-repository.ts";
 import { readFlagFile } from "../input/flag-file.ts";
 import { parseCount, parseDuration } from "../input/values.ts";
+import { escapeControl } from "../output/escape-control.ts";
 import { outline } from "../output/outline.ts";
 import { formatAge, parseTime } from "../output/units.ts";
 import type { OpenSession, Session } from "../session.ts";
@@ -65,7 +66,7 @@ export function addRepositoryCommands(swarm: Command, open: OpenSession): void {
     .action((options: { json?: boolean }) => show(open(), options));
   repository
     .command("backup")
-    .description("Save the swarm in the repository now")
+    .description("Save the swarm and its images in the repository now")
     .action(() => backUp(open()));
   repository
     .command("unset")
@@ -135,14 +136,15 @@ async function setRepository(
 }
 
 async function backUp(session: Session): Promise<void> {
-  const { LastBackup } = await session.client.post<RepositoryJson>(`${path}/backup`);
+  const { LastBackup, Images } = await session.client.post<RepositoryJson>(`${path}/backup`);
   session.print(`Saved the swarm as snapshot ${LastBackup?.Snapshot.slice(0, 8)}.`);
+  for (const error of Images?.Errors ?? []) session.warn(`WARNING: ${escapeControl(error)}`);
 }
 
 async function show(session: Session, { json }: { json?: boolean }): Promise<void> {
   const repository = await session.client.get<RepositoryJson>(path);
   if (json === true) return session.print(JSON.stringify(repository, undefined, 4));
-  const { Spec: spec, LastBackup: last } = repository;
+  const { Spec: spec, LastBackup: last, Images: images } = repository;
   const minutes = (spec.SwarmInterval ?? 0) / 60e9;
   const age = formatAge(session.now() - parseTime(last?.Time));
   session.print(
@@ -170,6 +172,13 @@ async function show(session: Session, { json }: { json?: boolean }): Promise<voi
           ["Days kept", spec.SwarmKeepDays],
           ["Last", last === undefined ? "none" : `${last.Snapshot.slice(0, 8)}, ${age}`],
           ["Failed", repository.BackupError],
+        ],
+      ],
+      [
+        "Images",
+        [
+          ["Saved", images && `${images.Saved} of ${images.Needed}`],
+          ...(images?.Errors ?? []).map((error) => ["Failed", error] as const),
         ],
       ],
     ]),

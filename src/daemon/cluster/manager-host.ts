@@ -33,6 +33,8 @@ import {
 } from "../../worker/volumes/transfer/volume-source.ts";
 import type { KeyVault } from "../keys/key-vault.ts";
 import { UnlockKeyFollower } from "../keys/unlock-key-follower.ts";
+import { ImageSaver } from "../saved-images/image-saver.ts";
+import { RestoredImages } from "../saved-images/restored-images.ts";
 import type { MemberState } from "./member-file.ts";
 import { openRaftDisk } from "./raft-disk.ts";
 
@@ -107,6 +109,7 @@ export class ManagerHost {
     const closing: (() => Promise<void>)[] = [];
     let manager: Manager | undefined;
     let raft: RaftNode | undefined;
+    let images: RestoredImages | undefined;
     const server = new RpcServer({
       identity,
       clock,
@@ -115,9 +118,7 @@ export class ManagerHost {
       roleOf: (peer, validFromMs) => manager?.roleOf(peer, validFromMs) ?? peer.role,
     });
     // Added before the port opens, because nodes take a manager without the catalog for an older version.
-    const catalog = catalogHandlers(() => manager, clock);
-    server.add("ImageCatalog", catalog, catalogRoles);
-    server.add("ImageSource", sourceHandlers(deps.imageSource), sourceRoles);
+    serveImages(server, () => ({ manager, images }), options, deps);
     server.add("VolumeSource", volumeSourceHandlers(deps.volumeSource), volumeSourceRoles);
     // The leader dials a new member before that knows its id. A refusal would cost the join a backoff and a heartbeat.
     const releaseLinks = options.state.raftId === 0 ? server.holdLinks(raftProtocol) : undefined;
@@ -154,6 +155,7 @@ export class ManagerHost {
       follower.start();
       closing.push(() => follower.stop());
       closing.push(startRepositoryLoop(manager, options, deps));
+      images = startSavedImages(manager, options, { ...deps, closing });
       return new ManagerHost(manager, server, closing, () => raft);
     } catch (error) {
       const steps = [() => manager?.stop(), () => server.stop(0), ...closing.reverse()];
@@ -242,6 +244,42 @@ function startRepositoryLoop(
     restic: new Restic({ folder: resticFolder }, deps),
   });
   return () => loop.stop();
+}
+
+function startSavedImages(
+  manager: Manager,
+  { resticFolder }: ManagerHostOptions,
+  deps: ManagerHostDeps & { closing: (() => Promise<void>)[] },
+): RestoredImages {
+  const folder = `${resticFolder}-images`;
+  const parts = { ...deps, store: manager.store, restic: new Restic({ folder }, deps) };
+  const saver = new ImageSaver({ ...parts, isLeader: () => manager.isLeader() });
+  const restored = new RestoredImages(`${folder}/restored`, parts);
+  deps.closing.push(
+    () => saver.stop(),
+    () => restored.stop(),
+  );
+  return restored;
+}
+
+function serveImages(
+  server: RpcServer,
+  started: () => { manager: Manager | undefined; images: RestoredImages | undefined },
+  { state }: ManagerHostOptions,
+  { clock, imageSource }: ManagerHostDeps,
+): void {
+  const self = { nodeId: state.nodeId, address: state.advertiseAddress };
+  const offer = (id: string) => (started().images?.prepare(id) ? self : undefined);
+  const source = (): ImageSourceDeps | undefined => {
+    const ofWorker = imageSource();
+    return ofWorker && { ...ofWorker, restored: (request) => started().images?.open(request) };
+  };
+  server.add(
+    "ImageCatalog",
+    catalogHandlers(() => started().manager, clock, offer),
+    catalogRoles,
+  );
+  server.add("ImageSource", sourceHandlers(source), sourceRoles);
 }
 
 // Runs on every manager, since nodes keep streams to followers too.

@@ -6,6 +6,7 @@ import type { Restic } from "../../base/restic/restic.ts";
 import type { RepositoryAccess } from "../../gen/skep/RepositoryAccess.ts";
 import type { RepositorySpec } from "../../gen/skep/RepositorySpec.ts";
 import type { Manager } from "../../manager/manager.ts";
+import { imageSummary } from "../../manager/problems/image-problems.ts";
 import { repositoryAccess } from "../../manager/repository/access.ts";
 import {
   type ClusterSnapshot,
@@ -70,7 +71,7 @@ export class NodeRepository implements SwarmRepository {
     await catchUp(manager(), clock);
     const request = manager().store.view().cluster()?.repository?.requests ?? 0;
     const untilMs = clock.monotonic() + backupWaitMs;
-    while ((this.#known().status?.answeredRequests ?? 0) < request) {
+    while (!this.#isAnswered(request)) {
       if (clock.monotonic() > untilMs) {
         throw new ClusterError(
           "DEADLINE_EXCEEDED",
@@ -142,7 +143,23 @@ export class NodeRepository implements SwarmRepository {
     const repository = view.cluster()?.repository;
     if (!repository) throw noRepository();
     const { id, spec, status } = repository;
-    return { id, spec, status, host: repositoryAccess(view)?.host ?? "" };
+    return {
+      id,
+      spec,
+      status,
+      host: repositoryAccess(view)?.host ?? "",
+      images: imageSummary(view),
+    };
+  }
+
+  #isAnswered(request: number): boolean {
+    const { status } = this.#known();
+    if ((status?.answeredRequests ?? 0) < request) return false;
+    // A leader of an older version drops the list of images with its answer.
+    const saved = this.#deps.manager().store.view().cluster()?.savedImages;
+    return (
+      Boolean(status?.backupError) || !saved?.images.length || saved.answeredRequests >= request
+    );
   }
 
   #setDeps(): SetDeps {

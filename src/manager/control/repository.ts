@@ -3,6 +3,7 @@ import type { RepositoryStatus } from "../../gen/skep/RepositoryStatus.ts";
 import { requireFeature } from "../../model/features/availability.ts";
 import { toTimestamp } from "../../model/time.ts";
 import { required } from "../common/resolve.ts";
+import { recordImages } from "../images/saved/record-images.ts";
 import { noRepository } from "../repository/no-repository.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 
@@ -41,6 +42,7 @@ export function repositoryMethods({
         if (!cluster?.repository) throw noRepository();
         const repository = { ...cluster.repository, requests: cluster.repository.requests + 1 };
         tx.update("cluster", { ...cluster, repository });
+        recordImages(tx, clock.now());
       });
       return {};
     },

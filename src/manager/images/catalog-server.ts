@@ -10,6 +10,7 @@ import { Holdings } from "./holdings.ts";
 import { checkReader, ImageCatalog } from "./image-catalog.ts";
 import { neededImages } from "./needed-images.ts";
 import { resolveTag } from "./resolve-tag.ts";
+import { locateSaved, type OfferSaved } from "./saved/locate-saved.ts";
 
 /** The manager on which the catalog runs. */
 export interface CatalogHost {
@@ -31,6 +32,7 @@ export const catalogRoles = {
 export function catalogHandlers(
   manager: () => CatalogHost | undefined,
   clock: Clock,
+  offerSaved: OfferSaved,
 ): ServiceHandlers<ImageCatalogHandlers> {
   const catalog = new ImageCatalog(clock);
   const view = (): StoreView => {
@@ -45,7 +47,11 @@ export function catalogHandlers(
         reference,
         isBase === true,
       ),
-    locateImage: async (request, context) => catalog.locate(view(), callerOf(context), request),
+    async locateImage(request, context) {
+      const nodeId = callerOf(context);
+      const located = catalog.locate(view(), nodeId, request);
+      return locateSaved(view(), { ...request, nodeId }, located, offerSaved);
+    },
     async abandonFetch({ digest }, context) {
       catalog.abandon(callerOf(context), digest);
       return {};

@@ -4,6 +4,7 @@ import type { Node } from "../../gen/skep/Node.ts";
 import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
 import type { TagRecord } from "../../gen/skep/TagRecord.ts";
 import type { Reconciler } from "../../store/reconcile-loop.ts";
+import { savedImagesOf } from "../repository/image-snapshots.ts";
 import { Holdings } from "./holdings.ts";
 import { type TagContext, tagsOnNodes } from "./tag-claims.ts";
 import { isTrustedNode, tagsLabel, tagsLabelOf } from "./tag-rights.ts";
@@ -26,7 +27,10 @@ export function described(context: TagContext, stored: Node, description: NodeDe
     if (record) return record;
     // A copy without an original is the oldest.
     if (tag.kind === "TAG_COPIED")
-      return recordOfOriginal(context, node, image, tag) ?? orphan(0, false);
+      return (
+        recordOfOriginal(context, node, image, tag) ??
+        orphan(0, isRestoredWithTrust(context, image, tag))
+      );
     return madeBy(node, inventory ? context.nowMs : ownTimeMs(tag, context.nowMs));
   });
 }
@@ -97,6 +101,10 @@ function keyOf({ id }: HeldImage, { name, kind, atMs }: HeldTag): string {
 
 function madeBy(node: Node, learnedAtMs: number): TagRecord {
   return { learnedAtMs, makerId: node.id, wasTrusted: isTrustedNode(node) };
+}
+
+function isRestoredWithTrust({ view }: TagContext, { id }: HeldImage, { name }: HeldTag): boolean {
+  return savedImagesOf(view).some((one) => one.id === id && one.tag === name && one.isTrusted);
 }
 
 function orphan(learnedAtMs: number, wasTrusted: boolean): TagRecord {

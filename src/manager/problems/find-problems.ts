@@ -3,6 +3,7 @@ import type { Problem } from "../../gen/skep/Problem.ts";
 import { Slice } from "../../scheduler/slice.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { swarmBackupProblems, volumeBackupProblems } from "./backup-problems.ts";
+import { imageProblems } from "./image-problems.ts";
 import { nodeProblems, quorumProblems } from "./node-problems.ts";
 import { problemOf, theSwarm } from "./problem.ts";
 import { releaseProblems } from "./release-problems.ts";
@@ -26,6 +27,7 @@ export function* findProblems(view: StoreView, nowMs: number): Generator<readonl
   yield siteProblems(view, nowMs);
   for (const volume of [...view.all("volume")]) yield volumeBackupProblems(volume, nowMs);
   yield swarmBackupProblems(view, nowMs);
+  yield imageProblems(view);
   if (view.cluster()?.webhook?.error) {
     const text = 'the webhook does not take messages: "skep swarm webhook show" says why';
     yield [problemOf(theSwarm, "webhook", text)];

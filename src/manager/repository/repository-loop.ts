@@ -20,6 +20,7 @@ import {
   expiredSnapshots,
   tagsOf,
 } from "./cluster-snapshots.ts";
+import { expiredImages, needTags, savedImagesOf } from "./image-snapshots.ts";
 import { clusterBackupKey } from "./passwords.ts";
 import { digestOf, hasNewerVolumeBackup, nextJob, pruneOverdueMs, settleMs } from "./schedule.ts";
 
@@ -137,7 +138,7 @@ export class RepositoryLoop {
         access,
         {
           source: { file: clusterFile, content },
-          tags: tagsOf({ clusterId, manager, index }),
+          tags: [...tagsOf({ clusterId, manager, index }), ...needTags(savedImagesOf(view))],
           timeMs: nowMs,
         },
         { signal: this.#stop.signal, lockWaitMs },
@@ -165,6 +166,9 @@ export class RepositoryLoop {
         expiredSnapshots(all, { host: access.host, keepDays, nowMs: clock.now() }),
         call,
       );
+      const left = await restic.snapshots(access, [], call);
+      const needed = savedImagesOf(this.#deps.store.view());
+      await restic.forget(access, expiredImages(left, access.host, needed), call);
       await restic.prune(access, call);
       await this.#record(repository, { prunedAt: toTimestamp(clock.now()), pruneError: "" });
     } catch (error) {

@@ -3,6 +3,7 @@ import type { Repository } from "../../gen/skep/Repository.ts";
 import { hasBackupSchedule } from "../../model/backups/backup-labels.ts";
 import { durationMs, timestampMs } from "../../model/time.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { savedImagesOf } from "./image-snapshots.ts";
 
 /** What the leader remembers besides the store. A new leader begins without it. */
 export interface Memory {
@@ -58,6 +59,7 @@ export function digestOf(view: StoreView): string {
   for (const { id } of view.all("network")) lines.push(id);
   for (const { id, home } of view.all("volume"))
     lines.push(`${id} ${home?.nodeId} ${home?.copyId}`);
+  for (const { reference, id } of savedImagesOf(view)) lines.push(`${reference} ${id}`);
   if (cluster?.acme) lines.push(`${cluster.acme.thumbprint} ${JSON.stringify(cluster.acme.spec)}`);
   if (cluster?.siteCa) lines.push(cluster.siteCa.certificate);
   for (const { id, acme } of view.all("certificate")) {

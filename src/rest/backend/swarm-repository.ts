@@ -7,6 +7,7 @@ import type { RestoredSwarm, RestoreSwarmOptions } from "./swarm-backup.ts";
 /** The repository that is set, and the name under which this swarm's snapshots lie there. */
 export interface RepositoryData extends Pick<Repository, "id" | "spec" | "status"> {
   readonly host: string;
+  readonly images: { readonly needed: number; readonly saved: number; readonly errors: string[] };
 }
 
 /** A backup of a swarm in a repository. */

@@ -31,6 +31,8 @@ export interface RepositoryJson {
   /** Why the last backup of the swarm failed; "" if it succeeded. */
   BackupError: string;
   PruneError: string;
+  /** The needed images that no registry has. Daemons before 0.4.0 save none. */
+  Images?: { Needed: number; Saved: number; Errors: string[] };
 }
 
 /** The body of POST /swarm/repository/list, and a part of that of /swarm/repository/restore. Keys are base64. */

@@ -25,9 +25,12 @@ export interface ImageSourceDeps {
   readonly catalog: Pick<UnaryApi<ImageCatalogClient>, "checkReader">;
   /** The image that this node is fetching for a reference. */
   readonly incoming: (reference: string) => IncomingImage | undefined;
+  /** On a manager: an image that it has read from the repository. */
+  readonly restored?: (request: DescribeImageRequest) => OpenImage | undefined;
 }
 
-interface OpenImage {
+/** An image whose layers can be read. */
+export interface OpenImage {
   readonly offer: ImageOffer;
   readonly read: (blob: string, offset: number) => AsyncIterable<Buffer>;
 }
@@ -85,6 +88,8 @@ async function openImage(
     const offer = await offerOf(stored, digest, content);
     return { offer, read: (blob, offset) => content.stream(blob, offset) };
   }
+  const restored = deps.restored?.({ reference, digest });
+  if (restored !== undefined) return restored;
   const incoming = deps.incoming(reference);
   if (incoming === undefined) {
     throw new ClusterError("NOT_FOUND", `the node does not have image ${reference}`);

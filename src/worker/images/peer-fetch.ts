@@ -14,6 +14,7 @@ import { goArchitecture } from "../../image/parse-image-config.ts";
 import { type VerifiedOffer, verifyOffer } from "../../image/peers/image-offer.ts";
 import type { IncomingImage, ReadBlob } from "../../image/peers/incoming-image.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
+import type { OpenImage } from "./image-source.ts";
 
 /** A source that sends nothing for this long has failed. */
 const silenceMs = 20_000;
@@ -34,6 +35,8 @@ export interface PeerFetchDeps {
   readonly clock: Clock;
   readonly log: Logger;
 }
+
+type PeerLink = Pick<PeerFetchDeps, "peers" | "clock" | "signal">;
 
 /**
  * Fetches an image from other nodes, and continues with the next source when one fails. Throws NOT_FOUND when none
@@ -78,19 +81,31 @@ export async function fetchFromPeers(
   );
 }
 
+/** Lets a manager read an image of one node without storing it. Nothing is verified. */
+export async function openAtPeer(address: string, id: string, deps: PeerLink): Promise<OpenImage> {
+  const wanted = { reference: id, digest: id };
+  return {
+    offer: await describe(address, wanted, silenceMs, deps),
+    read: (blob, offset) => readLayer(address, { ...wanted, blob, offset }, silenceMs, deps),
+  };
+}
+
+function describe(
+  address: string,
+  wanted: DescribeImageRequest,
+  timeoutMs: number,
+  { peers, signal }: PeerLink,
+): Promise<DescribeImageResponse> {
+  return peers.unary(address, "ImageSource", "DescribeImage", wanted, { timeoutMs, signal });
+}
+
 async function attempt(
   wanted: DescribeImageRequest,
   [first, ...others]: readonly [ImagePeer, ...ImagePeer[]],
   timeoutMs: number,
   deps: PeerFetchDeps,
 ): Promise<VerifiedOffer> {
-  const offer = await deps.peers.unary<DescribeImageRequest, DescribeImageResponse>(
-    first.address,
-    "ImageSource",
-    "DescribeImage",
-    wanted,
-    { timeoutMs, signal: deps.signal },
-  );
+  const offer = await describe(first.address, wanted, timeoutMs, deps);
   const platform = { os: "linux", architecture: goArchitecture(process.arch) };
   const reader = ({ address }: ImagePeer, firstChunkMs: number): ReadBlob => {
     return (blob, offset) => readLayer(address, { ...wanted, blob, offset }, firstChunkMs, deps);
@@ -107,7 +122,7 @@ async function* readLayer(
   address: string,
   request: ReadLayerRequest,
   firstChunkMs: number,
-  { peers, clock, signal }: PeerFetchDeps,
+  { peers, clock, signal }: PeerLink,
 ): AsyncGenerator<Buffer> {
   const ended = new AbortController();
   const chunks = peers.serverStream<ReadLayerRequest, LayerChunk>(

@@ -40,7 +40,7 @@ export function readRepositoryAccess(object: JsonObject): RepositoryAccess {
   };
 }
 
-export function repositoryJson({ id, spec, status, host }: RepositoryData): RepositoryJson {
+export function repositoryJson({ id, spec, status, host, images }: RepositoryData): RepositoryJson {
   const lastBackup = status?.backupAt && {
     Snapshot: status.snapshotId,
     Time: timestampJson(status.backupAt),
@@ -60,6 +60,7 @@ export function repositoryJson({ id, spec, status, host }: RepositoryData): Repo
       SwarmKeepDays: spec?.clusterKeepDays ?? 0,
     },
     Host: host,
+    Images: { Needed: images.needed, Saved: images.saved, Errors: images.errors },
     ...(lastBackup ? { LastBackup: lastBackup } : {}),
     BackupError: status?.backupError ?? "",
     PruneError: status?.pruneError ?? "",

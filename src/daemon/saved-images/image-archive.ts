@@ -1,0 +1,101 @@
+import { createHash } from "node:crypto";
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { buffer } from "node:stream/consumers";
+import { pipeline } from "node:stream/promises";
+import tar from "tar-stream";
+import { ClusterError } from "../../base/errors.ts";
+import { readTar } from "../../image/layers/read-tar.ts";
+import type { ImageOffer } from "../../image/peers/image-offer.ts";
+import { isDigest } from "../../image/reference.ts";
+import type { OpenImage } from "../../worker/images/image-source.ts";
+
+/** Beside the files of `docker save`, an archive has the layers as a node offers them. */
+const layersFile = "layers.json";
+const documentBytesMax = 8 * 1024 * 1024;
+
+/** The archive of an image. It fails with DATA_LOSS if the source sends other bytes than it has offered. */
+export async function* packImage(
+  id: string,
+  { offer, read }: OpenImage,
+): AsyncGenerator<Uint8Array> {
+  const pack = tar.pack();
+  // With a fixed time, restic finds the same chunks in the next version of the image.
+  const add = (name: string, size: number, content: Iterable<Buffer> | AsyncIterable<Buffer>) =>
+    pipeline(content, pack.entry({ name, size, mtime: new Date(0) }));
+  const addJson = (name: string, value: unknown) => {
+    const bytes = Buffer.from(JSON.stringify(value));
+    return add(name, bytes.length, [bytes]);
+  };
+  const fill = async (): Promise<void> => {
+    const {
+      layers,
+      documents: [config = Buffer.alloc(0)],
+    } = offer;
+    for (const [blob, size] of new Map(layers.map((layer) => [layer.blob, layer.size]))) {
+      await add(pathOf(blob), size, checked(blob, size, read(blob, 0)));
+    }
+    await add(pathOf(id), config.length, checked(id, config.length, [config]));
+    await addJson(layersFile, layers);
+    await addJson("manifest.json", [
+      { Config: pathOf(id), RepoTags: [], Layers: layers.map(({ blob }) => pathOf(blob)) },
+    ]);
+    pack.finalize();
+  };
+  const filled = fill();
+  filled.catch((error: Error) => pack.destroy(error));
+  try {
+    for await (const chunk of pack) yield chunk as Uint8Array;
+  } catch (error) {
+    await filled; // Its error has the cause.
+    throw error;
+  }
+}
+
+/** Writes each layer of an archive to a file that has its digest as its name. Throws DATA_LOSS. */
+export async function unpackImage(
+  id: string,
+  archive: AsyncIterable<Uint8Array>,
+  folder: string,
+): Promise<ImageOffer> {
+  const blobs = new Set<string>();
+  let config: Buffer | undefined;
+  let layers: ImageOffer["layers"] | undefined;
+  for await (const {
+    header: { name, size },
+    content,
+  } of readTar(archive)) {
+    const blob = name.replace("blobs/sha256/", "sha256:");
+    const isSmall = size <= documentBytesMax;
+    if (name === layersFile && isSmall) layers = JSON.parse(String(await buffer(content)));
+    else if (blob === id && isSmall) config = await buffer(checked(id, size, content));
+    else if (isDigest(blob)) {
+      await writeFile(join(folder, blob), checked(blob, size, content));
+      blobs.add(blob);
+    }
+  }
+  if (config && layers?.every(({ blob }) => blobs.has(blob)))
+    return { documents: [config], layers };
+  throw new ClusterError("DATA_LOSS", "its archive is incomplete");
+}
+
+async function* checked(
+  digest: string,
+  size: number,
+  chunks: Iterable<Buffer> | AsyncIterable<Buffer>,
+): AsyncGenerator<Buffer> {
+  const hash = createHash("sha256");
+  let bytes = 0;
+  for await (const chunk of chunks) {
+    hash.update(chunk);
+    bytes += chunk.length;
+    if (bytes > size) break;
+    yield chunk;
+  }
+  if (bytes === size && `sha256:${hash.digest("hex")}` === digest) return;
+  throw new ClusterError("DATA_LOSS", `its content ${digest} is damaged`);
+}
+
+function pathOf(digest: string): string {
+  return `blobs/${digest.replace(":", "/")}`;
+}

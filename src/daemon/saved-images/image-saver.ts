@@ -1,0 +1,191 @@
+import { anySignal } from "../../base/async/any-signal.ts";
+import { type Clock, sleep } from "../../base/clock.ts";
+import { errorMessage } from "../../base/errors.ts";
+import type { Logger } from "../../base/log.ts";
+import type { Snapshot } from "../../base/restic/output.ts";
+import type { Restic } from "../../base/restic/restic.ts";
+import type { Node } from "../../gen/skep/Node.ts";
+import type { RepositoryAccess } from "../../gen/skep/RepositoryAccess.ts";
+import type { SavedImage } from "../../gen/skep/SavedImage.ts";
+import { canServe, Holdings, hostnameOf } from "../../manager/images/holdings.ts";
+import { changeSavedImages, markImages } from "../../manager/images/saved/record-images.ts";
+import { repositoryAccess } from "../../manager/repository/access.ts";
+import {
+  imageFile,
+  imageTag,
+  imageTags,
+  savedImagesOf,
+  snapshotsOfImage,
+} from "../../manager/repository/image-snapshots.ts";
+import { ChannelPool } from "../../rpc/channel-pool.ts";
+import type { IdentitySource } from "../../rpc/credentials.ts";
+import type { Store } from "../../store/store.ts";
+import { openAtPeer } from "../../worker/images/peer-fetch.ts";
+import { packImage } from "./image-archive.ts";
+
+export interface ImageSaverDeps {
+  readonly store: Store;
+  readonly isLeader: () => boolean;
+  readonly restic: Pick<Restic, "backup" | "snapshots" | "stream" | "removeOwnLocks">;
+  readonly identity: IdentitySource;
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+const tickMs = 500;
+const retryMs = 60_000;
+const lockWaitMs = 5 * 60_000;
+/** So many nodes are asked for an image in one attempt. */
+const holdersMax = 3;
+const errorLengthMax = 500;
+
+/** On the leader, saves each needed image that the repository lacks. */
+export class ImageSaver {
+  readonly #deps: ImageSaverDeps;
+  readonly #holdings = new Holdings();
+  readonly #stop = new AbortController();
+  readonly #done: Promise<void>;
+  #healedAtMs = Number.NEGATIVE_INFINITY;
+  #last = { cause: "", atMs: 0 };
+
+  constructor(deps: ImageSaverDeps) {
+    this.#deps = deps;
+    this.#done = this.#run();
+  }
+
+  async stop(): Promise<void> {
+    this.#stop.abort();
+    await this.#done;
+  }
+
+  async #run(): Promise<void> {
+    const { clock, log, isLeader } = this.#deps;
+    while (!this.#stop.signal.aborted) {
+      try {
+        await sleep(clock, tickMs, this.#stop.signal);
+        if (isLeader()) await this.#step();
+        await this.#heal();
+      } catch (error) {
+        log.debug({ err: errorMessage(error) }, "a step of saving images has failed");
+      }
+    }
+  }
+
+  // A manager that was killed as the leader has left a lock.
+  async #heal(): Promise<void> {
+    const { store, restic, clock } = this.#deps;
+    const access = repositoryAccess(store.view());
+    if (access === undefined || clock.monotonic() - this.#healedAtMs < retryMs) return;
+    this.#healedAtMs = clock.monotonic();
+    await restic.removeOwnLocks(access, { signal: this.#stop.signal });
+  }
+
+  async #step(): Promise<void> {
+    const { store, clock } = this.#deps;
+    const { repository, savedImages } = store.view().cluster() ?? {};
+    const access = repositoryAccess(store.view());
+    if (!repository || !access || !savedImages?.images.length) return;
+    const { images, answeredRequests } = savedImages;
+    const { id, status, requests } = repository;
+    // The repository is listed again whenever it may have changed, which includes each backup of the swarm.
+    const cause = JSON.stringify([
+      id,
+      requests,
+      status?.snapshotId,
+      status?.prunedAt,
+      status?.losses,
+      images.filter((one) => one.readError).length,
+    ]);
+    const mayRetry = clock.monotonic() - this.#last.atMs >= retryMs;
+    const isDue = ({ state, saveError }: SavedImage) =>
+      state === "IMAGE_UNSAVED" && (saveError === "" || mayRetry);
+    if (cause === this.#last.cause && !images.some(isDue)) return;
+    await this.#saveMissing(access, images);
+    if (answeredRequests !== requests)
+      await store.update((tx) => changeSavedImages(tx, { answeredRequests: requests }));
+    this.#last = { cause, atMs: clock.monotonic() };
+  }
+
+  async #saveMissing(access: RepositoryAccess, images: readonly SavedImage[]): Promise<void> {
+    const { restic, store, isLeader } = this.#deps;
+    const mark = (ids: readonly string[], change: Partial<SavedImage>) =>
+      store.update((tx) => markImages(tx, ids, change));
+    let snapshots: Snapshot[];
+    try {
+      snapshots = await restic.snapshots(access, [imageTag], { signal: this.#stop.signal });
+    } catch (error) {
+      const unsaved = images.filter(({ state }) => state === "IMAGE_UNSAVED");
+      return await mark(
+        unsaved.map(({ id }) => id),
+        this.#failed(errorMessage(error)),
+      );
+    }
+    // Users remove the snapshots of the swarm from which this one was restored, so those do not count.
+    const own = snapshots.filter(({ host }) => host === access.host);
+    const ids = [...new Set(images.map(({ id }) => id))];
+    const present = ids.filter((id) => snapshotsOfImage(own, id).length > 0);
+    await mark(present, { state: "IMAGE_SAVED", saveError: "" });
+    for (const id of ids.filter((one) => !present.includes(one))) {
+      if (!isLeader() || !savedImagesOf(store.view()).some((one) => one.id === id)) continue;
+      await mark([id], await this.#save(access, id, snapshotsOfImage(snapshots, id)));
+    }
+  }
+
+  async #save(
+    access: RepositoryAccess,
+    id: string,
+    ofOthers: readonly Snapshot[],
+  ): Promise<Partial<SavedImage>> {
+    const { restic, store, log } = this.#deps;
+    const call = { signal: this.#stop.signal, lockWaitMs };
+    const holders = this.#holdings.find(store.view().all("node"), id).map(({ node }) => node);
+    if (holders.length + ofOthers.length === 0) return { state: "IMAGE_LOST", saveError: "" };
+    const sources = [
+      ...holders
+        .filter(canServe)
+        .sort((a, b) => Number(b.role === "MANAGER") - Number(a.role === "MANAGER"))
+        .slice(0, holdersMax)
+        .map((node) => () => this.#archiveFrom(node, id)),
+      ...ofOthers.map((snapshot) => () => restic.stream(access, snapshot.id, imageFile, call)),
+    ];
+    let reason = `no node that has it is up (${holders.map(hostnameOf).join(", ")})`;
+    for (const content of sources) {
+      try {
+        await restic.backup(
+          access,
+          { source: { file: imageFile, content }, tags: imageTags(id) },
+          call,
+        );
+        log.info({ image: id }, "saved an image in the repository");
+        return { state: "IMAGE_SAVED", saveError: "" };
+      } catch (error) {
+        reason = errorMessage(error);
+      }
+    }
+    return this.#failed(reason);
+  }
+
+  async *#archiveFrom(node: Node, id: string): AsyncGenerator<Uint8Array> {
+    const { identity, clock, log } = this.#deps;
+    const peers = new ChannelPool({ identity, clock, log, serverRole: "worker" });
+    const ended = new AbortController();
+    const signal = anySignal(this.#stop.signal, ended.signal);
+    try {
+      const address = node.description?.images?.address ?? "";
+      yield* packImage(id, await openAtPeer(address, id, { peers, clock, signal }));
+    } catch (cause) {
+      throw new Error(`node ${hostnameOf(node)} did not deliver it: ${errorMessage(cause)}`, {
+        cause,
+      });
+    } finally {
+      ended.abort();
+      peers.stop();
+    }
+  }
+
+  #failed(reason: string): Partial<SavedImage> {
+    this.#stop.signal.throwIfAborted();
+    this.#deps.log.error({ err: reason }, "could not save an image in the repository");
+    return { state: "IMAGE_UNSAVED", saveError: reason.slice(0, errorLengthMax) };
+  }
+}

@@ -1,0 +1,158 @@
+import { createReadStream } from "node:fs";
+import { mkdir, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { anySignal } from "../../base/async/any-signal.ts";
+import { type Clock, sleep } from "../../base/clock.ts";
+import { ClusterError, errorMessage } from "../../base/errors.ts";
+import type { Logger } from "../../base/log.ts";
+import type { Restic } from "../../base/restic/restic.ts";
+import { streamChunkBytes } from "../../base/young-garbage.ts";
+import type { DescribeImageRequest } from "../../gen/skep/DescribeImageRequest.ts";
+import type { ImageOffer } from "../../image/peers/image-offer.ts";
+import { isDigest } from "../../image/reference.ts";
+import { markImages } from "../../manager/images/saved/record-images.ts";
+import { repositoryAccess } from "../../manager/repository/access.ts";
+import { imageFile, imageTags, savedImagesOf } from "../../manager/repository/image-snapshots.ts";
+import { noRepository } from "../../manager/repository/no-repository.ts";
+import { imageKey } from "../../model/images/image-key.ts";
+import { Limiter } from "../../runtime/limiter.ts";
+import type { Store } from "../../store/store.ts";
+import type { OpenImage } from "../../worker/images/image-source.ts";
+import { watchRoom } from "../../worker/volumes/transfer/rsync/room.ts";
+import { unpackImage } from "./image-archive.ts";
+
+export interface RestoredImagesDeps {
+  readonly store: Store;
+  readonly restic: Pick<Restic, "snapshots" | "stream">;
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+interface Entry {
+  offer?: ImageOffer;
+  usedAtMs: number;
+}
+
+/** An image that nobody has read for so long is removed, and one that has failed may be tried again. */
+const idleMs = 30_000;
+/** Further images wait. */
+const readsMax = 2;
+const errorLengthMax = 500;
+
+/** The images that this manager has read from the repository, for nodes that find no other source. */
+export class RestoredImages {
+  readonly #folder: string;
+  readonly #deps: RestoredImagesDeps;
+  readonly #entries = new Map<string, Entry>();
+  readonly #limiter = new Limiter(readsMax);
+  readonly #stop = new AbortController();
+  readonly #emptied: Promise<unknown>;
+  #work: Promise<unknown>;
+
+  constructor(folder: string, deps: RestoredImagesDeps) {
+    this.#folder = folder;
+    this.#deps = deps;
+    this.#emptied = this.#remove(folder);
+    this.#work = this.#emptied;
+  }
+
+  /** Whether the image can be served. If not, it is read. */
+  prepare(id: string): boolean {
+    const entry = this.#entries.get(id) ?? { usedAtMs: 0 };
+    entry.usedAtMs = this.#deps.clock.monotonic();
+    if (!this.#entries.has(id) && isDigest(id)) {
+      this.#entries.set(id, entry);
+      this.#work = Promise.allSettled([this.#work, this.#keep(id, entry)]).then(() => {});
+    }
+    return entry.offer !== undefined;
+  }
+
+  /** The image, if it is ready and is what the reference means. */
+  open({ reference, digest }: DescribeImageRequest): OpenImage | undefined {
+    const { store, clock } = this.#deps;
+    const entry = this.#entries.get(digest);
+    if (entry?.offer === undefined) return undefined;
+    const isMeant =
+      imageKey(reference).digest === digest ||
+      savedImagesOf(store.view()).some((one) => one.reference === reference && one.id === digest);
+    if (!isMeant) return undefined;
+    const folder = join(this.#folder, digest);
+    return {
+      offer: entry.offer,
+      async *read(blob, start) {
+        for await (const chunk of createReadStream(join(folder, blob), {
+          start,
+          highWaterMark: streamChunkBytes,
+        })) {
+          entry.usedAtMs = clock.monotonic();
+          yield chunk;
+        }
+      },
+    };
+  }
+
+  async stop(): Promise<void> {
+    this.#stop.abort();
+    await this.#work;
+  }
+
+  async #keep(id: string, entry: Entry): Promise<void> {
+    const { store, clock, log } = this.#deps;
+    const { signal } = this.#stop;
+    const folder = join(this.#folder, id);
+    const record = (readError: string) => store.update((tx) => markImages(tx, [id], { readError }));
+    try {
+      await this.#emptied;
+      entry.offer = await this.#limiter.run(() => this.#read(id, folder));
+      log.info({ image: id }, "read an image from the repository");
+      await record("");
+      do await sleep(clock, idleMs, signal);
+      while (clock.monotonic() - entry.usedAtMs < idleMs);
+    } catch (error) {
+      if (signal.aborted || entry.offer !== undefined) return;
+      log.error(
+        { image: id, err: errorMessage(error) },
+        "could not read an image from the repository",
+      );
+      await this.#remove(folder);
+      await record(errorMessage(error).slice(0, errorLengthMax));
+      await sleep(clock, idleMs, signal);
+    } finally {
+      await this.#remove(folder);
+      this.#entries.delete(id);
+    }
+  }
+
+  // Whoever has saved it does not matter, because the id proves the content.
+  async #read(id: string, folder: string): Promise<ImageOffer> {
+    const { store, restic, clock } = this.#deps;
+    const access = repositoryAccess(store.view());
+    if (access === undefined) throw noRepository();
+    await mkdir(folder, { recursive: true, mode: 0o700 });
+    const snapshots = await restic.snapshots(access, imageTags(id), { signal: this.#stop.signal });
+    let failure: unknown = new ClusterError("NOT_FOUND", "it has no snapshot");
+    for (const snapshot of snapshots.reverse()) {
+      const ended = new AbortController();
+      const signal = anySignal(this.#stop.signal, ended.signal);
+      watchRoom(folder, clock, signal).catch((error: unknown) => ended.abort(error));
+      try {
+        return await unpackImage(
+          id,
+          restic.stream(access, snapshot.id, imageFile, { signal }),
+          folder,
+        );
+      } catch (error) {
+        failure = error;
+      } finally {
+        ended.abort();
+      }
+    }
+    throw failure;
+  }
+
+  async #remove(folder: string): Promise<void> {
+    await rm(folder, { recursive: true, force: true }).catch((error: unknown) => {
+      this.#deps.log.warn({ err: errorMessage(error) }, "could not remove a restored image");
+    });
+  }
+}
