@@ -4,13 +4,13 @@ import { namedVolumesOf } from "../../model/volumes/task-volumes.ts";
 import { volumeOfUser } from "../../model/volumes/tracking.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { isGuest, ownConsumersOf, ownerOf } from "../volumes/guests.ts";
-import { consumersOf } from "../volumes/volume-tasks.ts";
+import { residentsOf } from "../volumes/volume-group.ts";
 
 /** Pure: the other volumes that tasks mount or write together with this one, or with one of those. They may have no home. */
 export function companionsOf(view: StoreView, first: Volume, use: "mounted" | "written"): Volume[] {
   const found = new Map([[first.id, first]]);
   for (const volume of found.values()) {
-    for (const { next, user, service } of consumersOf(view, volume)) {
+    for (const { next, user, service } of residentsOf(view, volume)) {
       const names = namedVolumesOf(next).flatMap(({ name, isWritable }) =>
         isWritable || use === "mounted" ? name : [],
       );

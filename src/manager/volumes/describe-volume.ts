@@ -15,7 +15,8 @@ import type { StoreView } from "../../store/store-view.ts";
 import { reportOf, waitsForJob } from "./advance-transfer.ts";
 import { sizeOf } from "./obstacles.ts";
 import { mustMove } from "./plan-move.ts";
-import { consumersOf, groupOf } from "./volume-tasks.ts";
+import { groupOf } from "./volume-group.ts";
+import { consumersOf } from "./volume-tasks.ts";
 
 /** The `state` and `note` of a VolumeInfo. */
 export interface Condition {

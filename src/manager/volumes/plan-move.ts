@@ -15,7 +15,8 @@ import {
 } from "./obstacles.ts";
 import { type TransferContext, withTransfer } from "./start-transfer.ts";
 import { isLive } from "./users.ts";
-import { type Consumer, consumersOfAll, names } from "./volume-tasks.ts";
+import { followedBy, groupOf, residentsOfAll } from "./volume-group.ts";
+import { type Consumer, names } from "./volume-tasks.ts";
 
 /** What the leader does about the volumes of one group. */
 export interface GroupPlan {
@@ -49,6 +50,8 @@ export function planMove(
   if (!mustMove(view, group) || !group.every((volume) => isSettled(view, volume))) {
     return blockedBy("");
   }
+  if (followedBy(view, group).some((one) => isLeaving(view, one)))
+    return blockedBy("", nowMs + lookAgainMs);
   const failure = group.find((volume) => volume.failure !== null)?.failure;
   const delayMs = Math.min(retryMs.initial * 2 ** ((failure?.count ?? 1) - 1), retryMs.max);
   const retryAtMs = failure ? timestampMs(failure.at) + delayMs : 0;
@@ -89,6 +92,7 @@ export function mustMove(view: StoreView, group: readonly Volume[]): boolean {
   if (consumers.length === 0) return false;
   return (
     others.length > 0 ||
+    followedBy(view, group).some(({ home }) => home?.nodeId !== nodeId) ||
     node?.spec?.availability === "DRAIN" ||
     consumers.some(({ next }) => !allows(next.spec, node))
   );
@@ -98,6 +102,9 @@ export function mustMove(view: StoreView, group: readonly Volume[]): boolean {
 export function moveObstacle(view: StoreView, group: readonly Volume[], node: Node): string {
   const moving = group.filter(({ home }) => home?.nodeId !== node.id);
   if (moving.length > batchActionsMax) return `at most ${batchActionsMax} volumes move together`;
+  const apart = followedBy(view, group).find(({ home }) => home?.nodeId !== node.id);
+  if (apart !== undefined)
+    return `its task also mounts volume ${apart.id} of another stack, which is on node ${apart.home?.hostname}`;
   return (
     moving.map((volume) => sourceObstacle(view, volume)).find((text) => text !== "") ||
     targetObstacle(view, moving, node) ||
@@ -109,13 +116,19 @@ export function moveObstacle(view: StoreView, group: readonly Volume[], node: No
 
 /** A service that has never had the volumes does not take them from one that has. */
 export function decidingConsumers(view: StoreView, group: readonly Volume[]): Consumer[] {
-  const all = consumersOfAll(view, group).filter(
+  const all = residentsOfAll(view, group).filter(
     ({ service, next }) =>
       group.some(({ name }) => names(next, name)) || view.tasksOfService(service.id).some(isLive),
   );
   const [home] = group.map((volume) => view.get("node", volume.home?.nodeId ?? ""));
   if (!all.some(({ user }) => user.hasUsed)) return all;
   return all.filter(({ user, next }) => user.hasUsed || allows(next.spec, home));
+}
+
+function isLeaving(view: StoreView, volume: Volume): boolean {
+  return (
+    volume.transfer !== null || (volume.obstacle === "" && mustMove(view, groupOf(view, volume)))
+  );
 }
 
 // A home that is unreachable, lost or not yet reported has its own explanation, or soon changes.
@@ -127,7 +140,7 @@ function isSettled(view: StoreView, { name, home }: Volume): boolean {
 
 // The nodes that lack some of the group: first those that have most of its data, last the one that failed it before.
 function byPreference(view: StoreView, group: readonly Volume[]): Node[] {
-  const services = new Set(consumersOfAll(view, group).map(({ service }) => service.id));
+  const services = new Set(residentsOfAll(view, group).map(({ service }) => service.id));
   const targets = new Map<string, string>();
   for (const { transfer } of view.all("volume")) {
     if (transfer !== null) targets.set(transfer.id, transfer.toNodeId);

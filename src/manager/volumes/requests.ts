@@ -10,8 +10,8 @@ import { isHome } from "./list-volumes.ts";
 import { moved, moveObstacle } from "./plan-move.ts";
 import { chooseCopy, copiesOfRef } from "./remove-volumes.ts";
 import { checkIdle, startTransfer, type TransferContext } from "./start-transfer.ts";
+import { groupOf } from "./volume-group.ts";
 import { putVolume } from "./volume-reconciler.ts";
-import { groupOf } from "./volume-tasks.ts";
 
 // What users ask for. Each function throws NOT_FOUND, INVALID_ARGUMENT or FAILED_PRECONDITION before it changes anything.
 

@@ -7,7 +7,7 @@ import { hostnameOf, isDown } from "../../model/volumes/copies.ts";
 import { completeObject } from "../../store/object-codecs.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
 import { lackOf, placementObstacle, targetObstacle } from "./obstacles.ts";
-import { consumersOf } from "./volume-tasks.ts";
+import { residentsOf } from "./volume-group.ts";
 
 /** Time and new ids for a decision. */
 export interface TransferContext {
@@ -77,7 +77,7 @@ export function replacementObstacle(
   return (
     targetObstacle(view, [volume], node) ||
     (kind === "TRANSFER_RESTORE" ? lackOf(node, "restic") : "") ||
-    (stays ? "" : placementObstacle(view, consumersOf(view, volume), node))
+    (stays ? "" : placementObstacle(view, residentsOf(view, volume), node))
   );
 }
 

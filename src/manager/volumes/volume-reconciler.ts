@@ -12,7 +12,8 @@ import { type GroupPlan, planMove } from "./plan-move.ts";
 import { settleVolume } from "./settle-volume.ts";
 import type { TransferContext } from "./start-transfer.ts";
 import { isChanged, planUsers } from "./users.ts";
-import { groupOf, straysOf } from "./volume-tasks.ts";
+import { groupOf } from "./volume-group.ts";
+import { straysOf } from "./volume-tasks.ts";
 
 const everything = "all/";
 

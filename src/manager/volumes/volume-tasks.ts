@@ -58,27 +58,3 @@ export function straysOf(view: StoreView, volume: Volume): Task[] {
 export function names(task: VolumeOwner, name: string): boolean {
   return namedVolumesOf(task).some((one) => one.name === name);
 }
-
-/** The volumes with a home that must be on one node with this one, because tasks mount them together. By id. */
-export function groupOf(view: StoreView, first: Volume): Volume[] {
-  const group = new Map([[first.id, first]]);
-  for (const volume of group.values()) {
-    for (const consumer of consumersOf(view, volume)) {
-      const owners = [consumer.next, ...tasksOf(view, consumer).filter(isLive)];
-      for (const other of owners.flatMap((owner) => volumesOfTask(view, owner))) {
-        if (other.home !== null && !group.has(other.id)) group.set(other.id, other);
-      }
-    }
-  }
-  return [...group.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
-}
-
-/** The consumers of all these volumes, each once. */
-export function consumersOfAll(view: StoreView, volumes: readonly Volume[]): Consumer[] {
-  const found = new Map<string, Consumer>();
-  for (const consumer of volumes.flatMap((volume) => consumersOf(view, volume))) {
-    const key = `${consumer.service.id}/${consumer.next.slot}`;
-    if (found.get(key)?.user.hasUsed !== true) found.set(key, consumer);
-  }
-  return [...found.values()];
-}

@@ -1,0 +1,78 @@
+import assert from "node:assert/strict";
+import { stackLabel } from "../../../../src/model/validate/annotations.ts";
+import { VolumeCluster, withSpec, withVolumes } from "../../../support/volume-cluster.ts";
+
+describe("the place of a volume that another stack mounts", () => {
+  let cluster: VolumeCluster;
+  let home: string;
+  let other: string;
+  const homeOf = (id: string) => cluster.view.get("volume", id)?.home?.nodeId ?? "";
+  const ownerTasks = () => cluster.tasksOf("bank_db").map(({ id }) => id);
+  async function deploy(name: string, volumes: string[], node?: string): Promise<void> {
+    const more = { annotations: { labels: { [stackLabel]: name.slice(0, 4) } } };
+    await cluster.deploy(
+      name,
+      withVolumes({ volumes, more, constraints: node ? [`node.id==${node}`] : [] }),
+    );
+    await cluster.settle(20_000);
+  }
+  async function drain(): Promise<void> {
+    await cluster.changeNode(home, withSpec({ availability: "DRAIN" }));
+    await cluster.settle(30_000);
+    assert.notEqual(homeOf("bank_data"), home);
+  }
+  const assertTogether = () => {
+    const places = [
+      homeOf("blog_data"),
+      ...["bank_db", "blog_web"].map(
+        (name) => cluster.tasksOf(name).find(({ status }) => status?.state === "RUNNING")?.nodeId,
+      ),
+    ];
+    assert.deepEqual(places, Array(3).fill(homeOf("bank_data")));
+  };
+
+  beforeEach(async () => {
+    cluster = new VolumeCluster().start();
+    await deploy("bank_db", ["bank_data"]);
+    home = homeOf("bank_data");
+    other = [...cluster.view.all("node")].find(({ id }) => id !== home)?.id ?? "";
+  });
+  afterEach(() => cluster.stop());
+
+  it("does not follow the guest's constraints", async () => {
+    const tasks = ownerTasks();
+    await deploy("blog_web", ["bank_data"]);
+    await deploy("blog_web", ["bank_data"], other);
+    assert.deepEqual([homeOf("bank_data"), ownerTasks()], [home, tasks]);
+  });
+
+  it("draws the guest's larger volume to it, which cannot leave", async () => {
+    const tasks = ownerTasks();
+    await deploy("blog_web", ["blog_data"], other);
+    await deploy("blog_web", ["blog_data", "bank_data"]);
+    assert.deepEqual([homeOf("bank_data"), ownerTasks()], [home, tasks]);
+    assertTogether();
+    await assert.rejects(
+      cluster.control.moveVolume({ ref: "blog_data", node: other }),
+      /volume bank_data of another stack/,
+    );
+  });
+
+  it("is not held by the guest's constraints", async () => {
+    await deploy("blog_web", ["bank_data"], home);
+    await drain();
+  });
+
+  it("changes in a drain, and the guest follows with its volume", async () => {
+    await deploy("blog_web", ["blog_data", "bank_data"]);
+    await drain();
+    assertTogether();
+  });
+
+  it("changes together with the guest's if each mounts the other's", async () => {
+    await deploy("blog_web", ["blog_data", "bank_data"]);
+    await deploy("bank_db", ["blog_data", "bank_data"]);
+    await drain();
+    assertTogether();
+  });
+});
