@@ -7,6 +7,7 @@ import { ReconcileLoop } from "../store/reconcile-loop.ts";
 import type { Store } from "../store/store.ts";
 import { startAllocator } from "./allocator/allocator-loop.ts";
 import { backupReconciler } from "./backups/backup-reconciler.ts";
+import { verifyReconciler } from "./backups/verify/verify-reconciler.ts";
 import { rotationReconciler } from "./ca/ca-rotation.ts";
 import { AcmeLoop } from "./certificates/acme/acme-loop.ts";
 import { CertificateReconciler } from "./certificates/certificate-reconciler.ts";
@@ -53,6 +54,7 @@ export function startLeaderLoops(deps: LeaderLoopDeps): { stop(): Promise<void> 
   const acme = new AcmeLoop(byHostClock);
   const volumes = new ReconcileLoop(volumeReconciler, deps);
   const backups = new ReconcileLoop(backupReconciler, deps);
+  const verify = new ReconcileLoop(verifyReconciler, deps);
   const features = new ReconcileLoop(featureRecorder, deps);
   const tags = new ReconcileLoop(tagUpgrader(), deps);
   // By then the tasks of a new service have their nodes, which may fetch the image anyway.
@@ -69,6 +71,7 @@ export function startLeaderLoops(deps: LeaderLoopDeps): { stop(): Promise<void> 
   releases.start();
   volumes.start();
   backups.start();
+  verify.start();
   scheduler.start();
   reaper.start();
   versions.start();
@@ -95,6 +98,7 @@ export function startLeaderLoops(deps: LeaderLoopDeps): { stop(): Promise<void> 
         releases.stop(),
         volumes.stop(),
         backups.stop(),
+        verify.stop(),
         scheduler.stop(),
         allocator.stop(),
       ]);

@@ -34,7 +34,7 @@ export interface VolumePartsDeps {
 export function createVolumeParts(deps: VolumePartsDeps): VolumePart[] {
   const { agent, sharing, identity, clock, random } = deps;
   const log = deps.log.child({ module: "volume-transfer" });
-  const { backups, fillFromSnapshot } = openBackups(deps);
+  const { backups, verifications, fillFromSnapshot } = openBackups(deps);
   const transfers = new Transfers({
     agent,
     fillFromSnapshot,
@@ -46,5 +46,5 @@ export function createVolumeParts(deps: VolumePartsDeps): VolumePart[] {
     taskImages: sharing.tasks,
     openPeers: () => new ChannelPool({ identity, clock, log, serverRole: "worker" }),
   });
-  return [transfers, backups];
+  return [transfers, backups, verifications];
 }

@@ -21,6 +21,7 @@ import { repositoryWarnings } from "../../manager/repository/schedule.ts";
 import { checkAccess } from "../../manager/repository/spec.ts";
 import { backupsAmong, seriesTags, type VolumeBackup } from "../../model/backups/backup-series.ts";
 import type {
+  BackupFile,
   RepositoryData,
   RestoreFromRepository,
   SwarmRepository,
@@ -29,6 +30,7 @@ import { catchUp } from "../cluster/backup.ts";
 import type { ClusterMembership } from "../cluster/cluster-membership.ts";
 import { alreadyMemberError } from "../cluster/membership-errors.ts";
 import { adoptAccess } from "./adopt-access.ts";
+import { BackupFiles } from "./backup-files.ts";
 import { type SetDeps, setRepository } from "./set-repository.ts";
 
 export interface NodeRepositoryDeps {
@@ -46,9 +48,11 @@ const backupWaitMs = 15 * 60_000;
 /** Serves the requests about the repository with this node's restic and its manager. */
 export class NodeRepository implements SwarmRepository {
   readonly #deps: NodeRepositoryDeps;
+  readonly #files: BackupFiles;
 
   constructor(deps: NodeRepositoryDeps) {
     this.#deps = deps;
+    this.#files = new BackupFiles(deps.restic);
   }
 
   async get(): Promise<RepositoryData> {
@@ -94,6 +98,12 @@ export class NodeRepository implements SwarmRepository {
     if (access === undefined) throw noRepository();
     const snapshots = await this.#deps.restic.snapshots(access, seriesTags(volumeId), { signal });
     return backupsAmong(snapshots, access);
+  }
+
+  async openBackup(backup: VolumeBackup, path: string, signal: AbortSignal): Promise<BackupFile> {
+    const access = repositoryAccess(this.#deps.manager().store.view());
+    if (access === undefined) throw noRepository();
+    return await this.#files.open(access, backup, path, signal);
   }
 
   async savedSwarms(given: RepositoryAccess, signal: AbortSignal): Promise<ClusterSnapshot[]> {

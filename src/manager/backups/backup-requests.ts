@@ -7,6 +7,7 @@ import type { TransferResponse } from "../../gen/skep/TransferResponse.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import { refusesBackups } from "../../model/backups/backup-labels.ts";
 import { toTimestamp } from "../../model/time.ts";
+import { stackLabel } from "../../model/validate/annotations.ts";
 import { hostnameOf } from "../../model/volumes/copies.ts";
 import { completeObject } from "../../store/object-codecs.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
@@ -70,12 +71,25 @@ export function requestRestore(
   checkIdle(tx, volume);
   const all = [request, ...(request.alone ? [] : restoredWith(tx, volume, request.companions))];
   const diskBytes = all.reduce((sum, one) => sum + one.diskBytes, 0);
-  const node = restoreTarget(tx, volume, diskBytes, wanted);
+  const node = restoreTarget(tx, volume, diskBytes, wanted, request.isFromOther);
   const transferId = context.newId();
   for (const { ref, snapshotId } of all) {
     startTransfer(tx, ref, { kind: "TRANSFER_RESTORE", node, snapshotId }, context, transferId);
+    if (request.stack) labelIfNew(tx, ref, request.stack);
   }
   return { transferId, volumeIds: all.map(({ ref }) => ref) };
+}
+
+// A volume that was removed returns to its stack.
+function labelIfNew(tx: Transaction, id: string, stack: string): void {
+  const volume = tx.get("volume", id);
+  if (volume === undefined || volume.home !== null || stackLabel in volume.labels) return;
+  const own = { [stackLabel]: stack };
+  tx.update("volume", {
+    ...volume,
+    labels: { ...volume.labels, ...own },
+    ownLabels: { ...volume.ownLabels, ...own },
+  });
 }
 
 function restoredWith(
@@ -95,7 +109,8 @@ function restoredWith(
   });
 }
 
-function trackedVolume(view: StoreView, ref: string): Volume {
+/** The record of a volume that can have backups. */
+export function trackedVolume(view: StoreView, ref: string): Volume {
   const volume = view.get("volume", ref);
   const [listed] = ref === "" ? [] : listVolumes(view, ref);
   if (volume !== undefined && listed?.policy !== "cache") return volume;

@@ -2,6 +2,7 @@ import { ClusterError } from "../../base/errors.ts";
 import { formatBytes } from "../../base/size.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
+import { hasFeature } from "../../model/features/features.ts";
 import { hostnameOf, inventoryOf, isDown } from "../../model/volumes/copies.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { replacementObstacle } from "../volumes/start-transfer.ts";
@@ -19,6 +20,7 @@ export function restoreTarget(
   volume: Volume,
   diskBytes: number,
   wanted: Node | undefined,
+  isFromOther = false,
 ): Node {
   const bound =
     wanted ?? [volume, ...companionsOf(view, volume, "mounted")].flatMap(liveNodeOf(view))[0];
@@ -28,6 +30,7 @@ export function restoreTarget(
     const free = inventoryOf(node)?.freeBytes ?? 0;
     const reason =
       replacementObstacle(view, volume, "TRANSFER_RESTORE", node) ||
+      (isFromOther ? tooOld(node) : "") ||
       (free < diskBytes
         ? `node ${hostnameOf(node)} has ${formatBytes(free)} free, but the backup needs ${formatBytes(diskBytes)}`
         : "");
@@ -39,6 +42,12 @@ export function restoreTarget(
     "FAILED_PRECONDITION",
     `volume ${volume.id} cannot be restored: ${reasons.slice(0, reasonsMax).join("; ") || "all nodes are down"}${wayOut}`,
   );
+}
+
+function tooOld(node: Node): string {
+  return hasFeature(node.description, "restores")
+    ? ""
+    : `node ${hostnameOf(node)} must be upgraded to Skep 0.4.0 or later to take another volume's backup`;
 }
 
 function liveNodeOf(view: StoreView): (volume: Volume) => Node[] {

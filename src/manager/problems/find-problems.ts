@@ -9,6 +9,7 @@ import { problemOf, theSwarm } from "./problem.ts";
 import { releaseProblems } from "./release-problems.ts";
 import { serviceProblems } from "./service-problems.ts";
 import { siteProblems } from "./site-problems.ts";
+import { verifyProblems } from "./verify-problems.ts";
 
 /** Further problems are only counted. */
 const problemsMax = 1_000;
@@ -28,6 +29,7 @@ export function* findProblems(view: StoreView, nowMs: number): Generator<readonl
   for (const volume of [...view.all("volume")]) yield volumeBackupProblems(volume, nowMs);
   yield swarmBackupProblems(view, nowMs);
   yield imageProblems(view);
+  yield [...view.all("volume")].flatMap(verifyProblems);
   if (view.cluster()?.webhook?.error) {
     const text = 'the webhook does not take messages: "skep swarm webhook show" says why';
     yield [problemOf(theSwarm, "webhook", text)];

@@ -12,13 +12,14 @@ export function backupOrderFor(
   view: StoreView,
   volume: Volume,
   nodeId: string,
-): Pick<VolumeOrder, "backup" | "repository"> {
+): Pick<VolumeOrder, "backup" | "repository" | "verify"> {
   const { backups, transfer, labels } = volume;
   const run = backups?.run?.nodeId === nodeId ? backups.run : null;
   const restore = transfer?.kind === "TRANSFER_RESTORE" ? transfer : null;
   // An older node would remove backups that are held, so the leader does its part.
   const knowsHolds = hasFeature(view.get("node", nodeId)?.description ?? null, "agreed-time");
-  const needsKeys = run !== null || restore?.toNodeId === nodeId;
+  const verify = backups?.verification?.run?.nodeId === nodeId ? backups.verification.run : null;
+  const needsKeys = run !== null || verify !== null || restore?.toNodeId === nodeId;
   const repository = needsKeys ? repositoryAccess(view) : undefined;
   return {
     backup: run && {
@@ -32,6 +33,7 @@ export function backupOrderFor(
       clockAheadMs: clockAheadMs(view, nodeId),
       ...(run.group && { group: run.group }),
     },
+    ...(verify && { verify }),
     ...(repository && { repository }),
   };
 }
@@ -42,7 +44,7 @@ export function backupOrderFor(
  */
 export function keepRuleOf(view: StoreView, { labels }: Volume): string | undefined {
   const isRead = [...view.all("volume")].some(
-    ({ transfer }) => transfer?.kind === "TRANSFER_RESTORE",
+    ({ transfer, backups }) => transfer?.kind === "TRANSFER_RESTORE" || backups?.verification?.run,
   );
   if (isRead || view.cluster()?.repository?.status?.damage) return undefined;
   return labels[backupLabels.keep] ?? "";

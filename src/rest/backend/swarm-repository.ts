@@ -24,6 +24,13 @@ export interface RestoreFromRepository extends Omit<RestoreSwarmOptions, "key"> 
   readonly snapshot: string;
 }
 
+/** A file of a volume's backup, or a folder as a tar archive. */
+export interface BackupFile {
+  readonly isFolder: boolean;
+  readonly mode: number;
+  readonly content: AsyncIterable<Uint8Array>;
+}
+
 /** The restic repository of the swarm. Calls that run restic may take long, and end when `signal` is aborted. */
 export interface SwarmRepository {
   /** Managers only. Throws FAILED_PRECONDITION if none is set. */
@@ -35,6 +42,8 @@ export interface SwarmRepository {
   backUp(signal: AbortSignal): Promise<RepositoryData>;
   /** Managers only. The complete backups of a volume, or of all for "", oldest first. */
   volumeBackups(volumeId: string, signal: AbortSignal): Promise<readonly VolumeBackup[]>;
+  /** Managers only. Reads one path of a backup that `volumeBackups` has listed. */
+  openBackup(backup: VolumeBackup, path: string, signal: AbortSignal): Promise<BackupFile>;
   /** Works without a swarm. */
   savedSwarms(access: RepositoryAccess, signal: AbortSignal): Promise<readonly SavedSwarm[]>;
   /** Like `restoreSwarm`. The swarm then uses the repository through the given access. */

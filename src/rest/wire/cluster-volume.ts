@@ -21,6 +21,8 @@ export interface ClusterVolumeJson {
   StaleCopies: StaleCopyJson[];
   /** The instant that the last successful backup shows. */
   LastBackup?: string;
+  /** When `volume verify` last succeeded. */
+  LastVerified?: string;
   /** Why the last backup failed. */
   BackupError?: string;
 }

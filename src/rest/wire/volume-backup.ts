@@ -36,6 +36,20 @@ export interface BackupStatusJson {
   Error: string;
   /** When the schedule or a retry starts the next one. */
   Next?: string;
+  Verification?: {
+    /** The ID of the one that has not ended. */
+    Running?: string;
+    /** The one that ended last. `Examples` are some of the paths that have changed since the backup. */
+    Last?: {
+      ID: string;
+      Error: string;
+      SameFiles: number;
+      ChangedPaths: number;
+      Examples: string[];
+    };
+    /** When the last successful one ended. */
+    VerifiedAt?: string;
+  };
 }
 
 /** The response of POST /swarm/volumes/{name}/restore. */
@@ -43,4 +57,19 @@ export interface RestoreStartedJson {
   TransferID: string;
   Volumes: string[];
   Backup: VolumeBackupJson;
+}
+
+/** The response of POST /swarm/volumes/{name}/verify. */
+export interface VerifyStartedJson {
+  ID: string;
+  Backup: VolumeBackupJson;
+}
+
+/** The header of the response of POST /swarm/volumes/{name}/fetch that has a FetchedJson. */
+export const fetchedHeader = "Skep-Fetched";
+
+/** The backup, and what the body is. A folder comes as a tar archive whose names begin with "_data/" and its path. */
+export interface FetchedJson extends Pick<VolumeBackupJson, "ID" | "Time"> {
+  Folder: boolean;
+  Mode: number;
 }

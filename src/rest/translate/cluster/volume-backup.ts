@@ -1,5 +1,6 @@
 import { defined } from "../../../base/defined.ts";
 import type { GetBackupStatusResponse } from "../../../gen/skep/GetBackupStatusResponse.ts";
+import type { Verification } from "../../../gen/skep/Verification.ts";
 import type { VolumeBackup } from "../../../model/backups/backup-series.ts";
 import type { BackupStatusJson, VolumeBackupJson } from "../../wire/volume-backup.ts";
 import { millisJson, timestampJson } from "../fields/time.ts";
@@ -47,7 +48,28 @@ export function backupStatusJson(status: GetBackupStatusResponse): BackupStatusJ
             Warning: result.warning,
           }
         : undefined,
+      Verification: backups?.verification ? verificationJson(backups.verification) : undefined,
       Next: nextAt ? timestampJson(nextAt) : undefined,
     }),
   };
+}
+
+function verificationJson({
+  run,
+  last,
+  verifiedAt,
+}: Verification): BackupStatusJson["Verification"] {
+  return defined({
+    Running: run?.id,
+    Last: last
+      ? {
+          ID: last.id,
+          Error: last.failure,
+          SameFiles: last.sameFiles,
+          ChangedPaths: last.changedPaths,
+          Examples: [...last.examples],
+        }
+      : undefined,
+    VerifiedAt: verifiedAt ? timestampJson(verifiedAt) : undefined,
+  });
 }

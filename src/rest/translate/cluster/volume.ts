@@ -40,6 +40,9 @@ export function clusterVolumeJson(volume: VolumeInfo): ClusterVolumeJson {
         ? { TransferID: failure.transferId, Reason: failure.reason, At: timestampJson(failure.at) }
         : undefined,
       LastBackup: backups?.lastAt ? timestampJson(backups.lastAt) : undefined,
+      LastVerified: backups?.verification?.verifiedAt
+        ? timestampJson(backups.verification.verifiedAt)
+        : undefined,
       BackupError: backups?.error || undefined,
     }),
   };

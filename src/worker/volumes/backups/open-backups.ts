@@ -7,6 +7,7 @@ import { Restic } from "../../../base/restic/restic.ts";
 import type { ContainerRuntime } from "../../../runtime/container-runtime.ts";
 import type { VolumeAgent } from "../orders/volume-agent.ts";
 import type { FillFromSnapshot } from "../transfer/fill-from-snapshot.ts";
+import { Verifications } from "../verify/verifications.ts";
 import { restoreSnapshot } from "./restore-snapshot.ts";
 import { VolumeBackups } from "./volume-backups.ts";
 
@@ -21,7 +22,7 @@ export interface OpenBackupsDeps {
   readonly log: Logger;
 }
 
-/** Creates the part that makes backups, and the function with which transfers restore them. */
+/** Creates the parts that make and verify backups, and the function with which transfers restore them. */
 export function openBackups({
   stateDir,
   agent,
@@ -32,6 +33,7 @@ export function openBackups({
   log,
 }: OpenBackupsDeps): {
   backups: VolumeBackups;
+  verifications: Verifications;
   fillFromSnapshot: FillFromSnapshot;
 } {
   const restic = new Restic({ folder: join(stateDir, "restic") }, { clock, random, proxies });
@@ -44,5 +46,16 @@ export function openBackups({
     reportNow: () => agent.reportNow(),
     log: log.child({ module: "volume-backups" }),
   });
-  return { backups, fillFromSnapshot: (request) => restoreSnapshot(request, { restic, clock }) };
+  const verifications = new Verifications({
+    restic,
+    clock,
+    log,
+    copies: agent.copies,
+    reportNow: () => agent.reportNow(),
+  });
+  return {
+    backups,
+    verifications,
+    fillFromSnapshot: (request) => restoreSnapshot(request, { restic, clock }),
+  };
 }

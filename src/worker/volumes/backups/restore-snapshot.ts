@@ -11,6 +11,7 @@ import {
   chooseBackup,
   dataEntry,
   seriesTags,
+  type VolumeBackup,
 } from "../../../model/backups/backup-series.ts";
 import { diskUsage } from "../copies/copy-sizes.ts";
 import type { SnapshotRequest } from "../transfer/fill-from-snapshot.ts";
@@ -30,11 +31,12 @@ done`;
 export async function restoreSnapshot(
   request: SnapshotRequest,
   { restic, clock }: { readonly restic: Restic; readonly clock: Clock },
-): Promise<void> {
+): Promise<VolumeBackup> {
   const { order, snapshotId, folder, workFolder, signal } = request;
   const access = order.repository;
   if (!access) throw new ClusterError("FAILED_PRECONDITION", "the repository is no longer set");
-  const snapshots = await restic.snapshots(access, seriesTags(order.id), { signal });
+  // It may be the backup of another volume.
+  const snapshots = await restic.snapshots(access, seriesTags(""), { signal });
   const backup = chooseBackup(order.id, backupsAmong(snapshots, access), { id: snapshotId });
   const writesZeros = !(await restic.restoresHoles(access, { signal }));
   const needed = writesZeros ? Math.max(backup.sizeBytes, backup.diskBytes) : backup.diskBytes;
@@ -55,6 +57,7 @@ export async function restoreSnapshot(
   const restored = join(workFolder, dataEntry);
   if (hasHoles) await digHoles(restored);
   await rename(restored, folder);
+  return backup;
 }
 
 // restic 0.14 reports no progress.

@@ -2,6 +2,7 @@ import { EventEmitter, once } from "node:events";
 import { statfs } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
 import { type Clock, sleep } from "../../../base/clock.ts";
+import { defined } from "../../../base/defined.ts";
 import { errorMessage } from "../../../base/errors.ts";
 import type { Logger } from "../../../base/log.ts";
 import type { VolumeCopy } from "../../../gen/skep/VolumeCopy.ts";
@@ -172,6 +173,7 @@ export class VolumeAgent {
       missingPrograms: [...new Set(reports.flatMap((report) => report.missingPrograms ?? []))],
       transfers: reports.flatMap((report) => report.transfers ?? []),
       backups: reports.flatMap((report) => report.backups ?? []),
+      ...defined({ verified: reports.find(({ verified }) => verified)?.verified }),
     };
     if (!isDeepStrictEqual(inventory, this.#inventory)) {
       this.#inventory = structuredClone(inventory); // A part may change its reports in place.

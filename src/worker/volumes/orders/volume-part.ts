@@ -3,7 +3,7 @@ import type { VolumeOrder } from "../../../gen/skep/VolumeOrder.ts";
 
 /** What a part adds to the inventory. The lists of all parts are joined. */
 export type PartReport = Partial<
-  Pick<VolumeInventory, "address" | "missingPrograms" | "transfers" | "backups">
+  Pick<VolumeInventory, "address" | "missingPrograms" | "transfers" | "backups" | "verified">
 >;
 
 /** Carries out one kind of orders, such as those for transfers. It lives while the node is in a swarm. */

@@ -13,4 +13,4 @@ export interface SnapshotRequest {
 }
 
 /** Fills a folder from a backup, and need not sync it. The message of its error is shown to the user. */
-export type FillFromSnapshot = (request: SnapshotRequest) => Promise<void>;
+export type FillFromSnapshot = (request: SnapshotRequest) => Promise<unknown>;
