@@ -23,6 +23,10 @@ test: deps-test compile
 test-full: deps-test-full compile
 	@node scripts/run-tests.mjs test-full
 
+## Runs `make test` and a third of `make test-full`, which the latest commits choose.
+test-ci: deps-test-full compile
+	@node scripts/run-tests.mjs ci
+
 ## Runs the linter.
 lint: deps-npm
 	@npm run --silent generate

@@ -1,6 +1,6 @@
 // Runs tests in separate processes, as test/support/test-plan.ts plans them. At the end it prints the time of each
 // phase, the failed and flaky tests, and the number of all tests.
-// Usage: run-tests.mjs [test|test-full|quick|SUITE …]; without arguments it runs everything.
+// Usage: run-tests.mjs [test|test-full|ci|quick|SUITE …]; without arguments it runs everything.
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { readdirSync, readFileSync, statSync } from "node:fs";
@@ -10,9 +10,12 @@ import { stripVTControlCharacters } from "node:util";
 import { provideNewDocker } from "../dist/test/support/docker-on-path.js";
 import * as plan from "../dist/test/support/test-plan.js";
 import { concludeRuns, hasFailed } from "../dist/test/support/test-runs.js";
+import { ciFiles } from "./ci-files.mjs";
 
 const built = "dist/test";
 const measureMs = 1_500;
+/** After this time CI starts no further file of real daemons that only chance has chosen. */
+const drawnUntilS = 25 * 60;
 // Linux shares processor time between sessions first, so the session needs a low priority as well (sched(7)).
 const atLowestPriority = [
   ...["setsid", "setpriv", "--pdeathsig", "KILL", "sh", "-c"],
@@ -23,7 +26,9 @@ const atLowestPriority = [
 process.env.SKEP_TEST_EXTRA_CA_CERTS = process.env.NODE_EXTRA_CA_CERTS ?? "";
 delete process.env.NODE_EXTRA_CA_CERTS;
 
-const files = plan.chooseFiles(testFiles(), wantedNames());
+const ci = wantedNames().includes("ci") ? ciFiles(testFiles()) : undefined;
+const leftOut = [...(ci?.leftOut ?? [])];
+const files = plan.chooseFiles(testFiles(), ci ? [] : wantedNames()).filter(({ path }) => !leftOut.includes(path));
 const has = (name) => files.some(({ path }) => plan.suiteOf(path).name === name);
 const usesClients = files.some(({ path }) => /^(integration|app)\//.test(path) && plan.targetOf(path) === "test-full");
 if (usesClients) await provideNewDocker();
@@ -34,6 +39,7 @@ const times = [];
 const warnings = missingPrograms();
 
 for (const warning of warnings) console.log(warning);
+if (ci) console.log(`Of test-full, these run in any case: ${namesOf(ci.needed)}\nAnd by chance: ${namesOf(ci.drawn)}`);
 const inBackground = [];
 for (const phase of plan.phases) {
   inBackground.push(runInBackground(plan.backgroundOf(phase)));
@@ -49,6 +55,7 @@ if (toRepeat.length > 0) {
 }
 
 const { total, failures, flaky } = concludeRuns(runs, repeated);
+if (ci) console.log(`\n=== ${leftOut.length} files left out, which make test-full runs ===\n${namesOf(leftOut)}`);
 console.log(`\n=== times ===\n${[...times, `in all: ${Math.round(process.uptime())} s`].join("\n")}`);
 if (warnings.length + flaky.length > 0) console.log(`\n${[...warnings, ...flaky].join("\n")}`);
 if (failures.length > 0) console.log(`\n=== failed ===\n${failures.join("\n")}`);
@@ -57,11 +64,15 @@ process.exitCode = total.failed === 0 ? 0 : 1; // process.exit would lose what a
 
 function wantedNames() {
   const wanted = process.argv.slice(2);
-  const known = [...plan.targets, "quick", ...plan.suites.map(({ name }) => name)];
+  const known = [...plan.targets, "ci", "quick", ...plan.suites.map(({ name }) => name)];
   const unknown = wanted.filter((name) => !known.includes(name));
   if (unknown.length === 0) return wanted;
   console.error(`there is no test suite ${unknown.join(", ")}; choose from ${known.join(", ")}`);
   process.exit(2);
+}
+
+function namesOf(paths) {
+  return paths.map((path) => path.replace(".test.js", "")).sort().join(", ");
 }
 
 function testFiles() {
@@ -124,6 +135,10 @@ async function measureSpareShare() {
 }
 
 async function runJob({ suite, paths }, options) {
+  if (suite.name === "integration" && ci?.drawn.includes(paths[0]) && process.uptime() > drawnUntilS) {
+    leftOut.push(...paths);
+    return;
+  }
   const own = paths.map((path) => join(built, path));
   const title = own.length === 1 ? own[0] : `${suite.name}, ${own.length} files`;
   const run = await runShown(title, own, options);

@@ -98,6 +98,8 @@ export const slowFiles = [
   "recovery",
   "rolling-update",
   "released",
+  "upgrade-releases",
+  "upgrade-connections",
   "failover",
   "consensus-disk",
   "consensus-clock",
