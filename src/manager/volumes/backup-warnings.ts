@@ -1,14 +1,39 @@
 import type { Service } from "../../gen/skep/Service.ts";
 import { backupLabels, hasBackupSchedule } from "../../model/backups/backup-labels.ts";
+import { stackLabel } from "../../model/validate/annotations.ts";
 import { namedVolumesOf, ownerOfSlot } from "../../model/volumes/task-volumes.ts";
 import { ownLabelsOf, trackedVolumesOf } from "../../model/volumes/tracking.ts";
+import { policyLabel } from "../../model/volumes/volume-policy.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { noRepositoryText } from "../repository/no-repository.ts";
+import { isGuest, ownConsumersOf, withGuestSchedule } from "./guests.ts";
+import { volumeFor } from "./users.ts";
 
-/** Pure: a warning for each volume of a service whose schedule would lead to no backup. */
-export function backupWarnings(view: StoreView, service: Pick<Service, "id" | "spec">): string[] {
+type Planned = Pick<Service, "id" | "spec">;
+
+/** Pure: a warning for each volume of a service whose labels would not have their effect. */
+export function backupWarnings(view: StoreView, service: Planned): string[] {
+  const waiting = view.cluster()?.repository
+    ? []
+    : schedulesOf(view, service).filter(({ isKept }) => isKept);
+  return [
+    ...idleSchedulesOf(view, service),
+    ...waiting.map(({ start }) => `${start} ${noRepositoryText}`),
+    ...guestWarnings(view, service),
+  ];
+}
+
+/** Pure: a sentence for each volume of a service that has a schedule, and no valid copy to back up. */
+export function idleSchedulesOf(view: StoreView, service: Planned): string[] {
+  return schedulesOf(view, service).flatMap(({ start, isKept }) =>
+    isKept
+      ? []
+      : `${start} is not backed up: only named local volumes whose tasks share one node, or with a name for each slot, are; change that, or set the label to "off"`,
+  );
+}
+
+function schedulesOf(view: StoreView, service: Planned): { start: string; isKept: boolean }[] {
   const task = ownerOfSlot(service, 1);
-  const tracked = new Set(trackedVolumesOf(view, service, task).map(({ name }) => name));
   const mounts = task.spec?.container?.mounts ?? [];
   return mounts.flatMap((mount) => {
     const spec = task.spec?.container && {
@@ -16,12 +41,34 @@ export function backupWarnings(view: StoreView, service: Pick<Service, "id" | "s
       container: { ...task.spec.container, mounts: [mount] },
     };
     const [named] = namedVolumesOf({ ...task, spec: spec ?? null });
-    const labels = { ...(named && ownLabelsOf(view, named.name)), ...mount.volume?.labels };
-    if (!hasBackupSchedule(labels)) return [];
-    const start = `volume ${mount.source || `at ${mount.target}`} has the label ${backupLabels.schedule}, but`;
-    if (!tracked.has(named?.name ?? "")) {
-      return `${start} is not backed up: only named local volumes of a service with one replica, or with a name for each slot, are`;
-    }
-    return view.cluster()?.repository ? [] : `${start} ${noRepositoryText}`;
+    const own = named ? ownLabelsOf(view, named.name) : {};
+    // A stack's volume keeps the labels of its first mount on its node, also when the file no longer has them.
+    if (!hasBackupSchedule({ ...(stackLabel in own ? {} : own), ...mount.volume?.labels }))
+      return [];
+    return {
+      start: `volume ${mount.source || `at ${mount.target}`} has the label ${backupLabels.schedule}, but`,
+      isKept:
+        trackedVolumesOf(view, service, task).some(({ name }) => name === named?.name) ||
+        (named?.isWritable === false &&
+          view.volumesNamed(named.name).some(({ labels }) => hasBackupSchedule(labels))),
+    };
+  });
+}
+
+function guestWarnings(view: StoreView, service: Planned): string[] {
+  return namedVolumesOf(ownerOfSlot(service, 1)).flatMap(({ name, labels }) => {
+    const keys = [policyLabel, ...Object.values(backupLabels)].filter((key) => key in labels);
+    const volume = keys.length > 0 ? volumeFor(view, service, name) : undefined;
+    if (volume === undefined || !isGuest(view, volume, service)) return [];
+    const isOrphan = ownConsumersOf(view, volume).length === 0;
+    if (isOrphan && (stackLabel in labels || !(stackLabel in volume.labels))) return [];
+    const valid = withGuestSchedule(volume.labels, labels);
+    const ignored = keys.filter((key) => valid[key] !== labels[key]);
+    const wayOut = isOrphan
+      ? 'take it over with "name" in place of "external"'
+      : "label it in the owner's file";
+    return ignored.length === 0
+      ? []
+      : `volume ${name} has another owner, so this mount cannot set ${ignored.join(", ")}: ${wayOut}`;
   });
 }

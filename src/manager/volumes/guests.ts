@@ -34,10 +34,7 @@ export function ownConsumersOf(view: StoreView, volume: Volume): Consumer[] {
   return consumersOf(view, volume).filter(({ service }) => !isGuest(view, volume, service));
 }
 
-/**
- * Pure: the labels of a volume. While its owner does not mount it, it keeps the last ones, so that its backups go on.
- * A guest's mount can only give a schedule to a volume whose owner says nothing of backups, and then none expires.
- */
+/** Pure: the labels of a volume. While its owner does not mount it, it keeps the last ones, so that its backups go on. */
 export function labelsOf(view: StoreView, volume: Volume): Labels {
   const mounted = ownConsumersOf(view, volume)
     .flatMap(({ next }) => namedVolumesOf(next))
@@ -46,16 +43,19 @@ export function labelsOf(view: StoreView, volume: Volume): Labels {
     mounted.length === 0
       ? [volume.labels]
       : [volume.ownLabels, ...mounted.map(({ labels }) => labels)];
-  const entries = all.flatMap((one) => Object.entries(one));
-  const isOfBackups = ([key]: [string, string]) => key.startsWith(backupLabels.schedule);
-  if (entries.some(isOfBackups)) return Object.fromEntries(entries);
-  const offered = consumersOf(view, volume)
+  return consumersOf(view, volume)
     .map((one) => mountLabels(one, volume))
-    .find(hasBackupSchedule);
-  const added = Object.entries(offered ?? {})
-    .filter(isOfBackups)
-    .filter(([key]) => key !== backupLabels.keep);
-  return Object.fromEntries([...entries, ...added]);
+    .reduce(withGuestSchedule, Object.fromEntries(all.flatMap((one) => Object.entries(one))));
+}
+
+/** Pure: a guest's mount can only give a schedule to a volume whose owner says nothing of backups. Then none expires. */
+export function withGuestSchedule(own: Labels, mount: Labels): Labels {
+  const isOfBackups = (key: string) => key.startsWith(backupLabels.schedule);
+  if (Object.keys(own).some(isOfBackups) || !hasBackupSchedule(mount)) return own;
+  const added = Object.entries(mount).filter(
+    ([key]) => isOfBackups(key) && key !== backupLabels.keep,
+  );
+  return { ...own, ...Object.fromEntries(added) };
 }
 
 function mountLabels({ next }: Consumer, { name }: Volume): Labels {
