@@ -52,5 +52,6 @@ export const composeKeys = table({
     { ...common, ...each("file environment content template_driver", applied()) },
     "map",
   ),
+  "x-skep-backup": applied("backups for all volumes of the file"),
   models: refused("run the model's server as a service"),
 });

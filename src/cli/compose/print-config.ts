@@ -1,5 +1,6 @@
 import { Document, Scalar, visit } from "yaml";
 import { defined } from "../../base/defined.ts";
+import { backupKey } from "./schema/decode-backup.ts";
 import type { StackModel, StackService } from "./stack-model.ts";
 
 /** The newest version number of Docker's compose files, for tools that require one. */
@@ -36,7 +37,7 @@ export function configOf(model: StackModel): Record<string, unknown> {
   };
   return {
     version: model.version === undefined || model.version === "3" ? newestVersion : model.version,
-    ...defined({ name: model.name }),
+    ...defined({ name: model.name, [backupKey]: model.backup }),
     services: Object.fromEntries(
       model.services.map((service) => [service.name, fieldsOf(service)]),
     ),

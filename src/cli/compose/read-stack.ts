@@ -48,7 +48,7 @@ export function readStack(
   if (problems.errors.length === 0) checkProject(project, problems, tree.location, purpose);
   checkObjects(project, tree, problems);
   const model: StackModel = {
-    ...defined({ version: project.version, name: project.name }),
+    ...defined({ version: project.version, name: project.name, backup: project.backup }),
     ...(up && { isUp: true, up }),
     ...((up || files.mountsPaths) && { paths: readProjectPaths(tree, folder, sources, problems) }),
     services: inDeployOrder(project).map((service) => ({

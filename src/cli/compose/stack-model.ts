@@ -1,4 +1,5 @@
 import type { ProjectPaths } from "../folders/project-paths.ts";
+import type { BackupFields } from "./schema/decode-backup.ts";
 import type { NetworkFields, StackVolumeFields } from "./schema/decode-objects.ts";
 import type { BuildFields, ServiceFields } from "./schema/decode-service.ts";
 import type { Dependency } from "./schema/dependencies.ts";
@@ -58,6 +59,7 @@ export interface StackModel {
   readonly up?: UpFacts;
   /** Set where the paths of the project get a meaning in the cluster. */
   readonly paths?: ProjectPaths;
+  readonly backup?: BackupFields;
   readonly services: readonly StackService[];
   readonly networks: Readonly<Record<string, NetworkFields>>;
   readonly volumes: Readonly<Record<string, StackVolumeFields>>;

@@ -18,6 +18,7 @@ import {
   record,
   text,
 } from "./decode.ts";
+import { backup, backupKey } from "./decode-backup.ts";
 
 const common = { name: nonEmptyText, external: flag, labels: mapOf(anyText, "") };
 
@@ -85,6 +86,7 @@ export const top = record(
     volumes: section,
     secrets: section,
     configs: section,
+    [backupKey]: backup,
   },
   composeKeys,
 );

@@ -2,6 +2,7 @@ import { defined } from "../../../base/defined.ts";
 import { child, type MapTree, withChild } from "../files/tree.ts";
 import type { Problems, SourceLocation } from "../problems.ts";
 import { anything, type Decode } from "./decode.ts";
+import { type BackupFields, backupKey } from "./decode-backup.ts";
 import {
   type ConfigFields,
   config,
@@ -28,6 +29,7 @@ export interface ProjectService {
 export interface Project {
   readonly version?: string;
   readonly name?: string;
+  readonly backup?: BackupFields;
   readonly services: readonly ProjectService[];
   readonly networks: Readonly<Record<string, NetworkFields>>;
   readonly volumes: Readonly<Record<string, StackVolumeFields>>;
@@ -39,12 +41,12 @@ export interface Project {
 
 /** Pure: decodes the merged tree. Invalid values are reported and omitted. */
 export function decodeProject(tree: MapTree, problems: Problems, isBuilt = false): Project {
-  const { version, name } = top(tree, "", problems) ?? {};
+  const { version, name, [backupKey]: backup } = top(tree, "", problems) ?? {};
   const locations = new Map<string, SourceLocation>();
   const read = <T extends object>(section: string, decode: Decode<T>): Record<string, T> =>
     objects(tree, section, decode, problems, locations);
   return {
-    ...defined({ version, name }),
+    ...defined({ version, name, backup }),
     services: decodeServices(tree, problems, isBuilt),
     networks: read("networks", network),
     volumes: read("volumes", volume),

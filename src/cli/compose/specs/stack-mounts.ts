@@ -6,6 +6,7 @@ import { objectName, stackLabels } from "../names.ts";
 import type { VolumeFields } from "../schema/decode-service.ts";
 import { readTmpfsItem } from "../schema/tmpfs-item.ts";
 import type { StackModel } from "../stack-model.ts";
+import { withBackupLabels } from "./stack-backups.ts";
 
 /** Pure: converts a volume of a service to the API's mount. Named volumes get the stack's prefix and label. */
 export function mountOf(stack: string, volume: VolumeFields, model: StackModel): MountJson {
@@ -48,7 +49,8 @@ function setVolumeSource(
     const definition = model.volumes[source] ?? {};
     mount.Source = objectName(stack, source, definition);
     if (definition.external !== true) {
-      options.Labels = stackLabels(stack, { ...definition.labels, ...volume?.labels });
+      const labels = { ...definition.labels, ...volume?.labels };
+      options.Labels = stackLabels(stack, withBackupLabels(labels, definition, model.backup));
       if (definition.driver !== undefined || definition.driver_opts !== undefined) {
         options.DriverConfig = defined({
           Name: definition.driver,

@@ -1,0 +1,20 @@
+import { anyText, type Decode, type Decoded, decoder, record } from "./decode.ts";
+
+/** The top-level key that turns on backups for all volumes of the file. */
+export const backupKey = "x-skep-backup";
+
+const settings = record({
+  schedule: anyText,
+  keep: anyText,
+  timezone: anyText,
+  "max-pause": anyText,
+});
+
+export type BackupFields = Decoded<typeof settings>;
+
+/** Decodes a schedule, or a map of settings. The cluster checks the values, as it does those of labels. */
+export const backup: Decode<BackupFields> = decoder(
+  "a schedule, or a map with schedule, keep, timezone and max-pause",
+  (tree, path, problems) =>
+    tree.kind === "scalar" ? { schedule: tree.text } : settings(tree, path, problems),
+);
