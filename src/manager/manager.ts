@@ -135,6 +135,8 @@ export class Manager {
   /** Runs a command in a task on any node. */
   async exec(command: TaskCommand): Promise<RemoteProcess> {
     if (command.oneOff) requireFeature(this.store.view(), "one-off-tasks", "the command");
+    if (command.forwardPort || command.volumeFiles)
+      requireFeature(this.store.view(), "relays", "the command");
     return await execInTask(command, this.leaderAddress(), this.#deps.channels);
   }
 

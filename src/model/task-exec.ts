@@ -1,6 +1,11 @@
 import { ClusterError } from "../base/errors.ts";
 import type { Task } from "../gen/skep/Task.ts";
 
+/** Whether the action of a `VolumeFilesRequest` changes the volume. */
+export function isWriting(action: string): boolean {
+  return action !== "stat" && action !== "read";
+}
+
 /** Throws FAILED_PRECONDITION unless managers may run a command in the task's container. */
 export function checkTakesCommands({ id, serviceId, status }: Task): void {
   if (serviceId === "") {

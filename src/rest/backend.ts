@@ -1,6 +1,7 @@
 import type { ClusterSpec } from "../gen/skep/ClusterSpec.ts";
 import type { DiskOrder } from "../gen/skep/DiskOrder.ts";
 import type { DiskReport } from "../gen/skep/DiskReport.ts";
+import type { ExecCommandInput } from "../gen/skep/ExecCommand.ts";
 import type { LogMessage } from "../gen/skep/LogMessage.ts";
 import type { NodeAvailability } from "../gen/skep/NodeAvailability.ts";
 import type { PortConfig } from "../gen/skep/PortConfig.ts";
@@ -142,6 +143,8 @@ export interface LocalNode {
   execInTask(taskId: string, options: ExecOptions): Promise<StdioSession>;
   /** Admits a one-off task with the spec that `service` has now, and returns the function that runs it. Managers only. */
   prepareRun(service: Service, request: RunRequest): Promise<StartRun>;
+  /** Returns the function that connects to a task's port, or to the files of a volume. Managers only. */
+  prepareRelay(request: Pick<ExecCommandInput, "taskId" | "forwardPort" | "volumeFiles">): StartRun;
   /** Merged log lines of the requested tasks from all nodes. It ends after the last line unless `follow` is set. */
   serviceLogs(request: ServiceLogsRequest, signal: AbortSignal): AsyncIterable<LogMessage>;
 }

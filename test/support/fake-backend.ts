@@ -113,6 +113,7 @@ export class FakeBackend implements Backend {
       volumes: new FakeVolumes(),
       networks: new FakeNetworkBackend(),
       events: (sinceMs, signal) => this.#events(sinceMs, signal),
+      prepareRelay: () => () => Promise.reject(new Error("this node relays nothing")),
       prepareRun: async () => () => Promise.reject(new Error("this node runs no tasks")),
       execInTask: (taskId, options) => this.node.containers.exec(taskId, options),
       serviceLogs: (request, signal) => this.#serviceLogs(request.serviceIds, signal),

@@ -132,6 +132,14 @@ export class FakeCluster implements ClusterApi {
     }
     return {};
   };
+  readonly setServiceStopped: ClusterApi["setServiceStopped"] = async ({
+    ref,
+    stopped = false,
+  }) => {
+    const service = find("service", this.services, ref);
+    this.services.set(service.id, { ...service, stopped });
+    return {};
+  };
   readonly setUpdatePaused: ClusterApi["setUpdatePaused"] = async ({ ref, paused = false }) => {
     const service = find("service", this.services, ref);
     this.services.set(service.id, {

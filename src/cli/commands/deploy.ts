@@ -41,7 +41,8 @@ export function addDeployCommand(program: Command, open: OpenSession): void {
   ).action((flags: DeployFlags) => deploy(open(), flags));
 }
 
-async function deploy(session: Session, flags: DeployFlags): Promise<void> {
+/** Runs `skep deploy`. */
+export async function deploy(session: Session, flags: DeployFlags): Promise<void> {
   const Timeout = timeoutOf(flags);
   const when = parseChoice("--resolve-image", flags.resolveImage, resolveChoices);
   const project = await openProject({

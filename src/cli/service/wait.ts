@@ -38,6 +38,7 @@ export async function waitForService(
   const pause = pacedPause(session.interrupted, pollMs);
   for (;;) {
     const { service, state } = await patiently(session, () => observe(session, serviceId));
+    if (service.Stopped) return session.print(`Service ${service.Spec.Name} is stopped`);
     if (isScheduled(service.Spec.Labels ?? {}) && options.force !== true) return;
     if (!options.quiet) progress.show(linesOf(state, session.terminal));
     if (state.failure !== undefined) throw await taskFailure(session, state.failure);

@@ -187,6 +187,8 @@ function makeLocalNode(deps: BackendDeps): Omit<LocalNode, "carryOutDiskOrder"> 
       const oneOff = { serviceId, specVersion: specVersion?.index ?? 0, slot, entrypoint };
       return (stdin, signal) => managerOf(swarm).exec({ ...command, oneOff, stdin, signal });
     },
+    prepareRelay: (request) => (stdin, signal) =>
+      managerOf(swarm).exec({ ...request, stdin, signal }),
     serviceLogs: (request, signal) => serviceLogs(swarm, request, signal),
   };
 }

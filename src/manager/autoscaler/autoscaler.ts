@@ -67,7 +67,8 @@ export class Autoscaler {
 
   #decide(view: StoreView, id: string, nowMs: number): Decision {
     const service = view.get("service", id);
-    const tracked = service?.pendingDelete === false ? this.#track(service) : undefined;
+    const tracked =
+      service?.pendingDelete === false && !service.stopped ? this.#track(service) : undefined;
     if (service === undefined || tracked === undefined) {
       this.#forget(id);
       return { changes: [] };

@@ -17,6 +17,7 @@ import { routeMethods } from "./routes.ts";
 import { configMethods, secretMethods } from "./secrets-and-configs.ts";
 import { withServiceNotes } from "./service-notes.ts";
 import { serviceMethods } from "./services.ts";
+import { stopServiceMethods } from "./stop-service.ts";
 import { taskMethods } from "./tasks.ts";
 import { volumeMethods } from "./volumes.ts";
 
@@ -26,6 +27,7 @@ export function createControl(deps: ControlDeps): ControlMethods {
     ...nodeMethods(deps),
     ...withServiceNotes(serviceMethods(deps), deps),
     ...pauseUpdateMethods(deps),
+    ...stopServiceMethods(deps),
     ...taskMethods(deps),
     ...networkMethods(deps),
     ...networkCheckMethods(deps),

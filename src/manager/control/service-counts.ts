@@ -15,7 +15,7 @@ export function countTasks(view: StoreView, service: Service): ServiceCounts {
   const completed = tasks.filter((task) => task.status?.state === "COMPLETE");
   return {
     serviceId: service.id,
-    desiredTasks: desiredCount(service, tasks),
+    desiredTasks: service.stopped ? 0 : desiredCount(service, tasks),
     runningTasks: running.length,
     completedTasks: isJob(service) ? completed.length : 0,
   };

@@ -6,10 +6,9 @@ import type { Random } from "../../base/random.ts";
 import type { ExecCommand } from "../../gen/skep/ExecCommand.ts";
 import type { ExecInput, ExecInputInput } from "../../gen/skep/ExecInput.ts";
 import type { ExecOutput } from "../../gen/skep/ExecOutput.ts";
-import { checkTakesCommands } from "../../model/task-exec.ts";
 import type { MessageSink } from "../../rpc/call.ts";
 import type { Store } from "../../store/store.ts";
-import { resolve } from "../common/resolve.ts";
+import { targetOf } from "./exec-target.ts";
 
 /** How long a node may take to fetch a command. */
 const takeTimeoutMs = 15_000;
@@ -54,18 +53,16 @@ export class ExecRelay {
 
   /** Offers the command to the task's node, and resolves when it has exited or `signal` is aborted. */
   async run(
-    command: ExecCommand,
+    request: ExecCommand,
     toCaller: MessageSink<ExecOutput>,
     signal: AbortSignal,
   ): Promise<void> {
     const { store, clock, random } = this.#deps;
-    const task = resolve(store.view(), "task", command.taskId);
-    if (!command.oneOff) checkTakesCommands(task);
+    const { nodeId, command } = targetOf(store.view(), request);
     if (this.#commands.size >= commandsMax) {
       const text = `${commandsMax} commands run in tasks already; end one of them first`;
       throw new ClusterError("RESOURCE_EXHAUSTED", text);
     }
-    const { nodeId } = task;
     const nodeName = store.view().get("node", nodeId)?.description?.hostname ?? nodeId;
     const relayed: Relayed = { command, nodeId, nodeName, toCaller, ended: new AbortController() };
     const id = newId(random);

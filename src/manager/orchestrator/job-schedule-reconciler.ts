@@ -26,6 +26,7 @@ export function nextScheduleStep(
   const dueMs = nextRunMs(schedule, scheduledUntilMs(service));
   if (dueMs === undefined) return { kind: "wait", untilMs: undefined };
   if (dueMs > nowMs) return { kind: "wait", untilMs: Math.min(dueMs, nowMs + longestWaitMs) };
+  if (service.stopped) return { kind: "skip" };
   if (!isRunning(service, tasks) || schedule.overlap === "replace") return { kind: "run" };
   // A queued run starts when the previous tasks have ended, which causes an event.
   return schedule.overlap === "skip" ? { kind: "skip" } : { kind: "wait", untilMs: undefined };

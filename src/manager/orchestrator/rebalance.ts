@@ -28,7 +28,7 @@ const nodesMax = 16;
 
 /** Whether the service should be rebalanced, once or always. */
 export function wantsRebalancing(service: Service): boolean {
-  if (service.pendingDelete || !isReplicated(service)) return false;
+  if (service.pendingDelete || service.stopped || !isReplicated(service)) return false;
   return service.rebalancing || service.spec?.annotations?.labels[rebalanceLabel] === "auto";
 }
 

@@ -9,6 +9,7 @@ import { reconcileReplicated } from "./modes/replicated.ts";
 import { reconcileReplicatedJob } from "./modes/replicated-job.ts";
 import type { DecisionContext } from "./new-task.ts";
 import { removeServiceStep, removeTasks } from "./removal.ts";
+import { shouldRun, stopTask } from "./task-facts.ts";
 
 /**
  * Plans the next actions for a service from all of its tasks. Only this function creates tasks and sets desired states,
@@ -22,6 +23,12 @@ export function reconcileService(
 ): Action[] {
   if (service === undefined) return removeTasks(tasks);
   if (service.pendingDelete) return removeServiceStep(service, tasks, nodes);
+  // The tasks stay in their slots, which so remember their nodes and what a job has completed.
+  if (service.stopped) {
+    const isDone = (task: Task) =>
+      task.desiredState === "COMPLETE" && task.status?.state === "COMPLETE";
+    return [...tasks].filter((task) => shouldRun(task) && !isDone(task)).map(stopTask);
+  }
   switch (serviceModeOf(service.spec)) {
     case "replicated":
       return reconcileReplicated(service, tasks, nodes, context);

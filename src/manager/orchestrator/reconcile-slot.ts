@@ -12,12 +12,13 @@ import { isUpdating, planUpdate } from "./updates/update.ts";
 
 /**
  * Whether a change of a task can only affect its own slot. That is true for replicated services that are not being
- * updated or removed, unless a drain may keep one of their tasks for the sake of the others.
+ * updated, stopped or removed, unless a drain may keep one of their tasks for the sake of the others.
  */
 export function isDecidedBySlot(service: Service): boolean {
   return (
     serviceModeOf(service.spec) === "replicated" &&
     !service.pendingDelete &&
+    !service.stopped &&
     !isUpdating(service) &&
     !keepsLastTask(service)
   );

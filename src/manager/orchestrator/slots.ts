@@ -1,11 +1,14 @@
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { scheduleOf } from "../../model/job-schedule.ts";
-import { isGlobal, isGlobalJob } from "../../model/service-mode.ts";
+import { isGlobal, isGlobalJob, isJob } from "../../model/service-mode.ts";
+import { timestampMs } from "../../model/time.ts";
 import type { SlotKey } from "./new-task.ts";
 import { mayRestart } from "./restart-policy.ts";
 import {
   byAge,
+  createdAtMs,
+  endedByItself,
   hasEnded,
   isOnLostNode,
   type NodeLookup,
@@ -129,6 +132,17 @@ function describeSlot(
       newest !== undefined &&
       // A newer spec always gets a new task. But a scheduled job waits for its next run.
       (specVersionOf(newest) === specVersionOf(service) || scheduleOf(service) !== undefined) &&
-      !mayRestart(newest, tasks),
+      !getsSuccessor(service, newest, tasks),
   };
+}
+
+// A stop is no failure: whatever the restart policy says, a start brings back all that has not done its work.
+function getsSuccessor(service: Service, newest: Task, tasks: readonly Task[]): boolean {
+  if (!service.stopped && !service.startedAt) return mayRestart(newest, tasks);
+  const sinceStart = tasks.filter(
+    (task) => createdAtMs(task) >= timestampMs(service.startedAt ?? null),
+  );
+  if (!service.stopped && sinceStart.includes(newest)) return mayRestart(newest, sinceStart);
+  const isOver = isJob(service) ? endedByItself(newest) : observedState(newest) === "COMPLETE";
+  return !isOver || mayRestart(newest, tasks);
 }

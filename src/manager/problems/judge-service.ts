@@ -33,6 +33,7 @@ export interface ServiceVerdict {
 
 /** Pure: the state of a service in one word, and what is wrong with its tasks. */
 export function judgeService(view: StoreView, service: Service, nowMs: number): ServiceVerdict {
+  if (service.stopped) return { state: "stopped" };
   if (isPlainlyRunning(view, service)) return { state: "running" };
   if (wasTakenBack(view, service)) return { state: "stopped" };
   const slots = wantedSlots(view, service);

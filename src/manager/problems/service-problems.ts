@@ -12,7 +12,7 @@ import { problemOf, serviceSubject, undoneMs } from "./problem.ts";
 
 /** Pure: at most one problem of the service's tasks, and one of its update. */
 export function serviceProblems(view: StoreView, service: Service, nowMs: number): Problem[] {
-  if (service.pendingDelete) return [];
+  if (service.pendingDelete || service.stopped) return [];
   const subject = serviceSubject(service);
   const named = `${isJob(service) ? "job" : "service"} ${subject.name}`;
   const { fault } = judgeService(view, service, nowMs);

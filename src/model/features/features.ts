@@ -117,6 +117,8 @@ const rows = {
     since: "0.3.0",
     task: (spec) => Boolean(spec?.oneOff),
   },
+  relays: { title: "service forward and volume cp", since: "0.4.0" },
+  "stopped-services": { title: "stack stop", since: "0.4.0" },
   submounts: {
     title: "bind-recursive=writable and readonly",
     since: "0.3.0",

@@ -10,7 +10,9 @@ export interface Subject {
 
 /** Other parameters, such as the arguments of a build, may hold secrets. */
 const shownParameters = [
-  ..."call name names fromImage repo tag t platform container path signal force v".split(" "),
+  ..."call name names fromImage repo tag t platform container path port action signal force v".split(
+    " ",
+  ),
   ..."rollback to stack node copy at empty alone stale all dryRun".split(" "),
   ..."rotateWorkerToken rotateManagerToken rotateManagerUnlockKey".split(" "),
 ];

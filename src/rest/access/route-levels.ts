@@ -63,6 +63,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
         ...["/auth", "/build", "/secrets/{id}/update", "/configs/{id}/update"],
         ...stackObjects.map((list) => `${list}/create`),
         ...below("/services", "dry-run {id}/update {id}/rebalance {id}/pause {id}/resume"),
+        ...below("/services/{id}", "stop start"),
         "/services/privileges/dry-run",
         ...below("/stacks/{name}", "files files/dry-run"),
         ...["/secrets/{id}/versions", "/configs/{id}/versions"],
@@ -92,6 +93,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
       PUT: ["/containers/{id}/archive"],
       POST: [
         ...["/nodes/{id}/update", "/tasks/{id}/exec", "/commit"],
+        ...["/tasks/{id}/forward", "/swarm/volumes/{name}/files"],
         ...["/build/prune", "/grpc", "/session"],
         ...below("/swarm", "init join leave update unlock backup restore repository"),
         ...below("/swarm", "acme acme/retry site-ca/rotate"),

@@ -13,6 +13,7 @@ type ControlMethod =
   | "UpdateService"
   | "RemoveService"
   | "SetUpdatePaused"
+  | "SetServiceStopped"
   | "GetTask"
   | "ListTasks"
   | "GetNetwork"

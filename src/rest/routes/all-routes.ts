@@ -17,6 +17,7 @@ import { networkRoutes } from "./networks/networks.ts";
 import { nodeRoutes } from "./nodes.ts";
 import { privilegeRoutes } from "./privileges.ts";
 import { problemRoutes } from "./problems.ts";
+import { relayRoutes } from "./relays.ts";
 import { releaseRoutes } from "./releases.ts";
 import { secretAndConfigRoutes } from "./secrets-and-configs.ts";
 import { serviceRunRoutes } from "./service-run.ts";
@@ -51,6 +52,7 @@ export const allRoutes: readonly Route[] = [
   ...stackLogRoutes,
   ...dryRunRoutes,
   ...serviceRunRoutes,
+  ...relayRoutes,
   ...privilegeRoutes,
   ...taskRoutes,
   ...metricsRoutes,

@@ -1,6 +1,7 @@
 import { must } from "../../base/assert.ts";
 import { errorMessage } from "../../base/errors.ts";
 import { newContainerId } from "../../base/ids.ts";
+import type { StartRun } from "../backend/runs.ts";
 import { readJson } from "../http/body.ts";
 import { clusterGet, HttpError, notFound } from "../http/http-error.ts";
 import { created, empty, ok, type Reply, type UpgradeReply } from "../http/reply.ts";
@@ -39,8 +40,13 @@ async function create(request: RestRequest, context: RestContext): Promise<Reply
     tty: object.flag("Tty"),
     consoleSize: readConsoleSize(object) ?? null,
   });
+  return addRun(context, start, object.flag("AttachStdin"));
+}
+
+/** Records a run that only this user can start, and replies with its ID. */
+export function addRun(context: RestContext, start: StartRun, attachStdin: boolean): Reply {
   const Id = newContainerId(context.random);
-  context.runs.add(Id, { owner: ownerOf(context), attachStdin: object.flag("AttachStdin"), start });
+  context.runs.add(Id, { owner: ownerOf(context), attachStdin, start });
   return created({ Id });
 }
 

@@ -39,6 +39,8 @@ export const serviceRoutes: readonly Route[] = [
   { method: "POST", pattern: "/services/{id}/rebalance", handler: rebalance, cluster: true },
   { method: "POST", pattern: "/services/{id}/pause", handler: setPaused(true), cluster: true },
   { method: "POST", pattern: "/services/{id}/resume", handler: setPaused(false), cluster: true },
+  { method: "POST", pattern: "/services/{id}/stop", handler: setStopped(true), cluster: true },
+  { method: "POST", pattern: "/services/{id}/start", handler: setStopped(false), cluster: true },
   { method: "GET", pattern: "/services/{id}/logs", handler: logs, cluster: true },
 ];
 
@@ -158,6 +160,15 @@ function setPaused(paused: boolean): Route["handler"] {
   return async (request, { backend }) => {
     const ref = param(request, "id");
     await clusterGet("service", ref, backend.cluster.setUpdatePaused({ ref, paused }));
+    return empty(200);
+  };
+}
+
+// Not part of Docker's API.
+function setStopped(stopped: boolean): Route["handler"] {
+  return async (request, { backend }) => {
+    const ref = param(request, "id");
+    await clusterGet("service", ref, backend.cluster.setServiceStopped({ ref, stopped }));
     return empty(200);
   };
 }

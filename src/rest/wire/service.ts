@@ -209,6 +209,8 @@ export interface ServiceJson extends ObjectJson {
   UpdateStatus?: UpdateStatusJson;
   /** Not part of Docker's API: the tasks are being spread over the nodes again. */
   Rebalancing?: boolean;
+  /** Not part of Docker's API: `skep stack stop` has stopped the service. */
+  Stopped?: boolean;
   /** Not part of Docker's API: set while the service has an autoscaling policy. */
   Autoscale?: AutoscaleJson;
   ServiceStatus?: { RunningTasks: number; DesiredTasks: number; CompletedTasks: number };

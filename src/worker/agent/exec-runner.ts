@@ -8,13 +8,18 @@ import { containerIdOf } from "../../model/task-name.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import type { ExecSession } from "../../runtime/exec/exec.ts";
+import { forwardPort } from "../relay/forward-port.ts";
+import { pipedSession } from "../relay/piped-session.ts";
+import { serveVolumeFiles } from "../relay/volume-files.ts";
+import type { Volumes } from "../volumes/volumes.ts";
 
 /** Keeps each message below the size that managers accept from workers. */
 const chunkBytesMax = 32 * 1024;
 
 export interface ExecRunnerDeps {
   readonly channels: Pick<ChannelPool, "serverStream" | "upload">;
-  readonly runtime: Pick<ContainerRuntime, "exec" | "spec">;
+  readonly runtime: Pick<ContainerRuntime, "exec" | "spec" | "info">;
+  readonly volumes: Volumes;
   readonly log: Logger;
 }
 
@@ -67,7 +72,7 @@ export class ExecRunner {
       signal,
     });
     const send: Send = (output) => upload.write({ ...output, execId });
-    const session = await this.#start(command).catch((error: unknown) =>
+    const session = await this.#start(command, execId).catch((error: unknown) =>
       send({ error: errorMessage(error) }),
     );
     try {
@@ -83,10 +88,22 @@ export class ExecRunner {
   }
 
   // The container's id is derived from the task's, so no request can reach a standalone container.
-  async #start(command: ExecCommand): Promise<ExecSession> {
-    const { taskId, workingDir, consoleSize, ...spec } = command;
-    this.#deps.log.info({ taskId }, "a manager runs a command in a task");
-    const [{ runtime }, id] = [this.#deps, containerIdOf(taskId)];
+  async #start(command: ExecCommand, execId: string): Promise<ExecSession> {
+    const { taskId, workingDir, consoleSize, forwardPort: port, volumeFiles, ...spec } = command;
+    const [{ runtime, volumes, log }, id] = [this.#deps, containerIdOf(taskId)];
+    if (volumeFiles) {
+      const { volume, action } = volumeFiles;
+      log.info({ volume, action }, "a manager accesses the files of a volume");
+      return pipedSession((pipes) =>
+        serveVolumeFiles(volumes, containerIdOf(execId), volumeFiles, pipes),
+      );
+    }
+    if (port) {
+      log.info({ taskId, port }, "a manager connects to a port of a task");
+      const { pid } = runtime.info(id);
+      return pipedSession((pipes) => forwardPort(pid, port, pipes));
+    }
+    log.info({ taskId }, "a manager runs a command in a task");
     return await runtime.exec(id, {
       ...spec,
       // Only the node knows the entrypoint and the command of the image.

@@ -1,5 +1,6 @@
+import { randomUUID } from "node:crypto";
 import { closeSync, fstatSync, type Stats } from "node:fs";
-import { lchown, link, lstat, mkdir, rm, symlink } from "node:fs/promises";
+import { lchown, link, lstat, mkdir, rename, rm, stat, symlink } from "node:fs/promises";
 import { posix } from "node:path";
 import type { Readable } from "node:stream";
 import { ClusterError, errnoCode } from "../../base/errors.ts";
@@ -21,6 +22,10 @@ export interface WriteArchiveOptions {
   readonly noOverwriteDirNonDir: boolean;
   /** Replaces the owners in the archive. */
   readonly owner?: Owner | undefined;
+  /** Whether an entry gets the owner of what it replaces, or else of its folder. Existing folders keep their modes. */
+  readonly inheritsOwners?: boolean;
+  /** Whether a file replaces another only when it is complete. That is impossible where the file is a mount point. */
+  readonly isAtomic?: boolean;
 }
 
 /**
@@ -32,8 +37,9 @@ export interface WriteArchiveOptions {
 export async function writeArchive(
   { root, path, isReadOnly, users }: RootedPath,
   source: Readable,
-  { noOverwriteDirNonDir, owner }: WriteArchiveOptions,
+  options: WriteArchiveOptions,
 ): Promise<void> {
+  const { owner, inheritsOwners } = options;
   if (isReadOnly) {
     throw new ClusterError("PERMISSION_DENIED", "container rootfs is marked read-only");
   }
@@ -43,12 +49,17 @@ export async function writeArchive(
       const name = posix.resolve("/", header.name).slice(1);
       if (name === "") continue;
       const parent = posix.join(path, posix.dirname(name));
-      await makeFolders(root, path, posix.dirname(name), users && hostOwner(users));
+      await makeFolders(
+        root,
+        path,
+        posix.dirname(name),
+        inheritsOwners ? "parent" : users && hostOwner(users),
+      );
       Object.assign(header, owner);
       if (users !== undefined) Object.assign(header, hostOwner(users, header));
       await withFolder(root, parent, async (folder) => {
         const target = `${folder}/${posix.basename(name)}`;
-        await writeEntry(root, path, target, header, content, noOverwriteDirNonDir);
+        await writeEntry(root, path, target, header, content, options);
       });
     }
   } catch (error) {
@@ -66,7 +77,7 @@ async function writeEntry(
   target: string,
   header: TarHeader,
   content: AsyncIterable<Uint8Array>,
-  noOverwriteDirNonDir: boolean,
+  { noOverwriteDirNonDir, inheritsOwners, isAtomic }: WriteArchiveOptions,
 ): Promise<void> {
   const before = await statOrAbsent(target);
   const isFolder = header.type === "directory";
@@ -76,6 +87,21 @@ async function writeEntry(
       "INVALID_ARGUMENT",
       `cannot overwrite ${kind(before.isDirectory())} with ${kind(isFolder)}: ${header.name}`,
     );
+  }
+  if (inheritsOwners) {
+    if (isFolder && before?.isDirectory()) return;
+    const { uid, gid } = before ?? (await stat(posix.dirname(target)));
+    Object.assign(header, { uid, gid });
+  }
+  if (isAtomic && header.type === "file") {
+    const next = `${posix.dirname(target)}/.skep-${randomUUID()}`;
+    try {
+      await writeFileEntry(next, header, content);
+      return await rename(next, target);
+    } catch (error) {
+      await rm(next, { force: true });
+      throw error;
+    }
   }
   if (before !== undefined && !(before.isDirectory() && isFolder)) {
     await rm(target, { recursive: true, force: true });
@@ -114,7 +140,7 @@ async function makeFolders(
   root: string,
   base: string,
   relative: string,
-  owner: Owner | undefined,
+  owner: Owner | "parent" | undefined,
 ): Promise<void> {
   if (relative === ".") return;
   const parent = posix.dirname(relative);
@@ -128,7 +154,8 @@ async function makeFolders(
   await withFolder(root, posix.join(base, parent), async (folder) => {
     const made = `${folder}/${posix.basename(relative)}`;
     await mkdir(made, { mode: 0o755 });
-    if (owner !== undefined) await lchown(made, owner.uid, owner.gid);
+    const ids = owner === "parent" ? await stat(folder) : owner;
+    if (ids !== undefined) await lchown(made, ids.uid, ids.gid);
   });
 }
 

@@ -30,10 +30,7 @@ export async function awaitListening(
   const startMs = clock.monotonic();
   let remarked = "";
   for (;;) {
-    const tables = ["tcp", "tcp6"].map((name) =>
-      readFile(`/proc/${pid}/net/${name}`, "utf8").catch(() => ""),
-    );
-    const lack = missingListener((await Promise.all(tables)).join(""), ports);
+    const lack = missingListener(await readSocketTables(pid), ports);
     if (lack === undefined) return;
     const waitedMs = clock.monotonic() - startMs;
     if (waitedMs > limitMs) {
@@ -48,6 +45,25 @@ export async function awaitListening(
     }
     await sleep(clock, waitedMs > remarkMs ? 5 * pollMs : pollMs, signal);
   }
+}
+
+/** The TCP sockets in the network namespace of a process; none if it has ended. */
+export async function readSocketTables(pid: number): Promise<string> {
+  const tables = ["tcp", "tcp6"].map((name) =>
+    readFile(`/proc/${pid}/net/${name}`, "utf8").catch(() => ""),
+  );
+  return (await Promise.all(tables)).join("");
+}
+
+/** Pure: the addresses at which a port may be reached from inside its namespace. */
+export function listeningAddresses(tables: string, port: number): string[] {
+  return [...tables.matchAll(listeningSocket)].flatMap(([, address = "", hexPort = ""]) => {
+    if (Number.parseInt(hexPort, 16) !== port) return [];
+    // A socket on "::" usually takes IPv4 too, and the namespace may have no IPv6.
+    if (/^0+$/.test(address)) return address.length === 8 ? "127.0.0.1" : ["127.0.0.1", "::1"];
+    const bytes = Buffer.from(address.replace(/^0{16}FFFF0000/, ""), "hex").swap32();
+    return bytes.length === 4 ? bytes.join(".") : bytes.toString("hex").replace(/.{4}\B/g, "$&:");
+  });
 }
 
 /** Pure: says which of the ports the proxy could not connect to; undefined if there is none. */

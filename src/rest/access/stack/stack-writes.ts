@@ -40,6 +40,8 @@ export function stackWrites(cluster: ClusterApi, deployer: Deployer): Partial<Cl
     },
     removeService: async ({ ref }) => cluster.removeService({ ref: (await service(ref)).id }),
     rebalanceService: async ({ ref }) => cluster.rebalanceService({ ref: (await service(ref)).id }),
+    setServiceStopped: async (request) =>
+      cluster.setServiceStopped({ ...request, ref: (await service(request.ref)).id }),
     setUpdatePaused: async (request) =>
       cluster.setUpdatePaused({ ...request, ref: (await service(request.ref)).id }),
     async createNetwork(request) {

@@ -44,6 +44,8 @@ export function serveStdio(options: StdioOptions): UpgradeReply {
     serve: async (pipe, signal) => {
       const stdin = options.stdin ? new PassThrough() : undefined;
       const detached = connectInput(pipe, stdin, options.detachKeys);
+      // Unread input would hide that the client has closed the connection.
+      stdin?.on("close", () => pipe.resume());
       const session = await openOrSendError(options, pipe, stdin, signal);
       if (session === undefined) return;
       const onGone = () => session.close();

@@ -36,6 +36,7 @@ export function serviceJson(service: Service, options: ServiceJsonOptions = {}):
     ...omitUndefined({
       UpdateStatus: updateStatusJson(service.updateStatus),
       Rebalancing: service.rebalancing ? true : undefined,
+      Stopped: service.stopped ? true : undefined,
       Autoscale: autoscaleJson(service),
       ServiceStatus:
         counts === undefined

@@ -1,0 +1,42 @@
+import { ClusterError } from "../../base/errors.ts";
+import type { Service } from "../../gen/skep/Service.ts";
+import { requireFeature } from "../../model/features/availability.ts";
+import { isUnderWay, releasesOf, stackOfSpec } from "../../model/releases.ts";
+import { withStopped } from "../../model/stopped-service.ts";
+import type { Transaction } from "../../store/store-view.ts";
+import { resolve } from "../common/resolve.ts";
+import type { ControlDeps, ControlMethods } from "./methods.ts";
+
+const feature = "stopped-services";
+
+/** The control method of `stack stop` and `stack start`. */
+export function stopServiceMethods({
+  store,
+  clock,
+}: ControlDeps): Pick<ControlMethods, "setServiceStopped"> {
+  return {
+    async setServiceStopped({ ref, stopped }) {
+      await store.update((tx) => {
+        const service = resolve(tx, "service", ref);
+        const changed = withStopped(service, stopped, clock.now());
+        if (changed === service) return;
+        admit(tx, service);
+        tx.update("service", changed);
+      });
+      return {};
+    },
+  };
+}
+
+function admit(tx: Transaction, { spec }: Service): void {
+  const [newest] = releasesOf(tx, stackOfSpec(spec));
+  if (newest !== undefined && isUnderWay(newest)) {
+    const message = `release ${newest.number} of stack ${newest.stack} is being deployed; try again when it has ended, or undo it with \`skep rollback ${newest.stack}\``;
+    throw new ClusterError("FAILED_PRECONDITION", message);
+  }
+  requireFeature(tx, feature, `service ${spec?.annotations?.name}`);
+  // No spec shows this feature to the recorder, and an older leader would start the tasks again.
+  const cluster = tx.cluster();
+  if (cluster !== undefined && !cluster.features.includes(feature))
+    tx.update("cluster", { ...cluster, features: [...cluster.features, feature] });
+}

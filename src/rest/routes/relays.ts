@@ -1,0 +1,38 @@
+import { requireOfNodes } from "../../model/features/availability.ts";
+import { checkTakesCommands, isWriting } from "../../model/task-exec.ts";
+import { badRequest } from "../http/http-error.ts";
+import { queryInteger } from "../http/query.ts";
+import type { Reply } from "../http/reply.ts";
+import { param, type RestContext, type RestRequest, type Route } from "../http/request.ts";
+import { addRun } from "./service-run.ts";
+import { getTask } from "./tasks.ts";
+
+const pathLengthMax = 4096;
+
+/** For `service forward` and `volume cp`, which are not part of Docker's API. Each prepares a run below /runs. */
+export const relayRoutes: readonly Route[] = [
+  { method: "POST", pattern: "/tasks/{id}/forward", handler: forward, cluster: true },
+  { method: "POST", pattern: "/swarm/volumes/{name}/files", handler: files, cluster: true },
+];
+
+async function forward(request: RestRequest, context: RestContext): Promise<Reply> {
+  const forwardPort = queryInteger(request.query, "port", 0);
+  if (forwardPort < 1 || forwardPort > 65_535) throw badRequest("port must be from 1 to 65535");
+  const task = await getTask(context, param(request, "id"));
+  checkTakesCommands(task);
+  // The leader checks that too, but a client should learn it before it listens.
+  const { node } = await context.backend.cluster.getNode({ ref: task.nodeId });
+  requireOfNodes(node ? [node] : [], "relays", `task ${task.id}`);
+  return addRun(context, context.backend.node.prepareRelay({ taskId: task.id, forwardPort }), true);
+}
+
+async function files(request: RestRequest, context: RestContext): Promise<Reply> {
+  const text = (key: string) => request.query.get(key) ?? "";
+  const [action, path] = [text("action"), text("path")];
+  if (!["stat", "read", "write", "unpack"].includes(action))
+    throw badRequest("action must be stat, read, write or unpack");
+  if (!path.startsWith("/") || path.includes("\0") || path.length > pathLengthMax)
+    throw badRequest(`path must begin with / and have at most ${pathLengthMax} characters`);
+  const volumeFiles = { volume: param(request, "name"), node: text("node"), action, path };
+  return addRun(context, context.backend.node.prepareRelay({ volumeFiles }), isWriting(action));
+}
