@@ -1,12 +1,13 @@
 import { newId } from "../../base/ids.ts";
 import { requireFeature } from "../../model/features/availability.ts";
 import { backupStatus, requestBackup, requestRestore } from "../backups/backup-requests.ts";
+import { requestVerify } from "../backups/verify/verification.ts";
 import { resolve } from "../common/resolve.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 
 export type BackupMethods = Pick<
   ControlMethods,
-  "backUpVolume" | "getBackupStatus" | "restoreVolume"
+  "backUpVolume" | "getBackupStatus" | "restoreVolume" | "verifyVolume"
 >;
 
 /** Control methods for the backups of volumes. They only use the store; nodes do the work. */
@@ -23,6 +24,13 @@ export function backupMethods({ store, readBarrier, clock, random }: ControlDeps
     async getBackupStatus({ ref }) {
       await readBarrier();
       return backupStatus(store.view(), ref);
+    },
+    async verifyVolume(request) {
+      await readBarrier();
+      return await store.update((tx) => {
+        requireFeature(tx, "restores", `volume ${request.ref}`);
+        return { id: requestVerify(tx, request, nextId()) };
+      });
     },
     async restoreVolume(request) {
       await readBarrier();
