@@ -1,3 +1,4 @@
+import { homeStateOf } from "../../model/volumes/home-state.ts";
 import type { BackupReport } from "../../gen/skep/BackupReport.ts";
 import type { BackupRun } from "../../gen/skep/BackupRun.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
@@ -79,6 +80,9 @@ function follow(
   if (isDown(node) || !inventoryOf(node)) return failed(ended, `node ${host} went down`, nowMs);
   if (!view.cluster()?.repository) return failed(ended, noRepositoryText, nowMs);
   const { transfer, home } = volume;
+  if (home !== null && homeStateOf(view, volume.name, home).kind === "outdated") {
+    return failed(ended, `node ${host} has come back with older data`, nowMs);
+  }
   const needsVolume = !report || ["BACKUP_QUEUED", "BACKUP_COPYING"].includes(report.phase);
   if (!needsVolume || (transfer?.stage !== "STAGE_FINAL" && home?.copyId === run.copyId)) {
     return undefined;
