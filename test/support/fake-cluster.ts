@@ -203,6 +203,7 @@ export class FakeCluster implements ClusterApi {
   readonly useVolume: ClusterApi["useVolume"] = noVolume;
   readonly backUpVolume: ClusterApi["backUpVolume"] = noVolume;
   readonly getBackupStatus: ClusterApi["getBackupStatus"] = noVolume;
+  readonly verifyVolume: ClusterApi["verifyVolume"] = noVolume;
   readonly restoreVolume: ClusterApi["restoreVolume"] = noVolume;
   readonly removeVolume: ClusterApi["removeVolume"] = noVolume;
   readonly pruneVolumes: ClusterApi["pruneVolumes"] = async () => ({ copies: [] });

@@ -61,6 +61,7 @@ type ControlMethod =
   | "RemoveVolume"
   | "BackUpVolume"
   | "GetBackupStatus"
+  | "VerifyVolume"
   | "RestoreVolume"
   | "PruneVolumes"
   | "RebalanceService";
