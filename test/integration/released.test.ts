@@ -1,12 +1,26 @@
 import assert from "node:assert/strict";
-import { copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  writeFileSync,
+} from "node:fs";
+import { basename, dirname, join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { runCommand } from "../../src/base/command.ts";
 import { addressOf } from "../../src/base/ip.ts";
+import {
+  checkSite,
+  releasedRepository,
+  repositoryPassword,
+  untilNotes,
+} from "../support/released-site.ts";
 import { failed, nodesOf, serviceOf, skep } from "../support/test-cluster.ts";
 import { TestDaemon } from "../support/test-daemon.ts";
 import { createHosts, type TestHost, type TestNetwork } from "../support/test-hosts.ts";
+import { buildTestImage } from "../support/test-image.ts";
 import { releasedFolder } from "../support/testdata.ts";
 import { until } from "../support/until.ts";
 
@@ -18,13 +32,24 @@ const firstVersions = ["9b044b9", "5997d44"];
 
 for (const version of readdirSync(releasedFolder)) {
   describe(`the state of version ${version}`, function () {
-    this.timeout(120_000);
+    this.timeout(300_000);
     const folder = join(releasedFolder, version);
     const isFirst = firstVersions.includes(version);
+    const repository = join(folder, "repository.tar.xz");
+    const hasSite = existsSync(repository);
+    /** Gives a daemon its own view of the folder in which the state expects the repository. */
+    let prefix: string[] = [];
     let network: TestNetwork;
 
     beforeEach(async () => {
       network = await createHosts(2);
+      if (!hasSite) return;
+      const parent = join(must(network.hosts[0], "a host").stateDir, "backups");
+      const copy = join(parent, basename(releasedRepository));
+      mkdirSync(copy, { recursive: true });
+      await runCommand("tar", ["-C", copy, "-xJf", repository]);
+      const script = `mount --bind "$0" ${dirname(releasedRepository)} && exec "$@"`;
+      prefix = ["unshare", "--mount", "--propagation=slave", "sh", "-c", script, parent];
     });
 
     afterEach(async () => {
@@ -37,7 +62,7 @@ for (const version of readdirSync(releasedFolder)) {
         const nodes = await nodesOf(must(manager, "the manager")).catch(() => []);
         return nodes.filter(({ Status }) => Status.State === "ready").length === 2;
       });
-      await checkCluster(must(manager, "the manager"), isFirst);
+      await checkCluster(must(manager, "the manager"), isFirst, hasSite);
       await checkNode(must(worker, "the worker"));
       await until("two tasks of the service run", 60_000, async () => {
         const running = "{{.CurrentState}} {{.DesiredState}}";
@@ -45,6 +70,7 @@ for (const version of readdirSync(releasedFolder)) {
         return ps.split("\n").filter((line) => /^Running .* Running$/.test(line)).length === 2;
       });
       if (!isFirst) await checkVolume(must(manager, "the manager"), must(worker, "the worker"));
+      if (hasSite) await checkSite(must(manager, "the manager"), join(folder, "site-root.pem"));
     });
 
     it("can be a locked manager, which its unlock key unlocks", async () => {
@@ -55,19 +81,54 @@ for (const version of readdirSync(releasedFolder)) {
       const answer = await daemon.api("POST", "/swarm/unlock", { UnlockKey: key.trim() });
       assert.equal(answer.status, 200, JSON.stringify(answer.body));
       await until("a leader", 30_000, async () => (await daemon.skep("node", "ls")).exitCode === 0);
-      await checkCluster(daemon, isFirst);
+      await checkCluster(daemon, isFirst, hasSite);
     });
 
     it("can be a backup, which can be restored", async () => {
       const daemon = new TestDaemon(must(network.hosts[0], "a host"));
-      await daemon.start();
+      await daemon.start(prefix);
       const key = join(daemon.host.stateDir, "cluster.key");
       copyFileSync(join(folder, "cluster.key"), key);
       const address = ["--advertise-addr", daemon.host.ip];
       const restore = ["swarm", "restore", join(folder, "cluster.backup"), "--key-file", key];
       await skep(daemon, ...restore, ...address);
-      await checkCluster(daemon, isFirst);
+      await checkCluster(daemon, isFirst, hasSite);
     });
+
+    if (hasSite) {
+      it("can be a repository, from which the swarm and its volumes return", async () => {
+        const daemon = new TestDaemon(must(network.hosts[0], "a host"));
+        await daemon.start(prefix);
+        const file = join(daemon.host.stateDir, "input");
+        writeFileSync(file, await buildTestImage({ tag: "released:1", cmd: ["sleep", "1000000"] }));
+        await skep(daemon, "image", "load", "-i", file);
+        writeFileSync(file, repositoryPassword);
+        const source = ["--repository", releasedRepository, "--password-file", file];
+        await skep(
+          daemon,
+          "swarm",
+          "restore",
+          ...source,
+          "--remove-old-nodes",
+          "--advertise-addr",
+          daemon.host.ip,
+        );
+        await checkCluster(daemon, isFirst, hasSite);
+        // This machine's busybox may give the image another digest than it had.
+        await skep(
+          daemon,
+          "service",
+          "update",
+          "-d",
+          "--no-resolve-image",
+          "--image",
+          "released:1",
+          "site_notes",
+        );
+        await skep(daemon, "volume", "restore", "site_notes");
+        await untilNotes(daemon, "moved\nsaved\n");
+      });
+    }
 
     async function openAll(hosts: readonly TestHost[], archives: readonly string[]) {
       const daemons = hosts.map((host) => new TestDaemon(host));
@@ -78,7 +139,7 @@ for (const version of readdirSync(releasedFolder)) {
         await runCommand("tar", ["-C", data, "--xattrs", "--xattrs-include=*", "-xJf", archive]);
         moveRecords(data);
       }
-      await Promise.all(daemons.map((daemon) => daemon.start()));
+      await Promise.all(daemons.map((daemon) => daemon.start(prefix)));
       return daemons;
     }
   });
@@ -94,12 +155,17 @@ function moveRecords(data: string): void {
   }
 }
 
-async function checkCluster(manager: TestDaemon, isFirst: boolean): Promise<void> {
+async function checkCluster(
+  manager: TestDaemon,
+  isFirst: boolean,
+  hasSite: boolean,
+): Promise<void> {
   const list = async (...args: string[]) =>
     (await skep(manager, ...args)).trim().split("\n").sort();
   assert.deepEqual(await list("service", "ls", "--format", "{{.Name}} {{.Mode}}"), [
     "agent global",
     ...(isFirst ? [] : ["db replicated", "scaled replicated"]),
+    ...(hasSite ? ["site_notes replicated", "site_web replicated"] : []),
     "web replicated",
   ]);
   if (!isFirst) {
@@ -108,7 +174,10 @@ async function checkCluster(manager: TestDaemon, isFirst: boolean): Promise<void
     const options = await list("network", "inspect", "--format", "{{json .Options}}", "secure");
     assert.match(String(options), /"encrypted"/);
   }
-  assert.deepEqual(await list("secret", "ls", "--format", "{{.Name}}"), ["password"]);
+  assert.deepEqual(
+    await list("secret", "ls", "--format", "{{.Name}}"),
+    hasSite ? ["certificate", "password", "restic", "site_key"] : ["password"],
+  );
   assert.deepEqual(await list("config", "ls", "--format", "{{.Name}}"), ["settings"]);
   const web =
     "{{json .Spec.TaskTemplate.ContainerSpec.Env}} {{(index .Endpoint.Ports 0).PublishedPort}}";

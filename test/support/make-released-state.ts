@@ -1,8 +1,9 @@
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { runCommand } from "../../src/base/command.ts";
 import type * as Interfaces from "./interfaces.ts";
+import { makeSite, releasedRepository } from "./released-site.ts";
 import { docker, joinSwarm, skep, TestCluster } from "./test-cluster.ts";
 import { projectRoot } from "./test-daemon.ts";
 import { buildTestImage } from "./test-image.ts";
@@ -19,12 +20,14 @@ const build = resolve(process.argv[3] ?? projectRoot);
 const ofBuild: typeof Interfaces = await import(join(build, "dist/test/support/interfaces.js"));
 const interfaces = await ofBuild.interfacesOfThisVersion();
 writeFileSync(join(folder, "interfaces.json"), `${JSON.stringify(interfaces, undefined, 2)}\n`);
+mkdirSync(releasedRepository);
 const cluster = await TestCluster.create({ managers: 0, spares: 2, build });
 try {
   const [manager, worker] = cluster.spares;
   await make(must(manager, "the manager"), must(worker, "the worker"));
 } finally {
   await cluster.destroy();
+  rmSync(releasedRepository, { recursive: true });
 }
 
 type Daemon = TestCluster["first"];
@@ -38,9 +41,12 @@ async function make(manager: Daemon, worker: Daemon): Promise<void> {
   // Frequent snapshots ensure that the folder has one besides the log.
   await skep(manager, "swarm", "update", "--snapshot-interval", "5");
   await joinSwarm(worker, "worker", manager);
+  await skep(manager, "node", "update", "--label-add", "skep.image-tags=trust", "h2");
   await makeClusterObjects(manager);
   await makeNodeObjects(worker);
   await makeStatefulService(manager, worker);
+  writeFileSync(join(folder, "site-root.pem"), await makeSite(manager, releasedRepository));
+  await skep(manager, "builder", "prune");
   await until("two running tasks", 30_000, async () => {
     return (await cluster.containersOf("web", [worker])).length === 2;
   });
@@ -51,6 +57,14 @@ async function make(manager: Daemon, worker: Daemon): Promise<void> {
   await pack(worker, "worker");
   await manager.stop();
   await pack(manager, "manager");
+  await runCommand("tar", [
+    "-C",
+    releasedRepository,
+    "--exclude=locks/*",
+    "-cJf",
+    join(folder, "repository.tar.xz"),
+    ".",
+  ]);
   await manager.start();
   const locked = await until("autolock", 10_000, async () => {
     const { exitCode, stdout } = await manager.skep("swarm", "update", "--autolock");
