@@ -123,6 +123,8 @@ function between<T>(
 function stepLines(service: ReleaseServiceJson, names: NetworkNames, isFull: boolean): string[] {
   const { Name, Action, Spec, PreviousSpec } = service;
   const fields = Spec && PreviousSpec ? fieldLines(PreviousSpec, Spec, names) : [];
+  if (service.WasStopped && (Action === "retry" || Action === "update"))
+    return [`~ service ${Name} is stopped, and starts`, ...fields];
   switch (Action) {
     case "keep":
       return [];

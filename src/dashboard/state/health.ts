@@ -43,6 +43,7 @@ export function volumeHealth({ State: text }: ClusterVolumeJson): Health {
 export function serviceHealth(service: ServiceJson, tasks: Cluster["tasks"]): Health {
   const { Spec, ServiceStatus, UpdateStatus, JobStatus } = service;
   const { RunningTasks = 0, DesiredTasks = 0 } = ServiceStatus ?? {};
+  if (service.Stopped) return { tone: "idle", text: "stopped" };
   // A job that has failed for good counts as a paused update in the API.
   const update = JobStatus === undefined ? UpdateStatus?.State : undefined;
   if (update === "paused") return { tone: "bad", text: "update paused" };

@@ -2,6 +2,7 @@ import { ClusterError } from "../../base/errors.ts";
 import { newId } from "../../base/ids.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import { isReplicated } from "../../model/service-mode.ts";
+import { withStopped } from "../../model/stopped-service.ts";
 import { validateServiceSpec } from "../../model/validate/service.ts";
 import { checkVersion, isPendingDelete, required, resolve } from "../common/resolve.ts";
 import { checkServiceEdit } from "../handover/check-edit.ts";
@@ -69,7 +70,15 @@ export function serviceMethods(deps: ControlDeps): ServiceMethods {
         checkVersion(service, request.version);
         const change = { spec: wanted, registryAuthFrom: request.registryAuthFrom };
         const ofData = wanted === null ? [] : checkServiceEdit(tx, wanted);
-        const ofSpec = writeUpdate(tx, service, change, clock.now());
+        const ofSpec = writeUpdate(
+          tx,
+          withStopped(service, false, clock.now()),
+          change,
+          clock.now(),
+        );
+        // Clients wait for the tasks of an update, so it ends a stop.
+        if (service.stopped)
+          ofSpec.push(`service ${service.spec?.annotations?.name} was stopped, and starts again`);
         const ofFiles = request.rollback ? earlierVersionWarnings(tx, service.previousSpec) : [];
         return { id: service.id, warnings: [...ofData, ...ofSpec, ...ofFiles] };
       });
@@ -83,7 +92,8 @@ export function serviceMethods(deps: ControlDeps): ServiceMethods {
       await store.update((tx) => {
         const service = resolve(tx, "service", ref);
         checkReplicated(service);
-        if (!service.rebalancing) tx.update("service", { ...service, rebalancing: true });
+        if (!service.rebalancing && !service.stopped)
+          tx.update("service", { ...service, rebalancing: true });
       });
       return {};
     },

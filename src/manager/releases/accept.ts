@@ -98,6 +98,9 @@ export function acceptRelease(
     ...strays.map(
       (name) => `service ${name} is not part of this release and stays; --prune removes it`,
     ),
+    ...steps
+      .filter(({ action, wasStopped }) => wasStopped && action === "STEP_KEEP")
+      .map(({ name }) => `service ${name} stays stopped; \`skep stack start\` starts it`),
     ...outsiderWarnings(tx, release, context),
   );
   if (newest !== undefined && changesNothing(release, newest)) {

@@ -5,6 +5,7 @@ import type { ReleaseStep } from "../../gen/skep/ReleaseStep.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { wantedPathsOf } from "../../model/handover/storages.ts";
+import { withStopped } from "../../model/stopped-service.ts";
 import { toTimestamp } from "../../model/time.ts";
 import type { Transaction } from "../../store/store-view.ts";
 import type { FileTable } from "../file-versions/references.ts";
@@ -53,7 +54,8 @@ export function writeStep(
   { writes, nowMs, newId }: MoveContext,
 ): { readonly serviceId: string; readonly warnings: string[] } {
   const { serviceId, spec } = step;
-  const service = handOverTo(tx, step, spec, goalsAhead(steps));
+  const found = handOverTo(tx, step, spec, goalsAhead(steps));
+  const service = found && withStopped(found, false, nowMs);
   if (spec === null) {
     if (service !== undefined) writes.removeService(tx, service);
     return { serviceId, warnings: [] };
@@ -124,6 +126,8 @@ function undone(
     const serviceId = undoStep(tx, release, step, context);
     const barred = step.wasBarred ? tx.get("service", serviceId) : undefined;
     if (barred !== undefined) yieldPaths(tx, barred, wantedPathsOf(barred.spec));
+    const started = step.wasStopped ? tx.get("service", serviceId) : undefined;
+    if (started !== undefined) tx.update("service", withStopped(started, true, context.nowMs));
     return withStep(release, step, { undoneAt, serviceId });
   } catch (error) {
     if (!isClusterError(error)) throw error;

@@ -99,6 +99,10 @@ export function judgeService(view: StoreView, service: Service, goal: string, wa
     if (wait.nowMs >= untilMs) return { kind: "done" };
     return { kind: "working", untilMs, note: "watching that the tasks keep running" };
   }
+  if (service.stopped) {
+    const message = `service ${nameOf(service)} is stopped; run \`skep stack start\` first`;
+    return { kind: "failed", message, taskId: "" };
+  }
   if (standing.failed !== undefined) return judgeFailure(service, standing, standing.failed, wait);
   const error = standing.troubled?.status?.err ?? "";
   const said = isUpdating(service) || isHeld ? (service.updateStatus?.message ?? "") : "";

@@ -138,6 +138,7 @@ function notBegun(view: StoreView, service: Service | undefined) {
     begunAt: null,
     undoneAt: null,
     ...(wasBarred && { wasBarred }),
+    ...(service?.stopped && { wasStopped: true }),
     ...(hadCompleted && { hadCompleted }),
   };
 }
@@ -156,12 +157,16 @@ function actionFor(
     throw new ClusterError("FAILED_PRECONDITION", message);
   }
   const isSame = isDeepStrictEqual(spec, service.spec);
-  if (isOnce && isRollback) return isSame ? "STEP_KEEP" : "STEP_RECORD";
+  if (isOnce && isRollback) return isSame && !service.stopped ? "STEP_KEEP" : "STEP_RECORD";
   if (!isSame) return "STEP_UPDATE";
   const staysDown = isOnce || restartPolicyOf(spec.task).condition === "RESTART_NONE";
   const isStuck =
     (staysDown && standingOf(view, service).failed !== undefined) || (!isOnce && isPaused(service));
-  return isStuck || isStoppedByBar(service) ? "STEP_RETRY" : "STEP_KEEP";
+  if (isStuck || isStoppedByBar(service)) return "STEP_RETRY";
+  if (!service.stopped) return "STEP_KEEP";
+  // Work that was done before the stop is not repeated.
+  const { completed, wanted } = standingOf(view, service);
+  return completed >= wanted ? "STEP_RECORD" : "STEP_RETRY";
 }
 
 // These parts of a spec are no settings of a stack. Another count of forced updates would replace all tasks.

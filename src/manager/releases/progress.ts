@@ -39,7 +39,7 @@ function wayBack(
   const service = serviceOf(view, step);
   const hasRestarted =
     step.action === "STEP_UPDATE" && !runsOnce(release.steps, step) && !step.hadCompleted;
-  if (service === undefined || step.undoneAt === null) return [];
+  if (service === undefined || step.undoneAt === null || service.stopped) return [];
   if (step.action === "STEP_CREATE")
     return [{ ...shown(step, view, { kind: "done" }), state: "stays" }];
   if (!hasRestarted && step.action !== "STEP_REMOVE") return [];

@@ -59,6 +59,8 @@ export interface ReleaseServiceJson {
   /** "retry" runs a failed job or a paused update again. "record" gives a job its spec without running it. */
   readonly Action: "keep" | "create" | "update" | "retry" | "record" | "remove";
   readonly DependsOn: readonly DependencyJson[];
+  /** The service was stopped, and any action but "keep" and "remove" starts it. */
+  readonly WasStopped?: boolean;
   /** Absent in brief answers, and for a removal. */
   readonly Spec?: ServiceSpecJson;
   /** Only until the release has ended. */

@@ -144,7 +144,8 @@ async function putService(
   }
   // An update without changes is needed to send new registry credentials to the nodes.
   if (changes.length === 0 && !runsAgain && Object.keys(headers).length === 0) {
-    session.print(`Service ${name} is up to date`);
+    if (present.Stopped) await session.client.post(`/services/${present.ID}/start`);
+    session.print(present.Stopped ? `Starting service ${name}` : `Service ${name} is up to date`);
     return present.ID;
   }
   session.print(

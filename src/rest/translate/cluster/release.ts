@@ -139,11 +139,13 @@ function stepJson({
   dependsOn,
   spec,
   before,
+  wasStopped,
 }: ReleaseStep): ReleaseServiceJson {
   return {
     Name: name,
     Image: image,
     Action: actions[action],
+    ...(wasStopped && { WasStopped: true }),
     DependsOn: dependsOn.map(({ service, condition }) => ({
       Service: service,
       Condition: condition,
