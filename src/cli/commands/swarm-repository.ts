@@ -11,6 +11,7 @@ import { escapeControl } from "../output/escape-control.ts";
 import { outline } from "../output/outline.ts";
 import { formatAge, parseTime } from "../output/units.ts";
 import type { OpenSession, Session } from "../session.ts";
+import { addCheckCommands, checkText, damageText } from "../volumes/check-repository.ts";
 
 /** The flags that `repository set` and `restore` share. */
 export interface ServerOptions {
@@ -68,6 +69,7 @@ export function addRepositoryCommands(swarm: Command, open: OpenSession): void {
     .command("backup")
     .description("Save the swarm and its images in the repository now")
     .action(() => backUp(open()));
+  addCheckCommands(repository, open);
   repository
     .command("unset")
     .description("Stop all backups; the repository keeps those that it has")
@@ -154,6 +156,8 @@ async function show(session: Session, { json }: { json?: boolean }): Promise<voi
       ["Snapshots' host", repository.Host],
       ["S3 region", spec.S3Region],
       ...(spec.SFTPHostKeys ?? []).map((key) => ["SFTP host key", key] as const),
+      ["Reading failed", repository.ListError],
+      ["Last check", repository.Check && checkText(repository.Check, session.now())],
       ["Pruning failed", repository.PruneError],
       [
         "Secrets",
@@ -183,4 +187,6 @@ async function show(session: Session, { json }: { json?: boolean }): Promise<voi
       ],
     ]),
   );
+  const damage = repository.Check?.Damage;
+  if (damage) session.print(`\n${damageText(damage, spec.Location, false)}`);
 }

@@ -45,6 +45,11 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
     "skep swarm repository set --swarm-interval 6h --swarm-keep-days 90",
   ],
   "swarm repository show": ["skep swarm repository show"],
+  "swarm repository check": ["skep swarm repository check"],
+  "swarm repository repair": [
+    "skep swarm repository repair",
+    "skep swarm repository repair --forget",
+  ],
   "swarm repository backup": ["skep swarm repository backup"],
   "swarm repository unset": ["skep swarm repository unset"],
   "swarm webhook set": [

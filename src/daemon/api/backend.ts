@@ -116,7 +116,10 @@ function makeLocalNode(deps: BackendDeps): Omit<LocalNode, "carryOutDiskOrder"> 
     swarm,
     clock,
     manager: () => managerOf(swarm),
-    restic: new Restic({ folder: join(config.dataRoot, "restic", "requests") }, deps),
+    restic: new Restic(
+      { folder: join(config.dataRoot, "restic", "requests") },
+      { ...deps, proxies: config.registries.proxies },
+    ),
   });
   return {
     info: async () =>

@@ -6,6 +6,7 @@ import type { Logger } from "../../base/log.ts";
 import type { Meter } from "../../base/meter.ts";
 import type { Random } from "../../base/random.ts";
 import { Restic } from "../../base/restic/restic.ts";
+import { HealthLoop } from "../../manager/backups/health/health-loop.ts";
 import type { NewCluster } from "../../manager/cluster-init.ts";
 import { catalogHandlers, catalogRoles } from "../../manager/images/catalog-server.ts";
 import { Manager } from "../../manager/manager.ts";
@@ -236,14 +237,17 @@ function startRepositoryLoop(
   { state, resticFolder }: ManagerHostOptions,
   deps: ManagerHostDeps,
 ): () => Promise<void> {
-  const loop = new RepositoryLoop({
+  const parts = {
     ...deps,
     nodeId: state.nodeId,
     store: manager.store,
     isLeader: () => manager.isLeader(),
     restic: new Restic({ folder: resticFolder }, deps),
-  });
-  return () => loop.stop();
+  };
+  const loops = [new RepositoryLoop(parts), new HealthLoop(parts)];
+  return async () => {
+    await Promise.all(loops.map((loop) => loop.stop()));
+  };
 }
 
 function startSavedImages(

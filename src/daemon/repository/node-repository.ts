@@ -3,6 +3,7 @@ import { type Clock, sleep } from "../../base/clock.ts";
 import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts";
 import { parseHostKeys } from "../../base/restic/access.ts";
 import type { Restic } from "../../base/restic/restic.ts";
+import type { CheckOrder } from "../../gen/skep/CheckOrder.ts";
 import type { RepositoryAccess } from "../../gen/skep/RepositoryAccess.ts";
 import type { RepositorySpec } from "../../gen/skep/RepositorySpec.ts";
 import type { Manager } from "../../manager/manager.ts";
@@ -20,6 +21,7 @@ import { clusterBackupKey } from "../../manager/repository/passwords.ts";
 import { repositoryWarnings } from "../../manager/repository/schedule.ts";
 import { checkAccess } from "../../manager/repository/spec.ts";
 import { backupsAmong, seriesTags, type VolumeBackup } from "../../model/backups/backup-series.ts";
+import { requireFeature } from "../../model/features/availability.ts";
 import type {
   BackupFile,
   RepositoryData,
@@ -90,6 +92,12 @@ export class NodeRepository implements SwarmRepository {
       "UNAVAILABLE",
       `the backup of the swarm has failed on ${data.status.backupError}`,
     );
+  }
+
+  async check(order: CheckOrder): Promise<void> {
+    const { store, control } = this.#deps.manager();
+    requireFeature(store.view(), "agreed-time", "the repository"); // An older leader does not know the call.
+    await control.requestRepositoryCheck(order);
   }
 
   async volumeBackups(volumeId: string, signal: AbortSignal): Promise<VolumeBackup[]> {

@@ -100,13 +100,19 @@ export class ImageSaver {
     const isDue = ({ state, saveError }: SavedImage) =>
       state === "IMAGE_UNSAVED" && (saveError === "" || mayRetry);
     if (cause === this.#last.cause && !images.some(isDue)) return;
-    await this.#saveMissing(access, images);
+    // A repair asks for a backup, because any snapshot may lack data.
+    const isRepair = status?.damage?.isNew === true && answeredRequests !== requests;
+    await this.#saveMissing(access, images, isRepair);
     if (answeredRequests !== requests)
       await store.update((tx) => changeSavedImages(tx, { answeredRequests: requests }));
     this.#last = { cause, atMs: clock.monotonic() };
   }
 
-  async #saveMissing(access: RepositoryAccess, images: readonly SavedImage[]): Promise<void> {
+  async #saveMissing(
+    access: RepositoryAccess,
+    images: readonly SavedImage[],
+    isRepair: boolean,
+  ): Promise<void> {
     const { restic, store, isLeader } = this.#deps;
     const mark = (ids: readonly string[], change: Partial<SavedImage>) =>
       store.update((tx) => markImages(tx, ids, change));
@@ -123,7 +129,7 @@ export class ImageSaver {
     // Users remove the snapshots of the swarm from which this one was restored, so those do not count.
     const own = snapshots.filter(({ host }) => host === access.host);
     const ids = [...new Set(images.map(({ id }) => id))];
-    const present = ids.filter((id) => snapshotsOfImage(own, id).length > 0);
+    const present = ids.filter((id) => !isRepair && snapshotsOfImage(own, id).length > 0);
     await mark(present, { state: "IMAGE_SAVED", saveError: "" });
     for (const id of ids.filter((one) => !present.includes(one))) {
       if (!isLeader() || !savedImagesOf(store.view()).some((one) => one.id === id)) continue;

@@ -1,4 +1,5 @@
 import type { Volume } from "../../gen/skep/Volume.ts";
+import { agreedNowMs } from "../../model/agreed-time.ts";
 import { hasBackupSchedule } from "../../model/backups/backup-labels.ts";
 import type { Reconciler } from "../../store/reconcile-loop.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
@@ -27,12 +28,13 @@ export const backupReconciler: Reconciler = {
   reconcile(view, key, context) {
     const volume = view.get("volume", key);
     if (volume === undefined) return { changes: [] };
-    const changed = planGroup(view, volume, context);
+    const nowMs = agreedNowMs(view, context.nowMs);
+    const changed = planGroup(view, volume, { ...context, nowMs });
     if (changed.length > 0) return { changes: [(tx) => write(tx, changed)] };
     // A backup that is due and waits begins after the event that clears its way.
-    const dueMs = dueMsOf(volume) ?? 0;
-    if (dueMs <= context.nowMs) return { changes: [] };
-    return { changes: [], wakeAtMs: Math.min(dueMs, context.nowMs + longestWaitMs) };
+    const dueMs = dueMsOf(volume, nowMs) ?? 0;
+    if (dueMs <= nowMs) return { changes: [] };
+    return { changes: [], wakeAtMs: context.nowMs + Math.min(dueMs - nowMs, longestWaitMs) };
   },
 };
 
@@ -43,6 +45,6 @@ function write(tx: Transaction, volumes: readonly Volume[]): void {
 
 function keysOf(view: StoreView, fits: (volume: Volume) => boolean): string[] {
   const isActive = ({ labels, backups }: Volume) =>
-    Boolean(backups?.run || backups?.requestedId || hasBackupSchedule(labels));
+    Boolean(backups?.run || backups?.requestedId || backups?.missing || hasBackupSchedule(labels));
   return [...view.all("volume")].filter((one) => isActive(one) && fits(one)).map(({ id }) => id);
 }

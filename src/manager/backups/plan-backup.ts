@@ -1,11 +1,17 @@
-import { homeStateOf } from "../../model/volumes/home-state.ts";
 import type { BackupReport } from "../../gen/skep/BackupReport.ts";
+import type { BackupResult } from "../../gen/skep/BackupResult.ts";
 import type { BackupRun } from "../../gen/skep/BackupRun.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import type { VolumeBackups } from "../../gen/skep/VolumeBackups.ts";
-import { hasBackupSchedule, nextBackupMs } from "../../model/backups/backup-labels.ts";
+import { clockToleranceMs } from "../../model/agreed-time.ts";
+import {
+  backupLabels,
+  hasBackupSchedule,
+  nextBackupMs,
+} from "../../model/backups/backup-labels.ts";
 import { timestampMs, toTimestamp } from "../../model/time.ts";
 import { hostnameOf, inventoryOf, isDown } from "../../model/volumes/copies.ts";
+import { homeStateOf } from "../../model/volumes/home-state.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { noRepositoryText } from "../repository/no-repository.ts";
 import type { TransferContext } from "../volumes/start-transfer.ts";
@@ -35,20 +41,28 @@ export function planBackup(
 ): VolumeBackups | undefined {
   const backups = volume.backups ?? noBackups;
   if (backups.run !== null) return follow(view, volume, backups.run, nowMs);
-  if (backups.requestedId === "" && (dueMsOf(volume) ?? Infinity) > nowMs) return undefined;
+  if (backups.requestedId === "" && (dueMsOf(volume, nowMs) ?? Infinity) > nowMs) return undefined;
   const obstacle = backupObstacle(view, volume);
   if (obstacle?.passes && (backups.requestedId === "" || volume.home !== null)) return undefined;
   const tried = { ...backups, requestedId: "", triedAt: toTimestamp(nowMs) };
   if (obstacle !== undefined) return failed(tried, obstacle.reason, nowMs);
-  const { nodeId = "", copyId = "" } = volume.home ?? {};
-  return { ...tried, run: { id: backups.requestedId || newId(), nodeId, copyId } };
+  return { ...tried, run: runOf(volume, backups.requestedId || newId()) };
 }
 
-/** Pure: when the schedule wants the next backup. Several missed times lead to one backup. */
-export function dueMsOf({ labels, backups, meta }: Volume): number | undefined {
-  if (!hasBackupSchedule(labels)) return undefined;
-  const { triedAt, failedAt, failures } = backups ?? noBackups;
+/** Pure: a backup of the volume's present home. */
+export function runOf({ home }: Volume, id: string): BackupRun {
+  const { nodeId = "", copyId = "", dataId = copyId } = home ?? {};
+  return { id, nodeId, copyId, dataId };
+}
+
+/** Pure: when the next backup is due. Several missed times lead to one backup. */
+export function dueMsOf({ labels, backups, meta }: Volume, nowMs = Infinity): number | undefined {
+  const { triedAt, failedAt, failures, missing } = backups ?? noBackups;
+  if (!hasBackupSchedule(labels) && !missing) return undefined;
   const sinceMs = timestampMs(triedAt ?? meta?.createdAt);
+  // A time in the future comes from a wrong clock, and must not delay backups.
+  if (Math.max(sinceMs, timestampMs(failedAt)) > nowMs + 2 * clockToleranceMs) return nowMs;
+  if (failures === 0 ? missing : failedAt === null) return Math.min(sinceMs, nowMs);
   // A schedule that cannot be read is due, so that its failure is shown.
   const scheduledMs = nextBackupMs(labels, sinceMs) ?? (failures === 0 ? sinceMs : Infinity);
   if (failures === 0) return scheduledMs;
@@ -70,10 +84,7 @@ function follow(
   const ended = { ...(volume.backups ?? noBackups), run: null };
   const node = view.get("node", run.nodeId);
   const report = reportOf(view, run);
-  if (report?.result) {
-    const { result } = report;
-    return { ...ended, result, lastAt: result.at, error: "", failures: 0, failedAt: null };
-  }
+  if (report?.result) return succeeded(volume, report.result, nowMs);
   if (node === undefined) return failed(ended, "its node was removed from the swarm", nowMs);
   const host = hostnameOf(node);
   if (report?.failure) return failed(ended, `node ${host}: ${report.failure}`, nowMs);
@@ -91,6 +102,22 @@ function follow(
   return transfer?.kind === "TRANSFER_MOVE"
     ? { ...ended, requestedId: ended.requestedId || run.id }
     : failed(ended, "its data was replaced or removed before it was copied", nowMs);
+}
+
+function succeeded(
+  { backups, labels }: Volume,
+  result: BackupResult,
+  nowMs: number,
+): VolumeBackups {
+  const { missing, expiry, run, ...rest } = backups ?? noBackups;
+  return {
+    ...rest,
+    ...{ run: null, result, lastAt: result.at, error: "", failures: 0, failedAt: null },
+    ...(missing && missing.runId === run?.id && { missing }),
+    ...(backupLabels.keep in labels && {
+      expiry: expiry ?? { since: toTimestamp(nowMs), error: "" },
+    }),
+  };
 }
 
 /** Pure: the state after a backup that has failed. */

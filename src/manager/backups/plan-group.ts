@@ -7,7 +7,7 @@ import type { StoreView } from "../../store/store-view.ts";
 import type { TransferContext } from "../volumes/start-transfer.ts";
 import { backupObstacle } from "./backup-obstacle.ts";
 import { companionsOf } from "./companions.ts";
-import { failed, noBackups, planBackup } from "./plan-backup.ts";
+import { failed, noBackups, planBackup, runOf } from "./plan-backup.ts";
 
 /**
  * Pure: the volumes whose backups change next. Volumes that a task writes together begin together, because a database
@@ -35,7 +35,7 @@ export function planGroup(view: StoreView, volume: Volume, context: TransferCont
   const join = (other: Volume): Volume => {
     const own = other.backups ?? noBackups;
     const id = own.requestedId || context.newId();
-    const joined = { id, nodeId: run.nodeId, copyId: other.home?.copyId ?? "", group };
+    const joined = { ...runOf(other, id), group };
     return { ...other, backups: { ...own, requestedId: "", triedAt, run: joined } };
   };
   return [{ ...volume, backups: { ...backups, run: { ...run, group } } }, ...others.map(join)];

@@ -2,6 +2,8 @@ import { ClusterError } from "../../base/errors.ts";
 import type { RepositoryStatus } from "../../gen/skep/RepositoryStatus.ts";
 import { requireFeature } from "../../model/features/availability.ts";
 import { toTimestamp } from "../../model/time.ts";
+import { retriedNow, withoutLast } from "../backups/health/compare.ts";
+import { statusOf, writeBackups, writeStatus } from "../backups/health/health-job.ts";
 import { required } from "../common/resolve.ts";
 import { recordImages } from "../images/saved/record-images.ts";
 import { noRepository } from "../repository/no-repository.ts";
@@ -11,13 +13,17 @@ import type { ControlDeps, ControlMethods } from "./methods.ts";
 export function repositoryMethods({
   store,
   clock,
-}: ControlDeps): Pick<ControlMethods, "setRepository" | "requestClusterBackup"> {
+}: ControlDeps): Pick<
+  ControlMethods,
+  "setRepository" | "requestClusterBackup" | "requestRepositoryCheck"
+> {
   return {
     async setRepository({ repository: wanted, secretIds }) {
       await store.update((tx) => {
         const { repository: present, ...cluster } = required(tx.cluster() ?? null, "the cluster");
         if (wanted === null) {
           if (present) tx.update("cluster", cluster);
+          writeBackups(tx, ({ missing: _missing, expiry: _expiry, ...rest }) => rest);
           return;
         }
         requireFeature(tx, "backups", "the repository");
@@ -33,6 +39,25 @@ export function repositoryMethods({
           present?.id === wanted.id ? present.status : newStatus(answeredRequests, clock.now());
         const repository = { ...wanted, status, requests: present?.requests ?? 0 };
         tx.update("cluster", { ...cluster, repository });
+        // The leader's next survey finds out which backups another repository has.
+        writeBackups(tx, (backups) =>
+          retriedNow(present?.id === wanted.id ? backups : withoutLast(backups)),
+        );
+      });
+      return {};
+    },
+    async requestRepositoryCheck({ repairs, forgets }) {
+      await store.update((tx) => {
+        if (!tx.cluster()?.repository) throw noRepository();
+        requireFeature(tx, "agreed-time", "the repository");
+        const running = statusOf(tx)?.checkOrder;
+        if (!running) writeStatus(tx, { checkOrder: { repairs, forgets } });
+        else if (running.repairs !== repairs || running.forgets !== forgets) {
+          throw new ClusterError(
+            "FAILED_PRECONDITION",
+            'another check or repair is running: try again when "skep swarm repository show" no longer shows it',
+          );
+        }
       });
       return {};
     },

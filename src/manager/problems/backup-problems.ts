@@ -4,7 +4,9 @@ import type { Volume } from "../../gen/skep/Volume.ts";
 import { hasBackupSchedule } from "../../model/backups/backup-labels.ts";
 import { durationMs, timestampMs } from "../../model/time.ts";
 import { stackLabel } from "../../model/validate/annotations.ts";
+import { isDown } from "../../model/volumes/copies.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { backupObstacle } from "../backups/backup-obstacle.ts";
 import { dueMsOf } from "../backups/plan-backup.ts";
 import { problemOf, theSwarm } from "./problem.ts";
 
@@ -13,16 +15,40 @@ const lateMs = 3_600_000;
 /** Or when it has not ended after this long. */
 const runMsMax = 6 * 3_600_000;
 
-/** Pure: that a scheduled backup has failed or is overdue. Who asks for a single backup sees its outcome. */
-export function volumeBackupProblems(volume: Volume, nowMs: number): Problem[] {
-  const text = hasBackupSchedule(volume.labels) ? backupFault(volume, nowMs) : undefined;
-  if (text === undefined) return [];
-  const { id, labels } = volume;
+/** Pure: that a scheduled backup fails or is overdue, or a backup is lost. Who asks for a single one sees its outcome. */
+export function volumeBackupProblems(view: StoreView, volume: Volume, nowMs: number): Problem[] {
+  const { id, labels, backups, home } = volume;
   const subject = { object: "volume", objectId: id, name: id, stack: labels[stackLabel] ?? "" };
-  return [problemOf(subject, "backup", `the backup of volume ${id} ${text}`)];
+  const isWanted = hasBackupSchedule(labels) || (backups?.missing && home);
+  const fault = isWanted ? backupFault(view, volume, nowMs) : undefined;
+  const problems = fault
+    ? [problemOf(subject, "backup", `the backup of volume ${id} ${fault}`)]
+    : [];
+  if (backups?.expiry?.error) {
+    const text = `old backups of volume ${id} cannot be removed: ${backups.expiry.error}`;
+    problems.push(problemOf(subject, "backup", text, "expiry"));
+  }
+  return problems;
 }
 
-/** Pure: the same for the swarm's own backups. Only administrators may see their errors. */
+/** Pure: that the repository is gone or damaged, or that nobody can tell. */
+export function repositoryProblems(view: StoreView): Problem[] {
+  const { isGone, listError, damage, checkError } = view.cluster()?.repository?.status ?? {};
+  const why = '"skep swarm repository show" says why';
+  const faults = {
+    repository: isGone
+      ? 'is gone or was replaced: bring it back, or run "skep swarm repository set" to make all backups again'
+      : (listError && `cannot be read: ${why}`) || (checkError && `could not be checked: ${why}`),
+    damage:
+      damage &&
+      'is damaged, so some backups cannot be restored: run "skep swarm repository repair"',
+  };
+  return Object.entries(faults).flatMap(([topic, fault]) =>
+    fault ? problemOf(theSwarm, "backup", `the repository for backups ${fault}`, topic) : [],
+  );
+}
+
+/** Pure: that the swarm's own backups fail or are overdue. Only administrators may see their errors. */
 export function swarmBackupProblems(view: StoreView, nowMs: number): Problem[] {
   const { spec, status } = view.cluster()?.repository ?? {};
   if (!status) return [];
@@ -42,9 +68,15 @@ export function swarmBackupProblems(view: StoreView, nowMs: number): Problem[] {
   return problems;
 }
 
-function backupFault(volume: Volume, nowMs: number): string | undefined {
+function backupFault(view: StoreView, volume: Volume, nowMs: number): string | undefined {
   const { backups, home } = volume;
   if (backups?.error) return `has failed: ${backups.error}`;
+  // A node that is down is a problem of its own, and may be back in time.
+  const obstacle =
+    home && isDown(view.get("node", home.nodeId)) ? undefined : backupObstacle(view, volume);
+  if (obstacle?.passes === false) return `cannot be made: ${obstacle.reason}`;
+  if (backups?.missing && home)
+    return "is missing from the repository or may be damaged, and is being made again";
   const since = (ms: number): string => elapsedInWords(nowMs - ms).toLowerCase();
   if (backups?.run) {
     const beganMs = timestampMs(backups.triedAt);

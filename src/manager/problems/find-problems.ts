@@ -1,10 +1,16 @@
 import type { Clock } from "../../base/clock.ts";
 import type { Problem } from "../../gen/skep/Problem.ts";
+import { agreedNowMs } from "../../model/agreed-time.ts";
 import { Slice } from "../../scheduler/slice.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { swarmBackupProblems, volumeBackupProblems } from "./backup-problems.ts";
+import {
+  repositoryProblems,
+  swarmBackupProblems,
+  volumeBackupProblems,
+} from "./backup-problems.ts";
+import { idleScheduleProblems } from "./idle-schedules.ts";
 import { imageProblems } from "./image-problems.ts";
-import { nodeProblems, quorumProblems } from "./node-problems.ts";
+import { clockProblems, nodeProblems, quorumProblems } from "./node-problems.ts";
 import { problemOf, theSwarm } from "./problem.ts";
 import { releaseProblems } from "./release-problems.ts";
 import { serviceProblems } from "./service-problems.ts";
@@ -23,11 +29,15 @@ const sliceMs = 4;
 export function* findProblems(view: StoreView, nowMs: number): Generator<readonly Problem[]> {
   yield quorumProblems(view);
   for (const node of [...view.all("node")]) yield nodeProblems(node);
+  yield clockProblems(view);
   for (const service of [...view.all("service")]) yield serviceProblems(view, service, nowMs);
   yield releaseProblems(view, nowMs);
   yield siteProblems(view, nowMs);
-  for (const volume of [...view.all("volume")]) yield volumeBackupProblems(volume, nowMs);
-  yield swarmBackupProblems(view, nowMs);
+  const agreedMs = agreedNowMs(view, nowMs);
+  for (const volume of [...view.all("volume")]) yield volumeBackupProblems(view, volume, agreedMs);
+  yield* idleScheduleProblems(view);
+  yield swarmBackupProblems(view, agreedMs);
+  yield repositoryProblems(view);
   yield imageProblems(view);
   yield [...view.all("volume")].flatMap(verifyProblems);
   if (view.cluster()?.webhook?.error) {

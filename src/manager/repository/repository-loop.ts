@@ -9,6 +9,7 @@ import type { Repository } from "../../gen/skep/Repository.ts";
 import type { RepositoryAccess } from "../../gen/skep/RepositoryAccess.ts";
 import type { RepositorySpec } from "../../gen/skep/RepositorySpec.ts";
 import type { RepositoryStatus } from "../../gen/skep/RepositoryStatus.ts";
+import { clockAheadMs, confirmedMs } from "../../model/agreed-time.ts";
 import { timestampMs, toTimestamp } from "../../model/time.ts";
 import type { Store } from "../../store/store.ts";
 import { writeBackup } from "../recovery/backup.ts";
@@ -99,7 +100,7 @@ export class RepositoryLoop {
     if (isStale) {
       this.#compared = { index: view.index, atMs: clock.monotonic() };
       const isSaved = digestOf(view) === repository.status?.digest;
-      this.#changedAtMs = isSaved ? undefined : (this.#changedAtMs ?? clock.now());
+      this.#changedAtMs = isSaved ? undefined : (this.#changedAtMs ?? this.#nowMs());
     }
     const memory = {
       changedAtMs: this.#changedAtMs,
@@ -107,7 +108,7 @@ export class RepositoryLoop {
       triedBackupAtMs: this.#triedBackupAtMs,
       triedPruneAtMs: this.#triedPruneAtMs,
     };
-    return nextJob(repository, memory, clock.now());
+    return nextJob(repository, memory, this.#nowMs());
   }
 
   async #backUp(
@@ -115,10 +116,10 @@ export class RepositoryLoop {
     spec: RepositorySpec,
     access: RepositoryAccess,
   ): Promise<void> {
-    const { nodeId, store, restic, clock, random, log } = this.#deps;
+    const { nodeId, store, restic, random, log } = this.#deps;
     const view = store.view();
     // The file is written a moment later, so it has at least what these facts describe.
-    const [digest, index, nowMs] = [digestOf(view), view.index, clock.now()];
+    const [digest, index, nowMs] = [digestOf(view), view.index, this.#nowMs()];
     const clusterId = view.cluster()?.id ?? "";
     const manager = view.get("node", nodeId)?.description?.hostname ?? nodeId;
     const createdAt = new Date(nowMs).toISOString();
@@ -150,12 +151,12 @@ export class RepositoryLoop {
       outcome = { backupError: `manager ${manager}: ${errorMessage(error)}` };
       log.error({ err: errorMessage(error) }, "could not save the cluster in the repository");
     }
-    this.#triedBackupAtMs = clock.now();
+    this.#triedBackupAtMs = this.#nowMs();
     await this.#record(repository, { ...outcome, answeredRequests: repository.requests });
   }
 
   async #prune(repository: Repository, access: RepositoryAccess): Promise<void> {
-    const { restic, clock, log } = this.#deps;
+    const { restic, log } = this.#deps;
     // Backups of volumes come first. If one is running, the next attempt follows some minutes later.
     const call = { signal: this.#stop.signal, lockWaitMs: 0 };
     try {
@@ -163,23 +164,32 @@ export class RepositoryLoop {
       const keepDays = repository.spec?.clusterKeepDays ?? 1;
       await restic.forget(
         access,
-        expiredSnapshots(all, { host: access.host, keepDays, nowMs: clock.now() }),
+        expiredSnapshots(all, {
+          host: access.host,
+          keepDays,
+          nowMs: confirmedMs(this.#deps.store.view()),
+        }),
         call,
       );
       const left = await restic.snapshots(access, [], call);
       const needed = savedImagesOf(this.#deps.store.view());
       await restic.forget(access, expiredImages(left, access.host, needed), call);
       await restic.prune(access, call);
-      await this.#record(repository, { prunedAt: toTimestamp(clock.now()), pruneError: "" });
+      await this.#record(repository, { prunedAt: toTimestamp(this.#nowMs()), pruneError: "" });
     } catch (error) {
       this.#stop.signal.throwIfAborted();
-      const isOverdue = clock.now() - timestampMs(repository.status?.prunedAt) > pruneOverdueMs;
+      const isOverdue = this.#nowMs() - timestampMs(repository.status?.prunedAt) > pruneOverdueMs;
       if (failedFor(error, "locked") && !isOverdue) return;
       log.warn({ err: errorMessage(error) }, "could not remove old backups from the repository");
       await this.#record(repository, { pruneError: errorMessage(error) });
     } finally {
-      this.#triedPruneAtMs = clock.now();
+      this.#triedPruneAtMs = this.#nowMs();
     }
+  }
+
+  #nowMs(): number {
+    const { clock, store, nodeId } = this.#deps;
+    return clock.now() - clockAheadMs(store.view(), nodeId);
   }
 
   async #record({ id }: Repository, change: Partial<RepositoryStatus>): Promise<void> {

@@ -23,7 +23,7 @@ const backupGapMs = 60_000;
 const pruneEveryMs = 86_400_000;
 const pruneGapMs = 600_000;
 /** A repository that is always locked gets a warning after this time. */
-export const pruneOverdueMs = 7 * pruneEveryMs;
+export const pruneOverdueMs = 3 * pruneEveryMs;
 
 /** Pure: what the leader shall do now. */
 export function nextJob(
@@ -42,7 +42,8 @@ export function nextJob(
     hasPassed(timestampMs(status?.backupAt), durationMs(spec?.clusterInterval, 0)) ||
     (isChanged && hasPassed(memory.changedAtMs, settleMs));
   if (isDue && hasPassed(memory.triedBackupAtMs, backupGapMs)) return "backup";
-  const mayPrune = !status?.backupError && hasPassed(memory.triedPruneAtMs, pruneGapMs);
+  const mayPrune =
+    !status?.backupError && !status?.damage && hasPassed(memory.triedPruneAtMs, pruneGapMs);
   return mayPrune && hasPassed(timestampMs(status?.prunedAt), pruneEveryMs) ? "prune" : undefined;
 }
 
@@ -83,6 +84,9 @@ export function repositoryWarnings(view: StoreView): string[] {
   const advice = '"skep swarm repository show" says why';
   return [
     ...(status?.backupError ? [`the last backup of the swarm has failed: ${advice}`] : []),
+    ...(status?.damage
+      ? ['the repository for backups is damaged: run "skep swarm repository repair"']
+      : []),
     ...failingVolumes(view),
     ...(status?.pruneError ? [`old backups could not be removed: ${advice}`] : []),
   ];

@@ -137,7 +137,7 @@ const rows = {
     since: "0.3.0",
     task: (_, labels) => hasStopDelayLabel(labels),
   },
-  "agreed-time": { title: "backups that do not depend on one clock", since: "0.4.0" },
+  "agreed-time": { title: "checks of backups and clocks", since: "0.4.0" },
   "project-files": {
     title: "files and folders of projects",
     since: "0.4.0",

@@ -97,7 +97,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
         ...["/build/prune", "/grpc", "/session"],
         ...below("/swarm", "init join leave update unlock backup restore repository"),
         ...below("/swarm", "acme acme/retry site-ca/rotate"),
-        ...below("/swarm/repository", "backup list restore"),
+        ...below("/swarm/repository", "backup check list restore"),
         ...below("/networks", "prune check {id}/connect {id}/disconnect"),
         ...below("/containers", "create prune"),
         ...below("/containers/{id}", "start stop restart kill pause unpause update rename"),

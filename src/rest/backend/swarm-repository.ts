@@ -1,3 +1,4 @@
+import type { CheckOrder } from "../../gen/skep/CheckOrder.ts";
 import type { Repository } from "../../gen/skep/Repository.ts";
 import type { RepositoryAccess } from "../../gen/skep/RepositoryAccess.ts";
 import type { RepositorySpec } from "../../gen/skep/RepositorySpec.ts";
@@ -40,6 +41,8 @@ export interface SwarmRepository {
   unset(): Promise<void>;
   /** Managers only. Lets the leader save the swarm, and throws if that fails. */
   backUp(signal: AbortSignal): Promise<RepositoryData>;
+  /** Managers only. Lets the leader check or repair the repository. The status has the order until that has ended. */
+  check(order: CheckOrder): Promise<void>;
   /** Managers only. The complete backups of a volume, or of all for "", oldest first. */
   volumeBackups(volumeId: string, signal: AbortSignal): Promise<readonly VolumeBackup[]>;
   /** Managers only. Reads one path of a backup that `volumeBackups` has listed. */

@@ -20,6 +20,7 @@ export const swarmRepositoryRoutes: readonly Route[] = [
   { method: "POST", pattern: path, handler: plainly(set), cluster: true },
   { method: "DELETE", pattern: path, handler: plainly(unset), cluster: true },
   { method: "POST", pattern: `${path}/backup`, handler: plainly(backUp), cluster: true },
+  { method: "POST", pattern: `${path}/check`, handler: plainly(check), cluster: true },
   { method: "POST", pattern: `${path}/list`, handler: plainly(list) },
   { method: "POST", pattern: `${path}/restore`, handler: plainly(restore) },
 ];
@@ -41,6 +42,13 @@ async function unset(_: RestRequest, { backend }: RestContext): Promise<Reply> {
 
 async function backUp({ signal }: RestRequest, { backend }: RestContext): Promise<Reply> {
   return ok(repositoryJson(await backend.node.repository.backUp(signal)));
+}
+
+async function check(request: RestRequest, { backend }: RestContext): Promise<Reply> {
+  const object = new JsonObject(await readJson(request));
+  const forgets = object.flag("Forget");
+  await backend.node.repository.check({ repairs: object.flag("Repair") || forgets, forgets });
+  return empty(204);
 }
 
 async function list(request: RestRequest, { backend }: RestContext): Promise<Reply> {

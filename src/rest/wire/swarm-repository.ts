@@ -31,6 +31,9 @@ export interface RepositoryJson {
   /** Why the last backup of the swarm failed; "" if it succeeded. */
   BackupError: string;
   PruneError: string;
+  /** Why the snapshots cannot be listed. */
+  ListError?: string;
+  Check?: RepositoryCheckJson;
   /** The needed images that no registry has. Daemons before 0.4.0 save none. */
   Images?: { Needed: number; Saved: number; Errors: string[] };
 }
@@ -61,4 +64,31 @@ export interface SavedSwarmJson {
   Host: string;
   /** The hostname of the manager that made the backup. */
   Manager: string;
+}
+
+/** The body of POST /swarm/repository/check. */
+export interface CheckOrderJson {
+  Repair?: boolean;
+  Forget?: boolean;
+}
+
+export interface RepositoryCheckJson {
+  /** A requested check or repair has not ended. */
+  Pending: boolean;
+  /** When the last complete one began. */
+  Time?: string;
+  /** Why the last one could not be completed, or "". */
+  Error: string;
+  Damage?: RepositoryDamageJson;
+}
+
+export interface RepositoryDamageJson {
+  Message: string;
+  /** The leader is still examining or repairing it. */
+  InProgress: boolean;
+  /** Changed files that are still in use, below the location. */
+  Files: string[];
+  /** The latest of the `SnapshotCount` snapshots that lack data. */
+  Snapshots: { ID: string; Time: string; Content: string; Foreign: boolean }[];
+  SnapshotCount: number;
 }

@@ -1,7 +1,8 @@
 import type { RepositoryAccess } from "../../../gen/skep/RepositoryAccess.ts";
+import type { RepositoryDamage } from "../../../gen/skep/RepositoryDamage.ts";
 import type { RepositorySpec } from "../../../gen/skep/RepositorySpec.ts";
 import type { RepositoryData } from "../../backend/swarm-repository.ts";
-import type { RepositoryJson } from "../../wire/swarm-repository.ts";
+import type { RepositoryDamageJson, RepositoryJson } from "../../wire/swarm-repository.ts";
 import { readBase64 } from "../fields/base64.ts";
 import type { JsonObject } from "../fields/json-object.ts";
 import { durationJson, readDuration, timestampJson } from "../fields/time.ts";
@@ -41,10 +42,11 @@ export function readRepositoryAccess(object: JsonObject): RepositoryAccess {
 }
 
 export function repositoryJson({ id, spec, status, host, images }: RepositoryData): RepositoryJson {
-  const lastBackup = status?.backupAt && {
-    Snapshot: status.snapshotId,
-    Time: timestampJson(status.backupAt),
-  };
+  const lastBackup = status?.backupAt &&
+    !status.isGone && {
+      Snapshot: status.snapshotId,
+      Time: timestampJson(status.backupAt),
+    };
   return {
     ID: id,
     Spec: {
@@ -64,5 +66,24 @@ export function repositoryJson({ id, spec, status, host, images }: RepositoryDat
     ...(lastBackup ? { LastBackup: lastBackup } : {}),
     BackupError: status?.backupError ?? "",
     PruneError: status?.pruneError ?? "",
+    ListError: status?.listError ?? "",
+    Check: {
+      Pending: Boolean(status?.checkOrder),
+      ...(status?.checkedAt && { Time: timestampJson(status.checkedAt) }),
+      Error: status?.checkError ?? "",
+      ...(status?.damage && { Damage: damageJson(status.damage) }),
+    },
+  };
+}
+
+function damageJson(damage: RepositoryDamage): RepositoryDamageJson {
+  return {
+    Message: damage.text,
+    InProgress: damage.isNew,
+    Files: damage.files,
+    Snapshots: damage.snapshots.map(({ id, at, content, isForeign }) => {
+      return { ID: id, Time: timestampJson(at), Content: content, Foreign: isForeign };
+    }),
+    SnapshotCount: damage.snapshotCount,
   };
 }

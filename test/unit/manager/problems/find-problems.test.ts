@@ -248,10 +248,23 @@ describe("the problems of a service", () => {
 describe("the problems of nodes and backups", () => {
   const manager = (name: string, reachability: "REACHABLE" | "UNREACHABLE") =>
     node(name, { managerStatus: { reachability } });
-  const nightly = { labels: { "skep.backup": "@daily" }, home: { nodeId: "node1", copyId: "c" } };
+  const nightly = {
+    labels: { "skep.backup": "@daily" },
+    name: "data",
+    home: { nodeId: "home", copyId: "c" },
+  };
   const repository = (status: object): Given => ({
     cluster: { repository: { spec: { clusterInterval: { seconds: 3600 } }, status } },
   });
+  const possible: Given = {
+    cluster: { repository: { id: "r" } },
+    nodes: [
+      node("home", {
+        id: "home",
+        description: { volumes: { copies: [{ id: "c", name: "data" }] } },
+      }),
+    ],
+  };
   const pressure = { shortages: [{ message: "its disk is full" }] };
 
   const rows: Record<string, [Given, ...want: RegExp[]]> = {
@@ -268,18 +281,18 @@ describe("the problems of nodes and backups", () => {
       },
       /^quorum: .* 2 of 3 managers are reachable, and the swarm needs 2; missing: c$/,
     ],
-    "a backup in time": [{ volume: { ...nightly, backups: { triedAt: ago(600) } } }],
+    "a backup in time": [{ ...possible, volume: { ...nightly, backups: { triedAt: ago(600) } } }],
     "a failed backup": [
       { volume: { ...nightly, backups: { error: "no space\nleft" } } },
       /^backup: the backup of volume data has failed: no space left$/,
     ],
     "a failed backup without a schedule": [{ volume: { backups: { error: "no space" } } }],
     "a backup that does not begin": [
-      { volume: { ...nightly, backups: { triedAt: ago(3 * 86_400) } } },
+      { ...possible, volume: { ...nightly, backups: { triedAt: ago(3 * 86_400) } } },
       /data is overdue by 2 days/,
     ],
     "a backup that does not end": [
-      { volume: { ...nightly, backups: { triedAt: ago(30_000), run: { id: "r" } } } },
+      { ...possible, volume: { ...nightly, backups: { triedAt: ago(30_000), run: { id: "r" } } } },
       /has not ended after 8 hours/,
     ],
     "a saved swarm": [repository({ backupAt: ago(3700) })],

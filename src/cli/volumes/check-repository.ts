@@ -1,0 +1,114 @@
+import type { Command } from "commander";
+import type {
+  CheckOrderJson,
+  RepositoryCheckJson,
+  RepositoryDamageJson,
+  RepositoryJson,
+} from "../../rest/wire/swarm-repository.ts";
+import { escapeControl } from "../output/escape-control.ts";
+import { formatAge, parseTime } from "../output/units.ts";
+import { patiently } from "../patiently.ts";
+import { pacedPause } from "../pause.ts";
+import type { OpenSession, Session } from "../session.ts";
+import { timeText } from "./back-up-volume.ts";
+
+const path = "/swarm/repository";
+const repair = "skep swarm repository repair";
+const pollMs = 500;
+
+/** Adds `skep swarm repository check` and `repair`. */
+export function addCheckCommands(repository: Command, open: OpenSession): void {
+  repository
+    .command("check")
+    .description("Read all data in the repository now, and report damage")
+    .action(() => check(open(), {}));
+  repository
+    .command("repair")
+    .description("Take damaged files out of use, and store their data again from the volumes")
+    .option("--forget", "also remove this swarm's backups that still lack data")
+    .action(({ forget }: { forget?: boolean }) =>
+      check(open(), { Repair: true, Forget: forget === true }),
+    );
+}
+
+/** Pure: the state of the checks in a few words. */
+export function checkText(state: RepositoryCheckJson, nowMs: number): string {
+  if (state.Pending) return "running";
+  if (state.Error !== "") return `failed: ${state.Error}`;
+  if (state.Time === undefined) return "none";
+  return `${formatAge(nowMs - parseTime(state.Time))}, ${state.Damage ? "damaged" : "no damage"}`;
+}
+
+/** Pure: what is damaged, and the next step. */
+export function damageText(
+  damage: RepositoryDamageJson,
+  location: string,
+  isAfterRepair: boolean,
+): string {
+  return [`restic has found damage: ${damage.Message}`, ...stepsOf(damage, location, isAfterRepair)]
+    .map(escapeControl)
+    .join("\n");
+}
+
+function stepsOf(damage: RepositoryDamageJson, location: string, isAfterRepair: boolean): string[] {
+  const { InProgress, Files, Snapshots, SnapshotCount } = damage;
+  if (InProgress) return [`The leader is examining it. "${repair}" waits for the outcome.`];
+  if (Files.length > 0) {
+    return [
+      `These files in ${location} have changed, and new backups may depend on them too:`,
+      ...Files.map((file) => `  ${file}`),
+      isAfterRepair
+        ? `This restic cannot remove them. Move them out of the repository on its server, and run "${repair}" again.`
+        : `Put sound copies in their place if you have any. Then run "${repair}".`,
+    ];
+  }
+  if (SnapshotCount === 0) {
+    return [
+      `Run "${repair}". If the damage stays, choose a new location with "skep swarm repository set".`,
+    ];
+  }
+  const foreign = Snapshots.filter(({ Foreign }) => Foreign).map(({ ID }) => ID.slice(0, 8));
+  return [
+    "New backups are sound. These lack data that could not be stored again:",
+    ...Snapshots.map(
+      ({ ID, Time, Content }) => `  ${ID.slice(0, 8)}  ${timeText(Time)}  ${Content}`,
+    ),
+    ...(SnapshotCount > Snapshots.length
+      ? [`  and ${SnapshotCount - Snapshots.length} older ones`]
+      : []),
+    ...(foreign.length < SnapshotCount
+      ? [
+          `Fetch the files that you still need from them, and remove them with "${repair} --forget".`,
+        ]
+      : []),
+    ...(foreign.length > 0
+      ? [
+          `Skep removes no backups of other or earlier swarms: run "restic forget ${foreign.join(" ")}", and then "${repair}".`,
+        ]
+      : []),
+  ];
+}
+
+// Ctrl-C ends only the waiting.
+async function check(session: Session, order: CheckOrderJson): Promise<void> {
+  await session.client.post(`${path}/check`, { body: order });
+  session.print("The leader reads all data in the repository.");
+  const pause = pacedPause(session.interrupted, pollMs);
+  while (await pause()) {
+    const { Check, Spec } = await patiently(session, () =>
+      session.client.get<RepositoryJson>(path),
+    );
+    if (Check?.Pending) continue;
+    if (Check?.Error || Check?.Time === undefined) {
+      throw new Error(
+        `the check could not be completed: ${Check?.Error || "another repository was set"}`,
+      );
+    }
+    if (Check.Damage === undefined) return session.print("The repository is sound.");
+    session.print(damageText(Check.Damage, Spec.Location, order.Repair === true));
+    throw new Error("the repository is damaged");
+  }
+  session.print(
+    "\nOperation continuing in background.\nUse `skep swarm repository show` to check progress.",
+  );
+}

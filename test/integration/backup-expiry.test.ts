@@ -1,0 +1,92 @@
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
+import { must } from "../../src/base/assert.ts";
+import { BackedUpShop } from "../support/backed-up-shop.ts";
+import { withOwnClock } from "../support/consensus-faults.ts";
+import { scriptImage } from "../support/script-service.ts";
+import { TestCluster } from "../support/test-cluster.ts";
+import { until } from "../support/until.ts";
+
+// Each case continues with what the one before has left.
+describe("the expiry of a volume that keeps one backup", function () {
+  this.timeout(600_000);
+  let shop: BackedUpShop;
+  const held: string[] = [];
+  const onlyLeft = (id: string) => {
+    const want = [...held, id].join();
+    return until(
+      `only ${want}`,
+      240_000,
+      async () => (await shop.backupIds()).join() === want,
+      5_000,
+    );
+  };
+
+  before(async () => {
+    shop = new BackedUpShop(
+      await TestCluster.create({ managers: 1, workers: 2, images: [scriptImage] }),
+    );
+    await shop.deploy();
+    await shop.setRepository();
+    shop.write(1000);
+    await shop.backUp();
+  });
+  after(() => shop?.cluster.destroy());
+
+  it("follows later if another upload has the lock", async () => {
+    const args = [
+      "--no-cache",
+      "-r",
+      shop.repository,
+      "-p",
+      shop.passwordFile,
+      "backup",
+      "--stdin",
+    ];
+    const upload = spawn("restic", args, { stdio: ["pipe", "ignore", "ignore"] });
+    const ended = once(upload, "exit");
+    await until("a lock", 60_000, () => readdirSync(join(shop.repository, "locks")).length > 0);
+    const [id, ids] = [await shop.backUp(), await shop.backupIds()];
+    upload.stdin.end("data");
+    await ended;
+    assert.equal(ids.length, 2);
+    await onlyLeft(id);
+  });
+
+  it("spares the last backup before a wipe", async () => {
+    held.push(...(await shop.backupIds()).slice(-1));
+    shop.write(10);
+    await onlyLeft(await shop.backUp());
+    assert.match(
+      await shop.run("volume backups shop_db"),
+      new RegExp(`${held[0]} is kept at least until`),
+    );
+  });
+
+  it("spares the last backup before a replacement, although the new data is larger", async () => {
+    held.push(...(await shop.backupIds()).slice(-1));
+    await shop.run("volume use shop_db h3 --empty");
+    shop.write(5000);
+    await onlyLeft(await shop.backUp());
+  });
+
+  it("is not misled by a node whose clock is 40 days ahead", async () => {
+    const worker = must(shop.cluster.workers[1], "the volume's node");
+    await worker.stop();
+    const clock = withOwnClock(worker, "+0d");
+    await clock.daemon.start();
+    await shop.backUp();
+    clock.set("+40d");
+    await shop.untilStatus(/clock of node h3 is .* ahead/);
+    await onlyLeft(await shop.backUp());
+    for (const { Time } of await shop.backups())
+      assert.ok(Date.parse(Time) < Date.now() + 60_000, Time);
+    clock.set("+0d");
+    const data = shop.write(5000);
+    await onlyLeft(await shop.backUp());
+    assert.ok((await shop.restored()).equals(data));
+  });
+});
