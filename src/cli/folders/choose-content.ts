@@ -49,7 +49,9 @@ export function contentOf(
     };
   const keptSecret =
     kind === (archive?.travels ? "release" : known?.kind) ? archive?.secret : undefined;
-  if (kind === "import" && known?.kind === kind) return { kind, keptSecret };
+  // After a failed release the import may be incomplete, so it is sent again.
+  const isImported = known?.kind === "import" && (keptSecret || !choice || type === "missing");
+  if (kind === "import" && isImported) return { kind, keptSecret };
   const former = { kind, keptSecret, access: known?.access };
   if (type === "unknown") return ofUnknown(source, former);
   if (type === "missing") return ofMissing(source, around, former, archive?.wasMissing === false);

@@ -24,7 +24,7 @@ export function isDatabaseFolder(names: readonly string[]): boolean {
 export function isDatabaseFile(name: string, size: number, head: () => Buffer): boolean {
   if (size === 0 || isPlaceholder(name)) return false;
   if (databaseName.test(name)) return true;
-  if (/\.db3?$/i.test(name)) return head().includes(0);
+  if (/\.db3?$/i.test(name)) return head().includes(0) || !/\s(SOA|IN)\s/.test(String(head()));
   return size % 512 === 0 && head().toString("latin1", 0, 16) === "SQLite format 3\0";
 }
 

@@ -40,7 +40,8 @@ export async function ensurePlace(
   const isRoots = await inRoot(root, subpath, async (place) => {
     const stats = await statOf(place);
     if (stats === undefined) await createEntry(place, empty, [], user);
-    if (mode !== undefined && !(await hasContent(root, subpath)))
+    const isPlain = stats === undefined || stats.isFile() || stats.isDirectory();
+    if (mode !== undefined && isPlain && !(await hasContent(root, subpath)))
       await withOpen(place, readFlags, (file) => file.chmod(mode));
     return stats?.uid === 0;
   });

@@ -1,0 +1,94 @@
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { tmpdir, userInfo } from "node:os";
+import { join } from "node:path";
+import { Readable } from "node:stream";
+import { entryLine, readArchive } from "../../../src/base/project-files/archive.ts";
+import { localDisk } from "../../../src/cli/folders/local-disk.ts";
+import { pack } from "../../../src/cli/folders/pack.ts";
+import { type Files, importFiles, layFiles } from "../../../src/worker/project-files/lay-files.ts";
+
+// Each row begins with a project that has the files a and d/b. Then a task and the developer run their scripts.
+const rows = [
+  ["changes, adds and removes files", "", "echo 2 >a; echo 2 >c; rm -r d", "a:2 c:2"],
+  ["leaves what a task did to unchanged files", "echo t >a; rm d/b", "echo 2 >c", "a:t c:2"],
+  ["keeps a task's files in a folder that goes", "echo t >d/t; echo t >a", "rm -r a d", "a:t d/t:t"],
+  ["sets a task's text aside", "echo t >a", "echo 2 >a", ".a.skep-kept:t a:2 d/b:1"],
+  ["never replaces a task's binary file", "printf 't\\0' >x", "echo 2 >x", "a:1 d/b:1 x:t"],
+  ["never replaces a task's file by one that git ignores", "echo t >x", "git init -q; echo x >>.git/info/exclude; echo 2 >x", "a:1 d/b:1 x:t"],
+  ["makes a folder again that a task has removed", "rm -r d", "echo 2 >d/b", "a:1 d/b:2"],
+  ["turns a file into a folder", "", "rm a; mkdir a; echo 2 >a/x", "a/x:2 d/b:1"],
+  ["follows no link out of the volume", "rm -r a d; ln -s ../outside d; ln -s ../outside/a a", "echo 2 >a; echo 2 >d/b", ""],
+  ["removes nothing without its ledger", "echo '[' >.skep-files", "rm a", "a:1 d/b:1"],
+] as const;
+
+describe("a volume with the files of a project", function () {
+  this.timeout(120_000);
+  let top: string;
+  let count = 0;
+  const sh = (folder: string, script: string) => execFileSync("sh", ["-ec", script], { cwd: join(top, folder), encoding: "utf8" }).trim();
+  const place = () => ({ root: join(top, "volume"), subpath: "", user: userInfo() });
+  const content = () => sh("volume", "grep -ra --exclude='.skep-files*' . | tr -d '\\0' | LC_ALL=C sort | xargs").replace(/kept-\d+/, "kept");
+  const filesOf = (data: Buffer): Files => {
+    count += 1;
+    // Single bytes show that the reader does not depend on how its input is split.
+    return { version: String(count), time: new Date(0), read: () => readArchive(Readable.from([...data].map((byte) => Buffer.of(byte)))) };
+  };
+  const archive = () => {
+    const path = join(top, "project");
+    const disk = localDisk(path);
+    return pack({ path, shown: "." }, disk.scan(path, { onlyOwn: true, withIgnored: false, covered: new Map() }).entries, disk).data;
+  };
+  const deploy = () => layFiles(place(), filesOf(archive()));
+
+  beforeEach(() => {
+    top = mkdtempSync(join(tmpdir(), "skep-laid-"));
+    for (const name of ["project", "volume", "outside"]) mkdirSync(join(top, name));
+    sh("project", "mkdir d; echo 1 >a; echo 1 >d/b");
+  });
+  afterEach(() => rmSync(top, { recursive: true }));
+
+  for (const [name, task, developer, want] of rows) {
+    it(name, async () => {
+      await deploy();
+      sh("volume", task);
+      sh("project", developer);
+      await deploy();
+      assert.equal(content(), want);
+      assert.deepEqual(readdirSync(join(top, "outside")), []);
+    });
+  }
+
+  it("keeps a task's file of which the project had a copy for a while", async () => {
+    sh(".", "echo t >volume/pic; cp volume/pic project");
+    await deploy();
+    sh("project", "rm pic; chmod 700 a");
+    await deploy();
+    assert.deepEqual([content(), sh("volume", "stat -c %a a")], ["a:1 d/b:1 pic:t", "700"]);
+  });
+
+  it("returns to the former files after a change that broke off", async () => {
+    const former = filesOf(archive());
+    await layFiles(place(), former);
+    sh("project", "echo 2 >a; echo 2 >d/b");
+    await assert.rejects(layFiles(place(), filesOf(archive().subarray(0, -1))), /damaged/);
+    await layFiles(place(), former);
+    assert.equal(content(), "a:1 d/b:1");
+  });
+
+  it("completes an import that broke off, and never repeats it", async () => {
+    await assert.rejects(importFiles(place(), filesOf(archive().subarray(0, -1))), /damaged/);
+    await importFiles(place(), filesOf(archive()));
+    sh("volume", "echo t >a; rm .skep-files");
+    await importFiles(place(), filesOf(archive()));
+    assert.equal(content(), "a:t d/b:1");
+  });
+
+  it("refuses what is no archive of a folder", async () => {
+    const link = { path: "", type: "link", mode: 0, size: 0, content: "../outside" } as const;
+    const above = Buffer.concat([archive(), entryLine({ ...link, path: "../outside/x" })]);
+    for (const data of [Buffer.of(), Buffer.from("password\n"), entryLine(link), above])
+      await assert.rejects(layFiles(place(), filesOf(data)), /damaged/);
+  });
+});
