@@ -34,10 +34,24 @@ try {
   const rows = [];
   for (const [step, files] of Object.entries(steps)) {
     site.write(files);
-    const args = ["--import", printPeak, binaries.skep, "-H", `unix://${cluster.first.socket}`, "deploy", "--resolve-image", "never"];
+    const args = [
+      "--import",
+      printPeak,
+      binaries.skep,
+      "-H",
+      `unix://${cluster.first.socket}`,
+      "deploy",
+      "--resolve-image",
+      "never",
+    ];
     const startMs = performance.now();
-    const { stdout } = await runCommand(process.execPath, args, { cwd: site.folder, timeoutMs: 600_000 });
-    const [managerMiB, workerMiB] = cluster.members.map(({ pid }) => mebibytes(/VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1]));
+    const { stdout } = await runCommand(process.execPath, args, {
+      cwd: site.folder,
+      timeoutMs: 600_000,
+    });
+    const [managerMiB, workerMiB] = cluster.members.map(({ pid }) =>
+      mebibytes(/VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1]),
+    );
     rows.push({
       step,
       seconds: Math.round((performance.now() - startMs) / 100) / 10,

@@ -108,6 +108,28 @@ describe("roles with real clients", function () {
     );
   });
 
+  it("lets a deployer mount the files and folders of a project, but no path of a node", async () => {
+    const text = `services: { files: { image: skep-test, command: [sleep, "600"], stop_signal: SIGKILL, volumes: [./big:/big:ro, ./data:/data] } }`;
+    const deploy = "skep deploy --resolve-image never -f files.yml -p shop";
+    writeFileSync(at("big"), "x".repeat(100_000));
+    writeFileSync(at("files.yml"), text);
+    assert.match(
+      await succeeds(
+        tls("ci"),
+        deploy,
+        deploy,
+        "skep service run --no-interactive shop_files wc -c /big",
+      ),
+      /Sending \.\/big.*is serving.*No changes.*100000 \/big/s,
+    );
+    writeFileSync(at("files.yml"), `${text}\nx-skep-mounts: { ./big: bind }`);
+    assert.match(await sh(tls("ci"), deploy), /lacks the right "admin"/);
+    const upload = `curl -sS --noproxy '*' --cacert ci/ca.pem --cert ci/cert.pem --key ci/key.pem --data-binary @big https://${daemon.host.ip}:2376/stacks`;
+    assert.match(await sh(`${upload}/blog/files?size=100000`), /deploy=blog/);
+    for (const size of [50, 200_000])
+      assert.match(await sh(`${upload}/shop/files?size=${size}`), /does not have \d+ bytes/);
+  });
+
   it("keeps deployers apart", async () => {
     assert.match(await sh(ssh, "docker stack rm shop"), /dana lacks the right "deploy=shop"/);
     assert.match(

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { postBuild } from "../support/build-client.ts";
 import { ContainerClient } from "../support/container-client.ts";
+import { DeployProject } from "../support/deploy-project.ts";
 import { getJson, httpGet, skep } from "../support/test-cluster.ts";
 import { TestDaemon } from "../support/test-daemon.ts";
 import { createHosts, type TestHost, type TestNetwork } from "../support/test-hosts.ts";
@@ -154,6 +155,19 @@ describe("a daemon with --userns-remap", function () {
     assert.match(
       await client.sh(Id, "cat /proc/1/uid_map /run/secrets/key"),
       /^0 +700000 +65536\nsesame$/,
+    );
+  });
+
+  it("gives the files and folders of a project to a task's remapped user", async () => {
+    const site = new DeployProject(daemon, "site", {
+      "compose.yaml": `services: { a: { image: skep-test, user: web, command: [sleep, "600"], volumes: [./key:/key:ro, ./conf:/conf] } }`,
+      key: "k",
+      "conf/a": "a",
+    });
+    await site.skep("deploy --resolve-image never");
+    assert.equal(
+      await site.skep("service exec site_a stat -c %U /key /conf /conf/a"),
+      "web\nweb\nweb\n",
     );
   });
 

@@ -1,4 +1,5 @@
 import { hiddenValue } from "../../base/diff-values.ts";
+import { filesTargetOf } from "../../base/project-files/marks.ts";
 import { variableOf } from "../../base/secret-variable.ts";
 import { formatMemory } from "../../base/size.ts";
 import type {
@@ -155,6 +156,12 @@ function mountRow(mount: MountJson): Mounted {
 function fileRow(kind: "secret" | "config", source: string, file?: FileTargetJson): Mounted[] {
   if (file === undefined || (kind === "secret" && variableOf(file.Name) !== undefined)) return [];
   const { Name, UID, GID, Mode } = file;
+  const files = kind === "secret" ? filesTargetOf(Name) : undefined;
+  if (files !== undefined) {
+    const options = ["files of the project", files.use === "files" && "read-only"];
+    // Those for a volume have the row of that volume.
+    return files.use.startsWith("files") ? [{ target: files.path, kind, source, options }] : [];
+  }
   const target = Name.startsWith("/") ? Name : `${kind === "secret" ? "/run/secrets" : ""}/${Name}`;
   const owner = `${UID || 0}:${GID || 0}`;
   const options = [Mode.toString(8).padStart(4, "0"), owner !== "0:0" && `owner ${owner}`];

@@ -13,13 +13,28 @@ import { type Files, importFiles, layFiles } from "../../../src/worker/project-f
 const rows = [
   ["changes, adds and removes files", "", "echo 2 >a; echo 2 >c; rm -r d", "a:2 c:2"],
   ["leaves what a task did to unchanged files", "echo t >a; rm d/b", "echo 2 >c", "a:t c:2"],
-  ["keeps a task's files in a folder that goes", "echo t >d/t; echo t >a", "rm -r a d", "a:t d/t:t"],
+  [
+    "keeps a task's files in a folder that goes",
+    "echo t >d/t; echo t >a",
+    "rm -r a d",
+    "a:t d/t:t",
+  ],
   ["sets a task's text aside", "echo t >a", "echo 2 >a", ".a.skep-kept:t a:2 d/b:1"],
   ["never replaces a task's binary file", "printf 't\\0' >x", "echo 2 >x", "a:1 d/b:1 x:t"],
-  ["never replaces a task's file by one that git ignores", "echo t >x", "git init -q; echo x >>.git/info/exclude; echo 2 >x", "a:1 d/b:1 x:t"],
+  [
+    "never replaces a task's file by one that git ignores",
+    "echo t >x",
+    "git init -q; echo x >>.git/info/exclude; echo 2 >x",
+    "a:1 d/b:1 x:t",
+  ],
   ["makes a folder again that a task has removed", "rm -r d", "echo 2 >d/b", "a:1 d/b:2"],
   ["turns a file into a folder", "", "rm a; mkdir a; echo 2 >a/x", "a/x:2 d/b:1"],
-  ["follows no link out of the volume", "rm -r a d; ln -s ../outside d; ln -s ../outside/a a", "echo 2 >a; echo 2 >d/b", ""],
+  [
+    "follows no link out of the volume",
+    "rm -r a d; ln -s ../outside d; ln -s ../outside/a a",
+    "echo 2 >a; echo 2 >d/b",
+    "",
+  ],
   ["removes nothing without its ledger", "echo '[' >.skep-files", "rm a", "a:1 d/b:1"],
 ] as const;
 
@@ -27,18 +42,31 @@ describe("a volume with the files of a project", function () {
   this.timeout(120_000);
   let top: string;
   let count = 0;
-  const sh = (folder: string, script: string) => execFileSync("sh", ["-ec", script], { cwd: join(top, folder), encoding: "utf8" }).trim();
+  const sh = (folder: string, script: string) =>
+    execFileSync("sh", ["-ec", script], { cwd: join(top, folder), encoding: "utf8" }).trim();
   const place = () => ({ root: join(top, "volume"), subpath: "", user: userInfo() });
-  const content = () => sh("volume", "grep -ra --exclude='.skep-files*' . | tr -d '\\0' | LC_ALL=C sort | xargs").replace(/kept-\d+/, "kept");
+  const content = () =>
+    sh(
+      "volume",
+      "grep -ra --exclude='.skep-files*' . | tr -d '\\0' | LC_ALL=C sort | xargs",
+    ).replace(/kept-\d+/, "kept");
   const filesOf = (data: Buffer): Files => {
     count += 1;
     // Single bytes show that the reader does not depend on how its input is split.
-    return { version: String(count), time: new Date(0), read: () => readArchive(Readable.from([...data].map((byte) => Buffer.of(byte)))) };
+    return {
+      version: String(count),
+      time: new Date(0),
+      read: () => readArchive(Readable.from([...data].map((byte) => Buffer.of(byte)))),
+    };
   };
   const archive = () => {
     const path = join(top, "project");
     const disk = localDisk(path);
-    return pack({ path, shown: "." }, disk.scan(path, { onlyOwn: true, withIgnored: false, covered: new Map() }).entries, disk).data;
+    return pack(
+      { path, shown: "." },
+      disk.scan(path, { onlyOwn: true, withIgnored: false, covered: new Map() }).entries,
+      disk,
+    ).data;
   };
   const deploy = () => layFiles(place(), filesOf(archive()));
 
