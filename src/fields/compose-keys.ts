@@ -53,5 +53,6 @@ export const composeKeys = table({
     "map",
   ),
   "x-skep-backup": applied("backups for all volumes of the file"),
+  "x-skep-mounts": applied("what `skep deploy` makes of mounts such as `./data`"),
   models: refused("run the model's server as a service"),
 });

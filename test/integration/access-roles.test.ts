@@ -124,6 +124,7 @@ describe("roles with real clients", function () {
     );
     writeFileSync(at("files.yml"), `${text}\nx-skep-mounts: { ./big: bind }`);
     assert.match(await sh(tls("ci"), deploy), /lacks the right "admin"/);
+    await succeeds(tls("ci"), "skep service rm shop_files");
     const upload = `curl -sS --noproxy '*' --cacert ci/ca.pem --cert ci/cert.pem --key ci/key.pem --data-binary @big https://${daemon.host.ip}:2376/stacks`;
     assert.match(await sh(`${upload}/blog/files?size=100000`), /deploy=blog/);
     for (const size of [50, 200_000])

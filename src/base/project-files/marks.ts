@@ -1,5 +1,3 @@
-import type { Entry } from "./archive.ts";
-
 // How a service's spec says what became of a project's files and folders. It uses only targets of secrets and labels,
 // because Docker's clients keep those when they update a service.
 
@@ -31,7 +29,10 @@ export const accessLabel = "skep.folder.access";
 /** On a secret that has only a key: the id of the image with the encrypted archive. */
 export const sealedLabel = "skep.folder.image";
 
-export type Access = Pick<Entry, "mode" | "owner">;
+export interface Access {
+  readonly mode: number;
+  readonly owner?: { readonly uid: number; readonly gid: number };
+}
 
 export function accessText({ mode, owner }: Access): string {
   return [mode.toString(8), ...(owner ? [owner.uid, owner.gid] : [])].join(":");

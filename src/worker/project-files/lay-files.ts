@@ -162,7 +162,7 @@ async function removeGone(
   { laid }: Ledger,
   paths: ReadonlySet<string>,
 ): Promise<void> {
-  for (const path of [...paths].sort().reverse()) {
+  for (const path of [...paths].sort((a, b) => b.length - a.length)) {
     await inRoot(root, path, async (place) => {
       const found = await look(place);
       if (nextLayStep(undefined, laid.get(path), found) !== "remove") return;

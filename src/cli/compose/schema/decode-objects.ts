@@ -5,6 +5,7 @@ import {
   secretKeys,
   subnetKeys,
 } from "../../../fields/compose-keys.ts";
+import { kinds, mountsKey } from "../../folders/project-paths.ts";
 import {
   anyText,
   type Decode,
@@ -86,6 +87,8 @@ export const top = record(
     volumes: section,
     secrets: section,
     configs: section,
+    // `readProjectPaths` reads it, which needs the mounts of the services.
+    [mountsKey]: decoder(`a map from paths to one of ${kinds.join(", ")}`, () => undefined),
     [backupKey]: backup,
   },
   composeKeys,
