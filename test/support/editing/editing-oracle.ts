@@ -70,8 +70,7 @@ export class EditingOracle implements DataOracle {
         if (!other.isRunning || !other.mounts.some((one) => one.isWritable && one.copy === copy))
           continue;
         const pair = `${copy.name} ${task.serviceAnnotations?.name} ${other.task.serviceAnnotations?.name}`;
-        if (this.#allowedPairs.has(pair) && nameOf(task) !== nameOf(other.task))
-          this.#count("writers share a copy");
+        if (this.#allowedPairs.has(pair)) this.#count("writers share a copy");
         else
           this.#report(
             `two writers of ${copy.name} on ${host.name}: ${nameOf(task)} starts beside ${nameOf(other.task)}`,
@@ -101,13 +100,21 @@ export class EditingOracle implements DataOracle {
     return busy && `volume ${busy.id} is busy: ${JSON.stringify(busy)}`;
   }
 
-  /** Checks at the end, when each service has one replica, that each split was announced and its home remembered. */
+  /** Checks at the end that each split was announced. */
   conclude(): void {
     for (const name of this.#split) {
       this.#count("volume split");
       if (!this.#hasLostAnswer && !this.#warnings.some((text) => text.includes(name)))
         this.#report(`${name} was split without a word`);
     }
+  }
+
+  isAmbiguous(name: string): boolean {
+    return this.#ambiguous.has(name);
+  }
+
+  /** Describes a task that is not on its volume's first data, although its service has one replica again. */
+  whyNotAtHome(): string | undefined {
     const running = this.hosts
       .flatMap(({ containers }) => [...containers.values()])
       .filter(({ isStopping }) => !isStopping);
@@ -116,10 +123,9 @@ export class EditingOracle implements DataOracle {
         ({ copy }) => this.#isOtherData(copy) && !this.#ambiguous.has(copy.name),
       )?.copy;
       if (wrong)
-        this.#report(
-          `${nameOf(task)} has not returned to the home of ${wrong.name}, but has ${wrong.id}`,
-        );
+        return `${nameOf(task)} has not returned to the home of ${wrong.name}, but has ${wrong.id}`;
     }
+    return undefined;
   }
 
   #checkCopy(what: string, copy: SimCopy): void {

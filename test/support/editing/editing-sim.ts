@@ -46,15 +46,16 @@ export class EditingSim {
     await this.#settle();
     await world.mustAnswer("end of the drains", () => user.endDrains());
     await world.mustAnswer("deploy", () => user.deployLast());
+    void user.chooseCopies();
     await world.untilAllRuns();
+    await this.#settle(() => this.#oracle.whyNotAtHome());
     const failure = user.newestRelease()?.failure;
     if (failure) throw new Error(`the last release has failed: ${failure.message}`);
     this.#oracle.conclude();
     await world.step();
   }
 
-  async #settle(): Promise<void> {
-    const why = () => this.world.whyUnsettled();
+  async #settle(why = () => this.world.whyUnsettled()): Promise<void> {
     await this.world.until(
       () => why() === undefined,
       healedMaxMs,

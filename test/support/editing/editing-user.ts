@@ -3,6 +3,7 @@ import { errorMessage, isClusterError } from "../../../src/base/errors.ts";
 import { type Random, randomInteger } from "../../../src/base/random.ts";
 import { ApiError } from "../../../src/cli/connection/client.ts";
 import type { Release } from "../../../src/gen/skep/Release.ts";
+import { choiceOf } from "../../../src/model/volumes/home-state.ts";
 import type { StoreView } from "../../../src/store/store-view.ts";
 import { backUp, type Request, setAvailability } from "../cluster-sim-volume-client.ts";
 import type { SimWorld } from "../cluster-sim-world.ts";
@@ -68,6 +69,22 @@ export class EditingUser {
   /** Deploys a project that has to run. Resolves with whether that was accepted. */
   deployLast(): Promise<boolean> {
     return this.#deploy("last deploy", simplified(this.#project), lastTimeoutMs);
+  }
+
+  /** Until the run ends, chooses a copy where the cluster asks for one and has a reason to. */
+  async chooseCopies(): Promise<void> {
+    for (;;) {
+      await sleep(this.#clock, 1_000);
+      const view = this.#world.members.leader()?.store?.view();
+      for (const volume of view?.all("volume") ?? []) {
+        const isOpen = !volume.home && !volume.transfer && this.#oracle.isAmbiguous(volume.name);
+        const choice = view && isOpen ? choiceOf(view, volume, null) : undefined;
+        const held = choice?.kind === "undecided" ? choice.copies[0] : undefined;
+        if (held === undefined) continue;
+        const request = { ref: volume.id, node: held.node.id, copy: held.copy.id, empty: false };
+        await this.#ask("choice", held.copy.id, (control) => control.useVolume(request));
+      }
+    }
   }
 
   newestRelease(): Release | undefined {
