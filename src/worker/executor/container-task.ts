@@ -23,6 +23,7 @@ import type { TaskFiles } from "../project-files/task-files.ts";
 import type { PrepareMounts } from "../volumes/mount-preparer.ts";
 import type { TaskVolumes } from "../volumes/task-volumes.ts";
 import { awaitListening } from "./await-listening.ts";
+import { withTimeForSetup } from "./first-setup.ts";
 import { type HealthCheck, type HealthStatus, planHealthCheck } from "./health-check.ts";
 import { type HealthView, HealthWatch } from "./health-watch.ts";
 import { readHostNames } from "./name-files.ts";
@@ -90,14 +91,15 @@ export class ContainerTasks implements TaskController {
     const info = runtime.find(id);
     if (info === undefined)
       throw new ClusterError("NOT_FOUND", `the container of task ${task.id} no longer exists`);
+    let check = this.#healthCheck(task);
     if (info.state === "created") {
       await this.#untilVolumesAreFree(id, task, signal);
+      check &&= await withTimeForSetup(check, task, runtime);
       await runtime.start(id);
       this.#emit("start", id);
     }
     this.#watchOom(id);
     await runHooks(task, "post_start", this.#deps, signal);
-    const check = this.#healthCheck(task);
     const ports = routedPorts(task.serviceAnnotations?.labels);
     if (check === undefined && ports.length === 0) return;
     const decided = new AbortController();

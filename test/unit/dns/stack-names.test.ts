@@ -125,6 +125,21 @@ describe("names of services in stacks", () => {
       given: ["early"],
       want: ["10.0.1.21"],
     },
+    {
+      name: "in Compose's meaning, the own name is the task itself until it serves",
+      given: ["db", { directServiceId: "a" }],
+      want: ["10.0.1.99"],
+    },
+    {
+      name: "and then all serving tasks",
+      given: ["db", { directServiceId: "a", endpoints: [task("a", "1", 10), task("a", "1", 99)] }],
+      want: ["10.0.1.10", "10.0.1.99"],
+    },
+    {
+      name: "another service keeps its VIP",
+      given: ["b_db", { directServiceId: "a" }],
+      want: ["10.0.1.3"],
+    },
     { name: "a shared hostname prefers serving tasks", given: ["twin"], want: ["10.0.1.10"] },
     {
       name: "a task's default hostname resolves",

@@ -4,7 +4,7 @@ import { fittedKey, scopedName } from "../names.ts";
 import type { FileIds } from "../specs/stack-container.ts";
 import { serviceSpecOf } from "../specs/stack-service.ts";
 import type { StackModel } from "../stack-model.ts";
-import { withUpSteps } from "../up/present-services.ts";
+import { keepComposeLabels, withUpSteps } from "../up/present-services.ts";
 import { warnOfMissingVolumes } from "./external-volumes.ts";
 import { withFailedJobs } from "./jobs.ts";
 import { missingExternals, planStack, type StackPlan } from "./plan-stack.ts";
@@ -25,6 +25,7 @@ export async function makePlan(
   await warnOfMissingVolumes(session, model);
   const ids = fileIds(state);
   const specs = model.services.map((service) => serviceSpecOf(stack, service, model, ids));
+  keepComposeLabels(specs, state.services);
   const withheld = await withholdPrivileges(session.client, specs);
   const policies = new Map(
     [...(model.up?.services ?? [])].map(([key, service]) => [

@@ -1,4 +1,5 @@
 import { composeServiceLabel } from "../../../base/compose-labels.ts";
+import type { ServiceJson, ServiceSpecJson } from "../../../rest/wire/service.ts";
 import type { ServiceStep, StackPlan } from "../deploy/plan-stack.ts";
 import { fittedKey, scopedName } from "../names.ts";
 import type { StackModel } from "../stack-model.ts";
@@ -68,6 +69,23 @@ export function withUpSteps(stack: string, { up }: StackModel, plan: StackPlan):
     }
   }
   return { ...plan, services: [...steps.values()], warnings };
+}
+
+/** `stack deploy` leaves a service the label of `skep deploy`, since removing it would replace the tasks. */
+export function keepComposeLabels(
+  specs: readonly ServiceSpecJson[],
+  present: readonly ServiceJson[],
+): void {
+  const containers = new Map(
+    present.map(({ Spec }) => [Spec.Name, Spec.TaskTemplate.ContainerSpec]),
+  );
+  for (const {
+    Name,
+    TaskTemplate: { ContainerSpec: container },
+  } of specs) {
+    const key = containers.get(Name)?.Labels?.[composeServiceLabel];
+    if (container && key) container.Labels = { [composeServiceLabel]: key, ...container.Labels };
+  }
 }
 
 function isReplaced(step: ServiceStep | undefined): boolean {
