@@ -20,6 +20,7 @@ export function backupWarnings(view: StoreView, service: Planned): string[] {
     ...idleSchedulesOf(view, service),
     ...waiting.map(({ start }) => `${start} ${noRepositoryText}`),
     ...guestWarnings(view, service),
+    ...apartWarnings(view, service),
   ];
 }
 
@@ -52,6 +53,23 @@ function schedulesOf(view: StoreView, service: Planned): { start: string; isKept
         (named?.isWritable === false &&
           view.volumesNamed(named.name).some(({ labels }) => hasBackupSchedule(labels))),
     };
+  });
+}
+
+// A database cannot recover from data and a log of different instants.
+function apartWarnings(view: StoreView, service: Planned): string[] {
+  const written = namedVolumesOf(ownerOfSlot(service, 1)).filter(({ isWritable }) => isWritable);
+  const own = written.find(({ labels }) => stackLabel in labels);
+  return written.flatMap(({ name, labels }) => {
+    if (own === undefined || stackLabel in labels) return [];
+    const volume = volumeFor(view, service, name);
+    const isApart =
+      hasBackupSchedule(volume.labels) &&
+      isGuest(view, volume, service) &&
+      ownConsumersOf(view, volume).length === 0;
+    return isApart
+      ? `volume ${name} is not this stack's, so its backups do not include volume ${own.name}: if they belong together, take it over with "name" in place of "external"`
+      : [];
   });
 }
 

@@ -21,7 +21,14 @@ export function ownerOf(view: StoreView, volume: Volume): string {
   const named = stacks
     .filter((stack) => volume.name.startsWith(`${stack}_`))
     .sort((a, b) => b.length - a.length)[0];
-  return declared ?? labelled ?? named ?? (stacks.includes("") ? "" : (stacks[0] ?? ""));
+  // A stack that is alone with a volume does not own it if somebody else has set up its backups.
+  const isOthers =
+    new Set(stacks).size === 1 &&
+    hasBackupSchedule(volume.labels) &&
+    !consumers.some((one) => backupLabels.schedule in mountLabels(one, volume));
+  return (
+    declared ?? labelled ?? named ?? (isOthers || stacks.includes("") ? "" : (stacks[0] ?? ""))
+  );
 }
 
 /** Pure: whether the service belongs to another stack than the volume. Only administrators make services without one. */

@@ -5,7 +5,9 @@ import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import type { VolumeUser } from "../../gen/skep/VolumeUser.ts";
 import { isBarred } from "../../model/handover/bars.ts";
+import { stackOfSpec } from "../../model/releases.ts";
 import { desiredReplicas } from "../../model/service-mode.ts";
+import { stackLabel } from "../../model/validate/annotations.ts";
 import { allows } from "../../model/volumes/allowed-nodes.ts";
 import { hostnameOf } from "../../model/volumes/copies.ts";
 import { namedVolumesOf, ownerOfSlot, type VolumeOwner } from "../../model/volumes/task-volumes.ts";
@@ -85,7 +87,9 @@ export function volumeFor(
   const shared =
     runningOn === ""
       ? (volumes.find(({ home }) => home !== null && allows(spec, view.get("node", home.nodeId))) ??
-        volumes.find((volume) => mayShare(view, volume, serviceName, spec)))
+        volumes.find((volume) =>
+          mayShare(view, withoutGuests(view, volume, service), serviceName, spec),
+        ))
       : (volumes.find(({ home }) => home?.nodeId === runningOn) ??
         volumes.find(({ home, transfer }) => home === null && transfer === null));
   if (shared !== undefined) return shared;
@@ -117,6 +121,15 @@ function mayShare(view: StoreView, volume: Volume, name: string, spec: TaskSpec 
     const theirs = nodesOf(specOf(service));
     return mine.length === 0 || theirs.length === 0 || theirs.some((node) => mine.includes(node));
   });
+}
+
+// Guests do not keep a new service of the owner from its data.
+function withoutGuests(view: StoreView, volume: Volume, { spec }: Pick<Service, "spec">): Volume {
+  const owner = volume.labels[stackLabel];
+  if (stackOfSpec(spec) !== owner) return volume;
+  const isOwn = (name: string) =>
+    ["", owner].includes(stackOfSpec(view.byName("service", name)?.spec));
+  return { ...volume, users: volume.users.filter(({ service }) => isOwn(service)) };
 }
 
 // The record of a user that has just given the volume up may not say so yet.

@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { must } from "../../../../src/base/assert.ts";
+import { companionsOf } from "../../../../src/manager/backups/companions.ts";
 import { stackLabel } from "../../../../src/model/validate/annotations.ts";
 import { VolumeCluster, withSpec, withVolumes } from "../../../support/volume-cluster.ts";
 
@@ -61,6 +63,33 @@ describe("the place of a volume that another stack mounts", () => {
   it("is not held by the guest's constraints", async () => {
     await deploy("blog_web", ["bank_data"], home);
     await drain();
+  });
+
+  it("goes to a new service of the owner, although a guest has used it", async () => {
+    const labels = { [stackLabel]: "bank" };
+    const declared = { volumes: ["bank_data"], labels, more: { annotations: { labels } } };
+    await cluster.deploy("bank_db", withVolumes(declared));
+    await deploy("blog_web", ["bank_data"]);
+    await deploy("bank_db", []);
+    await cluster.deploy(
+      "bank_new",
+      withVolumes({ ...declared, constraints: [`node.id==${other}`] }),
+    );
+    await cluster.settle(30_000);
+    assert.deepEqual(
+      cluster.view.volumesNamed("bank_data").map(({ id }) => homeOf(id)),
+      [other],
+    );
+  });
+
+  it("does not make the guest its owner when an administrator's service leaves", async () => {
+    const labels = { "skep.backup": "@daily", "skep.backup.keep": "3" };
+    await cluster.deploy("db", withVolumes({ labels }));
+    await deploy("blog_web", ["data", "blog_data"]);
+    await cluster.deploy("db", withVolumes({ volumes: [] }));
+    const volume = must(cluster.view.get("volume", "data"), "the volume");
+    assert.deepEqual({ ...volume.labels }, labels);
+    assert.deepEqual(companionsOf(cluster.view, volume, "written"), []);
   });
 
   it("changes in a drain, and the guest follows with its volume", async () => {
