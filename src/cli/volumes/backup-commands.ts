@@ -2,10 +2,14 @@ import type { Command } from "commander";
 import { formatHelp } from "../output/list.ts";
 import type { OpenSession } from "../session.ts";
 import { type BackUpOptions, backUpVolume } from "./back-up-volume.ts";
+import { fetchPath } from "./fetch-path.ts";
 import { type ListBackupsOptions, listBackups } from "./list-backups.ts";
 import { type RestoreOptions, restoreVolumes } from "./restore-volumes.ts";
+import { type VerifyOptions, verifyVolume } from "./verify-volume.ts";
 
-/** Adds `skep volume backup`, `backups` and `restore`, which docker does not have. */
+const atHelp = "a backup's ID, or the last one up to a time, a date or an age";
+
+/** Adds `skep volume backup`, `backups`, `restore`, `fetch` and `verify`, which docker does not have. */
 export function addBackupCommands(volume: Command, open: OpenSession): void {
   volume
     .command("backup")
@@ -32,7 +36,8 @@ export function addBackupCommands(volume: Command, open: OpenSession): void {
     .argument("[volume]")
     .option("--all", "restore every volume whose node or data is gone")
     .option("--alone", "leave the other volumes that its task writes as they are")
-    .option("--at <time|id>", "a backup's ID, or the last one up to a time, a date or an age")
+    .option("--at <time|id>", atHelp)
+    .option("--into <volume>", "restore into this volume instead, which may be a new one")
     .option(
       "--node <node>",
       "where to restore it (default: its node if that is up, or one that fits)",
@@ -42,4 +47,26 @@ export function addBackupCommands(volume: Command, open: OpenSession): void {
     .action((name: string | undefined, options: RestoreOptions) =>
       restoreVolumes(open(), name, options),
     );
+  addReadingCommands(volume, open);
+}
+
+function addReadingCommands(volume: Command, open: OpenSession): void {
+  volume
+    .command("fetch")
+    .description("Copy one file or folder of a backup to this machine; the volume stays as it is")
+    .argument("<volume>")
+    .argument("<path>", "from the top of the volume")
+    .argument("[destination]", 'a new name, a folder, or "-" for standard output', ".")
+    .option("--at <time|id>", atHelp)
+    .action((name: string, path: string, destination: string, options: { at?: string }) =>
+      fetchPath(open(), { ...options, volume: name, path, destination }),
+    );
+  volume
+    .command("verify")
+    .description("Restore a backup beside its volume, compare the two, and record the date")
+    .argument("<volume>")
+    .option("--at <time|id>", atHelp)
+    .option("-d, --detach", "do not wait for the result")
+    .option("-q, --quiet", "print only errors")
+    .action((name: string, options: VerifyOptions) => verifyVolume(open(), name, options));
 }

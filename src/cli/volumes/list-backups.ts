@@ -6,6 +6,7 @@ import { checkFormat } from "../output/list.ts";
 import { formatAge, parseTime } from "../output/units.ts";
 import { printList, type Session } from "../session.ts";
 import { timeText } from "./back-up-volume.ts";
+import { verifyNotes } from "./verify-volume.ts";
 import { knowingVolumes, volumePath } from "./volume-calls.ts";
 import { runningText } from "./volume-texts.ts";
 
@@ -61,6 +62,7 @@ async function notesOf(session: Session, name: string, hasBackups: boolean): Pro
       ...(Running ? [`a backup is running: ${runningText(Running)}`] : []),
       ...(status.Error ? [`the last backup failed: ${status.Error}`] : []),
       ...(Last?.Warning ? [Last.Warning] : []),
+      ...verifyNotes(status),
       ...(Next && !Running ? [`the next backup begins at ${timeText(Next)}`] : []),
     ];
   } catch (error) {

@@ -5,13 +5,14 @@ import { invalid } from "../input/values.ts";
 import { problemText, type Session } from "../session.ts";
 import { timeText } from "./back-up-volume.ts";
 import { parseBackupChoice } from "./backup-choice.ts";
-import { knowingVolumes, volumePath } from "./volume-calls.ts";
+import { knowingRestores, knowingVolumes, volumePath } from "./volume-calls.ts";
 import { waitForTransfer } from "./wait-for-transfer.ts";
 
 export interface RestoreOptions {
   readonly all?: boolean;
   readonly alone?: boolean;
   readonly at?: string;
+  readonly into?: string;
   readonly node?: string;
   readonly detach?: boolean;
   readonly quiet?: boolean;
@@ -25,6 +26,9 @@ export async function restoreVolumes(
 ): Promise<void> {
   if ((name === undefined) !== (options.all === true)) {
     throw new Error("give either the name of a volume or --all");
+  }
+  if (options.into !== undefined && (options.all || !/^[a-zA-Z\d][\w.@-]*$/.test(options.into))) {
+    throw invalid("--into", options.into, "the name of a volume, and no --all");
   }
   const at = options.at === undefined ? undefined : parseBackupChoice(options.at, session.now());
   if (options.node === "") throw invalid("--node", "", "a node's hostname or ID");
@@ -66,16 +70,20 @@ async function restore(
   begun: Set<string>,
 ): Promise<void> {
   const alone = options.alone === true ? "1" : undefined;
-  const started = await knowingVolumes(
-    session.client.post<RestoreStartedJson>(`${volumePath(name)}/restore`, {
+  const { into = name } = options;
+  const post = (path: string) =>
+    session.client.post<RestoreStartedJson>(`${volumePath(name)}/${path}`, {
       query: { ...query, alone },
-    }),
-  );
+    });
+  const started = await (into === name
+    ? knowingVolumes(post("restore"))
+    : knowingRestores(post(`restore/${encodeURIComponent(into)}`)));
   const { ID, Time } = started.Backup;
   for (const id of started.Volumes) begun.add(id);
   if (options.quiet !== true) {
-    session.print(`volume ${name}: restoring backup ${ID.slice(0, 8)} of ${timeText(Time)}`);
-    for (const id of started.Volumes.filter((one) => one !== name)) {
+    const from = into === name ? "" : `, from volume ${name}`;
+    session.print(`volume ${into}: restoring backup ${ID.slice(0, 8)} of ${timeText(Time)}${from}`);
+    for (const id of started.Volumes.filter((one) => one !== into)) {
       session.print(`volume ${id}: restoring the same instant, because a task writes both`);
     }
   }

@@ -28,13 +28,22 @@ export async function volumesIfKnown(
 }
 
 /** Awaits a call below /swarm/volumes, and explains the answer of a daemon that lacks the route. */
-export async function knowingVolumes<T>(call: Promise<T>): Promise<T> {
+export function knowingVolumes<T>(call: Promise<T>): Promise<T> {
+  return knowing(call, "the volumes of the cluster", "0.3.0");
+}
+
+/** The same for the routes that verify, fetch, and restore into another volume. */
+export function knowingRestores<T>(call: Promise<T>): Promise<T> {
+  return knowing(call, "this request", "0.4.0");
+}
+
+async function knowing<T>(call: Promise<T>, what: string, version: string): Promise<T> {
   try {
     return await call;
   } catch (error) {
     if (!(error instanceof ApiError) || error.message !== "page not found") throw error;
     throw new Error(
-      "this daemon does not know the volumes of the cluster; that needs Skep 0.3.0 or later on the managers",
+      `this daemon does not know ${what}; that needs Skep ${version} or later on the managers`,
     );
   }
 }

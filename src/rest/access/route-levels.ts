@@ -69,7 +69,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
         ...["/secrets/{id}/versions", "/configs/{id}/versions"],
         ...["/services/{id}/run", ...below("/runs/{id}", "start resize interrupt")],
         ...below("/stacks/{name}", "releases releases/dry-run rollback rollback/dry-run cancel"),
-        ...below("/swarm/volumes/{name}", "move use backup restore"),
+        ...below("/swarm/volumes/{name}", "move use backup restore restore/{target} verify fetch"),
       ],
       DELETE: [
         ...stackObjects.map((list) => `${list}/{id}`),

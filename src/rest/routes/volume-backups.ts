@@ -5,13 +5,21 @@ import {
   type VolumeBackup,
 } from "../../model/backups/backup-series.ts";
 import { chooseBackupSet } from "../../model/backups/backup-set.ts";
+import { counterpartOf } from "../../model/backups/counterpart.ts";
+import { Refusal } from "../access/refusal.ts";
 import { badRequest } from "../http/http-error.ts";
 import { queryFlag } from "../http/query.ts";
-import { ok, type Reply } from "../http/reply.ts";
+import { ok, type Reply, stream } from "../http/reply.ts";
 import { param, type RestContext, type RestRequest, type Route } from "../http/request.ts";
 import { transferStartedJson } from "../translate/cluster/volume.ts";
 import { backupStatusJson, volumeBackupJson } from "../translate/cluster/volume-backup.ts";
-import type { BackupStartedJson, RestoreStartedJson } from "../wire/volume-backup.ts";
+import {
+  type BackupStartedJson,
+  type FetchedJson,
+  fetchedHeader,
+  type RestoreStartedJson,
+  type VerifyStartedJson,
+} from "../wire/volume-backup.ts";
 import { volumeCall } from "./volume-call.ts";
 
 /** The backups of volumes, which are not part of Docker's API. */
@@ -21,8 +29,18 @@ export const volumeBackupRoutes: readonly Route[] = [
   { method: "GET", pattern: "/swarm/volumes/{name}/backup", handler: status, cluster: true },
   { method: "POST", pattern: "/swarm/volumes/{name}/backup", handler: backUp, cluster: true },
   { method: "POST", pattern: "/swarm/volumes/{name}/restore", handler: restore, cluster: true },
+  {
+    method: "POST",
+    pattern: "/swarm/volumes/{name}/restore/{target}",
+    handler: restore,
+    cluster: true,
+  },
+  { method: "POST", pattern: "/swarm/volumes/{name}/verify", handler: verify, cluster: true },
+  { method: "POST", pattern: "/swarm/volumes/{name}/fetch", handler: fetchPath, cluster: true },
 ];
 
+/** PATH_MAX. */
+const pathLengthMax = 4096;
 const timeForm = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d{1,9})?(Z|[+-]\d\d:\d\d)$/;
 
 async function list(request: RestRequest, { backend }: RestContext): Promise<Reply> {
@@ -42,25 +60,26 @@ async function backUp(request: RestRequest, { backend }: RestContext): Promise<R
   return ok({ ID: backupId } satisfies BackupStartedJson);
 }
 
-// The repository is read here, because that may take longer than a call to the leader may.
-async function restore(request: RestRequest, { backend }: RestContext): Promise<Reply> {
-  const ref = volumeOf(request);
-  const choice = choiceOf(request.query);
+// The repository is read here, because that may take longer than a call to the leader may. The target is part of the
+// path, because an older daemon would ignore a parameter and restore the source itself.
+async function restore(request: RestRequest, context: RestContext): Promise<Reply> {
+  const source = volumeOf(request);
+  const target = volumeOf(request, "target") || source;
   const node = request.query.get("node");
   if (node === "") throw badRequest("the parameter node is empty: give a node's hostname or ID");
   const isAlone = queryFlag(request.query, "alone");
-  const listed = (id: string) =>
-    volumeCall(backend.node.repository.volumeBackups(id, request.signal));
-  const all = [...(await listed(ref))];
-  for (const id of new Set(isAlone ? [] : all.flatMap(({ companions }) => companions))) {
-    all.push(...(await listed(id)));
-  }
-  const choose = async () =>
-    isAlone ? ([chooseBackup(ref, all, choice)] as const) : chooseBackupSet(ref, all, choice);
-  const [backup, ...others] = await volumeCall(choose());
-  const companions = others.map(savedVolume);
-  const call = backend.cluster.restoreVolume({
-    ...savedVolume(backup),
+  const set = isAlone
+    ? ([await volumeCall(chosenBackup(request, context))] as const)
+    : await volumeCall(chosenSet(request, context));
+  const [backup, ...others] = set;
+  const companions = others.flatMap((other) => {
+    const ref = counterpartOf(other.volumeId, source, target);
+    const isSource = target !== source && set.some(({ volumeId }) => volumeId === ref);
+    return ref === undefined || isSource ? [] : savedVolume(ref, other);
+  });
+  const call = context.backend.cluster.restoreVolume({
+    ...savedVolume(target, backup),
+    ...(target === source ? { stack: backup.stack ?? "" } : { isFromOther: true }),
     companions,
     alone: isAlone,
     node: node ?? "",
@@ -69,13 +88,79 @@ async function restore(request: RestRequest, { backend }: RestContext): Promise<
   return ok({ ...started, Backup: volumeBackupJson(backup) } satisfies RestoreStartedJson);
 }
 
-function savedVolume({ volumeId, id, diskBytes }: VolumeBackup): SavedVolume {
-  return { ref: volumeId, snapshotId: id, diskBytes };
+async function verify(request: RestRequest, context: RestContext): Promise<Reply> {
+  const backup = await volumeCall(chosenBackup(request, context));
+  const { id } = await volumeCall(
+    context.backend.cluster.verifyVolume({ ref: backup.volumeId, snapshotId: backup.id }),
+  );
+  return ok({ ID: id, Backup: volumeBackupJson(backup) } satisfies VerifyStartedJson);
+}
+
+// It is a POST so that the audit log has it.
+async function fetchPath(request: RestRequest, context: RestContext): Promise<Reply> {
+  const path = request.query.get("path") ?? "";
+  if (
+    path === "" ||
+    path.length > pathLengthMax ||
+    path.includes("\0") ||
+    path.split("/").includes("..")
+  ) {
+    throw badRequest(
+      `${JSON.stringify(path.slice(0, 60))} is no path in a volume: give one from its top, such as uploads/logo.png, without ".."`,
+    );
+  }
+  const backup = await volumeCall(chosenBackup(request, context));
+  const { isFolder, mode, content } = await volumeCall(
+    context.backend.node.repository.openBackup(backup, path, request.signal),
+  );
+  const { ID, Time } = volumeBackupJson(backup);
+  const fetched: FetchedJson = { ID, Time, Folder: isFolder, Mode: mode };
+  return {
+    ...stream(isFolder ? "application/x-tar" : "application/octet-stream", content),
+    headers: { [fetchedHeader]: JSON.stringify(fetched) },
+  };
+}
+
+async function chosenBackup(request: RestRequest, { backend }: RestContext): Promise<VolumeBackup> {
+  const [ref, choice] = [volumeOf(request), choiceOf(request.query)];
+  return chooseBackup(
+    ref,
+    await backend.node.repository.volumeBackups(ref, request.signal),
+    choice,
+  );
+}
+
+async function chosenSet(
+  request: RestRequest,
+  { backend }: RestContext,
+): Promise<[VolumeBackup, ...VolumeBackup[]]> {
+  const [ref, choice] = [volumeOf(request), choiceOf(request.query)];
+  const listed = (id: string) => backend.node.repository.volumeBackups(id, request.signal);
+  const all = [...(await listed(ref))];
+  // Version 0.3.0 saved the volumes of guests together with those of their hosts.
+  const ofOthers = new Set<string>();
+  for (const id of new Set(all.flatMap(({ companions }) => companions))) {
+    try {
+      all.push(...(await listed(id)));
+    } catch (error) {
+      if (!(error instanceof Refusal)) throw error;
+      ofOthers.add(id);
+    }
+  }
+  const own = all.map((one) => ({
+    ...one,
+    companions: one.companions.filter((id) => !ofOthers.has(id)),
+  }));
+  return chooseBackupSet(ref, own, choice);
+}
+
+function savedVolume(ref: string, { id, diskBytes }: VolumeBackup): SavedVolume {
+  return { ref, snapshotId: id, diskBytes };
 }
 
 // The name becomes a tag of restic, in which a comma would mean "and".
-function volumeOf(request: RestRequest): string {
-  const name = param(request, "name");
+function volumeOf(request: RestRequest, key = "name"): string {
+  const name = param(request, key);
   if (/^[\w.@-]{0,511}$/.test(name)) return name;
   throw badRequest(`${JSON.stringify(name.slice(0, 60))} is not the name of a volume`);
 }

@@ -130,6 +130,52 @@ describe("the routes of the cluster's volumes", () => {
     assert.equal(await api.missingRight("ci", "POST /services/create", spec), "admin");
   });
 
+  const mounting = (Source: string) => ({
+    Name: "shop_x",
+    Labels: { [stackLabel]: "shop" },
+    TaskTemplate: {
+      ContainerSpec: { Image: "web", Mounts: [{ Type: "volume", Source, Target: "/d" }] },
+    },
+  });
+
+  it("count a volume's label before its name when a deployer mounts it", async () => {
+    const missing = (source: string) =>
+      api.missingRight("ci", "POST /services/create", mounting(source));
+    assert.equal(await missing("shop_named_by_bank"), "volume=shop_named_by_bank");
+    assert.equal(await missing("shop_named_{{.Node.Hostname}}"), "admin");
+    await api.allowed("ci", "POST /services/create", mounting("ledger"));
+  });
+
+  const readable: [name: string, id: string, want: string[]][] = [
+    ["an own volume, but not those of its last owner", "shop_db", ["", "shop"]],
+    ["a removed volume with its name", "shop_gone", ["", "shop"]],
+    ["a removed volume that had its label", "gone", ["shop"]],
+  ];
+  for (const [name, id, want] of readable) {
+    it(`give a deployer the backups of ${name}`, async () => {
+      const facts = {
+        volumeId: id,
+        pair: "",
+        timeMs: 0,
+        isForeign: false,
+        hostname: "",
+        sizeBytes: 0,
+        diskBytes: 0,
+        companions: [],
+      };
+      const volumeBackups = async () =>
+        ["", "shop", "bank"].map((stack) => ({ ...facts, id: stack, stack }));
+      Object.assign(daemon.served.node, {
+        repository: { ...daemon.served.node.repository, volumeBackups },
+      });
+      const backups = await api.allowed<{ ID: string }[]>("ci", `GET /swarm/volumes/${id}/backups`);
+      assert.deepEqual(
+        backups.map(({ ID }) => ID),
+        want,
+      );
+    });
+  }
+
   const wrong = [
     ["GET /swarm/volumes/nosuch", 404, /^no node has a volume nosuch/],
     ['GET /swarm/volumes?filters={"state":["fine"]}', 400, /state=fine': use ready, /],

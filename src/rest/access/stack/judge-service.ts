@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { must } from "../../../base/assert.ts";
-import { ClusterError } from "../../../base/errors.ts";
+import { ClusterError, isClusterError } from "../../../base/errors.ts";
 import type { NetworkAttachmentConfig } from "../../../gen/skep/NetworkAttachmentConfig.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
@@ -16,12 +16,17 @@ import { type Annotated, type Deployer, nameOf } from "./deployer.ts";
 import { serviceNeeds } from "./spec-needs.ts";
 import { StackNames } from "./stack-names.ts";
 
-/** Reads the services, whose stacks and volumes limit the names that a deployer may use. */
+/** Reads the services and volumes, whose stacks limit the names that a deployer may use. */
 export async function readStackNames(cluster: ClusterApi, deployer: Deployer): Promise<StackNames> {
   const { services } = await cluster.listServices({ filters: noFilters });
+  const { volumes } = await cluster.listVolumes({ ref: "" }).catch((error: unknown) => {
+    if (!isClusterError(error, "UNIMPLEMENTED")) throw error;
+    return { volumes: [] }; // A leader before 0.3.0 knows none.
+  });
   return new StackNames(
     deployer,
     services.flatMap(({ spec }) => spec ?? []),
+    volumes,
   );
 }
 

@@ -6,7 +6,7 @@ import { judgeBuild } from "./judge-build.ts";
 import { judgeSpec } from "./judge-service.ts";
 import { stackReads } from "./stack-reads.ts";
 import { stackReleases } from "./stack-releases.ts";
-import { ownVolume, stackVolumes } from "./stack-volumes.ts";
+import { ownBackups, stackVolumes } from "./stack-volumes.ts";
 import { stackWrites } from "./stack-writes.ts";
 
 /**
@@ -55,14 +55,9 @@ export function stackBackend({ cluster, node }: Backend, deployer: Deployer): Ba
       node.repository,
       {
         warnings: () => node.repository.warnings(),
-        // Nothing shows whose data lay in a volume that is gone, or in that of another swarm.
-        async volumeBackups(id, signal) {
-          const backups = await node.repository.volumeBackups(
-            await ownVolume(cluster, deployer, id),
-            signal,
-          );
-          return backups.filter(({ isForeign }) => !isForeign);
-        },
+        volumeBackups: (id, signal) =>
+          ownBackups(cluster, deployer, id, () => node.repository.volumeBackups(id, signal)),
+        openBackup: (...args) => node.repository.openBackup(...args), // The route lists the backups first.
       },
       "manage the repository",
     ),

@@ -1,17 +1,24 @@
 import type { Mount } from "../../../gen/skep/Mount.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
+import type { VolumeInfo } from "../../../gen/skep/VolumeInfo.ts";
 import { stackLabel } from "../../../model/validate/annotations.ts";
 import type { Need } from "../refusal.ts";
 import { type Annotated, type Deployer, nameOf, stackOf } from "./deployer.ts";
 
 /** Pure: tells which names belong to a deployer. "shop_eu_db" begins like the stacks "shop" and "shop_eu". */
 export class StackNames {
+  readonly volumes: readonly VolumeInfo[];
   readonly #deployer: Deployer;
   readonly #foreignServices: readonly ServiceSpec[];
   readonly #stacks: readonly string[];
 
-  /** `services` are all of the cluster. */
-  constructor(deployer: Deployer, services: readonly ServiceSpec[]) {
+  /** `services` and `volumes` are all of the cluster. */
+  constructor(
+    deployer: Deployer,
+    services: readonly ServiceSpec[],
+    volumes: readonly VolumeInfo[] = [],
+  ) {
+    this.volumes = volumes;
     this.#deployer = deployer;
     this.#foreignServices = services.filter((spec) => !deployer.owns(spec));
     this.#stacks = [...new Set([...deployer.listedStacks, ...services.map(stackOf)])];
@@ -36,17 +43,40 @@ export class StackNames {
     return this.#foreignServices.some((spec) => nameOf(spec).toLowerCase() === name);
   }
 
-  /** A volume may not exist yet, so the name decides, and the mounts of other stacks. */
+  /** Whether a service is in a stack of somebody else. */
+  isOfOtherStack(service: string): boolean {
+    return this.#foreignServices.some((spec) => nameOf(spec) === service && stackOf(spec) !== "");
+  }
+
+  /** The label of a volume decides, and without one its name. No other stack may declare it. */
   ownsVolume(mount: Mount, service: ServiceSpec): boolean {
     const wanted = volumeNames(mount, service);
+    const existing = this.volumes.filter(({ name }) =>
+      overlap(wanted, { start: name, isOpen: false }),
+    );
+    const stacks = existing.flatMap(({ labels }) => labels[stackLabel] || []);
+    if (!stacks.every((stack) => this.#deployer.deploys(stack))) return false;
+    // A device may be any folder of the host.
+    const isLabelled =
+      !wanted.isOpen &&
+      stacks.length > 0 &&
+      stacks.length === existing.length &&
+      existing.every(({ policy }) => policy !== "external");
+    return (isLabelled || this.#hasOwnName(wanted)) && !this.#isDeclaredByOthers(wanted);
+  }
+
+  #hasOwnName(wanted: VolumeNames): boolean {
     const owners = this.owners(wanted.start);
     // The cluster ignores the case of names, but the nodes' volumes do not.
     if (!owners.some((stack) => wanted.start.startsWith(`${stack}_`))) return false;
     const reached = this.#stacks.filter(
       (stack) => wanted.isOpen && `${stack}_`.startsWith(wanted.start),
     );
-    if (![...owners, ...reached].every((stack) => this.#deployer.deploys(stack))) return false;
-    return !this.#foreignServices.some((spec) =>
+    return [...owners, ...reached].every((stack) => this.#deployer.deploys(stack));
+  }
+
+  #isDeclaredByOthers(wanted: VolumeNames): boolean {
+    return this.#foreignServices.some((spec) =>
       spec.task?.container?.mounts.some(
         (other) =>
           other.volume?.labels[stackLabel] === stackOf(spec) &&

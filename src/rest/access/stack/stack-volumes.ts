@@ -1,4 +1,5 @@
 import type { VolumeInfo } from "../../../gen/skep/VolumeInfo.ts";
+import type { VolumeBackup } from "../../../model/backups/backup-series.ts";
 import { stackLabel } from "../../../model/validate/annotations.ts";
 import type { ClusterApi } from "../../backend/cluster-api.ts";
 import type { Need } from "../refusal.ts";
@@ -19,9 +20,8 @@ export function stackVolumes(cluster: ClusterApi, deployer: Deployer): Partial<C
     },
     async moveVolume(request) {
       const ref = await ownVolume(cluster, deployer, request.ref);
-      const { volumes } = await cluster.listVolumes({ ref: "" });
       const names = await readStackNames(cluster, deployer);
-      deployer.require(movingWith(ref, volumes).flatMap((one) => volumeNeeds("move", one, names)));
+      deployer.require(movingWith(ref, names).flatMap((one) => volumeNeeds("move", one, names)));
       return cluster.moveVolume({ ...request, ref });
     },
     useVolume: async (request) =>
@@ -31,29 +31,62 @@ export function stackVolumes(cluster: ClusterApi, deployer: Deployer): Partial<C
     getBackupStatus: async ({ ref }) =>
       cluster.getBackupStatus({ ref: await ownVolume(cluster, deployer, ref) }),
     async restoreVolume(request) {
-      for (const { ref } of [request, ...(request.companions ?? [])])
-        await ownVolume(cluster, deployer, ref);
-      return await cluster.restoreVolume(request);
+      const names = await readStackNames(cluster, deployer);
+      const needs = ({ ref = "" }) => needsOfId("change", ref, request.stack ?? "", names);
+      deployer.require(needs(request));
+      // The leader refuses if the volume cannot do without one of the others.
+      const companions = (request.companions ?? []).filter((one) => deployer.has(needs(one)));
+      return await cluster.restoreVolume({ ...request, companions });
     },
+    verifyVolume: async (request) =>
+      cluster.verifyVolume({ ...request, ref: await ownVolume(cluster, deployer, request.ref) }),
     removeVolume: async (request) =>
       cluster.removeVolume({ ...request, ref: await ownVolume(cluster, deployer, request.ref) }),
   };
 }
 
 /** Throws a Refusal unless all that `ref` names belongs to the user's stacks. Resolves with `ref`. */
-export async function ownVolume(
-  cluster: ClusterApi,
-  deployer: Deployer,
-  ref = "",
-): Promise<string> {
+async function ownVolume(cluster: ClusterApi, deployer: Deployer, ref = ""): Promise<string> {
   const { volumes } = await cluster.listVolumes({ ref });
   const names = await readStackNames(cluster, deployer);
   deployer.require(volumes.flatMap((volume) => volumeNeeds("change", volume, names)));
   return ref;
 }
 
+/**
+ * The backups of a volume that the user may read, also if it was removed. Each belongs to the stack that had the volume
+ * then, so a new volume of the same name gives no access to it. Throws a Refusal if the volume is another's.
+ */
+export async function ownBackups(
+  cluster: ClusterApi,
+  deployer: Deployer,
+  id: string,
+  list: () => Promise<readonly VolumeBackup[]>,
+): Promise<VolumeBackup[]> {
+  const names = await readStackNames(cluster, deployer);
+  const needs = (stack: string) => needsOfId("read the backups of", id, stack, names);
+  if (names.volumes.some((volume) => volume.id === id)) deployer.require(needs(""));
+  const own = (await list()).filter(
+    ({ isForeign, stack = "" }) =>
+      !isForeign && (stack === "" || deployer.deploys(stack)) && deployer.has(needs(stack)),
+  );
+  if (own.length === 0) deployer.require(needs(""));
+  return own;
+}
+
+// `lastStack` stands for the label of a volume that does not exist.
+function needsOfId(verb: string, id: string, lastStack: string, names: StackNames): Need[] {
+  const present = names.volumes.filter((volume) => volume.id === id);
+  const volumes = present.length > 0 ? present : [{ id, labels: { [stackLabel]: lastStack } }];
+  return volumes.flatMap((volume) => volumeNeeds(verb, volume, names));
+}
+
 // A deployer can give the label of a stack only to the own volumes, so it counts before the name.
-function volumeNeeds(verb: string, { id, labels }: VolumeInfo, names: StackNames): Need[] {
+function volumeNeeds(
+  verb: string,
+  { id, labels }: Pick<VolumeInfo, "id" | "labels">,
+  names: StackNames,
+): Need[] {
   const action = `${verb} the volume ${id}`;
   const [name = "", ...service] = id.split("@");
   const labelled = labels[stackLabel];
@@ -62,13 +95,15 @@ function volumeNeeds(verb: string, { id, labels }: VolumeInfo, names: StackNames
   return owners.flat().map((stack) => ({ right: `deploy=${stack}`, action }));
 }
 
-// The volumes of one service move together, and take the other services that use them along.
-function movingWith(id: string, volumes: readonly VolumeInfo[]): VolumeInfo[] {
-  const tracked = volumes.filter(({ policy }) => policy === "follow" || policy === "stay");
+// The volumes of one service move together, and take the other services that use them along. Guests only follow.
+function movingWith(id: string, names: StackNames): VolumeInfo[] {
+  const tracked = names.volumes.filter(({ policy }) => policy === "follow" || policy === "stay");
   const group = new Set(tracked.filter((volume) => volume.id === id));
   for (const { users } of group) {
+    const own = users.filter((user) => !names.isOfOtherStack(user));
+    const deciding = own.length > 0 ? own : users;
     for (const other of tracked)
-      if (other.users.some((user) => users.includes(user))) group.add(other);
+      if (other.users.some((user) => deciding.includes(user))) group.add(other);
   }
   return [...group];
 }

@@ -3,6 +3,7 @@ import { type BadFlagTable, bad } from "./bad-flag-row.ts";
 const seenByServer = { none: "only the server knows it: see test/integration/repository.test.ts" };
 const secretName = { none: "the leader looks it up: see test/integration/repository.test.ts" };
 const seenByLeader = { none: "the leader checks it: see test/integration/volume-backups.test.ts" };
+const badTime: BadFlagTable = { "--at": [{ args: ["--at=soon"], want: /a backup's ID, a time/ }] };
 const server: BadFlagTable = { "--s3-region": seenByServer, "--sftp-host-key": seenByServer };
 
 /** The flags of `swarm restore` that belong to a repository. Each is refused beside a backup's file. */
@@ -40,5 +41,14 @@ export const backupRows = {
     rest: [],
     rows: { "--format": [bad("--format", "{{.Nope", "no closing }}")] },
   },
-  "volume restore": { rest: ["v1"], rows: { "--at": seenByLeader, "--node": seenByLeader } },
+  "volume restore": {
+    rest: ["v1"],
+    rows: {
+      "--at": seenByLeader,
+      "--node": seenByLeader,
+      "--into": [bad("--into", "../x", "the name of a volume, and no --all")],
+    },
+  },
+  "volume fetch": { rest: ["v1", "file"], rows: badTime },
+  "volume verify": { rest: ["v1"], rows: badTime },
 };

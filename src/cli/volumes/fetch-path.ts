@@ -1,0 +1,98 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { lstat, mkdir, mkdtemp, rename, rm, stat, writeFile } from "node:fs/promises";
+import { dirname, join, posix } from "node:path";
+import type { Readable } from "node:stream";
+import { text } from "node:stream/consumers";
+import { pipeline } from "node:stream/promises";
+import { ClusterError, errnoCode, errorMessage } from "../../base/errors.ts";
+import { type FetchedJson, fetchedHeader } from "../../rest/wire/volume-backup.ts";
+import { checkFlagFile } from "../input/flag-file.ts";
+import type { Session } from "../session.ts";
+import { timeText } from "./back-up-volume.ts";
+import { parseBackupChoice } from "./backup-choice.ts";
+import { knowingRestores, volumePath } from "./volume-calls.ts";
+
+export interface FetchRequest {
+  readonly volume: string;
+  readonly path: string;
+  /** A new name, a folder that exists, or "-" for standard output. */
+  readonly destination: string;
+  readonly at?: string;
+}
+
+/** Runs `volume fetch`. The result appears whole or not at all, and replaces nothing. */
+export async function fetchPath(
+  session: Session,
+  { volume, path, destination, at }: FetchRequest,
+): Promise<void> {
+  const query = { path, at: at === undefined ? undefined : parseBackupChoice(at, session.now()) };
+  const names = posix.resolve("/", path).split("/").filter(Boolean);
+  const target =
+    destination === "-" ? undefined : await targetOf(destination, names.at(-1) ?? volume);
+  const answer = await knowingRestores(
+    session.client.stream("POST", `${volumePath(volume)}/fetch`, { query }, session.interrupted),
+  );
+  const fetched = JSON.parse(String(answer.headers[fetchedHeader.toLowerCase()])) as FetchedJson;
+  try {
+    if (target === undefined) return await pipeline(answer, process.stdout, { end: false });
+    await save(answer, fetched, target, names.length + 1);
+  } catch (cause) {
+    answer.destroy();
+    const reason =
+      errnoCode(cause) === "ECONNRESET" && !session.interrupted.aborted
+        ? `the transfer broke off; "skep volume verify ${volume}" shows whether the backup is damaged`
+        : errorMessage(cause);
+    throw new Error(`${path} was not fetched: ${reason}`, { cause });
+  }
+  session.print(
+    `Wrote ${target} from backup ${fetched.ID.slice(0, 8)} of ${timeText(fetched.Time)}.`,
+  );
+}
+
+async function targetOf(destination: string, name: string): Promise<string> {
+  const isFolder =
+    destination.endsWith("/") || (await stat(destination).catch(() => undefined))?.isDirectory();
+  const target = isFolder ? join(destination, name) : destination;
+  if (await lstat(target).then(Boolean, () => false)) {
+    throw new ClusterError("ALREADY_EXISTS", `${target} already exists: give another destination`);
+  }
+  await checkFlagFile("<destination>", target, "written");
+  return target;
+}
+
+async function save(
+  content: Readable,
+  { Folder, Mode }: FetchedJson,
+  target: string,
+  depth: number,
+): Promise<void> {
+  const work = await mkdtemp(join(dirname(target), ".skep-fetch-"));
+  const draft = join(work, "draft");
+  try {
+    if (Folder) {
+      await mkdir(draft, { mode: Mode | 0o700 });
+      await unpack(content, draft, depth);
+    } else await writeFile(draft, content, { mode: Mode | 0o400 });
+    await rename(draft, target);
+  } finally {
+    await rm(work, { recursive: true, force: true });
+  }
+}
+
+// A container has chosen the owners and modes, so root must not get its setuid programs.
+async function unpack(archive: Readable, folder: string, depth: number): Promise<void> {
+  const args = [
+    "-xf",
+    "-",
+    "--no-same-owner",
+    "--no-same-permissions",
+    `--strip-components=${depth}`,
+  ];
+  const tar = spawn("tar", args, { cwd: folder, stdio: ["pipe", "ignore", "pipe"] });
+  await once(tar, "spawn");
+  const sent = pipeline(archive, tar.stdin).catch((error: unknown) => error);
+  const [failure, said, [code]] = await Promise.all([sent, text(tar.stderr), once(tar, "close")]);
+  if (errnoCode(failure) === "ECONNRESET" || (code === 0 && !archive.readableEnded)) throw failure;
+  if (code !== 0) throw new Error(said.split("\n")[0]);
+}

@@ -1,0 +1,62 @@
+import type { BackupStatusJson, VerifyStartedJson } from "../../rest/wire/volume-backup.ts";
+import { patiently } from "../patiently.ts";
+import { pacedPause } from "../pause.ts";
+import type { Session } from "../session.ts";
+import { timeText } from "./back-up-volume.ts";
+import { parseBackupChoice } from "./backup-choice.ts";
+import { knowingRestores, volumePath } from "./volume-calls.ts";
+
+export interface VerifyOptions {
+  readonly at?: string;
+  readonly detach?: boolean;
+  readonly quiet?: boolean;
+}
+
+const pollMs = 500;
+
+/** Runs `volume verify`. Ctrl-C ends only the waiting. */
+export async function verifyVolume(
+  session: Session,
+  name: string,
+  { at, detach, quiet }: VerifyOptions,
+): Promise<void> {
+  const query = { at: at === undefined ? undefined : parseBackupChoice(at, session.now()) };
+  const { ID, Backup } = await knowingRestores(
+    session.client.post<VerifyStartedJson>(`${volumePath(name)}/verify`, { query }),
+  );
+  const backup = `backup ${Backup.ID.slice(0, 8)}`;
+  const say = (text: string) => quiet === true || session.print(`volume ${name}: ${text}`);
+  say(`restoring ${backup} of ${timeText(Backup.Time)} beside the volume`);
+  if (detach === true) return;
+  const read = async () =>
+    (await session.client.get<BackupStatusJson>(`${volumePath(name)}/backup`)).Verification;
+  const pause = pacedPause(session.interrupted, pollMs);
+  do {
+    const { Running, Last } = (await patiently(session, read)) ?? {};
+    if (Running === ID) continue;
+    if (Last?.ID !== ID || Last.Error !== "") {
+      const reason = Last?.ID === ID ? Last.Error : "its result is no longer known: try again";
+      throw new Error(`${backup} of volume ${name} is not verified: ${reason}`);
+    }
+    const { SameFiles, ChangedPaths, Examples } = Last;
+    const more = ChangedPaths > Examples.length ? ", …" : "";
+    const which = ChangedPaths === 0 ? "" : ` (${Examples.join(", ")}${more})`;
+    say(
+      `${backup} is verified. Files as in the volume: ${SameFiles}. Changed since the backup: ${ChangedPaths}${which}.`,
+    );
+    return;
+  } while (await pause());
+  session.print(
+    `\nOperation continuing in background.\nUse \`skep volume backups ${name}\` to see the result.`,
+  );
+}
+
+/** Pure: what `volume backups` says of verifications. */
+export function verifyNotes({ Verification }: BackupStatusJson): string[] {
+  const { Running, Last, VerifiedAt } = Verification ?? {};
+  return [
+    ...(VerifiedAt ? [`a backup was last verified at ${timeText(VerifiedAt)}`] : []),
+    ...(Last?.Error ? [`the last verification failed: ${Last.Error}`] : []),
+    ...(Running ? ["a backup is being verified"] : []),
+  ];
+}
