@@ -4,6 +4,7 @@ import type { Task } from "../../src/gen/skep/Task.ts";
 import type { VolumeInventory } from "../../src/gen/skep/VolumeInventory.ts";
 import type { VolumeOrder } from "../../src/gen/skep/VolumeOrder.ts";
 import { namedVolumesOf } from "../../src/model/volumes/task-volumes.ts";
+import { mayAdvance } from "../../src/worker/volumes/orders/generations.ts";
 import { describeCopy } from "../../src/worker/volumes/orders/inventory.ts";
 import { judgeUse } from "../../src/worker/volumes/orders/judge-use.ts";
 import { nextCopyStep } from "../../src/worker/volumes/orders/next-copy-step.ts";
@@ -14,6 +15,7 @@ import type { SimContainer, SimCopy } from "./cluster-sim-volume-oracle.ts";
 type VolumeSurroundings = TransferSurroundings<SimVolumeNode>;
 
 const stepEveryMs = 300;
+const rowsPerGeneration = 25;
 const patienceMs = 10_000;
 
 /**
@@ -52,6 +54,7 @@ export class SimVolumeNode {
       transfers.step([...this.#orders.values()]);
       backups.step([...this.#orders.values()]);
       this.#followOrders();
+      this.#advanceGenerations();
     };
     step();
   }
@@ -186,6 +189,14 @@ export class SimVolumeNode {
       const peer = orders?.find(({ send }) => send)?.send?.toNodeId ?? "";
       const isTarget = kind === "activate" || kind === "discard";
       this.#world.reached(kind, isTarget ? "" : this.name, isTarget ? this.name : peer);
+    }
+  }
+
+  #advanceGenerations(): void {
+    for (const copy of this.copies) {
+      copy.generation ??= 0;
+      const hasChanged = copy.rows > copy.generation * rowsPerGeneration;
+      if (hasChanged && mayAdvance(this.ordersOf(copy.name), copy)) copy.generation += 1;
     }
   }
 

@@ -10,6 +10,7 @@ export interface SimCopy {
   state: CopyFacts["state"];
   isSealed: boolean;
   rows: number;
+  generation?: number;
   /** The id of the restored copy from which its data stems; "" if there is none. */
   origin: string;
 }

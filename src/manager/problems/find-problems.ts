@@ -11,6 +11,7 @@ import {
 import { idleScheduleProblems } from "./idle-schedules.ts";
 import { imageProblems } from "./image-problems.ts";
 import { clockProblems, nodeProblems, quorumProblems } from "./node-problems.ts";
+import { outdatedVolumeProblems } from "./outdated-volumes.ts";
 import { problemOf, theSwarm } from "./problem.ts";
 import { releaseProblems } from "./release-problems.ts";
 import { serviceProblems } from "./service-problems.ts";
@@ -30,6 +31,7 @@ export function* findProblems(view: StoreView, nowMs: number): Generator<readonl
   yield quorumProblems(view);
   for (const node of [...view.all("node")]) yield nodeProblems(node);
   yield clockProblems(view);
+  yield outdatedVolumeProblems(view);
   for (const service of [...view.all("service")]) yield serviceProblems(view, service, nowMs);
   yield releaseProblems(view, nowMs);
   yield siteProblems(view, nowMs);
