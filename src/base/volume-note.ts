@@ -21,3 +21,12 @@ export function mentionsVolume(text: string): boolean {
 export function isCopyNote(text: string): boolean {
   return /^volume \S+ is (moving to|being restored on) /.test(text);
 }
+
+/** The beginning of every note about the source of a bind mount. */
+export function noteOnPath(path: string): string {
+  return `the host path ${path}`;
+}
+
+export function isPathNote(text: string): boolean {
+  return text.startsWith(noteOnPath("/"));
+}

@@ -85,6 +85,7 @@ export class Manager {
       store,
       readBarrier: () => this.#readBarrier(),
       probeOrders: () => this.#leadership?.dispatcher?.probeOrders,
+      paths: () => this.#leadership?.dispatcher?.paths,
       diskOrders: () => this.#leadership?.dispatcher?.diskOrders,
       autoscaler: () => this.#leadership?.autoscaler,
       metrics: () => this.#leadership?.dispatcher?.metrics,

@@ -6,6 +6,7 @@ import type { Random } from "../base/random.ts";
 import type { Task } from "../gen/skep/Task.ts";
 import type { Timestamp } from "../gen/skep/Timestamp.ts";
 import { hasClaim } from "../model/claim.ts";
+import { hasBinds } from "../model/host-paths/binds.ts";
 import { isTerminal } from "../model/task-state.ts";
 import { toTimestamp } from "../model/time.ts";
 import { hasNamedVolumes } from "../model/volumes/task-volumes.ts";
@@ -217,7 +218,7 @@ export class SchedulerLoop {
       const place: PlaceSteps = this.#mayHavePredecessors(batch)
         ? (tasks) => successors.place(tasks)
         : (tasks) => placeSteps(pass, tasks);
-      const steps = batch.some(({ spec }) => hasNamedVolumes(spec))
+      const steps = batch.some(({ spec }) => hasNamedVolumes(spec) || hasBinds(spec))
         ? placeWithVolumes(() => store.view(), pass, batch, place)
         : place(batch);
       for (const placed of steps) {
@@ -354,7 +355,10 @@ function makesRoom(event: StoreEvent): boolean {
   if (event.table === "node") return event.kind !== "remove";
   if (event.table === "volume") return true;
   if (event.table === "service" && event.previous?.handover) return true;
-  if (event.table === "service") return hasNamedVolumes(event.previous?.spec?.task);
+  if (event.table === "service") {
+    const spec = event.previous?.spec?.task;
+    return hasNamedVolumes(spec) || hasBinds(spec);
+  }
   if (event.table !== "task") return false;
   if (event.previous !== undefined && hasClaim(event.previous) && !hasClaim(event.object)) {
     return true;

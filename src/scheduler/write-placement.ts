@@ -1,6 +1,7 @@
 import type { Task } from "../gen/skep/Task.ts";
 import type { Timestamp } from "../gen/skep/Timestamp.ts";
 import { claimMessage, hasClaim } from "../model/claim.ts";
+import { hasBinds } from "../model/host-paths/binds.ts";
 import { hasNamedVolumes } from "../model/volumes/task-volumes.ts";
 import { isWithItsVolume } from "../model/volumes/tracking.ts";
 import { isUp, takesTasks } from "./filters/ready.ts";
@@ -32,7 +33,8 @@ export function writeAssignment(
     if (node === undefined || !accepts(node)) return task;
   }
   if (handoverWaitOf(tx, task) !== undefined) return task;
-  if (hasNamedVolumes(task.spec) && !writeHomes(tx, task, nodeId)) return task;
+  const hasData = hasNamedVolumes(task.spec) || hasBinds(task.spec);
+  if (hasData && !writeHomes(tx, task, nodeId)) return task;
   tx.update("task", assigned(task, nodeId, generic, now));
   return undefined;
 }

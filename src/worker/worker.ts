@@ -333,6 +333,7 @@ export class Worker implements SessionListener {
     this.sharing.message(message);
     this.#deps.onSession(message);
     for (const id of message.execIds) this.#execs.take(id);
+    this.#volumes.hostPaths.follow(message.pathQuestion);
     this.#disk.follow(message.diskOrders);
     if (message.probeOrder) this.#prober.take(message.probeOrder);
   }

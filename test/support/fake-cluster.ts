@@ -206,6 +206,7 @@ export class FakeCluster implements ClusterApi {
   readonly verifyVolume: ClusterApi["verifyVolume"] = noVolume;
   readonly restoreVolume: ClusterApi["restoreVolume"] = noVolume;
   readonly removeVolume: ClusterApi["removeVolume"] = noVolume;
+  readonly findPaths: ClusterApi["findPaths"] = async () => ({ paths: [] });
   readonly pruneVolumes: ClusterApi["pruneVolumes"] = async () => ({ copies: [] });
 
   readonly createRelease: ClusterApi["createRelease"] = noReleases;

@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import { isPathNote } from "../../base/volume-note.ts";
 import type { ClusterVolumeJson } from "../../rest/wire/cluster-volume.ts";
 import type { NodeJson } from "../../rest/wire/node.ts";
 import type { TaskJson } from "../../rest/wire/task.ts";
@@ -9,6 +10,7 @@ import { objectNames, taskLabel } from "../output/tasks.ts";
 import { patiently } from "../patiently.ts";
 import { pause } from "../pause.ts";
 import { filterQuery, type OpenSession, type Session } from "../session.ts";
+import { warnOfLocalData } from "../volumes/find-paths.ts";
 import { readLeavingVolumes } from "../volumes/leaving-volumes.ts";
 import { progressLine } from "../volumes/wait-for-transfer.ts";
 
@@ -45,6 +47,7 @@ export function addNodeDrain(
       const timeoutMs =
         timeout === undefined ? undefined : parseDuration("--timeout", timeout) / 1e6;
       const session = open();
+      await warnOfLocalData(session, (await getNode(session, name)).ID, name);
       const { ID, Spec, Version } = await getNode(session, name);
       const body = { ...Spec, Availability: "drain" };
       await session.client.post(`/nodes/${ID}/update`, { query: { version: Version.Index }, body });
@@ -56,7 +59,7 @@ export function addNodeDrain(
 
 /** Tells what happens to the volumes of a node that was just drained, without waiting for their moves. */
 export async function reportVolumes(session: Session, nodeId: string, name: string): Promise<void> {
-  const read = () => patiently(session, () => readLeavingVolumes(session, nodeId));
+  const read = () => patiently(session, () => observe(session, nodeId));
   let volumes = await read();
   for (let waitedMs = 0; waitedMs < decisionMs; waitedMs += pollMs) {
     if (volumes.moving.every(({ Transfer }) => Transfer !== undefined)) break;
@@ -122,7 +125,9 @@ async function observe(session: Session, nodeId: string) {
   const filters = filterQuery([], { node: [nodeId] });
   const tasks = await session.client.get<TaskJson[]>("/tasks", { filters });
   const running = tasks.filter(({ Status }) => !ended.includes(Status.State ?? "new"));
-  return { running, ...(await readLeavingVolumes(session, nodeId)) };
+  const volumes = await readLeavingVolumes(session, nodeId);
+  const held = new Set(running.map(({ Status }) => Status.Err ?? "").filter(isPathNote));
+  return { running, ...volumes, stuck: [...volumes.stuck, ...[...held].map((Note) => ({ Note }))] };
 }
 
 function warnOfIdle(session: Session, name: string, idle: readonly ClusterVolumeJson[]): void {

@@ -17,6 +17,7 @@ import {
   printList,
   type Session,
 } from "../session.ts";
+import { warnOfLocalData } from "../volumes/find-paths.ts";
 import { addNodeDrain, reportVolumes } from "./node-drain.ts";
 
 interface UpdateOptions {
@@ -90,6 +91,8 @@ export function addNodeCommands(program: Command, open: OpenSession): void {
     .option("--label-rm <key>", "remove the label with this key", collect)
     .action(async (name: string, options: UpdateOptions) => {
       const session = open();
+      if (options.availability === "drain")
+        await warnOfLocalData(session, (await getNode(session, name)).ID, name);
       const id = await update(session, name, options);
       if (options.availability === "drain") await reportVolumes(session, id, name);
       session.print(name);

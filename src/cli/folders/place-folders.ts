@@ -1,6 +1,6 @@
 import { Readable } from "node:stream";
 import { json } from "node:stream/consumers";
-import { isClusterError } from "../../base/errors.ts";
+import { ClusterError, isClusterError } from "../../base/errors.ts";
 import { sealedLabel } from "../../base/project-files/marks.ts";
 import { formatBytes } from "../../base/size.ts";
 import type { ClusterVolumeJson } from "../../rest/wire/cluster-volume.ts";
@@ -18,7 +18,9 @@ import { getRelease, listReleases } from "../deploy/release-calls.ts";
 import { escapeControlInLines } from "../output/escape-control.ts";
 import { patiently } from "../patiently.ts";
 import type { Session } from "../session.ts";
+import { findPaths } from "../volumes/find-paths.ts";
 import type { Disk } from "./disk.ts";
+import { pathReport, withMadeFolders } from "./host-paths.ts";
 import { localDisk } from "./local-disk.ts";
 import { memoryOf, type StackFacts } from "./memory.ts";
 import { secretNameOf } from "./object-names.ts";
@@ -63,11 +65,23 @@ export async function placeFolders(
   );
   const first = placements.find(({ kind }) => kind !== "bind")?.source;
   const images = first ? await findImages(session, stack, first, large) : [];
+  const found = await findPaths(
+    session,
+    placements.flatMap(({ nodePath }) => nodePath ?? []),
+  );
+  const ofNodes = { stack, running: facts.running, found };
+  const placed = withMadeFolders(
+    placedModel(stack, model, placements, ({ source }) => packs.get(source)?.data),
+    ofNodes,
+  );
   for (const placement of placements.filter(({ source }) => source.mounts.length > 0)) {
-    print(placementLine(placement));
-    if (placement.warning) session.warn(`mount ${placement.source.shown}: ${placement.warning}`);
+    const start = `mount ${placement.source.shown}`;
+    const report = pathReport(placed, placement.nodePath ?? "", ofNodes);
+    if (report?.refusal) throw new ClusterError("INVALID_ARGUMENT", `${start}: ${report.refusal}`);
+    print(report ? `${start}: ${report.text}` : placementLine(placement));
+    for (const warning of [placement.warning, report?.warning])
+      if (warning) session.warn(`${start}: ${warning}`);
   }
-  const placed = placedModel(stack, model, placements, ({ source }) => packs.get(source)?.data);
   const secrets = { ...placed.secrets };
   for (const [index, { source, sealed }] of large.entries()) {
     let image = images[index] ?? "";

@@ -6,6 +6,7 @@ import type { ControlDefinition } from "../../gen/skep/Control.ts";
 import type { Store } from "../../store/store.ts";
 import type { Autoscaler } from "../autoscaler/autoscaler.ts";
 import type { DiskOrders } from "../dispatcher/disk-orders.ts";
+import type { PathQuestions } from "../dispatcher/path-questions.ts";
 import type { ClusterMetrics } from "../metrics/cluster-metrics.ts";
 import type { ProbeOrders } from "../network-check/probe-orders.ts";
 
@@ -34,6 +35,7 @@ export interface ControlDeps {
   /** Reaches the sessions of the nodes; undefined until the dispatcher runs. */
   readonly probeOrders?: () => ProbeOrders | undefined;
   readonly diskOrders?: () => DiskOrders | undefined;
+  readonly paths?: () => PathQuestions | undefined;
   /** Knows the reasons of its latest decisions; undefined until the leader's loops run. */
   readonly autoscaler?: () => Pick<Autoscaler, "explain"> | undefined;
   /** Undefined until the dispatcher runs. */

@@ -1,3 +1,4 @@
+import { ClusterError } from "../../base/errors.ts";
 import { newId } from "../../base/ids.ts";
 import { requireFeature } from "../../model/features/availability.ts";
 import type { Transaction } from "../../store/store-view.ts";
@@ -11,7 +12,7 @@ import { type BackupMethods, backupMethods } from "./volume-backups.ts";
 
 type VolumeMethods = Pick<
   ControlMethods,
-  "listVolumes" | "moveVolume" | "useVolume" | "removeVolume" | "pruneVolumes"
+  "listVolumes" | "moveVolume" | "useVolume" | "removeVolume" | "pruneVolumes" | "findPaths"
 >;
 
 /** Control methods for the volumes of the whole cluster. */
@@ -33,6 +34,13 @@ export function volumeMethods(deps: ControlDeps): VolumeMethods & BackupMethods 
       const volumes = listVolumes(store.view(), ref);
       if (ref !== "" && volumes.length === 0) throw noSuchVolume(ref);
       return { volumes };
+    },
+    async findPaths({ paths }) {
+      await readBarrier();
+      const questions = deps.paths?.();
+      if (questions === undefined)
+        throw new ClusterError("NOT_LEADER", "the leader is not ready yet");
+      return { paths: await questions.find(paths) };
     },
     moveVolume: ({ ref, node }) =>
       change(`volume ${ref}`, (tx) => requestMove(tx, ref, resolve(tx, "node", node), context())),

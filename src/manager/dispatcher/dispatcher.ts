@@ -34,6 +34,7 @@ import { nextBeatMs } from "./heartbeats.ts";
 import { NetworkAttacher } from "./network-attacher.ts";
 import { NodeLiveness } from "./node-liveness.ts";
 import { afterLeaderChange, leaveMessage, registered } from "./node-states.ts";
+import { PathQuestions } from "./path-questions.ts";
 import type { AttachmentRequest } from "./plan-attachment.ts";
 import { RollCalls } from "./roll-calls.ts";
 import { SessionRateLimit } from "./session-rate-limit.ts";
@@ -70,6 +71,7 @@ export class Dispatcher {
   readonly oneOffs: OneOffs;
   readonly probeOrders: ProbeOrders;
   readonly diskOrders: DiskOrders;
+  readonly paths: PathQuestions;
   readonly rollCalls: RollCalls;
   readonly metrics: ClusterMetrics;
   readonly clocks: NodeClocks;
@@ -100,6 +102,7 @@ export class Dispatcher {
     const wakeSession = (nodeId: string): void => this.#sessions.get(nodeId)?.wakeup.wake();
     this.probeOrders = new ProbeOrders(deps, wakeSession);
     this.diskOrders = new DiskOrders(deps, wakeSession);
+    this.paths = new PathQuestions(deps, () => this.peersChanged());
     this.execRelay = new ExecRelay(deps, wakeSession);
     this.oneOffs = new OneOffs(deps, this.execRelay);
     this.rollCalls = new RollCalls({ ...deps, log: this.#log }, (nodeId) => {
@@ -316,6 +319,7 @@ export class Dispatcher {
       formerRaftIds: formerRaftIds(cluster, session.nodeId),
       ...(upcoming.length === 0 ? {} : { upcomingImages: upcoming }),
       ...this.diskOrders.ordersFor(session.nodeId),
+      ...this.paths.question(),
       ...this.execRelay.offersFor(session.nodeId),
       ...this.probeOrders.orderFor(session.nodeId),
       ...this.rollCalls.questionFor(session.nodeId),
@@ -337,6 +341,7 @@ export class Dispatcher {
     for (const event of events) {
       this.#silent.apply(event);
       this.metrics.apply(event);
+      this.paths.apply(event);
       if (event.table === "cluster") this.peersChanged();
       for (const serviceId of servicesWithNews(event)) this.#announceImages(serviceId);
       if (event.table !== "node") continue;

@@ -6,13 +6,15 @@ import type { Service } from "../../gen/skep/Service.ts";
 import type { Task, TaskInput } from "../../gen/skep/Task.ts";
 import type { TaskSpecInput } from "../../gen/skep/TaskSpec.ts";
 import { requireFeature } from "../../model/features/availability.ts";
+import { pathLimitOf } from "../../model/host-paths/path-limit.ts";
 import { isServing } from "../../model/networks/endpoint-assignments.ts";
 import { desiredReplicas, isGlobal, isGlobalJob } from "../../model/service-mode.ts";
 import { confinedOptionLabels } from "../../model/task-options.ts";
 import { checkContainer } from "../../model/validate/container.ts";
 import { namedVolumesOf } from "../../model/volumes/task-volumes.ts";
 import { dataVolumesOf } from "../../model/volumes/tracking.ts";
-import { anchorOf } from "../../scheduler/volumes/anchor.ts";
+import { takesTasks } from "../../scheduler/filters/ready.ts";
+import { dataAnchorOf } from "../../scheduler/volumes/path-anchor.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { resolve } from "../common/resolve.ts";
 import { createTask, type DecisionContext } from "../orchestrator/new-task.ts";
@@ -87,8 +89,8 @@ function slotOf(service: Service, wanted: number): number {
 function nodeFor(view: StoreView, like: Task, running: readonly Task[]): string {
   if (!like.spec?.container?.mounts.some(({ type, source }) => type !== "TMPFS" && source !== ""))
     return "";
-  const anchor = anchorOf(view, like);
-  if (anchor.kind === "home") return anchor.pin.nodeId;
+  const anchor = dataAnchorOf(view, like);
+  if ("pin" in anchor) return anchor.pin.nodeId;
   if (anchor.kind === "wait") {
     const reason = anchor.explanation || "its volumes are changing hands; run the command again";
     throw new ClusterError(
@@ -96,8 +98,9 @@ function nodeFor(view: StoreView, like: Task, running: readonly Task[]): string 
       `service ${like.serviceAnnotations?.name}: ${reason}`,
     );
   }
+  const holder = pathLimitOf(view, like).nodes?.find(takesTasks);
   const twin = running.find(({ slot }) => slot === like.slot);
-  return twin?.nodeId ?? (anchor.preferred || (running[0]?.nodeId ?? ""));
+  return twin?.nodeId ?? (anchor.preferred || (running[0]?.nodeId ?? holder?.id ?? ""));
 }
 
 function specOf(like: Task, command: ExecCommand, hasNode: boolean): TaskSpecInput {

@@ -1,3 +1,5 @@
+import { followsPaths } from "../../model/host-paths/binds.ts";
+import { localDataOf, pathLimitOf } from "../../model/host-paths/path-limit.ts";
 import { isWithItsVolume } from "../../model/volumes/tracking.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { Reconciler } from "../../store/reconcile-loop.ts";
@@ -17,8 +19,16 @@ export const rebalanceReconciler: Reconciler = {
     if (service === undefined || !wantsRebalancing(service)) return { changes: [] };
     const nodes = () =>
       [...view.all("node")].map((node) => ({ node, tasks: [...view.tasksOfNode(node.id)] }));
-    const step = nextRebalanceStep(service, view.tasksOfService(key), nodes, nowMs, (task) =>
-      isWithItsVolume(view, task),
+    const step = nextRebalanceStep(
+      service,
+      view.tasksOfService(key),
+      nodes,
+      nowMs,
+      (task) =>
+        isWithItsVolume(view, task) ||
+        pathLimitOf(view, task).nodes !== undefined ||
+        (localDataOf(task, view.get("node", task.nodeId)).length > 0 &&
+          followsPaths(view, service)),
     );
     if (step.kind === "move") {
       const task = view.get("task", step.taskId);

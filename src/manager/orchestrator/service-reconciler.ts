@@ -1,6 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Task } from "../../gen/skep/Task.ts";
+import { hasBinds } from "../../model/host-paths/binds.ts";
+import { isHeldByPaths } from "../../model/host-paths/path-limit.ts";
 import { isReplicated, isReplicatedJob } from "../../model/service-mode.ts";
 import { isWithItsVolume } from "../../model/volumes/tracking.ts";
 import type { StoreEvent } from "../../store/objects.ts";
@@ -57,7 +59,7 @@ export function nodesOf(view: StoreView): NodeList {
   return {
     get: (nodeId) => view.get("node", nodeId),
     all: () => view.all("node"),
-    hasVolumeOf: (task) => isWithItsVolume(view, task),
+    hasVolumeOf: (task) => isWithItsVolume(view, task) || isHeldByPaths(view, task),
   };
 }
 
@@ -76,6 +78,8 @@ function* serviceKeysOf(event: StoreEvent, view: StoreView): Iterable<string> {
       }
       for (const service of view.all("service")) {
         if (!isReplicated(service) && !isReplicatedJob(service)) yield service.id;
+        else if (hasBinds(service.spec?.task) && hasOtherPaths(event.object, event.previous))
+          yield service.id;
       }
       return;
     case "volume":
@@ -94,6 +98,14 @@ function keyOfTask(task: Task, view: StoreView): string {
   const service = view.get("service", task.serviceId);
   const isAlone = service !== undefined && isDecidedBySlot(service);
   return isAlone ? `${task.serviceId}/${task.slot}` : task.serviceId;
+}
+
+// A task can leave a drained node once another node has its paths.
+function hasOtherPaths(node: Node, previous: Node | undefined): boolean {
+  const [now, before] = [node, previous].map(
+    (one) => one?.description?.volumes?.hostPaths?.answers,
+  );
+  return !isDeepStrictEqual(now, before);
 }
 
 /** Whether a change of the node makes no difference for its tasks and for new ones. */

@@ -2,6 +2,7 @@ import { formatBytes } from "../../base/size.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
+import { excludes, pathLimitOf } from "../../model/host-paths/path-limit.ts";
 import { desiredReplicas } from "../../model/service-mode.ts";
 import { activeCopyOn, hostnameOf, inventoryOf } from "../../model/volumes/copies.ts";
 import { homeStateOf } from "../../model/volumes/home-state.ts";
@@ -96,6 +97,10 @@ export function placementObstacle(
   if (isUp(node) && !takesTasks(node)) {
     return `node ${host} is ${node.spec?.availability === "DRAIN" ? "drained" : "paused"}`;
   }
+  const limit = consumers
+    .map(({ next }) => pathLimitOf(view, next))
+    .find((one) => excludes(one, node.id));
+  if (limit !== undefined) return limit.note;
   const own = new Set(consumers.flatMap((consumer) => tasksOf(view, consumer)));
   const others = view.tasksOfNode(node.id).filter((task) => !own.has(task));
   const tasks = consumers.flatMap((consumer) =>

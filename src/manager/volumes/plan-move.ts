@@ -1,10 +1,12 @@
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
+import { excludes, pathLimitOf } from "../../model/host-paths/path-limit.ts";
 import { timestampMs } from "../../model/time.ts";
 import { allows } from "../../model/volumes/allowed-nodes.ts";
 import { homeStateOf } from "../../model/volumes/home-state.ts";
 import { batchActionsMax } from "../../store/store.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { isUnassigned } from "../orchestrator/task-facts.ts";
 import {
   lackOf,
   placementObstacle,
@@ -16,7 +18,7 @@ import {
 import { type TransferContext, withTransfer } from "./start-transfer.ts";
 import { isLive } from "./users.ts";
 import { followedBy, groupOf, residentsOfAll } from "./volume-group.ts";
-import { type Consumer, names } from "./volume-tasks.ts";
+import { type Consumer, names, tasksOf } from "./volume-tasks.ts";
 
 /** What the leader does about the volumes of one group. */
 export interface GroupPlan {
@@ -94,7 +96,8 @@ export function mustMove(view: StoreView, group: readonly Volume[]): boolean {
     others.length > 0 ||
     followedBy(view, group).some(({ home }) => home?.nodeId !== nodeId) ||
     node?.spec?.availability === "DRAIN" ||
-    consumers.some(({ next }) => !allows(next.spec, node))
+    consumers.some(({ next }) => !allows(next.spec, node)) ||
+    consumers.some((consumer) => waitsForPaths(view, consumer, nodeId))
   );
 }
 
@@ -129,6 +132,13 @@ function isLeaving(view: StoreView, volume: Volume): boolean {
   return (
     volume.transfer !== null || (volume.obstacle === "" && mustMove(view, groupOf(view, volume)))
   );
+}
+
+// A path that is away for a moment moves nothing while the tasks run.
+function waitsForPaths(view: StoreView, consumer: Consumer, nodeId: string): boolean {
+  const limit = pathLimitOf(view, consumer.next);
+  if (!limit.nodes?.length || !excludes(limit, nodeId)) return false;
+  return tasksOf(view, consumer).some((task) => isLive(task) && isUnassigned(task));
 }
 
 // A home that is unreachable, lost or not yet reported has its own explanation, or soon changes.

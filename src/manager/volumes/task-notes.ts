@@ -1,4 +1,5 @@
 import type { Task } from "../../gen/skep/Task.ts";
+import { isHeldByPaths, pathLimitOf } from "../../model/host-paths/path-limit.ts";
 import { hasNamedVolumes } from "../../model/volumes/task-volumes.ts";
 import { volumesOfTask } from "../../model/volumes/tracking.ts";
 import type { StoreView } from "../../store/store-view.ts";
@@ -11,7 +12,12 @@ import { isLive } from "./users.ts";
  * in `service ps` and while they wait for a service. It is not stored, because it changes with the progress.
  */
 export function withVolumeNote(view: StoreView, task: Task): Task {
-  if (!hasNamedVolumes(task.spec) || task.status === null || !isLive(task)) return task;
+  if (task.status === null || !isLive(task)) return task;
+  if (view.get("node", task.nodeId)?.spec?.availability === "DRAIN" && isHeldByPaths(view, task)) {
+    const err = `${pathLimitOf(view, task).note}, so service ${task.serviceAnnotations?.name} stays there: to move it, stop it, copy the path to another node, and constrain the service to that`;
+    return { ...task, status: { ...task.status, err } };
+  }
+  if (!hasNamedVolumes(task.spec)) return task;
   const volumes = volumesOfTask(view, task);
   // The scheduler's explanation says more than a note, unless the volume is on its way.
   const hasReason = isUnassigned(task) && task.status.err !== "";

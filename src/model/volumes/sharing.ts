@@ -1,6 +1,7 @@
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import { policyOf as autoscalingOf } from "../autoscale.ts";
+import { isBarred } from "../handover/bars.ts";
 import { mayStillRun } from "../may-still-run.ts";
 import { usesHostNetwork } from "../networks/host-network.ts";
 import { amountsOf } from "../resources.ts";
@@ -8,7 +9,7 @@ import { desiredReplicas } from "../service-mode.ts";
 import { atLeast } from "../task-state.ts";
 import { allows } from "./allowed-nodes.ts";
 import { activeCopyOn, copiesOf } from "./copies.ts";
-import { namedVolumesOf } from "./task-volumes.ts";
+import { namedVolumesOf, ownerOfSlot } from "./task-volumes.ts";
 import type { VolumeView } from "./volume-view.ts";
 
 /** A service, which may not be stored yet. */
@@ -42,7 +43,10 @@ export function splitReasonOf(
   const serviceName = service.spec?.annotations?.name;
   const userOf = ({ users }: Volume) => users.find((user) => user.service === serviceName);
   const hasOthers = ({ users }: Volume) =>
-    users.some((user) => user.isCurrent && user.service !== serviceName);
+    users.some(
+      (user) =>
+        user.isCurrent && user.service !== serviceName && stillMounts(view, user.service, name),
+    );
   const volumes = view.volumesNamed(name);
   const withData = volumes.filter(mayHaveData);
   if (withData.some((volume) => userOf(volume)?.isCurrent)) return undefined;
@@ -59,6 +63,20 @@ export function splitReasonOf(
   // One replica gives its volume a home, even if the autoscaler may add more.
   if (!service.isReleased && desiredReplicas(service) > 1) return "new";
   return fitsOnOneNode(view, service) ? undefined : "reservations";
+}
+
+/** Whether the service has replicas that cannot all run on one node. */
+export function isKeptApart(service: VolumeService): boolean {
+  return !isSingle(service) && placementReasonOf(service) !== undefined;
+}
+
+// The record of a service that has just given the volume up may not say so yet.
+function stillMounts(view: VolumeView, serviceName: string, name: string): boolean {
+  const service = [...view.all("service")].find(
+    ({ spec }) => spec?.annotations?.name === serviceName,
+  );
+  if (service === undefined || isBarred(service)) return false;
+  return namedVolumesOf(ownerOfSlot(service, 1)).some((volume) => volume.name === name);
 }
 
 function mostReplicas(service: Pick<Service, "spec">): number {

@@ -1,4 +1,5 @@
 import type { Node } from "../../gen/skep/Node.ts";
+import type { Release } from "../../gen/skep/Release.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
@@ -6,6 +7,9 @@ import type { FeatureView } from "../features/availability.ts";
 
 /** The part of the store that decides where volumes are. */
 export interface VolumeView extends FeatureView {
+  all(table: "node"): Iterable<Node>;
+  all(table: "service"): Iterable<Service>;
+  all(table: "release"): Iterable<Release>;
   get(table: "node", id: string): Node | undefined;
   get(table: "service", id: string): Service | undefined;
   tasksOfNode(nodeId: string): readonly Task[];

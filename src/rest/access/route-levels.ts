@@ -82,7 +82,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
     "admin",
     {
       GET: [
-        ...["/swarm", "/swarm/unlockkey", "/system/doctor", "/exec/{id}/json"],
+        ...["/swarm", "/swarm/unlockkey", "/swarm/paths", "/system/doctor", "/exec/{id}/json"],
         ...below("/containers/{id}", "archive export changes attach/ws"),
         ...below("/images", "get {name*}/get"),
         "/swarm/acme",

@@ -63,6 +63,7 @@ type ControlMethod =
   | "GetBackupStatus"
   | "VerifyVolume"
   | "RestoreVolume"
+  | "FindPaths"
   | "PruneVolumes"
   | "RebalanceService";
 

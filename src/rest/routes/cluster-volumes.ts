@@ -15,7 +15,12 @@ import {
   removedCopiesJson,
   transferStartedJson,
 } from "../translate/cluster/volume.ts";
-import { type ClusterVolumeJson, volumePolicies, volumeStates } from "../wire/cluster-volume.ts";
+import {
+  type ClusterVolumeJson,
+  type FoundPathJson,
+  volumePolicies,
+  volumeStates,
+} from "../wire/cluster-volume.ts";
 import { volumeCall } from "./volume-call.ts";
 
 /** The volumes of all nodes, which are not part of Docker's API. */
@@ -26,6 +31,7 @@ export const clusterVolumeRoutes: readonly Route[] = [
   { method: "DELETE", pattern: "/swarm/volumes/{name}", handler: remove, cluster: true },
   { method: "POST", pattern: "/swarm/volumes/{name}/move", handler: move, cluster: true },
   { method: "POST", pattern: "/swarm/volumes/{name}/use", handler: use, cluster: true },
+  { method: "GET", pattern: "/swarm/paths", handler: findPaths, cluster: true },
 ];
 
 const filterNames = ["name", "label", "node", "service", "state", "policy", "dangling"];
@@ -41,6 +47,20 @@ async function list({ query }: RestRequest, { backend }: RestContext): Promise<R
 async function inspect(request: RestRequest, { backend }: RestContext): Promise<Reply> {
   const call = backend.cluster.listVolumes({ ref: param(request, "name") });
   return ok((await volumeCall(call)).volumes.map(clusterVolumeJson));
+}
+
+async function findPaths({ query }: RestRequest, { backend }: RestContext): Promise<Reply> {
+  const wanted = [...filterList(parseFilters(query, ["path"]), "path")];
+  const { paths } = await volumeCall(backend.cluster.findPaths({ paths: wanted }));
+  const found = paths.map(
+    (one): FoundPathJson => ({
+      Path: one.path,
+      Nodes: one.hostnames,
+      LocalNodeIDs: one.localNodeIds,
+      IsComplete: one.isComplete,
+    }),
+  );
+  return ok(found);
 }
 
 async function move(request: RestRequest, { backend }: RestContext): Promise<Reply> {

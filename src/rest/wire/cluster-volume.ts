@@ -78,3 +78,14 @@ export const volumePolicies = ["follow", "stay", "cache", "local", "external"];
 export function isTracked({ Policy }: ClusterVolumeJson): boolean {
   return Policy === "follow" || Policy === "stay";
 }
+
+/** An item of the response of GET /swarm/paths. */
+export interface FoundPathJson {
+  Path: string;
+  /** The hostnames of the nodes that have it. */
+  Nodes: string[];
+  /** Those of them on whose own disk it lies. */
+  LocalNodeIDs: string[];
+  /** Whether all nodes have answered. */
+  IsComplete: boolean;
+}

@@ -110,7 +110,7 @@ function unusedHomeOf(view: VolumeView, service: Service, task: Task): string {
 }
 
 /** The newest other task of the slot that got a node. */
-function lastPlaced(view: VolumeView, task: Task): Task | undefined {
+export function lastPlaced(view: VolumeView, task: Task): Task | undefined {
   const createdMs = (one: Task): number => timestampMs(one.meta?.createdAt);
   return view
     .tasksOfSlot(task.serviceId, task.slot)

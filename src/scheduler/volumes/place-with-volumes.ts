@@ -1,5 +1,4 @@
 import type { Task } from "../../gen/skep/Task.ts";
-import type { Volume } from "../../gen/skep/Volume.ts";
 import { hasClaim } from "../../model/claim.ts";
 import { whereIs } from "../../model/volumes/volume-notes.ts";
 import type { VolumeView } from "../../model/volumes/volume-view.ts";
@@ -7,12 +6,15 @@ import type { Pin, PinnedTask } from "../filters/pin.ts";
 import { groupKeyOf } from "../node-info.ts";
 import type { Placements, SchedulingPass } from "../scheduling-pass.ts";
 import { keepsFailing } from "../spread.ts";
-import { anchorOf } from "./anchor.ts";
+import { dataAnchorOf } from "./path-anchor.ts";
+
+const pathRemedy =
+  "change the node or the service, or copy the path to another node and constrain the service to that";
 
 /** Places tasks. It yields results, and undefined where it may be paused. */
 export type PlaceSteps = (batch: readonly Task[]) => Generator<Placements | undefined>;
 
-/** Places tasks that may have named volumes, one by one. `place` is what places all other tasks. */
+/** Places tasks that may have named volumes or bind mounts, one by one. `place` is what places all other tasks. */
 export function* placeWithVolumes(
   view: () => VolumeView,
   pass: SchedulingPass,
@@ -21,7 +23,7 @@ export function* placeWithVolumes(
 ): Generator<Placements | undefined> {
   const free: Task[] = [];
   for (const task of batch) {
-    const anchor = anchorOf(view(), task);
+    const anchor = dataAnchorOf(view(), task);
     if (anchor.kind === "wait") {
       const { explanation } = anchor;
       // A claim outlasts a brief wait.
@@ -29,7 +31,18 @@ export function* placeWithVolumes(
       const claim = explanation === "" && hasClaim(task) ? { claim: kept } : {};
       yield { assignments: [], unplaced: [{ taskId: task.id, explanation, ...claim }] };
     } else if (anchor.kind === "home") {
-      yield explained(yield* placeAt(task, anchor.pin, place), anchor.volume);
+      const { volume, pin } = anchor;
+      const remedy =
+        volume.obstacle ||
+        `change that node or the service, or use "skep volume move ${volume.id} NODE"`;
+      yield explained(yield* placeAt(task, pin, place), whereIs(volume), remedy);
+    } else if (anchor.kind === "path") {
+      yield explained(yield* placeAt(task, anchor.pin, place), anchor.note, pathRemedy);
+    } else if (anchor.kind === "some") {
+      const placed =
+        (yield* placeAtPreferred(pass, task, anchor.preferred, place)) ??
+        (yield* placeOne(keptFrom(task, anchor.excluded), place));
+      yield explained(placed, anchor.note, pathRemedy);
     } else {
       const placed = yield* placeAtPreferred(pass, task, anchor.preferred, place);
       if (placed === undefined) free.push(task);
@@ -58,8 +71,20 @@ function* placeAtPreferred(
 
 function* placeAt(task: Task, pin: Pin, place: PlaceSteps): Generator<undefined, Placements> {
   const pinned: PinnedTask = { ...task, pin };
+  return yield* placeOne(pinned, place);
+}
+
+// Like a pin, these constraints are not stored.
+function keptFrom(task: Task, nodeIds: readonly string[]): Task {
+  const { spec } = task;
+  const placement = { preferences: [], platforms: [], maxReplicasPerNode: 0, ...spec?.placement };
+  const constraints = [...(placement.constraints ?? []), ...nodeIds.map((id) => `node.id!=${id}`)];
+  return { ...task, spec: spec && { ...spec, placement: { ...placement, constraints } } };
+}
+
+function* placeOne(task: Task, place: PlaceSteps): Generator<undefined, Placements> {
   const results: Placements[] = [];
-  for (const placed of place([pinned])) {
+  for (const placed of place([task])) {
     if (placed === undefined) yield;
     else results.push(placed);
   }
@@ -69,15 +94,16 @@ function* placeAt(task: Task, pin: Pin, place: PlaceSteps): Generator<undefined,
   };
 }
 
-function explained({ assignments, unplaced }: Placements, volume: Volume): Placements {
-  const remedy =
-    volume.obstacle ||
-    `change that node or the service, or use "skep volume move ${volume.id} NODE"`;
+function explained(
+  { assignments, unplaced }: Placements,
+  note: string,
+  remedy: string,
+): Placements {
   return {
     assignments,
     unplaced: unplaced.map((one) =>
       one.claim === undefined
-        ? { ...one, explanation: `${whereIs(volume)}: ${one.explanation}; ${remedy}` }
+        ? { ...one, explanation: `${note}: ${one.explanation}; ${remedy}` }
         : one,
     ),
   };

@@ -8,9 +8,13 @@ import type { PlannedBind } from "./plan-mounts.ts";
 
 const dockerSockets = ["/var/run/docker.sock", "/run/docker.sock"];
 
+export function isDockerSocket(source: string): boolean {
+  return dockerSockets.includes(normalize(source));
+}
+
 /** The path to mount for this source. Stack files name Docker's socket; on a host without one they get the API's. */
 export async function bindSourceOf(source: string, apiSocket: string | undefined): Promise<string> {
-  if (apiSocket === undefined || !dockerSockets.includes(normalize(source))) return source;
+  if (apiSocket === undefined || !isDockerSocket(source)) return source;
   const file = await stat(source).catch(() => undefined);
   return file?.isSocket() ? source : apiSocket;
 }

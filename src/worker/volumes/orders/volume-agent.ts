@@ -11,6 +11,7 @@ import type { VolumeOrder } from "../../../gen/skep/VolumeOrder.ts";
 import type { Copies } from "../copies/copies.ts";
 import { isUnderName } from "../copies/copy.ts";
 import { CopySizes } from "../copies/copy-sizes.ts";
+import { HostPaths } from "../host-paths.ts";
 import { roomOf } from "../transfer/rsync/room.ts";
 import type { Volumes } from "../volumes.ts";
 import { Generations, isOutdatedBy } from "./generations.ts";
@@ -33,6 +34,7 @@ export interface VolumeAgentDeps {
 /** This node's side of the cluster's volumes: it reports its copies, and follows the leader's orders. */
 export class VolumeAgent {
   readonly copies: Copies;
+  readonly hostPaths: HostPaths;
   readonly #deps: VolumeAgentDeps;
   readonly #follower: OrderFollower;
   readonly #sizes: CopySizes;
@@ -52,6 +54,7 @@ export class VolumeAgent {
   constructor(deps: VolumeAgentDeps) {
     this.#deps = deps;
     this.copies = deps.volumes.copies;
+    this.hostPaths = new HostPaths(deps.clock, () => this.reportNow());
     const ordersOf = (name: string) => this.ordersOf(name);
     this.#follower = new OrderFollower({ ...deps, copies: this.copies, ordersOf });
     this.#sizes = new CopySizes(deps.clock);
@@ -152,6 +155,7 @@ export class VolumeAgent {
   }
 
   async #look(names: readonly string[]): Promise<void> {
+    this.hostPaths.lookIfDue();
     await this.copies.look(names);
     await this.#generations.advance();
     await this.#deps.volumes.homes.saved();
@@ -168,6 +172,7 @@ export class VolumeAgent {
     const inventory: VolumeInventory = {
       copies: this.#describeCopies(),
       removedCopyIds: [...this.copies.removedIds],
+      hostPaths: this.hostPaths.answers,
       freeBytes: this.#freeBytes,
       address: reports.find(({ address }) => address)?.address ?? "",
       missingPrograms: [...new Set(reports.flatMap((report) => report.missingPrograms ?? []))],

@@ -1,0 +1,125 @@
+import { noteOnPath } from "../../base/volume-note.ts";
+import type { Node } from "../../gen/skep/Node.ts";
+import type { Task } from "../../gen/skep/Task.ts";
+import { bindsOf, followsPaths, hasBinds, pathKindOn } from "../../model/host-paths/binds.ts";
+import { excludes, localDataOf, pathLimitOf } from "../../model/host-paths/path-limit.ts";
+import { allows } from "../../model/volumes/allowed-nodes.ts";
+import { hostnameOf, isDown } from "../../model/volumes/copies.ts";
+import { isKeptApart } from "../../model/volumes/sharing.ts";
+import { whereIs } from "../../model/volumes/volume-notes.ts";
+import type { VolumeView } from "../../model/volumes/volume-view.ts";
+import type { Pin } from "../filters/pin.ts";
+import { takesTasks } from "../filters/ready.ts";
+import type { PlacementTransaction } from "../placement-store.ts";
+import { type Anchor, anchorOf, lastPlaced } from "./anchor.ts";
+
+/** A service remembers so many made folders. The oldest is forgotten first. */
+const madeMax = 64;
+
+/** What a task's volumes and bind mounts together say about its node. */
+export type DataAnchor =
+  | Anchor
+  | { readonly kind: "path"; readonly pin: Pin; readonly note: string }
+  /** Like "free", but not on the nodes that lack a path. */
+  | {
+      readonly kind: "some";
+      readonly preferred: string;
+      readonly excluded: readonly string[];
+      readonly note: string;
+    };
+
+/** Pure: where the volumes and bind mounts of a task let it run now. */
+export function dataAnchorOf(view: VolumeView, task: Task): DataAnchor {
+  const anchor = anchorOf(view, task);
+  const service = hasBinds(task.spec) ? view.get("service", task.serviceId) : undefined;
+  if (anchor.kind === "wait" || service === undefined || !followsPaths(view, service))
+    return anchor;
+  const limit = pathLimitOf(view, task);
+  const { nodes, note } = limit;
+  if (nodes?.length === 0) return { kind: "wait", explanation: note };
+  if (anchor.kind === "home") {
+    if (!excludes(limit, anchor.pin.nodeId)) return anchor;
+    const obstacle = anchor.volume.obstacle || "they are being brought together";
+    return { kind: "wait", explanation: `${whereIs(anchor.volume)}, but ${note}: ${obstacle}` };
+  }
+  const lastTask = lastPlaced(view, task);
+  const pinTo = ({ id }: Node) => ({
+    nodeId: id,
+    waivesAvailability: id === lastTask?.nodeId,
+    waivesConstraints: false,
+  });
+  if (nodes?.length === 1 && nodes[0]) return { kind: "path", pin: pinTo(nodes[0]), note };
+  const all = [...view.all("node")];
+  const usable = nodes ?? all.filter((node) => allows(task.spec, node));
+  const last = usable.find(({ id }) => id === lastTask?.nodeId);
+  const written = last && lastTask ? writtenOn(last, lastTask, task) : undefined;
+  if (
+    last &&
+    written &&
+    !isKeptApart(service) &&
+    !isDown(last) &&
+    last.spec?.availability !== "DRAIN"
+  ) {
+    return {
+      kind: "path",
+      pin: pinTo(last),
+      note: `${noteOnPath(written)} has its data on node ${hostnameOf(last)}`,
+    };
+  }
+  const own = written ? last : usable.find(({ id }) => id === anchor.preferred);
+  const preferred = (own && takesTasks(own) ? own : meetingPlace(view, task, usable))?.id ?? "";
+  if (nodes === undefined) return { kind: "free", preferred };
+  return {
+    kind: "some",
+    preferred,
+    note,
+    excluded: all.flatMap(({ id }) => (excludes(limit, id) ? id : [])),
+  };
+}
+
+/** Records the folders that keep the task's service on the node, in the entry that assigns the task. */
+export function writeMadeFolders(tx: PlacementTransaction, task: Task, node: Node): void {
+  const service = tx.get("service", task.serviceId);
+  const known = service?.madeFolders?.folders ?? [];
+  const paths = [...new Set(pathLimitOf(tx, task).made)].filter(
+    (path) => !known.some((folder) => folder.path === path && folder.nodeId === node.id),
+  );
+  if (service === undefined || paths.length === 0) return;
+  const folders = [
+    ...known.filter(({ path }) => !paths.includes(path)),
+    ...paths.map((path) => ({ path, nodeId: node.id, hostname: hostnameOf(node) })),
+  ];
+  tx.update("service", { ...service, madeFolders: { folders: folders.slice(-madeMax) } });
+}
+
+// A path to which both tasks write, and which lies on the node's own disk for all that is known.
+function writtenOn(node: Node, last: Task, task: Task): string | undefined {
+  const written = ({ spec }: Task) =>
+    bindsOf(spec).flatMap(({ path, isWritable }) => (isWritable ? path : []));
+  const unknown = last.status?.runningAt ? "PATH_LOCAL" : "PATH_MISSING";
+  return written(task).find(
+    (path) => written(last).includes(path) && (pathKindOn(node, path) ?? unknown) === "PATH_LOCAL",
+  );
+}
+
+// Where the task sees what others write to its paths: beside a writer, or else on the node that all of them choose.
+function meetingPlace(view: VolumeView, task: Task, usable: readonly Node[]): Node | undefined {
+  const paths = bindsOf(task.spec).map(({ path }) => path);
+  const writes = (one: Pick<Task, "spec">, node: Node) =>
+    localDataOf(one, node).some((path) => paths.includes(path));
+  const planned = [...view.all("service")]
+    .filter((service) => hasBinds(service.spec?.task) && followsPaths(view, service))
+    .map(({ spec }) => ({ spec: spec?.task ?? null }));
+  const nodes = usable.filter(
+    (node) => takesTasks(node) && planned.some((one) => writes(one, node)),
+  );
+  const versionOf = (node: Node) =>
+    view
+      .tasksOfNode(node.id)
+      .reduce(
+        (most, one) => (writes(one, node) ? Math.max(most, one.meta?.version?.index ?? 0) : most),
+        0,
+      );
+  const ranked = nodes.map((node) => ({ node, version: versionOf(node) }));
+  return ranked.sort((a, b) => b.version - a.version || (a.node.id < b.node.id ? -1 : 1))[0]?.node;
+}

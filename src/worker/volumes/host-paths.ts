@@ -1,0 +1,90 @@
+import { isDeepStrictEqual } from "node:util";
+import { CoalescedRun } from "../../base/async/coalesced-run.ts";
+import { forEachLimited } from "../../base/async/for-each-limited.ts";
+import type { Clock } from "../../base/clock.ts";
+import { tryCommand } from "../../base/command.ts";
+import { type MountEntry, mountOf, readMountTable } from "../../base/kernel/mount-table.ts";
+import { isRemote } from "../../base/user-paths/remote-mounts.ts";
+import type { PathAnswers } from "../../gen/skep/PathAnswers.ts";
+import type { PathKind } from "../../gen/skep/PathKind.ts";
+import type { PathQuestion } from "../../gen/skep/PathQuestion.ts";
+import { isDockerSocket } from "./bind-source.ts";
+
+const lookEveryMs = 30_000;
+const looksMax = 8;
+/** A path that does not answer in this time keeps its last answer. */
+const timeoutMs = 4_000;
+/** Another process looks, because a file server that is gone would block the daemon. */
+const script =
+  '[ -e "$0" ] || exit 10; [ -d "$0" ] || [ -f "$0" ] || exit 11; exec realpath -- "$0"';
+
+/** Answers the leader's question for the sources of bind mounts. */
+export class HostPaths {
+  readonly #clock: Clock;
+  readonly #onAnswer: () => void;
+  readonly #looks = new CoalescedRun(() => this.#look());
+  #question: PathQuestion = { paths: [], round: "" };
+  #answers: PathAnswers = { answers: [], round: "" };
+  #dueAtMs = Number.POSITIVE_INFINITY;
+
+  constructor(clock: Clock, onAnswer: () => void) {
+    this.#clock = clock;
+    this.#onAnswer = onAnswer;
+  }
+
+  get answers(): PathAnswers {
+    return this.#answers;
+  }
+
+  follow(given: PathQuestion | null | undefined): void {
+    const question = { paths: given?.paths ?? [], round: given?.round || this.#question.round };
+    if (isDeepStrictEqual(question, this.#question)) return;
+    this.#question = question;
+    this.#dueAtMs = 0;
+    this.lookIfDue();
+  }
+
+  lookIfDue(): void {
+    if (this.#clock.monotonic() < this.#dueAtMs) return;
+    this.#dueAtMs = this.#clock.monotonic() + lookEveryMs;
+    // Without the table of mounts, the last answers stay until the next look.
+    this.#looks.request().catch(() => {});
+  }
+
+  async #look(): Promise<void> {
+    const { paths, round } = this.#question;
+    const mounts = paths.length === 0 ? [] : await readMountTable();
+    const kinds = new Map(this.#answers.answers.map(({ path, kind }) => [path, kind]));
+    await forEachLimited(paths, looksMax, async (path) => {
+      const kind = await kindOf(path, mounts);
+      if (kind !== undefined) kinds.set(path, kind);
+    });
+    const answers = [...kinds].flatMap(([path, kind]) =>
+      paths.includes(path) ? { path, kind } : [],
+    );
+    this.#answers = { answers, round };
+    this.#onAnswer();
+  }
+}
+
+/** What lies at the path; undefined if that cannot be told now. */
+export async function kindOf(
+  path: string,
+  mounts: readonly MountEntry[],
+): Promise<PathKind | undefined> {
+  if (isDockerSocket(path)) return "PATH_SYSTEM";
+  const result = await tryCommand("sh", ["-c", script, path], { timeoutMs }).catch(() => undefined);
+  if (result?.exitCode === 10) return "PATH_MISSING";
+  if (result?.exitCode === 11) return "PATH_SYSTEM";
+  const real = result?.exitCode === 0 ? result.stdout.slice(0, -1) : undefined;
+  const mount = mountOf(mounts, real ?? path);
+  // These two programs serve the node's own disks.
+  if (mount && isRemote(mount) && !["fuseblk", "fuse.mergerfs"].includes(mount.fileSystem))
+    return "PATH_SHARED";
+  if (real === undefined) return undefined;
+  const isSystem =
+    /^\/(dev|proc|sys|run(?!\/media\/)|usr\/share\/zoneinfo|etc\/(localtime|timezone))(\/|$)/.test(
+      real,
+    );
+  return isSystem ? "PATH_SYSTEM" : "PATH_LOCAL";
+}
