@@ -123,6 +123,28 @@ describe("skep deploy", function () {
     assert.match(await site.skep("deploy -f missing.yaml", 125), /missing\.yaml/);
   });
 
+  it("builds an image before the one that is based on it", async () => {
+    const files = (word: string) => ({
+      "compose.yaml": `
+services:
+  app:
+    build: { dockerfile_inline: "FROM localhost:1/base\\nRUN cat /word" }
+    deploy: { replicas: 0 }
+  base:
+    image: localhost:1/base
+    build: { dockerfile_inline: "FROM skep-test\\nRUN echo ${word} > /word" }
+    deploy: { replicas: 0 }
+`,
+    });
+    const layered = new DeployProject(cluster.first, "layered", {});
+    for (const word of ["one", "two"]) {
+      layered.write(files(word));
+      assert.match(await layered.skep("deploy --dry-run", 2), /layered-app would be built/);
+      assert.match(await layered.skep("deploy"), new RegExp(`^layered-app . ${word}$`, "m"));
+    }
+    assert.match(await layered.skep("deploy --dry-run"), /No changes/);
+  });
+
   it("changes nothing when a build fails, or in a dry run", async () => {
     const before = await taskIds();
     site.write({ "web/Dockerfile": `${dockerfile}RUN echo no compiler; exit 3\n` });

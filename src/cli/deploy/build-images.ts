@@ -9,8 +9,8 @@ import { sendBuild } from "../build/send-build.ts";
 import type { BuiltImage } from "../compose/deploy/resolve-images.ts";
 import type { StackModel } from "../compose/stack-model.ts";
 import { readFlagBytes } from "../input/flag-file.ts";
-import { isSameReference } from "../input/image-names.ts";
 import type { Session } from "../session.ts";
+import { baseNames, buildsImage, inRounds } from "./build-order.ts";
 import { type PlannedBuild, planBuilds, withImageNames } from "./plan-builds.ts";
 
 /** Of a build whose output is not shown, so many lines are kept for its error. */
@@ -31,7 +31,7 @@ export interface BuiltStack {
   readonly images: ReadonlyMap<string, BuiltImage>;
 }
 
-/** Builds the images of a stack on the daemon, by default all at once. If one build fails, the others are ended. */
+/** Builds the images of a stack on the daemon, each after its base images. If one build fails, the others are ended. */
 export async function buildImages(
   session: Session,
   stack: string,
@@ -40,9 +40,16 @@ export async function buildImages(
   parallelMax = 0,
 ): Promise<BuiltStack> {
   const builds = planBuilds(stack, written);
+  const bases = await basesOf(builds);
+  const results = new Map<PlannedBuild | undefined, BuiltImage | undefined>();
   const failed = new AbortController();
   const interrupted = AbortSignal.any([session.interrupted, failed.signal]);
   const build = async (planned: PlannedBuild) => {
+    // A dry run has not made the base image, so the daemon would look for it in a registry.
+    if (bases.get(planned)?.some((base) => results.get(base)?.id === "")) {
+      session.print(`The image ${planned.images[0]} would be built.`);
+      return { id: "", key: "", architecture: "" };
+    }
     try {
       return await buildOne({ ...session, interrupted }, stack, planned, written, flags);
     } catch (cause) {
@@ -52,22 +59,44 @@ export async function buildImages(
       return undefined;
     }
   };
-  const results: (BuiltImage | undefined)[] = [];
   const limit = parallelMax >= 1 ? Math.min(parallelMax, builds.length) : builds.length;
-  await forEachLimited(builds.entries(), limit, async ([at, planned]) => {
-    if (!failed.signal.aborted) results[at] = await build(planned);
-  });
+  for (const round of inRounds(bases))
+    await forEachLimited(round, limit, async (planned) => {
+      if (!failed.signal.aborted) results.set(planned, await build(planned));
+    });
   failed.signal.throwIfAborted();
   const model = withImageNames(stack, written);
   const images = new Map<string, BuiltImage>();
   // A service without a build may name an image that another one builds.
   for (const { image = "" } of model.services.map(({ fields }) => fields)) {
-    const isOf = ({ images: names, settings }: PlannedBuild) =>
-      [...names, ...(settings.tags ?? [])].some((name) => isSameReference(name, image));
-    const result = results[builds.findIndex(isOf)];
+    const result = results.get(builds.find((one) => buildsImage(one, image)));
     if (result !== undefined) images.set(image, result);
   }
   return { model, images };
+}
+
+/** For each build, those that make its base images. */
+async function basesOf(
+  builds: readonly PlannedBuild[],
+): Promise<Map<PlannedBuild, PlannedBuild[]>> {
+  const bases = new Map<PlannedBuild, PlannedBuild[]>();
+  for (const planned of builds) {
+    // The build itself reports a missing Dockerfile.
+    const text = await dockerfileOf(planned).then(String, () => "");
+    const names = baseNames(text, planned.settings.args);
+    bases.set(
+      planned,
+      builds.filter((other) => names.some((name) => buildsImage(other, name))),
+    );
+  }
+  return bases;
+}
+
+async function dockerfileOf({ settings }: PlannedBuild): Promise<Buffer> {
+  const { context = ".", dockerfile = "Dockerfile", dockerfile_inline: inline } = settings;
+  return inline
+    ? Buffer.from(inline)
+    : await readFlagBytes("dockerfile", resolve(context, dockerfile));
 }
 
 async function buildOne(
@@ -90,9 +119,7 @@ async function buildOne(
     headers: await secretsHeaders(contents),
     directory: context,
     dockerfilePath: inline ? undefined : resolve(context, dockerfile),
-    dockerfile: inline
-      ? Buffer.from(inline)
-      : await readFlagBytes("dockerfile", resolve(context, dockerfile)),
+    dockerfile: await dockerfileOf(planned),
   };
   const output = new OutputLines(
     flags.quiet
