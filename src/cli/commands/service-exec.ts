@@ -16,7 +16,7 @@ export function addServiceExec(service: Command, open: OpenSession): void {
 }
 
 /** Accepts SERVICE, SERVICE.SLOT, SERVICE.NODE_ID, the name of a task's container, and a task's ID. */
-async function taskIdOf({ client }: Session, name: string): Promise<string> {
+export async function taskIdOf({ client }: Session, name: string): Promise<string> {
   const [service = "", slot, taskId] = name.split(".");
   if (taskId !== undefined) return taskId;
   const filters = filterQuery([], { service: [service] });

@@ -9,7 +9,9 @@ import { formatHelp } from "../output/list.ts";
 import { prettyService } from "../output/pretty-service.ts";
 import { printTasks, type TaskListOptions } from "../output/tasks.ts";
 import { shortId } from "../output/units.ts";
+import { addServiceRestart } from "../project/restart.ts";
 import { takeShortNames } from "../project/short-names.ts";
+import { addServiceForward } from "../relay/forward.ts";
 import { addCreateFlags, addUpdateFlags, type ServiceFlags } from "../service/flags.ts";
 import { type ServiceLogOptions, showLogs } from "../service/logs.ts";
 import {
@@ -95,6 +97,8 @@ export function addServiceCommands(program: Command, open: OpenSession): void {
       });
     });
   addServiceExec(service, open);
+  addServiceForward(service, open);
+  addServiceRestart(service, open);
   addServiceFailures(service, open);
   addServiceRun(service, open);
   addServicePause(service, open);
@@ -188,8 +192,13 @@ function modeName({ Spec: { Mode } }: ServiceJson): string {
   return Mode.GlobalJob === undefined ? "replicated" : "global job";
 }
 
-function replicasText({ Spec: { Mode, TaskTemplate }, ServiceStatus }: ServiceJson): string {
+function replicasText({
+  Spec: { Mode, TaskTemplate },
+  ServiceStatus,
+  Stopped,
+}: ServiceJson): string {
   const text = `${ServiceStatus?.RunningTasks ?? 0}/${ServiceStatus?.DesiredTasks ?? 0}`;
+  if (Stopped) return `${text} (stopped)`;
   const max = TaskTemplate.Placement?.MaxReplicas ?? 0;
   if (Mode.ReplicatedJob !== undefined) {
     return `${text} (${ServiceStatus?.CompletedTasks ?? 0}/${Mode.ReplicatedJob.TotalCompletions ?? 0} completed)`;

@@ -17,6 +17,7 @@ import {
   type ProjectFlags,
   withProjectFlags,
 } from "../deploy/project.ts";
+import { readUpOffline } from "../deploy/read-up.ts";
 import { checkNoneUnderWay, listReleases } from "../deploy/release-calls.ts";
 import { shownDiff, type ValueFlags, withValueFlag } from "../deploy/shown-values.ts";
 import { parseChoice, parseDuration } from "../input/values.ts";
@@ -24,7 +25,9 @@ import { addStackLogs } from "../logs/stack-logs.ts";
 import { escapeControlInLines } from "../output/escape-control.ts";
 import { jsonOption } from "../output/json-option.ts";
 import { ofProject, stackAndReleases } from "../project/stack-and-services.ts";
+import { addStopAndStart } from "../project/stop-and-start.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
+import { deploy as deployProject } from "./deploy.ts";
 import { addStackLists } from "./stack-lists.ts";
 import { addStackReleases, changesExitCode, diffReleases } from "./stack-releases.ts";
 import { addStackRemoval } from "./stack-removal.ts";
@@ -90,8 +93,8 @@ export function addStackCommands(program: Command, open: OpenSession): void {
       options: DiffOptions,
     ) => {
       const session = open();
-      const dryDeploy = async ({ projectName }: ProjectFlags) =>
-        diff(session, await chosenStack(projectName, options), options);
+      const dryDeploy = (name: ProjectFlags) =>
+        deployProject(session, { ...options, ...name, dryRun: true, waitTimeout: "10m" });
       if (first === undefined) return await dryDeploy({});
       if (options.composeFile && second === undefined)
         return await diff(session, await chosenStack(first, options), options);
@@ -115,8 +118,9 @@ export function addStackCommands(program: Command, open: OpenSession): void {
       .addOption(jsonOption())
       .description("Print the merged compose files with variables replaced, in long syntax"),
   ).action(async (options: FileOptions & { json?: boolean }) => {
-    const files = options.composeFile ? filesOf(options) : openProject(options);
-    const { model, warnings } = readModel(await files, "print");
+    const { model, warnings } = options.composeFile
+      ? readModel(await filesOf(options), "print")
+      : readUpOffline(await openProject(options));
     for (const warning of warnings)
       process.stderr.write(`WARNING: ${escapeControlInLines(warning)}\n`);
     process.stdout.write(`${options.json ? JSON.stringify(configOf(model)) : configText(model)}\n`);
@@ -124,6 +128,7 @@ export function addStackCommands(program: Command, open: OpenSession): void {
   addStackRemoval(stack, open);
   addStackReleases(stack, open);
   addStackLists(stack, open);
+  addStopAndStart(stack, open);
   addStackLogs(stack, open);
 }
 

@@ -8,6 +8,7 @@ import type {
 import { readFlagFile } from "../input/flag-file.ts";
 import { parseCount, parseDuration } from "../input/values.ts";
 import { escapeControl } from "../output/escape-control.ts";
+import { jsonOption } from "../output/json-option.ts";
 import { outline } from "../output/outline.ts";
 import { formatAge, parseTime } from "../output/units.ts";
 import type { OpenSession, Session } from "../session.ts";
@@ -64,6 +65,7 @@ export function addRepositoryCommands(swarm: Command, open: OpenSession): void {
     .command("show")
     .description("Show the repository and the last backup of the swarm")
     .option("--json", "print JSON")
+    .addOption(jsonOption())
     .action((options: { json?: boolean }) => show(open(), options));
   repository
     .command("backup")

@@ -7,6 +7,7 @@ import { invalid, parseLabels } from "../input/values.ts";
 import { addInspect } from "../output/inspect.ts";
 import { formatHelp } from "../output/list.ts";
 import { takeShortNames } from "../project/short-names.ts";
+import { addVolumeCopy } from "../relay/copy.ts";
 import {
   collect,
   filterQuery,
@@ -116,6 +117,7 @@ export function addVolumeCommands(program: Command, open: OpenSession): void {
       cluster ? getVolumes(session, name) : getLocal(session, name),
   }).option("--cluster", "show what the cluster knows of the volumes, on whichever node they are");
   addRemovals(volume, open);
+  addVolumeCopy(volume, open);
   addTransferCommands(volume, open);
   addBackupCommands(volume, open);
   // To delete data takes its full name.

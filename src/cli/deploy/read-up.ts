@@ -37,15 +37,25 @@ export async function readUp(
   named: readonly string[] = [],
 ): Promise<UpNotes & { readonly model: StackModel }> {
   const { stack, setting } = project;
-  const profiles = (flags.profile ?? [setting("COMPOSE_PROFILES") ?? ""])
-    .flatMap((list) => list.split(","))
-    .flatMap((name) => name.trim() || []);
+  const profiles = profilesOf(setting, flags);
   const chosen = { ...noContext, stack, profiles, named, convertsAll: flags.asCompose ?? false };
   const [services, nodes] = await Promise.all([servicesOf(session, stack), nodesOf(session)]);
   const context = { ...chosen, present: services.map(({ Spec }) => Spec), nodes };
   const { model, warnings } = readModel({ ...project, context }, "up");
   const notes = upNotes(model, context, flags);
   return { ...notes, model, warnings: [...warnings, ...notes.warnings] };
+}
+
+/** Reads the project as for its first deploy, without asking a cluster. */
+export function readUpOffline(project: Project): ReturnType<typeof readModel> {
+  const context = { ...noContext, stack: project.stack, profiles: profilesOf(project.setting, {}) };
+  return readModel({ ...project, context }, "up");
+}
+
+function profilesOf(setting: Project["setting"], flags: UpFlags): string[] {
+  return (flags.profile ?? [setting("COMPOSE_PROFILES") ?? ""])
+    .flatMap((list) => list.split(","))
+    .flatMap((name) => name.trim() || []);
 }
 
 async function nodesOf({ client }: Session): Promise<UpContext["nodes"]> {

@@ -109,6 +109,8 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   "service pause": ["skep service pause web"],
   "service resume": ["skep service resume web"],
   "route logs": ["skep route logs --follow --tail 10 web"],
+  "service restart": ["skep service restart web"],
+  "service forward": ["skep service forward db 5432", "skep service forward web.2 8080:80 :9090"],
   "service rebalance": ["skep service rebalance web"],
   "service ls": ["skep service ls --filter label=tier=front", "skep service ls --format json"],
   "service ps": [
@@ -131,6 +133,8 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   "stack config": ["skep stack config -c compose.yml -c production.yml"],
   rollback: ["skep rollback", "skep rollback --to 3 -p staging"],
   "stack logs": ["skep stack logs -f", "skep stack logs --since 1h web db", "skep stack logs shop"],
+  "stack stop": ["skep stack stop", "skep stack stop worker", "skep stack stop -p staging"],
+  "stack start": ["skep stack start", "skep stack start staging"],
   "stack rm": ["skep stack rm shop"],
   "stack ls": ["skep stack ls", "skep stack ls -q --filter name=shop"],
   "stack services": ["skep stack services shop"],
@@ -190,6 +194,7 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
     "skep volume restore --at '2026-03-01 14:30' --node host3 shop_db",
     "skep volume restore --all",
   ],
+  "volume cp": ["skep volume cp ./pictures/. uploads:/2024", "skep volume cp shop_db:/dump.sql ."],
   "volume move": ["skep volume move shop_db host3"],
   "volume use": [
     "skep volume use shop_db host2",

@@ -255,6 +255,15 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
     rest: ["shop"],
     rows: { "--format": [bad("--format", "wide", "table, json")] },
   },
+  "stack stop": {
+    rest: ["shop"],
+    rows: { "--wait-timeout": [bad("--wait-timeout", "soon", duration)] },
+  },
+  "stack start": {
+    rest: ["shop"],
+    rows: { "--wait-timeout": [bad("--wait-timeout", "soon", duration)] },
+  },
+  "volume cp": { rest: ["a", "v:/"], rows: { "--node": { none: "the leader looks nodes up" } } },
   "stack logs": { rest: ["shop"], rows: { ...logTimes, "--tail": tail } },
   rollback: {
     rest: ["shop"],

@@ -1,0 +1,40 @@
+import { formatBytes } from "../../base/size.ts";
+import { escapeControl } from "../output/escape-control.ts";
+
+/** Shows how far a copy is. It uses standard error, because standard output may carry an archive. */
+export class CopyProgress {
+  /** 0 if it is not known. */
+  totalBytes = 0;
+  readonly #isQuiet: boolean;
+  #bytes = 0;
+  #shownAtMs = performance.now();
+
+  constructor(isQuiet: boolean) {
+    this.#isQuiet = isQuiet;
+  }
+
+  async *counted(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+    const { isTTY } = process.stderr;
+    for await (const chunk of chunks) {
+      yield chunk;
+      this.#bytes += chunk.length;
+      if (this.#isQuiet || performance.now() - this.#shownAtMs < (isTTY ? 200 : 2_000)) continue;
+      this.#shownAtMs = performance.now();
+      const total = this.totalBytes > 0 ? ` of ${formatBytes(this.totalBytes)}` : "";
+      show(`Copying: ${formatBytes(this.#bytes)}${total}`, isTTY ? "\r" : "\n");
+    }
+  }
+
+  skipped(path: string): void {
+    show(`WARNING: ${path} is left out, because it is a socket, pipe or device`, "\n");
+  }
+
+  end(target: string): void {
+    const place = target === "-" ? "standard output" : target;
+    if (!this.#isQuiet) show(`Copied ${formatBytes(this.#bytes)} to ${place}`, "\n");
+  }
+}
+
+function show(text: string, end: string): void {
+  process.stderr.write(`${process.stderr.isTTY ? "\u001b[K" : ""}${escapeControl(text)}${end}`);
+}

@@ -1,0 +1,148 @@
+import { stat } from "node:fs/promises";
+import { basename, dirname, join, posix, resolve } from "node:path";
+import { Readable } from "node:stream";
+import { json } from "node:stream/consumers";
+import { pipeline } from "node:stream/promises";
+import type { Command } from "commander";
+import { ClusterError, errnoCode } from "../../base/errors.ts";
+import { type ProjectFlags, withProjectFlags } from "../deploy/project.ts";
+import { fullVolumeNames } from "../project/short-names.ts";
+import type { OpenSession, Session } from "../session.ts";
+import { volumePath } from "../volumes/volume-calls.ts";
+import { CopyProgress } from "./copy-progress.ts";
+import { packPath, sizeOfPath, unpackTo } from "./local-files.ts";
+import { prepareRelay, relayed } from "./relayed.ts";
+
+interface CopyFlags extends ProjectFlags {
+  readonly node?: string;
+  readonly quiet?: boolean;
+}
+
+/** One side of a copy, as the user has typed it, with what is there. */
+export interface Side {
+  readonly path: string;
+  readonly kind: "file" | "folder" | "missing";
+}
+
+type Ask = (action: string, path: string, input?: Readable) => AsyncIterable<Buffer>;
+
+/** Adds `skep volume cp`. */
+export function addVolumeCopy(volume: Command, open: OpenSession): void {
+  const command = volume
+    .command("cp")
+    .description("Copy files between this machine and a volume on any node")
+    .argument("<source>", "VOLUME:PATH, a local path, or - for a tar archive on standard input")
+    .argument("<target>", "a local path, VOLUME:PATH, or - for a tar archive on standard output")
+    .option("--node <node>", "which node's volume, if several have their own of that name")
+    .option("-q, --quiet", "do not show progress");
+  withProjectFlags(command, { hasFileLetter: false }).action(
+    (source: string, target: string, flags: CopyFlags) => copy(open, source, target, flags),
+  );
+}
+
+/** Pure: whether the source goes into the target under its own name, as with `cp -r`, rather than becoming the target. */
+export function goesInside(source: Side, target: Side): boolean {
+  if (source.kind === "missing") throw new Error(`${source.path} does not exist`);
+  if (source.kind === "folder" && target.kind === "file")
+    throw new Error(
+      `${target.path} is a file, so the folder ${source.path} cannot be copied there`,
+    );
+  if (source.kind === "file" && target.kind !== "folder" && /\/\.?$/.test(target.path))
+    throw new Error(`there is no folder ${target.path}`);
+  return target.kind === "folder" && !/(^|\/)\.\.?\/?$|(^|:)\/+$/.test(source.path);
+}
+
+async function copy(open: OpenSession, from: string, to: string, flags: CopyFlags): Promise<void> {
+  const [out, into] = [from, to].map((text) => /^(\w[\w.@-]*):\/*(.*)$/s.exec(text) ?? undefined);
+  const [, name, below] = (out && into ? undefined : (out ?? into)) ?? [];
+  if (name === undefined) {
+    const message =
+      "one side must be VOLUME:PATH, and the other a local path; begin a local path that has a colon with ./";
+    throw new ClusterError("INVALID_ARGUMENT", message);
+  }
+  const session = open();
+  const [volume = name] = await fullVolumeNames(open, [name], flags);
+  const ask = asking(session, volume, flags.node);
+  const path = posix.resolve(`/${below}`);
+  const found = (await json(ask("stat", path))) as { IsFolder: boolean; Size: number } | null;
+  const remote = sideOf(`${volume}:/${below}`, found?.IsFolder);
+  const progress = new CopyProgress(flags.quiet ?? false);
+  if (found?.IsFolder === false && out) progress.totalBytes = found.Size;
+  if (out) await copyOut(ask, { ...remote, inVolume: path }, to, progress);
+  else await copyIn(ask, from, { ...remote, inVolume: path }, progress);
+  progress.end(out ? to : remote.path);
+}
+
+type Remote = Side & { readonly inVolume: string };
+
+async function copyOut(
+  ask: Ask,
+  source: Remote,
+  to: string,
+  progress: CopyProgress,
+): Promise<void> {
+  const { inVolume, kind } = source;
+  if (to === "-") {
+    const isNamed = goesInside(source, sideOf(to, true));
+    const archive = ask("read", isNamed ? inVolume : `${inVolume}/.`);
+    return await pipeline(progress.counted(archive), process.stdout, { end: false });
+  }
+  const isInside = goesInside(source, await localSide(to));
+  const target = isInside ? join(to, posix.basename(inVolume)) : to;
+  if ((await localSide(dirname(target))).kind !== "folder")
+    throw new Error(`there is no folder ${dirname(target)}`);
+  await unpackTo(target, ask("read", kind === "folder" ? `${inVolume}/.` : inVolume), progress);
+}
+
+async function copyIn(
+  ask: Ask,
+  from: string,
+  target: Remote,
+  progress: CopyProgress,
+): Promise<void> {
+  const write = async (folder: string, archive: AsyncIterable<Buffer>) => {
+    for await (const _ of ask(
+      from === "-" ? "unpack" : "write",
+      folder,
+      Readable.from(archive, { objectMode: false }),
+    ));
+  };
+  const { inVolume } = target;
+  if (from === "-") {
+    // After a refusal, a silent pipe would keep this program running.
+    const written = write(inVolume, progress.counted(process.stdin));
+    return await written.finally(() => process.stdin.destroy());
+  }
+  const isInside = goesInside(await localSide(from), target);
+  progress.totalBytes = await sizeOfPath(from);
+  // From the root, the node creates the folders that are missing on the way.
+  const [folder, name] =
+    target.kind === "folder"
+      ? [inVolume, isInside ? basename(resolve(from)) : "."]
+      : ["/", inVolume.slice(1)];
+  await write(folder, packPath(from, name, progress));
+}
+
+function asking({ client, interrupted }: Session, volume: string, node: string | undefined): Ask {
+  return async function* (action, path, input) {
+    const run = await prepareRelay(client, `${volumePath(volume)}/files`, { action, path, node });
+    try {
+      yield* relayed(client, run, input, interrupted);
+    } finally {
+      input?.destroy();
+    }
+  };
+}
+
+async function localSide(path: string): Promise<Side> {
+  const found = await stat(path).catch((error: unknown) => {
+    if (errnoCode(error) !== "ENOENT") throw error;
+  });
+  if (found && !found.isFile() && !found.isDirectory())
+    throw new Error(`${path} is neither a file nor a folder; use - for a tar archive in a pipe`);
+  return sideOf(path, found?.isDirectory());
+}
+
+function sideOf(path: string, isFolder: boolean | undefined): Side {
+  return { path, kind: isFolder === undefined ? "missing" : isFolder ? "folder" : "file" };
+}
