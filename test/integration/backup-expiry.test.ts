@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { readdirSync } from "node:fs";
+import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { BackedUpShop } from "../support/backed-up-shop.ts";
-import { withOwnClock } from "../support/consensus-faults.ts";
 import { scriptImage } from "../support/script-service.ts";
 import { TestCluster } from "../support/test-cluster.ts";
+import type { TestDaemon } from "../support/test-daemon.ts";
 import { until } from "../support/until.ts";
 
 // Each case continues with what the one before has left.
@@ -75,18 +75,28 @@ describe("the expiry of a volume that keeps one backup", function () {
 
   it("is not misled by a node whose clock is 40 days ahead", async () => {
     const worker = must(shop.cluster.workers[1], "the volume's node");
-    await worker.stop();
-    const clock = withOwnClock(worker, "+0d");
-    await clock.daemon.start();
+    const setClock = await restartWithClock(worker);
     await shop.backUp();
-    clock.set("+40d");
+    setClock(40);
     await shop.untilStatus(/clock of node h3 is .* ahead/);
     await onlyLeft(await shop.backUp());
     for (const { Time } of await shop.backups())
       assert.ok(Date.parse(Time) < Date.now() + 60_000, Time);
-    clock.set("+0d");
+    setClock(0);
     const data = shop.write(5000);
     await onlyLeft(await shop.backUp());
     assert.ok((await shop.restored()).equals(data));
   });
 });
+
+/** Returns a function that puts the daemon's clock days ahead. libfaketime would not work in the jail of rsync. */
+async function restartWithClock(daemon: TestDaemon): Promise<(days: number) => void> {
+  const file = join(daemon.host.stateDir, "days");
+  const set = (days: number) => writeFileSync(file, String(days));
+  const script = `const now = Date.now; Date.now = () => now() + 864e5 * require("fs").readFileSync("${file}", "utf8");`;
+  writeFileSync(`${file}.cjs`, script);
+  set(0);
+  await daemon.stop();
+  await daemon.start(["env", `NODE_OPTIONS=--require=${file}.cjs`]);
+  return set;
+}

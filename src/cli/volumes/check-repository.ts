@@ -91,18 +91,18 @@ function stepsOf(damage: RepositoryDamageJson, location: string, isAfterRepair: 
 
 // Ctrl-C ends only the waiting.
 async function check(session: Session, order: CheckOrderJson): Promise<void> {
+  const before = await session.client.get<RepositoryJson>(path);
   await session.client.post(`${path}/check`, { body: order });
   session.print("The leader reads all data in the repository.");
   const pause = pacedPause(session.interrupted, pollMs);
   while (await pause()) {
-    const { Check, Spec } = await patiently(session, () =>
+    const { ID, Check, Spec } = await patiently(session, () =>
       session.client.get<RepositoryJson>(path),
     );
     if (Check?.Pending) continue;
-    if (Check?.Error || Check?.Time === undefined) {
-      throw new Error(
-        `the check could not be completed: ${Check?.Error || "another repository was set"}`,
-      );
+    if (Check === undefined || Check.Error !== "" || ID !== before.ID) {
+      const reason = Check?.Error || "another repository was set";
+      throw new Error(`the check could not be completed: ${reason}`);
     }
     if (Check.Damage === undefined) return session.print("The repository is sound.");
     session.print(damageText(Check.Damage, Spec.Location, order.Repair === true));

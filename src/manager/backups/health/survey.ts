@@ -54,7 +54,8 @@ export class Survey {
       );
       const isLost = swarmId !== "" && !snapshots.some(({ id }) => id.startsWith(swarmId));
       if (!isLost || statusOf(tx)?.snapshotId !== swarmId) return;
-      writeStatus(tx, { backupAt: null, snapshotId: "" });
+      // Data may be gone too, so a check is due.
+      writeStatus(tx, { backupAt: null, snapshotId: "", checkedAt: null });
       saveSwarmAgain(tx);
     });
     await this.#expire(job, snapshots, isSettled);
