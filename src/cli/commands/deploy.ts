@@ -4,9 +4,12 @@ import type { NodeJson } from "../../rest/wire/node.ts";
 import type { RouteListJson } from "../../rest/wire/route.ts";
 import { makePlan } from "../compose/deploy/make-plan.ts";
 import { type BuiltImage, resolveChoices } from "../compose/deploy/resolve-images.ts";
+import { servicesOf } from "../compose/deploy/stack-state.ts";
 import { type BuildFlags, buildImages } from "../deploy/build-images.ts";
+import { checkSameProject } from "../deploy/check-project.ts";
+import { chooseServices } from "../deploy/choose-services.ts";
 import { printCluster } from "../deploy/first-deploy.ts";
-import { gitCommitOf } from "../deploy/git-commit.ts";
+import { gitCommitOf, placeOf } from "../deploy/git-commit.ts";
 import { pruneOf } from "../deploy/locate-project.ts";
 import { openProject, type ProjectFlags, withProjectFlags } from "../deploy/project.ts";
 import { readUp, type UpFlags, withUpFlags } from "../deploy/read-up.ts";
@@ -29,6 +32,7 @@ export function addDeployCommand(program: Command, open: OpenSession): void {
   withReleaseFlags(
     withUpFlags(withProjectFlags(program.command("deploy")))
       .description("Build and deploy the project in this folder, and go back if that fails")
+      .argument("[service...]", "deploy only these services, and those that they depend on")
       .option("-c, --compose-file <file>", "the same as --file", collect)
       .option("--no-cache", "run all steps of the builds again")
       .option("--pull", "pull base images even if the node has them")
@@ -38,11 +42,15 @@ export function addDeployCommand(program: Command, open: OpenSession): void {
         "always",
       )
       .option("--with-registry-auth", "send the registry credentials to the nodes"),
-  ).action((flags: DeployFlags) => deploy(open(), flags));
+  ).action((named: string[], flags: DeployFlags) => deploy(open(), flags, named));
 }
 
 /** Runs `skep deploy`. */
-export async function deploy(session: Session, flags: DeployFlags): Promise<void> {
+export async function deploy(
+  session: Session,
+  flags: DeployFlags,
+  named: readonly string[] = [],
+): Promise<void> {
   const Timeout = timeoutOf(flags);
   const when = parseChoice("--resolve-image", flags.resolveImage, resolveChoices);
   const project = await openProject({
@@ -50,7 +58,7 @@ export async function deploy(session: Session, flags: DeployFlags): Promise<void
     file: [...(flags.file ?? []), ...(flags.composeFile ?? [])],
   });
   const { stack, folder, sources, unreadOverride } = project;
-  const { model, warnings, lines, untouched } = await readUp(session, project, flags);
+  const { model, warnings, lines, untouched } = await readUp(session, project, flags, named);
   for (const line of flags.quiet ? [] : lines) session.print(line);
   for (const warning of warnings) session.warn(warning);
   if (unreadOverride)
@@ -61,11 +69,17 @@ export async function deploy(session: Session, flags: DeployFlags): Promise<void
   const releases = await listReleases(session, stack);
   // The leader checks that too, but only after the builds.
   checkNoneUnderWay(releases);
+  const [Place, services] = await Promise.all([placeOf(folder), servicesOf(session, stack)]);
+  const running = { stack, services, releases };
+  for (const doubt of project.isNamedByFolder ? checkSameProject(running, model, Place) : [])
+    session.warn(doubt);
   if (!flags.quiet && !releases.some(({ State }) => State === "deployed"))
     await printCluster(session, stack);
   const parallelMax = Number(project.setting("COMPOSE_PARALLEL_LIMIT") ?? 0);
   const placed = await placeFolders(session, stack, model, flags);
-  const built = await buildImages(session, stack, placed, flags, parallelMax);
+  const Prune = pruneOf(flags, project.setting);
+  const chosen = chooseServices(running, placed, named, Prune === "all");
+  const built = await buildImages(session, stack, chosen.model, flags, parallelMax);
   const plan = await patiently(session, () =>
     makePlan(session, stack, built.model, when, built.images),
   );
@@ -74,8 +88,9 @@ export async function deploy(session: Session, flags: DeployFlags): Promise<void
     ...(await releaseContent(stack, plan, built, flags.withRegistryAuth ?? false)),
     GitCommit: await commit,
     Files: sources.map(({ file }) => (file === "-" ? file : relative(folder, file))),
-    Prune: pruneOf(flags, project.setting),
-    Untouched: untouched,
+    Place,
+    Prune,
+    Untouched: [...untouched, ...chosen.untouched],
     Timeout,
   };
   if (session.interrupted.aborted) throw new Error("interrupted: nothing was deployed");

@@ -1,21 +1,54 @@
 import { execFile } from "node:child_process";
+import { createHash } from "node:crypto";
+import type { ProjectPlaceJson } from "../../rest/wire/release.ts";
 
 const timeoutMs = 5_000;
+/** The API takes no longer path, so only its end is recorded. */
+const pathLengthMax = 256;
 
 /** The commit of a folder, with "-dirty" if tracked files in it differ. It is "" without git or a repository. */
-export function gitCommitOf(folder: string): Promise<string> {
-  const status = [
-    "status",
-    "--porcelain=v2",
-    "--branch",
-    "--no-ahead-behind",
-    "--untracked-files=no",
-  ];
-  const args = ["--no-optional-locks", ...status, "--", "."];
+export async function gitCommitOf(folder: string): Promise<string> {
+  const flags = ["--porcelain=v2", "--branch", "--no-ahead-behind", "--untracked-files=no"];
+  const output = await git(folder, "status", ...flags, "--", ".");
+  const commit = /^# branch\.oid ([0-9a-f]+)$/m.exec(output)?.[1] ?? "";
+  return commit !== "" && /^[^#\n]/m.test(output) ? `${commit}-dirty` : commit;
+}
+
+/** Where a folder is. A shallow clone, as in CI, does not know its first commit, and a new repository has no remote. */
+export async function placeOf(folder: string): Promise<ProjectPlaceJson> {
+  const [facts, root, remote] = await Promise.all([
+    git(folder, "rev-parse", "--is-shallow-repository", "--show-prefix"),
+    git(folder, "rev-list", "--max-parents=0", "--first-parent", "HEAD"),
+    git(folder, "config", "--get", "remote.origin.url"),
+  ]);
+  const [isShallow, prefix = ""] = facts.split("\n");
+  // The rest of the address differs between ssh and HTTPS, and may have a token.
+  const name =
+    remote
+      .replace(/(\/?\.git)?\/?$/, "")
+      .split(/[/:]/)
+      .at(-1) ?? "";
+  const marks = Object.entries({
+    root: isShallow === "false" ? root : "",
+    remote: name.toLowerCase(),
+  });
+  return {
+    Folder: folder.slice(-pathLengthMax),
+    RepositoryMarks: marks.flatMap(([kind, text]) =>
+      text === "" ? [] : `${kind}:${createHash("sha256").update(text).digest("hex").slice(0, 16)}`,
+    ),
+    FolderInRepository: prefix.slice(-pathLengthMax),
+  };
+}
+
+// Resolves with "" if it fails.
+function git(cwd: string, ...args: string[]): Promise<string> {
   return new Promise((resolve) => {
-    execFile("git", args, { cwd: folder, timeout: timeoutMs }, (_error, output) => {
-      const commit = /^# branch\.oid ([0-9a-f]+)$/m.exec(output)?.[1] ?? "";
-      resolve(commit !== "" && /^[^#\n]/m.test(output) ? `${commit}-dirty` : commit);
-    });
+    execFile(
+      "git",
+      ["--no-optional-locks", ...args],
+      { cwd, timeout: timeoutMs },
+      (_error, output) => resolve(output.trimEnd()),
+    );
   });
 }
