@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { readFileSync, rmSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { skepVersion } from "../../src/base/version.ts";
@@ -128,6 +128,20 @@ describe("a cluster of mixed versions", function () {
     await assert.rejects(joinSwarm(spare, "manager", manager), /cannot be a manager: .*volumes/);
     assert.match(await restoreBy(previous), /format 2.*restore it with the version of skep/);
     assert.equal(await restoreBy(projectRoot), "");
+  });
+
+  it("takes 0.3.0 as a manager, and refuses the features of 0.4.0 until it is upgraded", async () => {
+    await spare.restartAs(await releasedBuild("0.3.0"));
+    await joinSwarm(spare, "manager", manager);
+    await seenWith(spare, "0.3.0");
+    const file = join(manager.host.stateDir, "compose.yaml");
+    writeFileSync(file, `services: { alone: { image: "${image.tag}", network_mode: none } }`);
+    const deploy = ["deploy", "-d", "--resolve-image", "never", "-p", "new", "-f", file];
+    assert.match(await refusal(...deploy), /manager h3 runs a version of Skep without .*upgrade/);
+    await spare.restartAs(projectRoot);
+    await seenWith(spare, skepVersion);
+    await skep(manager, ...deploy);
+    await cluster.converged("new_alone", 1, { timeoutMs: waitMs });
   });
 
   /** Restores a new backup on the spare host by a build, and leaves again. Resolves with the error, or "". */

@@ -4,11 +4,12 @@ import type { Socket } from "node:net";
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { connectFrom } from "../support/connect-from.ts";
-import { releasedBuild } from "../support/released-build.ts";
+import { releasedBuild, releases } from "../support/released-build.ts";
 import { standIn } from "../support/stand-in.ts";
 import { nodesOf, skep, TestCluster } from "../support/test-cluster.ts";
 import { projectRoot } from "../support/test-daemon.ts";
 import type { TestHost } from "../support/test-hosts.ts";
+import { releasedFolder } from "../support/testdata.ts";
 import { until } from "../support/until.ts";
 
 const waitMs = 60_000;
@@ -31,12 +32,16 @@ read -r first; echo "$first" | "$real" "$@"
 case $first in "-D --dst-nat"*) sleep 0.5; "$real" -L --dst-nat >>${notes};; esac
 exec "$real" "$@"`;
 
-for (const version of ["0.1.0", "0.2.0"] as const) {
+for (const version of ["0.1.0", "0.2.0", "0.3.0"] as const) {
   describe(`an upgrade from ${version}`, function () {
     this.timeout(600_000);
     let cluster: TestCluster;
     const connections: Connection[] = [];
     let endStandIn: (() => void) | undefined;
+
+    const file = join(releasedFolder, releases[version], "stack.yml");
+    const deploy = () =>
+      skep(cluster.first, "stack", "deploy", "-d", "--resolve-image", "never", "-c", file, "old");
 
     after(async () => {
       endStandIn?.();
@@ -49,6 +54,7 @@ for (const version of ["0.1.0", "0.2.0"] as const) {
       cluster = await TestCluster.create({ managers: 1, workers: 1, images: [image], build });
       const { first, members } = cluster;
       await cluster.heartbeatEvery("60s");
+      await deploy();
       const service = ["--name", "talker", "--mode", "global", "-p", "8080:80", image.tag];
       await skep(first, "service", "create", "-d", ...service);
       await cluster.converged("talker", 2, { timeoutMs: waitMs });
@@ -85,6 +91,10 @@ for (const version of ["0.1.0", "0.2.0"] as const) {
         [],
       );
       assert.equal(readFileSync(strayEntries, "utf8"), "");
+    });
+
+    it("deploys a file again that it has deployed before", async () => {
+      assert.match(await deploy(), /old_own-keys/);
     });
   });
 }
