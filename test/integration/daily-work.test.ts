@@ -128,6 +128,7 @@ describe("the day's work in a project's folder", function () {
       60_000,
       async () => count((await shop.run("service logs web")).stderr, "shop_web.") === 4,
     );
+    await until("all nodes", 60_000, async () => (await shop.run("stack logs")).exitCode === 0);
     const json = await sh("skep stack logs --format json");
     const lines = json
       .trim()

@@ -40,6 +40,8 @@ export function takeShortNames(
       if (given === undefined) return;
       const names = await expand(open, [given].flat(), command.opts());
       command.processedArgs[0] = Array.isArray(given) ? names : names[0];
+      const { into } = command.opts<{ into?: string }>();
+      if (into) command.setOptionValue("into", (await expand(open, [into], command.opts()))[0]);
     });
   }
 }

@@ -93,10 +93,10 @@ export class LogBroker {
     });
     try {
       for (const nodeId of selectedNodes(store.view(), selector)) this.#ask(subscription, nodeId);
-      // Any node may have the logs of removed tasks.
-      for (const nodeId of selector.withKept ? this.#listeners.keys() : []) {
-        if (store.view().get("node", nodeId)?.status?.state !== "DOWN")
-          this.#ask(subscription, nodeId);
+      // Any node may have the logs of removed tasks. One that is away does not fail the logs of a single service.
+      for (const { id, status } of selector.withKept ? store.view().all("node") : []) {
+        const isAsked = Boolean(selector.stack) || this.#listeners.has(id);
+        if (isAsked && status?.state !== "DOWN") this.#ask(subscription, id);
       }
       this.#settle(subscription);
       if (!signal.aborted && !this.#stopping.signal.aborted) await finished;
