@@ -16,13 +16,13 @@ import { until } from "../support/until.ts";
 const compose = `
 x-base: &base
   image: skep-test
-  command: [sh, -c, "test ! -e /conf/broken || exit 3; trap 'exit 0' TERM; sleep 9999 & wait"]
+  command: [sh, -c, "test ! -e /conf/broken || exit 3; touch /dev/shm/up; trap 'exit 0' TERM; sleep 9999 & wait"]
 services:
   app:
     <<: *base
     user: "1234:55"
     volumes: [./public/uploads:/www, ./conf:/conf, ./run.sh:/run.sh]
-    healthcheck: { test: [CMD, test, "!", -e, /conf/broken], interval: 1s }
+    healthcheck: { test: [CMD, test, -e, /dev/shm/up], interval: 1s }
     deploy: { update_config: { order: start-first, monitor: 1s }, rollback_config: { monitor: 1s } }
   web:
     <<: *base
@@ -51,6 +51,12 @@ describe("the files and folders of a project", function () {
       .split("\n");
   const taskOf = async (service: string) =>
     must((await cluster.converged(`site_${service}`, 1, { timeoutMs: waitMs }))[0], "a task");
+  const untilOldFiles = () =>
+    until(
+      "the old files",
+      waitMs,
+      async () => (await inside("app", "ls /conf").catch(() => [])).join() === "a.yml,b.yml,state",
+    );
 
   before(async () => {
     cluster = await TestCluster.create({ managers: 3, workers: 1, images: [{}] });
@@ -166,11 +172,16 @@ describe("the files and folders of a project", function () {
   it("gives a task that outlives a failed release its files back", async () => {
     site.write({ "conf/broken": "", "large/page": "one\n" });
     await site.skep(deploy, 1);
-    await until(
-      "the old files",
-      waitMs,
-      async () => (await inside("app", "ls /conf").catch(() => [])).join() === "a.yml,b.yml,state",
-    );
+    await untilOldFiles();
+  });
+
+  it("does so too if the job that it waits for has failed", async () => {
+    const job =
+      "  check: { <<: *base, volumes: [./conf:/conf], deploy: { mode: replicated-job, restart_policy: { condition: none } } }";
+    const waits = "depends_on: { check: { condition: service_completed_successfully } }";
+    site.write({ "compose.yaml": compose.replace("  app:", `${job}\n  app:\n    ${waits}`) });
+    assert.match(await site.skep(deploy, 1), /non-zero exit \(3\)/);
+    await untilOldFiles();
   });
 
   it("moves the folders with their tasks", async () => {
@@ -194,7 +205,7 @@ describe("the files and folders of a project", function () {
 
   it("has a second copy of large files when the manager that got them is lost", async () => {
     const idle = new DeployProject(manager, "idle", {
-      "compose.yaml": `services: { a: { image: skep-test, command: [sleep, "999"], volumes: [./big:/big:ro], deploy: { replicas: 0, placement: { constraints: [node.role == worker] } } } }`,
+      "compose.yaml": `services: { a: { image: skep-test, command: [sleep, "999"], stop_signal: SIGKILL, volumes: [./big:/big:ro], deploy: { replicas: 0, placement: { constraints: [node.role == worker] } } } }`,
       big: "y".repeat(100_000),
     });
     await idle.skep(deploy);

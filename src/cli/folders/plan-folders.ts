@@ -172,6 +172,15 @@ function bindContent(
 ): Content {
   const { path, choice, isWritten } = source;
   if (choice !== undefined) return { kind: "bind" };
+  // `stack deploy` of the same file makes a bind mount of what was a volume.
+  const [volume, known] = [memory.volumes.get(path), memory.paths.get(path)];
+  if (volume && known) {
+    const ways = `${choiceText(source, known.kind)} returns to it, and ${choiceText(source, "bind")} ends this warning`;
+    return {
+      kind: "bind",
+      warning: `it runs as a bind mount, but its earlier data is in the volume ${volume.name}; ${ways}`,
+    };
+  }
   const kind = isWritten && !disk.typeOf(path).endsWith("file") ? "volume-with-files" : "release";
   const send = `${choiceText(source, kind)} sends what this machine has`;
   if (nodePath !== path && kind === "release")

@@ -40,7 +40,7 @@ type Reference = SecretReference & FilesTarget;
 
 export interface TaskFilesDeps extends OpenFilesDeps {
   readonly volumes: Volumes;
-  readonly runtime: Pick<ContainerRuntime, "remap">;
+  readonly runtime: Pick<ContainerRuntime, "remap" | "find">;
   readonly assignments: () => AssignmentSet;
   readonly tasks: () => readonly NeighbourTask[];
   readonly log: Logger;
@@ -126,22 +126,17 @@ export class TaskFiles {
       await this.#change(mount, (at) => this.#lay(referenceAt(task, mount), at, signal));
   }
 
-  /** When an update fails, the old tasks may run on. They get their files back when the last new one has ended. Never rejects. */
+  /** When a release fails, old tasks may run on. They get their files back when the last new one has ended. Never rejects. */
   async handBack(ended: Task): Promise<void> {
-    const { volumes, tasks, log } = this.#deps;
+    const { runtime, log } = this.#deps;
+    // A job that has succeeded may have prepared the new files for the services that follow it.
+    if (ended.jobIteration && runtime.find(containerIdOf(ended.id))?.exit?.exitCode === 0) return;
     try {
       for (const mount of laidMounts(ended)) {
         const version = referenceAt(ended, mount)?.secretId;
-        const running = volumes.users.runningWith(mount.name);
-        const staying = tasks()
-          .filter(
-            ({ task, isStopping }) =>
-              !isStopping && task.id !== ended.id && task.serviceId === ended.serviceId,
-          )
-          .filter(({ task }) => running.includes(containerIdOf(task.id)))
-          .flatMap(({ task }) => referenceAt(task, mount) ?? []);
-        if (staying.length === 0 || staying.some(({ secretId }) => secretId === version)) continue;
         await this.#change(mount, async (at) => {
+          const staying = this.#stayingWith(mount, ended);
+          if (staying.length === 0 || staying.some(({ secretId }) => secretId === version)) return;
           if (((await readLedger(at.root)).versions.get(at.subpath) ?? version) !== version) return;
           await this.#lay(staying[0], at, AbortSignal.timeout(handBackTimeoutMs));
         });
@@ -152,6 +147,22 @@ export class TaskFiles {
         "a volume keeps the files of a task that has ended",
       );
     }
+  }
+
+  // The files that other running tasks expect at the same place.
+  #stayingWith({ name, subpath }: PlannedVolume, ended: Task): Reference[] {
+    const running = this.#deps.volumes.users.runningWith(name);
+    return this.#deps
+      .tasks()
+      .filter(
+        ({ task: { id }, isStopping }) =>
+          !isStopping && id !== ended.id && running.includes(containerIdOf(id)),
+      )
+      .flatMap(({ task }) =>
+        laidMounts(task)
+          .filter((mount) => mount.name === name && mount.subpath === subpath)
+          .flatMap((mount) => referenceAt(task, mount) ?? []),
+      );
   }
 
   async #change(mount: PlannedVolume, work: (at: VolumePlace) => Promise<void>): Promise<void> {

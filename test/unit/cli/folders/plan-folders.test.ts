@@ -197,6 +197,7 @@ const rows: readonly (readonly [name: string, deploys: Deploy[], want: string[] 
     [{ mounts: "./data/pg:/d ./data:/all" }, { mounts: "./data/pg:/d" }],
     ["volume s_data", "volume s_data/pg"],
   ],
+  ["a bind mount in place of a volume", [data, bound, data], ["bind /app/data warns"]],
   ["a bind mount that runs", [bound, data], ["bind /app/data"]],
   [
     "a bind mount from another checkout",
@@ -281,7 +282,12 @@ describe("what the mounts of a project become", function () {
         Labels: VolumeOptions?.Labels ?? {},
       }));
     return {
-      facts: { running: deploy.isRemoved ? [] : specs, earlier: [], secrets, volumes },
+      facts: {
+        running: deploy.isRemoved ? [] : specs,
+        earlier: [],
+        secrets,
+        volumes: [...before.volumes, ...volumes],
+      },
       lines: placements.map(summary),
     };
   }
