@@ -116,7 +116,7 @@ export function trackedVolume(view: StoreView, ref: string): Volume {
   if (volume !== undefined && listed?.policy !== "cache") return volume;
   if (listed === undefined) throw noSuchVolume(ref);
   throw refusal(
-    `volume ${ref} has no backups, because its policy is ${listed.policy}: only local volumes of a service with one replica, or with a name for each slot, are backed up`,
+    `volume ${ref} has no backups, because its policy is ${listed.policy}: only local volumes that stay with their tasks are backed up`,
   );
 }
 

@@ -92,18 +92,19 @@ function limitOf(
     return only(holders, `${text}: copy it to a node on which the service may run`, [path]);
   }
   const silent = allowed.filter((node) => pathKindOn(node, path) === undefined);
+  // A daemon that has just started has not answered yet.
+  const known = [
+    ...holders,
+    ...silent.filter(({ id }) => view.tasksOfNode(id).some((task) => hasRunWith(task, path))),
+  ];
   // A node that cannot be asked is worth a try, unless the task would make an empty folder there.
-  const likely = silent.filter(
-    (node) =>
-      (!mayCreate && !answersPaths(node)) ||
-      view.tasksOfNode(node.id).some((task) => hasRunWith(task, path)),
-  );
-  const nodes = [...holders, ...likely];
-  const awaited = holders.length === 0 ? silent.filter(answersPaths) : [];
+  const nodes = [
+    ...new Set([...known, ...silent.filter((node) => !mayCreate && !answersPaths(node))]),
+  ];
+  const awaited = known.length === 0 ? silent.filter(answersPaths) : [];
   if (awaited.length > 0 && watchedPaths(view).includes(path))
     return only([], `is being looked for on ${listOf(awaited)}`);
-  if (nodes.length > 0 && (mayCreate || holders.length > 0))
-    return only(nodes, `is only on ${listOf(nodes)}`);
+  if (known.length > 0) return only(nodes, `is only on ${listOf(nodes)}`);
   if (!mayCreate) return noLimit;
   const hadData =
     bind.isWritable && view.tasksOfService(service.id).some((task) => hasRunWith(task, path));

@@ -89,7 +89,10 @@ describe("the bind mounts of a release", () => {
   it("spread replicas over the nodes that have a share, but leave other services to Docker's rules", async () => {
     await have("n2 n3", "PATH_SHARED");
     await cluster.release("web", binding({ replicas: 4 }));
-    assert.deepEqual(cluster.running("web").sort(), ["n2", "n2", "n3", "n3"]);
+    assert.deepEqual(
+      cluster.running("web").sort((a, b) => a.localeCompare(b)),
+      ["n2", "n2", "n3", "n3"],
+    );
     await cluster.deploy("plain", binding());
     assert.deepEqual(cluster.running("plain"), ["n1"]);
   });
@@ -108,6 +111,9 @@ describe("the bind mounts of a release", () => {
     await have("n2");
     await cluster.release("db", binding());
     await change("n2", drained);
+    // Its daemon restarts, and has no answers at first.
+    await cluster.changeInventory("n2", () => ({ hostPaths: { answers: [], round: "" } }));
+    await cluster.settle();
     assert.deepEqual(cluster.running("db"), ["n2"]);
     await have("n2 n3");
     assert.deepEqual(cluster.running("db"), ["n3"]);

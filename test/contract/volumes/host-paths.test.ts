@@ -1,0 +1,32 @@
+import assert from "node:assert/strict";
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { parseMountTable } from "../../../src/base/kernel/mount-table.ts";
+import { kindOf } from "../../../src/worker/volumes/host-paths.ts";
+
+describe("the kind of a host's path", function () {
+  this.timeout(30_000);
+  let folder: string;
+  before(() => {
+    folder = mkdtempSync(join(tmpdir(), "skep-paths-"));
+    for (const name of ["my $data", "share"]) mkdirSync(join(folder, name));
+    symlinkSync("share", join(folder, "link"));
+  });
+  after(() => rmSync(folder, { recursive: true }));
+
+  const kinds = {
+    "my $data": "PATH_LOCAL",
+    share: "PATH_SHARED",
+    link: "PATH_SHARED",
+    "share/none": "PATH_MISSING",
+    "/dev/null": "PATH_SYSTEM",
+    "/proc": "PATH_SYSTEM",
+  };
+  for (const [path, want] of Object.entries(kinds)) {
+    it(`is ${want} for ${path}`, async () => {
+      const mounts = parseMountTable(`2 1 0:9 / ${folder}/share rw - nfs4 files:/share rw`);
+      assert.equal(await kindOf(resolve(folder, path), mounts), want);
+    });
+  }
+});
