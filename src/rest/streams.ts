@@ -58,19 +58,31 @@ export async function* mergeIterables<T>(
   sources: readonly AsyncIterable<T>[],
 ): AsyncGenerator<T, void, void> {
   const iterators = sources.map((source) => source[Symbol.asyncIterator]());
-  const advance = (index: number) => {
-    const next = (async () => ({ index, result: await iterators[index]?.next() }))();
-    // The race below handles errors. This prevents an unhandled rejection when the reader stops before the next race.
-    next.catch(() => undefined);
-    return next;
+  // With `Promise.race`, the promise of a silent source would keep every value of the others in memory.
+  const arrived: { iterator: AsyncIterator<T>; next: Promise<IteratorResult<T>> }[] = [];
+  let wake = (): void => {};
+  const advance = (iterator: AsyncIterator<T>): void => {
+    const next = iterator.next();
+    const arrive = (): void => {
+      arrived.push({ iterator, next });
+      wake();
+    };
+    next.then(arrive, arrive);
   };
-  const waiting = new Map(iterators.map((_, index) => [index, advance(index)]));
   try {
-    while (waiting.size > 0) {
-      const { index, result } = await Promise.race(waiting.values());
-      if (result === undefined || result.done === true) waiting.delete(index);
+    for (const iterator of iterators) advance(iterator);
+    for (let open = iterators.length; open > 0; ) {
+      const first = arrived.shift();
+      if (first === undefined) {
+        await new Promise<void>((resolve) => {
+          wake = resolve;
+        });
+        continue;
+      }
+      const result = await first.next;
+      if (result.done === true) open -= 1;
       else {
-        waiting.set(index, advance(index));
+        advance(first.iterator);
         yield result.value;
       }
     }
