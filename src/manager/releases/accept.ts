@@ -50,17 +50,8 @@ export function acceptRelease(
   const put = (into: Transaction) => putObjects(into, content, { ...context, stack, idOf });
   const objects = put(tx);
   const { removals, strays } = otherServices(tx, request, content, releases);
-  const { steps, warnings } = inOrder(
-    serviceSteps(tx, request, content, objects),
-    removals,
-    (tried) => {
-      const trial = context.begin();
-      put(trial);
-      return trySteps(trial, tried, request.isRollback, context);
-    },
-  );
   const number = (newest?.number ?? 0) + 1;
-  const release: Release = {
+  const draft: Release = {
     ...objects,
     id: releaseId(stack, number),
     meta: null,
@@ -68,13 +59,25 @@ export function acceptRelease(
     number,
     origin: content.origin,
     rollbackTo: content.rollbackTo,
-    steps,
+    steps: [],
     timeoutMs: request.timeoutMs || defaultTimeoutMs,
     isLimited: request.isLimited,
     state: "RELEASE_DEPLOYING",
     failure: null,
     endedAt: null,
   };
+  const { steps, warnings } = inOrder(
+    serviceSteps(tx, request, content, objects),
+    removals,
+    (tried) => {
+      const trial = context.begin();
+      put(trial);
+      // The checks of a step ask where the other services are heading.
+      trial.create("release", { ...draft, steps: [...tried] });
+      return trySteps(trial, tried, request.isRollback, context);
+    },
+  );
+  const release = { ...draft, steps };
   const basis = basisOf(context.begin(), release);
   if (request.basis !== "" && request.basis !== basis) {
     throw new ClusterError("OUT_OF_DATE", `stack ${stack} was changed a moment ago; try again`);

@@ -3,6 +3,7 @@ import type { Volume } from "../../gen/skep/Volume.ts";
 import { excludes, pathLimitOf } from "../../model/host-paths/path-limit.ts";
 import { timestampMs } from "../../model/time.ts";
 import { allows } from "../../model/volumes/allowed-nodes.ts";
+import { isGivingUp } from "../../model/volumes/giving-up.ts";
 import { homeStateOf } from "../../model/volumes/home-state.ts";
 import { batchActionsMax } from "../../store/store.ts";
 import type { StoreView } from "../../store/store-view.ts";
@@ -117,12 +118,16 @@ export function moveObstacle(view: StoreView, group: readonly Volume[], node: No
   );
 }
 
-/** A service that has never had the volumes does not take them from one that has. */
+/** A service that has never had the volumes does not take them from one that has, unless that one is giving them up. */
 export function decidingConsumers(view: StoreView, group: readonly Volume[]): Consumer[] {
-  const all = residentsOfAll(view, group).filter(
+  const present = residentsOfAll(view, group).filter(
     ({ service, next }) =>
       group.some(({ name }) => names(next, name)) || view.tasksOfService(service.id).some(isLive),
   );
+  const staying = present.filter(({ service }) =>
+    group.some(({ name }) => !isGivingUp(view, service, name)),
+  );
+  const all = staying.length > 0 ? staying : present;
   const [home] = group.map((volume) => view.get("node", volume.home?.nodeId ?? ""));
   if (!all.some(({ user }) => user.hasUsed)) return all;
   return all.filter(({ user, next }) => user.hasUsed || allows(next.spec, home));

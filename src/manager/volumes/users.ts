@@ -10,6 +10,7 @@ import { desiredReplicas } from "../../model/service-mode.ts";
 import { stackLabel } from "../../model/validate/annotations.ts";
 import { allows } from "../../model/volumes/allowed-nodes.ts";
 import { hostnameOf } from "../../model/volumes/copies.ts";
+import { isGivingUp } from "../../model/volumes/giving-up.ts";
 import { namedVolumesOf, ownerOfSlot, type VolumeOwner } from "../../model/volumes/task-volumes.ts";
 import {
   dataVolumesOf,
@@ -135,7 +136,9 @@ function withoutGuests(view: StoreView, volume: Volume, { spec }: Pick<Service, 
 // The record of a user that has just given the volume up may not say so yet.
 function stillNames(view: StoreView, serviceName: string, { name }: Volume): boolean {
   const service = view.byName("service", serviceName);
-  return service !== undefined && needsOf(view, service).has(name);
+  return (
+    service !== undefined && !isGivingUp(view, service, name) && needsOf(view, service).has(name)
+  );
 }
 
 // The volumes of the live tasks, and of the slots that the service has or would get when it is scaled up from 0.

@@ -9,7 +9,8 @@ import { desiredReplicas } from "../service-mode.ts";
 import { atLeast } from "../task-state.ts";
 import { allows } from "./allowed-nodes.ts";
 import { activeCopyOn, copiesOf } from "./copies.ts";
-import { namedVolumesOf, ownerOfSlot } from "./task-volumes.ts";
+import { isGivingUp, mountsVolume } from "./giving-up.ts";
+import { namedVolumesOf } from "./task-volumes.ts";
 import type { VolumeView } from "./volume-view.ts";
 
 /** A service, which may not be stored yet. */
@@ -38,7 +39,8 @@ export function splitReasonOf(
   name: string,
 ): SplitReason | undefined {
   if (isSingle(service)) return undefined;
-  const forbidden = placementReasonOf(service);
+  // The placement of a new spec says nothing about a volume that only the old tasks have.
+  const forbidden = mountsVolume(service, name) ? placementReasonOf(service) : undefined;
   if (forbidden !== undefined) return forbidden;
   const serviceName = service.spec?.annotations?.name;
   const userOf = ({ users }: Volume) => users.find((user) => user.service === serviceName);
@@ -75,8 +77,7 @@ function stillMounts(view: VolumeView, serviceName: string, name: string): boole
   const service = [...view.all("service")].find(
     ({ spec }) => spec?.annotations?.name === serviceName,
   );
-  if (service === undefined || isBarred(service)) return false;
-  return namedVolumesOf(ownerOfSlot(service, 1)).some((volume) => volume.name === name);
+  return service !== undefined && !isBarred(service) && !isGivingUp(view, service, name);
 }
 
 function mostReplicas(service: Pick<Service, "spec">): number {

@@ -1,0 +1,74 @@
+import assert from "node:assert/strict";
+import { must } from "../../../../src/base/assert.ts";
+import type { ReleaseState } from "../../../../src/gen/skep/ReleaseState.ts";
+import type { ReleaseStepInput } from "../../../../src/gen/skep/ReleaseStep.ts";
+import { toTimestamp } from "../../../../src/model/time.ts";
+import { isGivingUp } from "../../../../src/model/volumes/giving-up.ts";
+import { splitReasonOf } from "../../../../src/model/volumes/sharing.ts";
+import { completeObject } from "../../../../src/store/object-codecs.ts";
+import { aServiceSpec } from "../../../support/builders.ts";
+import { VolumeCluster, withVolumes } from "../../../support/volume-cluster.ts";
+
+const specWith = (volume: string) => aServiceSpec(withVolumes({ volumes: [volume] }));
+const releaseOf = (state: ReleaseState, step: ReleaseStepInput) =>
+  completeObject("release", { id: "r", state, steps: [step] });
+
+describe("a service that gives a volume up", () => {
+  const begunAt = toTimestamp(1);
+  const rows: [string, ReleaseState, ReleaseStepInput, boolean][] = [
+    ["is removed", "RELEASE_DEPLOYING", { action: "STEP_REMOVE" }, true],
+    [
+      "gets another volume",
+      "RELEASE_DEPLOYING",
+      { action: "STEP_UPDATE", spec: specWith("other") },
+      true,
+    ],
+    [
+      "keeps the mount",
+      "RELEASE_DEPLOYING",
+      { action: "STEP_UPDATE", spec: specWith("data") },
+      false,
+    ],
+    ["stays as it is", "RELEASE_DEPLOYING", { action: "STEP_KEEP" }, false],
+    ["was not removed before the failure", "RELEASE_UNDOING", { action: "STEP_REMOVE" }, false],
+    ["was created before the failure", "RELEASE_UNDOING", { action: "STEP_CREATE", begunAt }, true],
+    ["has outlived a failed release", "RELEASE_FAILED", { action: "STEP_REMOVE" }, false],
+  ];
+  for (const [name, state, step, want] of rows) {
+    it(`is ${want ? "" : "not "}one that ${name}`, () => {
+      const view = { all: () => [releaseOf(state, { ...step, serviceId: "s" })] };
+      assert.equal(isGivingUp(view, { id: "s", spec: specWith("data") }, "data"), want);
+    });
+  }
+
+  describe("in a cluster", () => {
+    let cluster: VolumeCluster;
+    const db = () => must(cluster.view.byName("service", "db"), "the service");
+    beforeEach(async () => {
+      cluster = new VolumeCluster().start();
+      await cluster.deploy("db", withVolumes());
+    });
+    afterEach(() => cluster.stop());
+
+    it("lets the data go to the node of its successor", async () => {
+      const release = releaseOf("RELEASE_DEPLOYING", { action: "STEP_REMOVE", serviceId: db().id });
+      await cluster.memory.store.update((tx) => tx.create("release", release));
+      await cluster.deploy("heir", withVolumes({ constraints: ["node.id==n3"] }));
+      await cluster.settle(20_000);
+      assert.deepEqual(
+        cluster.view.volumesNamed("data").map(({ id, home }) => [id, home?.nodeId]),
+        [["data", "n3"]],
+      );
+    });
+
+    it("keeps its old tasks at the home, however its new spec spreads the replicas", () => {
+      const more = { annotations: { name: "db" }, task: { placement: { maxReplicasPerNode: 1 } } };
+      const reasonWith = (volume: string) => {
+        const spec = aServiceSpec(withVolumes({ volumes: [volume], replicas: 2, more }));
+        return splitReasonOf(cluster.view, { ...db(), spec }, "data");
+      };
+      assert.equal(reasonWith("other"), undefined);
+      assert.equal(reasonWith("data"), "max replicas");
+    });
+  });
+});
