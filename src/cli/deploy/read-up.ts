@@ -40,7 +40,12 @@ export async function readUp(
   const profiles = profilesOf(setting, flags);
   const chosen = { ...noContext, stack, profiles, named, convertsAll: flags.asCompose ?? false };
   const [services, nodes] = await Promise.all([servicesOf(session, stack), nodesOf(session)]);
-  const context = { ...chosen, present: services.map(({ Spec }) => Spec), nodes };
+  const context = { ...chosen, present: services.map(({ Spec }) => Spec), ...nodes };
+  if (named.length > 0 && nodes.oldManagers.length > 0) {
+    throw new Error(
+      `choosing services needs Skep 0.4.0; upgrade ${nodes.oldManagers.join(", ")} first`,
+    );
+  }
   const { model, warnings } = readModel({ ...project, context }, "up");
   const notes = upNotes(model, context, flags);
   return { ...notes, model, warnings: [...warnings, ...notes.warnings] };
@@ -58,13 +63,22 @@ function profilesOf(setting: Project["setting"], flags: UpFlags): string[] {
     .flatMap((name) => name.trim() || []);
 }
 
-async function nodesOf({ client }: Session): Promise<UpContext["nodes"]> {
+async function nodesOf({ client }: Session): Promise<Pick<UpContext, "nodes" | "oldManagers">> {
   const nodes = await client.get<NodeJson[]>("/nodes").catch((error: unknown) => {
     if (error instanceof ApiError) return [];
     throw error;
   });
-  return nodes.map(({ Description }) => ({
-    hostname: Description.Hostname ?? "",
-    architecture: Description.Platform?.Architecture ?? "",
-  }));
+  const oldManagers = nodes
+    .filter(
+      ({ ManagerStatus, Description }) =>
+        ManagerStatus && /\+skep\.0\.[0-3]\./.test(Description.Engine?.EngineVersion ?? ""),
+    )
+    .map(({ Description }) => Description.Hostname ?? "");
+  return {
+    oldManagers,
+    nodes: nodes.map(({ Description }) => ({
+      hostname: Description.Hostname ?? "",
+      architecture: Description.Platform?.Architecture ?? "",
+    })),
+  };
 }

@@ -9,7 +9,7 @@ import type { Store } from "../../store/store.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import type { ExecRelay } from "../exec/exec-relay.ts";
 import { hasEnded, isOnDownNode, isUnassigned } from "../orchestrator/task-facts.ts";
-import { planOneOff } from "./plan-task.ts";
+import { planOneOff, waitsForVolumes } from "./plan-task.ts";
 
 /** Further ones are refused. */
 const tasksMax = 128;
@@ -17,6 +17,8 @@ const tasksMax = 128;
 const startTimeoutMs = 15 * 60_000;
 /** The caller gets the exit code after this time even if the task is not gone yet. */
 const removalTimeoutMs = 15_000;
+/** The volumes of a service that has just been created are recorded a moment later. */
+const volumesTimeoutMs = 10_000;
 const pollMs = 25;
 const retryMs = 1_000;
 
@@ -64,6 +66,12 @@ export class OneOffs {
     this.#taskIds.add(taskId);
     let exit: ExecOutput | undefined;
     try {
+      const context = { nowMs: clock.now(), newId: () => taskId };
+      await this.#until(
+        (view) => !waitsForVolumes(view, command, context),
+        volumesTimeoutMs,
+        signal,
+      );
       const warnings = await store.update((tx) => {
         const plan = planOneOff(tx, command, { nowMs: clock.now(), newId: () => taskId });
         tx.create("task", plan.task);

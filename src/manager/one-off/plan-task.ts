@@ -77,6 +77,23 @@ export function planOneOff(
   };
 }
 
+/** Pure: whether `planOneOff` would refuse the command because its volumes have no usable home now. */
+export function waitsForVolumes(
+  view: StoreView,
+  { oneOff }: ExecCommand,
+  context: DecisionContext,
+): boolean {
+  const request = must(oneOff, "the request for a task");
+  const service = resolve(view, "service", request.serviceId);
+  const { task } = createTask(
+    service,
+    { slot: slotOf(service, request.slot), nodeId: "" },
+    "RUNNING",
+    context,
+  );
+  return dataAnchorOf(view, task).kind === "wait";
+}
+
 function slotOf(service: Service, wanted: number): number {
   const isPerNode = isGlobal(service) || isGlobalJob(service);
   const slots = isPerNode ? 0 : Math.max(1, desiredReplicas(service));

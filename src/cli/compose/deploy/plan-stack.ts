@@ -189,6 +189,11 @@ function fileStep<T extends PresentFile>(
 function networkWarning(request: NetworkRequest, networks: readonly NetworkJson[]): string[] {
   const existing = networks.find(({ Name }) => Name === request.Name);
   if (existing === undefined) return [];
+  if (existing.Driver === "bridge" && request.Driver === "overlay") {
+    return [
+      `network ${request.Name} stays a bridge (different: driver), on which services do not find each other; give it another name in the file, or deploy again after \`skep stack rm\`, which keeps the volumes`,
+    ];
+  }
   const different = [
     ...(existing.Driver === request.Driver ? [] : ["driver"]),
     ...(existing.Internal === request.Internal ? [] : ["internal"]),

@@ -18,6 +18,8 @@ export interface UpContext {
   readonly convertsAll: boolean;
   /** Empty if the user may not list them. */
   readonly nodes: readonly { readonly hostname: string; readonly architecture: string }[];
+  /** Managers before 0.4.0, which would ignore options in labels, and remove the services that a release leaves out. */
+  readonly oldManagers: readonly string[];
 }
 
 /** The context of a first deploy, on a cluster of which nothing is known. */
@@ -28,6 +30,7 @@ export const noContext: UpContext = {
   present: [],
   convertsAll: false,
   nodes: [],
+  oldManagers: [],
 };
 
 /** The spec that the cluster has for the service with this key. */
@@ -60,6 +63,7 @@ export class Draft {
   /** The keys that are not applied because it is an earlier service. */
   readonly heldKeys = new Set<string>();
   readonly #problems: Problems;
+  readonly #oldManagers: readonly string[];
 
   constructor(service: ProjectService, up: UpFields, context: UpContext, problems: Problems) {
     this.service = service;
@@ -69,6 +73,7 @@ export class Draft {
     this.present = presentSpec(context, service.name);
     this.isEarlier = isEarlier(context, service.name);
     this.#problems = problems;
+    this.#oldManagers = context.oldManagers;
   }
 
   /** Whether a key that `docker stack deploy` ignores may take effect. If not, the user is told. */
@@ -78,6 +83,8 @@ export class Draft {
   }
 
   setOption(key: OptionKey, value: string | number): void {
+    if (this.#oldManagers.length > 0)
+      this.error(key, `it needs Skep 0.4.0; upgrade ${this.#oldManagers.join(", ")} first`);
     this.fields.labels = { ...this.fields.labels, [optionLabels[key]]: String(value) };
   }
 

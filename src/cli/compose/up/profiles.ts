@@ -68,11 +68,13 @@ export function sourcesOf(services: MapTree, section: string): Set<string> {
   return new Set(items.flatMap((item) => textOf(child(item, "source")) ?? []));
 }
 
-function inactiveOf(services: MapTree, { profiles, named }: UpContext) {
+function inactiveOf(services: MapTree, context: UpContext) {
+  const { profiles, named, oldManagers } = context;
   const wanted = new Set(named);
   for (const name of wanted) for (const other of neededBy(child(services, name))) wanted.add(other);
   const inactive = new Map<string, readonly string[]>();
   for (const [name, { value }] of services.entries) {
+    if (oldManagers.length > 0 && presentSpec(context, name) !== undefined) continue;
     const written = child(value, "profiles");
     if (written === undefined || isNull(written)) continue;
     // A service with a wrong value stays, and so is reported when it is decoded.
