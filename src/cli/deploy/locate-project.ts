@@ -43,7 +43,7 @@ export function locateProject(flags: ProjectFlags, around: Surroundings): Projec
     chosen || dirname(resolve(currentFolder, first));
   // The mistakes in env files are reported with those of the compose files.
   const variablesOf = (files: readonly ComposeSource[]) =>
-    envVariables(files, environment, new Problems());
+    envVariables(files, environment, new Problems(true));
   const read = (file: string) => ({ file, text: around.read(file) ?? "" });
   const given = (flags.file ?? []).flatMap((path) => path.split(","));
   const start = folderOf(given);

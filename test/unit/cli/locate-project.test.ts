@@ -11,6 +11,7 @@ const files: Readonly<Record<string, string>> = {
   "/p/.env": "A=production\nB=production",
   "/p/staging.env": "A: staging",
   "/p/more.env": "B=$A-2\nA=more",
+  "/p/derived.env": "A=1\nB=web:$A",
   "/p/ops.env": "COMPOSE_FILE=compose.yaml;ops/c.yml\nCOMPOSE_PATH_SEPARATOR=;",
   "/p/ops/c.yml": "",
   "/p/ops/.env": "A=ops",
@@ -47,6 +48,7 @@ describe("the files of a project", () => {
     [{ envFile: ["ops.env"] }, "compose.yaml,ops/c.yml in /p: ,"],
     [{ file: ["ops/c.yml"], env: { COMPOSE_FILE: "none" } }, "ops/c.yml in /p/ops: ops,"],
     [{ file: ["ops/c.yml"], projectDirectory: "." }, "ops/c.yml in /p: production,production"],
+    [{ envFile: ["derived.env"], env: { A: "2" } }, "compose.yaml in /p: 2,web:2"],
     [{ file: ["-"] }, "- in /p: production,production"],
     [{ cwd: "/", projectDirectory: "p" }, "p/compose.yaml in /p: production,production"],
   ];

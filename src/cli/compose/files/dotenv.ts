@@ -27,10 +27,10 @@ const escapes: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t" };
  * `export` is skipped, and `#`
  * after a blank starts a comment. Text in single quotes is literal; double quotes allow escapes and variables. Quoted
  * values may span lines. A `$` without a variable that is set stays unchanged, with a warning: other tools treat it
- * differently, and passwords contain it.
+ * differently, and passwords contain it. A variable is looked up in `overrides`, the lines above, and `variables`.
  */
-export function parseDotenv(text: string, variables: Variables): Dotenv {
-  const reader = new DotenvReader(text.replaceAll(/\r\n?/g, "\n"), variables);
+export function parseDotenv(text: string, variables: Variables, overrides?: Variables): Dotenv {
+  const reader = new DotenvReader(text.replaceAll(/\r\n?/g, "\n"), variables, overrides);
   while (reader.next());
   return reader;
 }
@@ -45,9 +45,9 @@ class DotenvReader implements Dotenv {
   #offset = 0;
   #line = 1;
 
-  constructor(text: string, variables: Variables) {
+  constructor(text: string, variables: Variables, overrides?: Variables) {
     this.#text = text;
-    this.#variables = (name) => this.#own.get(name) ?? variables(name);
+    this.#variables = (name) => overrides?.(name) ?? this.#own.get(name) ?? variables(name);
   }
 
   /** Parses one assignment, comment or empty line. Returns false at the end of the text. */

@@ -61,8 +61,10 @@ export function envVariables(
 ): Variables {
   const values = new Map<string, string>();
   const variables: Variables = (name) => environment(name) ?? values.get(name);
+  // For Compose, `TAG=2` in the environment also changes a line `IMAGE=web:$TAG` below `TAG=1`.
+  const overrides = problems.isUp ? environment : undefined;
   for (const { file, text } of envFiles)
-    for (const { name, value } of assignmentsOf(text, file, variables, problems))
+    for (const { name, value } of assignmentsOf(text, file, variables, problems, overrides))
       if (value !== undefined) values.set(name, value);
   return variables;
 }
@@ -250,8 +252,9 @@ export function assignmentsOf(
   file: string,
   variables: Variables,
   problems: Problems,
+  overrides?: Variables,
 ): readonly Assignment[] {
-  const parsed = parseDotenv(text, variables);
+  const parsed = parseDotenv(text, variables, overrides);
   for (const { line, message } of parsed.problems) {
     problems.error({ file, line, column: 1 }, message);
   }
