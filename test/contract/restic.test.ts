@@ -135,4 +135,19 @@ describe("the program restic", function () {
     await fails(restic.restore(access, { snapshotId, target: at("damaged") }, call), "damaged");
     await fails(restic.dump(access, snapshotId, "file", call), "damaged");
   });
+
+  it("streams a file no faster than it is read, and ends when the reader leaves", async () => {
+    const zeros = Buffer.alloc(bigBytes);
+    const { snapshotId } = await save(() => Readable.from(Array(32).fill(zeros)));
+    let bytes = 0;
+    for await (const chunk of restic.stream(access, snapshotId, "file", call)) {
+      // Meanwhile restic could write it all, which would come as one chunk.
+      if (bytes === 0)
+        assert.equal((await restic.entry(access, snapshotId, "file", call))?.type, "file");
+      assert.ok(chunk.length < bigBytes);
+      bytes += chunk.length;
+      if (bytes > 8 * bigBytes) break;
+    }
+    assert.ok(bytes > 8 * bigBytes);
+  });
 });

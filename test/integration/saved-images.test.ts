@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
 import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
@@ -30,6 +31,14 @@ describe("images in the repository", function () {
     manager = must(cluster.spares[1], "a new host");
     worker = must(cluster.spares[2], "a second new host");
     await Promise.all([builder, worker].map((one) => one.restartAs(old)));
+    await loadRandomImage(cluster.first, "site:1", 1);
+    mkdirSync(at("site"));
+    writeFileSync(at("site/large"), `${randomBytes(100_000).toString("hex")}\nthe end\n`);
+    writeFileSync(
+      at("site/compose.yaml"),
+      'services: { web: { image: "site:1", volumes: ["./large:/large:ro"] } }',
+    );
+    await run(cluster.first, `deploy --resolve-image never -f ${at("site/compose.yaml")}`);
     await joinSwarm(builder, "worker", cluster.first);
     await run(cluster.first, "node update --label-add=skep.image-tags=trust h2");
     writeFileSync(at("password"), "correct horse\n");
@@ -58,7 +67,7 @@ describe("images in the repository", function () {
     await run(cluster.first, "service update -d --image=app:2 app");
     await create("--name=plain --no-resolve-image plain:1");
     await run(cluster.first, "swarm repository backup");
-    assert.match(await shown(cluster.first), /Saved:\s+3 of 3/);
+    assert.match(await shown(cluster.first), /Saved:\s+5 of 5/);
     assert.doesNotMatch((await cluster.first.skep("status")).stdout, /backup/);
   });
 
@@ -69,6 +78,8 @@ describe("images in the repository", function () {
       `swarm restore --repository=${at("backups")} --password-file=${at("password")} --remove-old-nodes`,
     );
     await runs("plain");
+    await runs("site_web");
+    assert.equal(await run(manager, "service exec site_web tail -n1 /large"), "the end\n");
     await joinSwarm(worker, "worker", manager);
     await runs("app");
     assert.match(await run(worker, "image ls"), /^app +2 /m);
