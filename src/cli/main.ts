@@ -1,12 +1,13 @@
 import { CommanderError } from "commander";
 import { ApiClient } from "./connection/client.ts";
 import type { Endpoint } from "./connection/endpoint.ts";
-import { exitCodeOf } from "./exit-code.ts";
+import { closedPipeExitCode, exitCodeOf } from "./exit-code.ts";
 import { escapeControl, escapeControlInLines, escapeOutput } from "./output/escape-control.ts";
 import { endpointOf, makeProgram, withHelpLast } from "./program.ts";
 import { problemText, type Session } from "./session.ts";
 
 const completionMs = 2_000;
+let unfinished: string | undefined;
 
 // The bundle is a script, which cannot have a top-level await (docs/decisions/0019).
 void main(process.argv.slice(2));
@@ -20,7 +21,9 @@ async function main(argv: readonly string[]): Promise<void> {
   });
   // The reader of a pipe may close it early (`skep events | head -1`).
   process.stdout.on("error", (error: NodeJS.ErrnoException) => {
-    process.exit(error.code === "EPIPE" ? 0 : 1);
+    if (unfinished === undefined) process.exit(error.code === "EPIPE" ? 0 : 1);
+    process.stderr.write(`${problemText(new Error(`the output was closed: ${unfinished}`))}\n`);
+    process.exit(closedPipeExitCode);
   });
   try {
     if (argv[0] === "__complete") return await printCandidates(argv.slice(1), interrupted.signal);
@@ -61,6 +64,9 @@ function openSession({ host, tls }: Endpoint, interrupted: AbortSignal): Session
     terminal: process.stdout.isTTY === true,
     columns: process.stdout.columns || 80, // It is 0 on terminals without a size.
     interrupted,
+    setUnfinished(note) {
+      unfinished = note;
+    },
     now: () => Date.now(),
   };
 }

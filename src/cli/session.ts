@@ -17,6 +17,8 @@ export interface Session {
   readonly columns: number;
   /** Aborted by the first Ctrl-C. */
   readonly interrupted: AbortSignal;
+  /** From now on a closed standard output fails the command with this note. Without a note it ends with code 0. */
+  readonly setUnfinished?: (note: string | undefined) => void;
   now(): number;
 }
 

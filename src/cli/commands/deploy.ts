@@ -15,6 +15,7 @@ import { openProject, type ProjectFlags, withProjectFlags } from "../deploy/proj
 import { readUp, type UpFlags, withUpFlags } from "../deploy/read-up.ts";
 import { checkNoneUnderWay, createRelease, listReleases } from "../deploy/release-calls.ts";
 import { releaseContent } from "../deploy/release-request.ts";
+import { Interrupted } from "../exit-code.ts";
 import { placeFolders } from "../folders/place-folders.ts";
 import { parseChoice } from "../input/values.ts";
 import { patiently } from "../patiently.ts";
@@ -51,6 +52,7 @@ export async function deploy(
   flags: DeployFlags,
   named: readonly string[] = [],
 ): Promise<void> {
+  session.setUnfinished?.("nothing was deployed");
   const Timeout = timeoutOf(flags);
   const when = parseChoice("--resolve-image", flags.resolveImage, resolveChoices);
   const project = await openProject({
@@ -93,7 +95,9 @@ export async function deploy(
     Untouched: [...untouched, ...chosen.untouched],
     Timeout,
   };
-  if (session.interrupted.aborted) throw new Error("interrupted: nothing was deployed");
+  if (session.interrupted.aborted) throw new Interrupted("interrupted: nothing was deployed");
+  if (!flags.dryRun)
+    session.setUnfinished?.(`\`skep stack history ${stack}\` shows whether a release has begun`);
   const created = await createRelease(session, stack, request, { isDryRun: flags.dryRun ?? false });
   if (!created.Unchanged) await warnOfArchitectures(session, built.images);
   if (await carryOut(session, created, flags)) await printRoutes(session, stack);

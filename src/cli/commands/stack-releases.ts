@@ -22,6 +22,7 @@ import {
   historyRows,
 } from "../deploy/release-texts.ts";
 import { shownDiff, type ValueFlags, withValueFlag } from "../deploy/shown-values.ts";
+import { Interrupted } from "../exit-code.ts";
 import { invalid, parseDuration } from "../input/values.ts";
 import { escapeControlInLines } from "../output/escape-control.ts";
 import { checkFormat, formatHelp } from "../output/list.ts";
@@ -47,6 +48,7 @@ export function addStackReleases(stack: Command, open: OpenSession): void {
     .argument("[stack]", ofProject)
     .argument("[release]")
     .option("--format <format>", formatHelp)
+    .option("--wait", "wait for the release, by default the newest, and fail if it has failed")
     .action((name: string | undefined, number: string | undefined, options: { format?: string }) =>
       history(open(), name, number, options),
     );
@@ -95,6 +97,7 @@ export async function carryOut(
 ): Promise<boolean> {
   const { Release: release, Unchanged, Warnings } = created;
   const { Stack, RollbackTo } = release;
+  session.setUnfinished?.(undefined);
   for (const warning of Warnings) session.warn(warning);
   if (Unchanged) {
     session.print(`No changes: release ${release.Number} of stack ${Stack} is serving.`);
@@ -109,7 +112,8 @@ export async function carryOut(
   const title = `release ${release.Number} of stack ${Stack}${RollbackTo ? `, a rollback to ${RollbackTo}` : ""}`;
   if (!flags.quiet || flags.detach) session.print(`Deploying ${title}`);
   if (!flags.quiet && changes !== "") session.print(changes);
-  if (flags.detach || !(await followRelease(session, release, flags.quiet ?? false))) return false;
+  if (flags.detach) return false;
+  await followRelease(session, release, flags.quiet ?? false);
   session.print(`Release ${release.Number} of stack ${Stack} is serving.`);
   return true;
 }
@@ -140,12 +144,19 @@ async function history(
   session: Session,
   name: string | undefined,
   numberText: string | undefined,
-  options: ValueFlags & ProjectFlags & { readonly format?: string },
+  options: ValueFlags & ProjectFlags & { readonly format?: string; readonly wait?: boolean },
 ): Promise<void> {
   checkFormat(options.format);
   const { stack, numbers } = await stackAndReleases(session, [name, numberText], options);
   const number = numbers[0] === undefined ? undefined : parseNumber("<release>", numbers[0]);
-  const releases = await listReleases(session, stack);
+  let releases = await listReleases(session, stack);
+  const awaited = number ?? releases[0]?.Number;
+  if (options.wait && awaited !== undefined) {
+    const isQuiet = options.format !== undefined;
+    await followRelease(session, await getRelease(session, stack, awaited, true), isQuiet);
+    if (!isQuiet) return session.print(`Release ${awaited} of stack ${stack} has succeeded.`);
+    releases = await listReleases(session, stack);
+  }
   if (number === undefined) {
     if (releases.length === 0)
       throw new Error(`stack ${stack} has no releases; \`skep deploy\` makes them`);
@@ -171,6 +182,7 @@ async function rollback(
   const to = flags.to === undefined ? 0 : parseNumber("--to", flags.to);
   const stack = await chosenStack(name, flags);
   const [newest] = await listReleases(session, stack);
+  if (session.interrupted.aborted) throw new Interrupted("interrupted: nothing was rolled back");
   if (to === 0 && !flags.dryRun && newest !== undefined && isUnderWay(newest)) {
     await cancelRelease(session, stack);
     session.print(`Undoing release ${newest.Number} of stack ${stack}, which was being deployed`);

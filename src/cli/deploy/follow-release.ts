@@ -1,5 +1,6 @@
 import { errorMessage } from "../../base/errors.ts";
 import type { ReleaseJson, ReleaseProgressJson } from "../../rest/wire/release.ts";
+import { Interrupted } from "../exit-code.ts";
 import { escapeControlInLines } from "../output/escape-control.ts";
 import { Progress } from "../output/progress.ts";
 import { patiently } from "../patiently.ts";
@@ -12,17 +13,19 @@ const pollMs = 150;
 const linesMax = 20;
 
 /**
- * Shows the progress of a release until it has ended, and after a failure until its services are back. Resolves with
- * undefined at Ctrl-C, which ends only the waiting.
+ * Shows the progress of a release until it has ended, and after a failure until its services are back. Throws
+ * `Interrupted` at Ctrl-C, which ends only the waiting.
  */
 export async function awaitRelease(
   session: Session,
   { Stack, Number: number }: ReleaseJson,
   isQuiet: boolean,
-): Promise<ReleaseJson | undefined> {
+): Promise<ReleaseJson> {
   const progress = new Progress(session);
   const pause = pacedPause(session.interrupted, pollMs);
-  const elsewhere = `\`skep stack history ${Stack}\` shows how it ends`;
+  const elsewhere = `\`skep stack history ${Stack} ${number} --wait\` waits for its outcome`;
+  const goesOn = `the cluster goes on with release ${number}\n${elsewhere}, and \`skep stack rollback ${Stack}\` undoes it`;
+  session.setUnfinished?.(goesOn);
   do {
     const release = await patiently(session, () => getRelease(session, Stack, number, true)).catch(
       (cause: unknown) => {
@@ -37,21 +40,18 @@ export async function awaitRelease(
     if (!isUnderWay(release) && !release.Progress?.some(({ State }) => State === "working"))
       return release;
   } while (await pause());
-  session.print(
-    `\nThe cluster goes on with release ${number}: ${elsewhere}, and \`skep stack rollback ${Stack}\` undoes it.`,
-  );
-  return undefined;
+  throw new Interrupted(`interrupted: ${goesOn}`);
 }
 
-/** Waits for a release, and rejects with its failure. Resolves with false at Ctrl-C. */
+/** Waits for a release, and rejects with its failure. */
 export async function followRelease(
   session: Session,
   created: ReleaseJson,
   isQuiet: boolean,
-): Promise<boolean> {
+): Promise<void> {
   const release = await awaitRelease(session, created, isQuiet);
-  if (release === undefined) return false;
-  if (release.Failure === undefined) return true;
+  session.setUnfinished?.(release.Failure && `release ${release.Number} has failed`);
+  if (release.Failure === undefined) return;
   const releases = await listReleases(session, release.Stack).catch(() => []);
   const serving = releases.find(({ State }) => State === "deployed");
   throw new Error(escapeControlInLines(failureText(release, serving?.Number)));
