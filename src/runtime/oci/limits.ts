@@ -17,12 +17,15 @@ export function ociJson(value: OciSpec | OciProcess): string {
   return JSON.stringify(value).replace(limit, (_, key: string) => `${key}${2n ** 64n - 1n}`);
 }
 
-/** Converts a container's limits for `runc update`, which keeps a quota unless it is set to -1. */
+/** Converts a container's limits for `runc update`, which keeps a limit unless it is set to -1. */
 export function buildLimitsUpdate(
   limits: ContainerResources,
   host: LimitingHost,
 ): Omit<OciResources, "devices"> {
   const built = buildLimits(limits, host);
+  if (!host.lackingControllers.includes("memory")) {
+    built.memory = { limit: -1, ...(host.swapLimit && { swap: -1 }), ...built.memory };
+  }
   if (host.lackingControllers.includes("cpu")) return built;
   return {
     ...built,

@@ -159,7 +159,13 @@ export function describeContainers(host: EffectsHost): void {
       await host.client.run("limits", limits(1));
       await assertLimits(1);
       await host.client.post("limits", "update", limits(2));
+      await host.client.post("limits", "update", { Memory: 0, PidsLimit: null, CpuShares: 200 });
       await assertLimits(2);
+      await host.client.post("limits", "update", { Memory: -1, PidsLimit: 0 });
+      await host.assertProbes("limits", [
+        cgroupProbe(["memory/memory.limit_in_bytes", /^\d{19}$/], ["memory.max", "max"]),
+        cgroupProbe(["pids/pids.max", /^(?!100$)\w+$/], ["pids.max", /^(?!100$)\w+$/]),
+      ]);
       await assert.rejects(host.client.post("limits", "update", { CpusetMems: "999" }), /mems/i);
       await assert.rejects(host.client.run("nodes", { CpusetMems: "999" }), /mems/i);
       await remove("limits", "nodes");
@@ -172,6 +178,11 @@ export function describeContainers(host: EffectsHost): void {
       await host.client.post("later", "update", { NanoCpus: 0.8e9, RestartPolicy });
       const quota = cgroupProbe(["cpu/cpu.cfs_quota_us", "80000"], ["cpu.max", "80000 100000"]);
       await host.assertProbes("later", [quota]);
+      await host.client.post("later", "update", { NanoCpus: -1 });
+      await host.assertProbes("later", [
+        cgroupProbe(["cpu/cpu.cfs_quota_us", "-1"], ["cpu.max", "max 100000"]),
+      ]);
+      await host.client.post("later", "update", { NanoCpus: 0.8e9 });
       const killed = new Set<unknown>();
       await until("the end of the restarts", waitMs, async () => {
         const { Status, Pid } = (await host.client.inspect("later")).State;

@@ -71,7 +71,7 @@ export function readContainerCreate(body: unknown): ContainerConfig {
     dnsSearch: host.texts("DnsSearch"),
     dnsOptions: host.texts("DnsOptions"),
     extraHosts: host.texts("ExtraHosts"),
-    limits: { ...noLimits, ...readLimits(host) },
+    limits: { ...noLimits, ...readLimits(host, false) },
     oomScoreAdj: host.integer("OomScoreAdj", oomScoreRange),
     capabilityAdd: host.texts("CapAdd"),
     capabilityDrop: host.texts("CapDrop"),
@@ -151,23 +151,29 @@ const noLimits: ContainerLimits = {
 };
 
 /** Reads resource limits. Unset limits are omitted. */
-export function readLimits(host: JsonObject): Partial<ContainerLimits> {
-  const pids = host.integer("PidsLimit", { min: -1 });
+export function readLimits(host: JsonObject, isUpdate = true): Partial<ContainerLimits> {
+  const lifting = { min: isUpdate ? -1 : 0 };
+  const pids = host.optionalInteger("PidsLimit", { min: -1 });
   const all: ContainerLimits = {
-    memoryBytes: host.integer("Memory"),
+    memoryBytes: host.integer("Memory", lifting),
     memoryReservationBytes: host.integer("MemoryReservation"),
     memorySwapBytes: host.integer("MemorySwap", { min: -1 }),
-    nanoCpus: host.integer("NanoCpus"),
+    nanoCpus: host.integer("NanoCpus", lifting),
     cpuShares: host.integer("CpuShares"),
     cpuPeriodUs: host.integer("CpuPeriod"),
     cpuQuotaUs: host.integer("CpuQuota", { min: -1 }),
     cpusetCpus: host.text("CpusetCpus"),
     cpusetMems: host.text("CpusetMems"),
-    pids: Math.max(0, pids),
+    pids: Math.max(0, pids ?? 0),
   };
   const set = Object.entries(all).filter(([, value]) => value !== 0 && value !== "");
-  // In an update, -1 lifts the limit.
-  return { ...Object.fromEntries(set), ...(pids === -1 ? { pids: 0 } : {}) };
+  // Docker's clients send 0 for what an update leaves alone, so -1 lifts a limit. Only for PidsLimit do they send null.
+  return {
+    ...Object.fromEntries(set),
+    ...(pids !== undefined && { pids: all.pids }),
+    ...(all.nanoCpus === -1 && { nanoCpus: 0 }),
+    ...(all.memoryBytes === -1 && { memoryBytes: 0, memorySwapBytes: all.memorySwapBytes }),
+  };
 }
 
 /** Reads a restart policy. Throws status 400 for an unknown name. */
