@@ -3,7 +3,7 @@ import { ClusterError } from "../../base/errors.ts";
 import type { WebhookJson, WebhookSpecJson } from "../../rest/wire/problem.ts";
 import { explainOldDaemon } from "../connection/old-daemon.ts";
 import { readSecret } from "../input/read-secret.ts";
-import { parseChoice, parseDuration } from "../input/values.ts";
+import { invalid, parseChoice, parseDuration } from "../input/values.ts";
 import { jsonOption } from "../output/json-option.ts";
 import { outline } from "../output/outline.ts";
 import { formatAge, parseTime } from "../output/units.ts";
@@ -13,10 +13,11 @@ interface SetOptions {
   kind?: string;
   after?: string;
   name?: string;
+  heartbeat?: string;
 }
 
 const path = "/swarm/webhook";
-const kinds = ["slack", "mattermost", "ntfy"] as const;
+const kinds = ["slack", "mattermost", "discord", "teams", "ntfy"] as const;
 const explain = explainOldDaemon("skep swarm webhook");
 
 /** Adds `skep swarm webhook` and its commands. */
@@ -30,10 +31,11 @@ export function addWebhookCommands(swarm: Command, open: OpenSession): void {
     .argument("[url]", 'its URL, or "-" to read it from standard input (default: keep it)')
     .option(
       "--kind <kind>",
-      "slack, mattermost or ntfy (default: ntfy for hosts ntfy.*, else slack)",
+      "slack, mattermost, discord, teams or ntfy (default: by the URL, else slack)",
     )
     .option("--after <duration>", "how long a problem must last, or be gone (default: 1m)")
     .option("--name <name>", "what messages call this swarm (default: Skep)")
+    .option("--heartbeat <url>", 'a URL that the leader calls every 20 seconds, or "off"')
     .action((url: string | undefined, options: SetOptions) => setWebhook(open(), url, options));
   webhook
     .command("show")
@@ -62,16 +64,24 @@ export function addWebhookCommands(swarm: Command, open: OpenSession): void {
 async function setWebhook(
   session: Session,
   url: string | undefined,
-  { kind, after, name }: SetOptions,
+  { kind, after, name, heartbeat }: SetOptions,
 ): Promise<void> {
   const body: WebhookSpecJson = {
     Kind: kind === undefined ? undefined : parseChoice("--kind", kind, kinds),
     After: after === undefined ? undefined : parseDuration("--after", after),
     Name: name,
+    HeartbeatURL: heartbeat === "off" ? "" : heartbeat,
     URL: url === "-" ? await readSecret("URL of the webhook: ") : url,
   };
   if (body.URL === "") throw new ClusterError("INVALID_ARGUMENT", "the webhook's URL is empty");
-  const { Server, Kind } = await session.client.post<WebhookJson>(path, { body }).catch(explain);
+  if (heartbeat === "") throw invalid("--heartbeat", heartbeat, 'a URL or "off"');
+  const { Server, Kind, HeartbeatServer } = await session.client
+    .post<WebhookJson>(path, { body })
+    .catch(explain);
+  if (body.HeartbeatURL && !HeartbeatServer)
+    throw new Error(
+      "the webhook is set without its heartbeat: upgrade all managers to 0.4.0 first",
+    );
   session.print(`Problems are told to ${Server} (${Kind}). Try it with "skep swarm webhook test".`);
 }
 
@@ -84,6 +94,7 @@ async function show(session: Session, { json }: { json?: boolean }): Promise<voi
       ["Server", webhook.Server],
       ["Kind", webhook.Kind],
       ["Name", webhook.Name],
+      ["Heartbeat", webhook.HeartbeatServer ?? ""],
       ["After", `${webhook.After / 1e9}s`],
       ["Last message", DeliveredAt ? formatAge(session.now() - parseTime(DeliveredAt)) : "none"],
       ["Failed", webhook.Error],

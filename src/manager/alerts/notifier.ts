@@ -9,12 +9,14 @@ import type { Store } from "../../store/store.ts";
 import { listProblems } from "../problems/find-problems.ts";
 import { noLeaderProblem } from "../problems/node-problems.ts";
 import { observe, planMessage, type Sightings, sightingsAfter, toldAfter } from "./plan-message.ts";
-import type { postMessage } from "./post-message.ts";
+import { callHeartbeat, type postMessage } from "./post-message.ts";
 import type { Message } from "./webhook-request.ts";
 
 const lookEveryMsMax = 5_000;
 /** The pause after a message that was not delivered doubles up to this. */
 const retryMsMax = 300_000;
+/** Uptime Kuma expects a call each minute by default, and healthchecks.io takes five in that time. */
+const heartbeatMs = 20_000;
 
 export interface NotifierDeps {
   readonly nodeId: string;
@@ -24,6 +26,7 @@ export interface NotifierDeps {
   /** Rejects unless this manager still leads. */
   readonly readBarrier: () => Promise<void>;
   readonly post: typeof postMessage;
+  readonly beat?: typeof callHeartbeat;
   readonly proxies?: Proxies | undefined;
   readonly clock: Clock;
   readonly log: Logger;
@@ -48,6 +51,7 @@ export class Notifier {
   #ofCluster: Sightings = new Map();
   #own: { sightings: Sightings; told: readonly Problem[] } = { sightings: new Map(), told: [] };
   #unsaved: Outcome | undefined;
+  readonly #heartbeat = { dueMs: 0, error: "" };
   #retry = { url: "", pauseMs: 0, atMs: 0 };
 
   constructor(deps: NotifierDeps) {
@@ -79,6 +83,7 @@ export class Notifier {
     do {
       const everyMs = Math.min(durationMs(this.#webhook()?.after, 0) / 4, lookEveryMsMax);
       await sleep(clock, everyMs, this.#stopping.signal).catch(() => {});
+      this.#beat().catch((err: unknown) => log.debug({ err }, "a heartbeat was left out"));
       await this.#tellOwn();
       await this.#tellOfCluster().catch((err: unknown) =>
         log.debug({ err }, "the webhook's state cannot be stored now"),
@@ -87,6 +92,19 @@ export class Notifier {
     this.#ofCluster = new Map();
     this.#own = { sightings: new Map(), told: [] };
     this.#loop = undefined;
+  }
+
+  /** A leader that has lost its quorum stays silent, so that the monitor raises the alarm. */
+  async #beat(): Promise<void> {
+    const { isLeader, readBarrier, beat = callHeartbeat, clock, log } = this.#deps;
+    const url = this.#webhook()?.heartbeatUrl;
+    if (!url || !isLeader() || clock.monotonic() < this.#heartbeat.dueMs) return;
+    this.#heartbeat.dueMs = clock.monotonic() + heartbeatMs;
+    await readBarrier();
+    const error = await beat(url, this.#deps, this.#stopping.signal);
+    if (error !== "" && error !== this.#heartbeat.error)
+      log.warn({ reason: error }, "the heartbeat URL took no call");
+    this.#heartbeat.error = error;
   }
 
   async #tellOwn(): Promise<void> {

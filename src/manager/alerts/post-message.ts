@@ -10,6 +10,11 @@ import { type Message, requestFor } from "./webhook-request.ts";
 const timeoutMs = 10_000;
 const headers = { "Content-Type": "application/json", "User-Agent": "skep" };
 
+interface Deps {
+  readonly clock: Clock;
+  readonly proxies?: Proxies | undefined;
+}
+
 /**
  * Posts a message. Resolves with "" once the receiver has taken it, and otherwise with the reason. That never quotes the
  * URL or the answer, which may repeat it. Redirects are not followed.
@@ -17,15 +22,29 @@ const headers = { "Content-Type": "application/json", "User-Agent": "skep" };
 export async function postMessage(
   webhook: Webhook,
   message: Message,
-  { clock, proxies }: { readonly clock: Clock; readonly proxies?: Proxies | undefined },
+  deps: Deps,
+  signal?: AbortSignal,
+): Promise<string> {
+  const { url, body } = requestFor(webhook, message);
+  return await send(url, { method: "POST", body: JSON.stringify(body) }, deps, signal);
+}
+
+/** Calls a heartbeat URL, and resolves like `postMessage`. Older versions of Uptime Kuma take only GET. */
+export function callHeartbeat(url: string, deps: Deps, signal?: AbortSignal): Promise<string> {
+  return send(new URL(url), { method: "GET" }, deps, signal);
+}
+
+async function send(
+  url: URL,
+  request: { readonly method: string; readonly body?: string },
+  { clock, proxies }: Deps,
   signal?: AbortSignal,
 ): Promise<string> {
   const ending = new AbortController();
   const end = (): void => ending.abort();
   signal?.addEventListener("abort", end);
   try {
-    const { url, body } = requestFor(webhook, message);
-    const options = { method: "POST", headers, body: JSON.stringify(body), signal: ending.signal };
+    const options = { ...request, headers, signal: ending.signal };
     const posted = sendSingleRequest(url, options, proxies);
     const { statusCode = 0 } = await withDeadline(clock, timeoutMs, "the webhook", posted);
     return statusCode >= 200 && statusCode < 300 ? "" : refusalOf(statusCode);

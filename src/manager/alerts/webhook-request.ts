@@ -9,6 +9,11 @@ export interface Message extends News {
 
 /** ntfy takes 4,096 bytes, and its older versions count the whole JSON. Problems beyond this are only counted. */
 const linesBytesMax = 3_000;
+/** Discord refuses more than 2,000 characters. The rest is for the title and the last line. */
+const discordBytesMax = 1_500;
+
+/** The path of a Discord webhook. With "/slack" it takes Slack's JSON. */
+export const discordPath = /^\/api(\/v\d+)?\/webhooks\/\d+\/[^/]+(\/slack)?\/?$/;
 
 /** Pure: where a message is posted, and its JSON. */
 export function requestFor(
@@ -17,7 +22,16 @@ export function requestFor(
 ): { url: URL; body: object } {
   const address = new URL(url);
   const title = `${name || "Skep"}: ${message.note ?? countsOf(message)}`;
-  const lines = linesOf(message);
+  // Version 0.3.0 has stored Discord's URLs with the kind "slack".
+  if (kind === "discord" || discordPath.exec(address.pathname)?.[2]) {
+    address.pathname = address.pathname.replace(/\/slack\/?$/, "");
+    const content = [forDiscord(title), ...linesOf(message, discordBytesMax, forDiscord)].join(
+      "\n",
+    );
+    return { url: address, body: { content, allowed_mentions: { parse: [] } } };
+  }
+  const lines = linesOf(message, linesBytesMax);
+  if (kind === "teams") return { url: address, body: cardOf([title, ...lines]) };
   if (kind === "ntfy") {
     // ntfy reads JSON only at its root, and would show it as raw text at the address of a topic.
     const topic = address.pathname.split("/").at(-1) ?? "";
@@ -31,6 +45,23 @@ export function requestFor(
   return { url: address, body };
 }
 
+// Teams answers 202 to any JSON, but shows only Adaptive Cards. A TextRun, unlike a TextBlock, is not read as Markdown.
+function cardOf(lines: readonly string[]): object {
+  const body = lines.map((text) => ({
+    type: "RichTextBlock",
+    inlines: [{ type: "TextRun", text }],
+  }));
+  const content = { type: "AdaptiveCard", version: "1.2", body };
+  return {
+    type: "message",
+    attachments: [{ contentType: "application/vnd.microsoft.card.adaptive", content }],
+  };
+}
+
+function forDiscord(text: string): string {
+  return text.replaceAll(/[\\*_~`|<[]/g, "\\$&");
+}
+
 function countsOf({ begun, over }: News): string {
   const problems = (count: number): string => (count === 1 ? "1 problem" : `${count} problems`);
   return [
@@ -41,15 +72,19 @@ function countsOf({ begun, over }: News): string {
   ].join(", and ");
 }
 
-function linesOf({ begun, over }: News): string[] {
+function linesOf(
+  { begun, over }: News,
+  bytesMax: number,
+  escaped = (text: string) => text,
+): string[] {
   const all = [
     ...begun.map(({ text }) => `PROBLEM: ${text}`),
     ...over.map(({ text }) => `OVER: ${text}`),
-  ];
+  ].map(escaped);
   let bytes = 0;
   const shown = all.filter((line) => {
     bytes += Buffer.byteLength(JSON.stringify(line));
-    return bytes <= linesBytesMax;
+    return bytes <= bytesMax;
   });
   const more = all.length - shown.length;
   return more === 0 ? shown : [...shown, `and ${more} more: see "skep status"`];

@@ -2,8 +2,9 @@ import { ClusterError } from "../../base/errors.ts";
 import type { SetWebhookRequest } from "../../gen/skep/SetWebhookRequest.ts";
 import type { Webhook } from "../../gen/skep/Webhook.ts";
 import { durationMs, toDuration } from "../../model/time.ts";
+import { discordPath } from "./webhook-request.ts";
 
-const kinds = ["slack", "mattermost", "ntfy"];
+const kinds = ["slack", "mattermost", "discord", "teams", "ntfy"];
 const afterMs = { min: 1_000, usual: 60_000, max: 86_400_000 };
 const urlLengthMax = 2_000;
 const nameLengthMax = 60;
@@ -14,7 +15,8 @@ export function nextWebhook(present: Webhook | undefined, request: SetWebhookReq
   const address = parseUrl(url);
   const same = url === present?.url ? present : undefined;
   const kind = request.kind || same?.kind || kindOf(address, present);
-  if (!kinds.includes(kind)) throw invalid("its kind must be slack, mattermost or ntfy");
+  if (!kinds.includes(kind))
+    throw invalid("its kind must be slack, mattermost, discord, teams or ntfy");
   if (kind === "ntfy" && !/\/[\w-]{1,64}$/.test(address.pathname)) {
     throw invalid("the URL for ntfy must end with its topic, as in https://ntfy.sh/TOPIC");
   }
@@ -28,12 +30,27 @@ export function nextWebhook(present: Webhook | undefined, request: SetWebhookReq
   }
   // Another receiver knows nothing yet, so it is told of the problems that exist.
   const { told = [], error = "", deliveredAt = null } = same ?? {};
-  return { url, kind, after: toDuration(ms), name, told, error, deliveredAt };
+  const heartbeatUrl = request.heartbeatUrl ?? present?.heartbeatUrl;
+  if (heartbeatUrl) parseUrl(heartbeatUrl, "the URL of its heartbeat");
+  return {
+    url,
+    ...(heartbeatUrl && { heartbeatUrl }),
+    kind,
+    after: toDuration(ms),
+    name,
+    told,
+    error,
+    deliveredAt,
+  };
 }
 
 /** Pure: the webhook as administrators see it. */
 export function withoutSecret(webhook: Webhook): Webhook {
-  return { ...webhook, url: new URL(webhook.url).origin };
+  return {
+    ...webhook,
+    url: new URL(webhook.url).origin,
+    ...(webhook.heartbeatUrl && { heartbeatUrl: new URL(webhook.heartbeatUrl).origin }),
+  };
 }
 
 export function noWebhook(): ClusterError {
@@ -41,17 +58,19 @@ export function noWebhook(): ClusterError {
   return new ClusterError("NOT_FOUND", text);
 }
 
-function parseUrl(text: string): URL {
+function parseUrl(text: string, subject = "its URL"): URL {
   if (text === "") throw invalid("give its URL");
   const url =
     text.length <= urlLengthMax && !/\s/.test(text) && URL.canParse(text) && new URL(text);
   if (url && ["http:", "https:"].includes(url.protocol)) return url;
   throw invalid(
-    `its URL must begin with https:// or http://, name a host, and have no blanks and at most ${urlLengthMax} characters`,
+    `${subject} must begin with https:// or http://, name a host, and have no blanks and at most ${urlLengthMax} characters`,
   );
 }
 
 function kindOf(url: URL, present: Webhook | undefined): string {
+  if (discordPath.test(url.pathname)) return "discord";
+  if (/^\/webhookb2\/|\/workflows\/[^/]+\/triggers\//.test(url.pathname)) return "teams";
   if (present && new URL(present.url).origin === url.origin) return present.kind;
   return url.hostname.startsWith("ntfy.") ? "ntfy" : "slack";
 }

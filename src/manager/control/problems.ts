@@ -1,7 +1,8 @@
 import { ClusterError } from "../../base/errors.ts";
 import { requireFeature } from "../../model/features/availability.ts";
+import { features } from "../../model/features/features.ts";
 import { toTimestamp } from "../../model/time.ts";
-import { postMessage } from "../alerts/post-message.ts";
+import { callHeartbeat, postMessage } from "../alerts/post-message.ts";
 import { nextWebhook, noWebhook, withoutSecret } from "../alerts/webhook-setting.ts";
 import { required, resolve } from "../common/resolve.ts";
 import { listProblems } from "../problems/find-problems.ts";
@@ -39,6 +40,8 @@ export function problemMethods({
         const cluster = required(tx.cluster() ?? null, "the cluster");
         const webhook = nextWebhook(cluster.webhook ?? undefined, request);
         requireFeature(tx, "webhook", "the webhook");
+        if (features.heartbeat.cluster?.({ ...cluster, webhook }))
+          requireFeature(tx, "heartbeat", "the webhook");
         tx.update("cluster", { ...cluster, webhook });
       });
       return shown();
@@ -65,6 +68,10 @@ export function problemMethods({
         const webhook = { ...cluster.webhook, error, deliveredAt: toTimestamp(clock.now()) };
         tx.update("cluster", { ...cluster, webhook });
       });
+      const missed =
+        tested.heartbeatUrl && (await callHeartbeat(tested.heartbeatUrl, { clock, proxies }));
+      if (missed)
+        throw new ClusterError("FAILED_PRECONDITION", `the heartbeat URL took no call: ${missed}`);
       return shown();
     },
   };

@@ -95,6 +95,12 @@ const rows = {
     table: "certificate",
   },
   webhook: { title: "webhooks", since: "0.3.0", cluster: ({ webhook }) => Boolean(webhook) },
+  heartbeat: {
+    title: "heartbeats, and webhooks of Discord and Teams",
+    since: "0.4.0",
+    cluster: ({ webhook }) =>
+      Boolean(webhook?.heartbeatUrl) || ["discord", "teams"].includes(webhook?.kind ?? ""),
+  },
   "port-addresses": { title: "ports on chosen addresses", since: "0.3.0", endpoint: hasBoundPorts },
   privileges: {
     title: "devices, privileges and security options of services",

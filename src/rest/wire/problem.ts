@@ -40,18 +40,21 @@ export interface FailureJson {
 /** The body of POST /swarm/webhook. Absent fields keep their values. */
 export interface WebhookSpecJson {
   readonly URL?: string | undefined;
-  /** "slack", "mattermost" or "ntfy" */
+  /** "slack", "mattermost", "discord", "teams" or "ntfy" */
   readonly Kind?: string | undefined;
   /** How long a problem must last, in nanoseconds. */
   readonly After?: number | undefined;
   /** What messages call the swarm. */
   readonly Name?: string | undefined;
+  /** The leader calls it regularly. "" removes it. */
+  readonly HeartbeatURL?: string | undefined;
 }
 
 /** The answer to GET and POST /swarm/webhook, and to POST /swarm/webhook/test. */
 export interface WebhookJson {
   /** The URL's scheme, host and port. The rest is never returned. */
   readonly Server: string;
+  readonly HeartbeatServer?: string;
   readonly Kind: string;
   readonly After: number;
   readonly Name: string;

@@ -35,6 +35,7 @@ export function failureJson(failure: Failure): FailureJson {
 export function webhookJson(webhook: Webhook): WebhookJson {
   return {
     Server: webhook.url,
+    ...(webhook.heartbeatUrl && { HeartbeatServer: webhook.heartbeatUrl }),
     Kind: webhook.kind,
     After: durationJson(webhook.after) ?? 0,
     Name: webhook.name,
@@ -49,6 +50,7 @@ export function readWebhookSpec(object: JsonObject): SetWebhookRequestInput {
     url: object.text("URL"),
     kind: object.text("Kind"),
     after: readDuration(object, "After"),
+    ...(object.has("HeartbeatURL") && { heartbeatUrl: object.text("HeartbeatURL") }),
     ...(object.has("Name") && { name: object.text("Name") }),
   };
 }

@@ -441,6 +441,7 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
   "swarm webhook set": {
     rest: ["http://127.0.0.1:9/hook"],
     rows: {
+      "--heartbeat": [bad("--heartbeat", "soon", "must begin with https://", "daemon")],
       "--kind": [bad("--kind", "irc", "slack")],
       "--after": [
         bad("--after", "soon", "a duration such as 10s or 1m30s"),

@@ -10,6 +10,8 @@ import { createMemoryStore, type MemoryStore } from "../../../support/memory-pro
 describe("the notifier", () => {
   let memory: MemoryStore;
   let notifier: Notifier;
+  let beats: string[];
+  let hasQuorum: boolean;
   let messages: string[];
   let world: { role: "leader" | "follower" | "alone"; hangs: boolean; posts: number };
 
@@ -22,7 +24,11 @@ describe("the notifier", () => {
       log: silentLogger,
       isLeader: () => world.role === "leader",
       hasLeader: () => world.role !== "alone",
-      readBarrier: async () => {},
+      readBarrier: async () => assert.ok(hasQuorum),
+      async beat(url) {
+        beats.push(url);
+        return "";
+      },
       async post(_webhook, { begun, over, note }) {
         world.posts += 1;
         if (world.hangs) return await sleep(clock, 10_000).then(() => "no answer");
@@ -49,10 +55,27 @@ describe("the notifier", () => {
     memory.seed("cluster", aCluster({ webhook: { url: "http://hook", after: { seconds: 60 } } }));
     memory.seed("node", ...["a", "b"].map((id) => aNode({ id, description: { hostname: id } })));
     messages = [];
+    beats = [];
+    hasQuorum = true;
     world = { role: "leader", hangs: false, posts: 0 };
     start();
   });
   afterEach(() => notifier.stop());
+
+  it("calls the heartbeat URL only as a leader with a quorum", async () => {
+    await memory.store.update((tx) => {
+      const changed = { ...must(webhook(), "the webhook"), heartbeatUrl: "http://beat" };
+      tx.update("cluster", { ...must(tx.cluster(), "the cluster"), webhook: changed });
+    });
+    await wait(60);
+    assert.deepEqual(beats, new Array(3).fill("http://beat"));
+    hasQuorum = false;
+    await wait(60);
+    hasQuorum = true;
+    world.role = "follower";
+    await wait(60);
+    assert.equal(beats.length, 3);
+  });
 
   it("says nothing of a short problem, and writes nothing", async () => {
     await set("a", "DOWN");

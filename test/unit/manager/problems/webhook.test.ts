@@ -1,4 +1,7 @@
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { ClusterError } from "../../../../src/base/errors.ts";
 import { requestFor } from "../../../../src/manager/alerts/webhook-request.ts";
 import { createControlApi } from "../../../../src/manager/control/control-api.ts";
@@ -29,6 +32,19 @@ describe("the request to a webhook", () => {
       begun: listed,
       over: listed,
     });
+  });
+
+  it("for Discord fits into 2,000 characters, also at its URL for Slack's JSON", () => {
+    const begun = Array.from({ length: 100 }, () => problem("a_b ".repeat(20)));
+    const webhook = {
+      url: "https://chat.test/api/webhooks/1/k/slack",
+      kind: "slack",
+      name: "_".repeat(60),
+    };
+    const { url, body } = requestFor(webhook, { begun, over: [] });
+    assert.equal(url.pathname, "/api/webhooks/1/k");
+    assert.ok("content" in body && String(body.content).length <= 2000);
+    assert.match(JSON.stringify(body), /PROBLEM: a\\\\_b.*more.*"allowed_mentions":\{"parse":\[\]/);
   });
 
   it("for ntfy goes to its root, and fits into 4,096 bytes", () => {
@@ -67,6 +83,34 @@ describe("problems, failures and the webhook in the API", () => {
       daemon.memory.seed("task", task("FAILED", 1, "oom", { id: name, serviceId: name }));
     }
   };
+
+  it("send a card to Teams, and call a heartbeat URL that stays secret", async () => {
+    const seen: string[] = [];
+    const server = createServer(async (request, response) => {
+      seen.push(`${request.method} ${request.url} ${(await request.toArray()).join("")}`);
+      response.end();
+    });
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    const origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const shown = async () => (await daemon.skep("swarm", "webhook", "show", "--json")).output;
+    try {
+      await set(
+        `${origin}/workflows/1/triggers/manual`,
+        "--heartbeat",
+        `${origin}/token?status=up`,
+      );
+      await set("--name", "shop");
+      assert.match((await set("--heartbeat", "token")).output, /its heartbeat must begin with/);
+      await daemon.skep("swarm", "webhook", "test");
+      assert.match(seen[0] ?? "", /^POST .*"attachments".*"AdaptiveCard".*shop: this is a test/);
+      assert.equal(seen[1], "GET /token?status=up ");
+      assert.equal(JSON.parse(await shown()).HeartbeatServer, origin);
+      await set("--heartbeat", "off");
+      assert.doesNotMatch(await shown(), /Heartbeat/);
+    } finally {
+      server.close();
+    }
+  });
 
   it("make skep status exit with 1", async () => {
     assert.deepEqual(await daemon.skep("status"), {
