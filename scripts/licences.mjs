@@ -2,16 +2,50 @@
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
+/** The start of the package URL of each part that does not come from npm. */
+const otherOrigins = { node: "generic", leveldb: "github/google", snappy: "github/google" };
+
 /** Writes the licence of each package in a bundle to `file`. `metafile` is esbuild's description of the bundle. */
 export function writeLicences(metafile, file) {
   const folders = Object.keys(metafile.inputs).flatMap(
     (path) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(path)?.[0] ?? [],
   );
-  writeFileSync(file, [...new Set(folders)].sort().map(licenceOf).join("\n"));
+  const parts = [...new Set(folders)].sort().flatMap(partsOf);
+  writeFileSync(file, parts.map(licenceOf).join("\n"));
 }
 
-function licenceOf(folder) {
-  const { name, version, license } = JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
+/** The CycloneDX list of Node and of all parts in `licences`, which is the text of files from `writeLicences`. */
+export function billOfMaterials(skepVersion, nodeVersion, licences) {
+  const headings = new Map([...licences.matchAll(/^=== (\S+) (\S+) \((.*)\)$/gm)].map(([line, ...rest]) => [line, rest]));
+  const components = [["node", nodeVersion, "MIT"], ...headings.values()].map(([name, version, expression]) => ({
+    type: name === "node" ? "platform" : "library",
+    name,
+    version,
+    purl: `pkg:${otherOrigins[name] ?? "npm"}/${name.replace("@", "%40")}@${version}`,
+    licenses: [{ expression }],
+  }));
+  const metadata = { component: { type: "application", name: "skep", version: skepVersion } };
+  return JSON.stringify({ bomFormat: "CycloneDX", specVersion: "1.5", version: 1, metadata, components }, null, 2);
+}
+
+function partsOf(folder) {
+  const { name, version, license, licenses } = JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
+  const own = { folder, name, version, license: license ?? licenses?.[0]?.type ?? "NOASSERTION" };
+  return name === "classic-level" ? [own, ...compiledIntoLevel(join(folder, "deps"))] : [own];
+}
+
+function compiledIntoLevel(deps) {
+  const level = readdirSync(join(deps, "leveldb")).find((entry) => /^leveldb-\d/.test(entry));
+  const header = readFileSync(join(deps, "snappy/linux/snappy-stubs-public.h"), "utf8");
+  const snappy = header.match(/(?<=#define SNAPPY_(MAJOR|MINOR|PATCHLEVEL) )\d+/g).join(".");
+  const license = "BSD-3-Clause";
+  return [
+    { folder: join(deps, "leveldb", level), name: "leveldb", version: level.split("-")[1], license },
+    { folder: join(deps, "snappy/snappy"), name: "snappy", version: snappy, license },
+  ];
+}
+
+function licenceOf({ folder, name, version, license }) {
   const texts = readdirSync(folder)
     .filter((entry) => /^(licen[cs]e|notice|copying)/i.test(entry))
     .map((entry) => readFileSync(join(folder, entry), "utf8"));

@@ -12,6 +12,7 @@ import {
 } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { billOfMaterials } from "./licences.mjs";
 import { copyNativeParts, fetchPackage } from "./native-parts.mjs";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
@@ -90,8 +91,12 @@ function copyProgram() {
   put("usr/lib/systemd/system/haproxy.service.d/skep.conf", readFileSync(join(root, "packaging/haproxy-unused.conf")));
   put("usr/share/doc/skep/copyright", readFileSync(join(root, "LICENSE")));
   put("usr/share/doc/skep/licences/node", readFileSync(join(node, "../../LICENSE")));
-  for (const bundle of ["skep.cjs", "skepd.cjs", "console"])
-    put(`usr/share/doc/skep/licences/${bundle}`, readFileSync(join(root, `dist/skep/${bundle}.licences`)));
+  const licences = [];
+  for (const bundle of ["skep.cjs", "skepd.cjs", "console"]) {
+    licences.push(readFileSync(join(root, `dist/skep/${bundle}.licences`), "utf8"));
+    put(`usr/share/doc/skep/licences/${bundle}`, licences.at(-1));
+  }
+  put("usr/share/doc/skep/skep.cdx.json", billOfMaterials(version, nodeVersion, licences.join("\n")));
   mkdirSync(join(tree, "etc/skep"), { recursive: true });
 }
 

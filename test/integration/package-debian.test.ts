@@ -88,6 +88,15 @@ describe("the Debian package", function () {
     assert.match(await page("man8/skepd.8.gz"), /--metrics-addr <value>/);
   });
 
+  it("has the notices of LevelDB and Snappy, and lists its parts", async () => {
+    const read = (name: string) => readFile(join(unpacked, "usr/share/doc/skep", name), "utf8");
+    assert.match(await read("licences/skepd.cjs"), /The LevelDB Authors.*=== snappy [^=]*Google/s);
+    const list = await read("skep.cdx.json");
+    assert.equal(JSON.parse(list).bomFormat, "CycloneDX");
+    for (const name of ["node", "leveldb", "snappy", "koffi", "commander", "preact"])
+      assert.match(list, new RegExp(`"pkg:.*/${name}@\\d`));
+  });
+
   it("has the console's page, and the licences of its libraries", async () => {
     await stat(join(unpacked, "usr/lib/skep/dist/skep/console/index.html"));
     const licences = await readFile(join(unpacked, "usr/share/doc/skep/licences/console"), "utf8");
