@@ -3,11 +3,13 @@ import { registryAuthHeaders } from "../../connection/registry-auth.ts";
 import { isSameReference } from "../../input/image-names.ts";
 import { pinImage, withDigest } from "../../service/pin-image.ts";
 import type { Session } from "../../session.ts";
+import { imageOf as exportedImageOf } from "../export/export-fields.ts";
 import { imageLabel } from "../names.ts";
 
 /** When to ask the registry for the current digest of a tag. */
 export const resolveChoices = ["always", "changed", "never"] as const;
-export type ResolveImage = (typeof resolveChoices)[number];
+/** With "edited", a service keeps its image if that is named as in the file that `exportStack` generates. */
+export type ResolveImage = (typeof resolveChoices)[number] | "edited";
 
 /** An image that was built for this deployment. */
 export interface BuiltImage {
@@ -43,6 +45,10 @@ export async function resolveImages(
       continue;
     }
     const when = typeof choice === "string" ? choice : choice(spec);
+    if (when === "edited" && current !== undefined && exportedImageOf(current) === image) {
+      resolved.push(withImageOf(spec, current));
+      continue;
+    }
     const isSame = current !== undefined && current.Labels[imageLabel] === image;
     if (when === "never" || (when === "changed" && isSame)) {
       resolved.push(isSame ? withImageOf(spec, current) : spec);

@@ -94,7 +94,8 @@ async function planDraft(
   const session = sessionOf(call, (line) => printed.push(line));
   const { model, errors } = await placeDraft(session, draft, written, !sendsFiles);
   if (errors.length > 0) return { preview: { ...problems, errors } };
-  const unchecked = await makePlan(session, draft.name, model, "always");
+  // After a rollback, the tag still leads to the bad image.
+  const unchecked = await makePlan(session, draft.name, model, "edited");
   const result = await tryDryRun(session, unchecked, draft.prune);
   const plan = withChangedSecrets(unchecked, result?.ChangedSecrets ?? []);
   const refusals = (result?.Services ?? []).flatMap(({ Name, Refusal }) =>

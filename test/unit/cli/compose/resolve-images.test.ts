@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { resolveImages } from "../../../../src/cli/compose/deploy/resolve-images.ts";
 import { ApiClient } from "../../../../src/cli/connection/client.ts";
 import type { Session } from "../../../../src/cli/session.ts";
-import type { ServiceSpecJson } from "../../../../src/rest/wire/service.ts";
+import type { ServiceJson, ServiceSpecJson } from "../../../../src/rest/wire/service.ts";
 
 function aSpec(name: string, image: string): ServiceSpecJson {
   return {
@@ -57,6 +57,26 @@ describe("images of a stack", () => {
     assert.deepEqual(asked, ["/distribution/i:1/json", "/distribution/gone:1/json"]);
     assert.equal(warnings.length, 1);
   });
+
+  for (const [named, running, want] of [
+    ["i:1", "i:1@sha256:0", "i:1@sha256:0"],
+    ["i:2", "i:1@sha256:0", "i:2@sha256:1"],
+    ["i:1", "i:2@sha256:0", "i:1@sha256:1"],
+  ] as const) {
+    it(`resolve the editor's ${named} to ${want} while ${running} runs`, async () => {
+      const Spec: ServiceSpecJson = {
+        ...aSpec("a", running),
+        Labels: { "com.docker.stack.image": "i:1" },
+      };
+      const [got] = await resolveImages(
+        aRegistry().session,
+        [aSpec("a", named)],
+        [{ Spec } as ServiceJson],
+        "edited",
+      );
+      assert.equal(got?.TaskTemplate.ContainerSpec?.Image, want);
+    });
+  }
 
   for (const [named, running, want] of [
     ["i", "i:latest@sha256:1", "i:latest@sha256:1"],
