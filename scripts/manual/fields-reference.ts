@@ -1,6 +1,7 @@
 import { containerFields, containerUpdateFields } from "../../src/fields/container-fields.ts";
 import { daemonOptions, keysOf } from "../../src/fields/daemon-options.ts";
 import { type Row, rowsOf, type Table } from "../../src/fields/field.ts";
+import { labelRows } from "../../src/fields/labels.ts";
 import { queryParameters } from "../../src/fields/query-parameters.ts";
 import { serviceFields } from "../../src/fields/service-fields.ts";
 import { code, literal, page, table } from "./markdown.ts";
@@ -33,6 +34,12 @@ export function fieldsReference(): string {
     rowsTable("field", containerFields),
     "## An update of a container",
     rowsTable("field", containerUpdateFields),
+    "## Labels",
+    "Any other label that begins with `skep.` gets a warning, and so does one of these in another place. A volume's labels may also stand on its mount.",
+    table(
+      ["label", "stands on", "meaning"],
+      labelRows.map(([name, places, meaning]) => [code(name), places.join(", "), meaning]),
+    ),
     "## Parameters of the query",
     "Docker's other parameters are applied without a limit. Warnings are in the answer's header `Warning`.",
     table(

@@ -15,6 +15,7 @@ import type { RestContext, RestRequest, Route } from "./http/request.ts";
 import { Router } from "./http/router.ts";
 import { allRoutes } from "./routes/all-routes.ts";
 import { RunRegistry } from "./run-registry.ts";
+import { routeLabelWarnings } from "./translate/fields/admit-labels.ts";
 import { admitQuery } from "./translate/fields/admit-query.ts";
 
 /** An HTTP request, independent of the connection that it came from. */
@@ -102,7 +103,12 @@ export class RestApp {
   async #serve(caller: Caller, route: Route, request: RestRequest): Promise<Reply> {
     const context = this.#gate.admit(caller, route, request, this.#context);
     const ignored = admitQuery(`${route.method} ${route.pattern}`, request.query);
-    const handle = async () => withWarnings(await route.handler(request, context), ignored);
+    const onJson = (body: unknown): void => {
+      request.onJson?.(body);
+      ignored.push(...routeLabelWarnings(route.pattern, body));
+    };
+    const handle = async () =>
+      withWarnings(await route.handler({ ...request, onJson }, context), ignored);
     if (route.cluster !== true) return handle();
     const refusal = notManagerError(this.#context.backend.node.swarmState());
     if (refusal !== undefined) throw refusal;

@@ -90,6 +90,7 @@ export function addNetworkCommands(program: Command, open: OpenSession): void {
       }
       if (configFrom === "") throw invalid("--config-from", "", "the name of a network");
       const { Id } = await session.client.post<NetworkCreateResponseJson>("/networks/create", {
+        onWarning: session.warn,
         body: {
           Name: name,
           Driver: options.driver,

@@ -197,7 +197,11 @@ async function update(session: Session, name: string, options: UpdateOptions): P
     Labels: labels,
     ...defined({ Role: options.role, Availability: options.availability }),
   };
-  await session.client.post(`/nodes/${ID}/update`, { query: { version: Version.Index }, body });
+  await session.client.post(`/nodes/${ID}/update`, {
+    query: { version: Version.Index },
+    body,
+    onWarning: session.warn,
+  });
   return ID;
 }
 

@@ -98,7 +98,9 @@ function addSecretOrConfigCommands(program: Command, noun: Noun, open: OpenSessi
           ? {}
           : { Templating: { Name: options.templateDriver } }),
       };
-      session.print((await session.client.post<IdJson>(`${path}/create`, { body })).ID);
+      session.print(
+        (await session.client.post<IdJson>(`${path}/create`, { body, onWarning: session.warn })).ID,
+      );
     });
   command
     .command("update")

@@ -75,7 +75,14 @@ export function addVolumeCommands(program: Command, open: OpenSession): void {
         Labels: parseLabels("--label", options.label ?? []),
       };
       const session = open();
-      session.print((await session.client.post<VolumeJson>("/volumes/create", { body })).Name);
+      session.print(
+        (
+          await session.client.post<VolumeJson>("/volumes/create", {
+            body,
+            onWarning: session.warn,
+          })
+        ).Name,
+      );
     });
   volume
     .command("ls")

@@ -1,10 +1,9 @@
-import { serviceFields } from "../../fields/service-fields.ts";
 import type { DryRunService } from "../../gen/skep/DryRunService.ts";
 import { readJson } from "../http/body.ts";
 import { ok, type Reply } from "../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../http/request.ts";
 import { readSecretSpec } from "../translate/cluster/secret.ts";
-import { admitFields } from "../translate/fields/admit-fields.ts";
+import { admitService } from "../translate/fields/admit-labels.ts";
 import { JsonObject } from "../translate/fields/json-object.ts";
 import { readServiceSpec } from "../translate/services/service-spec.ts";
 import type { DryRunResponseJson, DryRunServiceJson } from "../wire/dry-run.ts";
@@ -17,7 +16,7 @@ export const dryRunRoutes: readonly Route[] = [
 async function dryRun(request: RestRequest, { backend }: RestContext): Promise<Reply> {
   const body = new JsonObject(await readJson(request));
   const wanted = body.list("Services", (json) => ({
-    ignored: admitFields(serviceFields, json),
+    ignored: admitService(json),
     spec: readServiceSpec(json),
   }));
   const { services, changedSecrets } = await backend.cluster.dryRun({

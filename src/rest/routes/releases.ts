@@ -1,7 +1,6 @@
 import { must } from "../../base/assert.ts";
 import { isClusterError } from "../../base/errors.ts";
 import { field } from "../../base/json-field.ts";
-import { serviceFields } from "../../fields/service-fields.ts";
 import type { CreateReleaseRequestInput } from "../../gen/skep/CreateReleaseRequest.ts";
 import type { ReleaseStepInput } from "../../gen/skep/ReleaseStep.ts";
 import { readJson, readOptionalJson } from "../http/body.ts";
@@ -23,7 +22,7 @@ import {
   releaseJson,
 } from "../translate/cluster/release.ts";
 import { readSecretSpec } from "../translate/cluster/secret.ts";
-import { admitFields } from "../translate/fields/admit-fields.ts";
+import { admitService, labelWarnings } from "../translate/fields/admit-labels.ts";
 import { JsonObject } from "../translate/fields/json-object.ts";
 import { readNetworkSpec } from "../translate/networks/network.ts";
 import { addressLabelWarnings } from "../translate/services/port-addresses.ts";
@@ -83,7 +82,7 @@ async function deploy(request: RestRequest, context: RestContext): Promise<Reply
   const services: ReleaseStepInput[] = [];
   const warnings: string[] = [];
   for (const { item, json } of body.list("Services", readItem)) {
-    const ignored = admitFields(serviceFields, json);
+    const ignored = admitService(json);
     const spec = await readSpec(json, backend);
     services.push(readStep(item, spec));
     warnings.push(...ignored, ...addressLabelWarnings(spec));
@@ -94,6 +93,12 @@ async function deploy(request: RestRequest, context: RestContext): Promise<Reply
     secrets: body.list("Secrets", readSecretSpec),
     configs: body.list("Configs", readConfigSpec),
   };
+  for (const [key, place] of [
+    ["Networks", "network"],
+    ["Secrets", "secret"],
+    ["Configs", "config"],
+  ] as const)
+    warnings.push(...body.list(key, (json) => labelWarnings(place, json)).flat());
   const local = new Set((await backend.node.networks.list()).map(({ name }) => name));
   const taken = content.networks.find(({ annotations }) => local.has(annotations?.name ?? ""));
   if (taken)

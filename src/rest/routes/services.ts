@@ -1,5 +1,4 @@
 import { must } from "../../base/assert.ts";
-import { serviceFields } from "../../fields/service-fields.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceCounts } from "../../gen/skep/ServiceCounts.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
@@ -16,7 +15,7 @@ import {
   excludesContainers,
   serviceFilters,
 } from "../translate/cluster/list-filters.ts";
-import { admitFields } from "../translate/fields/admit-fields.ts";
+import { admitService } from "../translate/fields/admit-labels.ts";
 import {
   addressLabelWarnings,
   namesAddresses,
@@ -68,7 +67,7 @@ async function list(request: RestRequest, { backend }: RestContext): Promise<Rep
 
 async function create(request: RestRequest, { backend, random }: RestContext): Promise<Reply> {
   const body = await readJson(request);
-  const ignored = admitFields(serviceFields, body);
+  const ignored = admitService(body);
   const requested = withRegistryAuth(request, await readSpec(body, backend));
   const spec = requested.annotations?.name
     ? requested
@@ -111,7 +110,7 @@ async function update(request: RestRequest, context: RestContext): Promise<Reply
     throw badRequest("invalid registryAuthFrom: use spec or previous-spec");
   }
   const json = await readJson(request);
-  const ignored = admitFields(serviceFields, json, query);
+  const ignored = admitService(json, query);
   const sent = await readSpec(json, context.backend);
   const service = await getService(context, param(request, "id"));
   const { spec: body, warnings: kept } =

@@ -20,6 +20,7 @@ import {
 } from "../../translate/containers/container-create.ts";
 import { readVolumesFrom, withVolumesFrom } from "../../translate/containers/volumes-from.ts";
 import { admitFields } from "../../translate/fields/admit-fields.ts";
+import { labelWarnings } from "../../translate/fields/admit-labels.ts";
 import { JsonObject } from "../../translate/fields/json-object.ts";
 import { orNull } from "../../translate/images/image.ts";
 import { ifUnused } from "../if-unused.ts";
@@ -95,6 +96,7 @@ async function create(request: RestRequest, context: RestContext): Promise<Reply
   const name = request.query.get("name") ?? "";
   if (name !== "") checkName(name);
   const ignored = admitFields(containerFields, body, request.query);
+  ignored.push(...labelWarnings("container", body));
   const settings = await withContainerIds(readContainerCreate(body), context);
   const sources = (settings.volumesFrom ?? []).map(async (text) => {
     const { ref, readOnly } = readVolumesFrom(text);

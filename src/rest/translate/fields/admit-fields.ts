@@ -45,7 +45,7 @@ function refusal(path: string, row: Row, value: unknown): HttpError {
   );
 }
 
-// Clients print these texts as they are.
-function shown(text: string): string {
+/** Shortens a client's text and replaces its control characters, because clients print warnings as they are. */
+export function shown(text: string): string {
   return text.slice(0, shownLengthMax).replaceAll(/\p{C}/gu, "?");
 }

@@ -1,0 +1,56 @@
+/** What a label can stand on. The labels of a mount count as those of its volume. */
+export type LabelPlace =
+  | "service"
+  | "container"
+  | "volume"
+  | "network"
+  | "secret"
+  | "config"
+  | "node"
+  | "swarm"
+  | "image";
+
+type LabelRow = readonly [name: string, places: readonly LabelPlace[], meaning: string];
+
+/** Every label that begins with "skep.", and where it has an effect. */
+export const labelRows: readonly LabelRow[] = [
+  ["skep.access-log", ["service"], "logs the requests of its routes"],
+  ["skep.autoscale", ["service"], "the policy of autoscaling"],
+  ["skep.autoscale.prometheus", ["swarm"], "the Prometheus server for autoscaling"],
+  ["skep.backup", ["volume"], "the schedule of backups"],
+  ["skep.backup.keep", ["volume"], "which backups are kept"],
+  ["skep.backup.max-pause", ["volume"], "how long a backup may pause the tasks"],
+  ["skep.backup.timezone", ["volume"], "the time zone of the schedule"],
+  ["skep.certificate", ["secret"], "marks your own certificate of a site"],
+  ["skep.folder", ["volume", "secret"], "set by Skep: the path in the project"],
+  ["skep.folder.access", ["volume"], "set by Skep: the first mode and owner"],
+  ["skep.folder.file", ["volume"], "set by Skep: the mount is one file"],
+  ["skep.folder.image", ["secret"], "set by Skep: the image with the files"],
+  ["skep.folder.kind", ["volume", "secret"], "set by Skep: what a relative mount became"],
+  ["skep.folder.source", ["volume"], "set by Skep: the path that the service names"],
+  ["skep.host-ip", ["service"], "the addresses of published ports"],
+  ["skep.image-tags", ["node"], "whether the cluster trusts its tags"],
+  ["skep.keep-source", ["service"], "keeps the addresses of clients"],
+  ["skep.rebalance", ["service"], "whether tasks move to even out the nodes"],
+  ["skep.renewal", ["image"], "set by Skep during builds"],
+  ["skep.routes", ["service"], "its routes"],
+  ["skep.routes.nodes", ["swarm"], "the nodes that serve routes"],
+  ["skep.routes.proxy-protocol", ["swarm"], "the balancers that send the PROXY protocol"],
+  ["skep.schedule", ["service"], "the schedule of a job"],
+  ["skep.schedule.overlap", ["service"], "what happens if the last run has not ended"],
+  ["skep.schedule.timezone", ["service"], "the time zone of the schedule"],
+  ["skep.stop-delay", ["service"], "the same as --stop-delay"],
+  ["skep.stop-drain-period", ["service"], "the same as --stop-drain-period"],
+  ["skep.update-canary", ["service"], "the share of requests for a new version"],
+  ["skep.volume", ["volume"], "follow, stay or cache"],
+];
+
+/** Pure: why a label that looks like Skep's has no effect in this place. Undefined for all other labels. */
+export function whyIdle(label: string, place: LabelPlace): string | undefined {
+  if (!/^(x-)?skep[._-]/i.test(label)) return undefined;
+  const places = labelRows.find(([name]) => name === label)?.[1];
+  if (places === undefined) return "Skep has no such label; docs/reference/fields.md lists them";
+  if (places.includes(place)) return undefined;
+  const hint = places.includes("service") ? " (deploy.labels in a compose file)" : "";
+  return `it belongs on the ${places.join(" or ")}${hint}`;
+}

@@ -1,0 +1,56 @@
+import { field } from "../../../base/json-field.ts";
+import { type LabelPlace, whyIdle } from "../../../fields/labels.ts";
+import { serviceFields } from "../../../fields/service-fields.ts";
+import { admitFields, shown } from "./admit-fields.ts";
+
+/** Further labels of an object get no warning, because a header may have to hold them. */
+const warningsMax = 10;
+
+const placesByRoute: ReadonlyMap<string, LabelPlace> = new Map([
+  ["/volumes/create", "volume"],
+  ["/networks/create", "network"],
+  ["/secrets/create", "secret"],
+  ["/secrets/{id}/update", "secret"],
+  ["/configs/create", "config"],
+  ["/configs/{id}/update", "config"],
+  ["/nodes/{id}/update", "node"],
+  ["/swarm/update", "swarm"],
+]);
+
+/** Pure: the warnings about those `Labels` of an object that look like Skep's and have no effect on it. */
+export function labelWarnings(
+  place: LabelPlace,
+  object: unknown,
+  name = field(object, "Name"),
+): string[] {
+  const labels = field(object, "Labels");
+  const owner = typeof name === "string" && name !== "" ? `${place} ${shown(name)}` : place;
+  return Object.keys(typeof labels === "object" ? (labels ?? {}) : {})
+    .flatMap((label) => {
+      const why = whyIdle(label, place);
+      return why === undefined
+        ? []
+        : `the label ${shown(label)} has no effect on the ${owner}: ${why}`;
+    })
+    .slice(0, warningsMax);
+}
+
+/** Pure: `labelWarnings` for the body of a route whose answer has no list of warnings. */
+export function routeLabelWarnings(pattern: string, body: unknown): string[] {
+  const place = placesByRoute.get(pattern);
+  return place === undefined ? [] : labelWarnings(place, body);
+}
+
+/** Pure: `admitFields` for a service, with the warnings about its labels and those of its container and volumes. */
+export function admitService(spec: unknown, query?: URLSearchParams): string[] {
+  const container = field(field(spec, "TaskTemplate"), "ContainerSpec");
+  const mounts = field(container, "Mounts");
+  return [
+    ...admitFields(serviceFields, spec, query),
+    ...labelWarnings("service", spec),
+    ...labelWarnings("container", container, field(spec, "Name")),
+    ...(Array.isArray(mounts) ? mounts : []).flatMap((mount: unknown) =>
+      labelWarnings("volume", field(mount, "VolumeOptions"), field(mount, "Source")),
+    ),
+  ];
+}
