@@ -17,7 +17,7 @@ import { assertRelease } from "./invariants.ts";
 import { dropSurplus } from "./kept.ts";
 import { otherServices, serviceSteps, trySteps } from "./plan-steps.ts";
 import { putObjects } from "./put-objects.ts";
-import { withUntouched } from "./untouched.ts";
+import { formerFilesWarnings, withUntouched } from "./untouched.ts";
 
 /** A release is written again with each move, in one entry of the log. */
 const releaseBytesMax = 4 * 1024 * 1024;
@@ -40,7 +40,13 @@ export function acceptRelease(
   const request = withUntouched(tx, given, releases.find(hasSucceeded));
   const requestId = request.origin?.requestId;
   const repeated = releases.find(({ origin }) => requestId && origin?.requestId === requestId);
-  if (repeated) return { release: repeated, isUnchanged: false, warnings: [], basis: "" };
+  if (repeated)
+    return {
+      release: repeated,
+      isUnchanged: false,
+      warnings: repeated.warnings?.texts ?? [],
+      basis: "",
+    };
   const [newest] = releases;
   if (newest !== undefined && isUnderWay(newest)) throw oneAtATime(newest);
 
@@ -104,14 +110,17 @@ export function acceptRelease(
     ...steps
       .filter(({ action, wasStopped }) => wasStopped && action === "STEP_KEEP")
       .map(({ name }) => `service ${name} stays stopped; \`skep stack start\` starts it`),
+    ...formerFilesWarnings(tx, release),
     ...outsiderWarnings(tx, release, context),
   );
   if (newest !== undefined && changesNothing(release, newest)) {
     return { release: newest, isUnchanged: true, warnings, basis };
   }
-  checkSize(release);
-  assertRelease(tx, release);
-  tx.create("release", release);
+  const stored =
+    requestId && warnings.length > 0 ? { ...release, warnings: { texts: [...warnings] } } : release;
+  checkSize(stored);
+  assertRelease(tx, stored);
+  tx.create("release", stored);
   dropSurplus(tx, stack);
   return { release, isUnchanged: false, warnings, basis };
 }

@@ -1,3 +1,4 @@
+import { filesTargetOf } from "../../base/project-files/marks.ts";
 import type { CreateReleaseRequest } from "../../gen/skep/CreateReleaseRequest.ts";
 import type { Release } from "../../gen/skep/Release.ts";
 import type { ReleaseStep } from "../../gen/skep/ReleaseStep.ts";
@@ -33,4 +34,18 @@ export function withUntouched(
     services: [...request.services, ...added],
     keptServices: [...request.keptServices, ...added.map(({ name }) => name)],
   };
+}
+
+/** Pure: each task brings a volume to the project's files in its own spec, and so may undo what the release writes. */
+export function formerFilesWarnings(view: StoreView, { steps, files }: Release): string[] {
+  const changed = files.filter(({ table, outcome }) => table === "secret" && outcome === "changed");
+  return steps.flatMap(({ name, action, serviceId }) => {
+    const spec = action === "STEP_KEEP" ? view.get("service", serviceId)?.spec : undefined;
+    return (spec?.task?.container?.secrets ?? []).flatMap(({ secretId, secretName, file }) => {
+      const target = filesTargetOf(file?.name);
+      const isFormer = changed.some((one) => one.name === secretName && one.id !== secretId);
+      if (target?.use !== "lay" || !isFormer) return [];
+      return `service ${name} keeps the former files for ${target.path}, and its next task writes them back into the shared volume; deploy it too`;
+    });
+  });
 }

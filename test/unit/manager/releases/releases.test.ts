@@ -118,6 +118,52 @@ describe("releases", () => {
     assert.deepEqual(numbers(), [2, 1]);
   });
 
+  it("repeat their warnings for a client that has missed the answer", async () => {
+    const db = (source: string) => ({
+      services: [
+        step("db", "db:1", {
+          replicated: { replicas: 0 },
+          task: {
+            container: { image: "db:1", mounts: [{ type: "VOLUME", source, target: "/data" }] },
+          },
+        }),
+      ],
+    });
+    await cluster.deploy(db("shop_old"));
+    const request = { ...db("shop_new"), origin: { requestId: "a" } };
+    const { warnings } = await cluster.request(request);
+    assert.match(warnings.join(), /left behind in shop_old/);
+    await cluster.finish();
+    assert.deepEqual((await cluster.request(request)).warnings, warnings);
+  });
+
+  for (const [use, text, isWarned] of [
+    ["lay", "new", true],
+    ["lay", "old", false],
+    ["files", "new", false],
+  ] as const) {
+    it(`${isWarned ? "warn" : "do not warn"} of a service that is left out, with ${text} files for "${use}"`, async () => {
+      const secrets = [
+        { secretName: "shop_conf", file: { name: `${use}:/conf`, uid: "0", gid: "0" } },
+      ];
+      const project = (data: string, ...names: string[]) => ({
+        secrets: [{ ...named("conf"), data: Buffer.from(data) }],
+        services: names.map((name) =>
+          step(name, "a:1", {
+            replicated: { replicas: 0 },
+            task: { container: { image: "a:1", secrets } },
+          }),
+        ),
+      });
+      await cluster.deploy(project("old", "web", "cron"));
+      const { warnings } = await cluster.request({
+        ...project(text, "web"),
+        untouchedServices: ["shop_cron"],
+      });
+      assert.equal(/shop_cron keeps the former files for \/conf/.test(warnings.join()), isWarned);
+    });
+  }
+
   it("are not made for a deploy without changes", async () => {
     const { index } = cluster.view;
     assert.equal((await cluster.request(web("web:1"))).isUnchanged, true);
