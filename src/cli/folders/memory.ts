@@ -7,6 +7,7 @@ import {
   kindLabel,
   sourceLabel,
 } from "../../base/project-files/marks.ts";
+import type { ClusterVolumeJson } from "../../rest/wire/cluster-volume.ts";
 import type { ServiceSpecJson } from "../../rest/wire/service.ts";
 import { stackLabel } from "../compose/names.ts";
 import { type Kind, kinds } from "./project-paths.ts";
@@ -19,6 +20,8 @@ interface Named {
   readonly Labels: Readonly<Record<string, string>>;
 }
 
+type VolumeFacts = Named & Partial<Pick<ClusterVolumeJson, "Policy" | "Users">>;
+
 /** What the cluster has of a stack. */
 export interface StackFacts {
   readonly running: readonly ServiceSpecJson[];
@@ -26,7 +29,7 @@ export interface StackFacts {
   readonly earlier: readonly ServiceSpecJson[];
   readonly secrets: readonly Named[];
   /** Those of all stacks. */
-  readonly volumes: readonly Named[];
+  readonly volumes: readonly VolumeFacts[];
 }
 
 /** A path that has been mounted from a volume. */
@@ -60,6 +63,8 @@ export interface Memory {
   readonly binds: KnownBind[];
   /** The names of volumes that a new folder must not get. */
   readonly takenNames: ReadonlySet<string>;
+  /** The names of volumes that nothing uses and that stand for no folder. A restore creates such volumes. */
+  readonly unclaimedNames: ReadonlySet<string>;
 }
 
 /** Pure: volumes outlast their services and `stack rm`, so their own labels count too. */
@@ -67,12 +72,16 @@ export function memoryOf(stack: string, folder: string, facts: StackFacts): Memo
   const { running, earlier } = facts;
   const mounted = running.flatMap(volumesOf);
   const all = [...facts.volumes, ...earlier.flatMap(volumesOf), ...mounted];
+  const unclaimed = new Set(facts.volumes.filter((volume) => isUnclaimed(stack, volume)));
   const memory: Memory = {
     volumes: new Map(),
     paths: new Map(),
     archives: archivesOf(folder, facts),
     binds: [...running, ...earlier].flatMap((spec) => bindsOf(spec, running.includes(spec))),
-    takenNames: new Set(all.map(({ Name }) => Name.toLowerCase())),
+    takenNames: new Set(
+      all.filter((one) => !unclaimed.has(one)).map(({ Name }) => Name.toLowerCase()),
+    ),
+    unclaimedNames: new Set([...unclaimed].map(({ Name }) => Name)),
   };
   for (const volume of all) {
     const { Name: name, Labels: labels } = volume;
@@ -87,6 +96,11 @@ export function memoryOf(stack: string, folder: string, facts: StackFacts): Memo
     });
   }
   return memory;
+}
+
+function isUnclaimed(stack: string, { Labels, Policy, Users }: VolumeFacts): boolean {
+  const isOwn = (Labels[stackLabel] ?? stack) === stack;
+  return isOwn && Policy === "follow" && Users?.length === 0 && !(folderLabel in Labels);
 }
 
 function archivesOf(folder: string, { running, secrets }: StackFacts): Memory["archives"] {

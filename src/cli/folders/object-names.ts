@@ -20,9 +20,9 @@ export function volumeNames(
   const names = new Map<Source, string>();
   for (const root of roots) {
     const plain = scopedName(stack, wordsOf(root));
-    const name =
-      memory.volumes.get(root.path)?.name ??
-      (taken.has(plain.toLowerCase()) ? `${plain}-${suffixOf(root)}` : plain);
+    const suffixed = `${plain}-${suffixOf(root)}`;
+    const needsSuffix = taken.has(plain.toLowerCase()) || memory.unclaimedNames.has(suffixed);
+    const name = memory.volumes.get(root.path)?.name ?? (needsSuffix ? suffixed : plain);
     if (declared.includes(name)) {
       const message = `mount ${root.shown}: it is the volume ${name}, which the file also defines; give that one another name, or mount it in place of ${root.shown}`;
       throw new ClusterError("INVALID_ARGUMENT", message);

@@ -43,8 +43,9 @@ export function placedModel(
 
 /** Pure: says what a mount has become. */
 export function placementLine(placement: Placement): string {
-  const { source, leftOut } = placement;
-  return `mount ${source.shown}: ${fateOf(placement)}${leftOut ? `; this machine's ${leftOut} is not sent` : ""}`;
+  const { source, leftOut, volume } = placement;
+  const adopted = volume?.isAdopted ? "; the volume exists already, and keeps its data" : "";
+  return `mount ${source.shown}: ${fateOf(placement)}${adopted}${leftOut ? `; this machine's ${leftOut} is not sent` : ""}`;
 }
 
 function fateOf({ source, kind, volume, nodePath, entries, isMissing }: Placement): string {

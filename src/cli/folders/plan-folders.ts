@@ -20,6 +20,8 @@ export interface Placement extends Content {
     /** The source that stands for the whole volume. */
     readonly root: Source;
     readonly subpath: string;
+    /** It exists, but no deploy has made it for this folder. */
+    readonly isAdopted?: boolean;
   };
 }
 
@@ -67,6 +69,7 @@ export function planFolders(
     const volume = root && {
       root,
       name: names.get(root) ?? "",
+      isAdopted: memory.unclaimedNames.has(names.get(root) ?? ""),
       subpath: isFile(root) ? basename(root.path) : relative(root.path, source.path),
     };
     const content = withFormerBind(source, memory, contentOf(source, around, memory, disk));

@@ -23,6 +23,8 @@ interface Deploy {
   readonly checkout?: string;
   /** The stack is removed afterwards, and only its volumes stay. */
   readonly isRemoved?: boolean;
+  /** A volume that the cluster has got before this deploy. */
+  readonly volume?: StackFacts["volumes"][number];
 }
 
 const ignoring = (...patterns: string[]) =>
@@ -30,6 +32,11 @@ const ignoring = (...patterns: string[]) =>
 const data = { mounts: "./data:/d" };
 const conf = { mounts: "./conf:/c", files: "conf/a" };
 const bound = { ...data, choices: "./data: bind" };
+const restored = { Name: "s_data", Labels: {}, Policy: "follow", Users: [] };
+const ofStack = (stack: string) => ({
+  ...restored,
+  Labels: { "com.docker.stack.namespace": stack },
+});
 
 const rows: readonly (readonly [name: string, deploys: Deploy[], want: string[] | RegExp])[] = [
   ["a file", [{ mounts: "./a.conf:/a", files: "a.conf" }], ["release []"]],
@@ -78,6 +85,29 @@ const rows: readonly (readonly [name: string, deploys: Deploy[], want: string[] 
     [{ ...data, more: "volumes: {data: {}}" }],
     /^volume s_data-[0-9a-f]{6}$/,
   ],
+  ["a restore before the first deploy", [{ ...data, volume: restored }], ["volume s_data adopted"]],
+  ["the deploy after that", [{ ...data, volume: restored }, data], ["volume s_data"]],
+  [
+    "a removed volume that is restored",
+    [{ ...conf, volume: { ...ofStack("s"), Name: "s_conf" } }],
+    ["volume-with-files s_conf [a] adopted"],
+  ],
+  [
+    "a restored volume with a suffix",
+    [{ ...data, volume: { ...restored, Name: "s_data-c2bbd0" } }],
+    ["volume s_data-c2bbd0 adopted"],
+  ],
+  ...Object.entries({
+    "of another stack": { volume: ofStack("t") },
+    "in use": { volume: { ...restored, Users: ["other"] } },
+    "on a file server": { volume: { ...restored, Policy: "external" } },
+    "of another folder": { volume: { ...restored, Labels: { "skep.folder": "../data" } } },
+    "that the file defines": { volume: restored, more: "volumes: {data: {}}" },
+  }).map(([name, deploy]): (typeof rows)[number] => [
+    `the name of a volume ${name}`,
+    [{ ...data, ...deploy }],
+    ["volume s_data-c2bbd0"],
+  ]),
   [
     "two folders with one name",
     [{ mounts: "./a-b:/a ./a/b:/b" }],
@@ -264,7 +294,7 @@ describe("what the mounts of a project become", function () {
       "s",
       model,
       must(model.paths, "paths"),
-      memoryOf("s", folder, before),
+      memoryOf("s", folder, { ...before, volumes: before.volumes.concat(deploy.volume ?? []) }),
       localDisk(folder),
     );
     const placed = placedModel("s", model, placements, ({ entries }) => entries && Buffer.of(1));
@@ -309,6 +339,7 @@ describe("what the mounts of a project become", function () {
       paths && `[${paths.join(" ")}]`,
       access,
       keptSecret && "kept",
+      volume?.isAdopted && "adopted",
       warning && "warns",
     ]
       .filter(Boolean)
