@@ -52,7 +52,11 @@ export function checkStrays(edit: Edit): string[] {
   const strays = usesOf(
     edit.after.filter((spec) => !edit.requested.includes(spec) && spec.replicated?.replicas !== 0),
   );
-  return gainedUses(edit).flatMap((use) =>
+  // `service run` makes a service without tasks, which replaces nothing.
+  const gained = gainedUses(edit).filter(
+    ({ spec }) => edit.isWhole || spec.replicated?.replicas !== 0,
+  );
+  return gained.flatMap((use) =>
     strays
       .filter(({ path }) => overlapsAny(use.path, [path]))
       .flatMap((stray) => {

@@ -86,6 +86,15 @@ describe("an edit that concerns data", () => {
     );
   });
 
+  it("does not take a service without tasks for a renamed one", async () => {
+    const create = async (name: string, replicas: number) => {
+      const spec = { ...writer(name, "postgres:16", "v").spec, replicated: { replicas } };
+      return (await cluster.control.createService({ spec })).warnings.join();
+    };
+    assert.doesNotMatch(await create("tool", 0), /same program/);
+    assert.match(await create("twin", 1), /same program/);
+  });
+
   it("leaves a second copy alone that has the volume already", async () => {
     const copy = staged("db", "postgres:17", own("staging"));
     await assert.rejects(cluster.control.createService({ spec: copy.spec ?? {} }), /second copy/);
