@@ -49,14 +49,18 @@ export function locateProject(flags: ProjectFlags, around: Surroundings): Projec
   const start = folderOf(given);
   const chosenEnvFiles = namedEnvFiles(flags, around)?.map(read);
   const envFilesIn = (...folders: string[]) =>
-    chosenEnvFiles ?? [...new Set(folders)].map((one) => read(join(one, ".env")));
+    chosenEnvFiles ??
+    [...new Set(folders)].map((one, index) => ({
+      ...read(join(one, ".env")),
+      isFallback: index > 0,
+    }));
   // An env file may name the compose files, and their folder may have another `.env`.
   const early = variablesOf(envFilesIn(start));
   const named = given.length > 0 ? given : listedFiles(early, around);
   const found = named.length > 0 ? undefined : nearestFile(start, around);
   const paths = found === undefined ? named : [relative(currentFolder, found)];
   const folder = folderOf(paths);
-  const envFiles = envFilesIn(folder, start);
+  const envFiles = envFilesIn(start, folder);
   const override =
     found &&
     usualNames

@@ -15,6 +15,9 @@ const files: Readonly<Record<string, string>> = {
   "/p/ops.env": "COMPOSE_FILE=compose.yaml;ops/c.yml\nCOMPOSE_PATH_SEPARATOR=;",
   "/p/ops/c.yml": "",
   "/p/ops/.env": "A=ops",
+  "/r/compose.yaml": "",
+  "/r/.env": "A=far\nB=web:$A",
+  "/r/near/.env": "A=near",
   "/q/.env": "COMPOSE_FILE=../p/compose.yaml\nA=q",
 };
 
@@ -40,6 +43,7 @@ describe("the files of a project", () => {
     [{ cwd: "/p/web/src" }, "../../compose.yaml in /p: production,production"],
     [{ cwd: "/none" }, " in /none: ,"],
     [{ cwd: "/q" }, "../p/compose.yaml in /p: q,production"],
+    [{ cwd: "/r/near" }, "../compose.yaml in /r: near,web:near"],
     [{ env: staging }, "compose.yaml in /p: staging,"],
     [{ env: { ...staging, A: "shell" } }, "compose.yaml in /p: shell,"],
     [{ env: staging, envFile: ["ops/.env"] }, "compose.yaml in /p: ops,"],

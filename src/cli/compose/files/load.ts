@@ -22,6 +22,8 @@ export interface ComposeSource {
   /** The path, or "-" for standard input. */
   readonly file: string;
   readonly text: string;
+  /** For an env file: it only adds variables to those of the files before it. */
+  readonly isFallback?: boolean;
 }
 
 const includesMax = 50;
@@ -63,9 +65,12 @@ export function envVariables(
   const variables: Variables = (name) => environment(name) ?? values.get(name);
   // For Compose, `TAG=2` in the environment also changes a line `IMAGE=web:$TAG` below `TAG=1`.
   const overrides = problems.isUp ? environment : undefined;
-  for (const { file, text } of envFiles)
-    for (const { name, value } of assignmentsOf(text, file, variables, problems, overrides))
-      if (value !== undefined) values.set(name, value);
+  for (const { file, text, isFallback } of envFiles) {
+    const fixed = new Set(isFallback ? values.keys() : []);
+    const first = isFallback ? variables : overrides;
+    for (const { name, value } of assignmentsOf(text, file, variables, problems, first))
+      if (value !== undefined && !fixed.has(name)) values.set(name, value);
+  }
   return variables;
 }
 

@@ -157,7 +157,12 @@ class LongForms {
     const text = textOf(item);
     let long = item;
     if (text !== undefined) {
-      const volume = parseShortVolume(text);
+      const warn = (option: string) =>
+        this.#problems.warn(
+          item.location,
+          `"${text}": "${option}" is not a mount option, and is ignored; write options such as ro,z`,
+        );
+      const volume = parseShortVolume(text, this.#problems.isUp ? warn : undefined);
       if (typeof volume === "string") {
         this.#problems.error(item.location, volume);
         return [];

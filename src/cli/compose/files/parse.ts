@@ -41,14 +41,15 @@ export function parseFile(text: string, file: string, problems: Problems): MapTr
     const location = builder.locationAt(pos[0]);
     problems.error(location, `not valid YAML: ${plain(message)}${hintFor(lines, text, location)}`);
   }
-  if (second !== undefined && problems.errors.length === 0) {
+  const isValid = documents.every(({ errors }) => errors.length === 0);
+  if (second !== undefined && isValid) {
     problems.error(
       builder.locationAt(second.range[0]),
       "a compose file must be a single YAML document",
     );
   }
   if (first === undefined) problems.error(builder.start, "the file is empty");
-  if (first === undefined || problems.errors.length > 0) return undefined;
+  if (first === undefined || second !== undefined || !isValid) return undefined;
   const tree = builder.build(first);
   if (tree?.kind === "map") return tree;
   problems.error(builder.start, "a compose file must be a map with the key services");

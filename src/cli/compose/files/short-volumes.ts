@@ -14,9 +14,12 @@ const ignoredOptions = ["", "z", "Z", "cached", "delegated", "consistent"];
 
 /**
  * Pure: converts a volume in short syntax, such as "data:/path:ro". Returns an error message for an invalid one. Paths
- * stay relative.
+ * stay relative. With `onUnknown`, an unknown option is skipped, as Compose does.
  */
-export function parseShortVolume(text: string): LongVolume | string {
+export function parseShortVolume(
+  text: string,
+  onUnknown?: (option: string) => void,
+): LongVolume | string {
   const parts = text.split(":");
   const [first = "", target, options] = parts;
   if (parts.length > 3 || parts.some((part) => part === "")) {
@@ -36,7 +39,9 @@ export function parseShortVolume(text: string): LongVolume | string {
     else if (option === "nocopy") volume.volume = { nocopy: true };
     else if (propagations.includes(option)) volume.bind = { propagation: option };
     else if (option !== "rw" && !ignoredOptions.includes(option)) {
-      return `"${text}": "${option}" is not a mount option; valid ones are ro, rw, nocopy, z, Z, ${propagations.join(", ")}`;
+      if (onUnknown) onUnknown(option);
+      else
+        return `"${text}": "${option}" is not a mount option; valid ones are ro, rw, nocopy, z, Z, ${propagations.join(", ")}`;
     }
   }
   return volume;

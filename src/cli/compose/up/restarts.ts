@@ -1,6 +1,9 @@
 import { child } from "../files/tree.ts";
 import type { Draft } from "./draft.ts";
 
+/** Without a command or input these end at once. Files use them as mere holders of volumes. */
+const bareImage = /(^|\/)(busybox|alpine|debian|ubuntu|true)(:[^/]*|@.*)?$/;
+
 /** Rewrites `restart`, and the lack of it, into a restart policy. */
 export function rewriteRestart(draft: Draft, drafts: readonly Draft[]): void {
   const { fields, name, present } = draft;
@@ -53,5 +56,6 @@ function mayBeScript({ fields, up, service }: Draft): boolean {
     (healthcheck?.test !== undefined && healthcheck.test[0] !== "NONE") ||
     (deploy?.mode ?? deploy?.replicas ?? deploy?.update_config ?? deploy?.["x-autoscale"]) !==
       undefined;
-  return !isServer && (command ?? entrypoint ?? build ?? up.profiles) !== undefined;
+  const hasOwnWork = (command ?? entrypoint ?? build ?? up.profiles) !== undefined;
+  return !isServer && (hasOwnWork || bareImage.test(fields.image ?? ""));
 }

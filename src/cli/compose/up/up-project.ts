@@ -23,7 +23,7 @@ import { checkOneHost } from "./one-host.ts";
 import { sourcesOf, withoutInactive } from "./profiles.ts";
 import { rewriteRestart } from "./restarts.ts";
 import { splitService } from "./spellings.ts";
-import { rewriteVolumes } from "./volumes.ts";
+import { checkBoundVolumes, rewriteVolumes } from "./volumes.ts";
 
 /** Decodes the merged files into a project that means to `docker stack deploy` what they mean to `docker compose up`. */
 export function decodeUpProject(
@@ -40,6 +40,7 @@ export function decodeUpProject(
   const networks = rewriteNetworks(drafts, decoded.networks);
   const volumes = { ...rewriteVolumes(drafts, context.stack), ...decoded.volumes };
   for (const draft of drafts) {
+    checkBoundVolumes(draft, volumes, surroundings.variables("PWD"));
     rewriteRestart(draft, drafts);
     rewriteContainer(draft, context, surroundings);
     if (fittedKey(context.stack, draft.name) !== draft.name)
@@ -72,6 +73,13 @@ function decodeDrafts(tree: MapTree, context: UpContext, problems: Problems) {
   let services = written;
   const further = new Map<string, { up: UpFields; tree: MapTree }>();
   for (const [name, { value, keyLocation }] of written.entries) {
+    if (name.startsWith("x-") && (child(value, "image") ?? child(value, "build"))) {
+      const way = "rename it if it should run, or else move it to the top level";
+      problems.warn(
+        keyLocation,
+        `services.${name} is ignored, because x- begins an extension; ${way}`,
+      );
+    }
     if (value.kind !== "map" || name.startsWith("x-")) continue;
     const { common, up } = splitService(value);
     services = withChild(services, name, common);

@@ -26,6 +26,21 @@ export function rewriteVolumes(drafts: readonly Draft[], stack: string): Volumes
   return volumes;
 }
 
+/** Reports volumes whose `driver_opts` bind a folder of the client, for which a node would look on its own disk. */
+export function checkBoundVolumes(draft: Draft, volumes: Volumes, currentFolder?: string): void {
+  if (draft.present !== undefined) return;
+  for (const { source = "", target } of draft.fields.volumes ?? []) {
+    const { o: options = "", device } = volumes[source]?.driver_opts ?? {};
+    if (!device || !/(^|,)r?bind(,|$)/.test(options)) continue;
+    const text = (path: string) =>
+      `volume ${source} binds ${device}, a folder of this machine that is not sent to the nodes; remove its driver_opts, or mount ${path}:${target} instead`;
+    if (!device.startsWith("/"))
+      draft.error("volumes", text(/^[.~]/.test(device) ? device : `./${device}`));
+    else if (currentFolder && device.startsWith(`${currentFolder}/`))
+      draft.warn("volumes", text(`.${device.slice(currentFolder.length)}`));
+  }
+}
+
 // Compose hands an anonymous volume to the container's successor, but a task would get a new one. The first replica's
 // volume has no number, so it stays the same when another service begins to share it.
 function nameAnonymous(draft: Draft, stack: string, isShared: boolean): Volumes {
