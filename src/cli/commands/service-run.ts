@@ -10,6 +10,7 @@ import { checkExecOptions, consoleSizeOf, copyStreams, type ExecOptions } from "
 
 interface RunOptions extends ExecOptions, ProjectFlags {
   entrypoint?: string;
+  withRegistryAuth?: boolean;
 }
 
 const refusedExitCode = 125;
@@ -33,6 +34,10 @@ export function addServiceRun(service: Command, open: OpenSession): void {
     .option("-T, --no-tty", "allocate no terminal")
     .option("-u, --user <user>", "run as user[:group]")
     .option("-w, --workdir <path>", "working directory")
+    .option(
+      "--with-registry-auth",
+      "send the registry credentials for a service of an inactive profile",
+    )
     .passThroughOptions()
     .action(async (name: string, words: string[], options: RunOptions) => {
       checkExecOptions(options);

@@ -22,7 +22,7 @@ import { readUp } from "./read-up.ts";
 export async function withTool<T>(
   session: Session,
   name: string,
-  flags: ProjectFlags,
+  flags: ProjectFlags & { readonly withRegistryAuth?: boolean },
   run: (service: string) => Promise<T>,
 ): Promise<T> {
   const tool = await findTool(session, name, flags);
@@ -34,7 +34,7 @@ export async function withTool<T>(
   try {
     await deployStack(silent, plan, {
       prune: false,
-      withRegistryAuth: false,
+      withRegistryAuth: flags.withRegistryAuth ?? false,
       detach: true,
       quiet: true,
       waitTimeoutMs: 0,

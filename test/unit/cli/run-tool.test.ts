@@ -1,0 +1,54 @@
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { ApiError, type CallOptions } from "../../../src/cli/connection/client.ts";
+import { withTool } from "../../../src/cli/deploy/run-tool.ts";
+import type { Session } from "../../../src/cli/session.ts";
+
+describe("running a service of an inactive profile", () => {
+  const configBefore = process.env["DOCKER_CONFIG"];
+  let folder: string;
+
+  before(() => {
+    folder = mkdtempSync(join(tmpdir(), "skep-tool-"));
+    process.env["DOCKER_CONFIG"] = folder;
+    const auths = { "images.test": { auth: btoa("user:password") } };
+    writeFileSync(join(folder, "config.json"), JSON.stringify({ auths }));
+    writeFileSync(
+      join(folder, "compose.yaml"),
+      "services: {tool: {image: images.test/tool, profiles: [tools]}}",
+    );
+  });
+
+  after(() => {
+    if (configBefore === undefined) delete process.env["DOCKER_CONFIG"];
+    else process.env["DOCKER_CONFIG"] = configBefore;
+    rmSync(folder, { recursive: true, force: true });
+  });
+
+  it("sends the registry credentials only when asked", async () => {
+    const sent: boolean[] = [];
+    const client = {
+      get: (path: string) =>
+        path.startsWith("/services/")
+          ? Promise.reject(new ApiError(404, path))
+          : Promise.resolve([]),
+      post: (path: string, { headers = {} }: CallOptions) => {
+        if (path === "/services/create") sent.push("X-Registry-Auth" in headers);
+        return Promise.resolve({});
+      },
+      delete: () => Promise.resolve(),
+    };
+    const session = {
+      client,
+      now: () => 0,
+      interrupted: new AbortController().signal,
+    } as unknown as Session;
+    for (const flags of [{}, { withRegistryAuth: true }])
+      await withTool(session, "tool", { ...flags, projectDirectory: folder }, () =>
+        Promise.resolve(),
+      );
+    assert.deepEqual(sent, [false, true]);
+  });
+});
