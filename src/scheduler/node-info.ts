@@ -1,3 +1,4 @@
+import { assert } from "../base/assert.ts";
 import { portName } from "../base/port-addresses/port-uses.ts";
 import type { GenericResource } from "../gen/skep/GenericResource.ts";
 import type { Node } from "../gen/skep/Node.ts";
@@ -182,6 +183,8 @@ export class NodeLoad extends NodeUsage {
   /** Counts one task of a service more, or one less. */
   count(serviceId: string, change: 1 | -1 = 1): void {
     this.taskCount += change;
+    // No sort key stands for a negative count, so the search for the best node would never end.
+    assert(this.taskCount >= 0, "the count of a node's tasks is not negative");
     this.#tallies.add(serviceId, this.#index, change);
   }
 }

@@ -25,6 +25,8 @@ export class Successors {
   readonly #services = new Map<string, Map<string, Task[]>>();
   /** The slots whose successors this pass has placed. */
   readonly #placed = new Set<string>();
+  /** The predecessors that their nodes no longer count. A task that prefers a node is tried twice in one pass. */
+  readonly #discounted = new Set<string>();
 
   constructor(pass: SchedulingPass) {
     this.#pass = pass;
@@ -61,7 +63,8 @@ export class Successors {
     const hasLimit = Boolean(task.spec?.placement?.maxReplicasPerNode);
     const old = stopsFirst || !hasLimit ? this.#predecessorOf(task) : undefined;
     if (old === undefined) return undefined;
-    this.#pass.recount(old.nodeId, old.serviceId, -1);
+    if (!this.#discounted.has(old.id)) this.#pass.recount(old.nodeId, old.serviceId, -1);
+    this.#discounted.add(old.id);
     if (!stopsFirst || (!hasLimit && !mayAttachOnce(old))) return undefined;
     const load = this.#pass.loadOf(old.nodeId);
     const isAvoided =
@@ -72,7 +75,10 @@ export class Successors {
       const placed = this.#pass.placePreassigned({ ...task, nodeId: old.nodeId });
       if (placed.assignments.length > 0) return placed;
     }
-    if (hasLimit) this.#pass.recount(old.nodeId, old.serviceId, 1);
+    if (hasLimit) {
+      this.#pass.recount(old.nodeId, old.serviceId, 1);
+      this.#discounted.delete(old.id);
+    }
     return undefined;
   }
 
