@@ -73,10 +73,11 @@ export function isChanged(view: StoreView, volume: Volume): boolean {
 /**
  * Pure: the volume that a service gets for a name, which may not be stored yet. A service stays with the one that it has
  * used. Otherwise it shares an existing one, unless it runs elsewhere or its constraints keep it from the other users.
+ * One that is giving the volume up waits instead of getting an empty one for the meantime.
  */
 export function volumeFor(
   view: StoreView,
-  service: Pick<Service, "spec">,
+  service: Pick<Service, "id" | "spec">,
   name: string,
   runningOn = "",
 ): Volume {
@@ -88,8 +89,10 @@ export function volumeFor(
   const shared =
     runningOn === ""
       ? (volumes.find(({ home }) => home !== null && allows(spec, view.get("node", home.nodeId))) ??
-        volumes.find((volume) =>
-          mayShare(view, withoutGuests(view, volume, service), serviceName, spec),
+        volumes.find(
+          (volume) =>
+            isGivingUp(view, service, name) ||
+            mayShare(view, withoutGuests(view, volume, service), serviceName, spec),
         ))
       : (volumes.find(({ home }) => home?.nodeId === runningOn) ??
         volumes.find(({ home, transfer }) => home === null && transfer === null));

@@ -55,7 +55,7 @@ export function splitReasonOf(
   const volume =
     withData.find(userOf) ??
     withData.find((one) => mayRunAtHome(view, service, one)) ??
-    withData.find((one) => !hasOthers(one));
+    withData.find((one) => !hasOthers(one) || isGivingUp(view, service, name));
   if (hasDataElsewhere(view, service, name, volume?.home?.nodeId)) return "split already";
   if (withData.length > 0) return volume === undefined ? "constraints" : undefined;
   const filled = copiesOf(view.all("node"), name).filter(

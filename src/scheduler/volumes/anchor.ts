@@ -7,6 +7,7 @@ import { mayStillRun } from "../../model/may-still-run.ts";
 import { atLeast } from "../../model/task-state.ts";
 import { timestampMs } from "../../model/time.ts";
 import { choiceOf, homeStateOf } from "../../model/volumes/home-state.ts";
+import { isSingle } from "../../model/volumes/sharing.ts";
 import { namedVolumesOf } from "../../model/volumes/task-volumes.ts";
 import { dataVolumesOf, trackedVolumesOf, volumesOfTask } from "../../model/volumes/tracking.ts";
 import {
@@ -61,9 +62,12 @@ export function anchorOf(view: VolumeView, task: Task): Anchor {
       explanation: `${both}: ${obstacle || "they are being brought together"}`,
     };
   }
-  // A task with desired state READY waits for its slot's old task anyway, and can be prepared meanwhile.
-  const isEarly = task.desiredState !== "READY" && hasStoppingWriter(view, home.pin.nodeId, task);
-  return isEarly ? briefWait : home;
+  // A task with desired state READY waits for its slot's old task anyway, and can be prepared meanwhile. But the
+  // last writer of a service that is back at one replica may have had another slot.
+  const holdsBack = ({ serviceId, slot }: Task): boolean =>
+    task.desiredState !== "READY" ||
+    (serviceId === service.id && slot !== task.slot && isSingle(service));
+  return stoppingWriters(view, home.pin.nodeId, task).some(holdsBack) ? briefWait : home;
 }
 
 function anchorAt(view: VolumeView, volume: Volume, task: Task, last: Task | undefined): Anchor {
@@ -119,7 +123,7 @@ export function lastPlaced(view: VolumeView, task: Task): Task | undefined {
     .at(-1);
 }
 
-function hasStoppingWriter(view: VolumeView, nodeId: string, task: Task): boolean {
+function stoppingWriters(view: VolumeView, nodeId: string, task: Task): Task[] {
   const written = (one: Task): string[] =>
     namedVolumesOf(one).flatMap(({ name, isWritable }) => (isWritable ? name : []));
   const names = written(task);
@@ -127,5 +131,5 @@ function hasStoppingWriter(view: VolumeView, nodeId: string, task: Task): boolea
     .tasksOfNode(nodeId)
     .filter((one) => atLeast(one.desiredState, "SHUTDOWN") && mayStillRun(one))
     .filter((one) => atLeast(one.status?.state ?? "NEW", "ASSIGNED"))
-    .some((one) => written(one).some((name) => names.includes(name)));
+    .filter((one) => written(one).some((name) => names.includes(name)));
 }

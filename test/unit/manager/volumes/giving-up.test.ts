@@ -5,6 +5,7 @@ import type { ReleaseStepInput } from "../../../../src/gen/skep/ReleaseStep.ts";
 import { toTimestamp } from "../../../../src/model/time.ts";
 import { isGivingUp } from "../../../../src/model/volumes/giving-up.ts";
 import { splitReasonOf } from "../../../../src/model/volumes/sharing.ts";
+import { anchorOf } from "../../../../src/scheduler/volumes/anchor.ts";
 import { completeObject } from "../../../../src/store/object-codecs.ts";
 import { aServiceSpec } from "../../../support/builders.ts";
 import { VolumeCluster, withVolumes } from "../../../support/volume-cluster.ts";
@@ -59,6 +60,28 @@ describe("a service that gives a volume up", () => {
         cluster.view.volumesNamed("data").map(({ id, home }) => [id, home?.nodeId]),
         [["data", "n3"]],
       );
+    });
+
+    it("gets no empty volume while its release is undone", async () => {
+      const release = releaseOf("RELEASE_UNDOING", {
+        action: "STEP_CREATE",
+        serviceId: "id-of-heir",
+        begunAt,
+      });
+      await cluster.memory.store.update((tx) => tx.create("release", release));
+      await cluster.release("heir", withVolumes({ constraints: ["node.id==n3"] }));
+      assert.deepEqual([cluster.running("db"), cluster.running("heir")], [["n1:1"], []]);
+    });
+
+    it("lets a prepared task of its one replica wait for a writer in another slot", async () => {
+      const old = must(cluster.tasksOf("db")[0], "the task");
+      const kinds = await cluster.memory.store.update((tx) => {
+        tx.update("task", { ...old, desiredState: "SHUTDOWN" });
+        return [1, 2].map(
+          (slot) => anchorOf(tx, { ...old, id: "next", slot, desiredState: "READY" }).kind,
+        );
+      });
+      assert.deepEqual(kinds, ["home", "wait"]);
     });
 
     it("keeps its old tasks at the home, however its new spec spreads the replicas", () => {
