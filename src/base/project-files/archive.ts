@@ -100,7 +100,12 @@ function parseEntry(line: string): Entry {
     throw damaged(); // The parser's message would quote the content.
   }
   const [path, owner] = [field(json, "path"), field(json, "owner") ?? { uid: 0, gid: 0 }];
-  const numbers = [field(json, "mode"), field(json, "size"), field(owner, "uid"), field(owner, "gid")];
+  const numbers = [
+    field(json, "mode"),
+    field(json, "size"),
+    field(owner, "uid"),
+    field(owner, "gid"),
+  ];
   const isValid =
     typeof path === "string" &&
     isEntryPath(path) &&

@@ -54,12 +54,18 @@ export function contentOf(request: CreateReleaseRequest, releases: readonly Rele
 /** Pure: whether two releases have the same services, and the same versions of secrets and configs. */
 export function haveSameContent(a: Release, b: Release): boolean {
   // A restart counts up `forceUpdate`, which is no setting.
-  const settingsOf = (spec: ServiceSpec | null) => ({ ...spec, task: { ...spec?.task, forceUpdate: 0 } });
+  const settingsOf = (spec: ServiceSpec | null) => ({
+    ...spec,
+    task: { ...spec?.task, forceUpdate: 0 },
+  });
   const comparable = ({ steps, files }: Release) => [
     new Map(
       steps
         .filter(({ spec }) => spec)
-        .map(({ name, spec, dependsOn, buildKey }) => [name, { spec: settingsOf(spec), dependsOn, buildKey }]),
+        .map(({ name, spec, dependsOn, buildKey }) => [
+          name,
+          { spec: settingsOf(spec), dependsOn, buildKey },
+        ]),
     ),
     new Set(files.map(({ id }) => id)),
   ];

@@ -14,7 +14,7 @@ describe("labels that look like Skep's", () => {
           readFileSync(new URL(path, src), "utf8").match(/(?<=")skep\.[a-z.-]+(?=")/g) ?? [],
       );
     assert.deepEqual(
-      [...new Set(named)].sort(),
+      [...new Set(named)].sort((a, b) => (a < b ? -1 : 1)),
       labelRows.map(([name]) => name),
     );
   });

@@ -24,7 +24,10 @@ describe("the files that CI chooses", () => {
         const share = secondsOf([...needed, ...drawn]) / secondsOf(paths);
         assert.ok(share > 0.3 && share <= 1 / 3, String(share));
         assert.ok(needed.includes("app/tutorial.test.js"));
-        assert.deepEqual([...needed, ...drawn, ...leftOut].sort(), paths.toSorted());
+        assert.deepEqual(
+          [...needed, ...drawn, ...leftOut].sort((a, b) => (a < b ? -1 : 1)),
+          paths.toSorted((a, b) => (a < b ? -1 : 1)),
+        );
         for (const path of [...needed, ...drawn]) seen.add(path);
       }
       assert.equal(seen.size, paths.length);

@@ -92,7 +92,7 @@ async function compare(saved: Entry, live: Entry, place: Place, walk: Walk): Pro
   const mayBeMoved =
     place.mayBeMoved ||
     (place.names.length > 0 && b.ctimeMs >= walk.settledMs && b.ctimeMs !== b.mtimeMs);
-  for (const name of [...new Set([...inSaved, ...inLive])].sort()) {
+  for (const name of [...new Set([...inSaved, ...inLive])].sort((a, b) => (a < b ? -1 : 1))) {
     const below = ({ held }: Entry) => Buffer.from(`${held}/${name}`, "latin1");
     // An entry that both have listed may be removed before its turn.
     const next = {
