@@ -208,8 +208,12 @@ function proxyVariables(proxies: Proxies | undefined): NodeJS.ProcessEnv {
   if (proxies === undefined) return {};
   const { httpProxy, httpsProxy, noProxy } = proxies;
   return {
-    ...{ HTTP_PROXY: httpProxy, HTTPS_PROXY: httpsProxy, NO_PROXY: noProxy },
-    ...{ http_proxy: httpProxy, https_proxy: httpsProxy, no_proxy: noProxy },
+    HTTP_PROXY: httpProxy,
+    HTTPS_PROXY: httpsProxy,
+    NO_PROXY: noProxy,
+    http_proxy: httpProxy,
+    https_proxy: httpsProxy,
+    no_proxy: noProxy,
   };
 }
 

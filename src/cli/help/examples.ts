@@ -195,6 +195,8 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
     "skep volume restore --all",
   ],
   "volume cp": ["skep volume cp ./pictures/. uploads:/2024", "skep volume cp shop_db:/dump.sql ."],
+  "volume fetch": ["skep volume fetch shop_data uploads/logo.png"],
+  "volume verify": ["skep volume verify shop_data"],
   "volume move": ["skep volume move shop_db host3"],
   "volume use": [
     "skep volume use shop_db host2",

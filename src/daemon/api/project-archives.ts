@@ -47,7 +47,10 @@ export function projectArchives(
         (error: Error) => pack.destroy(error),
       );
       const image = {
-        ...{ name: "", author: "", createdBy: "skep deploy", config: {} },
+        name: "",
+        author: "",
+        createdBy: "skep deploy",
+        config: {},
         base: { os: "linux", architecture: "" },
         createdAtMs: clock.now(),
         comment: `encrypted files of the stack ${stack}`,

@@ -112,7 +112,12 @@ function succeeded(
   const { missing, expiry, run, ...rest } = backups ?? noBackups;
   return {
     ...rest,
-    ...{ run: null, result, lastAt: result.at, error: "", failures: 0, failedAt: null },
+    run: null,
+    result,
+    lastAt: result.at,
+    error: "",
+    failures: 0,
+    failedAt: null,
     ...(missing && missing.runId === run?.id && { missing }),
     ...(backupLabels.keep in labels && {
       expiry: expiry ?? { since: toTimestamp(nowMs), error: "" },
