@@ -147,7 +147,8 @@ describe("a cluster of three managers and two workers", function () {
     assert.match(await skep(daemon, "inspect", id), /"Running": true/);
     const logs = await skep(must(cluster.managers[1], "a manager"), "service", "logs", "web");
     const lines = logs.match(/^web\.\S+@\S+ +\| serving 1$/gm) ?? [];
-    assert.equal(new Set(lines).size, 6, logs);
+    // Six tasks run, and the nodes have kept the logs of the three that the scale-down has removed.
+    assert.equal(new Set(lines).size, 9, logs);
   });
 
   it("reports events of services", async () => {
