@@ -10,6 +10,7 @@ import { checkFiveMinutes } from "./five-minutes.ts";
 import type { Hosts } from "./hosts.ts";
 import { checkIpv6 } from "./ipv6.ts";
 import { checkRemoval, checkUnpacking, checkUpgrade } from "./package.ts";
+import { checkProject } from "./project.ts";
 import { checkReboot } from "./reboot.ts";
 import { checkRouting } from "./routing.ts";
 import { checkSites, checkSitesAfterRestart } from "./sites.ts";
@@ -52,6 +53,7 @@ describe("Skep as it is installed on stock Debian 12 and 13", function () {
   describe("in a new cluster", () => {
     checkFiveMinutes(theHosts);
     checkVolumes(theHosts);
+    checkProject(theHosts);
     checkSteering(theHosts);
     checkFastPath(theHosts);
     checkWalls(theHosts);
