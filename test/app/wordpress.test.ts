@@ -108,7 +108,10 @@ describe("Debian's WordPress, from an ordinary compose file", function () {
   it("has them again after a restore", async () => {
     const repository = join(cluster.first.host.stateDir, "repository");
     await project.skep("secret create restic password");
-    await project.skep(`swarm repository set ${repository} --password-secret restic`);
+    const output = await project.skep(
+      `swarm repository set ${repository} --password-secret restic`,
+    );
+    assert.match(output, /images follow in the background/);
     for (const volume of ["blog_db", "blog_uploads"]) await project.skep(`volume backup ${volume}`);
     await blog.upload("late.txt", "after the backup");
     await project.skep(

@@ -70,7 +70,7 @@ export function addRepositoryCommands(swarm: Command, open: OpenSession): void {
   repository
     .command("backup")
     .description("Save the swarm and its images in the repository now")
-    .action(() => backUp(open()));
+    .action(() => backUp(open(), true));
   addCheckCommands(repository, open);
   repository
     .command("unset")
@@ -132,16 +132,23 @@ async function setRepository(
       ? "Created the repository. Keep its password outside the swarm: no restore works without it."
       : "The repository is set.",
   );
-  await backUp(session).catch((cause: unknown) => {
+  // The first upload of all images can take hours.
+  await backUp(session, false).catch((cause: unknown) => {
     throw new ClusterError("UNAVAILABLE", `the repository is set, but ${errorMessage(cause)}`, {
       cause,
     });
   });
 }
 
-async function backUp(session: Session): Promise<void> {
-  const { LastBackup, Images } = await session.client.post<RepositoryJson>(`${path}/backup`);
+async function backUp(session: Session, awaitsImages: boolean): Promise<void> {
+  const { LastBackup, Images } = await session.client.post<RepositoryJson>(`${path}/backup`, {
+    query: { images: awaitsImages },
+  });
   session.print(`Saved the swarm as snapshot ${LastBackup?.Snapshot.slice(0, 8)}.`);
+  if (!awaitsImages && Images && Images.Saved < Images.Needed)
+    session.print(
+      "Its images follow in the background; `skep swarm repository backup` waits for them.",
+    );
   for (const error of Images?.Errors ?? []) session.warn(`WARNING: ${escapeControl(error)}`);
 }
 

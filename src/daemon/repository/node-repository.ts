@@ -70,14 +70,14 @@ export class NodeRepository implements SwarmRepository {
     await this.#deps.manager().control.setRepository({});
   }
 
-  async backUp(signal: AbortSignal): Promise<RepositoryData> {
+  async backUp(signal: AbortSignal, awaitsImages: boolean): Promise<RepositoryData> {
     const { manager, clock } = this.#deps;
     await this.get();
     await manager().control.requestClusterBackup({});
     await catchUp(manager(), clock);
     const request = manager().store.view().cluster()?.repository?.requests ?? 0;
     const untilMs = clock.monotonic() + backupWaitMs;
-    while (!this.#isAnswered(request)) {
+    while (!this.#isAnswered(request, awaitsImages)) {
       if (clock.monotonic() > untilMs) {
         throw new ClusterError(
           "DEADLINE_EXCEEDED",
@@ -170,9 +170,10 @@ export class NodeRepository implements SwarmRepository {
     };
   }
 
-  #isAnswered(request: number): boolean {
+  #isAnswered(request: number, awaitsImages: boolean): boolean {
     const { status } = this.#known();
     if ((status?.answeredRequests ?? 0) < request) return false;
+    if (!awaitsImages) return true;
     // A leader of an older version drops the list of images with its answer.
     const saved = this.#deps.manager().store.view().cluster()?.savedImages;
     return (

@@ -40,7 +40,7 @@ export interface SwarmRepository {
   set(spec: RepositorySpec, signal: AbortSignal): Promise<{ isNew: boolean; warnings: string[] }>;
   unset(): Promise<void>;
   /** Managers only. Lets the leader save the swarm, and throws if that fails. */
-  backUp(signal: AbortSignal): Promise<RepositoryData>;
+  backUp(signal: AbortSignal, awaitsImages: boolean): Promise<RepositoryData>;
   /** Managers only. Lets the leader check or repair the repository. The status has the order until that has ended. */
   check(order: CheckOrder): Promise<void>;
   /** Managers only. The complete backups of a volume, or of all for "", oldest first. */

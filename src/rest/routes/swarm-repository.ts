@@ -1,4 +1,5 @@
 import { readJson } from "../http/body.ts";
+import { queryFlag } from "../http/query.ts";
 import { empty, ok, okWithWarnings, type Reply } from "../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../http/request.ts";
 import {
@@ -40,8 +41,10 @@ async function unset(_: RestRequest, { backend }: RestContext): Promise<Reply> {
   return empty(204);
 }
 
-async function backUp({ signal }: RestRequest, { backend }: RestContext): Promise<Reply> {
-  return ok(repositoryJson(await backend.node.repository.backUp(signal)));
+async function backUp({ signal, query }: RestRequest, { backend }: RestContext): Promise<Reply> {
+  return ok(
+    repositoryJson(await backend.node.repository.backUp(signal, queryFlag(query, "images"))),
+  );
 }
 
 async function check(request: RestRequest, { backend }: RestContext): Promise<Reply> {
