@@ -137,7 +137,7 @@ describe("a cluster of mixed versions", function () {
     const file = join(manager.host.stateDir, "compose.yaml");
     writeFileSync(file, `services: { alone: { image: "${image.tag}", network_mode: none } }`);
     const deploy = ["deploy", "-d", "--resolve-image", "never", "-p", "new", "-f", file];
-    assert.match(await refusal(...deploy), /manager h3 runs a version of Skep without .*upgrade/);
+    assert.match(await refusal(...deploy), /network_mode: it needs Skep 0\.4\.0; upgrade h3 first/);
     await spare.restartAs(projectRoot);
     await seenWith(spare, skepVersion);
     await skep(manager, ...deploy);
