@@ -14,8 +14,10 @@ import { ciFiles } from "./ci-files.mjs";
 
 const built = "dist/test";
 const measureMs = 1_500;
-/** After this time CI starts no further file of real daemons that only chance has chosen. */
+/** After this time CI starts no further file that only chance has chosen. */
 const drawnUntilS = 25 * 60;
+/** A machine that reaches the emulated ones later than this would need as long again for them. */
+const hostUntilS = 40 * 60;
 // Linux shares processor time between sessions first, so the session needs a low priority as well (sched(7)).
 const atLowestPriority = [
   ...["setsid", "setpriv", "--pdeathsig", "KILL", "sh", "-c"],
@@ -134,8 +136,14 @@ async function measureSpareShare() {
   return shareSince(before, "idle") + shareSince(before, "nice");
 }
 
+function isTooLate(suite, path) {
+  if (ci === undefined) return false;
+  if (suite.name === "host") return process.uptime() > hostUntilS;
+  return ci.drawn.includes(path) && process.uptime() > drawnUntilS;
+}
+
 async function runJob({ suite, paths }, options) {
-  if (suite.name === "integration" && ci?.drawn.includes(paths[0]) && process.uptime() > drawnUntilS) {
+  if (isTooLate(suite, paths[0])) {
     leftOut.push(...paths);
     return;
   }
