@@ -44,6 +44,8 @@ describe("images in the repository", function () {
     writeFileSync(at("password"), "correct horse\n");
     await run(cluster.first, `secret create restic ${at("password")}`);
     await run(cluster.first, `swarm repository set ${at("backups")} --password-secret=restic`);
+    // The first test takes the repository away, so no upload may be under way then.
+    await run(cluster.first, "swarm repository backup");
     for (const tag of ["app:1", "app:2", "plain:1", "unused:1"])
       await loadRandomImage(builder, tag, 3e6);
   });
