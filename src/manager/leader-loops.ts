@@ -21,6 +21,7 @@ import { imageRecorder } from "./images/saved/record-images.ts";
 import { tagUpgrader } from "./images/tag-records.ts";
 import type { RaftControl } from "./membership/raft-control.ts";
 import { RoleManager } from "./membership/role-manager.ts";
+import type { RunHook } from "./one-off/hooks.ts";
 import type { TaskAnswers } from "./orchestrator/judging/task-answers.ts";
 import { startOrchestration } from "./orchestrator/orchestration.ts";
 import { releaseReconciler } from "./releases/release-reconciler.ts";
@@ -36,6 +37,7 @@ export interface LeaderLoopDeps {
   readonly proxies?: Proxies | undefined;
   readonly log: Logger;
   readonly answers: TaskAnswers;
+  readonly runHook: RunHook;
 }
 
 /** Starts the loops that only the leader runs. `stop` resolves when none of them will propose any more changes. */

@@ -14,6 +14,7 @@ import { FailureRecorder } from "./failures/failure-recorder.ts";
 import { startLeaderLoops } from "./leader-loops.ts";
 import { LogBroker } from "./logs/log-broker.ts";
 import type { RaftControl } from "./membership/raft-control.ts";
+import { hookRunner } from "./one-off/hooks.ts";
 import { startFailureLogs } from "./releases/failure-logs.ts";
 
 const retryMs = { initialMs: 100, maxMs: 1_000 };
@@ -161,7 +162,11 @@ export class Leadership {
       logBroker,
       releaseLogs: startFailureLogs({ ...this.#deps, logBroker }),
       failures,
-      loops: startLeaderLoops({ ...this.#deps, answers: dispatcher.metrics.traffic }),
+      loops: startLeaderLoops({
+        ...this.#deps,
+        answers: dispatcher.metrics.traffic,
+        runHook: hookRunner(this.#deps, dispatcher.oneOffs),
+      }),
     };
     this.#deps.onLeading();
   }

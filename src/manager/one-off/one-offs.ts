@@ -57,14 +57,36 @@ export class OneOffs {
     toCaller: MessageSink<ExecOutput>,
     signal: AbortSignal,
   ): Promise<void> {
-    const { store, clock, random } = this.#deps;
     if (this.#taskIds.size >= tasksMax) {
       const text = `${tasksMax} commands of "service run" are running; end one of them first`;
       throw new ClusterError("RESOURCE_EXHAUSTED", text);
     }
+    let exit: ExecOutput | undefined;
+    const write = async (output: ExecOutput): Promise<void> => {
+      if (typeof output.exitCode === "number") exit = output;
+      else await toCaller.write(output);
+    };
+    const taskId = await this.runForLeader(command, [], { write }, signal);
+    if (exit === undefined) return;
+    const isGone = (view: StoreView) => view.get("task", taskId) === undefined;
+    // The command has ended, so its exit code counts even if the leader changes now.
+    await this.#until(isGone, removalTimeoutMs, signal).catch(() => {});
+    await toCaller.write(exit);
+  }
+
+  /**
+   * Resolves with the task's id as soon as the command has ended. The commands of users cannot crowd these out, so the
+   * caller must limit their number.
+   */
+  async runForLeader(
+    command: ExecCommand,
+    constraints: readonly string[],
+    toCaller: MessageSink<ExecOutput>,
+    signal: AbortSignal,
+  ): Promise<string> {
+    const { store, clock, random } = this.#deps;
     const taskId = newId(random);
     this.#taskIds.add(taskId);
-    let exit: ExecOutput | undefined;
     try {
       const context = { nowMs: clock.now(), newId: () => taskId };
       await this.#until(
@@ -73,7 +95,7 @@ export class OneOffs {
         signal,
       );
       const warnings = await store.update((tx) => {
-        const plan = planOneOff(tx, command, { nowMs: clock.now(), newId: () => taskId });
+        const plan = planOneOff(tx, command, { ...context, nowMs: clock.now() }, constraints);
         tx.create("task", plan.task);
         return plan.warnings.map((text) => `WARNING: ${text}\r\n`);
       });
@@ -83,8 +105,7 @@ export class OneOffs {
         throw new ClusterError("DEADLINE_EXCEEDED", text);
       }
       const write = async (output: ExecOutput): Promise<void> => {
-        if (typeof output.exitCode === "number") exit = output;
-        else await toCaller.write(output);
+        await toCaller.write(output);
         // The warnings follow the first message, which says that the command has started.
         for (const text of output.error === "" ? warnings.splice(0) : [])
           await toCaller.write({ ...output, stderr: Buffer.from(text) });
@@ -95,11 +116,7 @@ export class OneOffs {
     } finally {
       void this.#remove(taskId).finally(() => this.#taskIds.delete(taskId));
     }
-    if (exit === undefined) return;
-    const isGone = (view: StoreView) => view.get("task", taskId) === undefined;
-    // The command has ended, so its exit code counts even if the leader changes now.
-    await this.#until(isGone, removalTimeoutMs, signal).catch(() => {});
-    await toCaller.write(exit);
+    return taskId;
   }
 
   /** Resolves with false after `timeoutMs`. Rejects when the caller leaves or the leader changes. */

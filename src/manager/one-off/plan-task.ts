@@ -32,6 +32,7 @@ export function planOneOff(
   view: StoreView,
   command: ExecCommand,
   context: DecisionContext,
+  constraints: readonly string[] = [],
 ): OneOffPlan {
   const request = must(command.oneOff, "the request for a task");
   const service = resolve(view, "service", request.serviceId);
@@ -59,7 +60,13 @@ export function planOneOff(
       `service ${name} is running with ${volumes}, and a second copy of its program could damage the data; give a command, or scale the service to 0 first`,
     );
   }
-  const spec = specOf(like, command, nodeId !== "");
+  const own = like.spec?.placement;
+  const placement = {
+    ...own,
+    constraints: [...(own?.constraints ?? []), ...constraints],
+    maxReplicasPerNode: 0,
+  };
+  const spec = { ...specOf(like, command), placement: nodeId === "" ? placement : null };
   // With routes it would join the ingress network, and not count as started until it listens on their ports.
   const { [routesLabel]: _routes, ...labels } = like.serviceAnnotations?.labels ?? {};
   const serviceAnnotations = { name, labels };
@@ -120,7 +127,7 @@ function nodeFor(view: StoreView, like: Task, running: readonly Task[]): string 
   return twin?.nodeId ?? (anchor.preferred || (running[0]?.nodeId ?? holder?.id ?? ""));
 }
 
-function specOf(like: Task, command: ExecCommand, hasNode: boolean): TaskSpecInput {
+function specOf(like: Task, command: ExecCommand): TaskSpecInput {
   const spec = must(like.spec, "the task's spec");
   const own = must(spec.container, "the task's container");
   const { entrypoint } = must(command.oneOff, "the request for a task");
@@ -157,7 +164,6 @@ function specOf(like: Task, command: ExecCommand, hasNode: boolean): TaskSpecInp
       },
       reservations: reservations && { ...reservations, nanoCpus: 0, memoryBytes: 0 },
     },
-    placement: hasNode ? null : spec.placement && { ...spec.placement, maxReplicasPerNode: 0 },
     logDriver: { name: "none" },
     networks: spec.networks.map((network) => ({ ...network, aliases: [] })),
   };
