@@ -8,8 +8,8 @@ import { limitMajorCollections, shortenMinorCollections } from "../base/heap.ts"
 import { protectFromOomKiller } from "../base/kernel/oom-protection.ts";
 import { optimizeLater } from "../base/optimizer.ts";
 import { fileStepArgument, serveFileStep } from "../base/user-paths/file-step.ts";
+import { remapStep, remapStepArgument } from "../builds/remap-step.ts";
 import { remountArgument, remountSocket } from "./api/mounted-sockets.ts";
-import { remapStep, remapStepArgument } from "./builds/remap-step.ts";
 import { type DaemonConfig, readConfig } from "./config/config.ts";
 import { checkForeignFolders } from "./config/foreign-folders.ts";
 import { refusalOfUser } from "./config/option-checks.ts";

@@ -1,6 +1,5 @@
 import { familyOf, type IpFamily } from "../base/cidr.ts";
 import { formatHostPort } from "../base/ip.ts";
-import { isEveryAddress } from "../base/port-addresses/port-address.ts";
 import type { Chain } from "../network/kernel/plan-table.ts";
 import type { HairpinPort } from "../network/ports/hairpin-ports.ts";
 import {
@@ -13,6 +12,7 @@ import {
 } from "../network/ports/port-rules.ts";
 import type { RelayedPort } from "../network/ports/relay.ts";
 import type { Receivers } from "../network/ports/udp-senders.ts";
+import { isEveryAddress } from "../syntax/port-addresses/port-address.ts";
 import { readBridgeOptions } from "./bridge-options.ts";
 import {
   type BoundPort,

@@ -1,7 +1,7 @@
-import { nodeFaultMessage } from "../base/node-fault-message.ts";
 import type { Node } from "../gen/skep/Node.ts";
 import type { Shortage } from "../gen/skep/Shortage.ts";
 import type { Task } from "../gen/skep/Task.ts";
+import { nodeFaultMessage } from "../syntax/node-fault-message.ts";
 
 /** Whether the task was rejected for a fault of its node. It has never run, and says nothing about its spec. */
 export function isNodeFault({ status }: Pick<Task, "status">): boolean {

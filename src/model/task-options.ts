@@ -1,7 +1,7 @@
-import { type Hook, hasNoNetwork, type OptionKey, optionLabels } from "../base/compose-labels.ts";
-import { routesLabel } from "../base/routes/route-text.ts";
 import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
 import type { TaskSpec } from "../gen/skep/TaskSpec.ts";
+import { type Hook, hasNoNetwork, type OptionKey, optionLabels } from "../syntax/compose-labels.ts";
+import { routesLabel } from "../syntax/routes/route-text.ts";
 import { invalid } from "./validate/common-checks.ts";
 
 type Spec = TaskSpec | null | undefined;

@@ -1,5 +1,4 @@
 import { assert } from "../base/assert.ts";
-import { portName } from "../base/port-addresses/port-uses.ts";
 import type { GenericResource } from "../gen/skep/GenericResource.ts";
 import type { Node } from "../gen/skep/Node.ts";
 import type { Task } from "../gen/skep/Task.ts";
@@ -9,6 +8,7 @@ import { isNodeFault } from "../model/pressure.ts";
 import { type ResourceAmounts, reservationsOf } from "../model/resources.ts";
 import { atLeast, isTerminal } from "../model/task-state.ts";
 import { timestampMs } from "../model/time.ts";
+import { portName } from "../syntax/port-addresses/port-uses.ts";
 import type { ServiceTallies } from "./service-tallies.ts";
 
 /** The resources and tasks of a node, as far as they matter for scheduling. */

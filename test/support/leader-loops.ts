@@ -1,6 +1,5 @@
 import { must } from "../../src/base/assert.ts";
 import { silentLogger } from "../../src/base/log.ts";
-import { nodeFaultMessage } from "../../src/base/node-fault-message.ts";
 import type { ServiceSpecInput } from "../../src/gen/skep/ServiceSpec.ts";
 import type { Task } from "../../src/gen/skep/Task.ts";
 import type { TaskState } from "../../src/gen/skep/TaskState.ts";
@@ -16,6 +15,7 @@ import {
 } from "../../src/manager/orchestrator/task-facts.ts";
 import { toTimestamp } from "../../src/model/time.ts";
 import { SchedulerLoop } from "../../src/scheduler/scheduler-loop.ts";
+import { nodeFaultMessage } from "../../src/syntax/node-fault-message.ts";
 import { aCluster, aNode, aService, aServiceSpec } from "./builders.ts";
 import { createMemoryStore } from "./memory-proposer.ts";
 import { seededRandom } from "./seeded-random.ts";

@@ -1,8 +1,8 @@
 import type { Command } from "commander";
-import { isPathNote } from "../../base/volume-note.ts";
 import type { ClusterVolumeJson } from "../../rest/wire/cluster-volume.ts";
 import type { NodeJson } from "../../rest/wire/node.ts";
 import type { TaskJson } from "../../rest/wire/task.ts";
+import { isPathNote } from "../../syntax/volume-note.ts";
 import { parseDuration } from "../input/values.ts";
 import { escapeControl } from "../output/escape-control.ts";
 import { Progress } from "../output/progress.ts";

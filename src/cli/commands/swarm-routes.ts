@@ -3,7 +3,7 @@ import {
   parseNodeSelector,
   proxyNodesLabel,
   proxyProtocolLabel,
-} from "../../base/routes/proxy-settings.ts";
+} from "../../syntax/routes/proxy-settings.ts";
 
 /** Pure: the labels of the swarm with the flags for the proxy. */
 export function withProxySettings(

@@ -1,8 +1,8 @@
 import type { Command } from "commander";
-import { prometheusLabel } from "../../base/autoscale/policy.ts";
 import type { NodeJson } from "../../rest/wire/node.ts";
 import type { SwarmJson, SwarmSpecJson } from "../../rest/wire/swarm.ts";
 import type { InfoJson } from "../../rest/wire/system.ts";
+import { prometheusLabel } from "../../syntax/autoscale/policy.ts";
 import { ApiError } from "../connection/client.ts";
 import { invalid, parseChoice, parseCount, parseDuration } from "../input/values.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";

@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
 import { join, relative } from "node:path";
-import { programOf } from "../../base/image-program.ts";
 import type { ProjectPlaceJson, ReleaseJson } from "../../rest/wire/release.ts";
 import type { ServiceJson, ServiceSpecJson } from "../../rest/wire/service.ts";
+import { programOf } from "../../syntax/image-program.ts";
 import { imageLabel } from "../compose/names.ts";
 import { serviceSpecOf } from "../compose/specs/stack-service.ts";
 import type { StackModel } from "../compose/stack-model.ts";

@@ -1,4 +1,4 @@
-import { describeStorage } from "../../base/storage-path.ts";
+import { describeStorage } from "../../syntax/storage-path.ts";
 import { handedPath } from "../compose/deploy/handovers.ts";
 import { fittedKey, scopedName } from "../compose/names.ts";
 import type { StackModel, StackService } from "../compose/stack-model.ts";

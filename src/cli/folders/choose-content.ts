@@ -1,6 +1,6 @@
 import { basename, dirname, relative } from "node:path";
-import type { Entry } from "../../base/project-files/archive.ts";
-import { accessText } from "../../base/project-files/marks.ts";
+import type { Entry } from "../../syntax/project-files/archive.ts";
+import { accessText } from "../../syntax/project-files/marks.ts";
 import { type Disk, emptyScan, type Scan, type ScanOptions } from "./disk.ts";
 import { isFileName } from "./local-data.ts";
 import type { Memory } from "./memory.ts";

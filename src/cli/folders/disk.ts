@@ -1,4 +1,4 @@
-import type { Entry } from "../../base/project-files/archive.ts";
+import type { Entry } from "../../syntax/project-files/archive.ts";
 
 /** The project's files, as far as decisions need them. Paths are absolute. */
 export interface Disk {

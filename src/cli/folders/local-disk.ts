@@ -12,7 +12,7 @@ import {
 } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { errnoCode, errorMessage } from "../../base/errors.ts";
-import { bytesMax, type Entry, entriesMax } from "../../base/project-files/archive.ts";
+import { bytesMax, type Entry, entriesMax } from "../../syntax/project-files/archive.ts";
 import { byText } from "../compose/names.ts";
 import { type Disk, emptyScan, type Scan, type ScanOptions } from "./disk.ts";
 import { gitIgnored } from "./git-ignored.ts";

@@ -1,4 +1,6 @@
 import { posix, resolve } from "node:path";
+import type { ClusterVolumeJson } from "../../rest/wire/cluster-volume.ts";
+import type { ServiceSpecJson } from "../../rest/wire/service.ts";
 import {
   accessLabel,
   fileLabel,
@@ -6,9 +8,7 @@ import {
   folderLabel,
   kindLabel,
   sourceLabel,
-} from "../../base/project-files/marks.ts";
-import type { ClusterVolumeJson } from "../../rest/wire/cluster-volume.ts";
-import type { ServiceSpecJson } from "../../rest/wire/service.ts";
+} from "../../syntax/project-files/marks.ts";
 import { stackLabel } from "../compose/names.ts";
 import { type Kind, kinds } from "./project-paths.ts";
 

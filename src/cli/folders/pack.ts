@@ -1,8 +1,8 @@
 import { createHash, randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
-import { type Entry, entryLine } from "../../base/project-files/archive.ts";
-import { cipherOf, saltBytes } from "../../base/project-files/seal.ts";
+import { type Entry, entryLine } from "../../syntax/project-files/archive.ts";
+import { cipherOf, saltBytes } from "../../syntax/project-files/seal.ts";
 import type { Disk } from "./disk.ts";
 import type { Source } from "./sources.ts";
 

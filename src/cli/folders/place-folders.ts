@@ -1,7 +1,6 @@
 import { Readable } from "node:stream";
 import { json } from "node:stream/consumers";
 import { ClusterError, isClusterError } from "../../base/errors.ts";
-import { sealedLabel } from "../../base/project-files/marks.ts";
 import { formatBytes } from "../../base/size.ts";
 import type { ClusterVolumeJson } from "../../rest/wire/cluster-volume.ts";
 import type {
@@ -11,6 +10,7 @@ import type {
 } from "../../rest/wire/project-files.ts";
 import type { SecretJson } from "../../rest/wire/secret.ts";
 import type { ServiceSpecJson } from "../../rest/wire/service.ts";
+import { sealedLabel } from "../../syntax/project-files/marks.ts";
 import { servicesOf } from "../compose/deploy/stack-state.ts";
 import type { StackModel } from "../compose/stack-model.ts";
 import { ApiError } from "../connection/client.ts";

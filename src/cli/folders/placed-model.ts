@@ -1,5 +1,6 @@
 import { posix, relative } from "node:path";
 import { defined } from "../../base/defined.ts";
+import { formatBytes } from "../../base/size.ts";
 import {
   accessLabel,
   type FilesTarget,
@@ -8,8 +9,7 @@ import {
   folderLabel,
   kindLabel,
   sourceLabel,
-} from "../../base/project-files/marks.ts";
-import { formatBytes } from "../../base/size.ts";
+} from "../../syntax/project-files/marks.ts";
 import type { VolumeFields } from "../compose/schema/decode-service.ts";
 import type { StackModel, StackService } from "../compose/stack-model.ts";
 import { missingKind } from "./memory.ts";

@@ -1,6 +1,6 @@
-import { splitAddress, withAddress } from "../../base/port-addresses/address-text.ts";
-import { portAddressShape, readPortAddress } from "../../base/port-addresses/port-address.ts";
 import type { PortJson } from "../../rest/wire/service.ts";
+import { splitAddress, withAddress } from "../../syntax/port-addresses/address-text.ts";
+import { portAddressShape, readPortAddress } from "../../syntax/port-addresses/port-address.ts";
 import { invalid, parseChoice, parseEntries } from "./values.ts";
 
 const wanted =

@@ -1,9 +1,9 @@
 import { elapsedInWords } from "../../base/elapsed.ts";
-import { isPullNote, pullNoteOf } from "../../base/pull-note.ts";
-import { mentionsVolume } from "../../base/volume-note.ts";
 import type { NodeJson } from "../../rest/wire/node.ts";
 import type { ServiceJson } from "../../rest/wire/service.ts";
 import type { TaskJson } from "../../rest/wire/task.ts";
+import { isPullNote, pullNoteOf } from "../../syntax/pull-note.ts";
+import { mentionsVolume } from "../../syntax/volume-note.ts";
 import { formatPort } from "../input/ports.ts";
 import { hasSlots } from "../service/convergence.ts";
 import { printList, type Session } from "../session.ts";

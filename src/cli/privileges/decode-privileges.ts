@@ -1,4 +1,5 @@
 import { defined } from "../../base/defined.ts";
+import { deviceRequestKeys } from "../../fields/compose-service-keys.ts";
 import {
   deviceSyntax,
   gpuSyntax,
@@ -6,8 +7,7 @@ import {
   isCdiName,
   isDevice,
   readGpuRequest,
-} from "../../base/privileges/device-requests.ts";
-import { deviceRequestKeys } from "../../fields/compose-service-keys.ts";
+} from "../../syntax/privileges/device-requests.ts";
 import { textOf } from "../compose/files/tree.ts";
 import {
   choice,

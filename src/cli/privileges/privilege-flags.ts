@@ -1,5 +1,6 @@
 import { defined } from "../../base/defined.ts";
 import { ClusterError } from "../../base/errors.ts";
+import type { ContainerSpecJson } from "../../rest/wire/service.ts";
 import {
   deviceSyntax,
   gpuSyntax,
@@ -7,8 +8,7 @@ import {
   isDevice,
   readDeviceMapping,
   readGpuRequest,
-} from "../../base/privileges/device-requests.ts";
-import type { ContainerSpecJson } from "../../rest/wire/service.ts";
+} from "../../syntax/privileges/device-requests.ts";
 import type { ApiClient } from "../connection/client.ts";
 import { daemonHas } from "../connection/daemon-features.ts";
 import { readFlagFile } from "../input/flag-file.ts";

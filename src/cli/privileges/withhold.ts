@@ -1,6 +1,6 @@
-import { privilegeKeys } from "../../base/privileges/privilege-labels.ts";
 import { privilegesDryRunPath, type WithheldKeysJson } from "../../rest/wire/privileges.ts";
 import type { ServiceSpecJson } from "../../rest/wire/service.ts";
+import { privilegeKeys } from "../../syntax/privileges/privilege-labels.ts";
 import { type ApiClient, ApiError } from "../connection/client.ts";
 import { privilegeSettingsOf, removePrivilege } from "./settings.ts";
 

@@ -1,7 +1,7 @@
 import { ClusterError } from "../../base/errors.ts";
-import { addressLabel } from "../../base/port-addresses/address-label.ts";
-import { addressesOverlap } from "../../base/port-addresses/port-address.ts";
 import type { PortJson, ServiceSpecJson } from "../../rest/wire/service.ts";
+import { addressLabel } from "../../syntax/port-addresses/address-label.ts";
+import { addressesOverlap } from "../../syntax/port-addresses/port-address.ts";
 import type { ApiClient } from "../connection/client.ts";
 import { daemonHas } from "../connection/daemon-features.ts";
 

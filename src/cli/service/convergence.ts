@@ -1,8 +1,8 @@
-import { isPullNote, pullNoteOf } from "../../base/pull-note.ts";
-import { isVolumeNote } from "../../base/volume-note.ts";
 import type { NodeJson } from "../../rest/wire/node.ts";
 import type { ServiceJson } from "../../rest/wire/service.ts";
 import type { TaskJson, TaskStateJson } from "../../rest/wire/task.ts";
+import { isPullNote, pullNoteOf } from "../../syntax/pull-note.ts";
+import { isVolumeNote } from "../../syntax/volume-note.ts";
 
 /** More slots than these are not listed one by one. */
 const linesMax = 20;

@@ -1,4 +1,9 @@
-import { parseRoute, routeNameIn, routesLabel, routeTexts } from "../../base/routes/route-text.ts";
+import {
+  parseRoute,
+  routeNameIn,
+  routesLabel,
+  routeTexts,
+} from "../../syntax/routes/route-text.ts";
 import { changedList } from "./lists.ts";
 
 /** Pure: the labels of a service after routes were added by `flag`, and removed. A route replaces one of its name. */

@@ -1,7 +1,7 @@
-import { autoscaleLabel, parsePolicy } from "../../base/autoscale/policy.ts";
-import { canaryLabel, canaryShareShape, readCanaryShare } from "../../base/canary-share.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
-import { accessLogLabel } from "../../base/routes/access-log.ts";
+import { autoscaleLabel, parsePolicy } from "../../syntax/autoscale/policy.ts";
+import { canaryLabel, canaryShareShape, readCanaryShare } from "../../syntax/canary-share.ts";
+import { accessLogLabel } from "../../syntax/routes/access-log.ts";
 import { invalid, parseChoice, parseDuration } from "../input/values.ts";
 
 /**

@@ -5,6 +5,10 @@ import type { Logger } from "../../base/log.ts";
 import type { Random } from "../../base/random.ts";
 import { Restic } from "../../base/restic/restic.ts";
 import { BuildKitApi } from "../../buildkit/buildkit-api.ts";
+import { NodeBuilder } from "../../builds/node-builder.ts";
+import type { Collector } from "../../disk/collector.ts";
+import { apparmorProblems, pressureProblem, warningText } from "../../doctor/diagnose.ts";
+import { examineHost } from "../../doctor/examine-host.ts";
 import type { LogMessage } from "../../gen/skep/LogMessage.ts";
 import type { ServiceSpecInput } from "../../gen/skep/ServiceSpec.ts";
 import { goArchitecture } from "../../image/parse-image-config.ts";
@@ -17,19 +21,16 @@ import type { NetworkBackend } from "../../rest/backend/networks.ts";
 import type { Backend, LocalNode, ServiceLogsRequest } from "../../rest/backend.ts";
 import { serviceDefinition } from "../../rpc/load-proto.ts";
 import type { StandaloneContainers } from "../../worker/containers/standalone-containers.ts";
-import { NodeBuilder } from "../builds/node-builder.ts";
+import { addressProblemsOf } from "../cluster/address-problems.ts";
 import { makeBackup } from "../cluster/backup.ts";
 import type { ClusterMembership } from "../cluster/cluster-membership.ts";
 import type { DaemonConfig } from "../config/config.ts";
 import { StateDir } from "../config/state-dir.ts";
 import { NodeContainers } from "../containers/node-containers.ts";
-import type { Collector } from "../disk/collector.ts";
-import { openDisk } from "../disk/open-disk.ts";
-import { apparmorProblems, pressureProblem, warningText } from "../doctor/diagnose.ts";
-import { examineHost } from "../doctor/examine-host.ts";
 import type { HostParts } from "../host-parts.ts";
 import { assignedNetwork } from "../networks/assigned-networks.ts";
 import { nodeInfo, versionData } from "../node-info.ts";
+import { openDisk } from "../open-disk.ts";
 import { NodeRepository } from "../repository/node-repository.ts";
 import { NodeImageWriter } from "./image-writer.ts";
 import type { LocalEvents } from "./local-events.ts";
@@ -145,7 +146,8 @@ function makeLocalNode(deps: BackendDeps): Omit<LocalNode, "carryOutDiskOrder"> 
         clock,
         random,
         swarm: swarm.state(),
-        member: swarm.member(),
+        proxyProblems: swarm.member()?.worker()?.proxy.problems,
+        addressProblems: addressProblemsOf(swarm.member()),
         dataRoot: config.dataRoot,
         execRoot: config.execRoot,
         unappliedOptions: config.unapplied.flatMap(({ text, protects }) => (protects ? text : [])),
@@ -256,6 +258,6 @@ function localNetworks(
 }
 
 function builders(deps: BackendDeps): Pick<LocalNode, "builder" | "buildKit"> {
-  const builder = NodeBuilder.start(deps);
+  const builder = NodeBuilder.start({ ...deps, env: process.env });
   return { builder, buildKit: new BuildKitApi(builder, goArchitecture(process.arch), deps.clock) };
 }

@@ -2,7 +2,6 @@ import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import type { Clock } from "../../base/clock.ts";
 import { ClusterError } from "../../base/errors.ts";
-import { sealedFileName } from "../../base/project-files/seal.ts";
 import { createImage } from "../../image/commit/create-image.ts";
 import type { ImageStore } from "../../image/image-store.ts";
 import { canServe, Holdings } from "../../manager/images/holdings.ts";
@@ -11,6 +10,7 @@ import { sealedImageOf } from "../../model/project-files.ts";
 import { stackOfSpec } from "../../model/releases.ts";
 import type { ProjectArchives } from "../../rest/backend/project-files.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { sealedFileName } from "../../syntax/project-files/seal.ts";
 
 /** Nothing needs a new archive until its release is made. For so long it is not collected. */
 const holdMs = 30 * 60_000;

@@ -2,6 +2,7 @@ import { isIP } from "node:net";
 import { cpus, totalmem } from "node:os";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
 import { parseSubnet } from "../../base/ip.ts";
+import type { CollectorOptions } from "../../disk/free-marks.ts";
 import type { GenericResource } from "../../gen/skep/GenericResource.ts";
 import type { RegistrySettings } from "../../image/registry/registry-settings.ts";
 import {
@@ -13,8 +14,8 @@ import type { LogConfig } from "../../model/containers/log-config.ts";
 import { defaultWireguardPort } from "../../model/networks/encrypted-network.ts";
 import type { ApiTls } from "../../rest/tls-server.ts";
 import { type AccessOptions, accessWarnings, readAccessOptions } from "../access/access-options.ts";
-import { type CollectorOptions, collectorOptions } from "../disk/free-marks.ts";
 import { apiTlsWarnings, readApiTls } from "./api-tls.ts";
+import { collectorOptions } from "./collector-options.ts";
 import { type ContainerOptions, readContainerOptions } from "./container-options.ts";
 import { parseGenericResources } from "./generic-resources.ts";
 import { readLogDefaults } from "./log-defaults.ts";

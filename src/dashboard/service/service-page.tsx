@@ -1,4 +1,4 @@
-import { withAddress } from "../../base/port-addresses/address-text.ts";
+import { withAddress } from "../../syntax/port-addresses/address-text.ts";
 import "./service.css";
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { ServiceJson } from "../../rest/wire/service.ts";

@@ -1,6 +1,3 @@
-import { hiddenValue } from "../../base/diff-values.ts";
-import { filesTargetOf } from "../../base/project-files/marks.ts";
-import { variableOf } from "../../base/secret-variable.ts";
 import { formatMemory } from "../../base/size.ts";
 import type {
   FileTargetJson,
@@ -8,6 +5,9 @@ import type {
   ResourcesJson,
   TaskSpecJson,
 } from "../../rest/wire/service.ts";
+import { hiddenValue } from "../../syntax/diff-values.ts";
+import { filesTargetOf } from "../../syntax/project-files/marks.ts";
+import { variableOf } from "../../syntax/secret-variable.ts";
 import { Card, Facts } from "../components/page.tsx";
 import { useFirstRows } from "../components/show-more.tsx";
 import { useShowValues } from "../components/show-values.tsx";

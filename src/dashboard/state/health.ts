@@ -1,8 +1,8 @@
-import { isPullNote } from "../../base/pull-note.ts";
 import type { ClusterVolumeJson } from "../../rest/wire/cluster-volume.ts";
 import type { NodeJson } from "../../rest/wire/node.ts";
 import type { ServiceJson } from "../../rest/wire/service.ts";
 import type { TaskJson } from "../../rest/wire/task.ts";
+import { isPullNote } from "../../syntax/pull-note.ts";
 import type { Cluster } from "./cluster.ts";
 
 /** Each tone has its own colour and shape. */

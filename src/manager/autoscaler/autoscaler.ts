@@ -1,4 +1,3 @@
-import type { AutoscalePolicy } from "../../base/autoscale/policy.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import { policyOf, policyTextOf, prometheusUrlOf } from "../../model/autoscale.ts";
 import { desiredReplicas } from "../../model/service-mode.ts";
@@ -9,6 +8,7 @@ import {
   type Reconciler,
 } from "../../store/reconcile-loop.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import type { AutoscalePolicy } from "../../syntax/autoscale/policy.ts";
 import type { TaskSamples } from "../metrics/task-samples.ts";
 import type { ScaleDecision } from "./decide.ts";
 import { QueryPoller } from "./query-poller.ts";

@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from "node:util";
 import { ClusterError } from "../../base/errors.ts";
-import { describeStorage, overlapsAny } from "../../base/storage-path.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { stackOfSpec } from "../../model/releases.ts";
 import { stackLabel } from "../../model/validate/annotations.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { describeStorage, overlapsAny } from "../../syntax/storage-path.ts";
 import { areAlike, type Edit, nameOf, type Use, usesOf } from "./edit.ts";
 
 /**

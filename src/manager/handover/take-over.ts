@@ -1,4 +1,3 @@
-import { overlapsAny } from "../../base/storage-path.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { heldPathsOf } from "../../model/handover/bars.ts";
@@ -6,6 +5,7 @@ import { pathsOf, type Writer, wantedPathsOf, writerOf } from "../../model/hando
 import { mayStillRun } from "../../model/may-still-run.ts";
 import { stackOfSpec } from "../../model/releases.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
+import { overlapsAny } from "../../syntax/storage-path.ts";
 
 /** By the id of a service: the spec that it is going to get, or null if it is going to be removed. */
 export type Goals = ReadonlyMap<string, ServiceSpec | null>;

@@ -1,6 +1,5 @@
 import { must } from "../../base/assert.ts";
 import { ClusterError } from "../../base/errors.ts";
-import { routesLabel } from "../../base/routes/route-text.ts";
 import type { ExecCommand } from "../../gen/skep/ExecCommand.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task, TaskInput } from "../../gen/skep/Task.ts";
@@ -16,6 +15,7 @@ import { dataVolumesOf } from "../../model/volumes/tracking.ts";
 import { takesTasks } from "../../scheduler/filters/ready.ts";
 import { dataAnchorOf } from "../../scheduler/volumes/path-anchor.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { routesLabel } from "../../syntax/routes/route-text.ts";
 import { resolve } from "../common/resolve.ts";
 import { createTask, type DecisionContext } from "../orchestrator/new-task.ts";
 

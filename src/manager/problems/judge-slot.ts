@@ -1,10 +1,10 @@
-import { isPullNote } from "../../base/pull-note.ts";
-import { mentionsVolume } from "../../base/volume-note.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { durationMs } from "../../model/time.ts";
 import { hostnameOf } from "../../model/volumes/copies.ts";
 import { volumesOfTask } from "../../model/volumes/tracking.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { isPullNote } from "../../syntax/pull-note.ts";
+import { mentionsVolume } from "../../syntax/volume-note.ts";
 import { causeOf, hasFailed } from "../failures/task-failure.ts";
 import type { Slot } from "../orchestrator/slots.ts";
 import {

@@ -1,5 +1,4 @@
 import { isDeepStrictEqual } from "node:util";
-import { isCopyNote } from "../../base/volume-note.ts";
 import type { Release } from "../../gen/skep/Release.ts";
 import type { ReleaseStep } from "../../gen/skep/ReleaseStep.ts";
 import type { Service } from "../../gen/skep/Service.ts";
@@ -10,6 +9,7 @@ import { scheduleOf } from "../../model/job-schedule.ts";
 import { isJob } from "../../model/service-mode.ts";
 import { timestampMs } from "../../model/time.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { isCopyNote } from "../../syntax/volume-note.ts";
 import { byAge, createdAtMs, endedByItself } from "../orchestrator/task-facts.ts";
 import { isUpdating } from "../orchestrator/updates/update.ts";
 import { isPaused } from "../orchestrator/updates/update-status.ts";

@@ -1,4 +1,3 @@
-import { isPullNote } from "../../base/pull-note.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { restartPolicyOf } from "../../model/defaults.ts";
@@ -6,6 +5,7 @@ import { scheduleOf } from "../../model/job-schedule.ts";
 import { isNodeFault } from "../../model/pressure.ts";
 import { isGlobal, isGlobalJob, isJob } from "../../model/service-mode.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { isPullNote } from "../../syntax/pull-note.ts";
 import { eligibleNodes, isPaused } from "../orchestrator/modes/global.ts";
 import { ofIteration } from "../orchestrator/modes/replicated-job.ts";
 import { nodesOf } from "../orchestrator/service-reconciler.ts";

@@ -1,11 +1,11 @@
 import { ClusterError } from "../../base/errors.ts";
-import { routeName } from "../../base/routes/route-text.ts";
 import type { PortConfig } from "../../gen/skep/PortConfig.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { stackOfSpec } from "../../model/releases.ts";
 import { isRouted, routesOf } from "../../model/routes/service-routes.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { routeName } from "../../syntax/routes/route-text.ts";
 import { specToReturnTo } from "../orchestrator/needed-objects.ts";
 import { listProxies } from "./route-warnings.ts";
 

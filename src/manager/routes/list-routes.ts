@@ -1,4 +1,3 @@
-import { routeName } from "../../base/routes/route-text.ts";
 import type { ListedRoute } from "../../gen/skep/ListedRoute.ts";
 import type { ListRoutesResponse } from "../../gen/skep/ListRoutesResponse.ts";
 import { certificateState } from "../../model/certificates/certificate-state.ts";
@@ -6,6 +5,7 @@ import { isServing } from "../../model/networks/endpoint-assignments.ts";
 import { rankRoutes } from "../../model/routes/routes-in-force.ts";
 import { portOnTask, routedPorts } from "../../model/routes/service-routes.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { routeName } from "../../syntax/routes/route-text.ts";
 import { routeItem } from "./route-items.ts";
 import { listProxies, proxyWarnings } from "./route-warnings.ts";
 

@@ -1,5 +1,4 @@
 import { isDeepStrictEqual } from "node:util";
-import { routeName } from "../../base/routes/route-text.ts";
 import type { ListedProxy } from "../../gen/skep/ListedProxy.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
@@ -8,6 +7,7 @@ import { stopsAllAtOnce } from "../../model/networks/proxy-gap.ts";
 import { isProxyNode, proxySettingsOf } from "../../model/routes/proxy-nodes.ts";
 import { isRouted, routesOf } from "../../model/routes/service-routes.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { routeName } from "../../syntax/routes/route-text.ts";
 
 /** A warning names this many nodes, and counts the others. */
 const namedMax = 5;

@@ -1,5 +1,4 @@
 import { formatBytes } from "../../base/size.ts";
-import { noteOn } from "../../base/volume-note.ts";
 import type { TransferInfo } from "../../gen/skep/TransferInfo.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import { hostnameOf } from "../../model/volumes/copies.ts";
@@ -12,6 +11,7 @@ import {
   whereIs,
 } from "../../model/volumes/volume-notes.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { noteOn } from "../../syntax/volume-note.ts";
 import { reportOf, waitsForJob } from "./advance-transfer.ts";
 import { sizeOf } from "./obstacles.ts";
 import { mustMove } from "./plan-move.ts";

@@ -1,5 +1,4 @@
 import { familyOf } from "../../base/cidr.ts";
-import { variableOf } from "../../base/secret-variable.ts";
 import type { Cluster } from "../../gen/skep/Cluster.ts";
 import type { Config } from "../../gen/skep/Config.ts";
 import type { EndpointSpec } from "../../gen/skep/EndpointSpec.ts";
@@ -8,6 +7,7 @@ import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
 import type { Secret } from "../../gen/skep/Secret.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
+import { variableOf } from "../../syntax/secret-variable.ts";
 import { policyTextOf, prometheusUrlOf } from "../autoscale.ts";
 import { hasBalancerLabels, hasStopDelayLabel } from "../networks/balancer-labels.ts";
 import { isEncrypted } from "../networks/encrypted-network.ts";

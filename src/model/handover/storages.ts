@@ -1,12 +1,12 @@
-import { anySlot, storagePathOf } from "../../base/storage-path.ts";
 import type { Mount } from "../../gen/skep/Mount.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { Task } from "../../gen/skep/Task.ts";
+import { anySlot, storagePathOf } from "../../syntax/storage-path.ts";
 import { placeholderFiller, templateLimits } from "../placeholder.ts";
 
 /** A mount whose data outlasts its task. */
 export interface Storage {
-  /** See `base/storage-path.ts`. */
+  /** See `syntax/storage-path.ts`. */
   readonly path: string;
   readonly mount: Mount;
 }

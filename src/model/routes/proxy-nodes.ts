@@ -1,12 +1,12 @@
+import type { ClusterSpec } from "../../gen/skep/ClusterSpec.ts";
+import type { Node } from "../../gen/skep/Node.ts";
 import {
   type NodeSelector,
   parseBalancers,
   parseNodeSelector,
   proxyNodesLabel,
   proxyProtocolLabel,
-} from "../../base/routes/proxy-settings.ts";
-import type { ClusterSpec } from "../../gen/skep/ClusterSpec.ts";
-import type { Node } from "../../gen/skep/Node.ts";
+} from "../../syntax/routes/proxy-settings.ts";
 
 export interface ProxySettings {
   /** Undefined for all nodes. */

@@ -1,5 +1,4 @@
 import { parseSubnet, subnetOf, subnetsOverlap } from "../../base/ip.ts";
-import { portsOverlap } from "../../base/port-addresses/port-uses.ts";
 import { listJson, nftTable, tryIn } from "../../network/kernel/commands.ts";
 import { hostRoutes } from "../../network/kernel/host-routes.ts";
 import { type AddressedLink, addressesOf } from "../../network/kernel/link-info.ts";
@@ -7,6 +6,7 @@ import { RuleTable } from "../../network/kernel/rule-table.ts";
 import { egressPort } from "../../network/names.ts";
 import { HairpinPorts } from "../../network/ports/hairpin-ports.ts";
 import { type Listener, useOf } from "../../network/ports/listeners.ts";
+import { portsOverlap } from "../../syntax/port-addresses/port-uses.ts";
 import type { FastPathOptions } from "../fast-path/loaded-programs.ts";
 import { PortFlows } from "../flows/port-flows.ts";
 import { bridgeGateway } from "../state/bridge-addresses.ts";

@@ -2,12 +2,6 @@ import { join } from "node:path";
 import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
-import {
-  type PortUse,
-  PortUses,
-  portName,
-  portsOverlap,
-} from "../../base/port-addresses/port-uses.ts";
 import { checkAddressesApart } from "../../network/address-clash.ts";
 import { ipBatch, tryIn } from "../../network/kernel/commands.ts";
 import {
@@ -21,6 +15,12 @@ import { hostListeners, useOf } from "../../network/ports/listeners.ts";
 import { portIsTaken } from "../../network/ports/port-check.ts";
 import type { PortProtocol } from "../../network/ports/port-protocol.ts";
 import type { SourceGuard } from "../../network/walls/source-guard.ts";
+import {
+  type PortUse,
+  PortUses,
+  portName,
+  portsOverlap,
+} from "../../syntax/port-addresses/port-uses.ts";
 import type { NetworkSet } from "../networks/network-set.ts";
 import { withPrefix } from "../networks/plan-network.ts";
 import { backendOffset } from "../state/backends.ts";

@@ -1,6 +1,6 @@
 import { addressOf, subnetOf } from "../../base/ip.ts";
-import { PortUses } from "../../base/port-addresses/port-uses.ts";
 import type { PortProtocol } from "../../network/ports/port-protocol.ts";
+import { PortUses } from "../../syntax/port-addresses/port-uses.ts";
 import { type Backend, servingBackends } from "./backends.ts";
 import { withMeshPorts } from "./mesh-ports.ts";
 import type { NetworkState, SandboxRecord, TaskPort } from "./network-state.ts";

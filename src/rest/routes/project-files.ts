@@ -1,5 +1,5 @@
 import { field } from "../../base/json-field.ts";
-import { saltBytes, sealedBytesMax } from "../../base/project-files/seal.ts";
+import { saltBytes, sealedBytesMax } from "../../syntax/project-files/seal.ts";
 import { detachedBody, readJson } from "../http/body.ts";
 import { badRequest } from "../http/http-error.ts";
 import { queryInteger } from "../http/query.ts";

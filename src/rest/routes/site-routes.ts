@@ -1,6 +1,6 @@
 import { must } from "../../base/assert.ts";
-import { routeOptions } from "../../base/routes/route-text.ts";
 import type { ListedRoute } from "../../gen/skep/ListedRoute.ts";
+import { routeOptions } from "../../syntax/routes/route-text.ts";
 import { parseFilters } from "../http/filters.ts";
 import { ok, type Reply } from "../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../http/request.ts";

@@ -1,4 +1,4 @@
-import type { PrivilegeKey } from "../../base/privileges/privilege-labels.ts";
+import type { PrivilegeKey } from "../../syntax/privileges/privilege-labels.ts";
 
 /** The security options of a service, since API 1.44. */
 export interface PrivilegesJson {

@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
-import { chooseGpus, gpuText } from "../../base/privileges/device-requests.ts";
 import type { HostOptions } from "../../model/containers/host-options.ts";
+import { chooseGpus, gpuText } from "../../syntax/privileges/device-requests.ts";
 import { type CdiEdits, parseCdiFile } from "./cdi-file.ts";
 
 const fileBytesMax = 1024 * 1024;

@@ -1,6 +1,5 @@
 import { must } from "../../base/assert.ts";
 import type { Clock } from "../../base/clock.ts";
-import { hasNoNetwork } from "../../base/compose-labels.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import type { ContainerStatus } from "../../gen/skep/ContainerStatus.ts";
@@ -16,6 +15,7 @@ import { containerIdOf } from "../../model/task-name.ts";
 import { durationMs } from "../../model/time.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import type { ExitStatus } from "../../runtime/container-spec.ts";
+import { hasNoNetwork } from "../../syntax/compose-labels.ts";
 import type { AssignmentSet } from "../agent/assignment-set.ts";
 import type { TaskImages } from "../images/task-images.ts";
 import type { KeptLogs } from "../logs/kept-logs.ts";

@@ -1,5 +1,4 @@
 import { must } from "../../base/assert.ts";
-import { hasNoNetwork } from "../../base/compose-labels.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { Config } from "../../gen/skep/Config.ts";
 import type { ContainerSpec as TaskContainerSpec } from "../../gen/skep/ContainerSpec.ts";
@@ -21,6 +20,7 @@ import { placeholderContext } from "../../model/placeholder-context.ts";
 import { containerIdOf, taskName } from "../../model/task-name.ts";
 import { optionOf } from "../../model/task-options.ts";
 import type { ContainerSpec, MountSpec } from "../../runtime/container-spec.ts";
+import { hasNoNetwork } from "../../syntax/compose-labels.ts";
 import { type HostNames, hostsFile, resolvConfFile } from "./name-files.ts";
 import { planFiles } from "./plan-files.ts";
 import { withOptions } from "./plan-options.ts";

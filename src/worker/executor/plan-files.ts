@@ -1,7 +1,4 @@
 import { ClusterError, errorMessage } from "../../base/errors.ts";
-import { filesTargetOf } from "../../base/project-files/marks.ts";
-import { variableValue } from "../../base/secret-value.ts";
-import { variableOf } from "../../base/secret-variable.ts";
 import { isOverBudget } from "../../base/template/budget.ts";
 import type { TemplateFunction } from "../../base/template/functions.ts";
 import type { Config } from "../../gen/skep/Config.ts";
@@ -15,6 +12,9 @@ import {
   templateLimits,
 } from "../../model/placeholder.ts";
 import type { ContainerSpec, FileSpec } from "../../runtime/container-spec.ts";
+import { filesTargetOf } from "../../syntax/project-files/marks.ts";
+import { variableValue } from "../../syntax/secret-value.ts";
+import { variableOf } from "../../syntax/secret-variable.ts";
 
 export interface PlanFilesInput {
   readonly spec: TaskContainerSpec;

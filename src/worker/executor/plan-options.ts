@@ -1,8 +1,8 @@
-import type { OptionKey } from "../../base/compose-labels.ts";
 import { defined } from "../../base/defined.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { hasOptions, optionOf } from "../../model/task-options.ts";
 import type { ContainerSpec } from "../../runtime/container-spec.ts";
+import type { OptionKey } from "../../syntax/compose-labels.ts";
 
 /** Pure: the container with the limits and namespaces that the task's labels ask for. */
 export function withOptions({ spec }: Task, container: ContainerSpec): ContainerSpec {

@@ -1,7 +1,5 @@
 import { defined } from "../../base/defined.ts";
 import { ClusterError } from "../../base/errors.ts";
-import { chooseGpus, type GpuRequest } from "../../base/privileges/device-requests.ts";
-import { defaultApparmorProfile } from "../../base/privileges/privilege-labels.ts";
 import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
 import type { NodeOffers } from "../../gen/skep/NodeOffers.ts";
 import type { Privileges } from "../../gen/skep/Privileges.ts";
@@ -11,6 +9,8 @@ import { parseSeccompProfile } from "../../model/containers/seccomp-profile.ts";
 import { offersOf, unmetRequirements } from "../../model/privileges/requirements.ts";
 import { privilegesOf, usedPrivilegeKeys } from "../../model/privileges/task-privileges.ts";
 import type { ContainerSpec } from "../../runtime/container-spec.ts";
+import { chooseGpus, type GpuRequest } from "../../syntax/privileges/device-requests.ts";
+import { defaultApparmorProfile } from "../../syntax/privileges/privilege-labels.ts";
 
 /**
  * Pure: the settings of a task's container for its devices and security options. Throws FAILED_PRECONDITION for what

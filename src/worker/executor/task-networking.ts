@@ -1,6 +1,5 @@
 import type { Clock } from "../../base/clock.ts";
 import { sleep } from "../../base/clock.ts";
-import { composeServiceLabel } from "../../base/compose-labels.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { localNames } from "../../dns/local-names.ts";
 import { NameIndex } from "../../dns/name-index.ts";
@@ -16,6 +15,7 @@ import { drainConnections } from "../../overlay/flows/drain.ts";
 import type { Overlay } from "../../overlay/overlay.ts";
 import { bridgeGateway } from "../../overlay/state/bridge-addresses.ts";
 import { handshakeWaitMs } from "../../overlay/tunnel/first-handshakes.ts";
+import { composeServiceLabel } from "../../syntax/compose-labels.ts";
 import type { AssignmentSet } from "../agent/assignment-set.ts";
 import { emptyAssignmentSet } from "../agent/assignment-set.ts";
 import { planHostPorts, planNetworkState } from "./network-state.ts";

@@ -2,13 +2,13 @@ import type { Clock } from "../../base/clock.ts";
 import { sleep } from "../../base/clock.ts";
 import { errorMessage, isClusterError } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
-import { nodeFaultMessage } from "../../base/node-fault-message.ts";
 import type { ContainerStatus } from "../../gen/skep/ContainerStatus.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskState } from "../../gen/skep/TaskState.ts";
 import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
 import { isTerminal, taskStateOrder } from "../../model/task-state.ts";
 import { toTimestamp } from "../../model/time.ts";
+import { nodeFaultMessage } from "../../syntax/node-fault-message.ts";
 import { nextTaskStep, type TaskStep } from "./next-task-step.ts";
 import { settleDoubt } from "./resume-task.ts";
 

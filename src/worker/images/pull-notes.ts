@@ -1,7 +1,7 @@
 import type { Clock, Timer } from "../../base/clock.ts";
-import { isPullNote, pullNote, type Transfer } from "../../base/pull-note.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
+import { isPullNote, pullNote, type Transfer } from "../../syntax/pull-note.ts";
 
 /** Each note is a write to Raft. A node sends one in this time on average, and fewer the longer a transfer takes. */
 const noteMs = 2_000;

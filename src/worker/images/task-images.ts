@@ -1,7 +1,6 @@
 import type { Clock } from "../../base/clock.ts";
 import { ClusterError, errorMessage, isClusterError, isShortage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
-import type { Transfer } from "../../base/pull-note.ts";
 import type { ImageCatalogClient } from "../../gen/skep/ImageCatalog.ts";
 import type { LocateImageRequestInput } from "../../gen/skep/LocateImageRequest.ts";
 import type { LocateImageResponse } from "../../gen/skep/LocateImageResponse.ts";
@@ -18,6 +17,7 @@ import { SharedWork } from "../../image/shared-work.ts";
 import { imageKey } from "../../model/images/image-key.ts";
 import type { UnaryApi } from "../../rpc/api.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
+import type { Transfer } from "../../syntax/pull-note.ts";
 import { fetchFromPeers } from "./peer-fetch.ts";
 
 export interface TaskImagesDeps {

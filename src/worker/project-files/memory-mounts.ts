@@ -4,7 +4,7 @@ import { basename, dirname, join } from "node:path";
 import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
 import { mount, mountFlags } from "../../base/kernel/linux.ts";
 import { readMountTable } from "../../base/kernel/mount-table.ts";
-import type { Owner } from "../../base/project-files/archive.ts";
+import type { Owner } from "../../syntax/project-files/archive.ts";
 import { createEntry, inRoot } from "./entry-files.ts";
 import type { Files } from "./lay-files.ts";
 

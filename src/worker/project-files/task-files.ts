@@ -1,15 +1,6 @@
 import { join, posix } from "node:path";
 import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
-import type { Owner } from "../../base/project-files/archive.ts";
-import {
-  accessLabel,
-  accessOf,
-  type FilesTarget,
-  fileLabel,
-  filesTargetOf,
-  folderLabel,
-} from "../../base/project-files/marks.ts";
 import type { SecretReference } from "../../gen/skep/SecretReference.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { usedPrivilegeKeys } from "../../model/privileges/task-privileges.ts";
@@ -19,6 +10,15 @@ import { resolveUser } from "../../runtime/container/make-container.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import type { MountSpec } from "../../runtime/container-spec.ts";
 import { hostOwner } from "../../runtime/userns/id-map.ts";
+import type { Owner } from "../../syntax/project-files/archive.ts";
+import {
+  accessLabel,
+  accessOf,
+  type FilesTarget,
+  fileLabel,
+  filesTargetOf,
+  folderLabel,
+} from "../../syntax/project-files/marks.ts";
 import type { AssignmentSet } from "../agent/assignment-set.ts";
 import { notAvailable } from "../executor/plan-files.ts";
 import { withImage } from "../volumes/fill-volume.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { cleanPem, decodeLeniently } from "../../../src/base/decode-text.ts";
 import { ignorePatterns } from "../../../src/base/dockerignore.ts";
-import { variableValue } from "../../../src/base/secret-value.ts";
 import { splitPem } from "../../../src/ca/x509/pem.ts";
+import { variableValue } from "../../../src/syntax/secret-value.ts";
 import { OutsideCa } from "../../support/site-certificates.ts";
 
 const wide = (text: string) => Buffer.from(`\ufeff${text.replaceAll("\n", "\r\n")}`, "utf16le");

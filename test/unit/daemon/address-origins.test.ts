@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import type { NetworkInterfaceInfo } from "node:os";
+import { addressProblems } from "../../../src/daemon/cluster/address-problems.ts";
 import type { MemberState } from "../../../src/daemon/cluster/member-file.ts";
 import {
   detectAgain,
@@ -11,7 +12,6 @@ import {
   type Interfaces,
   type WantedAddresses,
 } from "../../../src/daemon/config/addresses.ts";
-import { addressProblems } from "../../../src/daemon/doctor/address-problems.ts";
 import { moveMember } from "../../../src/manager/membership/move-member.ts";
 
 /** "eth0=10.0.0.1 eth1=" has a link without an address. */

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { readDeviceMapping } from "../../../src/base/privileges/device-requests.ts";
 import { exportStack } from "../../../src/cli/compose/export/export-stack.ts";
 import { readStack } from "../../../src/cli/compose/read-stack.ts";
 import { serviceSpecOf } from "../../../src/cli/compose/specs/stack-service.ts";
@@ -14,6 +13,7 @@ import {
   serviceSpecJson,
 } from "../../../src/rest/translate/services/service-spec.ts";
 import type { ServiceJson, ServiceSpecJson } from "../../../src/rest/wire/service.ts";
+import { readDeviceMapping } from "../../../src/syntax/privileges/device-requests.ts";
 
 const profile = '{"defaultAction":"SCMP_ACT_ALLOW"}';
 const encoded = Buffer.from(profile).toString("base64");

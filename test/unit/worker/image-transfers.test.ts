@@ -3,7 +3,7 @@ import { setImmediate } from "node:timers/promises";
 import { must } from "../../../src/base/assert.ts";
 import { ClusterError } from "../../../src/base/errors.ts";
 import { silentLogger } from "../../../src/base/log.ts";
-import { isPullNote, pullNote, type Transfer } from "../../../src/base/pull-note.ts";
+import { isPullNote, pullNote, type Transfer } from "../../../src/syntax/pull-note.ts";
 import { EarlyFetches } from "../../../src/worker/images/early-fetches.ts";
 import { OrderedImages } from "../../../src/worker/images/ordered-images.ts";
 import { PullNotes } from "../../../src/worker/images/pull-notes.ts";

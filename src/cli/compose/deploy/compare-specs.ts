@@ -1,5 +1,5 @@
-import { withAddress } from "../../../base/port-addresses/address-text.ts";
 import type { ServiceSpecJson } from "../../../rest/wire/service.ts";
+import { withAddress } from "../../../syntax/port-addresses/address-text.ts";
 import { byText } from "../names.ts";
 import { fieldText } from "./field-text.ts";
 

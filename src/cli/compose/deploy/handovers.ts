@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
-import { autoscaleLabel } from "../../../base/autoscale/policy.ts";
-import { programOf } from "../../../base/image-program.ts";
-import { describeStorage, overlapsAny, storagePathOf } from "../../../base/storage-path.ts";
 import type { ServiceJson, ServiceSpecJson } from "../../../rest/wire/service.ts";
+import { autoscaleLabel } from "../../../syntax/autoscale/policy.ts";
+import { programOf } from "../../../syntax/image-program.ts";
+import { describeStorage, overlapsAny, storagePathOf } from "../../../syntax/storage-path.ts";
 import type { Session } from "../../session.ts";
 import type { ServiceStep, StackPlan } from "./plan-stack.ts";
 

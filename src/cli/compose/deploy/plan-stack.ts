@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
-import { autoscaleLabel, parsePolicy, withinBounds } from "../../../base/autoscale/policy.ts";
 import { defined } from "../../../base/defined.ts";
 import type { NetworkJson } from "../../../rest/wire/network.ts";
 import type { ServiceJson, ServiceSpecJson } from "../../../rest/wire/service.ts";
+import { autoscaleLabel, parsePolicy, withinBounds } from "../../../syntax/autoscale/policy.ts";
 import { scopedName, stackLabel } from "../names.ts";
 import type { Dependency } from "../schema/dependencies.ts";
 import {

@@ -1,9 +1,9 @@
-import { nodeFaultMessage } from "../../../base/node-fault-message.ts";
-import { pullNoteOf } from "../../../base/pull-note.ts";
-import { isCopyNote, isVolumeNote } from "../../../base/volume-note.ts";
 import type { NodeJson } from "../../../rest/wire/node.ts";
 import type { ServiceJson } from "../../../rest/wire/service.ts";
 import type { TaskJson } from "../../../rest/wire/task.ts";
+import { nodeFaultMessage } from "../../../syntax/node-fault-message.ts";
+import { pullNoteOf } from "../../../syntax/pull-note.ts";
+import { isCopyNote, isVolumeNote } from "../../../syntax/volume-note.ts";
 import { Progress as ShownProgress } from "../../output/progress.ts";
 import { pause } from "../../pause.ts";
 import { convergenceOf, hasSlots, ofCurrentRun } from "../../service/convergence.ts";

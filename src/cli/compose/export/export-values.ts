@@ -1,4 +1,4 @@
-import { privilegeLabels } from "../../../base/privileges/privilege-labels.ts";
+import { privilegeLabels } from "../../../syntax/privileges/privilege-labels.ts";
 import { imageLabel, stackLabel } from "../names.ts";
 
 /** The fields that are neither undefined nor empty; undefined if there are none. */

@@ -1,5 +1,5 @@
-import { readDeviceMapping } from "../../../base/privileges/device-requests.ts";
-import { routeNameIn } from "../../../base/routes/route-text.ts";
+import { readDeviceMapping } from "../../../syntax/privileges/device-requests.ts";
+import { routeNameIn } from "../../../syntax/routes/route-text.ts";
 import {
   child,
   type Entry,

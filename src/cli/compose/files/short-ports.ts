@@ -1,4 +1,4 @@
-import { splitAddress } from "../../../base/port-addresses/address-text.ts";
+import { splitAddress } from "../../../syntax/port-addresses/address-text.ts";
 
 /** A port in long syntax. */
 export interface LongPort {

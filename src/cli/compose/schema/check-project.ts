@@ -1,6 +1,6 @@
-import { parsePolicy } from "../../../base/autoscale/policy.ts";
-import { conflictWithin, PortUses, portName } from "../../../base/port-addresses/port-uses.ts";
-import { isVariableName, variableNameRule } from "../../../base/secret-variable.ts";
+import { parsePolicy } from "../../../syntax/autoscale/policy.ts";
+import { conflictWithin, PortUses, portName } from "../../../syntax/port-addresses/port-uses.ts";
+import { isVariableName, variableNameRule } from "../../../syntax/secret-variable.ts";
 import { child } from "../files/tree.ts";
 import type { Problems, SourceLocation } from "../problems.ts";
 import { checkBuild } from "./check-build.ts";

@@ -1,6 +1,6 @@
-import { parsePolicy } from "../../../base/autoscale/policy.ts";
-import { policyKeys } from "../../../base/autoscale/policy-fields.ts";
 import { errorMessage } from "../../../base/errors.ts";
+import { parsePolicy } from "../../../syntax/autoscale/policy.ts";
+import { policyKeys } from "../../../syntax/autoscale/policy-fields.ts";
 import { anyText, type Decode, decoder, list, record } from "./decode.ts";
 
 const values: Decode<string[]> = decoder("a value or a list of values", (tree, path, problems) => {

@@ -1,5 +1,5 @@
-import { canaryShareShape, readCanaryShare } from "../../../base/canary-share.ts";
 import { deployKeys, reservationKeys } from "../../../fields/compose-service-keys.ts";
+import { canaryShareShape, readCanaryShare } from "../../../syntax/canary-share.ts";
 import { decodersOf } from "../../fields/field-keys.ts";
 import {
   healthFields,

@@ -1,5 +1,5 @@
 import { errorMessage } from "../../../base/errors.ts";
-import { parseRoute } from "../../../base/routes/route-text.ts";
+import { parseRoute } from "../../../syntax/routes/route-text.ts";
 import { textOf } from "../files/tree.ts";
 import { type Decode, decoder, list, text } from "./decode.ts";
 import { lenient } from "./lenient.ts";

@@ -1,5 +1,3 @@
-import { portAddressShape, readPortAddress } from "../../../base/port-addresses/port-address.ts";
-import { tmpfsOptionExamples } from "../../../base/tmpfs-options.ts";
 import {
   attachmentKeys,
   bindKeys,
@@ -10,6 +8,8 @@ import {
   portKeys,
   serviceKeys,
 } from "../../../fields/compose-service-keys.ts";
+import { portAddressShape, readPortAddress } from "../../../syntax/port-addresses/port-address.ts";
+import { tmpfsOptionExamples } from "../../../syntax/tmpfs-options.ts";
 import { decodersOf } from "../../fields/field-keys.ts";
 import { containerFields } from "../../fields/service-fields.ts";
 import { recursiveWords } from "../../input/bind-recursive.ts";

@@ -2,8 +2,8 @@ import { errorMessage } from "../../../base/errors.ts";
 import {
   readAddressLabel,
   withLabelledAddresses,
-} from "../../../base/port-addresses/address-label.ts";
-import { type PortUse, PortUses, portName } from "../../../base/port-addresses/port-uses.ts";
+} from "../../../syntax/port-addresses/address-label.ts";
+import { type PortUse, PortUses, portName } from "../../../syntax/port-addresses/port-uses.ts";
 import type { Problems } from "../problems.ts";
 import type { ServiceFields } from "./decode-service.ts";
 import { locationOf, type Project, type ProjectService } from "./project.ts";

@@ -1,5 +1,5 @@
 import { readBytes } from "../../../base/size.ts";
-import { isTmpfsOption } from "../../../base/tmpfs-options.ts";
+import { isTmpfsOption } from "../../../syntax/tmpfs-options.ts";
 
 /** An item of a service's `tmpfs`. */
 export interface TmpfsItem {

@@ -1,11 +1,11 @@
 import { defined } from "../../../base/defined.ts";
 import { capabilityName } from "../../../base/kernel/capability-names.ts";
-import { variableTarget } from "../../../base/secret-variable.ts";
 import type {
   ContainerSpecJson,
   FileTargetJson,
   HealthcheckJson,
 } from "../../../rest/wire/service.ts";
+import { variableTarget } from "../../../syntax/secret-variable.ts";
 import { jsonOfKeys } from "../../fields/field-keys.ts";
 import { containerFields, healthFields } from "../../fields/service-fields.ts";
 import { settingsOfKeys } from "../../privileges/decode-privileges.ts";

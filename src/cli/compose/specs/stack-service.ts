@@ -1,4 +1,3 @@
-import { hasNoNetwork } from "../../../base/compose-labels.ts";
 import { defined } from "../../../base/defined.ts";
 import type {
   NetworkAttachmentConfigJson,
@@ -9,6 +8,7 @@ import type {
   TaskSpecJson,
   UpdateConfigJson,
 } from "../../../rest/wire/service.ts";
+import { hasNoNetwork } from "../../../syntax/compose-labels.ts";
 import { jsonOfKeys } from "../../fields/field-keys.ts";
 import {
   limitFields,

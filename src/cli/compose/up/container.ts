@@ -1,6 +1,6 @@
-import { composeServiceLabel, type Hook } from "../../../base/compose-labels.ts";
 import { defined } from "../../../base/defined.ts";
 import type { ServiceSpecJson } from "../../../rest/wire/service.ts";
+import { composeServiceLabel, type Hook } from "../../../syntax/compose-labels.ts";
 import type { Variables } from "../files/substitute.ts";
 import type { Draft, UpContext } from "./draft.ts";
 

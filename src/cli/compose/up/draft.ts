@@ -1,5 +1,9 @@
-import { composeServiceLabel, type OptionKey, optionLabels } from "../../../base/compose-labels.ts";
 import type { ServiceSpecJson } from "../../../rest/wire/service.ts";
+import {
+  composeServiceLabel,
+  type OptionKey,
+  optionLabels,
+} from "../../../syntax/compose-labels.ts";
 import { fittedKey, scopedName } from "../names.ts";
 import type { Problems } from "../problems.ts";
 import type { ServiceFields } from "../schema/decode-service.ts";

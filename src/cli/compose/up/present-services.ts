@@ -1,5 +1,5 @@
-import { composeServiceLabel } from "../../../base/compose-labels.ts";
 import type { ServiceJson, ServiceSpecJson } from "../../../rest/wire/service.ts";
+import { composeServiceLabel } from "../../../syntax/compose-labels.ts";
 import type { ServiceStep, StackPlan } from "../deploy/plan-stack.ts";
 import { fittedKey, scopedName } from "../names.ts";
 import type { StackModel } from "../stack-model.ts";

@@ -1,4 +1,4 @@
-import { filesTargetOf } from "../../../base/project-files/marks.ts";
+import { filesTargetOf } from "../../../syntax/project-files/marks.ts";
 import { fittedKey, objectName, scopedName } from "../names.ts";
 import type { StackFile, StackModel, StackService } from "../stack-model.ts";
 

@@ -1,6 +1,4 @@
-import { autoscaleLabel } from "../../../base/autoscale/policy.ts";
 import { capabilityName } from "../../../base/kernel/capability-names.ts";
-import { privilegeLabels } from "../../../base/privileges/privilege-labels.ts";
 import type { Table } from "../../../fields/field.ts";
 import { serviceFields } from "../../../fields/service-fields.ts";
 import { setFields } from "../../../fields/set-fields.ts";
@@ -14,6 +12,8 @@ import { hostNetwork } from "../../../model/networks/host-network.ts";
 import { adminPrivilegeKeys } from "../../../model/privileges/task-privileges.ts";
 import { confinedOptionLabels } from "../../../model/task-options.ts";
 import { stackLabel } from "../../../model/validate/annotations.ts";
+import { autoscaleLabel } from "../../../syntax/autoscale/policy.ts";
+import { privilegeLabels } from "../../../syntax/privileges/privilege-labels.ts";
 import { serviceSpecJson } from "../../translate/services/service-spec.ts";
 import type { Need } from "../refusal.ts";
 import { stackOf } from "./deployer.ts";

@@ -1,9 +1,9 @@
+import type { HostOptions } from "../../../model/containers/host-options.ts";
 import {
   type GpuRequest,
   isCdiName,
   readGpuRequest,
-} from "../../../base/privileges/device-requests.ts";
-import type { HostOptions } from "../../../model/containers/host-options.ts";
+} from "../../../syntax/privileges/device-requests.ts";
 import { badRequest } from "../../http/http-error.ts";
 import type { JsonObject } from "../fields/json-object.ts";
 

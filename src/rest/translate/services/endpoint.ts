@@ -1,6 +1,6 @@
-import { portAddressShape, readPortAddress } from "../../../base/port-addresses/port-address.ts";
 import type { EndpointSpec } from "../../../gen/skep/EndpointSpec.ts";
 import type { PortConfig } from "../../../gen/skep/PortConfig.ts";
+import { portAddressShape, readPortAddress } from "../../../syntax/port-addresses/port-address.ts";
 import type { EndpointSpecJson, PortJson } from "../../wire/service.ts";
 import {
   endpointModeNames,

@@ -1,3 +1,6 @@
+import type { PortConfig } from "../../../gen/skep/PortConfig.ts";
+import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
+import { isBound, portUseOf } from "../../../model/networks/service-ports.ts";
 import {
   addressLabel,
   isLabelled,
@@ -5,11 +8,8 @@ import {
   readAddressLabel,
   spreadPorts,
   withLabelledAddresses,
-} from "../../../base/port-addresses/address-label.ts";
-import { portName } from "../../../base/port-addresses/port-uses.ts";
-import type { PortConfig } from "../../../gen/skep/PortConfig.ts";
-import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
-import { isBound, portUseOf } from "../../../model/networks/service-ports.ts";
+} from "../../../syntax/port-addresses/address-label.ts";
+import { portName } from "../../../syntax/port-addresses/port-uses.ts";
 import { JsonObject } from "../fields/json-object.ts";
 
 const shape: PortShape<PortConfig> = {

@@ -1,7 +1,7 @@
-import { privilegeLabels } from "../../../base/privileges/privilege-labels.ts";
 import type { Privileges } from "../../../gen/skep/Privileges.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import { usedPrivilegeKeys } from "../../../model/privileges/task-privileges.ts";
+import { privilegeLabels } from "../../../syntax/privileges/privilege-labels.ts";
 import type { RestRequest } from "../../http/request.ts";
 import type { PrivilegesJson } from "../../wire/privileges.ts";
 import type { JsonObject } from "../fields/json-object.ts";

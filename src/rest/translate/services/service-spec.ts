@@ -1,6 +1,6 @@
-import { routesLabel } from "../../../base/routes/route-text.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { UpdateConfig } from "../../../gen/skep/UpdateConfig.ts";
+import { routesLabel } from "../../../syntax/routes/route-text.ts";
 import { badRequest } from "../../http/http-error.ts";
 import type { ServiceModeJson, ServiceSpecJson, UpdateConfigJson } from "../../wire/service.ts";
 import { annotationsJson, readAnnotations } from "../fields/common.ts";

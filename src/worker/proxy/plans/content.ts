@@ -1,7 +1,7 @@
 import { must } from "../../../base/assert.ts";
 import { parseCidr } from "../../../base/cidr.ts";
-import { routeName } from "../../../base/routes/route-text.ts";
 import type { CertificateAssignment } from "../../../gen/skep/CertificateAssignment.ts";
+import { routeName } from "../../../syntax/routes/route-text.ts";
 import type { Backend, Server, Sites } from "./sites.ts";
 
 /** HAProxy cannot add a backend without a reload, so it gets at least this many empty ones. */

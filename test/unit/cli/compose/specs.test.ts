@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { nodeFaultMessage } from "../../../../src/base/node-fault-message.ts";
 import { compareSpecs } from "../../../../src/cli/compose/deploy/compare-specs.ts";
 import {
   hasChanges,
@@ -21,6 +20,7 @@ import type { StackModel } from "../../../../src/cli/compose/stack-model.ts";
 import type { NetworkJson } from "../../../../src/rest/wire/network.ts";
 import type { ServiceJson, ServiceSpecJson } from "../../../../src/rest/wire/service.ts";
 import type { TaskJson, TaskStateJson } from "../../../../src/rest/wire/task.ts";
+import { nodeFaultMessage } from "../../../../src/syntax/node-fault-message.ts";
 import { read } from "./helpers.ts";
 
 const noIds = { secrets: new Map<string, string>(), configs: new Map<string, string>() };

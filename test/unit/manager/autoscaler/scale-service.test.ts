@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { parsePolicy } from "../../../../src/base/autoscale/policy.ts";
 import type { ResourceRequirementsInput } from "../../../../src/gen/skep/ResourceRequirements.ts";
 import type { ServiceInput } from "../../../../src/gen/skep/Service.ts";
 import type { Recommendation, ScaleDecision } from "../../../../src/manager/autoscaler/decide.ts";
@@ -7,6 +6,7 @@ import type { QueryResult } from "../../../../src/manager/autoscaler/demand.ts";
 import { planScale } from "../../../../src/manager/autoscaler/scale-service.ts";
 import type { RequestRate, TaskSample } from "../../../../src/manager/metrics/task-samples.ts";
 import { toTimestamp } from "../../../../src/model/time.ts";
+import { parsePolicy } from "../../../../src/syntax/autoscale/policy.ts";
 import { aService, aServiceSpec, aTask, aTaskSpec } from "../../../support/builders.ts";
 import { createMemoryStore } from "../../../support/memory-proposer.ts";
 

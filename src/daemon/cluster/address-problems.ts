@@ -1,0 +1,67 @@
+import { networkInterfaces } from "node:os";
+import type { HostProblem } from "../../network/firewall/describe-refusal.ts";
+import { lostAddresses } from "../config/address-origins.ts";
+import type { Interfaces } from "../config/addresses.ts";
+import type { MemberState } from "./member-file.ts";
+import type { NodeRunner } from "./node-runner.ts";
+
+/** What a node knows of its addresses, and of how the swarm has followed them. */
+export interface AddressFacts {
+  readonly state: MemberState;
+  readonly interfaces: Interfaces;
+  /** The members of Raft; none on a worker. */
+  readonly managers: readonly { readonly nodeId: string; readonly address: string }[];
+  /** The hostnames of the workers that are not ready. */
+  readonly absentWorkers: readonly string[];
+}
+
+const listedMax = 5;
+
+export function addressProblemsOf(member: NodeRunner | undefined): HostProblem[] {
+  if (member === undefined) return [];
+  const manager = member.manager();
+  const absentWorkers = [...(manager?.store.view().all("node") ?? [])]
+    .filter(({ role, status }) => role === "WORKER" && status?.state !== "READY_NODE")
+    .map(({ id, description }) => description?.hostname || id);
+  const [interfaces, managers] = [networkInterfaces(), manager?.peers() ?? []];
+  return addressProblems({ state: member.state, interfaces, managers, absentWorkers });
+}
+
+/** Pure: what a change of the host's address has broken, and the daemon cannot mend by itself. */
+export function addressProblems({
+  state,
+  interfaces,
+  managers,
+  absentWorkers,
+}: AddressFacts): HostProblem[] {
+  const { nodeId, advertiseAddress, movedFrom } = state;
+  const force = "skep swarm init --force-new-cluster --advertise-addr";
+  const rejoin = `${managers.length > 0 ? `run "skep node demote ${nodeId}" on another manager, ` : ""}run "skep swarm leave --force" here, and join again`;
+  // Without this manager, fewer than three have no quorum.
+  const replace = (address: string) =>
+    managers.length === 0 || managers.length > 2
+      ? rejoin
+      : `run "${force} ${address}" here, and let other managers join again`;
+  const problems = lostAddresses(state, interfaces).map((ip) => ({
+    problem: `this host no longer has the node's address ${ip}`,
+    effect:
+      "Other nodes cannot reach this one, so its overlay networks and published ports do not work.",
+    remedy: `give the host this address again, or ${replace("ADDRESS")}`,
+  }));
+  const inRaft = managers.find((manager) => manager.nodeId === nodeId)?.address;
+  if (movedFrom === undefined || inRaft === undefined) return problems;
+  if (inRaft !== advertiseAddress) {
+    problems.push({
+      problem: `this manager has moved to ${advertiseAddress}, but the other managers still look for it at ${inRaft}`,
+      effect: "It has no part in the quorum until a leader of this version takes the new address.",
+      remedy: `if that lasts, give the host its former address, or ${replace(advertiseAddress)}`,
+    });
+  } else if (managers.length === 1 && absentWorkers.length > 0) {
+    problems.push({
+      problem: `the only manager has moved from ${movedFrom} to ${advertiseAddress}, and workers have not found it, such as ${absentWorkers.slice(0, listedMax).join(", ")}`,
+      effect: "They count as down, and get no tasks.",
+      remedy: `run the command of "skep swarm join-token worker" on each of them, without leaving first`,
+    });
+  }
+  return problems;
+}

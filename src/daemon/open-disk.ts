@@ -1,0 +1,49 @@
+import { statfs } from "node:fs/promises";
+import type { Clock } from "../base/clock.ts";
+import type { Logger } from "../base/log.ts";
+import { Collector, type CollectorDeps } from "../disk/collector.ts";
+import { carryOutDiskOrder } from "../disk/disk-report.ts";
+import type { LocalNode } from "../rest/backend.ts";
+import type { LocalEvents } from "./api/local-events.ts";
+import type { ClusterMembership } from "./cluster/cluster-membership.ts";
+import type { DaemonConfig } from "./config/config.ts";
+import { StateDir } from "./config/state-dir.ts";
+import type { HostParts } from "./host-parts.ts";
+
+export interface DiskDeps {
+  readonly config: DaemonConfig;
+  readonly host: HostParts;
+  readonly swarm: ClusterMembership;
+  readonly events: LocalEvents;
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+/** Connects the collector, which the caller starts, and the orders of `skep system df` and `prune` with the node. */
+export function openDisk(
+  node: Pick<LocalNode, "containers" | "volumes" | "builder">,
+  { config, host, swarm, events, clock, log }: DiskDeps,
+): { collector: Collector; carryOutDiskOrder: LocalNode["carryOutDiskOrder"] } {
+  const { images, runtime } = host;
+  const state = new StateDir(config.dataRoot);
+  const deps: CollectorDeps = {
+    images,
+    builder: node.builder,
+    containers: () => node.containers.list(),
+    layersOf: (id) => runtime.find(id) && runtime.spec(id).layerPaths,
+    isMember: () => swarm.state().state !== "inactive",
+    sharing() {
+      const worker = swarm.member()?.worker();
+      return worker?.hasSession ? worker.sharing : undefined;
+    },
+    readDisk: (of) => statfs(of === "images" ? state.images : state.root),
+    events,
+    clock,
+    log: log.child({ module: "collector" }),
+  };
+  const collector = new Collector(config.collector, deps);
+  return {
+    collector,
+    carryOutDiskOrder: (order) => carryOutDiskOrder(order, { ...deps, collector, state, node }),
+  };
+}

@@ -1,0 +1,165 @@
+import { KeyedMutex } from "../base/async/keyed-mutex.ts";
+import type { Clock, Timer } from "../base/clock.ts";
+import { errorMessage, isClusterError } from "../base/errors.ts";
+import type { Logger } from "../base/log.ts";
+import type { StoredImage } from "../image/image-index.ts";
+import { isSpare } from "../image/spare-images.ts";
+import type { Builder } from "../model/images/build-request.ts";
+import {
+  type CollectorOptions,
+  cacheMarkFactor,
+  type Disk,
+  isLow,
+  keepsSpaceFree,
+} from "./free-marks.ts";
+import { type UnneededImagesDeps, unneededImages } from "./unneeded-images.ts";
+
+const checkEveryMs = 2_000;
+/** The pause after an attempt that has left the disk too full, because each asks the leader. */
+const retryMs = 10_000;
+/** Ages are looked at this often in one `ageMs`, and at least once an hour. */
+const sweepsPerAge = 24;
+const sweepMsMax = 3_600_000;
+const firstSweepMsMax = 60_000;
+
+export interface CollectorDeps extends UnneededImagesDeps {
+  readonly builder: Pick<Builder, "cacheUsage" | "prune">;
+  /** The file systems of the images and of the build cache. */
+  readonly readDisk: (of: "images" | "cache") => Promise<Disk>;
+  readonly events: { emit(type: "image", action: string, id: string, of?: { name: string }): void };
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+/** Removes spare images and the build cache when they are old, and when the disk fills. */
+export class Collector {
+  readonly #options: CollectorOptions;
+  readonly #deps: CollectorDeps;
+  readonly #mutex = new KeyedMutex();
+  readonly #sweepMs: number;
+  #timer: Timer | undefined;
+  #isStopped = false;
+  #sweepAtMs: number;
+  #retryAtMs = 0;
+
+  constructor(options: CollectorOptions, deps: CollectorDeps) {
+    this.#options = options;
+    this.#deps = deps;
+    this.#sweepMs = Math.min(options.ageMs / sweepsPerAge, sweepMsMax);
+    this.#sweepAtMs = deps.clock.monotonic() + Math.min(this.#sweepMs, firstSweepMsMax);
+  }
+
+  start(): void {
+    if (this.#isStopped) return;
+    this.#timer = this.#deps.clock.setTimer(
+      checkEveryMs,
+      () => void this.check().then(() => this.start()),
+    );
+  }
+
+  /** A removal that is under way goes on. If the process ends first, the next one completes it. */
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+  }
+
+  /** Removes what is due. Never rejects. */
+  async check(): Promise<void> {
+    await this.#mutex.run("removal", async () => {
+      await this.#logged(() => this.#makeRoom());
+      const nowMs = this.#deps.clock.monotonic();
+      if (this.#options.ageMs === 0 || nowMs < this.#sweepAtMs) return;
+      this.#sweepAtMs = nowMs + this.#sweepMs;
+      await this.#logged(() => this.#removeOldCache());
+      await this.#logged(() => this.#removeOldImages());
+    });
+  }
+
+  /** Removes the unneeded images that `isChosen` selects, whatever their age. Throws the error of `unneededImages`. */
+  async prune(isChosen: (image: StoredImage) => boolean): Promise<StoredImage[]> {
+    return await this.#mutex.run("removal", async () => {
+      const ids = await unneededImages(
+        this.#deps.images.storedImages().filter(isChosen),
+        this.#deps,
+      );
+      return await this.#remove((image) => ids.has(image.id) && isChosen(image), "prune");
+    });
+  }
+
+  async #makeRoom(): Promise<void> {
+    const { images, builder, readDisk, clock, log } = this.#deps;
+    // A failed transfer has given its space back, so the disk may not look full. Nobody knows how much it needs.
+    const needsAll = images.upkeep.takeFullDisk() && keepsSpaceFree(this.#options);
+    const isShort = async (of: "images" | "cache", factor: number) =>
+      needsAll || isLow(await readDisk(of), this.#options, factor);
+    if (!needsAll && clock.monotonic() < this.#retryAtMs) return;
+    if (await isShort("images", 1)) {
+      await this.#logged(async () => {
+        for (const id of await this.#oldestFirst()) {
+          if (!needsAll && images.upkeep.isSpacePending) return;
+          if (!(await isShort("images", 1))) return;
+          // An earlier removal may have taken long.
+          const ids = await unneededImages(
+            images.storedImages().filter((one) => one.id === id),
+            this.#deps,
+          );
+          await this.#remove((image) => ids.has(image.id) && isSpare(image), "disk");
+        }
+        this.#retryAtMs = clock.monotonic() + retryMs;
+      });
+    }
+    if (!needsAll && images.upkeep.isSpacePending) return;
+    const bytes = (await isShort("cache", cacheMarkFactor)) ? await builder.prune() : 0;
+    if (bytes > 0) log.info({ bytes, reason: "disk" }, "removed the build cache");
+  }
+
+  // An image that has never been looked at was needed a moment ago.
+  async #oldestFirst(): Promise<string[]> {
+    const spare = this.#deps.images.storedImages().filter(isSpare);
+    const ids = await unneededImages(spare, this.#deps);
+    const usedAtMs = (image: StoredImage) => image.usedAtMs ?? Number.MAX_SAFE_INTEGER;
+    return spare
+      .filter(({ id }) => ids.has(id))
+      .sort((a, b) => usedAtMs(a) - usedAtMs(b))
+      .map(({ id }) => id);
+  }
+
+  async #removeOldImages(): Promise<void> {
+    const { images, clock } = this.#deps;
+    const ids = await unneededImages(images.storedImages().filter(isSpare), this.#deps);
+    await images.upkeep.recordUse(ids);
+    const beforeMs = clock.now() - this.#options.ageMs;
+    const isOld = (image: StoredImage) => (image.usedAtMs ?? Infinity) <= beforeMs;
+    await this.#remove((image) => ids.has(image.id) && isSpare(image) && isOld(image), "age");
+  }
+
+  async #removeOldCache(): Promise<void> {
+    const { builder, clock, log } = this.#deps;
+    const { bytes, lastUsedMs, isInUse } = await builder.cacheUsage();
+    if (bytes === 0 || isInUse || clock.now() - lastUsedMs < this.#options.ageMs) return;
+    log.info({ bytes: await builder.prune(), reason: "age" }, "removed the build cache");
+  }
+
+  async #remove(
+    isUnwanted: (image: StoredImage) => boolean,
+    reason: string,
+  ): Promise<StoredImage[]> {
+    const { images, events, log } = this.#deps;
+    const removed = await images.upkeep.remove((image) => !this.#isStopped && isUnwanted(image));
+    for (const { id, tags, digests } of removed) {
+      for (const name of [...tags, ...digests]) events.emit("image", "untag", id, { name });
+      events.emit("image", "delete", id);
+      log.info({ imageId: id, names: [...tags, ...digests], reason }, "removed an unneeded image");
+    }
+    return removed;
+  }
+
+  async #logged(work: () => Promise<void>): Promise<void> {
+    const { clock, log } = this.#deps;
+    await work().catch((error: unknown) => {
+      this.#retryAtMs = clock.monotonic() + retryMs;
+      const level = isClusterError(error, "UNAVAILABLE") ? "debug" : "warn";
+      log[level]({ err: errorMessage(error) }, "could not free disk space");
+    });
+  }
+}

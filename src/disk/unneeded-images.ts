@@ -1,0 +1,79 @@
+import { ClusterError, errorMessage, isClusterError } from "../base/errors.ts";
+import type { StoredImage } from "../image/image-index.ts";
+import type { ImageStore } from "../image/image-store.ts";
+import { imageKey } from "../model/images/image-key.ts";
+import type { ContainerData } from "../rest/backend/containers.ts";
+import type { ImageSharing } from "../worker/images/image-sharing.ts";
+
+const imagesPerCall = 500;
+
+export interface UnneededImagesDeps {
+  readonly images: ImageStore;
+  readonly containers: () => Promise<
+    readonly Pick<ContainerData, "id" | "image" | "imageId" | "isTask">[]
+  >;
+  /** The folders of a container's layers, topmost first; undefined if it has been removed. */
+  readonly layersOf: (containerId: string) => readonly string[] | undefined;
+  /** Whether the node is in a swarm, even if it is locked or cut off. */
+  readonly isMember: () => boolean;
+  /** Undefined while the node has no leader. */
+  readonly sharing: () => Pick<ImageSharing, "catalog" | "heldImages"> | undefined;
+}
+
+/** The ids of the images from which the containers of this node were made, whether they run or not. */
+export async function imagesOfContainers(deps: UnneededImagesDeps): Promise<Set<string>> {
+  const containers = await deps.containers();
+  // A task only names its image, and a tag may have moved since. Then any image with its layers may be the one.
+  const unsure = new Set(
+    containers
+      .filter(
+        ({ isTask, image, imageId }) => isTask && (imageId === "" || imageKey(image).digest === ""),
+      )
+      .map(({ id }) => deps.layersOf(id)?.join()),
+  );
+  const alike = deps.images
+    .storedImages()
+    .filter((image) => unsure.has(deps.images.foldersOf(image).join()));
+  return new Set([...containers.map(({ imageId }) => imageId), ...alike.map(({ id }) => id)]);
+}
+
+/**
+ * The ids of the `candidates` that no container of this node, no service and no rollback needs. Throws UNAVAILABLE if
+ * the node is in a swarm whose leader does not say.
+ */
+export async function unneededImages(
+  candidates: readonly StoredImage[],
+  deps: UnneededImagesDeps,
+): Promise<Set<string>> {
+  const ids = new Set(candidates.map(({ id }) => id));
+  if (ids.size === 0) return ids;
+  if (deps.isMember()) for (const id of await neededInSwarm(ids, deps)) ids.delete(id);
+  for (const id of await imagesOfContainers(deps)) ids.delete(id);
+  return ids;
+}
+
+async function neededInSwarm(
+  ids: ReadonlySet<string>,
+  deps: UnneededImagesDeps,
+): Promise<string[]> {
+  const sharing = deps.sharing();
+  try {
+    if (sharing === undefined) throw new Error("the node has no leader");
+    const held = sharing.heldImages().filter(({ id }) => ids.has(id));
+    const needed: string[] = [];
+    for (let at = 0; at < held.length; at += imagesPerCall) {
+      const images = held.slice(at, at + imagesPerCall);
+      needed.push(...(await sharing.catalog.findNeededImages({ images })).ids);
+    }
+    return needed;
+  } catch (cause) {
+    const reason = isClusterError(cause, "UNIMPLEMENTED")
+      ? "the leader runs an older version"
+      : errorMessage(cause);
+    throw new ClusterError(
+      "UNAVAILABLE",
+      `all images stay, because it is unknown which ones services need: ${reason}`,
+      { cause },
+    );
+  }
+}

@@ -1,0 +1,257 @@
+import type { Shortage } from "../gen/skep/Shortage.ts";
+import { workerImagePort } from "../model/defaults.ts";
+import type { HostProblemData, HostReportData } from "../rest/backend/host-report.ts";
+
+type Problem = Omit<HostProblemData, "check">;
+
+/** A program that the daemon runs. `version` is undefined when it is not installed. */
+export interface ProgramFact {
+  readonly name: string;
+  readonly version: string | undefined;
+}
+
+/** A kernel feature that did not work in a trial. */
+export interface KernelFault {
+  readonly feature: string;
+  readonly error: string;
+}
+
+/** The facts about a host that `diagnose` needs. */
+export interface HostState {
+  readonly kernelFaults: readonly KernelFault[];
+  readonly programs: readonly ProgramFact[];
+  /** net.ipv4.ip_forward */
+  readonly isForwarding: boolean;
+  /** Traffic that Skep needs but the host's firewall blocks. */
+  readonly refusals: readonly Problem[];
+  /** What keeps this node from using the encrypted networks that it was given. */
+  readonly tunnelProblem?: Problem | undefined;
+  /** What keeps this node from serving the routes that it was given. */
+  readonly proxyProblems?: readonly Problem[] | undefined;
+  /** What a change of the host's address has broken. */
+  readonly addressProblems?: readonly Problem[];
+  /** Default ports of a cluster that other programs use, such as "2377/tcp". */
+  readonly heldPorts: readonly string[];
+  /** The port on which this worker serves images; 0 or absent on other nodes. */
+  readonly imagePort?: number;
+  readonly shortages: readonly Shortage[];
+  readonly nowMs: number;
+  /** The validity period of the node's certificate; undefined while it is in no swarm. */
+  readonly certificate: { readonly fromMs: number; readonly toMs: number } | undefined;
+  /** The cgroup controllers that containers cannot have. */
+  readonly lackingControllers: readonly string[];
+  /** Why the default AppArmor profile is not loaded on a host that has AppArmor. */
+  readonly apparmorFault?: string | undefined;
+  /** A sentence for each CDI file that cannot be used. */
+  readonly cdiFaults?: readonly string[];
+  /** Routes to other managers whose path MTU is smaller than the MTU of this node's link. */
+  readonly narrowPaths: readonly NarrowPath[];
+  /** Says of each option that should protect this host why it is not in force. */
+  readonly unappliedOptions?: readonly string[];
+}
+
+export interface NarrowPath {
+  readonly to: string;
+  readonly link: string;
+  readonly linkMtu: number;
+  readonly pathMtu: number;
+}
+
+/** The programs that the daemon needs, with their Debian packages and minimum versions. */
+export const neededPrograms: readonly {
+  readonly name: string;
+  readonly package: string;
+  readonly versionMin?: string;
+  readonly effect: string;
+}[] = [
+  {
+    name: "runc",
+    package: "runc",
+    versionMin: "1.1",
+    effect: "No container starts.",
+  },
+  {
+    name: "conmon",
+    package: "conmon",
+    versionMin: "2.1",
+    effect: "No container starts.",
+  },
+  { name: "nft", package: "nftables", effect: "No network can be made and no port published." },
+  { name: "ip", package: "iproute2", effect: "No network can be made." },
+  { name: "bridge", package: "iproute2", effect: "No overlay network can be made." },
+  {
+    name: "conntrack",
+    package: "conntrack",
+    effect:
+      "Clients of a stopped container wait for a timeout instead of connecting to another one.",
+  },
+  { name: "ps", package: "procps", effect: "Processes of containers cannot be listed." },
+  {
+    name: "rsync",
+    package: "rsync",
+    effect: "Volumes cannot be moved to or from this node, or backed up.",
+  },
+  { name: "restic", package: "restic", effect: "This node cannot make or restore backups." },
+];
+
+const controllersNeeded: Readonly<Record<string, string>> = {
+  memory: "Memory limits of containers have no effect.",
+  cpu: "CPU limits of containers have no effect.",
+  pids: "Containers may start any number of processes.",
+};
+const diskRemedy =
+  'find what fills the disk with "skep system df -v" and remove it, or run "skep system prune"';
+const shortageRemedies: Readonly<Record<string, string>> = {
+  disk: diskRemedy,
+  inodes: diskRemedy,
+  memory: 'find the service with "skep top", then: skep service update --limit-memory SIZE SERVICE',
+  pids: 'find the container with "docker stats", then: skep service update --limit-pids N SERVICE',
+};
+
+const checks: Readonly<Record<string, (host: HostState) => readonly Problem[]>> = {
+  // The trials themselves need room, so their failure on a full node says nothing about the kernel.
+  kernel: ({ kernelFaults, shortages }) =>
+    (shortages.some(({ isUsedUp }) => isUsedUp) ? [] : kernelFaults).map(({ feature, error }) => ({
+      problem: `the kernel does not support ${feature}: ${error}`,
+      effect: "Networks or containers that need it do not start.",
+      remedy:
+        "boot a kernel of version 5.6 or later that supports it, such as Debian's linux-image-amd64",
+    })),
+  programs: ({ programs }) => programs.flatMap(programProblem),
+  forwarding: ({ isForwarding }) =>
+    isForwarding
+      ? []
+      : [
+          {
+            problem: "this host forwards no packets (net.ipv4.ip_forward is 0)",
+            effect:
+              "Containers reach nothing outside this host, and published ports do not answer.",
+            remedy: "sysctl -w net.ipv4.ip_forward=2",
+          },
+        ],
+  firewall: ({ refusals }) => refusals,
+  encryption: ({ tunnelProblem }) => (tunnelProblem === undefined ? [] : [tunnelProblem]),
+  routes: ({ proxyProblems = [] }) => proxyProblems,
+  addresses: ({ addressProblems = [] }) => addressProblems,
+  ports: ({ heldPorts, imagePort = 0 }) => [
+    ...imagePortProblems(imagePort),
+    ...heldPorts.map((port) => ({
+      problem: `port ${port} is held by another program`,
+      effect: "This node cannot create a swarm with the default ports.",
+      remedy: port.endsWith("tcp")
+        ? "skep swarm init --listen-addr 0.0.0.0:2378"
+        : "skep swarm init --data-path-port 4790",
+    })),
+  ],
+  disk: ({ shortages }) => shortageProblems(shortages, "disk", "inodes"),
+  memory: ({ shortages }) => shortageProblems(shortages, "memory"),
+  pids: ({ shortages }) => shortageProblems(shortages, "pids"),
+  clock: ({ certificate, nowMs }) =>
+    certificate === undefined || (nowMs >= certificate.fromMs && nowMs <= certificate.toMs)
+      ? []
+      : [
+          {
+            problem: `by this host's clock (${timeText(nowMs)}) its certificate is not valid: that is valid from ${timeText(certificate.fromMs)} to ${timeText(certificate.toMs)}`,
+            effect: "Other nodes refuse to talk to this one.",
+            remedy: "timedatectl set-ntp true",
+          },
+        ],
+  cgroups: ({ lackingControllers }) =>
+    Object.entries(controllersNeeded)
+      .filter(([name]) => lackingControllers.includes(name))
+      .map(([name, effect]) => ({
+        problem: `the kernel's cgroup controller "${name}" is off`,
+        effect,
+        remedy: `add cgroup_enable=${name} to GRUB_CMDLINE_LINUX in /etc/default/grub, then: update-grub && reboot (on a Raspberry Pi, add it to /boot/firmware/cmdline.txt and reboot)`,
+      })),
+  apparmor: ({ apparmorFault }) => apparmorProblems(apparmorFault),
+  devices: ({ cdiFaults = [] }) =>
+    cdiFaults.map((problem) => ({
+      problem,
+      effect: "Containers cannot have its devices.",
+      remedy: "correct or remove the file",
+    })),
+  options: ({ unappliedOptions = [] }) =>
+    unappliedOptions.map((problem) => ({
+      problem,
+      effect: "This host may be less protected than its configuration says.",
+      remedy: "correct or remove the option, then: skepd --validate && systemctl restart skepd",
+    })),
+  mtu: ({ narrowPaths }) =>
+    narrowPaths.map(({ to, link, linkMtu, pathMtu }) => ({
+      problem: `the route to ${to} carries packets of up to ${pathMtu} bytes, but ${link} sends up to ${linkMtu}`,
+      effect: "Large packets between containers on different nodes are slow or lost.",
+      remedy: `ip link set ${link} mtu ${pathMtu}`,
+    })),
+};
+
+/** Pure: the problems of a host, with their effects and remedies. */
+export function diagnose(host: HostState): HostReportData {
+  return {
+    checks: Object.keys(checks),
+    problems: Object.entries(checks).flatMap(([check, examine]) =>
+      examine(host).map((problem) => ({ check, ...problem })),
+    ),
+  };
+}
+
+/** Pure: a problem as a warning of `docker info`. */
+export function warningText({ problem, effect, remedy }: Problem): string {
+  return `WARNING: ${problem}. ${effect} To fix it: ${remedy}`;
+}
+
+/** Pure: a shortage with its effect and remedy. */
+export function pressureProblem({ resource, isUsedUp, message }: Shortage): Problem {
+  const effect = isUsedUp
+    ? "Containers fail to start here, and tasks go to other nodes if they can."
+    : "Tasks go to other nodes if they can.";
+  return { problem: message, effect, remedy: shortageRemedies[resource] ?? "" };
+}
+
+function shortageProblems(shortages: readonly Shortage[], ...resources: string[]): Problem[] {
+  return shortages.filter(({ resource }) => resources.includes(resource)).map(pressureProblem);
+}
+
+/** Pure: the problem of a host on which the default AppArmor profile cannot be loaded. */
+export function apparmorProblems(fault: string | undefined): Problem[] {
+  if (fault === undefined) return [];
+  const problem = `the default AppArmor profile cannot be loaded: ${fault}`;
+  const remedy = "apt-get install apparmor && systemctl restart skepd";
+  return [{ problem, effect: "Containers run without it.", remedy }];
+}
+
+function programProblem({ name, version }: ProgramFact): readonly Problem[] {
+  const needed = neededPrograms.find((program) => program.name === name);
+  if (needed === undefined) return [];
+  const { versionMin = "", effect } = needed;
+  const remedy = `apt-get install ${needed.package}`;
+  if (version === undefined) {
+    return [{ problem: `the program ${name} is not installed`, effect, remedy }];
+  }
+  if (versionMin === "" || !isOlder(version, versionMin)) return [];
+  return [{ problem: `${name} ${version} is older than ${versionMin}`, effect, remedy }];
+}
+
+function imagePortProblems(port: number): readonly Problem[] {
+  if (port === 0 || port === workerImagePort) return [];
+  return [
+    {
+      problem: `port ${workerImagePort}/tcp was held by another program, so this worker serves images on ${port}/tcp`,
+      effect: "That port changes with each start, and a firewall may keep other nodes from it.",
+      remedy: "stop that program, then: systemctl restart skepd",
+    },
+  ];
+}
+
+function isOlder(version: string, min: string): boolean {
+  const [have, want] = [version, min].map((text) => text.split(".").map(Number));
+  for (const [index, part] of (want ?? []).entries()) {
+    const havePart = have?.[index] ?? 0;
+    if (havePart !== part) return havePart < part;
+  }
+  return false;
+}
+
+function timeText(ms: number): string {
+  return new Date(ms).toISOString().slice(0, 16).replace("T", " ");
+}

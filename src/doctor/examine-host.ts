@@ -1,0 +1,127 @@
+import { X509Certificate } from "node:crypto";
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import type { Clock } from "../base/clock.ts";
+import { tryCommand } from "../base/command.ts";
+import { newId } from "../base/ids.ts";
+import type { Random } from "../base/random.ts";
+import type { HostProblem } from "../network/firewall/describe-refusal.ts";
+import { readForwarding } from "../network/firewall/forwarding.ts";
+import type { HostFirewall } from "../network/firewall/host-firewall.ts";
+import { listJson } from "../network/kernel/commands.ts";
+import { bindFailure } from "../network/ports/port-check.ts";
+import type { Overlay } from "../overlay/overlay.ts";
+import type { HostReportData } from "../rest/backend/host-report.ts";
+import type { SwarmStateData } from "../rest/backend/node-info.ts";
+import type { ContainerRuntime } from "../runtime/container-runtime.ts";
+import type { PressureWatch } from "../worker/pressure/pressure-watch.ts";
+import { diagnose, type NarrowPath, neededPrograms, type ProgramFact } from "./diagnose.ts";
+import { tryKernel } from "./try-kernel.ts";
+
+export interface ExamineHostDeps {
+  readonly host: {
+    firewall: HostFirewall;
+    overlay: Overlay;
+    pressure: PressureWatch;
+    runtime: ContainerRuntime;
+  };
+  readonly dataRoot: string;
+  readonly execRoot: string;
+  readonly certificateFile: string;
+  readonly imagePort: number;
+  readonly unappliedOptions: readonly string[];
+  readonly swarm: SwarmStateData;
+  readonly proxyProblems: readonly HostProblem[] | undefined;
+  readonly addressProblems: readonly HostProblem[];
+  readonly clock: Clock;
+  readonly random: Random;
+}
+
+const timeoutMs = 5000;
+/** The ports that the first manager of a cluster uses by default. */
+const defaultPorts = [
+  ["tcp", 2377],
+  ["udp", 4789],
+] as const;
+
+/** Checks this host for everything that can keep Skep from working, and says how to fix it. */
+export async function examineHost(deps: ExamineHostDeps): Promise<HostReportData> {
+  const { host, dataRoot, execRoot, certificateFile, swarm, clock, random } = deps;
+  const name = `doctor-${newId(random)}`;
+  await host.firewall.check();
+  return diagnose({
+    kernelFaults: await tryKernel({
+      namespace: join(execRoot, name),
+      layers: join(dataRoot, name),
+    }),
+    programs: await Promise.all(neededPrograms.map(({ name }) => programFact(name))),
+    isForwarding: readForwarding() !== "off",
+    refusals: host.firewall.problems(),
+    tunnelProblem: host.overlay.tunnel.problem,
+    proxyProblems: deps.proxyProblems,
+    addressProblems: deps.addressProblems,
+    heldPorts: swarm.state === "inactive" ? await heldPorts() : [],
+    imagePort: deps.imagePort,
+    unappliedOptions: deps.unappliedOptions,
+    shortages: await host.pressure.check(),
+    nowMs: clock.now(),
+    certificate: await certificateDates(certificateFile),
+    lackingControllers: host.runtime.host.lackingControllers,
+    apparmorFault: host.runtime.apparmor.fault,
+    cdiFaults: host.runtime.cdi.faults(),
+    narrowPaths: await narrowPaths(swarm.remoteManagers.map(({ address }) => address)),
+  });
+}
+
+async function programFact(name: string): Promise<ProgramFact> {
+  const option = name === "ip" || name === "bridge" ? "-V" : "--version";
+  try {
+    const { stdout, stderr } = await tryCommand(name, [option], { timeoutMs });
+    return { name, version: /\d+(\.\d+)+/.exec(stdout + stderr)?.[0] ?? "" };
+  } catch {
+    return { name, version: undefined };
+  }
+}
+
+async function heldPorts(): Promise<string[]> {
+  const usedPorts: string[] = [];
+  for (const [protocol, port] of defaultPorts) {
+    const failure = await bindFailure(protocol, port, "0.0.0.0");
+    if (failure === "EADDRINUSE") usedPorts.push(`${port}/${protocol}`);
+  }
+  return usedPorts;
+}
+
+async function certificateDates(
+  file: string,
+): Promise<{ fromMs: number; toMs: number } | undefined> {
+  const pem = await readFile(file).catch(() => undefined);
+  if (pem === undefined) return undefined;
+  const { validFrom, validTo } = new X509Certificate(pem);
+  return { fromMs: Date.parse(validFrom), toMs: Date.parse(validTo) };
+}
+
+/** Finds routes to other managers for which the kernel has learnt a path MTU below the link's. */
+async function narrowPaths(addresses: readonly string[]): Promise<NarrowPath[]> {
+  const paths: NarrowPath[] = [];
+  for (const address of addresses) {
+    const to = address.replace(/:\d+$/, "").replace(/^\[|\]$/g, "");
+    const [route] = await askIp<RouteTo>("route", "get", to);
+    const pathMtu = route?.metrics?.[0]?.mtu;
+    if (route === undefined || pathMtu === undefined) continue;
+    const [link] = await askIp<{ mtu?: number }>("link", "show", route.dev);
+    const linkMtu = link?.mtu ?? 0;
+    if (pathMtu < linkMtu) paths.push({ to, link: route.dev, linkMtu, pathMtu });
+  }
+  return paths;
+}
+
+interface RouteTo {
+  readonly dev: string;
+  readonly metrics?: readonly { readonly mtu?: number }[];
+}
+
+// An answer that cannot be read costs this one check, not the report.
+function askIp<T>(...args: string[]): Promise<readonly T[]> {
+  return listJson<T>(undefined, "ip", args).catch(() => []);
+}

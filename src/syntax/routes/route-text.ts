@@ -1,0 +1,140 @@
+import { familyOf, formatCidr, parseCidr } from "../../base/cidr.ts";
+import { ClusterError } from "../../base/errors.ts";
+
+/** The label is the only place of a service's routes, because Docker's clients drop fields that they do not know. */
+export const routesLabel = "skep.routes";
+
+const routesMax = 1000;
+const subnetsMax = 100;
+const hostMax = 253;
+const pathMax = 255;
+/** An error shows this much of a text. */
+const shownMax = 120;
+
+/** See the message `Route`. */
+export interface RouteSpec {
+  host: string;
+  path: string;
+  port: number;
+  isHttp2: boolean;
+  isSticky: boolean;
+  servesHttp: boolean;
+  allowed: string[];
+}
+
+/** Reads "HOST[/PATH]:PORT[,OPTION…]". Throws INVALID_ARGUMENT, whose message calls the text `subject`. */
+export function parseRoute(text: string, subject = "route"): RouteSpec {
+  const fail = (reason: string) => refusal(subject, text, reason);
+  const [target = "", ...options] = text.split(",");
+  const [, host = "", path = "", port] = /^([^/:]*)([^:]*):(\d{1,9})$/.exec(target) ?? [];
+  if (port === undefined) {
+    throw fail("write HOST[/PATH]:PORT with the port of the tasks, such as shop.example.com:8000");
+  }
+  if (!isRouteHost(host)) {
+    throw fail(
+      "the host must be a DNS name of letters, digits, '-' and '.', such as shop.example.com or *.example.com",
+    );
+  }
+  if (path.length > pathMax || !/^(\/(?!\.\.?(\/|$))[\w.~@-]+)*\/?$/.test(path)) {
+    throw fail(
+      `the path must be a prefix such as /api/v1, of at most ${pathMax} letters, digits and _.~@-`,
+    );
+  }
+  if (Number(port) < 1 || Number(port) > 65_535) throw fail("the port must be from 1 to 65535");
+  const route: RouteSpec = {
+    host: host.toLowerCase(),
+    path: path.replace(/\/$/, ""),
+    port: Number(port),
+    isHttp2: false,
+    isSticky: false,
+    servesHttp: false,
+    allowed: [],
+  };
+  for (const option of options) applyOption(route, option.trim(), fail);
+  return route;
+}
+
+/** Reads the label. Throws INVALID_ARGUMENT. */
+export function parseRoutes(label: string, subject = `route (label ${routesLabel})`): RouteSpec[] {
+  const texts = routeTexts(label);
+  if (texts.length > routesMax) {
+    throw refusal(subject, label, `a service may have at most ${routesMax} routes`);
+  }
+  const names = new Set<string>();
+  return texts.map((text) => {
+    const route = parseRoute(text, subject);
+    const name = routeName(route);
+    if (names.has(name)) throw refusal(subject, text, `${name} is given twice: keep one`);
+    names.add(name);
+    return route;
+  });
+}
+
+/** The entries of the label, which semicolons separate. */
+export function routeTexts(label = ""): string[] {
+  return label.split(";").flatMap((text) => text.trim() || []);
+}
+
+/** What tells routes apart, such as "shop.example.com/api". */
+export function routeName({ host, path }: Pick<RouteSpec, "host" | "path">): string {
+  return host + path;
+}
+
+/** The `routeName` of a route's text, which may lack its port. */
+export function routeNameIn(text: string): string {
+  const [, host = "", path = ""] = /^([^/:,]*)([^:,]*)/.exec(text) ?? [];
+  return host.toLowerCase() + path.replace(/\/$/, "");
+}
+
+/** The options of a route as they are written. */
+export function routeOptions({ isHttp2, isSticky, servesHttp, allowed }: RouteSpec): string[] {
+  return [
+    ...(isHttp2 ? ["protocol=h2c"] : []),
+    ...(isSticky ? ["sticky"] : []),
+    ...(servesHttp ? ["http=serve"] : []),
+    ...allowed.map((subnet) => `allow=${subnet}`),
+  ];
+}
+
+/** An address or subnet as a subnet in canonical form; undefined for any other text. */
+export function readSubnet(text: string): string | undefined {
+  const whole = text.includes("/") ? text : `${text}/${familyOf(text) === 4 ? 32 : 128}`;
+  try {
+    return formatCidr(parseCidr(whole));
+  } catch {
+    return undefined;
+  }
+}
+
+/** An INVALID_ARGUMENT error that shows the text on one line. */
+export function refusal(subject: string, text: string, reason: string): ClusterError {
+  const shown = JSON.stringify(text.length > shownMax ? `${text.slice(0, shownMax)}…` : text);
+  return new ClusterError("INVALID_ARGUMENT", `${subject} ${shown}: ${reason}`);
+}
+
+/** Whether the text is a DNS name, which may begin with "*.". An IP address is none. */
+function isRouteHost(text: string): boolean {
+  const labels = text.replace(/^\*\./, "").split(".");
+  return (
+    text.length <= hostMax &&
+    labels.every((label) => /^[a-z\d]([a-z\d-]{0,61}[a-z\d])?$/i.test(label)) &&
+    !/^\d+$/.test(labels.at(-1) ?? "")
+  );
+}
+
+function applyOption(route: RouteSpec, option: string, fail: (reason: string) => Error): void {
+  if (/^sticky(=(true|false))?$/.test(option)) route.isSticky = option !== "sticky=false";
+  else if (/^protocol=(http|h2c|grpc)$/.test(option)) route.isHttp2 = option !== "protocol=http";
+  else if (/^http=(redirect|serve)$/.test(option)) route.servesHttp = option === "http=serve";
+  else if (option.startsWith("allow=")) {
+    const subnet = readSubnet(option.slice("allow=".length));
+    if (subnet === undefined) throw fail("allow takes an address or a subnet, such as 10.0.0.0/8");
+    if (route.allowed.push(subnet) > subnetsMax) {
+      throw fail(`a route may allow at most ${subnetsMax} subnets`);
+    }
+  } else {
+    throw fail(
+      "the options are sticky, protocol=grpc or h2c, http=serve, and allow=SUBNET for each subnet",
+    );
+  }
+}
