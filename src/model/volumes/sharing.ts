@@ -120,8 +120,17 @@ function hasDataElsewhere(
         ![homeNodeId, ""].includes(task.nodeId) &&
         atLeast(task.status?.state ?? "NEW", "ASSIGNED") &&
         namedVolumesOf(task).some((volume) => volume.name === name) &&
-        (mayStillRun(task) || activeCopyOn(view.get("node", task.nodeId), name) !== undefined),
+        (mayStillRun(task) || hasOwnCopy(view, task.nodeId, name)),
     );
+}
+
+// A former home reports its copy as active until it has heard of the move.
+function hasOwnCopy(view: VolumeView, nodeId: string, name: string): boolean {
+  const copy = activeCopyOn(view.get("node", nodeId), name);
+  const outdated = view
+    .volumesNamed(name)
+    .flatMap((one) => [...one.replaced.map(({ copyId }) => copyId), ...one.discardedCopyIds]);
+  return copy !== undefined && !outdated.includes(copy.id);
 }
 
 function fitsOnOneNode(view: VolumeView, service: VolumeService): boolean {

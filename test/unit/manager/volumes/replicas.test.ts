@@ -3,6 +3,7 @@ import { must } from "../../../../src/base/assert.ts";
 import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
 import type { Volume } from "../../../../src/gen/skep/Volume.ts";
 import { assertVolumeChange } from "../../../../src/manager/volumes/invariants.ts";
+import { splitReasonOf } from "../../../../src/model/volumes/sharing.ts";
 import {
   VolumeCluster,
   withSpec,
@@ -101,6 +102,17 @@ describe("replicas with one volume", () => {
     await scale(1);
     await scale(2);
     assert.deepEqual(cluster.running("web"), ["n1:1", "n1:1"]);
+  });
+
+  it("are not split by a former home that has not heard of the move", async () => {
+    await scale(1);
+    await scale(2);
+    const { description } = must(cluster.view.get("node", "n1"), "n1");
+    await drain("n1");
+    const service = must(cluster.view.byName("service", "web"), "the service");
+    await cluster.deploy("web", withVolumes({ replicas: 2, volumes: [] }));
+    await cluster.changeNode("n1", (node) => ({ ...node, description }));
+    assert.equal(splitReasonOf(cluster.view, service, "data"), undefined);
   });
 
   it("share a new volume in a release, which says so once", async () => {
