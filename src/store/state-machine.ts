@@ -7,6 +7,7 @@ import { deepFreeze } from "./deep-freeze.ts";
 import { detachBytes } from "./detach-bytes.ts";
 import { LiveView } from "./live-view.ts";
 import { type ObjectOf, type StoreEvent, type TableName, tableNames } from "./objects.ts";
+import { asWhole } from "./release-patch.ts";
 import { shareParts } from "./share-parts.ts";
 import { shareWithOthers } from "./share-with-others.ts";
 import { SharingCodec } from "./sharing-codec.ts";
@@ -70,7 +71,8 @@ export class StoreStateMachine {
     checkChanges(this.#tables, changes);
     // All objects of the entry share one version and time.
     const stamp = { version: { index: entry.index }, now: toTimestamp(proposedAtMs) };
-    const events = changes.map((change) => this.#make(change, stamp));
+    const view = this.view();
+    const events = changes.map((change) => this.#make(asWhole(change, view), stamp));
     this.#listener.onEvents(events, entry.index, false);
     return entry.index;
   }

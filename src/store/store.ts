@@ -4,6 +4,7 @@ import { isClusterError } from "../base/errors.ts";
 import type { Logger } from "../base/log.ts";
 import { noStopwatch, type Stopwatch } from "../base/meter.ts";
 import type { StoreEvent } from "./objects.ts";
+import { asPatch } from "./release-patch.ts";
 import { StoreStateMachine } from "./state-machine.ts";
 import { encodeEntry, type StoreChange } from "./store-entry.ts";
 import type { StoreView, Transaction } from "./store-view.ts";
@@ -211,7 +212,9 @@ export class Store {
   }
 
   #encode(changes: readonly StoreChange[]): Buffer {
-    return encodeEntry(changes, this.#deps.clock.now(), this.stateMachine.codec);
+    const view = this.view();
+    const logged = changes.map((change) => asPatch(change, view));
+    return encodeEntry(logged, this.#deps.clock.now(), this.stateMachine.codec);
   }
 
   #notify<L>(listeners: ReadonlySet<L>, call: (listener: L) => void): void {

@@ -31,6 +31,8 @@ export class MemoryProposer {
   refusal: Error | undefined;
   /** The number of proposed entries. */
   proposals = 0;
+  /** Their size in all. */
+  bytes = 0;
   #stateMachine: Applying | undefined;
   #index = 0;
   #held: Held[] | undefined;
@@ -50,6 +52,7 @@ export class MemoryProposer {
     if (data.length > 0) checkProposal(data);
     if (this.#stateMachine === undefined) throw new Error("attach a state machine first");
     this.proposals += 1;
+    this.bytes += data.length;
     const held = this.#held;
     if (held === undefined) return this.applyNow(data);
     return await new Promise((resolve, reject) => {

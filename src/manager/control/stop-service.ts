@@ -5,6 +5,7 @@ import { isUnderWay, releasesOf, stackOfSpec } from "../../model/releases.ts";
 import { withStopped } from "../../model/stopped-service.ts";
 import type { Transaction } from "../../store/store-view.ts";
 import { resolve } from "../common/resolve.ts";
+import { recordFeature } from "../features/record-features.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 
 const feature = "stopped-services";
@@ -35,8 +36,6 @@ function admit(tx: Transaction, { spec }: Service): void {
     throw new ClusterError("FAILED_PRECONDITION", message);
   }
   requireFeature(tx, feature, `service ${spec?.annotations?.name}`);
-  // No spec shows this feature to the recorder, and an older leader would start the tasks again.
-  const cluster = tx.cluster();
-  if (cluster !== undefined && !cluster.features.includes(feature))
-    tx.update("cluster", { ...cluster, features: [...cluster.features, feature] });
+  // An older leader would start the tasks again.
+  recordFeature(tx, feature);
 }

@@ -9,7 +9,7 @@ import {
 } from "../../model/features/uses.ts";
 import { type StoreEvent, tableNames } from "../../store/objects.ts";
 import type { Reconciler } from "../../store/reconcile-loop.ts";
-import type { StoreView } from "../../store/store-view.ts";
+import type { StoreView, Transaction } from "../../store/store-view.ts";
 
 const key = "features";
 
@@ -36,6 +36,13 @@ export const featureRecorder: Reconciler = {
     return { changes: [(tx) => tx.update("cluster", { ...cluster, features })] };
   },
 };
+
+/** Records an available feature that no object shows to the recorder, in the transaction that begins to use it. */
+export function recordFeature(tx: Transaction, feature: Feature): void {
+  const cluster = tx.cluster();
+  if (cluster !== undefined && !cluster.features.includes(feature))
+    tx.update("cluster", { ...cluster, features: [...cluster.features, feature] });
+}
 
 /** The features that the event may bring into use or make available. */
 function mayConcern(event: StoreEvent): readonly Feature[] {

@@ -4,11 +4,12 @@ import type { CreateReleaseRequest } from "../../gen/skep/CreateReleaseRequest.t
 import type { CreateReleaseResponse } from "../../gen/skep/CreateReleaseResponse.ts";
 import type { Release } from "../../gen/skep/Release.ts";
 import type { ReleaseStep } from "../../gen/skep/ReleaseStep.ts";
-import { requireFeature } from "../../model/features/availability.ts";
+import { isFeatureAvailable, requireFeature } from "../../model/features/availability.ts";
 import { hasSucceeded, isUnderWay, releaseId, releasesOf } from "../../model/releases.ts";
 import { isRouted } from "../../model/routes/service-routes.ts";
 import { objectCodecs } from "../../store/object-codecs.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
+import { recordFeature } from "../features/record-features.ts";
 import { type FileTable, filesOf, fileTables } from "../file-versions/references.ts";
 import { checkStackEdit } from "../handover/check-edit.ts";
 import { type MoveContext, rollOutToOthers } from "./apply-move.ts";
@@ -19,8 +20,10 @@ import { otherServices, serviceSteps, trySteps } from "./plan-steps.ts";
 import { putObjects } from "./put-objects.ts";
 import { formerFilesWarnings, withUntouched } from "./untouched.ts";
 
-/** A release is written again with each move, in one entry of the log. */
+/** A release must fit into one entry of the log. */
 const releaseBytesMax = 4 * 1024 * 1024;
+/** Patches keep managers from returning to 0.3.0, which is not worth it for fewer changed services (decision 0101). */
+const patchedStepsMin = 10;
 const defaultTimeoutMs = 600_000;
 
 export interface AcceptContext extends MoveContext {
@@ -121,8 +124,15 @@ export function acceptRelease(
   checkSize(stored);
   assertRelease(tx, stored);
   tx.create("release", stored);
+  allowPatches(tx, stored);
   dropSurplus(tx, stack);
   return { release, isUnchanged: false, warnings, basis };
+}
+
+function allowPatches(tx: Transaction, { steps }: Release): void {
+  const changing = steps.filter(({ action }) => action !== "STEP_KEEP");
+  if (changing.length >= patchedStepsMin && isFeatureAvailable(tx, "release-patches"))
+    recordFeature(tx, "release-patches");
 }
 
 function oneAtATime({ stack, number, origin }: Release): ClusterError {

@@ -132,6 +132,7 @@ const rows = {
   },
   routes: { title: "routes", since: "0.3.0", task: (_, labels) => routesOf(labels).length > 0 },
   releases: { title: "releases of stacks", since: "0.3.0", table: "release" },
+  "release-patches": { title: "compact records of large deploys", since: "0.4.0" },
   restores: { title: "verified backups and restores into other volumes", since: "0.4.0" },
   "container-options": {
     title: "network_mode none, hooks, cpu_shares and other options of Compose",
