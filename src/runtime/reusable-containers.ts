@@ -4,7 +4,13 @@ import type { KeyedMutex } from "../base/async/keyed-mutex.ts";
 import type { Clock } from "../base/clock.ts";
 import { runCommand, tryCommand } from "../base/command.ts";
 import { ClusterError } from "../base/errors.ts";
-import { cgroupFolders, freezerFile, isFrozenText, removeCgroups } from "./cgroups/cgroup-paths.ts";
+import {
+  cgroupFolders,
+  freezerFile,
+  isFrozenText,
+  readParentCpuset,
+  removeCgroups,
+} from "./cgroups/cgroup-paths.ts";
 import { exists } from "./container/adopt-containers.ts";
 import { Container } from "./container/container.ts";
 import { validateContainerId } from "./container/container-paths.ts";
@@ -25,7 +31,7 @@ import type { ContainerResources, ContainerSpec, EtcFiles } from "./container-sp
 import type { VolumeFreezer } from "./freezer/volume-freezer.ts";
 import type { Limiter } from "./limiter.ts";
 import type { ContainerLogs } from "./logs/container-logs.ts";
-import { buildLimitsUpdate } from "./oci/limits.ts";
+import { buildLimitsUpdate, withKernelDefaults } from "./oci/limits.ts";
 import { mountRootfs } from "./rootfs/mount-rootfs.ts";
 import { addStandardFiles } from "./rootfs/standard-files.ts";
 import type { RemappedUsers } from "./userns/id-map.ts";
@@ -129,11 +135,12 @@ export class ReusableContainers {
     return isFrozenText(await readFile(path, "utf8").catch(() => ""));
   }
 
-  /** Changes the limits of a running container. Absent limits of processor time and processes return to their defaults. */
+  /** Changes the limits of a running container. Absent ones return to their defaults. */
   async limit(id: string, limits: ContainerResources): Promise<void> {
     const { runcPath, layout, host } = this.#parts;
     const args = ["--root", layout.runcRoot, "update", "--resources", "-", id];
-    const input = JSON.stringify(buildLimitsUpdate(limits, host));
+    const cpuset = await readParentCpuset(host.cgroupVersion, this.#parts.cgroupOf(id));
+    const input = JSON.stringify(withKernelDefaults(buildLimitsUpdate(limits, host), host, cpuset));
     await this.#whileRunning(id, () => runCommand(runcPath, args, { input }));
   }
 

@@ -1,4 +1,4 @@
-import { rmdir } from "node:fs/promises";
+import { readFile, rmdir } from "node:fs/promises";
 import { join } from "node:path";
 import { errnoCode } from "../../base/errors.ts";
 import type { CgroupVersion } from "../host-facts.ts";
@@ -58,6 +58,22 @@ export async function removeCgroups(paths: readonly string[]): Promise<boolean> 
 export function freezerFile(version: CgroupVersion, cgroupsPath: string): string {
   if (version === "v2") return join(mountPoint, cgroupsPath, "cgroup.freeze");
   return join(mountPoint, "freezer", cgroupsPath, "freezer.state");
+}
+
+/** The processors and memory nodes of a cgroup's parent; undefined without that controller. */
+export async function readParentCpuset(
+  version: CgroupVersion,
+  cgroupsPath: string,
+): Promise<{ cpus: string; mems: string } | undefined> {
+  const read = async (name: string): Promise<string> => {
+    const path =
+      version === "v2"
+        ? join(mountPoint, cgroupsPath, "..", `cpuset.${name}.effective`)
+        : join(mountPoint, "cpuset", cgroupsPath, "..", `cpuset.${name}`);
+    return (await readFile(path, "utf8").catch(() => "")).trim();
+  };
+  const [cpus, mems] = await Promise.all([read("cpus"), read("mems")]);
+  return cpus && mems ? { cpus, mems } : undefined;
 }
 
 /** Whether the content of `freezerFile` means that the cgroup is frozen. */

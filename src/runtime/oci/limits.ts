@@ -33,6 +33,30 @@ export function buildLimitsUpdate(
   };
 }
 
+/** Adds the kernel's defaults for what `runc update` has no way to unset. `cpuset` is all that the container may have. */
+export function withKernelDefaults(
+  update: Omit<OciResources, "devices">,
+  host: Pick<HostFacts, "cgroupVersion" | "lackingControllers">,
+  cpuset: { readonly cpus: string; readonly mems: string } | undefined,
+): Omit<OciResources, "devices"> & { readonly unified?: Record<string, string> } {
+  const { memory } = update;
+  const cpu = { ...cpuset, ...update.cpu };
+  const lacksShares = cpu.shares === undefined && !host.lackingControllers.includes("cpu");
+  if (host.cgroupVersion !== "v2") {
+    return {
+      ...update,
+      ...(memory && { memory: { reservation: -1, ...memory } }),
+      cpu: { ...cpu, ...(lacksShares && { shares: 1024 }) },
+    };
+  }
+  // Here a reservation of -1 would protect all memory, and the weight for 1024 shares depends on the version of runc.
+  const unified = {
+    ...(memory && memory.reservation === undefined && { "memory.low": "0" }),
+    ...(lacksShares && { "cpu.weight": "100" }),
+  };
+  return { ...update, cpu, unified };
+}
+
 /** Converts a container's limits for config.json, without those that the host cannot apply. */
 export function buildLimits(
   limits: ContainerResources,

@@ -166,6 +166,18 @@ export function describeContainers(host: EffectsHost): void {
         cgroupProbe(["memory/memory.limit_in_bytes", /^\d{19}$/], ["memory.max", "max"]),
         cgroupProbe(["pids/pids.max", /^(?!100$)\w+$/], ["pids.max", /^(?!100$)\w+$/]),
       ]);
+      await host.client.post("limits", "update", {
+        MemoryReservation: -1,
+        CpuShares: -1,
+        CpuPeriod: -1,
+        CpusetCpus: "-1",
+        CpusetMems: "-1",
+      });
+      await host.assertProbes("limits", [
+        cgroupProbe(["memory/memory.soft_limit_in_bytes", /^\d{19}$/], ["memory.low", "0"]),
+        cgroupProbe(["cpu/cpu.shares", "1024"], ["cpu.weight", "100"]),
+        cgroupProbe(["cpuset/cpuset.cpus", /^0-/], ["cpuset.cpus", /^0-/]),
+      ]);
       await assert.rejects(host.client.post("limits", "update", { CpusetMems: "999" }), /mems/i);
       await assert.rejects(host.client.run("nodes", { CpusetMems: "999" }), /mems/i);
       await remove("limits", "nodes");

@@ -3,7 +3,11 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { findLackingControllers, hasSwapLimit } from "../../../src/runtime/host-facts.ts";
-import { buildLimits, buildLimitsUpdate } from "../../../src/runtime/oci/limits.ts";
+import {
+  buildLimits,
+  buildLimitsUpdate,
+  withKernelDefaults,
+} from "../../../src/runtime/oci/limits.ts";
 
 describe("swap accounting", () => {
   for (const { version, file, want } of [
@@ -49,6 +53,15 @@ describe("lacking cgroup controllers", () => {
       }
     });
   }
+
+  it("get no defaults in an update on cgroup v2", () => {
+    const unifiedOf = (...lackingControllers: ("cpu" | "memory")[]) => {
+      const host = { cgroupVersion: "v2", swapLimit: false, lackingControllers } as const;
+      return withKernelDefaults(buildLimitsUpdate({}, host), host, undefined).unified;
+    };
+    assert.deepEqual(unifiedOf("cpu"), { "memory.low": "0" });
+    assert.deepEqual(unifiedOf("memory"), { "cpu.weight": "100" });
+  });
 
   it("take their limits with them, and no others", () => {
     const limits = { memoryBytes: 2 ** 25, nanoCpus: 1e9, cpuShares: 2, cpusetCpus: "0", pids: 9 };

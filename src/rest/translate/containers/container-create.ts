@@ -150,28 +150,38 @@ const noLimits: ContainerLimits = {
   pids: 0,
 };
 
+const liftable = [
+  "memoryReservationBytes",
+  "nanoCpus",
+  "cpuShares",
+  "cpuPeriodUs",
+  "cpusetCpus",
+  "cpusetMems",
+] as const;
+
 /** Reads resource limits. Unset limits are omitted. */
 export function readLimits(host: JsonObject, isUpdate = true): Partial<ContainerLimits> {
   const lifting = { min: isUpdate ? -1 : 0 };
   const pids = host.optionalInteger("PidsLimit", { min: -1 });
   const all: ContainerLimits = {
     memoryBytes: host.integer("Memory", lifting),
-    memoryReservationBytes: host.integer("MemoryReservation"),
+    memoryReservationBytes: host.integer("MemoryReservation", lifting),
     memorySwapBytes: host.integer("MemorySwap", { min: -1 }),
     nanoCpus: host.integer("NanoCpus", lifting),
-    cpuShares: host.integer("CpuShares"),
-    cpuPeriodUs: host.integer("CpuPeriod"),
+    cpuShares: host.integer("CpuShares", lifting),
+    cpuPeriodUs: host.integer("CpuPeriod", lifting),
     cpuQuotaUs: host.integer("CpuQuota", { min: -1 }),
     cpusetCpus: host.text("CpusetCpus"),
     cpusetMems: host.text("CpusetMems"),
     pids: Math.max(0, pids ?? 0),
   };
   const set = Object.entries(all).filter(([, value]) => value !== 0 && value !== "");
+  const lifted = liftable.filter((name) => isUpdate && String(all[name]) === "-1");
   // Docker's clients send 0 for what an update leaves alone, so -1 lifts a limit. Only for PidsLimit do they send null.
   return {
     ...Object.fromEntries(set),
     ...(pids !== undefined && { pids: all.pids }),
-    ...(all.nanoCpus === -1 && { nanoCpus: 0 }),
+    ...Object.fromEntries(lifted.map((name) => [name, noLimits[name]])),
     ...(all.memoryBytes === -1 && { memoryBytes: 0, memorySwapBytes: all.memorySwapBytes }),
   };
 }
