@@ -48,8 +48,11 @@ export function addWebhookCommands(swarm: Command, open: OpenSession): void {
     .description("Let the leader send a test message")
     .action(async () => {
       const session = open();
-      const { Server } = await session.client.post<WebhookJson>(`${path}/test`).catch(explain);
-      session.print(`${Server} has taken the test message.`);
+      const { Server, HeartbeatServer } = await session.client
+        .post<WebhookJson>(`${path}/test`)
+        .catch(explain);
+      if (Server) session.print(`${Server} has taken the test message.`);
+      if (HeartbeatServer) session.print(`${HeartbeatServer} has taken the heartbeat.`);
     });
   webhook
     .command("unset")
@@ -82,7 +85,16 @@ async function setWebhook(
     throw new Error(
       "the webhook is set without its heartbeat: upgrade all managers to 0.4.0 first",
     );
-  session.print(`Problems are told to ${Server} (${Kind}). Try it with "skep swarm webhook test".`);
+  if (heartbeat !== undefined || !Server)
+    session.print(
+      HeartbeatServer
+        ? `The leader calls ${HeartbeatServer} every 20 seconds.`
+        : "The swarm has no heartbeat now.",
+    );
+  if (Server)
+    session.print(
+      `Problems are told to ${Server} (${Kind}). Try it with "skep swarm webhook test".`,
+    );
 }
 
 async function show(session: Session, { json }: { json?: boolean }): Promise<void> {
@@ -95,6 +107,7 @@ async function show(session: Session, { json }: { json?: boolean }): Promise<voi
       ["Kind", webhook.Kind],
       ["Name", webhook.Name],
       ["Heartbeat", webhook.HeartbeatServer ?? ""],
+      ["Heartbeat failed", webhook.HeartbeatError ?? ""],
       ["After", `${webhook.After / 1e9}s`],
       ["Last message", DeliveredAt ? formatAge(session.now() - parseTime(DeliveredAt)) : "none"],
       ["Failed", webhook.Error],

@@ -1,35 +1,23 @@
-import { type Clock, sleep } from "../../base/clock.ts";
-import type { Proxies } from "../../base/http/choose-proxy.ts";
-import type { Logger } from "../../base/log.ts";
+import { sleep } from "../../base/clock.ts";
 import type { Problem } from "../../gen/skep/Problem.ts";
 import type { Webhook } from "../../gen/skep/Webhook.ts";
 import { durationMs, toTimestamp } from "../../model/time.ts";
 import { hostnameOf } from "../../model/volumes/copies.ts";
-import type { Store } from "../../store/store.ts";
 import { listProblems } from "../problems/find-problems.ts";
 import { noLeaderProblem } from "../problems/node-problems.ts";
+import { Heartbeat, type HeartbeatDeps } from "./heartbeat.ts";
 import { observe, planMessage, type Sightings, sightingsAfter, toldAfter } from "./plan-message.ts";
-import { callHeartbeat, type postMessage } from "./post-message.ts";
+import type { postMessage } from "./post-message.ts";
 import type { Message } from "./webhook-request.ts";
 
 const lookEveryMsMax = 5_000;
 /** The pause after a message that was not delivered doubles up to this. */
 const retryMsMax = 300_000;
-/** Uptime Kuma expects a call each minute by default, and healthchecks.io takes five in that time. */
-const heartbeatMs = 20_000;
 
-export interface NotifierDeps {
+export interface NotifierDeps extends HeartbeatDeps {
   readonly nodeId: string;
-  readonly store: Store;
-  readonly isLeader: () => boolean;
   readonly hasLeader: () => boolean;
-  /** Rejects unless this manager still leads. */
-  readonly readBarrier: () => Promise<void>;
   readonly post: typeof postMessage;
-  readonly beat?: typeof callHeartbeat;
-  readonly proxies?: Proxies | undefined;
-  readonly clock: Clock;
-  readonly log: Logger;
 }
 
 /** A delivered message, or the reason why it was not. */
@@ -51,11 +39,12 @@ export class Notifier {
   #ofCluster: Sightings = new Map();
   #own: { sightings: Sightings; told: readonly Problem[] } = { sightings: new Map(), told: [] };
   #unsaved: Outcome | undefined;
-  readonly #heartbeat = { dueMs: 0, error: "" };
+  readonly #heartbeat: Heartbeat;
   #retry = { url: "", pauseMs: 0, atMs: 0 };
 
   constructor(deps: NotifierDeps) {
     this.#deps = deps;
+    this.#heartbeat = new Heartbeat(deps);
   }
 
   start(): void {
@@ -83,7 +72,10 @@ export class Notifier {
     do {
       const everyMs = Math.min(durationMs(this.#webhook()?.after, 0) / 4, lookEveryMsMax);
       await sleep(clock, everyMs, this.#stopping.signal).catch(() => {});
-      this.#beat().catch((err: unknown) => log.debug({ err }, "a heartbeat was left out"));
+      this.#heartbeat
+        .beatIfDue(this.#stopping.signal)
+        .catch((err: unknown) => log.debug({ err }, "a heartbeat was left out"));
+      if (!this.#webhook()?.url) continue;
       await this.#tellOwn();
       await this.#tellOfCluster().catch((err: unknown) =>
         log.debug({ err }, "the webhook's state cannot be stored now"),
@@ -92,19 +84,6 @@ export class Notifier {
     this.#ofCluster = new Map();
     this.#own = { sightings: new Map(), told: [] };
     this.#loop = undefined;
-  }
-
-  /** A leader that has lost its quorum stays silent, so that the monitor raises the alarm. */
-  async #beat(): Promise<void> {
-    const { isLeader, readBarrier, beat = callHeartbeat, clock, log } = this.#deps;
-    const url = this.#webhook()?.heartbeatUrl;
-    if (!url || !isLeader() || clock.monotonic() < this.#heartbeat.dueMs) return;
-    this.#heartbeat.dueMs = clock.monotonic() + heartbeatMs;
-    await readBarrier();
-    const error = await beat(url, this.#deps, this.#stopping.signal);
-    if (error !== "" && error !== this.#heartbeat.error)
-      log.warn({ reason: error }, "the heartbeat URL took no call");
-    this.#heartbeat.error = error;
   }
 
   async #tellOwn(): Promise<void> {

@@ -47,7 +47,7 @@ async function send(
     const options = { ...request, headers, signal: ending.signal };
     const posted = sendSingleRequest(url, options, proxies);
     const { statusCode = 0 } = await withDeadline(clock, timeoutMs, "the webhook", posted);
-    return statusCode >= 200 && statusCode < 300 ? "" : refusalOf(statusCode);
+    return statusCode >= 200 && statusCode < 300 ? "" : refusalOf(statusCode, request.method);
   } catch (error) {
     if (isClusterError(error, "DEADLINE_EXCEEDED")) {
       return `it did not answer within ${timeoutMs / 1000} seconds`;
@@ -61,8 +61,8 @@ async function send(
   }
 }
 
-function refusalOf(status: number): string {
+function refusalOf(status: number, method: string): string {
   const start = `it answered with HTTP status ${status}`;
   if (status === 429 || status >= 500) return start;
-  return `${start}: ${status < 400 ? "set the URL to which it redirects" : "check its URL and its kind"}`;
+  return `${start}: ${status < 400 ? "set the URL to which it redirects" : "check its URL"}${status >= 400 && method === "POST" ? " and its kind" : ""}`;
 }

@@ -12,12 +12,15 @@ const nameLengthMax = 60;
 /** Pure: the webhook after a request. Throws INVALID_ARGUMENT, with a message that never quotes the URL. */
 export function nextWebhook(present: Webhook | undefined, request: SetWebhookRequest): Webhook {
   const url = request.url || present?.url || "";
-  const address = parseUrl(url);
+  const heartbeatUrl = request.heartbeatUrl ?? present?.heartbeatUrl;
+  if (heartbeatUrl) parseUrl(heartbeatUrl, "the URL of its heartbeat");
+  const isAlone = url === "" && request.kind === "" && Boolean(heartbeatUrl || present);
+  const address = isAlone ? undefined : parseUrl(url);
   const same = url === present?.url ? present : undefined;
-  const kind = request.kind || same?.kind || kindOf(address, present);
-  if (!kinds.includes(kind))
+  const kind = address ? request.kind || same?.kind || kindOf(address, present) : "";
+  if (address && !kinds.includes(kind))
     throw invalid("its kind must be slack, mattermost, discord, teams or ntfy");
-  if (kind === "ntfy" && !/\/[\w-]{1,64}$/.test(address.pathname)) {
+  if (address && kind === "ntfy" && !/\/[\w-]{1,64}$/.test(address.pathname)) {
     throw invalid("the URL for ntfy must end with its topic, as in https://ntfy.sh/TOPIC");
   }
   const ms = durationMs(request.after ?? present?.after, afterMs.usual);
@@ -30,11 +33,11 @@ export function nextWebhook(present: Webhook | undefined, request: SetWebhookReq
   }
   // Another receiver knows nothing yet, so it is told of the problems that exist.
   const { told = [], error = "", deliveredAt = null } = same ?? {};
-  const heartbeatUrl = request.heartbeatUrl ?? present?.heartbeatUrl;
-  if (heartbeatUrl) parseUrl(heartbeatUrl, "the URL of its heartbeat");
+  const heartbeatError = heartbeatUrl === present?.heartbeatUrl && present?.heartbeatError;
   return {
     url,
     ...(heartbeatUrl && { heartbeatUrl }),
+    ...(heartbeatError && { heartbeatError }),
     kind,
     after: toDuration(ms),
     name,
@@ -48,7 +51,7 @@ export function nextWebhook(present: Webhook | undefined, request: SetWebhookReq
 export function withoutSecret(webhook: Webhook): Webhook {
   return {
     ...webhook,
-    url: new URL(webhook.url).origin,
+    url: webhook.url && new URL(webhook.url).origin,
     ...(webhook.heartbeatUrl && { heartbeatUrl: new URL(webhook.heartbeatUrl).origin }),
   };
 }
@@ -71,7 +74,7 @@ function parseUrl(text: string, subject = "its URL"): URL {
 function kindOf(url: URL, present: Webhook | undefined): string {
   if (discordPath.test(url.pathname)) return "discord";
   if (/^\/webhookb2\/|\/workflows\/[^/]+\/triggers\//.test(url.pathname)) return "teams";
-  if (present && new URL(present.url).origin === url.origin) return present.kind;
+  if (present?.url && new URL(present.url).origin === url.origin) return present.kind;
   return url.hostname.startsWith("ntfy.") ? "ntfy" : "slack";
 }
 

@@ -1,7 +1,9 @@
 import { ClusterError } from "../../base/errors.ts";
+import type { Webhook } from "../../gen/skep/Webhook.ts";
 import { requireFeature } from "../../model/features/availability.ts";
 import { features } from "../../model/features/features.ts";
 import { toTimestamp } from "../../model/time.ts";
+import { saveHeartbeatError } from "../alerts/heartbeat.ts";
 import { callHeartbeat, postMessage } from "../alerts/post-message.ts";
 import { nextWebhook, noWebhook, withoutSecret } from "../alerts/webhook-setting.ts";
 import { required, resolve } from "../common/resolve.ts";
@@ -22,6 +24,19 @@ export function problemMethods({
     if (!webhook) throw noWebhook();
     return { webhook: withoutSecret(webhook) };
   };
+  const testMessage = async (tested: Webhook): Promise<void> => {
+    const note = "this is a test; problems of the swarm will be told here";
+    const error = await postMessage(tested, { begun: [], over: [], note }, { clock, proxies });
+    if (error !== "") {
+      throw new ClusterError("FAILED_PRECONDITION", `the webhook took no message: ${error}`);
+    }
+    await store.update((tx) => {
+      const cluster = tx.cluster();
+      if (cluster?.webhook?.url !== tested.url) return;
+      const webhook = { ...cluster.webhook, error, deliveredAt: toTimestamp(clock.now()) };
+      tx.update("cluster", { ...cluster, webhook });
+    });
+  };
   return {
     async listProblems() {
       await readBarrier();
@@ -36,15 +51,20 @@ export function problemMethods({
       return shown();
     },
     async setWebhook(request) {
+      let answer: Webhook | null = null;
       await store.update((tx) => {
-        const cluster = required(tx.cluster() ?? null, "the cluster");
-        const webhook = nextWebhook(cluster.webhook ?? undefined, request);
+        const { webhook: present, ...cluster } = required(tx.cluster() ?? null, "the cluster");
+        const webhook = nextWebhook(present ?? undefined, request);
         requireFeature(tx, "webhook", "the webhook");
         if (features.heartbeat.cluster?.({ ...cluster, webhook }))
           requireFeature(tx, "heartbeat", "the webhook");
-        tx.update("cluster", { ...cluster, webhook });
+        tx.update(
+          "cluster",
+          webhook.url || webhook.heartbeatUrl ? { ...cluster, webhook } : cluster,
+        );
+        answer = withoutSecret(webhook);
       });
-      return shown();
+      return { webhook: answer };
     },
     async unsetWebhook() {
       await store.update((tx) => {
@@ -57,19 +77,10 @@ export function problemMethods({
       await readBarrier();
       const tested = store.view().cluster()?.webhook;
       if (!tested) throw noWebhook();
-      const note = "this is a test; problems of the swarm will be told here";
-      const error = await postMessage(tested, { begun: [], over: [], note }, { clock, proxies });
-      if (error !== "") {
-        throw new ClusterError("FAILED_PRECONDITION", `the webhook took no message: ${error}`);
-      }
-      await store.update((tx) => {
-        const cluster = tx.cluster();
-        if (cluster?.webhook?.url !== tested.url) return;
-        const webhook = { ...cluster.webhook, error, deliveredAt: toTimestamp(clock.now()) };
-        tx.update("cluster", { ...cluster, webhook });
-      });
-      const missed =
-        tested.heartbeatUrl && (await callHeartbeat(tested.heartbeatUrl, { clock, proxies }));
+      if (tested.url) await testMessage(tested);
+      if (!tested.heartbeatUrl) return shown();
+      const missed = await callHeartbeat(tested.heartbeatUrl, { clock, proxies });
+      await saveHeartbeatError(store, tested.heartbeatUrl, missed);
       if (missed)
         throw new ClusterError("FAILED_PRECONDITION", `the heartbeat URL took no call: ${missed}`);
       return shown();

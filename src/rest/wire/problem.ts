@@ -52,9 +52,10 @@ export interface WebhookSpecJson {
 
 /** The answer to GET and POST /swarm/webhook, and to POST /swarm/webhook/test. */
 export interface WebhookJson {
-  /** The URL's scheme, host and port. The rest is never returned. */
+  /** The URL's scheme, host and port. The rest is never returned. It is "" if there is only a heartbeat. */
   readonly Server: string;
   readonly HeartbeatServer?: string;
+  readonly HeartbeatError?: string;
   readonly Kind: string;
   readonly After: number;
   readonly Name: string;

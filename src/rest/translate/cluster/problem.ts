@@ -36,6 +36,7 @@ export function webhookJson(webhook: Webhook): WebhookJson {
   return {
     Server: webhook.url,
     ...(webhook.heartbeatUrl && { HeartbeatServer: webhook.heartbeatUrl }),
+    ...(webhook.heartbeatError && { HeartbeatError: webhook.heartbeatError }),
     Kind: webhook.kind,
     After: durationJson(webhook.after) ?? 0,
     Name: webhook.name,

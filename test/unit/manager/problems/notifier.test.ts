@@ -11,6 +11,7 @@ describe("the notifier", () => {
   let memory: MemoryStore;
   let notifier: Notifier;
   let beats: string[];
+  let beatErrors: string[];
   let hasQuorum: boolean;
   let messages: string[];
   let world: { role: "leader" | "follower" | "alone"; hangs: boolean; posts: number };
@@ -27,7 +28,7 @@ describe("the notifier", () => {
       readBarrier: async () => assert.ok(hasQuorum),
       async beat(url) {
         beats.push(url);
-        return "";
+        return beatErrors.shift() ?? "";
       },
       async post(_webhook, { begun, over, note }) {
         world.posts += 1;
@@ -56,6 +57,7 @@ describe("the notifier", () => {
     memory.seed("node", ...["a", "b"].map((id) => aNode({ id, description: { hostname: id } })));
     messages = [];
     beats = [];
+    beatErrors = [];
     hasQuorum = true;
     world = { role: "leader", hangs: false, posts: 0 };
     start();
@@ -75,6 +77,20 @@ describe("the notifier", () => {
     world.role = "follower";
     await wait(60);
     assert.equal(beats.length, 3);
+  });
+
+  it("records two lost heartbeats in a row, and posts nothing without a webhook", async () => {
+    await memory.store.update((tx) => {
+      const changed = { ...must(webhook(), "the webhook"), url: "", heartbeatUrl: "http://beat" };
+      tx.update("cluster", { ...must(tx.cluster(), "the cluster"), webhook: changed });
+    });
+    await set("a", "DOWN");
+    beatErrors = ["", "lost", "", "lost", "lost", ""];
+    for (const want of ["", "", "", "", "lost", ""]) {
+      await wait(20);
+      assert.equal(webhook()?.heartbeatError ?? "", want);
+    }
+    assert.equal(world.posts, 0);
   });
 
   it("says nothing of a short problem, and writes nothing", async () => {
