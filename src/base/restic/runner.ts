@@ -2,6 +2,7 @@ import { mkdir, readdir, rm, stat, writeFile } from "node:fs/promises";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { anySignal } from "../async/any-signal.ts";
+import { backoffMs } from "../async/backoff.ts";
 import { setPatientTimer } from "../async/patient-timer.ts";
 import { type Clock, sleep } from "../clock.ts";
 import type { Proxies } from "../http/choose-proxy.ts";
@@ -37,7 +38,7 @@ export interface CallOptions {
   readonly onLocked?: () => void;
 }
 
-const lockPauseMsMax = 30_000;
+const lockPauses = { initialMs: 750, maxMs: 45_000 };
 /** A command is ended when the repository has failed to answer so many times in a row. */
 const silencesMax = 2;
 
@@ -135,7 +136,7 @@ export class Runner {
       if (unlock === "all") await this.briefly(access, ["unlock", "--remove-all"], call.signal);
       await this.removeOwnLocks(access, call.signal);
       // Two commands that lock at the same time both give up, so their pauses must differ.
-      const pauseMs = Math.min(500 * 2 ** attempt, lockPauseMsMax) * (0.5 + this.#random.float());
+      const pauseMs = backoffMs(lockPauses, attempt + 1, this.#random.float());
       await sleep(this.#clock, Math.min(pauseMs, untilMs - this.#clock.monotonic()), call.signal);
     }
   }

@@ -1,14 +1,15 @@
-import { request as httpsRequest } from "node:https";
 import { rootCertificates } from "node:tls";
-import { dialOptions } from "../../base/dial-options.ts";
-import { ClusterError, errorMessage } from "../../base/errors.ts";
+import { systemClock } from "../../base/clock.ts";
+import { ClusterError, type ErrorCode, errorMessage, isClusterError } from "../../base/errors.ts";
+import { sendRequest } from "../../base/http/send-request.ts";
+import { field } from "../../base/json-field.ts";
 import type { ExternalCa } from "../../gen/skep/ExternalCa.ts";
 import type { TlsIdentity } from "../../rpc/credentials.ts";
 import { type NodeRoleName, organizationalUnits } from "../../rpc/roles.ts";
 
 /** Nodes wait 10 s for their certificate, and writing it to Raft takes time too. */
 const timeoutMs = 6_000;
-const answerBytesMax = 256 * 1024;
+const bytesMax = 256 * 1024;
 
 /** What an external CA needs to know for a node's certificate. */
 export interface ExternalRequest {
@@ -39,57 +40,35 @@ export function nodeSigningBody({ csrPem, nodeId, role, clusterId }: ExternalReq
  * checking it. Throws UNAVAILABLE when the server cannot be reached, DEADLINE_EXCEEDED after 6 s, FAILED_PRECONDITION
  * when it refuses or its response is malformed.
  */
-export function askExternalCa(
+export async function askExternalCa(
   ca: Pick<ExternalCa, "url" | "caCert">,
   body: unknown,
   clientIdentity: ClientIdentity | undefined,
 ): Promise<string> {
-  const text = JSON.stringify(body);
   const trusted = [clientIdentity?.rootCaPem ?? "", ca.caCert.toString()].filter(
     (pem) => pem !== "",
   );
-  return new Promise((resolve, reject) => {
-    const fail = (code: "UNAVAILABLE" | "DEADLINE_EXCEEDED" | "FAILED_PRECONDITION", why: string) =>
-      reject(new ClusterError(code, `external CA ${ca.url}: ${why}`));
-    const call = httpsRequest(
-      ca.url,
-      {
-        ...dialOptions,
-        method: "POST",
-        headers: { "content-type": "application/json", "content-length": Buffer.byteLength(text) },
-        ca: [...rootCertificates, ...trusted],
-        ...(clientIdentity === undefined
-          ? {}
-          : { cert: clientIdentity.certificatePem, key: clientIdentity.privateKeyPem }),
-        minVersion: "TLSv1.2",
-        agent: false,
-        signal: AbortSignal.timeout(timeoutMs),
-      },
-      (answer) => {
-        const chunks: Buffer[] = [];
-        let size = 0;
-        answer.on("data", (chunk: Buffer) => {
-          size += chunk.length;
-          if (size > answerBytesMax) {
-            fail("FAILED_PRECONDITION", `its answer is larger than ${answerBytesMax} bytes`);
-            call.destroy();
-          } else chunks.push(chunk);
-        });
-        answer.on("error", (error) => fail("UNAVAILABLE", errorMessage(error)));
-        answer.on("end", () => {
-          const parsed = readAnswer(answer.statusCode ?? 0, Buffer.concat(chunks).toString());
-          if (typeof parsed === "string") resolve(parsed);
-          else fail("FAILED_PRECONDITION", parsed.problem);
-        });
-      },
-    );
-    call.on("error", (error) => {
-      if (error.name === "AbortError" || error.name === "TimeoutError") {
-        fail("DEADLINE_EXCEEDED", `no answer within ${timeoutMs} ms`);
-      } else fail("UNAVAILABLE", errorMessage(error));
-    });
-    call.end(text);
+  const failure = (code: ErrorCode, why: string) =>
+    new ClusterError(code, `external CA ${ca.url}: ${why}`);
+  const { status, text, isCut } = await sendRequest(systemClock, new URL(ca.url), {
+    method: "POST",
+    headers: { "content-type": "application/json" },
+    body: JSON.stringify(body),
+    ca: [...rootCertificates, ...trusted],
+    cert: clientIdentity?.certificatePem,
+    key: clientIdentity?.privateKeyPem,
+    minVersion: "TLSv1.2",
+    timeoutMs,
+    bytesMax,
+  }).catch((error: unknown) => {
+    throw isClusterError(error, "DEADLINE_EXCEEDED")
+      ? failure(error.code, `no answer within ${timeoutMs} ms`)
+      : failure("UNAVAILABLE", errorMessage(error));
   });
+  if (isCut) throw failure("FAILED_PRECONDITION", `its answer is larger than ${bytesMax} bytes`);
+  const parsed = readAnswer(status, text);
+  if (typeof parsed !== "string") throw failure("FAILED_PRECONDITION", parsed.problem);
+  return parsed;
 }
 
 /** Reads a response of cfssl: {"success":true,"result":{"certificate":"…"},"errors":[{"code":1,"message":"…"}]}. */
@@ -100,20 +79,14 @@ function readAnswer(status: number, text: string): string | { readonly problem: 
   } catch {
     return { problem: `it answered ${status} without JSON` };
   }
-  const { success, result, errors } = fieldsOf(answer);
-  if (success !== true) {
-    const [first] = Array.isArray(errors) ? errors : [];
-    const { message } = fieldsOf(first);
+  if (field(answer, "success") !== true) {
+    const message = field(field(field(answer, "errors"), "0"), "message");
     return {
       problem: `it refused (${status}): ${typeof message === "string" ? message : "no reason given"}`,
     };
   }
-  const { certificate } = fieldsOf(result);
+  const certificate = field(field(answer, "result"), "certificate");
   return typeof certificate === "string" && certificate !== ""
     ? certificate
     : { problem: "its answer has no certificate" };
-}
-
-function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null ? (value as Record<string, unknown>) : {};
 }

@@ -1,3 +1,4 @@
+import { backoffMs } from "../../base/async/backoff.ts";
 import { type Clock, sleep } from "../../base/clock.ts";
 import { type ClusterError, isClusterError } from "../../base/errors.ts";
 import type { Random } from "../../base/random.ts";
@@ -44,8 +45,8 @@ export function planRetry(
   if (!["UNAVAILABLE", "RESOURCE_EXHAUSTED", "DATA_LOSS"].includes(error.code)) return undefined;
   const { count, sinceFirstMs, hasAnswered, patienceMs } = failures;
   const { trouble, retryAfterMs } = error.details;
-  const firstMs = trouble === "busy" ? firstBusyDelayMs : firstDelayMs;
-  const stepMs = Math.min(firstMs * 2 ** (count - 1), delayMsMax) * (0.5 + jitter / 2);
+  const initialMs = trouble === "busy" ? firstBusyDelayMs : firstDelayMs;
+  const stepMs = backoffMs({ initialMs, maxMs: delayMsMax }, count, jitter);
   if (trouble !== "busy" && !(trouble === "connection" && hasAnswered))
     return count < quickTriesMax ? { delayMs: stepMs, isPatient: false } : undefined;
   const askedMs = Number(retryAfterMs ?? 0);

@@ -1,39 +1,22 @@
-import { get as httpGet, type IncomingMessage } from "node:http";
-import { get as httpsGet } from "node:https";
-import { dialOptions } from "../../base/dial-options.ts";
+import type { Clock } from "../../base/clock.ts";
+import { sendRequest } from "../../base/http/send-request.ts";
 import { field } from "../../base/json-field.ts";
 
 /** Enough for one series with many labels. A longer response fails the query. */
-const responseBytesMax = 64 * 1024;
+const bytesMax = 64 * 1024;
 const errorCharactersMax = 200;
 
 /** Runs an instant query and resolves with its number. Redirects are not followed. */
 export async function queryPrometheus(
   baseUrl: string,
   expression: string,
-  signal: AbortSignal,
+  { clock, ...call }: { clock: Clock; timeoutMs: number; signal: AbortSignal },
 ): Promise<number> {
   const url = new URL("api/v1/query", baseUrl.endsWith("/") ? baseUrl : `${baseUrl}/`);
   url.searchParams.set("query", expression);
-  const get = url.protocol === "https:" ? httpsGet : httpGet;
-  const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    get(url, { ...dialOptions, agent: false, signal }, resolve).on("error", (error) =>
-      // For a name with several addresses, Node reports an error without a message.
-      reject(error instanceof AggregateError ? error.errors[0] : error),
-    );
-  });
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of response as AsyncIterable<Buffer>) {
-    bytes += chunk.length;
-    if (bytes > responseBytesMax) {
-      throw new Error(
-        `the response exceeds ${responseBytesMax / 1024} KiB; combine its series with sum()`,
-      );
-    }
-    chunks.push(chunk);
-  }
-  return readQueryResponse(response.statusCode ?? 0, Buffer.concat(chunks).toString());
+  const { status, text, isCut } = await sendRequest(clock, url, { ...call, bytesMax });
+  if (!isCut) return readQueryResponse(status, text);
+  throw new Error(`the response exceeds ${bytesMax / 1024} KiB; combine its series with sum()`);
 }
 
 /** Pure: the number in a response of Prometheus. Throws unless there is exactly one, which can be a load. */

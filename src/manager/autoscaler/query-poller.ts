@@ -1,4 +1,3 @@
-import { withDeadline } from "../../base/async/deadline.ts";
 import type { Clock } from "../../base/clock.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { QueryResult } from "./demand.ts";
@@ -41,11 +40,8 @@ export class QueryPoller {
   async #ask(url: string, atMs: number): Promise<void> {
     this.#request = new AbortController();
     try {
-      const answer = queryPrometheus(url, this.#expression, this.#request.signal);
-      this.#result = {
-        atMs,
-        value: await withDeadline(this.#clock, timeoutMs, "Prometheus", answer),
-      };
+      const call = { clock: this.#clock, timeoutMs, signal: this.#request.signal };
+      this.#result = { atMs, value: await queryPrometheus(url, this.#expression, call) };
     } catch (error) {
       this.#result = { atMs, error: errorMessage(error) };
     } finally {

@@ -1,3 +1,4 @@
+import { backoffMs } from "../../base/async/backoff.ts";
 import type { BackupReport } from "../../gen/skep/BackupReport.ts";
 import type { BackupResult } from "../../gen/skep/BackupResult.ts";
 import type { BackupRun } from "../../gen/skep/BackupRun.ts";
@@ -18,7 +19,7 @@ import type { TransferContext } from "../volumes/start-transfer.ts";
 import { backupObstacle } from "./backup-obstacle.ts";
 
 /** The wait before a scheduled backup is tried again doubles with each failure. */
-const retryMs = { first: 30_000, max: 3_600_000 };
+const retries = { initialMs: 30_000, maxMs: 3_600_000 };
 const errorLengthMax = 1_000;
 
 /** The state of a volume that has never had a backup. */
@@ -66,8 +67,7 @@ export function dueMsOf({ labels, backups, meta }: Volume, nowMs = Infinity): nu
   // A schedule that cannot be read is due, so that its failure is shown.
   const scheduledMs = nextBackupMs(labels, sinceMs) ?? (failures === 0 ? sinceMs : Infinity);
   if (failures === 0) return scheduledMs;
-  const waitMs = Math.min(retryMs.first * 2 ** (failures - 1), retryMs.max);
-  return Math.min(scheduledMs, timestampMs(failedAt) + waitMs);
+  return Math.min(scheduledMs, timestampMs(failedAt) + backoffMs(retries, failures));
 }
 
 /** What the node has reported about a running backup. */

@@ -1,3 +1,4 @@
+import { backoffMs } from "../../base/async/backoff.ts";
 import { CoalescedRun } from "../../base/async/coalesced-run.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
 import { NftablesEvents } from "../../base/kernel/nftables-events.ts";
@@ -49,7 +50,7 @@ const legacyCheckMs = 5000;
 /** Minimum time between two changes of firewalld's zone, each of which reloads firewalld. */
 const zonePauseMs = 60_000;
 /** Delay after the first failure to change the zone, as while firewalld starts. It doubles with each further one. */
-const zoneRetryMs = 5000;
+const zoneRetries = { initialMs: 5000, maxMs: checkMs };
 
 /** Makes the host forward the packets of Skep's networks, and only those, whichever firewall it uses. */
 export class HostFirewall {
@@ -191,8 +192,8 @@ export class HostFirewall {
       this.#zoneFailures = 0;
       this.#options.log.info({ links }, "added the containers' links to a zone of firewalld");
     } catch (err) {
-      this.#nextZoneAtMs = now + Math.min(zoneRetryMs * 2 ** this.#zoneFailures, checkMs);
       this.#zoneFailures += 1;
+      this.#nextZoneAtMs = now + backoffMs(zoneRetries, this.#zoneFailures);
       this.#options.log.warn({ err }, "cannot add the containers' links to a zone of firewalld");
     }
   }

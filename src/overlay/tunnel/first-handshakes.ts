@@ -1,3 +1,4 @@
+import { backoffMs } from "../../base/async/backoff.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Peers, TunnelState } from "./plan-tunnel.ts";
@@ -5,7 +6,7 @@ import type { WireguardDevice } from "./wireguard-device.ts";
 
 /** How long a new peer is waited for. A node that is dead or behind a firewall must not keep tasks from starting. */
 export const handshakeWaitMs = 10_000;
-const firstRetryMs = 300;
+const pauses = { initialMs: 300, maxMs: handshakeWaitMs };
 
 interface Attempt {
   readonly untilMs: number;
@@ -57,7 +58,7 @@ export class FirstHandshakes {
       if (attempt === undefined) continue;
       // The two ends must not try again at the same moment.
       const pauseMs =
-        firstRetryMs * 2 ** attempt.retries * (`${address}/32` < allowedIps ? 1 : 1.5);
+        backoffMs(pauses, attempt.retries + 1) * (`${address}/32` < allowedIps ? 1 : 1.5);
       if (nowMs >= attempt.untilMs) {
         this.#attempts.delete(key);
         log.warn({ endpoint }, "a node does not answer WireGuard: check that its port is open");

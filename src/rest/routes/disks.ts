@@ -1,3 +1,4 @@
+import { backoffMs } from "../../base/async/backoff.ts";
 import { sleep } from "../../base/clock.ts";
 import { ClusterError, isClusterError } from "../../base/errors.ts";
 import { newId } from "../../base/ids.ts";
@@ -9,8 +10,7 @@ import { ok, type Reply } from "../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../http/request.ts";
 import type { DiskUseJson, NodeDiskJson, NodePruneJson } from "../wire/disks.ts";
 
-const firstPollMs = 50;
-const pollMsMax = 1_000;
+const polls = { initialMs: 50, maxMs: 1_000 };
 
 /** Docker's API has no such paths. On a manager they concern all nodes, unless `local` is set. */
 export const diskRoutes: readonly Route[] = [
@@ -67,13 +67,13 @@ async function reportsOf(
     ];
   }
   // The leader gives up on each node after some time, so this ends.
-  for (let pauseMs = firstPollMs; ; pauseMs = Math.min(2 * pauseMs, pollMsMax)) {
+  for (let tries = 1; ; tries += 1) {
     const { isComplete, reports } = await cluster.checkDisks(order).catch(withWayOut);
     if (isComplete)
       return reports.toSorted((a, b) =>
         a.hostname.localeCompare(b.hostname, "en", { numeric: true }),
       );
-    await sleep(clock, pauseMs, signal);
+    await sleep(clock, backoffMs(polls, tries), signal);
   }
 }
 

@@ -1,3 +1,4 @@
+import { backoffMs } from "../../base/async/backoff.ts";
 import type { ContainerRestartPolicy } from "../../model/containers/container-config.ts";
 
 const delayMinMs = 100;
@@ -21,7 +22,7 @@ export interface EndedRun {
 export function nextRestartMs(run: EndedRun): number | undefined {
   if (run.stoppedByHand || !isWanted(run)) return undefined;
   if (run.lastDelayMs === 0 || run.ranMs >= goodRunMs) return delayMinMs;
-  return Math.min(run.lastDelayMs * 2, delayMaxMs);
+  return backoffMs({ initialMs: run.lastDelayMs, maxMs: delayMaxMs }, 2);
 }
 
 /**

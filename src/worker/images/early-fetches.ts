@@ -1,11 +1,11 @@
+import { backoffMs } from "../../base/async/backoff.ts";
 import { type Clock, sleep } from "../../base/clock.ts";
 import { errorMessage, isClusterError } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import type { UpcomingImage } from "../../gen/skep/UpcomingImage.ts";
 import type { TaskImages } from "./task-images.ts";
 
-const firstPauseMs = 250;
-const pauseMsMax = 3_000;
+const retries = { initialMs: 250, maxMs: 3_000 };
 
 export interface EarlyFetchesDeps {
   readonly tasks: Pick<TaskImages, "obtain" | "isInCluster">;
@@ -47,7 +47,7 @@ export class EarlyFetches {
 
   async #fetch({ reference, registryAuth }: UpcomingImage, signal: AbortSignal): Promise<void> {
     const { tasks, hasRoom, clock } = this.#deps;
-    for (let pauseMs = firstPauseMs; ; pauseMs = Math.min(2 * pauseMs, pauseMsMax)) {
+    for (let tries = 1; ; tries += 1) {
       try {
         if (hasRoom() && (await tasks.isInCluster(reference))) {
           await tasks.obtain(reference, registryAuth, signal);
@@ -57,7 +57,7 @@ export class EarlyFetches {
         // The leader may be changing.
         if (!isClusterError(error, "ABORTED")) throw error;
       }
-      await sleep(clock, pauseMs, signal);
+      await sleep(clock, backoffMs(retries, tries), signal);
     }
   }
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { assert as assertThat, must, unreachable } from "../../../src/base/assert.ts";
-import { Backoff } from "../../../src/base/async/backoff.ts";
+import { Backoff, backoffMs } from "../../../src/base/async/backoff.ts";
 import { ClusterError, errnoCode, errorMessage, isClusterError } from "../../../src/base/errors.ts";
 import { bytesToBase36, newContainerId, newId } from "../../../src/base/ids.ts";
 import {
@@ -191,5 +191,14 @@ describe("the silent logger", () => {
   it("has children that are silent too", () => {
     assert.equal(silentLogger.child({ module: "x" }), silentLogger);
     silentLogger.error({}, "nothing");
+  });
+});
+
+describe("backoffMs", () => {
+  it("doubles up to its maximum, after any number of failures", () => {
+    const pauses = (initialMs: number) =>
+      [1, 2, 3, 5000].map((failures) => backoffMs({ initialMs, maxMs: 30 }, failures));
+    assert.deepEqual(pauses(10), [10, 20, 30, 30]);
+    assert.deepEqual(pauses(0), [0, 0, 0, 0]);
   });
 });

@@ -1,11 +1,11 @@
 import type { Clock } from "../../../base/clock.ts";
 import { errnoCode, errorMessage } from "../../../base/errors.ts";
 import type { Proxies } from "../../../base/http/choose-proxy.ts";
+import { type Answer, type Call, sendRequest } from "../../../base/http/send-request.ts";
 import { field } from "../../../base/json-field.ts";
 import type { AcmeSpec } from "../../../gen/skep/AcmeSpec.ts";
 import { AccountKey } from "./account-key.ts";
 import { AcmeFailure, failureOf, textOf } from "./acme-failure.ts";
-import { type Answer, type Call, sendRequest } from "./send-request.ts";
 
 /** A successful answer of the authority. */
 export interface Reply extends Answer {

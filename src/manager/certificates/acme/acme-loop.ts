@@ -1,4 +1,5 @@
 import { setMaxListeners } from "node:events";
+import { backoffMs } from "../../../base/async/backoff.ts";
 import type { Timer } from "../../../base/clock.ts";
 import { errorMessage } from "../../../base/errors.ts";
 import type { Acme } from "../../../gen/skep/Acme.ts";
@@ -9,7 +10,7 @@ import { type AcmeJob, planJobs } from "./plan-jobs.ts";
 const jobsMax = 4;
 /** One deploy may change many certificates, and one look at all of them is enough. */
 const debounceMs = 100;
-const pauseMs = { first: 1_000, max: 60_000 };
+const retries = { initialMs: 1_000, maxMs: 60_000 };
 /** The wall clock may jump, and timers do not follow it. */
 const lookEveryMs = 600_000;
 
@@ -18,7 +19,7 @@ interface Term {
   readonly identity: string;
   readonly ending: AbortController;
   /** The pause of each host whose last job has failed without leaving a time for the next in the store. */
-  readonly pauses: Map<string, { readonly ms: number; readonly untilMs: number }>;
+  readonly pauses: Map<string, { readonly failures: number; readonly untilMs: number }>;
   session?: AcmeSession;
 }
 
@@ -108,8 +109,7 @@ export class AcmeLoop {
       if (signal.aborted) return;
       log.warn({ host: job.host, err: errorMessage(error) }, "a job for a certificate has failed");
     }
-    const lastMs = term.pauses.get(job.host)?.ms;
-    const ms = lastMs === undefined ? pauseMs.first : Math.min(pauseMs.max, 2 * lastMs);
-    term.pauses.set(job.host, { ms, untilMs: clock.now() + ms });
+    const failures = (term.pauses.get(job.host)?.failures ?? 0) + 1;
+    term.pauses.set(job.host, { failures, untilMs: clock.now() + backoffMs(retries, failures) });
   }
 }

@@ -1,3 +1,4 @@
+import { backoffMs } from "../../../base/async/backoff.ts";
 import type { Setback } from "../../../gen/skep/Setback.ts";
 import { timestampMs, toTimestamp } from "../../../model/time.ts";
 import type { AcmeFailure } from "./acme-failure.ts";
@@ -5,7 +6,7 @@ import type { AcmeFailure } from "./acme-failure.ts";
 const minuteMs = 60_000;
 /** Let's Encrypt allows five failed validations of a name in an hour. These pauses make four. */
 const afterRefusalMs = [0.25, 2, 15, 60, 180, 360].map((minutes) => minutes * minuteMs);
-const afterFaultMs = { first: 5_000, max: 15 * minuteMs };
+const afterFault = { initialMs: 5_000, maxMs: 15 * minuteMs };
 /** The longest limit of Let's Encrypt lasts a week. A longer Retry-After counts as this. */
 const retryAfterMsMax = 7 * 24 * 60 * minuteMs;
 
@@ -22,7 +23,7 @@ export function nextSetback(
   const pauseMs =
     kind === "refusal"
       ? (afterRefusalMs[earlier] ?? Math.max(...afterRefusalMs))
-      : Math.min(afterFaultMs.max, afterFaultMs.first * 2 ** earlier);
+      : backoffMs(afterFault, earlier + 1);
   const askedMs = Math.min(details.retryAtMs ?? 0, nowMs + retryAfterMsMax);
   const retryAt = toTimestamp(Math.max(nowMs + pauseMs, askedMs));
   return { error: message, failures: earlier + 1, since, retryAt };

@@ -2,10 +2,10 @@ import { lookup, Resolver } from "node:dns/promises";
 import { untilAborted } from "../../../base/async/deadline.ts";
 import type { Clock } from "../../../base/clock.ts";
 import { errnoCode, errorMessage } from "../../../base/errors.ts";
+import { sendRequest } from "../../../base/http/send-request.ts";
 import { formatHostPort } from "../../../base/ip.ts";
 import type { Random } from "../../../base/random.ts";
 import { type Finding, judgeAddresses, judgeFindings, type Obstacle } from "./judge-name.ts";
-import { sendRequest } from "./send-request.ts";
 
 export interface NameCheck {
   readonly host: string;

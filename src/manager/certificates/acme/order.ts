@@ -1,4 +1,5 @@
 import { createPrivateKey, createPublicKey, sign } from "node:crypto";
+import { backoffMs } from "../../../base/async/backoff.ts";
 import { type Clock, sleep } from "../../../base/clock.ts";
 import { field } from "../../../base/json-field.ts";
 import { extension, signatureOf } from "../../../ca/x509/certificate.ts";
@@ -25,7 +26,7 @@ export interface OrderDeps {
   readonly signal: AbortSignal;
 }
 
-const pollMs = { first: 250, max: 5_000 };
+const polls = { initialMs: 250, maxMs: 5_000 };
 /** After this time the attempt makes room for other names. The next one goes on with the same order. */
 const waitMsMax = 120_000;
 const extensionRequest = "1.2.840.113549.1.9.14";
@@ -60,7 +61,7 @@ export async function completeOrder(
   { client, clock, signal }: OrderDeps,
 ): Promise<string> {
   const untilMs = clock.monotonic() + waitMsMax;
-  for (let pauseMs = pollMs.first; ; pauseMs = Math.min(2 * pauseMs, pollMs.max)) {
+  for (let tries = 1; ; tries += 1) {
     let reply = await readPart(client, order.url);
     if (textOf(reply.json, "status") === "ready") {
       const csr = requestFor(host, order.key).toString("base64url");
@@ -70,7 +71,7 @@ export async function completeOrder(
     if (status === "valid") return (await readPart(client, textOf(reply.json, "certificate"))).text;
     if (status === "pending") await authorize(client, reply.json);
     else if (status !== "processing") throw await failureOfOrder(client, reply.json);
-    const waitMs = Math.max(pauseMs, (reply.retryAtMs ?? 0) - clock.now());
+    const waitMs = Math.max(backoffMs(polls, tries), (reply.retryAtMs ?? 0) - clock.now());
     if (clock.monotonic() + waitMs > untilMs) {
       throw new AcmeFailure("passing", `${client.host} has not finished the order yet`, {
         retryAtMs: reply.retryAtMs,

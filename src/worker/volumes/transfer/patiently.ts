@@ -1,3 +1,4 @@
+import { backoffMs } from "../../../base/async/backoff.ts";
 import { type Clock, sleep } from "../../../base/clock.ts";
 import { isClusterError } from "../../../base/errors.ts";
 import type { TransferStage } from "../../../gen/skep/TransferStage.ts";
@@ -5,7 +6,7 @@ import type { TransferStage } from "../../../gen/skep/TransferStage.ts";
 /** How long another node may be out of reach. In the final stage a service waits. */
 const patienceMs = { STAGE_COPYING: 45_000, STAGE_FINAL: 12_000 };
 /** The pause before another attempt doubles. The first is short, because the source's order may be on its way. */
-const retryMs = { initial: 50, max: 1_000 };
+const retries = { initialMs: 50, maxMs: 1_000 };
 
 export interface Patience {
   readonly stage: TransferStage;
@@ -20,7 +21,7 @@ export async function patiently<T>(
 ): Promise<T> {
   const limitMs = patienceMs[stage];
   let failingSinceMs: number | undefined;
-  for (let pauseMs = retryMs.initial; ; pauseMs = Math.min(2 * pauseMs, retryMs.max)) {
+  for (let tries = 1; ; tries += 1) {
     const startMs = clock.monotonic();
     try {
       return await work();
@@ -30,7 +31,7 @@ export async function patiently<T>(
       // An attempt that has lasted long had reached the other node.
       if (failingSinceMs === undefined || nowMs - startMs > limitMs) failingSinceMs = nowMs;
       if (nowMs - failingSinceMs > limitMs) throw error;
-      await sleep(clock, pauseMs, signal);
+      await sleep(clock, backoffMs(retries, tries), signal);
     }
   }
 }

@@ -1,0 +1,76 @@
+import { request as httpRequest, type IncomingHttpHeaders, type IncomingMessage } from "node:http";
+import { request as httpsRequest, type RequestOptions } from "node:https";
+import { anySignal } from "../async/any-signal.ts";
+import { withDeadline } from "../async/deadline.ts";
+import type { Clock } from "../clock.ts";
+import { dialOptions } from "../dial-options.ts";
+import { skepVersion } from "../version.ts";
+import { openByProxy } from "./by-proxy.ts";
+import { chooseProxy, type Proxies } from "./choose-proxy.ts";
+
+export interface Answer {
+  readonly status: number;
+  readonly headers: IncomingHttpHeaders;
+  readonly text: string;
+  /** The body was not read to its end, because of `bytesMax`. */
+  readonly isCut: boolean;
+}
+
+export interface Call extends Omit<RequestOptions, "headers" | "agent"> {
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body?: string;
+  /** Without them, the request goes straight to the server. */
+  readonly proxies?: Proxies | undefined;
+  readonly timeoutMs: number;
+  /** How much of the body is read: 128 KiB by default. With 0, only the headers are waited for. */
+  readonly bytesMax?: number;
+}
+
+/**
+ * Makes one request on a connection of its own, and follows no redirect. Rejects with DEADLINE_EXCEEDED when the answer
+ * is not complete in time, and otherwise with the error of the connection.
+ */
+export async function sendRequest(clock: Clock, url: URL, call: Call): Promise<Answer> {
+  const { timeoutMs, bytesMax = 128 * 1024, ...options } = call;
+  const ending = new AbortController();
+  const signal = call.signal ? anySignal(call.signal, ending.signal) : ending.signal;
+  const headers = { "user-agent": `skep/${skepVersion}`, ...options.headers };
+  const answer = open(url, { ...options, headers, signal }).then((one) => read(one, bytesMax));
+  try {
+    return await withDeadline(clock, timeoutMs, "the answer", answer);
+  } catch (error) {
+    // For a name with several addresses, Node reports an error without a message.
+    throw error instanceof AggregateError ? error.errors[0] : error;
+  } finally {
+    ending.abort();
+  }
+}
+
+async function open(url: URL, call: Omit<Call, "timeoutMs">): Promise<IncomingMessage> {
+  const { body, proxies, ...options } = call;
+  const proxy = chooseProxy(url, proxies);
+  const direct = url.protocol === "https:" ? httpsRequest : httpRequest;
+  const request = proxy
+    ? await openByProxy(url, options, proxy, { server: { ca: options.ca }, proxy: {} })
+    : direct(url, { ...options, ...dialOptions, agent: false });
+  return await new Promise((resolve, reject) => {
+    request
+      .on("response", (response) => resolve(response.on("error", () => {})))
+      .on("error", reject)
+      .end(body);
+  });
+}
+
+async function read(response: IncomingMessage, bytesMax: number): Promise<Answer> {
+  const head = { status: response.statusCode ?? 0, headers: response.headers };
+  if (bytesMax === 0) return { ...head, text: "", isCut: true };
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of response as AsyncIterable<Buffer>) {
+    chunks.push(chunk);
+    bytes += chunk.length;
+    if (bytes > bytesMax) break;
+  }
+  const text = Buffer.concat(chunks).toString("utf8", 0, bytesMax);
+  return { ...head, text, isCut: bytes > bytesMax };
+}
