@@ -1,7 +1,8 @@
 import type { Task } from "../gen/skep/Task.ts";
+import { reasonOf } from "./reasons.ts";
 import { atLeast } from "./task-state.ts";
 
-/** The status message by which the scheduler marks a claim. */
+/** The status message of a claim. Older managers know a claim by it. */
 export const claimMessage = "waiting for the task that it replaces to stop";
 
 /**
@@ -11,7 +12,7 @@ export const claimMessage = "waiting for the task that it replaces to stop";
 export function hasClaim({ status, desiredState }: Pick<Task, "status" | "desiredState">): boolean {
   return (
     status?.state === "PENDING" &&
-    status.message === claimMessage &&
+    reasonOf({ status })?.kind === "claim" &&
     !atLeast(desiredState, "SHUTDOWN")
   );
 }

@@ -1,4 +1,5 @@
 import type { Task } from "../gen/skep/Task.ts";
+import { reasonOf } from "./reasons.ts";
 import { isTerminal } from "./task-state.ts";
 
 /** The status message of a task that the manager has rejected because its node no longer meets the constraints. */
@@ -7,9 +8,9 @@ export const noLongerFits = "assigned node no longer meets constraints";
 /**
  * Whether the task's container may still be running. It may until its node has reported the end of the task. When the
  * manager rejects a task, the container keeps running until the node has been told, which then replaces the manager's
- * message by its own.
+ * message and reason by its own.
  */
 export function mayStillRun({ status }: Pick<Task, "status">): boolean {
   if (status === null || !isTerminal(status.state)) return true;
-  return status.state === "REJECTED" && status.message === noLongerFits;
+  return status.state === "REJECTED" && reasonOf({ status })?.kind === "evicted";
 }

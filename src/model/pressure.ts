@@ -1,12 +1,14 @@
 import type { Node } from "../gen/skep/Node.ts";
 import type { Shortage } from "../gen/skep/Shortage.ts";
 import type { Task } from "../gen/skep/Task.ts";
-import { nodeFaultMessage } from "../syntax/node-fault-message.ts";
+import { reasonOf } from "./reasons.ts";
 
 /** Whether the task was rejected for a fault of its node. It has never run, and says nothing about its spec. */
 export function isNodeFault({ status }: Pick<Task, "status">): boolean {
   // Whatever its node says, a task that was seen running must not be replaced against its restart policy.
-  return status?.state === "REJECTED" && status.message === nodeFaultMessage && !status.runningAt;
+  return (
+    status?.state === "REJECTED" && reasonOf({ status })?.kind === "node-fault" && !status.runningAt
+  );
 }
 
 const none: readonly Shortage[] = [];

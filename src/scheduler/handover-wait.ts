@@ -6,7 +6,7 @@ import { atLeast } from "../model/task-state.ts";
 import { copiesOf, hostnameOf } from "../model/volumes/copies.ts";
 import type { StoreView } from "../store/store-view.ts";
 import { describeStorage, overlapsAny } from "../syntax/storage-path.ts";
-import type { Placements } from "./scheduling-pass.ts";
+import type { Placements, Unplaced } from "./scheduling-pass.ts";
 
 type View = Pick<StoreView, "get" | "tasksOfService">;
 
@@ -16,11 +16,11 @@ export function holdForHandovers(
   tasks: readonly Task[],
 ): { readonly batch: readonly Task[]; readonly held: Placements } {
   const batch: Task[] = [];
-  const unplaced = [];
+  const unplaced: Unplaced[] = [];
   for (const task of tasks) {
     const explanation = handoverWaitOf(view, task);
     if (explanation === undefined) batch.push(task);
-    else unplaced.push({ taskId: task.id, explanation });
+    else unplaced.push({ taskId: task.id, explanation, heldBy: "handover" });
   }
   return { batch, held: { assignments: [], unplaced } };
 }

@@ -302,8 +302,9 @@ export class SchedulerLoop {
       for (const { taskId } of unplaced) this.#waiting.add(taskId);
       for (const part of partsOf(unplaced)) {
         changes.push((tx) => {
-          for (const { taskId, explanation, claim } of part) {
-            if (claim === undefined) writeExplanation(tx, taskId, explanation, now);
+          for (const unplaced of part) {
+            const { claim } = unplaced;
+            if (claim === undefined) writeExplanation(tx, unplaced, now);
             else writeClaim(tx, claim, now);
           }
         });

@@ -45,6 +45,8 @@ export interface Assignment {
 export interface Unplaced {
   readonly taskId: string;
   readonly explanation: string;
+  /** Set if it is the task's data that keeps it from a node. */
+  readonly heldBy?: "volume" | "host-path" | "handover";
   /** The place that the task gets once its predecessor has stopped. */
   readonly claim?: Assignment;
 }

@@ -1,14 +1,16 @@
 import type { Task } from "../gen/skep/Task.ts";
+import type { TaskStatus } from "../gen/skep/TaskStatus.ts";
 import type { Timestamp } from "../gen/skep/Timestamp.ts";
 import { claimMessage, hasClaim } from "../model/claim.ts";
 import { hasBinds } from "../model/host-paths/binds.ts";
+import { withReason } from "../model/reasons.ts";
 import { hasNamedVolumes } from "../model/volumes/task-volumes.ts";
 import { isWithItsVolume } from "../model/volumes/tracking.ts";
 import { isUp, takesTasks } from "./filters/ready.ts";
 import { handoverWaitOf } from "./handover-wait.ts";
 import type { PlacementTransaction } from "./placement-store.ts";
 import { needsScheduling } from "./schedule.ts";
-import type { Assignment } from "./scheduling-pass.ts";
+import type { Assignment, Unplaced } from "./scheduling-pass.ts";
 import { writeHomes } from "./volumes/write-homes.ts";
 
 const pendingMessage = "pending task scheduling";
@@ -43,27 +45,28 @@ export function writeAssignment(
 export function writeClaim(tx: PlacementTransaction, claim: Assignment, now: Timestamp): void {
   const task = tx.get("task", claim.taskId);
   if (task === undefined || !needsScheduling(task) || hasClaim(task)) return;
-  const status = statusOf(task, "PENDING", claimMessage, "", now);
+  const status = withReason(statusOf(task, "PENDING", claimMessage, "", now), { kind: "claim" });
   tx.update("task", { ...assigned(task, claim.nodeId, claim.generic, now), status });
 }
 
 /** Writes the reason why no node fits into the task's status. A task with a claim loses it. */
 export function writeExplanation(
   tx: PlacementTransaction,
-  taskId: string,
-  err: string,
+  { taskId, explanation: err, heldBy }: Unplaced,
   now: Timestamp,
 ): void {
   const task = tx.get("task", taskId);
   if (task === undefined || !needsScheduling(task) || task.status?.err === err) return;
+  const reason = err === "" ? undefined : ({ kind: heldBy ?? "no-node" } as const);
   if (hasClaim(task)) {
     const nodeId = task.slot > 0 ? "" : task.nodeId;
-    const status = statusOf(task, "PENDING", pendingMessage, err, now);
+    const status = withReason(statusOf(task, "PENDING", pendingMessage, err, now), reason);
     tx.update("task", { ...task, nodeId, assignedGenericResources: [], status });
     return;
   }
   const message = task.status?.message || pendingMessage;
-  tx.update("task", { ...task, status: statusOf(task, "PENDING", message, err, now) });
+  const status = withReason(statusOf(task, "PENDING", message, err, now), reason);
+  tx.update("task", { ...task, status });
 }
 
 // Here and below, all fields are named, because spreading an object takes V8 three times the memory and longer than the
@@ -104,7 +107,7 @@ function statusOf(
   message: string,
   err: string,
   now: Timestamp,
-): Task["status"] {
+): TaskStatus {
   const before = task.status;
   return {
     timestamp: now,

@@ -8,6 +8,7 @@ import type { Meta } from "../gen/skep/Meta.ts";
 import type { NetworkAttachment, NetworkAttachmentInput } from "../gen/skep/NetworkAttachment.ts";
 import type { PortStatus, PortStatusInput } from "../gen/skep/PortStatus.ts";
 import type { Task } from "../gen/skep/Task.ts";
+import type { TaskReason, TaskReasonInput } from "../gen/skep/TaskReason.ts";
 import type { TaskSpec } from "../gen/skep/TaskSpec.ts";
 import type { TaskState } from "../gen/skep/TaskState.ts";
 import type { TaskStatus } from "../gen/skep/TaskStatus.ts";
@@ -30,6 +31,7 @@ const genericCodec = messageCodec<GenericResourceInput, GenericResource>("Generi
 const trialCodec = messageCodec<TrialInput, Trial>("Trial");
 const appliedCodec = messageCodec<AppliedVolumesInput, AppliedVolumes>("AppliedVolumes");
 const failureCodec = messageCodec<TrafficFailureInput, TrafficFailure>("TrafficFailure");
+const reasonCodec = messageCodec<TaskReasonInput, TaskReason>("TaskReason");
 const portsCodec = messageCodec<PortStatusInput, PortStatus>("PortStatus");
 
 const stateOf: ReadonlyMap<number, TaskState> = new Map(
@@ -105,6 +107,7 @@ function writeStatus(writer: FieldWriter, field: number, status: TaskStatus): vo
   writer.text(7, status.appliedBy);
   writeTime(writer, 8, status.appliedAt);
   writeTime(writer, 9, status.runningAt);
+  if (status.reason) writer.bytes(100, reasonCodec.encode(status.reason));
   writer.end(start);
 }
 
@@ -219,6 +222,7 @@ function readStatus(reader: FieldReader): TaskStatus {
   let container: ContainerStatus | null = null;
   let portStatus: PortStatus | null = null;
   let appliedAt: Timestamp | null = null;
+  let reason: TaskReason | undefined;
   let runningAt: Timestamp | null = null;
   while (reader.next()) {
     const { field } = reader;
@@ -231,8 +235,9 @@ function readStatus(reader: FieldReader): TaskStatus {
     else if (field === 7) appliedBy = reader.text();
     else if (field === 8) appliedAt = readTime(reader.inner());
     else if (field === 9) runningAt = readTime(reader.inner());
+    else if (field === 100) reason = reasonCodec.decode(reader.content());
   }
-  return {
+  const status = {
     timestamp,
     state,
     message,
@@ -243,6 +248,7 @@ function readStatus(reader: FieldReader): TaskStatus {
     appliedAt,
     runningAt,
   };
+  return reason ? { ...status, reason, _reason: "reason" } : status;
 }
 
 function readContainer(reader: FieldReader): ContainerStatus {

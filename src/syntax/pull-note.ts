@@ -18,13 +18,18 @@ export interface Transfer {
 
 /** Pure: a text such as "pulling 120MB/470MB, 12s left". */
 export function pullNote(transfer: Transfer, nowMs: number): string {
-  const { doneBytes, totalBytes, firstBytes, firstAtMs, latestAtMs } = transfer;
+  const { doneBytes, totalBytes, firstBytes, firstAtMs } = transfer;
   if (doneBytes >= totalBytes) return `unpacking ${formatBytes(totalBytes)}`;
   const bytes = `pulling ${formatBytes(doneBytes)}/${formatBytes(totalBytes)}`;
-  if (nowMs - latestAtMs >= stalledMs) return `${bytes}, stalled`;
+  if (isStalled(transfer, nowMs)) return `${bytes}, stalled`;
   if (doneBytes <= firstBytes) return bytes;
   const leftMs = ((totalBytes - doneBytes) * (nowMs - firstAtMs)) / (doneBytes - firstBytes);
   return `${bytes}, ${roughly(leftMs / 1000)} left`;
+}
+
+/** Whether bytes are missing, and none have arrived for a while. */
+export function isStalled({ doneBytes, totalBytes, latestAtMs }: Transfer, nowMs: number): boolean {
+  return doneBytes < totalBytes && nowMs - latestAtMs >= stalledMs;
 }
 
 /** Whether a task's error or message is such a note. */

@@ -78,7 +78,7 @@ export class Worker implements SessionListener {
       volumeSource: () => this.volumeSource,
       executor: {
         tasks: () => this.#executor.states(),
-        show: (taskId, note) => this.#executor.waitsFor(taskId, note),
+        show: (...wait) => this.#executor.waitsFor(...wait),
       },
     });
     this.#volumes = new VolumeAgent({
@@ -125,7 +125,7 @@ export class Worker implements SessionListener {
         tasks: () => this.#executor.states(),
       }),
       onContainer: deps.onContainer,
-      onWait: (taskId, reason) => this.#executor.waitsFor(taskId, reason),
+      onWait: (...wait) => this.#executor.waitsFor(...wait),
       assignments: () => this.#set,
       clock,
       log: deps.log.child({ module: "executor" }),

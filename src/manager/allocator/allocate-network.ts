@@ -18,7 +18,13 @@ import type { Ledger } from "./ledger.ts";
 const vniOption = "com.docker.network.driver.overlay.vxlanid_list";
 
 /** The result of an allocation, or the reason why it failed. */
-export type Outcome<T> = { readonly given: T } | { readonly refused: string };
+export type Outcome<T> = { readonly given: T } | Refusal;
+
+/** Why an object must wait. */
+export interface Refusal {
+  readonly refused: string;
+  readonly fullSubnets?: string[];
+}
 
 /** Whether the allocator has set everything that the network needs. */
 export function isAllocated(network: Network): boolean {

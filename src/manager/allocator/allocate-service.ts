@@ -9,7 +9,7 @@ import { hostNetwork } from "../../model/networks/host-network.ts";
 import { portUseOf } from "../../model/networks/service-ports.ts";
 import { isRouted } from "../../model/routes/service-routes.ts";
 import { portName } from "../../syntax/port-addresses/port-uses.ts";
-import type { Outcome } from "./allocate-network.ts";
+import type { Outcome, Refusal } from "./allocate-network.ts";
 import type { Ledger } from "./ledger.ts";
 import { dynamicPorts } from "./port-ledger.ts";
 
@@ -52,8 +52,7 @@ export function allocateEndpoint(
         (vip) => vip.networkId === networkId && familyOf(vip.address) === family,
       );
       const address = current?.address ?? ledger.takeAddress(networkId, service.id, family);
-      if (address === undefined)
-        return { refused: missingAddressReason(network.given, ledger, family) };
+      if (address === undefined) return missingAddressReason(network.given, ledger, family);
       virtualIps.push({ networkId, address });
     }
   }
@@ -71,13 +70,15 @@ export function missingAddressReason(
   ledger: Ledger,
   family: IpFamily,
   requested?: string,
-): string {
+): Refusal {
   const name = network.spec?.annotations?.name || network.id;
   const pool = ledger.pool(network.id);
-  if (pool === undefined) return `network ${name} has no subnet yet`;
-  if (requested !== undefined) return `network ${name}: address ${requested} is already in use`;
+  if (pool === undefined) return { refused: `network ${name} has no subnet yet` };
+  if (requested !== undefined)
+    return { refused: `network ${name}: address ${requested} is already in use` };
   const subnets = pool.subnets.filter((subnet) => familyOf(subnet) === family);
-  return fullSubnetsReason(name, subnets, family === 4 ? pool.capacity : undefined);
+  const refused = fullSubnetsReason(name, subnets, family === 4 ? pool.capacity : undefined);
+  return { refused, fullSubnets: subnets };
 }
 
 /** Explains the effect of a full ingress network, and how to solve it. */

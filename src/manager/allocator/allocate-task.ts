@@ -7,7 +7,7 @@ import { needsOfNetwork } from "../../model/features/uses.ts";
 import { hostNetwork } from "../../model/networks/host-network.ts";
 import { routesOf } from "../../model/routes/service-routes.ts";
 import { atLeast } from "../../model/task-state.ts";
-import type { Outcome } from "./allocate-network.ts";
+import type { Outcome, Refusal } from "./allocate-network.ts";
 import {
   familiesOf,
   missingAddressReason,
@@ -36,7 +36,7 @@ export function allocateAttachments(
     network: Network,
     aliases: readonly string[],
     fixed: readonly string[] = [],
-  ): string | undefined => {
+  ): Refusal | undefined => {
     if (attachments.some(({ networkId }) => networkId === network.id)) return undefined;
     const addresses: string[] = [];
     for (const family of networks.isOverlay(network) ? familiesOf(network) : []) {
@@ -61,13 +61,13 @@ export function allocateAttachments(
     const network = networks.find(target);
     if (network === undefined) return { refused: `network ${target} does not exist` };
     const refused = attach(network, aliases, addresses);
-    if (refused !== undefined) return { refused };
+    if (refused !== undefined) return refused;
   }
   const hasRoutes = routesOf(task.serviceAnnotations?.labels).length > 0;
   if (hasRoutes || (service !== undefined && usesIngress(service))) {
     if (networks.ingress === undefined) return { refused: "there is no ingress network" };
     const refused = attach(networks.ingress, []);
-    if (refused !== undefined) return { refused };
+    if (refused !== undefined) return refused;
   }
   return { given: attachments };
 }

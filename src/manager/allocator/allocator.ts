@@ -5,6 +5,7 @@ import type { NetworkAttachment } from "../../gen/skep/NetworkAttachment.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import { isOverlay } from "../../model/networks/network-drivers.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import type { Refusal } from "./allocate-network.ts";
 import { allocateNetwork, isAllocated } from "./allocate-network.ts";
 import { allocateEndpoint, ingressIsFull, usesIngress } from "./allocate-service.ts";
 import { allocateAttachments, awaitsAllocation } from "./allocate-task.ts";
@@ -29,7 +30,7 @@ export type Grant =
       readonly endpoint: Endpoint | null;
     }
   /** The task keeps waiting, for the reason in `err`. */
-  | { readonly kind: "taskError"; readonly id: string; readonly err: string };
+  | ({ readonly kind: "taskError"; readonly id: string } & Refusal);
 
 /** The tables that the allocator handles. */
 export type AllocatedTable = "network" | "node" | "service" | "task";
@@ -50,7 +51,7 @@ export class Allocator {
   #ledger = new Ledger();
   readonly #dirty: Record<AllocatedTable, Set<string>> = emptySets();
   /** Objects that could not be allocated, with the reason. */
-  readonly #waiting: Record<AllocatedTable, Map<string, string>> = {
+  readonly #waiting: Record<AllocatedTable, Map<string, Refusal>> = {
     network: new Map(),
     node: new Map(),
     service: new Map(),
@@ -171,7 +172,7 @@ export class Allocator {
       }
       if (!isOverlay(network) || isAllocated(network)) continue;
       const outcome = allocateNetwork(network, view.cluster(), this.#ledger, view.all("node"));
-      if ("refused" in outcome) this.#wait("network", id, outcome.refused);
+      if ("refused" in outcome) this.#wait("network", id, outcome);
       else {
         networks.add(outcome.given);
         grants.push({ kind: "network", id, network: outcome.given });
@@ -201,7 +202,7 @@ export class Allocator {
         continue;
       }
       const address = this.#ledger.takeAddress(ingress.id, id, 4, taskShare);
-      if (address === undefined) this.#waiting.node.set(id, ingress.id);
+      if (address === undefined) this.#waiting.node.set(id, { refused: ingressIsFull(ingress) });
       else {
         const attachment = { networkId: ingress.id, addresses: [address], aliases: [] };
         grants.push({ kind: "node", id, attachments: [attachment] });
@@ -238,7 +239,7 @@ export class Allocator {
       const outcome = allocateEndpoint(service, networks, this.#ledger);
       if ("refused" in outcome) {
         this.#hold(view, "service", id);
-        this.#wait("service", id, outcome.refused);
+        this.#wait("service", id, outcome);
         continue;
       }
       this.#reported.delete(id);
@@ -268,15 +269,12 @@ export class Allocator {
       if (task === undefined || !awaitsAllocation(task)) continue;
       const service = task.serviceId === "" ? undefined : view.get("service", task.serviceId);
       const waits = this.#reasonToWait(task.serviceId, service, endpoints);
-      const outcome =
-        waits === undefined
-          ? allocateAttachments(task, service, networks, this.#ledger)
-          : { refused: waits };
+      const outcome = waits ?? allocateAttachments(task, service, networks, this.#ledger);
       if ("refused" in outcome) {
         this.#hold(view, "task", id);
-        this.#waiting.task.set(id, outcome.refused);
+        this.#waiting.task.set(id, outcome);
         if (task.status?.err !== outcome.refused) {
-          grants.push({ kind: "taskError", id, err: outcome.refused });
+          grants.push({ kind: "taskError", id, ...outcome });
         }
         continue;
       }
@@ -291,19 +289,20 @@ export class Allocator {
     serviceId: string,
     service: Service | undefined,
     endpoints: ReadonlyMap<string, Endpoint>,
-  ): string | undefined {
+  ): Refusal | undefined {
     if (serviceId === "") return undefined;
-    if (service === undefined) return "its service does not exist";
+    if (service === undefined) return { refused: "its service does not exist" };
     const reason = this.#waiting.service.get(serviceId);
     if (reason !== undefined) return reason;
     if (service.endpoint !== null || endpoints.has(serviceId)) return undefined;
-    return "its service has no endpoint yet";
+    return { refused: "its service has no endpoint yet" };
   }
 
-  #wait(table: AllocatedTable, id: string, reason: string): void {
+  #wait(table: AllocatedTable, id: string, refusal: Refusal): void {
+    const reason = refusal.refused;
     if (this.#reported.get(id) !== reason) this.#report({ table, id, reason });
     this.#reported.set(id, reason);
-    this.#waiting[table].set(id, reason);
+    this.#waiting[table].set(id, refusal);
   }
 }
 

@@ -1,5 +1,6 @@
 import { unreachable } from "../../base/assert.ts";
 import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
+import { withReason } from "../../model/reasons.ts";
 import { toTimestamp } from "../../model/time.ts";
 import type { Transaction } from "../../store/store-view.ts";
 import { isAllocated } from "./allocate-network.ts";
@@ -34,7 +35,7 @@ export function applyGrant(
       const task = tx.get("task", grant.id);
       if (task === undefined || task.status === null || !awaitsAllocation(task)) return;
       const status: TaskStatus = {
-        ...task.status,
+        ...withReason(task.status, undefined),
         state: "PENDING",
         message: "pending task scheduling",
         err: "",
@@ -47,7 +48,11 @@ export function applyGrant(
     case "taskError": {
       const task = tx.get("task", grant.id);
       if (task === undefined || task.status === null || !awaitsAllocation(task)) return;
-      tx.update("task", { ...task, status: { ...task.status, err: grant.err } });
+      const status = withReason(task.status, {
+        kind: "allocation",
+        fullSubnets: grant.fullSubnets,
+      });
+      tx.update("task", { ...task, status: { ...status, err: grant.refused } });
       return;
     }
     default:

@@ -1,6 +1,7 @@
 import { ClusterError } from "../../base/errors.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { UpdateStatus } from "../../gen/skep/UpdateStatus.ts";
+import { onRequest, updateReasonOf, updateState } from "../../model/reasons.ts";
 import { toTimestamp } from "../../model/time.ts";
 import { resolve } from "../common/resolve.ts";
 import { isUpdating } from "../orchestrator/updates/update.ts";
@@ -34,14 +35,15 @@ export function nextUpdateStatus(service: Service, paused: boolean, nowMs: numbe
     throw new ClusterError("FAILED_PRECONDITION", `service ${name} has no ${missing}`);
   }
   if (isPaused(service) === paused) return status;
-  const [noun, pausedState, activeState] = isRollback(service)
-    ? (["rollback", "ROLLBACK_PAUSED", "ROLLBACK_STARTED"] as const)
-    : (["update", "UPDATE_PAUSED", "UPDATING"] as const);
-  const onRequest = `${noun} paused on request`;
-  if (paused) return { ...status, state: pausedState, message: onRequest };
+  const [pausedState, activeState] = isRollback(service)
+    ? (["ROLLBACK_PAUSED", "ROLLBACK_STARTED"] as const)
+    : (["UPDATE_PAUSED", "UPDATING"] as const);
+  if (paused) return { ...status, ...updateState(pausedState, onRequest) };
   // Failures count from the start. Those that have paused the update would pause it again immediately.
-  const startedAt = status.message === onRequest ? status.startedAt : toTimestamp(nowMs);
-  return { ...status, state: activeState, startedAt, message: `${noun} in progress` };
+  const startedAt =
+    updateReasonOf(service)?.kind === "on-request" ? status.startedAt : toTimestamp(nowMs);
+  const { reason: _former, _reason, ...rest } = status;
+  return { ...rest, ...updateState(activeState), startedAt };
 }
 
 /** To resume an update also ends the wait for its canary. */

@@ -6,6 +6,7 @@ import type { UpdateServiceRequest } from "../../gen/skep/UpdateServiceRequest.t
 import { withAutoscaledReplicas } from "../../model/autoscale.ts";
 import { canaryWarnings } from "../../model/canary.ts";
 import { scheduleOf } from "../../model/job-schedule.ts";
+import { onRequest, updateState } from "../../model/reasons.ts";
 import { accessLogWarnings } from "../../model/routes/service-routes.ts";
 import { desiredReplicas, isJob, serviceModeOf } from "../../model/service-mode.ts";
 import { toTimestamp } from "../../model/time.ts";
@@ -157,10 +158,9 @@ function rolledBack(tx: Transaction, service: Service, nowMs: number): Service {
     previousSpec: service.spec,
     previousSpecVersion: service.specVersion,
     updateStatus: {
-      state: "ROLLBACK_STARTED",
+      ...updateState("ROLLBACK_STARTED", onRequest),
       startedAt: toTimestamp(nowMs),
       completedAt: null,
-      message: "manually requested rollback",
     },
     jobStatus: jobStatusOf(service.previousSpec, service, nowMs),
   };

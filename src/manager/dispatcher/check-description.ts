@@ -46,7 +46,14 @@ export function checkDescription(nodeId: string, description: NodeDescription | 
 }
 
 /** Limits the length of a status' texts, because every manager stores them and lists show them. */
-export function boundedStatus(status: TaskStatus): TaskStatus {
+export function boundedStatus(reported: TaskStatus): TaskStatus {
+  // Only the allocator names subnets.
+  const reason = reported.reason && {
+    ...reported.reason,
+    kind: cut(reported.reason.kind),
+    fullSubnets: [],
+  };
+  const status = reason ? { ...reported, reason } : reported;
   const { message, err } = status;
   if (message.length <= statusTextMax && err.length <= statusTextMax) return status;
   return { ...status, message: cut(message), err: cut(err) };

@@ -6,6 +6,7 @@ import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
 import type { TaskStatusUpdate } from "../../gen/skep/TaskStatusUpdate.ts";
 import { mayStillRun } from "../../model/may-still-run.ts";
+import { reasonOf, withReason } from "../../model/reasons.ts";
 import { isTerminal, taskStateOrder } from "../../model/task-state.ts";
 import { toTimestamp } from "../../model/time.ts";
 import { triedTaskId } from "../../model/trial.ts";
@@ -139,7 +140,11 @@ export function nextStatus(
   const stateBefore = before?.state ?? "NEW";
   if (task.nodeId !== nodeId || reported.state === "REMOVE") return undefined;
   if (before !== null && isTerminal(stateBefore)) {
-    const ended = { ...before, message: reported.message, container: reported.container };
+    const ended = {
+      ...withReason(before, undefined),
+      message: reported.message,
+      container: reported.container,
+    };
     return isTerminal(reported.state) && mayStillRun(task) && !mayStillRun({ status: ended })
       ? ended
       : undefined;
@@ -149,7 +154,7 @@ export function nextStatus(
   // A short run may be over before it is reported. The time is this manager's all the same, like all that are compared.
   const firstRunning = reported.state === "RUNNING" || reported.runningAt ? now : null;
   // In Node 20, a spread would give each status a hidden class of its own once it is frozen.
-  const after: TaskStatus = {
+  const plain: TaskStatus = {
     timestamp: reported.timestamp,
     state: reported.state,
     message: reported.message,
@@ -160,6 +165,7 @@ export function nextStatus(
     appliedAt: now,
     runningAt: before?.runningAt ?? firstRunning,
   };
+  const after = withReason(plain, reasonOf({ status: reported }));
   return before !== null && isSameReport(before, after) ? undefined : after;
 }
 

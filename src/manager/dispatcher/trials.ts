@@ -1,14 +1,16 @@
 import type { PortConfig } from "../../gen/skep/PortConfig.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
+import { claimMessage, hasClaim } from "../../model/claim.ts";
 import { matchesConstraints, parseConstraint } from "../../model/constraint.ts";
 import { portUseOf } from "../../model/networks/service-ports.ts";
+import { reasonOf, withReason } from "../../model/reasons.ts";
 import { atLeast } from "../../model/task-state.ts";
 import { toTimestamp } from "../../model/time.ts";
 import { trialNodeOf } from "../../model/trial.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { portsOverlap } from "../../syntax/port-addresses/port-uses.ts";
-import { isPullNote } from "../../syntax/pull-note.ts";
+import { isPull } from "../../syntax/reasons/kinds.ts";
 import { isLive } from "./assignment-items.ts";
 
 /** The tasks that nodes are trying. The store cannot find them by node, because some have none yet. */
@@ -50,14 +52,18 @@ export function afterTrial(
   { managerId, nowMs }: { readonly managerId: string; readonly nowMs: number },
 ): Task | undefined {
   if (task.trial?.id !== trialId || trialNodeOf(task) !== nodeId) return undefined;
-  const isPulling = status.state === "PREPARING" && isPullNote(status.err);
-  const message = isPulling ? status.err : "waiting for its place";
-  const isNoted = isPulling || isPullNote(task.status?.message);
-  const noted = isNoted && task.status ? { ...task, status: { ...task.status, message } } : task;
+  const reason = reasonOf({ status });
+  const pull = status.state === "PREPARING" && isPull(reason?.kind) ? reason : undefined;
+  const isNoted = pull !== undefined || Boolean(task.trial.pull);
+  const trial = isNoted ? { ...task.trial, pull: pull?.kind ?? "" } : task.trial;
+  const message = pull ? status.err : hasClaim(task) ? claimMessage : "waiting for its place";
+  // The task keeps its own reason, on which its claim rests.
+  const own = task.status && withReason(task.status, reasonOf(task));
+  const noted = isNoted && own ? { ...task, trial, status: { ...own, message } } : task;
   if (!atLeast(status.state, "READY")) return isNoted ? noted : undefined;
-  if (status.state === "READY") return { ...noted, trial: { ...task.trial, passed: true } };
+  if (status.state === "READY") return { ...noted, trial: { ...trial, passed: true } };
   // A node that shuts down stops its copies. The orchestrator then asks for another trial.
-  if (status.state === "SHUTDOWN") return { ...noted, trial: { ...task.trial, nodeId: "" } };
+  if (status.state === "SHUTDOWN") return { ...noted, trial: { ...trial, nodeId: "" } };
   const applied = { appliedBy: managerId, appliedAt: toTimestamp(nowMs), runningAt: null };
   return { ...task, nodeId, status: { ...status, ...applied, state: "REJECTED", container: null } };
 }
@@ -78,7 +84,12 @@ function copyOf(task: Task, view: StoreView): Task {
     nodeId,
     spec: specOn(nodeId, task, view),
     desiredState: "READY",
-    status: task.status && { ...task.status, state: "ASSIGNED", message: "", err: "" },
+    status: task.status && {
+      ...withReason(task.status, undefined),
+      state: "ASSIGNED",
+      message: "",
+      err: "",
+    },
     networks: [],
     endpoint: task.endpoint && { ...task.endpoint, ports: task.endpoint.ports.filter(isFree) },
   };

@@ -7,6 +7,7 @@ import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
 import { imageKey } from "../../model/images/image-key.ts";
 import { projectPathsOf } from "../../model/project-files.ts";
+import { withReason } from "../../model/reasons.ts";
 import { isJob } from "../../model/service-mode.ts";
 import { timestampMs } from "../../model/time.ts";
 import { policyOf } from "../../model/volumes/volume-policy.ts";
@@ -43,7 +44,10 @@ export function withUnmountedVolumeNote(
   if (warnings.length === 0) return task;
   const message = `warning: ${warnings.join("; ")}`;
   const isNew = status.timestamp !== null && nowMs - timestampMs(status.timestamp) < asErrorMs;
-  return { ...task, status: { ...status, message, err: isNew ? message : "" } };
+  return {
+    ...task,
+    status: withReason({ ...status, message, err: isNew ? message : "" }, { kind: "warning" }),
+  };
 }
 
 /**

@@ -1,6 +1,7 @@
 import { unreachable } from "../../base/assert.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import { withAutoscaledReplicas } from "../../model/autoscale.ts";
+import { withReason } from "../../model/reasons.ts";
 import { desiredReplicas } from "../../model/service-mode.ts";
 import { taskStateOrder } from "../../model/task-state.ts";
 import { toTimestamp } from "../../model/time.ts";
@@ -54,7 +55,11 @@ export function applyAction(tx: ActionStore, action: Action, nowMs: number): voi
       if (task === undefined || hasEnded(task) || task.status === null) return;
       const now = toTimestamp(nowMs);
       const { state, message, err } = action;
-      const status = { ...task.status, state, message, err, timestamp: now, appliedAt: now };
+      const before = withReason(
+        task.status,
+        state === "REJECTED" ? { kind: "evicted" } : undefined,
+      );
+      const status = { ...before, state, message, err, timestamp: now, appliedAt: now };
       tx.update("task", { ...task, status });
       return;
     }

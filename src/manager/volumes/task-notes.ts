@@ -1,5 +1,6 @@
 import type { Task } from "../../gen/skep/Task.ts";
 import { isHeldByPaths, pathLimitOf } from "../../model/host-paths/path-limit.ts";
+import { withReason } from "../../model/reasons.ts";
 import { hasNamedVolumes } from "../../model/volumes/task-volumes.ts";
 import { volumesOfTask } from "../../model/volumes/tracking.ts";
 import type { StoreView } from "../../store/store-view.ts";
@@ -15,7 +16,7 @@ export function withVolumeNote(view: StoreView, task: Task): Task {
   if (task.status === null || !isLive(task)) return task;
   if (view.get("node", task.nodeId)?.spec?.availability === "DRAIN" && isHeldByPaths(view, task)) {
     const err = `${pathLimitOf(view, task).note}, so service ${task.serviceAnnotations?.name} stays there: to move it, stop it, copy the path to another node, and constrain the service to that`;
-    return { ...task, status: { ...task.status, err } };
+    return { ...task, status: withReason({ ...task.status, err }, { kind: "host-path" }) };
   }
   if (!hasNamedVolumes(task.spec)) return task;
   const volumes = volumesOfTask(view, task);
@@ -25,5 +26,8 @@ export function withVolumeNote(view: StoreView, task: Task): Task {
     .filter(({ transfer }) => transfer !== null || !hasReason)
     .map((volume) => conditionOf(view, volume))
     .find(({ state, note }) => state !== "new" && note !== "")?.note;
-  return note === undefined ? task : { ...task, status: { ...task.status, err: note } };
+  if (note === undefined) return task;
+  const isOnItsWay = volumes.some(({ transfer, home }) => transfer !== null || home?.isNew);
+  const kind = isOnItsWay ? "volume-transfer" : "volume";
+  return { ...task, status: withReason({ ...task.status, err: note }, { kind }) };
 }

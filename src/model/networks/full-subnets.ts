@@ -1,8 +1,7 @@
 import { cidrContains, parseCidr } from "../../base/cidr.ts";
 import { addressOf } from "../../base/ip.ts";
 import type { Task } from "../../gen/skep/Task.ts";
-
-// A task's status is the only record of what it waits for, so its text is written and read in this one place.
+import { reasonOf } from "../reasons.ts";
 
 /** Says that a network has no free address. `capacity` is left out for IPv6. */
 export function fullSubnetsReason(
@@ -17,7 +16,7 @@ export function fullSubnetsReason(
 /** Whether a task waits for an address in a full subnet, of either family, in which `holder` has one. */
 export function needsAddressOf(holder: Task, { status }: Task): boolean {
   if (status?.state !== "NEW") return false;
-  const subnets = /: no free address in ([^,]+),/.exec(status.err)?.[1]?.split(" or ") ?? [];
+  const subnets = reasonOf({ status })?.fullSubnets ?? [];
   const held = holder.networks.flatMap(({ addresses }) => addresses.map(addressOf));
   return subnets.some((subnet) => held.some((ip) => cidrContains(parseCidr(subnet), ip)));
 }

@@ -1,3 +1,4 @@
+import type { UpdateReasonKind } from "../../syntax/reasons/kinds.ts";
 import type { AutoscaleJson } from "./autoscale.ts";
 import type { DriverJson, ObjectJson, VersionJson } from "./common.ts";
 import type { PrivilegesJson } from "./privileges.ts";
@@ -195,9 +196,24 @@ export interface UpdateStatusJson {
   StartedAt?: string;
   CompletedAt?: string;
   Message?: string;
+  /** Not part of Docker's API: what `Message` says, for programs. */
+  Reason?: { Kind: UpdateReasonKind; TaskID: string; Detail: string };
 }
 
-/** GET /services/{id}; the list with `?status=true` adds ServiceStatus. */
+/** How the leader judges a service. See `ServiceStanding` in control.proto. */
+export interface StandingJson {
+  State: string;
+  Serves: boolean;
+  Wanted: number;
+  Ready: number;
+  Completed: number;
+  HasStarted: boolean;
+  OnSchedule: boolean;
+  Problem: string;
+  GivenUpTaskID: string;
+}
+
+/** GET /services/{id}; `?status=true` adds ServiceStatus and Standing. */
 export interface ServiceJson extends ObjectJson {
   Spec: ServiceSpecJson;
   PreviousSpec?: ServiceSpecJson;
@@ -214,6 +230,8 @@ export interface ServiceJson extends ObjectJson {
   /** Not part of Docker's API: set while the service has an autoscaling policy. */
   Autoscale?: AutoscaleJson;
   ServiceStatus?: { RunningTasks: number; DesiredTasks: number; CompletedTasks: number };
+  /** Not part of Docker's API, and missing before 0.4.0. */
+  Standing?: StandingJson;
   JobStatus?: { JobIteration: VersionJson; LastExecution?: string };
 }
 

@@ -1,3 +1,4 @@
+import type { TaskReasonKind } from "../../syntax/reasons/kinds.ts";
 import type { ObjectJson, VersionJson } from "./common.ts";
 import type { ClusterNetworkJson } from "./network.ts";
 import type { GenericResourceJson, PortJson, TaskSpecJson } from "./service.ts";
@@ -23,6 +24,8 @@ export interface TaskStatusJson {
   State?: TaskStateJson;
   Message?: string;
   Err?: string;
+  /** Not part of Docker's API: why the task waits, or was rejected. */
+  Reason?: TaskReasonKind;
   ContainerStatus?: { ContainerID: string; PID: number; ExitCode: number };
   PortStatus: { Ports?: PortJson[] };
 }

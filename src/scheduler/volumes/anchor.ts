@@ -26,7 +26,7 @@ export type Anchor =
   | { readonly kind: "free"; readonly preferred: string }
   | { readonly kind: "home"; readonly pin: Pin; readonly volume: Volume }
   /** The explanation is "" for a wait that soon ends by itself. */
-  | { readonly kind: "wait"; readonly explanation: string };
+  | { readonly kind: "wait"; readonly explanation: string; readonly heldBy?: "host-path" };
 
 const briefWait: Anchor = { kind: "wait", explanation: "" };
 

@@ -36,7 +36,7 @@ export function dataAnchorOf(view: VolumeView, task: Task): DataAnchor {
     return anchor;
   const limit = pathLimitOf(view, task);
   const { nodes, note } = limit;
-  if (nodes?.length === 0) return { kind: "wait", explanation: note };
+  if (nodes?.length === 0) return { kind: "wait", explanation: note, heldBy: "host-path" };
   if (anchor.kind === "home") {
     if (!excludes(limit, anchor.pin.nodeId)) return anchor;
     const obstacle = anchor.volume.obstacle || "they are being brought together";

@@ -25,24 +25,29 @@ export function* placeWithVolumes(
   for (const task of batch) {
     const anchor = dataAnchorOf(view(), task);
     if (anchor.kind === "wait") {
-      const { explanation } = anchor;
+      const { explanation, heldBy = "volume" } = anchor;
       // A claim outlasts a brief wait.
       const kept = { taskId: task.id, nodeId: task.nodeId, generic: task.assignedGenericResources };
       const claim = explanation === "" && hasClaim(task) ? { claim: kept } : {};
-      yield { assignments: [], unplaced: [{ taskId: task.id, explanation, ...claim }] };
+      yield { assignments: [], unplaced: [{ taskId: task.id, explanation, heldBy, ...claim }] };
     } else if (anchor.kind === "home") {
       const { volume, pin } = anchor;
       const remedy =
         volume.obstacle ||
         `change that node or the service, or use "skep volume move ${volume.id} NODE"`;
-      yield explained(yield* placeAt(task, pin, place), whereIs(volume), remedy);
+      yield explained(yield* placeAt(task, pin, place), "volume", whereIs(volume), remedy);
     } else if (anchor.kind === "path") {
-      yield explained(yield* placeAt(task, anchor.pin, place), anchor.note, pathRemedy);
+      yield explained(
+        yield* placeAt(task, anchor.pin, place),
+        "host-path",
+        anchor.note,
+        pathRemedy,
+      );
     } else if (anchor.kind === "some") {
       const placed =
         (yield* placeAtPreferred(pass, task, anchor.preferred, place)) ??
         (yield* placeOne(keptFrom(task, anchor.excluded), place));
-      yield explained(placed, anchor.note, pathRemedy);
+      yield explained(placed, "host-path", anchor.note, pathRemedy);
     } else {
       const placed = yield* placeAtPreferred(pass, task, anchor.preferred, place);
       if (placed === undefined) free.push(task);
@@ -96,6 +101,7 @@ function* placeOne(task: Task, place: PlaceSteps): Generator<undefined, Placemen
 
 function explained(
   { assignments, unplaced }: Placements,
+  heldBy: "volume" | "host-path",
   note: string,
   remedy: string,
 ): Placements {
@@ -103,7 +109,7 @@ function explained(
     assignments,
     unplaced: unplaced.map((one) =>
       one.claim === undefined
-        ? { ...one, explanation: `${note}: ${one.explanation}; ${remedy}` }
+        ? { ...one, heldBy, explanation: `${note}: ${one.explanation}; ${remedy}` }
         : one,
     ),
   };

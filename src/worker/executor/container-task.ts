@@ -6,6 +6,7 @@ import type { ContainerStatus } from "../../gen/skep/ContainerStatus.ts";
 import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { ImageStore } from "../../image/image-store.ts";
+import { healthTimeMs, timeToSettleMs } from "../../model/health-time.ts";
 import { logOwnerOf } from "../../model/log-selector.ts";
 import { usesHostNetwork } from "../../model/networks/host-network.ts";
 import { taskHostname } from "../../model/networks/task-hostname.ts";
@@ -16,6 +17,7 @@ import { durationMs } from "../../model/time.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import type { ExitStatus } from "../../runtime/container-spec.ts";
 import { hasNoNetwork } from "../../syntax/compose-labels.ts";
+import type { TaskReasonFacts } from "../../syntax/reasons/kinds.ts";
 import type { AssignmentSet } from "../agent/assignment-set.ts";
 import type { TaskImages } from "../images/task-images.ts";
 import type { KeptLogs } from "../logs/kept-logs.ts";
@@ -63,7 +65,7 @@ export interface ContainerTaskDeps {
   readonly assignments: () => AssignmentSet;
   readonly onContainer: OnContainer;
   /** Is told what a task waits for, and "" when that is over. */
-  readonly onWait?: (taskId: string, reason: string) => void;
+  readonly onWait?: (taskId: string, note: string, reason?: TaskReasonFacts) => void;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -102,6 +104,9 @@ export class ContainerTasks implements TaskController {
     await runHooks(task, "post_start", this.#deps, signal);
     const ports = routedPorts(task.serviceAnnotations?.labels);
     if (check === undefined && ports.length === 0) return;
+    const allowedMs = check ? timeToSettleMs(check) : 0;
+    if (allowedMs > healthTimeMs(task.spec))
+      this.#deps.onWait?.(task.id, "", { kind: "health-check", allowedMs });
     const decided = new AbortController();
     const health = check ? this.#watchHealth(id, check, 0).settled : Promise.resolve("healthy");
     const ready = health.then((status) =>

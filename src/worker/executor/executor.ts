@@ -2,6 +2,7 @@ import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
+import type { TaskReasonFacts } from "../../syntax/reasons/kinds.ts";
 import type { Resumption } from "./resume-task.ts";
 import { type TaskController, TaskRunner } from "./task-runner.ts";
 
@@ -50,8 +51,8 @@ export class Executor {
   }
 
   /** See `TaskRunner.waitsFor`. */
-  waitsFor(taskId: string, reason: string): void {
-    this.#runners.get(taskId)?.waitsFor(reason);
+  waitsFor(taskId: string, note: string, reason?: TaskReasonFacts): void {
+    this.#runners.get(taskId)?.waitsFor(note, reason);
   }
 
   tasks(): readonly Task[] {

@@ -1,5 +1,6 @@
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
+import { withReason } from "../../model/reasons.ts";
 import { atLeast, isTerminal } from "../../model/task-state.ts";
 import type { ContainerInfo } from "../../runtime/container-spec.ts";
 
@@ -20,7 +21,12 @@ export function planResumption(
 ): Resumption {
   if (atLeast(stored.state, "RUNNING")) return { status: stored, isInDoubt: false };
   if (container !== undefined && container.startedAtMs > 0) {
-    const status: TaskStatus = { ...stored, state: "STARTING", message: "starting", err: "" };
+    const status: TaskStatus = {
+      ...withReason(stored, undefined),
+      state: "STARTING",
+      message: "starting",
+      err: "",
+    };
     return { status, isInDoubt: false };
   }
   return { status: stored, isInDoubt: container === undefined || !atLeast(stored.state, "READY") };

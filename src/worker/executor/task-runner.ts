@@ -6,9 +6,11 @@ import type { ContainerStatus } from "../../gen/skep/ContainerStatus.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskState } from "../../gen/skep/TaskState.ts";
 import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
+import { withReason } from "../../model/reasons.ts";
 import { isTerminal, taskStateOrder } from "../../model/task-state.ts";
 import { toTimestamp } from "../../model/time.ts";
 import { nodeFaultMessage } from "../../syntax/node-fault-message.ts";
+import type { TaskReasonFacts } from "../../syntax/reasons/kinds.ts";
 import { nextTaskStep, type TaskStep } from "./next-task-step.ts";
 import { settleDoubt } from "./resume-task.ts";
 
@@ -103,9 +105,12 @@ export class TaskRunner {
   }
 
   /** Shows in the status what the current step waits for; "" when that is over. */
-  waitsFor(reason: string): void {
+  waitsFor(note: string, reason?: TaskReasonFacts): void {
     const { state, message } = this.#status;
-    if (state === "PREPARING" || state === "STARTING") this.#setStatus(state, message, reason);
+    if (state !== "PREPARING" && state !== "STARTING") return;
+    this.#setStatus(state, message, note, {
+      reason: reason ?? (note === "" ? undefined : { kind: "node-wait" }),
+    });
   }
 
   /** Stops the task and removes everything that belongs to it. */
@@ -171,14 +176,14 @@ export class TaskRunner {
         return;
       case "wait": {
         const exit = await controller.wait(this.#task, signal);
-        if (exit.error === "") this.#setStatus("COMPLETE", "finished", "", exit.exitCode);
-        else this.#setStatus("FAILED", "started", exit.error, exit.exitCode);
+        if (exit.error === "") this.#setStatus("COMPLETE", "finished", "", exit);
+        else this.#setStatus("FAILED", "started", exit.error, exit);
         return;
       }
       case "shutdown": {
         if (this.#status.state === "RUNNING") await controller.drain?.(this.#task, signal);
         const exit = await controller.shutdown(this.#task);
-        this.#setStatus("SHUTDOWN", "shutdown", "", exit.exitCode);
+        this.#setStatus("SHUTDOWN", "shutdown", "", exit);
         return;
       }
       case "idle":
@@ -198,7 +203,8 @@ export class TaskRunner {
     const early = state === "ACCEPTED" || state === "PREPARING" || state === "READY";
     const fault = early ? await this.#deps.explainFault?.(error) : undefined;
     if (!(await this.#stopFailed(signal))) return;
-    if (fault !== undefined) this.#setStatus("REJECTED", nodeFaultMessage, fault);
+    if (fault !== undefined)
+      this.#setStatus("REJECTED", nodeFaultMessage, fault, { reason: { kind: "node-fault" } });
     else this.#setStatus(early ? "REJECTED" : "FAILED", early ? "preparing" : "starting", message);
   }
 
@@ -243,10 +249,15 @@ export class TaskRunner {
     });
   }
 
-  #setStatus(state: TaskState, message: string, err = "", exitCode?: number): void {
+  #setStatus(
+    state: TaskState,
+    message: string,
+    err = "",
+    { exitCode, reason }: { exitCode?: number; reason?: TaskReasonFacts | undefined } = {},
+  ): void {
     const container = this.#deps.controller.containerStatus(this.#task);
     const timestamp = toTimestamp(this.#deps.clock.now());
-    this.#status = {
+    const status = {
       timestamp,
       state,
       message,
@@ -258,6 +269,7 @@ export class TaskRunner {
       appliedBy: "",
       appliedAt: null,
     };
+    this.#status = withReason(status, reason);
     this.#deps.onStatus(this.#task.id, this.#status);
   }
 }

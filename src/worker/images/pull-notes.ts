@@ -1,7 +1,9 @@
 import type { Clock, Timer } from "../../base/clock.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
-import { isPullNote, pullNote, type Transfer } from "../../syntax/pull-note.ts";
+import { reasonOf } from "../../model/reasons.ts";
+import { isStalled, pullNote, type Transfer } from "../../syntax/pull-note.ts";
+import { isPull, type TaskReasonFacts } from "../../syntax/reasons/kinds.ts";
 
 /** Each note is a write to Raft. A node sends one in this time on average, and fewer the longer a transfer takes. */
 const noteMs = 2_000;
@@ -13,7 +15,7 @@ export interface PullNotesDeps {
   readonly transfers: () => ReadonlyMap<string, Transfer>;
   readonly tasks: () => readonly { readonly task: Task; readonly status: TaskStatus }[];
   /** Shows a note in the status of a task; "" removes it. */
-  readonly show: (taskId: string, note: string) => void;
+  readonly show: (taskId: string, note: string, reason?: TaskReasonFacts) => void;
   readonly clock: Clock;
 }
 
@@ -49,10 +51,14 @@ export class PullNotes {
     for (const { task, status } of tasks()) {
       if (status.state !== "PREPARING") continue;
       const transfer = transfers.get(task.spec?.container?.image ?? "");
-      if (transfer === undefined && !isPullNote(status.err)) continue;
+      if (transfer === undefined && !isPull(reasonOf({ status })?.kind)) continue;
       const note = transfer === undefined ? "" : pullNote(transfer, nowMs);
       if (note === status.err) continue;
-      show(task.id, note);
+      show(
+        task.id,
+        note,
+        transfer && { kind: isStalled(transfer, nowMs) ? "pull-stalled" : "pulling" },
+      );
       shown += 1;
     }
     if (transfers.size === 0) return;

@@ -35,7 +35,8 @@ const statusFields = {
   appliedBy: text,
   appliedAt: time,
   runningAt: time,
-} satisfies Record<keyof TaskStatusInput, fc.Arbitrary<unknown>>;
+  reason: fc.record({ kind: text, fullSubnets: fc.array(text), allowedMs: whole }),
+} satisfies Record<Exclude<keyof TaskStatusInput, "_reason">, fc.Arbitrary<unknown>>;
 const status = fc.record(statusFields, { requiredKeys: [] });
 const taskFields = {
   id: text,

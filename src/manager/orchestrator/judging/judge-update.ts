@@ -13,9 +13,10 @@ import { type Counts, judgeTraffic, sumOf, type Verdict } from "./verdict.ts";
 export interface Judgement {
   /** Mark the tasks that have failed. */
   readonly actions: readonly Action[];
-  /** To be stored in the update's status, as is `message`. */
+  /** To be stored in the update's status. */
   readonly traffic: UpdateTraffic;
-  readonly message: string;
+  /** What the update waits for, in words. */
+  readonly waitsFor: string | undefined;
   /** How many more slots may begin. The update is not complete unless that is unlimited. */
   readonly slotsMax: number;
 }
@@ -79,7 +80,7 @@ export function judgeUpdate(
       canaryEnded,
       watchedTaskId: watched?.id ?? "",
     },
-    message: `update in progress${waitsFor === undefined ? "" : `: ${waitsFor}`}`,
+    waitsFor,
     slotsMax,
   });
 

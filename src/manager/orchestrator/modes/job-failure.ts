@@ -23,6 +23,7 @@ export function withJobFailure(service: Service, view: StoreView): Service {
     state: "UPDATE_PAUSED",
     startedAt: service.jobStatus?.lastExecution ?? null,
     completedAt: null,
+    reason: { kind: "task-failed", taskId: task.id, detail: "" },
     message: `job ${service.spec?.annotations?.name} failed, and its restart policy allows no further attempt: task ${task.id}: ${reason}`,
   } as const;
   return { ...service, updateStatus };

@@ -4,8 +4,10 @@ import type { FailureAction } from "../../../gen/skep/FailureAction.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { UpdateState } from "../../../gen/skep/UpdateState.ts";
 import type { UpdateTraffic } from "../../../gen/skep/UpdateTraffic.ts";
+import { updateReasonOf, updateState } from "../../../model/reasons.ts";
 import { rollbackSettings } from "../../../model/rollback-settings.ts";
 import { timestampMs, toTimestamp } from "../../../model/time.ts";
+import type { UpdateReasonFacts } from "../../../syntax/reasons/kinds.ts";
 import type { Action } from "../actions.ts";
 import { specVersionOf } from "../task-facts.ts";
 
@@ -45,24 +47,29 @@ export function startedAtMs(service: Service): number {
 export function continueUpdate(
   service: Service,
   isActive: boolean,
-  judgement: { readonly message: string; readonly traffic: UpdateTraffic } | undefined,
+  judgement: { readonly waitsFor: string | undefined; readonly traffic: UpdateTraffic } | undefined,
   nowMs: number,
 ): Action[] {
-  const { message = "update in progress", traffic } = judgement ?? {};
+  const { waitsFor: detail, traffic } = judgement ?? {};
+  const kind = traffic?.canaryEnded ? "traffic" : "canary";
+  const taskId = traffic?.watchedTaskId ?? "";
+  const reason = detail === undefined ? undefined : ({ kind, taskId, detail } as const);
   const status = service.updateStatus;
-  const isWritten = status?.message === message && isDeepStrictEqual(status.traffic, traffic);
+  const isWritten = isDeepStrictEqual(
+    [status?.reason ?? undefined, status?.traffic],
+    [reason, traffic],
+  );
   if (isActive && (judgement === undefined || isWritten)) return [];
   const sinceMs = isActive ? startedAtMs(service) : nowMs;
-  return [setStatus(service, "UPDATING", message, { startedAtMs: sinceMs, traffic })];
+  return [setStatus(service, "UPDATING", reason, { startedAtMs: sinceMs, traffic })];
 }
 
 export function completeUpdate(service: Service, nowMs: number): Action {
   const rollback = isRollback(service);
-  const failure = service.updateStatus?.traffic?.failure;
   return setStatus(
     service,
     rollback ? "ROLLBACK_COMPLETED" : "UPDATE_COMPLETED",
-    rollback ? `rollback completed${failure ? ` after ${failure}` : ""}` : "update completed",
+    rollback ? updateReasonOf(service) : undefined,
     { startedAtMs: startedAtMs(service), completedAtMs: nowMs },
   );
 }
@@ -78,14 +85,12 @@ export function failUpdate(
   nowMs: number,
 ): Action {
   const failure = reason === undefined ? "" : `task ${taskId} answered ${reason}`;
-  const cause = failure
-    ? `because ${failure}`
-    : `due to failure or early termination of task ${taskId}`;
+  const kind = reason === undefined ? "task-failed" : "bad-answers";
+  const cause = { kind, taskId, detail: reason ?? "" } as const;
   const known = service.updateStatus?.traffic;
   const traffic = known ? { ...known, watchedTaskId: "", failure } : undefined;
   if (isRollback(service)) {
-    const message = `rollback paused ${cause}`;
-    return setStatus(service, "ROLLBACK_PAUSED", message, { startedAtMs: startedAtMs(service) });
+    return setStatus(service, "ROLLBACK_PAUSED", cause, { startedAtMs: startedAtMs(service) });
   }
   // After `service scale` amid the update, a rollback would spread the failing tasks' spec, and nothing would judge it.
   const isFutile =
@@ -96,17 +101,15 @@ export function failUpdate(
       serviceId: service.id,
       specVersion: specVersionOf(service),
       status: {
-        state: "ROLLBACK_STARTED",
+        ...updateState("ROLLBACK_STARTED", cause),
         startedAt: toTimestamp(nowMs),
         completedAt: null,
-        message: `update rolled back ${cause}`,
         rollback: rollbackSettings(service.spec, service.previousSpec),
         ...defined({ traffic }),
       },
     };
   }
-  const message = `update paused ${cause}`;
-  return setStatus(service, "UPDATE_PAUSED", message, {
+  return setStatus(service, "UPDATE_PAUSED", cause, {
     startedAtMs: startedAtMs(service),
     traffic,
   });
@@ -115,7 +118,7 @@ export function failUpdate(
 function setStatus(
   service: Service,
   state: UpdateState,
-  message: string,
+  reason: UpdateReasonFacts | undefined,
   facts: {
     readonly startedAtMs: number;
     readonly completedAtMs?: number;
@@ -127,10 +130,9 @@ function setStatus(
     serviceId: service.id,
     specVersion: specVersionOf(service),
     status: {
-      state,
+      ...updateState(state, reason),
       startedAt: toTimestamp(facts.startedAtMs),
       completedAt: facts.completedAtMs === undefined ? null : toTimestamp(facts.completedAtMs),
-      message,
       ...defined({ traffic: facts.traffic }),
       ...(state === "ROLLBACK_PAUSED" && defined({ rollback: service.updateStatus?.rollback })),
     },

@@ -2,8 +2,15 @@ import type { Endpoint } from "../../../gen/skep/Endpoint.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { ServiceCounts } from "../../../gen/skep/ServiceCounts.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
+import type { ServiceStanding } from "../../../gen/skep/ServiceStanding.ts";
 import type { UpdateStatus } from "../../../gen/skep/UpdateStatus.ts";
-import type { ServiceJson, ServiceSpecJson, UpdateStatusJson } from "../../wire/service.ts";
+import { updateReasonOf } from "../../../model/reasons.ts";
+import type {
+  ServiceJson,
+  ServiceSpecJson,
+  StandingJson,
+  UpdateStatusJson,
+} from "../../wire/service.ts";
 import { objectJson } from "../fields/common.ts";
 import { nameFor, updateStateNames } from "../fields/enum-names.ts";
 import { omitEmpty, omitUndefined } from "../fields/omit-empty.ts";
@@ -46,6 +53,7 @@ export function serviceJson(service: Service, options: ServiceJsonOptions = {}):
               DesiredTasks: counts.desiredTasks,
               CompletedTasks: counts.completedTasks,
             },
+      Standing: counts?.standing ? standingJson(counts.standing) : undefined,
       JobStatus:
         service.jobStatus === null
           ? undefined
@@ -77,12 +85,28 @@ function endpointJson(endpoint: Endpoint): ServiceJson["Endpoint"] {
   };
 }
 
+function standingJson(standing: ServiceStanding): StandingJson {
+  return {
+    State: standing.state,
+    Serves: standing.serves,
+    Wanted: standing.wanted,
+    Ready: standing.ready,
+    Completed: standing.completed,
+    HasStarted: standing.hasStarted,
+    OnSchedule: standing.isOnSchedule,
+    Problem: standing.problem,
+    GivenUpTaskID: standing.givenUpTaskId,
+  };
+}
+
 function updateStatusJson(status: UpdateStatus | null): UpdateStatusJson | undefined {
   if (status === null || status.state === "UPDATE_NONE") return undefined;
+  const reason = updateReasonOf({ updateStatus: status });
   return omitUndefined({
     State: nameFor(updateStateNames, status.state),
     StartedAt: status.startedAt === null ? undefined : timestampJson(status.startedAt),
     CompletedAt: status.completedAt === null ? undefined : timestampJson(status.completedAt),
     Message: status.message,
+    Reason: reason && { Kind: reason.kind, TaskID: reason.taskId, Detail: reason.detail },
   });
 }

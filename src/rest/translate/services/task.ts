@@ -1,5 +1,6 @@
 import type { Network } from "../../../gen/skep/Network.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
+import { waitOf } from "../../../model/reasons.ts";
 import type { TaskJson, TaskStatusJson } from "../../wire/task.ts";
 import { genericResourceJson, objectJson } from "../fields/common.ts";
 import { nameFor, taskStateNames } from "../fields/enum-names.ts";
@@ -58,7 +59,8 @@ function specJson({ spec }: Task): TaskJson["Spec"] {
   return spec === null ? { ForceUpdate: 0, Runtime: "container" } : taskSpecJson(spec);
 }
 
-function statusJson({ status, endpoint }: Task): TaskStatusJson {
+function statusJson(task: Task): TaskStatusJson {
+  const { status, endpoint } = task;
   if (status === null) return { State: "new", PortStatus: {} };
   const { container } = status;
   const hostPorts = (status.state === "RUNNING" ? (endpoint?.ports ?? []) : []).filter(
@@ -69,6 +71,7 @@ function statusJson({ status, endpoint }: Task): TaskStatusJson {
     State: nameFor(taskStateNames, status.state),
     Message: status.message || undefined,
     Err: status.err || undefined,
+    Reason: waitOf(task),
     ContainerStatus:
       container === null
         ? undefined

@@ -1,0 +1,56 @@
+import type { TaskReasonFacts, TaskReasonKind, UpdateReasonFacts } from "./kinds.ts";
+
+// dockerd and Skep before 0.4.0 give their reasons only as English. This is the one file that reads it. The patterns
+// describe released programs, so they do not follow changes of our own messages.
+
+const byMessage = new Map<string, TaskReasonKind>([
+  ["waiting for the task that it replaces to stop", "claim"],
+  ["rejected for a fault of its node", "node-fault"],
+  ["assigned node no longer meets constraints", "evicted"],
+]);
+const pullNote = /^(pulling|unpacking) [\d.]+[kMGT]?B($|\/)/;
+
+/** Pure: the reason of a task that has none of its own. `state` may have either case. */
+export function taskReasonFromTexts(
+  state: string,
+  message: string,
+  err: string,
+): TaskReasonFacts | undefined {
+  const marked = byMessage.get(message);
+  if (marked !== undefined) return { kind: marked };
+  const pull = pullNote.test(message) ? message : err;
+  if (pullNote.test(pull)) return { kind: pull.endsWith("stalled") ? "pull-stalled" : "pulling" };
+  if (message.startsWith("warning: ")) return { kind: "warning" };
+  return err === "" ? undefined : fromError(state.toLowerCase(), err);
+}
+
+/** Pure: the reason of an update that has none of its own. */
+export function updateReasonFromText(message: string): UpdateReasonFacts | undefined {
+  if (/paused on request$|^manually/.test(message))
+    return { kind: "on-request", taskId: "", detail: "" };
+  const [, wait] = /^update in progress: (.+)/.exec(message) ?? [];
+  if (wait !== undefined) {
+    return {
+      kind: wait.includes("service resume") ? "canary" : "traffic",
+      taskId: "",
+      detail: wait,
+    };
+  }
+  const [, taskId, detail = ""] = /\btask (\w+)(?:$|:| answered (.*))/.exec(message) ?? [];
+  if (taskId === undefined) return undefined;
+  return { kind: detail === "" ? "task-failed" : "bad-answers", taskId, detail };
+}
+
+function fromError(state: string, err: string): TaskReasonFacts | undefined {
+  if (state === "failed" || state === "rejected") return undefined;
+  if (/^volume \S+ is (moving to|being restored on) /.test(err)) return { kind: "volume-transfer" };
+  if (/\bvolumes? \S/.test(err)) return { kind: "volume" };
+  if (state === "new") {
+    return {
+      kind: "allocation",
+      fullSubnets: /: no free address in ([^,]+),/.exec(err)?.[1]?.split(" or "),
+    };
+  }
+  if (state === "pending") return { kind: "no-node" };
+  return state === "preparing" || state === "starting" ? { kind: "node-wait" } : undefined;
+}

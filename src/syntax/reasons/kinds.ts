@@ -1,0 +1,51 @@
+// These words are stored, and clients get them, so they never change. A reader must bear one that it does not know.
+
+/** Why a task waits, or was rejected. */
+export type TaskReasonKind =
+  /** The allocator has no address or port for it. */
+  | "allocation"
+  | "no-node"
+  /** It has reserved the place of the task that it replaces. */
+  | "claim"
+  | "volume"
+  /** Its volume is being moved or restored. This is not stored. */
+  | "volume-transfer"
+  | "host-path"
+  /** Another service has its data. */
+  | "handover"
+  | "pulling"
+  | "pull-stalled"
+  /** Its health check may take longer than its spec tells, because of its image or a new volume. */
+  | "health-check"
+  /** Its node waits for something else, such as a mount or a listening port. */
+  | "node-wait"
+  /** Its node has rejected it for a fault of its own, such as a full disk. */
+  | "node-fault"
+  /** The manager has rejected it because its node no longer fits, and that node has not reported its end. */
+  | "evicted"
+  /** It runs, but there is something to know. This is not stored. */
+  | "warning";
+
+/** Why an update waits, was paused or was rolled back. */
+export type UpdateReasonKind = "on-request" | "canary" | "traffic" | "task-failed" | "bad-answers";
+
+export interface TaskReasonFacts {
+  readonly kind: TaskReasonKind;
+  readonly fullSubnets?: string[] | undefined;
+  readonly allowedMs?: number;
+}
+
+export interface UpdateReasonFacts {
+  readonly kind: UpdateReasonKind;
+  readonly taskId: string;
+  readonly detail: string;
+}
+
+/** Whether the task's image is being fetched. */
+export function isPull(kind: TaskReasonKind | undefined): boolean {
+  return kind === "pulling" || kind === "pull-stalled";
+}
+
+export function isAboutVolume(kind: TaskReasonKind | undefined): boolean {
+  return kind === "volume" || kind === "volume-transfer" || kind === "handover";
+}
