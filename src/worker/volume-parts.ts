@@ -10,6 +10,7 @@ import type { NodeAddresses } from "./images/source-listener.ts";
 import { openBackups } from "./volumes/backups/open-backups.ts";
 import type { VolumeAgent } from "./volumes/orders/volume-agent.ts";
 import type { VolumePart } from "./volumes/orders/volume-part.ts";
+import { Evictions } from "./volumes/transfer/evictions.ts";
 import { Transfers } from "./volumes/transfer/transfers.ts";
 import type { VolumeSource } from "./volumes/transfer/volume-source.ts";
 
@@ -46,5 +47,5 @@ export function createVolumeParts(deps: VolumePartsDeps): VolumePart[] {
     taskImages: sharing.tasks,
     openPeers: () => new ChannelPool({ identity, clock, log, serverRole: "worker" }),
   });
-  return [transfers, backups, verifications];
+  return [transfers, new Evictions({ ...deps, log }), backups, verifications];
 }

@@ -210,6 +210,24 @@ describe("the commands for a bad day, by users with roles", function () {
     );
   });
 
+  it("restore a volume whose guests do not stop", async () => {
+    writeFileSync(
+      at("guest.yml"),
+      `services:
+  all: { image: skep-test, command: sleep 3600, stop_grace_period: 1h, volumes: ["shop_data:/v"], deploy: { mode: global } }
+volumes: { shop_data: { external: true } }`,
+    );
+    await run("guest", "stack deploy --detach=false --resolve-image never -c guest.yml blog");
+    const command = attempt("guest", "service run blog_all sh -c >/v/guest;sleep\t3600");
+    await until("the command", 120_000, async () => existsSync(inVolume("shop_data", "guest")));
+    await run("ci", "volume restore shop_data");
+    assert.notEqual((await command).exitCode, 0);
+    await soon("guest", "service exec blog_all test ! -e /v/guest");
+    await run("guest", "service rm blog_all");
+    await run("ci", "service update --force --update-monitor=1s shop_db");
+    await run("root", `kill ${(await run("root", "ps -q --filter name=blog_all")).trim()}`);
+  });
+
   it("let a deployer restore a volume that it has removed, and nobody else", async () => {
     await run("ci", "stack rm shop");
     await soon("ci", "volume rm --cluster shop_data");

@@ -3,9 +3,11 @@ import { formatBytes } from "../../base/size.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import { hasFeature } from "../../model/features/features.ts";
+import { allows } from "../../model/volumes/allowed-nodes.ts";
 import { hostnameOf, inventoryOf, isDown } from "../../model/volumes/copies.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { replacementObstacle } from "../volumes/start-transfer.ts";
+import { residentsOf } from "../volumes/volume-group.ts";
 import { companionsOf } from "./companions.ts";
 
 /** An error names the obstacles of so many nodes. */
@@ -24,7 +26,10 @@ export function restoreTarget(
 ): Node {
   const bound =
     wanted ?? [volume, ...companionsOf(view, volume, "mounted")].flatMap(liveNodeOf(view))[0];
-  const nodes = bound ? [bound] : bestFirst(view);
+  // Guests cannot forbid a node, but one on which they can run comes first.
+  const residents = residentsOf(view, volume);
+  const shutOut = (node: Node) => residents.filter(({ next }) => !allows(next.spec, node)).length;
+  const nodes = bound ? [bound] : bestFirst(view).sort((a, b) => shutOut(a) - shutOut(b));
   const reasons: string[] = [];
   for (const node of nodes) {
     const free = inventoryOf(node)?.freeBytes ?? 0;

@@ -1,9 +1,11 @@
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
+import type { Task } from "../../gen/skep/Task.ts";
 import { heldPathsOf } from "../../model/handover/bars.ts";
 import { pathsOf, type Writer, wantedPathsOf, writerOf } from "../../model/handover/storages.ts";
 import { mayStillRun } from "../../model/may-still-run.ts";
 import { stackOfSpec } from "../../model/releases.ts";
+import { isGuestOf } from "../../model/volumes/guest-task.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
 import { overlapsAny } from "../../syntax/storage-path.ts";
 
@@ -46,7 +48,12 @@ export function takeOver(
     if (!spec?.container?.mounts.length || !mayStillRun(task)) continue;
     if (serviceId === "" || serviceId === taker.id || awaited.has(serviceId)) continue;
     const concerned = taker.handover?.awaitedServiceIds.includes(serviceId) ? all : paths;
-    if (pathsOf(task).some((path) => overlapsAny(path, concerned))) awaited.add(serviceId);
+    if (
+      pathsOf(task).some(
+        (path) => overlapsAny(path, concerned) && !isBesideOwner(tx, task, taker, path),
+      )
+    )
+      awaited.add(serviceId);
   }
   const awaitedServiceIds = [...awaited].filter((id) => isLeaving(tx.get("service", id)));
   const yielded = (taker.handover?.yielded ?? []).filter((path) => !overlapsAny(path, paths));
@@ -94,6 +101,20 @@ function possiblePathsOf(view: StoreView, { id, spec, previousSpec }: Service): 
   const byVersion = new Map(view.tasksOfService(id).map((task) => [task.specVersion?.index, task]));
   const writers: Writer[] = [writerOf(spec), writerOf(previousSpec), ...byVersion.values()];
   return writers.flatMap(pathsOf);
+}
+
+// A guest that has been writing beside the taker's stack hands nothing over to it.
+function isBesideOwner(view: StoreView, task: Task, taker: Taker, path: string): boolean {
+  const [name = ""] = path.split("/");
+  return neighboursOf(view, taker)
+    .flatMap(({ id }) => view.tasksOfService(id))
+    .some(
+      (own) =>
+        own.status?.state === "RUNNING" &&
+        name !== "" &&
+        isGuestOf(task, own, name) &&
+        overlapsAny(path, pathsOf(own)),
+    );
 }
 
 function isLeaving(service: Service | undefined): boolean {

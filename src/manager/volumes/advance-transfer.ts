@@ -6,8 +6,9 @@ import { agreedNowMs, confirmedMs } from "../../model/agreed-time.ts";
 import { timestampMs, toTimestamp } from "../../model/time.ts";
 import { copiesOn, hostnameOf, inventoryOf, isDown } from "../../model/volumes/copies.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { evictedOn, guestTasksOn } from "./guests.ts";
 import { lackOf, placementObstacle, sourceObstacle, targetObstacle } from "./obstacles.ts";
-import { decidingConsumers, type GroupPlan, mustMove } from "./plan-move.ts";
+import { decidingConsumers, type GroupPlan, isOwnersMove, mustMove } from "./plan-move.ts";
 import { isLive } from "./users.ts";
 import { groupOf } from "./volume-group.ts";
 import { tasksAtHome } from "./volume-tasks.ts";
@@ -35,7 +36,10 @@ export function advanceTransfer(
   if (failure !== "") return undoneBy(failure);
   // Nodes connect anew after a change of leader, and what they reported before may be out of date.
   if (node.status?.state !== "READY_NODE") return { volumes };
-  const tasks = volumes.flatMap((volume) => tasksAtHome(view, volume));
+  const tasks = volumes.flatMap((volume) => [
+    ...tasksAtHome(view, volume),
+    ...guestTasksOn(view, volume, node.id),
+  ]);
   const stopTaskIds = [...new Set(tasks.filter(isLive).map(({ id }) => id))];
   const isFinal = transfer.stage === "STAGE_FINAL";
   // There may be more replicas than one entry can stop.
@@ -90,7 +94,10 @@ export function reportOf({ transfer }: Volume, node: Node | undefined): Transfer
 export function waitsForJob(view: StoreView, volumes: readonly Volume[]): boolean {
   return volumes
     .filter(({ transfer }) => transfer?.kind === "TRANSFER_MOVE")
-    .flatMap((volume) => tasksAtHome(view, volume))
+    .flatMap((volume) => {
+      const evicted = evictedOn(view, volume, volume.home?.nodeId ?? "");
+      return tasksAtHome(view, volume).filter((task) => !evicted.includes(task));
+    })
     .some((task) => isLive(task) && task.jobIteration !== null);
 }
 
@@ -114,9 +121,10 @@ function failureOf(
   const isMove = transfer?.kind === "TRANSFER_MOVE";
   const atSource = volumes.map((one) => (isMove ? sourceObstacle(view, one) : "")).find(Boolean);
   if (atSource || node.status?.state !== "READY_NODE") return atSource || lackOf(node);
+  const isFree = isOwnersMove(view, volumes, transfer?.isRequested === true);
   return (
     targetObstacle(view, volumes, node) ||
-    (isMove ? placementObstacle(view, decidingConsumers(view, group), node) : "")
+    (isMove ? placementObstacle(view, isFree ? [] : decidingConsumers(view, group), node) : "")
   );
 }
 

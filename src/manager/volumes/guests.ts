@@ -1,10 +1,12 @@
 import type { Service } from "../../gen/skep/Service.ts";
+import type { Task } from "../../gen/skep/Task.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import { backupLabels, hasBackupSchedule } from "../../model/backups/backup-labels.ts";
 import { stackLabel } from "../../model/validate/annotations.ts";
+import { stackOfTask } from "../../model/volumes/guest-task.ts";
 import { namedVolumesOf } from "../../model/volumes/task-volumes.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { type Consumer, consumersOf } from "./volume-tasks.ts";
+import { type Consumer, consumersOf, tasksNaming } from "./volume-tasks.ts";
 
 type Labels = Volume["labels"];
 
@@ -18,7 +20,9 @@ export function ownerOf(view: StoreView, volume: Volume): string {
   const labelled = volume.labels[stackLabel] ?? volume.ownLabels[stackLabel];
   if (labelled !== undefined && stacks.includes(labelled)) return labelled;
   const declared = consumers.map((one) => mountLabels(one, volume)[stackLabel]).find(Boolean);
-  const named = stacks
+  const named = volume.users
+    .flatMap(({ service }) => view.byName("service", service) ?? [])
+    .map(stackOf)
     .filter((stack) => volume.name.startsWith(`${stack}_`))
     .sort((a, b) => b.length - a.length)[0];
   // A stack that is alone with a volume does not own it if somebody else has set up its backups.
@@ -39,6 +43,27 @@ export function isGuest(view: StoreView, volume: Volume, service: Pick<Service, 
 /** Pure: the consumers that are no guests. */
 export function ownConsumersOf(view: StoreView, volume: Volume): Consumer[] {
   return consumersOf(view, volume).filter(({ service }) => !isGuest(view, volume, service));
+}
+
+/** Pure: whether the volume belongs to a stack none of whose services names it now. */
+export function isLent(view: StoreView, volume: Volume): boolean {
+  return ownerOf(view, volume) !== "" && ownConsumersOf(view, volume).length === 0;
+}
+
+/** Pure: the tasks of guests that may be running on a node with its volume of this name. */
+export function guestTasksOn(view: StoreView, volume: Volume, nodeId: string): Task[] {
+  const owner = ownerOf(view, volume);
+  if (owner === "" && ownConsumersOf(view, volume).length === 0) return [];
+  return tasksNaming(view, nodeId, volume.name).filter(
+    (task) => !["", owner].includes(stackOfTask(task)),
+  );
+}
+
+/** Pure: those of them that a transfer has no patience with. If only guests use the volume, a drain waits for them. */
+export function evictedOn(view: StoreView, volume: Volume, nodeId: string): Task[] {
+  const { home, transfer } = volume;
+  if (transfer === null || ![home?.nodeId, transfer.toNodeId].includes(nodeId)) return [];
+  return transfer.isRequested || !isLent(view, volume) ? guestTasksOn(view, volume, nodeId) : [];
 }
 
 /** Pure: the labels of a volume. While its owner does not mount it, it keeps the last ones, so that its backups go on. */

@@ -15,6 +15,7 @@ import { schedule } from "../../scheduler/schedule.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { createTask } from "../orchestrator/new-task.ts";
 import { isUnassigned } from "../orchestrator/task-facts.ts";
+import { guestTasksOn } from "./guests.ts";
 import { isLive } from "./users.ts";
 import { type Consumer, tasksNaming, tasksOf } from "./volume-tasks.ts";
 
@@ -131,12 +132,17 @@ function trialTask({ service, next }: Consumer, node: Node): Task {
 }
 
 // Standalone containers, and tasks that the volume is not kept with, would be left without the copy that they use.
+// Guests are stopped instead.
 function otherUserOn(view: StoreView, node: Node, volume: Volume): string {
   const start = `volume ${volume.name} on node ${hostnameOf(node)} is used by`;
   const [container] = activeCopyOn(node, volume.name)?.containers ?? [];
   if (container !== undefined) return `${start} container ${container}: remove that container`;
+  const guests = guestTasksOn(view, volume, node.id);
   const task = tasksNaming(view, node.id, volume.name).find(
-    (one) => isLive(one) && !volumesOfTask(view, one).some(({ id }) => id === volume.id),
+    (one) =>
+      isLive(one) &&
+      !guests.includes(one) &&
+      !volumesOfTask(view, one).some(({ id }) => id === volume.id),
   );
   if (task === undefined) return "";
   if (task.spec?.oneOff) return `${start} "skep service run ${task.serviceAnnotations?.name}"`;

@@ -9,6 +9,7 @@ import { currentUsersOf, servicesNeeding } from "../../model/volumes/tracking.ts
 import type { StoreEvent } from "../../store/objects.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { backupOrderFor } from "./backup-order.ts";
+import { evictedOn } from "./guests.ts";
 
 /** Pure: what a node shall do about a volume; undefined if nothing, or if its version takes no orders. */
 export function orderFor(
@@ -22,6 +23,7 @@ export function orderFor(
   const { id, name, home } = volume;
   const held = new Set(copiesOn(node, name).map((copy) => copy.id));
   const isHome = home?.nodeId === nodeId;
+  const evicted = volume.transfer?.stage === "STAGE_FINAL" ? evictedOn(view, volume, nodeId) : [];
   const order: VolumeOrder = {
     id,
     name,
@@ -37,9 +39,10 @@ export function orderFor(
     send: isHome ? sendOrder(volume) : null,
     setAsideCopyIds: volume.replaced.map(({ copyId }) => copyId).filter((one) => held.has(one)),
     discardCopyIds: volume.discardedCopyIds.filter((one) => held.has(one)),
+    ...(evicted.length > 0 && { eviction: { taskIds: evicted.map((task) => task.id) } }),
     ...backupOrderFor(view, volume, nodeId),
   };
-  const concerned = order.setAsideCopyIds.length + order.discardCopyIds.length > 0;
+  const concerned = order.setAsideCopyIds.length + order.discardCopyIds.length + evicted.length > 0;
   return isHome || order.receive !== null || order.backup !== null || concerned ? order : undefined;
 }
 

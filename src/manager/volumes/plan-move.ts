@@ -8,6 +8,7 @@ import { homeStateOf } from "../../model/volumes/home-state.ts";
 import { batchActionsMax } from "../../store/store.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { isUnassigned } from "../orchestrator/task-facts.ts";
+import { isLent, ownerOf } from "./guests.ts";
 import {
   lackOf,
   placementObstacle,
@@ -64,7 +65,7 @@ export function planMove(
   }
   const trials = byPreference(view, group).map((node) => ({
     node,
-    obstacle: moveObstacle(view, group, node),
+    obstacle: lentObstacle(view, group, node) || moveObstacle(view, group, node, false),
   }));
   const target = trials.find(({ obstacle }) => obstacle === "")?.node;
   if (target === undefined) return blockedBy(summaryOf(trials), nowMs + lookAgainMs);
@@ -103,19 +104,34 @@ export function mustMove(view: StoreView, group: readonly Volume[]): boolean {
 }
 
 /** Pure: why the group cannot be brought to this node now; "" if it can. */
-export function moveObstacle(view: StoreView, group: readonly Volume[], node: Node): string {
+export function moveObstacle(
+  view: StoreView,
+  group: readonly Volume[],
+  node: Node,
+  isRequested: boolean,
+): string {
   const moving = group.filter(({ home }) => home?.nodeId !== node.id);
   if (moving.length > batchActionsMax) return `at most ${batchActionsMax} volumes move together`;
+  const isFree = isOwnersMove(view, moving, isRequested);
   const apart = followedBy(view, group).find(({ home }) => home?.nodeId !== node.id);
-  if (apart !== undefined)
+  if (apart !== undefined && !isFree)
     return `its task also mounts volume ${apart.id} of another stack, which is on node ${apart.home?.hostname}`;
   return (
     moving.map((volume) => sourceObstacle(view, volume)).find((text) => text !== "") ||
     targetObstacle(view, moving, node) ||
-    placementObstacle(view, decidingConsumers(view, group), node) ||
+    placementObstacle(view, isFree ? [] : decidingConsumers(view, group), node) ||
     lackOf(node, "rsync") ||
     spaceObstacle(view, moving, node)
   );
+}
+
+/** Pure: whether a user moves volumes that only guests mount. Those then have no say. */
+export function isOwnersMove(
+  view: StoreView,
+  moving: readonly Volume[],
+  isRequested: boolean,
+): boolean {
+  return isRequested && moving.every((volume) => isLent(view, volume));
 }
 
 /** A service that has never had the volumes does not take them from one that has, unless that one is giving them up. */
@@ -131,6 +147,16 @@ export function decidingConsumers(view: StoreView, group: readonly Volume[]): Co
   const [home] = group.map((volume) => view.get("node", volume.home?.nodeId ?? ""));
   if (!all.some(({ user }) => user.hasUsed)) return all;
   return all.filter(({ user, next }) => user.hasUsed || allows(next.spec, home));
+}
+
+// A volume that only guests mount leaves its node by itself only in a drain.
+function lentObstacle(view: StoreView, group: readonly Volume[], target: Node): string {
+  const lent = group
+    .filter(({ home }) => home?.nodeId !== target.id)
+    .filter(({ home }) => view.get("node", home?.nodeId ?? "")?.spec?.availability !== "DRAIN")
+    .find((volume) => isLent(view, volume));
+  if (lent === undefined) return "";
+  return `volume ${lent.id} belongs to stack ${ownerOf(view, lent)}, so only "skep volume move" moves it`;
 }
 
 function isLeaving(view: StoreView, volume: Volume): boolean {

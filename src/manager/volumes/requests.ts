@@ -6,6 +6,7 @@ import { hostnameOf } from "../../model/volumes/copies.ts";
 import { isOlder } from "../../model/volumes/generation.ts";
 import type { Transaction } from "../../store/store-view.ts";
 import { undone } from "./advance-transfer.ts";
+import { isLent, ownerOf } from "./guests.ts";
 import { isHome } from "./list-volumes.ts";
 import { moved, moveObstacle } from "./plan-move.ts";
 import { chooseCopy, copiesOfRef } from "./remove-volumes.ts";
@@ -25,7 +26,10 @@ export function requestMove(
   context: TransferContext,
 ): TransferResponse {
   const volume = recordOf(tx, ref);
-  const group = groupOf(tx, volume);
+  // The volumes of its guests follow by themselves.
+  const group = groupOf(tx, volume).filter(
+    (one) => !isLent(tx, volume) || ownerOf(tx, one) === ownerOf(tx, volume),
+  );
   const { transfer } = volume;
   const sharing = [...tx.all("volume")].filter(
     (one) => transfer && one.transfer?.id === transfer.id,
@@ -39,7 +43,7 @@ export function requestMove(
   }
   for (const one of group) checkIdle(tx, one);
   if (group.every(({ home }) => home?.nodeId === node.id)) return nothingToDo;
-  const obstacle = moveObstacle(tx, group, node);
+  const obstacle = moveObstacle(tx, group, node, true);
   if (obstacle !== "") {
     const text = `volume ${ref} cannot move to node ${hostnameOf(node)}: ${obstacle}`;
     throw new ClusterError("FAILED_PRECONDITION", text);

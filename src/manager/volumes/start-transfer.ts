@@ -6,6 +6,7 @@ import { toTimestamp } from "../../model/time.ts";
 import { hostnameOf, isDown } from "../../model/volumes/copies.ts";
 import { completeObject } from "../../store/object-codecs.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
+import { isLent } from "./guests.ts";
 import { lackOf, placementObstacle, targetObstacle } from "./obstacles.ts";
 import { residentsOf } from "./volume-group.ts";
 
@@ -77,7 +78,9 @@ export function replacementObstacle(
   return (
     targetObstacle(view, [volume], node) ||
     (kind === "TRANSFER_RESTORE" ? lackOf(node, "restic") : "") ||
-    (stays ? "" : placementObstacle(view, residentsOf(view, volume), node))
+    (stays
+      ? ""
+      : placementObstacle(view, isLent(view, volume) ? [] : residentsOf(view, volume), node))
   );
 }
 

@@ -9,7 +9,7 @@ import { stackOfSpec } from "../../model/releases.ts";
 import { desiredReplicas } from "../../model/service-mode.ts";
 import { stackLabel } from "../../model/validate/annotations.ts";
 import { allows } from "../../model/volumes/allowed-nodes.ts";
-import { hostnameOf } from "../../model/volumes/copies.ts";
+import { activeCopyOn, hostnameOf } from "../../model/volumes/copies.ts";
 import { isGivingUp } from "../../model/volumes/giving-up.ts";
 import { namedVolumesOf, ownerOfSlot, type VolumeOwner } from "../../model/volumes/task-volumes.ts";
 import {
@@ -92,6 +92,7 @@ export function volumeFor(
         volumes.find(
           (volume) =>
             isGivingUp(view, service, name) ||
+            isOnlyData(view, volume, service) ||
             mayShare(view, withoutGuests(view, volume, service), serviceName, spec),
         ))
       : (volumes.find(({ home }) => home?.nodeId === runningOn) ??
@@ -125,6 +126,23 @@ function mayShare(view: StoreView, volume: Volume, name: string, spec: TaskSpec 
     const theirs = nodesOf(specOf(service));
     return mine.length === 0 || theirs.length === 0 || theirs.some((node) => mine.includes(node));
   });
+}
+
+// A guest waits for the owner's data. An empty volume of its own would keep the owner's from that node.
+function isOnlyData(
+  view: StoreView,
+  volume: Volume,
+  service: Pick<Service, "id" | "spec">,
+): boolean {
+  const [owner, stack] = [volume.labels[stackLabel], stackOfSpec(service.spec)];
+  if (owner === undefined || volume.home === null || ["", owner].includes(stack)) return false;
+  const mount = namedVolumesOf(ownerOfSlot(service, 1)).find(({ name }) => name === volume.name);
+  return (
+    mount?.labels[stackLabel] === undefined &&
+    ![...view.all("node")].some(
+      (node) => allows(service.spec?.task, node) && activeCopyOn(node, volume.name),
+    )
+  );
 }
 
 // Guests do not keep a new service of the owner from its data.

@@ -5,7 +5,7 @@ import { ownConsumersOf } from "./guests.ts";
 import { isLive } from "./users.ts";
 import { type Consumer, consumersOf, tasksOf } from "./volume-tasks.ts";
 
-/** The consumers that have a say in where a volume lies. Guests have one only while its owner does not mount it. */
+/** The consumers that a volume goes with in a drain. Guests count only while its owner does not mount it. */
 export function residentsOf(view: StoreView, volume: Volume): Consumer[] {
   const own = ownConsumersOf(view, volume);
   return own.length > 0 ? own : consumersOf(view, volume);

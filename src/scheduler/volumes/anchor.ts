@@ -6,6 +6,7 @@ import { isFeatureAvailable } from "../../model/features/availability.ts";
 import { mayStillRun } from "../../model/may-still-run.ts";
 import { atLeast } from "../../model/task-state.ts";
 import { timestampMs } from "../../model/time.ts";
+import { isGuestOf } from "../../model/volumes/guest-task.ts";
 import { choiceOf, homeStateOf } from "../../model/volumes/home-state.ts";
 import { isSingle } from "../../model/volumes/sharing.ts";
 import { namedVolumesOf } from "../../model/volumes/task-volumes.ts";
@@ -32,6 +33,7 @@ const briefWait: Anchor = { kind: "wait", explanation: "" };
 
 /** Pure: where the volumes of a task let it run now. */
 export function anchorOf(view: VolumeView, task: Task): Anchor {
+  if (wouldHoldUpSwitch(view, task)) return briefWait;
   const service = view.get("service", task.serviceId);
   if (service === undefined || dataVolumesOf(view, service, task).length === 0) {
     return { kind: "free", preferred: "" };
@@ -68,6 +70,18 @@ export function anchorOf(view: VolumeView, task: Task): Anchor {
     task.desiredState !== "READY" ||
     (serviceId === service.id && slot !== task.slot && isSingle(service));
   return stoppingWriters(view, home.pin.nodeId, task).some(holdsBack) ? briefWait : home;
+}
+
+// A task that the volume is not kept with, such as that of a global service, would use the copy that is being replaced.
+function wouldHoldUpSwitch(view: VolumeView, task: Task): boolean {
+  return namedVolumesOf(task)
+    .flatMap(({ name }) => view.volumesNamed(name))
+    .some(
+      ({ name, home, transfer }) =>
+        transfer?.stage === "STAGE_FINAL" &&
+        ["", home?.nodeId, transfer.toNodeId].includes(task.nodeId) &&
+        !volumesOfTask(view, task).some((one) => one.name === name),
+    );
 }
 
 function anchorAt(view: VolumeView, volume: Volume, task: Task, last: Task | undefined): Anchor {
@@ -131,5 +145,7 @@ function stoppingWriters(view: VolumeView, nodeId: string, task: Task): Task[] {
     .tasksOfNode(nodeId)
     .filter((one) => atLeast(one.desiredState, "SHUTDOWN") && mayStillRun(one))
     .filter((one) => atLeast(one.status?.state ?? "NEW", "ASSIGNED"))
-    .filter((one) => written(one).some((name) => names.includes(name)));
+    .filter((one) =>
+      written(one).some((name) => names.includes(name) && !isGuestOf(one, task, name)),
+    );
 }

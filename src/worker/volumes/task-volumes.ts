@@ -3,6 +3,7 @@ import { ClusterError } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { containerIdOf } from "../../model/task-name.ts";
+import { isGuestOf } from "../../model/volumes/guest-task.ts";
 import type { MountSpec } from "../../runtime/container-spec.ts";
 import type { PrepareMounts } from "./mount-preparer.ts";
 import { judgeUse, type Objection } from "./orders/judge-use.ts";
@@ -115,8 +116,10 @@ export class TaskVolumes {
       if (readOnly || copies.underName(name)?.state !== "COPY_ACTIVE") continue;
       const writers = users.of(name).filter((user) => user.writable?.includes(name));
       const other = this.#runningWith([mount], task).find(
-        ({ task: { id }, isStopping }) =>
-          isStopping && writers.some(({ containerId }) => containerId === containerIdOf(id)),
+        ({ task: one, isStopping }) =>
+          isStopping &&
+          !isGuestOf(one, task, name) &&
+          writers.some(({ containerId }) => containerId === containerIdOf(one.id)),
       );
       if (other === undefined) continue;
       return { reason: `volume ${name}: task ${other.task.id} is still stopping`, passes: true };

@@ -99,9 +99,9 @@ function volumeNeeds(
 function movingWith(id: string, names: StackNames): VolumeInfo[] {
   const tracked = names.volumes.filter(({ policy }) => policy === "follow" || policy === "stay");
   const group = new Set(tracked.filter((volume) => volume.id === id));
-  for (const { users } of group) {
+  for (const { users, labels } of group) {
     const own = users.filter((user) => !names.isOfOtherStack(user));
-    const deciding = own.length > 0 ? own : users;
+    const deciding = own.length > 0 || labels[stackLabel] ? own : users;
     for (const other of tracked)
       if (other.users.some((user) => deciding.includes(user))) group.add(other);
   }

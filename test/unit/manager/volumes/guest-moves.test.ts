@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { must } from "../../../../src/base/assert.ts";
 import { companionsOf } from "../../../../src/manager/backups/companions.ts";
+import { orderFor } from "../../../../src/manager/volumes/orders.ts";
 import { stackLabel } from "../../../../src/model/validate/annotations.ts";
 import { VolumeCluster, withSpec, withVolumes } from "../../../support/volume-cluster.ts";
 
@@ -90,6 +91,82 @@ describe("the place of a volume that another stack mounts", () => {
     const volume = must(cluster.view.get("volume", "data"), "the volume");
     assert.deepEqual({ ...volume.labels }, labels);
     assert.deepEqual(companionsOf(cluster.view, volume, "written"), []);
+  });
+
+  const modes = {
+    job: { replicatedJob: { maxConcurrent: 1, totalCompletions: 1 } },
+    "global service": { global: {} },
+  };
+  for (const [kind, mode] of Object.entries(modes)) {
+    it(`is moved and replaced although a guest's ${kind} runs`, async () => {
+      const more = { annotations: { labels: { [stackLabel]: "blog" } } };
+      const { replicated: _, ...spec } = withVolumes({ volumes: ["bank_data"], more });
+      await cluster.deploy("blog_web", { ...spec, ...mode });
+      await cluster.control.moveVolume({ ref: "bank_data", node: other });
+      await cluster.settle(20_000);
+      assert.deepEqual(cluster.running("bank_db"), [`${other}:1`]);
+      assert.ok(cluster.running("blog_web").includes(`${other}:1`));
+      await cluster.control.useVolume({ ref: "bank_data", node: other, copy: "", empty: true });
+      await cluster.settle(20_000);
+      assert.deepEqual(cluster.running("bank_db"), [`${other}:0`]);
+    });
+  }
+
+  it("has its node kill only the guest when tasks do not stop for a move", async () => {
+    await deploy("blog_web", ["bank_data"]);
+    const taskIds = cluster.tasksOf("blog_web").map(({ id }) => id);
+    cluster.stopsTasks = false;
+    await cluster.control.moveVolume({ ref: "bank_data", node: other });
+    await cluster.settle();
+    assert.deepEqual(orderFor(cluster.view, "bank_data", home)?.eviction, { taskIds });
+  });
+
+  it("gets a new task of the owner while a guest is stopping", async () => {
+    await deploy("blog_web", ["bank_data"]);
+    cluster.stopsTasks = false;
+    await cluster.control.removeService({ ref: "blog_web" });
+    await deploy("bank_new", ["bank_data"]);
+    assert.deepEqual(cluster.running("bank_new"), [`${home}:1`]);
+  });
+
+  describe("while no service of the owner names it", () => {
+    beforeEach(async () => {
+      await deploy("blog_web", ["blog_data", "bank_data"]);
+      await deploy("bank_db", []);
+    });
+
+    it("does not follow the guest's constraints", async () => {
+      await deploy("blog_web", ["blog_data", "bank_data"], other);
+      assert.equal(homeOf("bank_data"), home);
+      assert.match(await cluster.errors("blog_web"), /belongs to stack bank.*skep volume move/);
+      await cluster.control.moveVolume({ ref: "bank_data", node: other });
+      await cluster.settle(30_000);
+      assert.deepEqual(cluster.running("blog_web"), [`${other}:2:1`]);
+    });
+
+    it("is not held by them", async () => {
+      await deploy("blog_web", ["blog_data", "bank_data"], home);
+      await cluster.control.moveVolume({ ref: "bank_data", node: other });
+      await cluster.settle(30_000);
+      assert.equal(homeOf("bank_data"), other);
+    });
+
+    it("changes in a drain", async () => {
+      await drain();
+      assert.deepEqual(cluster.running("blog_web"), [`${homeOf("bank_data")}:2:1`]);
+    });
+  });
+
+  it("is not kept from the node to which a new guest is constrained", async () => {
+    const labels = { [stackLabel]: "bank" };
+    await cluster.deploy(
+      "bank_db",
+      withVolumes({ volumes: ["bank_data"], labels, more: { annotations: { labels } } }),
+    );
+    await deploy("blog_web", ["bank_data"], other);
+    await cluster.control.moveVolume({ ref: "bank_data", node: other });
+    await cluster.settle(20_000);
+    assert.deepEqual(cluster.running("blog_web"), [`${other}:1`]);
   });
 
   it("changes in a drain, and the guest follows with its volume", async () => {
