@@ -35,7 +35,8 @@ export function serviceSteps(
   return content.services.flatMap((wanted): ReleaseStep | [] => {
     const service = view.byName("service", wanted.name);
     checkOwner(request.stack, "service", service?.spec);
-    const bound = withObjectIds(view, must(wanted.spec, "the spec"), objects);
+    const hasRun = request.isRollback || request.untouchedServices.includes(wanted.name);
+    const bound = withObjectIds(view, must(wanted.spec, "the spec"), objects, hasRun);
     const spec = codec.decode(codec.encode(service ? withStateOf(service, bound) : bound));
     checkFiles(view, spec);
     const isOnce =

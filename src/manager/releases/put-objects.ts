@@ -72,8 +72,16 @@ function undefinedFiles(
   });
 }
 
-/** Pure: the spec with the ids of the release's own objects, and with the current versions of all others. */
-export function withObjectIds(view: StoreView, spec: ServiceSpec, { files }: Objects): ServiceSpec {
+/**
+ * Pure: the spec with the ids of the release's own objects, and with the current versions of all others. A spec that
+ * `hasRun` keeps its versions of the own ones: a service that a deploy has left out may have older ones than the rest.
+ */
+export function withObjectIds(
+  view: StoreView,
+  spec: ServiceSpec,
+  { files }: Objects,
+  hasRun: boolean,
+): ServiceSpec {
   let bound = withNetworks(spec, (target) =>
     target === hostNetwork ? target : (tryResolve(view, "network", target)?.id ?? target),
   );
@@ -81,6 +89,7 @@ export function withObjectIds(view: StoreView, spec: ServiceSpec, { files }: Obj
     bound = withFileIds(bound, table, ([given, name]) => {
       const isOwn = (file: ReleaseFile) =>
         file.table === table && file.name.toLowerCase() === name.toLowerCase();
+      if (hasRun && files.some(isOwn) && view.get(table, given)) return given;
       return files.find(isOwn)?.id ?? view.byName(table, name)?.id ?? given;
     });
   }

@@ -164,6 +164,28 @@ describe("releases", () => {
     });
   }
 
+  it("bring back the version of a secret that a service had which was left out", async () => {
+    const secrets = [{ secretName: "shop_key", file: { name: "key", uid: "0", gid: "0" } }];
+    const project = (data: string, ...names: string[]) => ({
+      secrets: [{ ...named("key"), data: Buffer.from(data) }],
+      services: names.map((name) =>
+        step(name, "a:1", { task: { container: { image: "a:1", secrets } } }),
+      ),
+    });
+    const keys = () =>
+      ["shop_web", "shop_cron"].map((name) => {
+        const [used] = cluster.view.byName("service", name)?.spec?.task?.container?.secrets ?? [];
+        return String(cluster.view.get("secret", used?.secretId ?? "")?.spec?.data);
+      });
+    await cluster.deploy(project("1", "web", "cron"));
+    await cluster.deploy({ ...project("2", "web"), untouchedServices: ["shop_cron"] });
+    await cluster.deploy(project("3", "web", "cron"));
+    await cluster.deploy({ isRollback: true });
+    assert.deepEqual(keys(), ["2", "1"]);
+    await cluster.deploy(project("2", "web", "cron"));
+    assert.deepEqual(keys(), ["2", "2"]);
+  });
+
   it("are not made for a deploy without changes", async () => {
     const { index } = cluster.view;
     assert.equal((await cluster.request(web("web:1"))).isUnchanged, true);
