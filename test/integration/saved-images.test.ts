@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { mkdirSync, renameSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
-import { runCommand } from "../../src/base/command.ts";
+import { runCommand, tryCommand } from "../../src/base/command.ts";
+import { imageFile } from "../../src/manager/repository/image-snapshots.ts";
 import { loadRandomImage } from "../support/image-hosts.ts";
 import { releasedBuild } from "../support/released-build.ts";
 import { joinSwarm, skep, TestCluster } from "../support/test-cluster.ts";
@@ -27,6 +28,7 @@ describe("images in the repository", function () {
   before(async () => {
     const old = await releasedBuild("0.3.0");
     cluster = await TestCluster.create({ managers: 1, spares: 3 });
+    await cluster.heartbeatEvery("30s");
     builder = must(cluster.spares[0], "a host");
     manager = must(cluster.spares[1], "a new host");
     worker = must(cluster.spares[2], "a second new host");
@@ -44,16 +46,32 @@ describe("images in the repository", function () {
     writeFileSync(at("password"), "correct horse\n");
     await run(cluster.first, `secret create restic ${at("password")}`);
     await run(cluster.first, `swarm repository set ${at("backups")} --password-secret=restic`);
-    // The first test takes the repository away, so no upload may be under way then.
     await run(cluster.first, "swarm repository backup");
     for (const tag of ["app:1", "app:2", "plain:1", "unused:1"])
       await loadRandomImage(builder, tag, 3e6);
   });
   after(() => cluster?.destroy());
 
-  it("are a problem while they cannot be saved", async () => {
-    renameSync(at("backups"), at("away"));
-    await create("--name=app --constraint=node.role==worker app:1");
+  it("are a problem when the repository vanishes during their upload", async () => {
+    const isUploading = async () =>
+      (
+        await tryCommand("pgrep", [
+          "-P",
+          `${cluster.first.pid}`,
+          "-f",
+          `stdin-filename=${imageFile}`,
+        ])
+      ).exitCode === 0 && readdirSync(at("backups/locks")).length > 0;
+    // While the only node with the image is suspended, the upload cannot end.
+    const pid = must(builder.pid, "the builder's process");
+    process.kill(pid, "SIGSTOP");
+    try {
+      await create("--name=app --constraint=node.role==worker app:1");
+      await until("the upload", 120_000, isUploading, 200);
+      renameSync(at("backups"), at("away"));
+    } finally {
+      process.kill(pid, "SIGCONT");
+    }
     await until(
       "the problem",
       120_000,
@@ -62,6 +80,7 @@ describe("images in the repository", function () {
       1_000,
     );
     assert.match(await shown(cluster.first), /could not be saved: there is no repository/);
+    rmSync(at("backups"), { recursive: true, force: true });
     renameSync(at("away"), at("backups"));
   });
 

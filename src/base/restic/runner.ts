@@ -193,8 +193,11 @@ export class Runner {
 
   // restic retries for up to 15 minutes, and waits for ever on a connection that stays silent.
   async #watch(access: ResticAccess, signal: AbortSignal): Promise<never> {
+    let askedAtMs = this.#clock.monotonic();
     for (let silences = 0; ; ) {
-      await sleep(this.#clock, this.#options.answerMs, signal);
+      const waitedMs = silences > 0 ? this.#clock.monotonic() - askedAtMs : 0;
+      await sleep(this.#clock, Math.max(0, this.#options.answerMs - waitedMs), signal);
+      askedAtMs = this.#clock.monotonic();
       try {
         await this.identify(access, signal);
         silences = 0;

@@ -2,6 +2,7 @@ import { anySignal } from "../../base/async/any-signal.ts";
 import { type Clock, sleep } from "../../base/clock.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
+import { failedFor } from "../../base/restic/failure.ts";
 import type { Snapshot } from "../../base/restic/output.ts";
 import type { Restic } from "../../base/restic/restic.ts";
 import type { Node } from "../../gen/skep/Node.ts";
@@ -26,7 +27,7 @@ import { packImage } from "./image-archive.ts";
 export interface ImageSaverDeps {
   readonly store: Store;
   readonly isLeader: () => boolean;
-  readonly restic: Pick<Restic, "backup" | "snapshots" | "stream" | "removeOwnLocks">;
+  readonly restic: Pick<Restic, "backup" | "identify" | "snapshots" | "stream" | "removeOwnLocks">;
   readonly identity: IdentitySource;
   readonly clock: Clock;
   readonly log: Logger;
@@ -162,10 +163,14 @@ export class ImageSaver {
           { source: { file: imageFile, content }, tags: imageTags(id) },
           call,
         );
+        // restic makes the folders of a repository again that has vanished meanwhile, and reports success.
+        await restic.identify(access, call);
         log.info({ image: id }, "saved an image in the repository");
         return { state: "IMAGE_SAVED", saveError: "" };
       } catch (error) {
         reason = errorMessage(error);
+        // Another source would only put the report off.
+        if (failedFor(error, "missing", "unreachable", "other-repository", "denied")) break;
       }
     }
     return this.#failed(reason);
