@@ -7,6 +7,7 @@ import { type Audit, audited } from "./access/audit.ts";
 import type { Caller } from "./access/caller.ts";
 import { Gate, type ReadPolicy } from "./access/gate.ts";
 import type { Backend } from "./backend.ts";
+import { DockerDeploys } from "./docker-deploys.ts";
 import { ExecRegistry } from "./exec-registry.ts";
 import { apiVersionMax, apiVersionText, splitVersion } from "./http/api-version.ts";
 import { fromCluster, fromLocal, HttpError, notManagerError } from "./http/http-error.ts";
@@ -61,7 +62,12 @@ export class RestApp {
     this.#explainFault = explainFault;
     this.#gate = new Gate(readPolicy, deps.clock);
     this.#audit = audit;
-    this.#context = { ...deps, execs: new ExecRegistry(), runs: new RunRegistry() };
+    this.#context = {
+      ...deps,
+      execs: new ExecRegistry(),
+      runs: new RunRegistry(),
+      dockerDeploys: new DockerDeploys(),
+    };
   }
 
   /** Never rejects. Errors become replies with Docker's JSON body. */

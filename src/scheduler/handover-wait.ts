@@ -31,6 +31,10 @@ export function handoverWaitOf(view: View, task: Task): string | undefined {
   const service = view.get("service", task.serviceId);
   if (!service?.handover) return undefined;
   const yielded = barringPathOf(service, task);
+  const { heldBackBy } = service.handover;
+  if (yielded !== undefined && heldBackBy) {
+    return `${describeStorage(yielded)} is written by service ${heldBackBy}, which is not in the files: if this service replaces it, deploy with --prune; to run both, give both to one "docker stack deploy"`;
+  }
   if (yielded !== undefined) {
     return `${describeStorage(yielded)} was handed over to another service: to get it back, take it from that one and update this one`;
   }

@@ -68,6 +68,30 @@ describe("edits of a project with data", function () {
     await assertTurns(project, "two_z", 3);
   });
 
+  it("hold a service back that `docker stack deploy` has renamed, but not one that it adds", async () => {
+    const project = new DeployProject(cluster.first, "ren", {});
+    async function byDocker(services: string, ...flags: string[]): Promise<void> {
+      project.write(files(services));
+      const args = ["--resolve-image=never", `-c${project.folder}/compose.yaml`, ...flags, "ren"];
+      const { exitCode, stderr } = await cluster.first.docker("stack", "deploy", ...args);
+      assert.equal(exitCode, 0, stderr);
+    }
+    await byDocker(server("db"));
+    await assertTurns(project, "ren_db", 1);
+    for (const name of ["pg", "db", "pg"]) await byDocker(server(name));
+    await until(
+      "the reason",
+      120_000,
+      async () => /written by service ren_db.*--prune/.test((await project.run("status")).stdout),
+      1_000,
+    );
+    assert.match(await project.skep(`${deploy} -p ren`, 1), /ren_db.*--prune/);
+    await byDocker(server("pg"), "--prune");
+    await assertTurns(project, "ren_pg", 2);
+    await byDocker(server("x") + server("pg") + server("y"));
+    for (const name of ["ren_x", "ren_y"]) await cluster.converged(name, 1, { timeoutMs: 120_000 });
+  });
+
   it("let a database finish its setup while the application exits", async () => {
     const setup = "sleep 30; echo ok > /data/ready; exec httpd -f -h /data";
     const services =

@@ -6,6 +6,7 @@ import { withStopped } from "../../model/stopped-service.ts";
 import { validateServiceSpec } from "../../model/validate/service.ts";
 import { checkVersion, isPendingDelete, required, resolve } from "../common/resolve.ts";
 import { checkServiceEdit } from "../handover/check-edit.ts";
+import { endHolds, holdBack } from "../handover/hold-back.ts";
 import { Holdings } from "../images/holdings.ts";
 import { matchesService } from "./filters.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
@@ -52,14 +53,16 @@ export function serviceMethods(deps: ControlDeps): ServiceMethods {
       );
       return { services: services.map(explained) };
     },
-    async createService({ spec }) {
+    async createService({ spec, dockerDeploy }) {
       const wanted = required(spec, "the service's spec");
       validateServiceSpec(wanted);
       const id = newId(random);
-      const warnings = await store.update((tx) => [
-        ...checkServiceEdit(tx, wanted),
-        ...writeNewService(tx, id, wanted, clock.now()),
-      ]);
+      const warnings = await store.update((tx) => {
+        const ofData = checkServiceEdit(tx, wanted);
+        const ofSpec = writeNewService(tx, id, wanted, clock.now());
+        if (dockerDeploy) holdBack(tx, id, dockerDeploy);
+        return [...ofData, ...ofSpec];
+      });
       return written(id, warnings);
     },
     async updateService(request) {
@@ -76,6 +79,7 @@ export function serviceMethods(deps: ControlDeps): ServiceMethods {
           change,
           clock.now(),
         );
+        endHolds(tx, service.id, request.dockerDeploy);
         // Clients wait for the tasks of an update, so it ends a stop.
         if (service.stopped)
           ofSpec.push(`service ${service.spec?.annotations?.name} was stopped, and starts again`);
@@ -85,7 +89,11 @@ export function serviceMethods(deps: ControlDeps): ServiceMethods {
       return written(id, warnings);
     },
     async removeService({ ref }) {
-      await store.update((tx) => writeRemoval(tx, resolve(tx, "service", ref)));
+      await store.update((tx) => {
+        const service = resolve(tx, "service", ref);
+        writeRemoval(tx, service);
+        endHolds(tx, service.id);
+      });
       return {};
     },
     async rebalanceService({ ref }) {

@@ -34,7 +34,7 @@ function check(
   const isOwn = (spec: ServiceSpec) =>
     replaced.has(nameOf(spec)) || (stack !== "" && stackOfSpec(spec) === stack);
   const all = [...view.all("service")].flatMap((one) =>
-    one.pendingDelete ? [] : (one.spec ?? []),
+    one.pendingDelete || one.handover?.heldBackBy ? [] : (one.spec ?? []),
   );
   const before = all.filter(isOwn);
   const after = [...requested, ...before.filter((spec) => !replaced.has(nameOf(spec)))];

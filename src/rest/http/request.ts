@@ -3,6 +3,7 @@ import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Random } from "../../base/random.ts";
 import type { Backend } from "../backend.ts";
+import type { DockerDeploys } from "../docker-deploys.ts";
 import type { ExecRegistry } from "../exec-registry.ts";
 import type { RunRegistry } from "../run-registry.ts";
 import type { WhoAmIJson } from "../wire/access.ts";
@@ -37,6 +38,7 @@ export interface RestContext {
   readonly log: Logger;
   readonly execs: ExecRegistry;
   readonly runs: RunRegistry;
+  readonly dockerDeploys: DockerDeploys;
   readonly identity?: WhoAmIJson;
 }
 

@@ -43,7 +43,8 @@ export const serviceRoutes: readonly Route[] = [
   { method: "GET", pattern: "/services/{id}/logs", handler: logs, cluster: true },
 ];
 
-async function list(request: RestRequest, { backend }: RestContext): Promise<Reply> {
+async function list(request: RestRequest, { backend, dockerDeploys }: RestContext): Promise<Reply> {
+  dockerDeploys.noteListing(request);
   const filters = parseFilters(request.query, acceptedFilters.service);
   if (excludesContainers(filters)) return ok([]);
   const { services } = await backend.cluster.listServices({ filters: serviceFilters(filters) });
@@ -65,7 +66,10 @@ async function list(request: RestRequest, { backend }: RestContext): Promise<Rep
   );
 }
 
-async function create(request: RestRequest, { backend, random }: RestContext): Promise<Reply> {
+async function create(
+  request: RestRequest,
+  { backend, random, dockerDeploys }: RestContext,
+): Promise<Reply> {
   const body = await readJson(request);
   const ignored = admitService(body);
   const requested = withRegistryAuth(request, await readSpec(body, backend));
@@ -77,9 +81,14 @@ async function create(request: RestRequest, { backend, random }: RestContext): P
       };
   await refuseTagConflict(request, backend, spec.task?.container?.image);
   const held = backend.node.portWarnings?.(spec.endpoint?.ports ?? []);
-  const { service, warnings } = await backend.cluster.createService({ spec });
+  const { service, warnings } = await backend.cluster.createService({
+    spec,
+    ...dockerDeploys.of(request),
+  });
+  const { id } = must(service, "the created service");
+  dockerDeploys.noteWrite(request, id);
   return created({
-    ID: must(service, "the created service").id,
+    ID: id,
     Warnings: warningsJson(ignored, warnings, addressLabelWarnings(spec), await held),
   });
 }
@@ -134,7 +143,9 @@ async function update(request: RestRequest, context: RestContext): Promise<Reply
     spec: withRegistryAuth(request, privileged.spec),
     rollback: rollback === "previous",
     registryAuthFrom: registryAuthFrom === "" ? "spec" : registryAuthFrom,
+    ...context.dockerDeploys.of(request),
   });
+  context.dockerDeploys.noteWrite(request, service.id);
   return ok({
     Warnings: warningsJson(
       ignored,

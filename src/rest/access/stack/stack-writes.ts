@@ -28,9 +28,12 @@ export function stackWrites(cluster: ClusterApi, deployer: Deployer): Partial<Cl
     deployer.require((await readStackNames(cluster, deployer)).needsOfNew(kind, spec));
   };
   return {
-    async createService({ spec }) {
+    async createService({ spec, ...rest }) {
       await checkNew("service", spec);
-      return cluster.createService({ spec: await judgeSpec(cluster, deployer, complete(spec)) });
+      return cluster.createService({
+        ...rest,
+        spec: await judgeSpec(cluster, deployer, complete(spec)),
+      });
     },
     async updateService(request) {
       const wanted = { ...request, spec: complete(request.spec) };
