@@ -6,6 +6,7 @@ import { networkRequests } from "../compose/specs/stack-objects.ts";
 import type { StackModel } from "../compose/stack-model.ts";
 import { registryAuthHeaders } from "../connection/registry-auth.ts";
 import type { BuiltStack } from "./build-images.ts";
+import { inReleaseOrder } from "./release-order.ts";
 
 /** The content of the release that carries out a plan. */
 export async function releaseContent(
@@ -15,7 +16,7 @@ export async function releaseContent(
   withRegistryAuth: boolean,
 ): Promise<ReleaseRequestJson> {
   const Services = [];
-  for (const { spec, present, changes, dependsOn } of inReleaseOrder(plan)) {
+  for (const { spec, present, changes, dependsOn } of inReleaseOrder(plan.services)) {
     const image = spec.Labels[imageLabel] ?? "";
     const built = images.get(image);
     const login = withRegistryAuth && built === undefined ? await registryAuthHeaders(image) : {};
@@ -36,13 +37,6 @@ export async function releaseContent(
     Configs: plan.configs.map(({ request }) => request),
     Compose: configText(withoutBuildInputs(model)),
   };
-}
-
-// An application may exit until its database runs, without saying so. In a new stack, a service that waits for that
-// application must therefore not hold up the database.
-function inReleaseOrder({ services }: StackPlan): StackPlan["services"] {
-  if (services.some(({ present }) => present !== undefined)) return services;
-  return services.toSorted((a, b) => Math.sign(a.dependsOn.length) - Math.sign(b.dependsOn.length));
 }
 
 // Readers see the text, and the arguments of a build may be tokens. The data of secrets is never printed.

@@ -40,6 +40,7 @@ export async function withTimeForSetup(
       continue;
     return {
       ...check,
+      isFirstSetup: true,
       startPeriodMs: Math.max(check.startPeriodMs, setupMaxMs),
       startIntervalMs: Math.min(check.startIntervalMs, check.intervalMs),
     };

@@ -12,6 +12,8 @@ export interface HealthCheck {
   readonly retries: number;
   readonly startPeriodMs: number;
   readonly startIntervalMs: number;
+  /** The container may be setting up an empty volume. */
+  readonly isFirstSetup?: boolean;
 }
 
 /**
@@ -91,8 +93,15 @@ export function nextProbeDelayMs(
     : check.intervalMs;
 }
 
-/** The first gap between eager probes. Each later one is as long as the container has run, up to the start interval. */
-const eagerGapMs = 200;
+/**
+ * Pure: the gap between eager probes, by which a deploy may notice late that a container is ready. A probe that takes
+ * long gets at most half of the time, because it competes with the starting program.
+ */
+function eagerGapMs(check: HealthCheck, sinceStartMs: number, probeMs: number): number {
+  // PostgreSQL and MySQL set themselves up with a temporary server, which frequent probes would take for the real one.
+  const share = check.isFirstSetup ? 1 : 0.1;
+  return Math.max(200, Math.round(sinceStartMs * share), probeMs);
+}
 
 export interface HealthMonitorOptions {
   readonly check: HealthCheck;
@@ -133,7 +142,9 @@ export async function monitorHealth(options: HealthMonitorOptions): Promise<void
     if (signal.aborted) return;
     if (!ok && pausedMs() !== pausedBeforeMs) continue;
     const endMs = elapsedMs();
-    const soonMs = options.isEager ? Math.max(eagerGapMs, endMs) : Number.POSITIVE_INFINITY;
+    const soonMs = options.isEager
+      ? eagerGapMs(check, endMs, endMs - sinceStartMs)
+      : Number.POSITIVE_INFINITY;
     extraMs = endMs + Math.min(soonMs, check.startIntervalMs);
     if (isExtra && !ok) continue;
     const next = nextHealth(state, { ok, sinceStartMs }, check);

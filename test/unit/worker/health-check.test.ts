@@ -113,9 +113,19 @@ describe("the times of health checks", () => {
       want: "healthy at 800",
     },
     {
-      name: "they slow down to the start interval",
+      name: "they are late by at most a tenth of the start",
       given: { isEager: true, readyMs: 7000 },
+      want: "healthy at 7597",
+    },
+    {
+      name: "on an empty volume their gaps double, up to the start interval",
+      given: { isEager: true, isFirstSetup: true, readyMs: 7000 },
       want: "healthy at 11400",
+    },
+    {
+      name: "they pause for as long as they take",
+      given: { isEager: true, takesMs: 1000, readyMs: 3500 },
+      want: "healthy at 5000",
     },
     { name: "a regular probe counts", given: { readyMs: 99_000 }, want: "unhealthy at 30000" },
     {
