@@ -43,9 +43,10 @@ bench-swarm: deps-cluster deps-docker compile
 bench-orchestrate: deps-cluster deps-docker compile
 	@node dist/bench/orchestrate.js
 
-## Compares `skep deploy` of a changed line with docker build, push and stack deploy. Then deploys a large folder.
+## Compares `skep deploy` with docker build, push and stack deploy, and with Compose. Then deploys a large folder.
 bench-deploy: deps-cluster deps-docker deps-builds deps-registry compile
 	@node dist/bench/deploy/main.js
+	@node dist/bench/deploy/layers.js
 	@node dist/bench/deploy/folders.js
 
 ## Schedules a million tasks onto 10,000 nodes within one process.
