@@ -85,6 +85,7 @@ const innerLayers: Readonly<Record<string, readonly (readonly string[])[]>> = {
     ["one-off"],
     ["dispatcher"],
     ["failures"],
+    ["standing"],
     ["releases"],
     ["problems"],
     ["alerts"],

@@ -3,7 +3,7 @@ import type { Service } from "../../gen/skep/Service.ts";
 import { resolve } from "../common/resolve.ts";
 import type { ClusterMetrics } from "../metrics/cluster-metrics.ts";
 import { currentRows } from "../metrics/current-rows.ts";
-import { judgeService } from "../problems/judge-service.ts";
+import { judgeService } from "../standing/judge-service.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 
 /** The control methods that read the leader's metrics. */

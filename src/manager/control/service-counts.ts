@@ -1,14 +1,17 @@
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceCounts } from "../../gen/skep/ServiceCounts.ts";
+import type { ServiceStanding } from "../../gen/skep/ServiceStanding.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { desiredReplicas, isGlobal, isGlobalJob, isJob } from "../../model/service-mode.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { judgeService } from "../standing/judge-service.ts";
+import { faultText } from "../standing/texts.ts";
 
 /**
  * Counts the desired and running tasks of a service, and the completed tasks of a job's current run. Tasks on nodes
  * that are down do not count as running.
  */
-export function countTasks(view: StoreView, service: Service): ServiceCounts {
+export function countTasks(view: StoreView, service: Service, nowMs: number): ServiceCounts {
   const tasks = view.tasksOfService(service.id).filter((task) => isOfThisRun(service, task));
   const isUp = (task: Task): boolean => view.get("node", task.nodeId)?.status?.state !== "DOWN";
   const running = tasks.filter((task) => task.status?.state === "RUNNING" && isUp(task));
@@ -18,6 +21,23 @@ export function countTasks(view: StoreView, service: Service): ServiceCounts {
     desiredTasks: service.stopped ? 0 : desiredCount(service, tasks),
     runningTasks: running.length,
     completedTasks: isJob(service) ? completed.length : 0,
+    standing: shownStanding(view, service, nowMs),
+  };
+}
+
+function shownStanding(view: StoreView, service: Service, nowMs: number): ServiceStanding {
+  const standing = judgeService(view, service, nowMs);
+  const { state, serves, wanted, ready, completed, hasStarted } = standing;
+  return {
+    state,
+    serves,
+    wanted,
+    ready,
+    completed,
+    hasStarted,
+    isOnSchedule: ready < wanted && nowMs < standing.quietSinceMs,
+    problem: faultText(service, standing),
+    givenUpTaskId: standing.givenUp?.id ?? "",
   };
 }
 

@@ -109,7 +109,7 @@ export function serviceMethods(deps: ControlDeps): ServiceMethods {
       await readBarrier();
       const view = store.view();
       const services = serviceIds.flatMap((id) => view.get("service", id) ?? []);
-      return { counts: services.map((service) => countTasks(view, service)) };
+      return { counts: services.map((service) => countTasks(view, service, clock.now())) };
     },
   };
 }

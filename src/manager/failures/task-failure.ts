@@ -1,14 +1,16 @@
 import type { Task } from "../../gen/skep/Task.ts";
 import { restartPolicyOf } from "../../model/defaults.ts";
+import { routesOf } from "../../model/routes/service-routes.ts";
 import { observedState } from "../orchestrator/task-facts.ts";
 
 /** A service that is restarted after so long a delay is meant to end, like a job with a schedule. */
 const restMs = 60_000;
 
-/** Whether the task has failed. An exit with code 0 counts if the service was meant to keep running. */
+/** Whether the task has failed. An exit with code 0 counts if the service was meant to keep running, or has a route. */
 export function hasFailed(task: Task): boolean {
   const state = observedState(task);
   if (state !== "COMPLETE") return state === "FAILED" || state === "REJECTED";
+  if (routesOf(task.serviceAnnotations?.labels).length > 0) return true;
   const { condition, delayMs } = restartPolicyOf(task.spec);
   return task.jobIteration === null && condition === "RESTART_ANY" && delayMs < restMs;
 }

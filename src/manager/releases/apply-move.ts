@@ -16,8 +16,8 @@ import { staysForSetup } from "./first-start.ts";
 import { goalsAhead, goalsBack, handOverTo } from "./handovers.ts";
 import { assertProgress, assertRelease } from "./invariants.ts";
 import { type Failure, hasSpec, runsOnce, serviceOf } from "./judge-step.ts";
+import { isAtRest } from "./last-run.ts";
 import type { Move } from "./next-move.ts";
-import { isAtRest } from "./standing.ts";
 import type { Writes } from "./writes.ts";
 
 export interface MoveContext {

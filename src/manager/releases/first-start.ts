@@ -5,7 +5,8 @@ import { hasSucceeded, releasesOf } from "../../model/releases.ts";
 import { isJob } from "../../model/service-mode.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { hasEnded, isUnassigned } from "../orchestrator/task-facts.ts";
-import { standingOf } from "./standing.ts";
+import { judgeService } from "../standing/judge-service.ts";
+import { lastRunOf } from "./last-run.ts";
 
 // A database sets itself up at its first start. Many applications exit until it has, and many databases never finish a
 // setup that was interrupted.
@@ -14,7 +15,12 @@ import { standingOf } from "./standing.ts";
 const setupMs = 120_000;
 
 /** Pure: until when the tasks of a new service may keep exiting, because another one may still be setting itself up. */
-export function patientUntilMs(view: StoreView, release: Release, step: ReleaseStep): number {
+export function patientUntilMs(
+  view: StoreView,
+  release: Release,
+  step: ReleaseStep,
+  nowMs: number,
+): number {
   if (step.action !== "STEP_CREATE") return 0;
   const isFirst = isFirstDeploy(view, release);
   const times = release.steps.map((other) => {
@@ -22,9 +28,10 @@ export function patientUntilMs(view: StoreView, release: Release, step: ReleaseS
       other === step || isJob(other) ? undefined : view.get("service", other.serviceId);
     const isNewWithData = other.action === "STEP_CREATE" && wantedPathsOf(other.spec).length > 0;
     if (service === undefined || !(isFirst || isNewWithData)) return 0;
-    const { hasCrashed, ready, wanted, upAtMs } = standingOf(view, service);
+    const { hasCrashed, ready, wanted, upAtMs, quietSinceMs } = judgeService(view, service, nowMs);
     if (hasCrashed) return 0;
-    return ready < wanted ? Number.POSITIVE_INFINITY : upAtMs + setupMs;
+    if (ready < wanted) return Math.min(nowMs, quietSinceMs) + release.timeoutMs;
+    return upAtMs + Math.min(setupMs, release.timeoutMs);
   });
   return Math.max(...times);
 }
@@ -36,7 +43,7 @@ export function staysForSetup(view: StoreView, release: Release, step: ReleaseSt
   // It must not keep the data or the port of a service that goes back.
   if (release.steps.some(({ before }) => before !== null)) return false;
   const service = view.get("service", step.serviceId);
-  if (service === undefined || standingOf(view, service).hasCrashed) return false;
+  if (service === undefined || lastRunOf(view, service).hasCrashed) return false;
   return view.tasksOfService(service.id).some((task) => !isUnassigned(task) && !hasEnded(task));
 }
 

@@ -4,23 +4,20 @@ import type { ReleaseStep } from "../../gen/skep/ReleaseStep.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { Task } from "../../gen/skep/Task.ts";
-import { updateConfigOf } from "../../model/defaults.ts";
+import { restartPolicyOf, updateConfigOf } from "../../model/defaults.ts";
 import { scheduleOf } from "../../model/job-schedule.ts";
+import { updateReasonOf } from "../../model/reasons.ts";
 import { isJob } from "../../model/service-mode.ts";
 import { timestampMs } from "../../model/time.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { isCopyNote } from "../../syntax/volume-note.ts";
 import { byAge, createdAtMs, endedByItself } from "../orchestrator/task-facts.ts";
 import { isUpdating } from "../orchestrator/updates/update.ts";
-import { isPaused } from "../orchestrator/updates/update-status.ts";
+import { judgeService, type Standing } from "../standing/judge-service.ts";
+import { endText, faultText, titleOf, waitText } from "../standing/texts.ts";
 import { patientUntilMs } from "./first-start.ts";
-import { type Standing, standingOf } from "./standing.ts";
 
 export const completion = "service_completed_successfully";
 export const conditions = ["service_started", "service_healthy", completion];
-
-/** The status of an update that goes on with `service resume`. */
-const waitsForPerson = /paused on request$|service resume/;
 
 /** Why a release cannot go on. `taskId` is empty if no task is to blame. */
 export interface Failure {
@@ -77,7 +74,7 @@ export function judgeStep(
     sinceMs: timestampMs(step.begunAt),
     timeoutMs: release.timeoutMs,
     nowMs,
-    patientUntilMs: () => patientUntilMs(view, release, step),
+    patientUntilMs: () => patientUntilMs(view, release, step, nowMs),
   };
   const state = service.updateStatus?.state ?? "";
   const isRolledBack = release.rollbackTo === 0 && state.startsWith("ROLLBACK");
@@ -86,14 +83,16 @@ export function judgeStep(
     const message = `service ${step.name} was changed by somebody else during the deploy`;
     return { kind: "failed", message, taskId: "" };
   }
-  return judgeService(view, service, runsOnce(release.steps, step) ? completion : "stable", wait);
+  return judgeGoal(view, service, runsOnce(release.steps, step) ? completion : "stable", wait);
 }
 
 /** Pure: whether the service fulfils a condition of `depends_on`, or is "stable": healthy for its monitor time. */
-export function judgeService(view: StoreView, service: Service, goal: string, wait: Wait): Verdict {
-  const standing = standingOf(view, service, wait.sinceMs);
-  const isHeld = waitsForPerson.test(service.updateStatus?.message ?? "");
-  if (isPaused(service) && !isHeld) return updateFailure(view, service, wait);
+export function judgeGoal(view: StoreView, service: Service, goal: string, wait: Wait): Verdict {
+  // A deploy does not start a job that has a schedule.
+  if (scheduleOf(service) !== undefined) return { kind: "done" };
+  const standing = judgeService(view, service, wait.nowMs, wait.sinceMs);
+  const { fault, updateFault, failed } = standing;
+  if (updateFault?.kind === "paused") return updateFailure(view, service, wait);
   if (isReached(service, standing, goal)) {
     const untilMs = goal === "stable" ? stableAtMs(service, standing, wait) : 0;
     if (wait.nowMs >= untilMs) return { kind: "done" };
@@ -103,36 +102,45 @@ export function judgeService(view: StoreView, service: Service, goal: string, wa
     const message = `service ${nameOf(service)} is stopped; run \`skep stack start\` first`;
     return { kind: "failed", message, taskId: "" };
   }
-  if (standing.failed !== undefined) return judgeFailure(service, standing, standing.failed, wait);
-  const error = standing.troubled?.status?.err ?? "";
-  const said = isUpdating(service) || isHeld ? (service.updateStatus?.message ?? "") : "";
-  const note = error || (/^(update in progress|manually)/.test(said) ? "" : said);
-  if (isHeld || isCopyNote(error)) {
-    return { kind: "working", untilMs: Number.POSITIVE_INFINITY, note };
+  if (fault?.kind === "replicas" && fault.cause.kind === "no-match") {
+    return { kind: "failed", message: faultText(service, standing), taskId: "" };
   }
-  const untilMs = quietSinceMs(service, standing, wait) + wait.timeoutMs;
-  if (wait.nowMs < untilMs) return { kind: "working", untilMs, note };
-  const count = `${standing.ready} of ${standing.wanted} tasks are ready`;
-  const message = `service ${nameOf(service)} has made no progress for ${wait.timeoutMs / 1000} s: ${note || count}`;
+  if (failed !== undefined) return judgeFailure(service, standing, failed, wait);
+  return judgeProgress(view, service, standing, goal, wait);
+}
+
+function judgeProgress(
+  view: StoreView,
+  service: Service,
+  standing: Standing,
+  goal: string,
+  wait: Wait,
+): Verdict {
+  const { sinceMs, timeoutMs, nowMs } = wait;
+  const { ready, completed, wanted } = standing;
+  const note = waitText(service, standing);
+  // A service whose end others wait for is a job in all but its mode.
+  const mayEnd = restartPolicyOf(service.spec?.task ?? null).condition !== "RESTART_ANY";
+  const isAtWork = goal === completion && mayEnd && ready > completed;
+  // Not all that ends a wait causes a decision, so the release also looks again after one timeout.
+  const quietMs = isAtWork ? nowMs : Math.min(nowMs, Math.max(sinceMs, standing.quietSinceMs));
+  const untilMs = Math.max(
+    quietMs + timeoutMs,
+    standing.hasCrashed ? (wait.patientUntilMs?.() ?? 0) : 0,
+  );
+  if (nowMs < untilMs) return { kind: "working", untilMs, note };
+  const count = `${ready} of ${wanted} tasks are ready`;
+  const message = `service ${nameOf(service)} has made no progress for ${timeoutMs / 1000} s: ${note || count}`;
   const blamed = standing.troubled ?? tasksSince(view, service, wait).at(-1);
   return { kind: "failed", message, taskId: blamed?.id ?? "" };
 }
 
-function judgeFailure(service: Service, { hasGivenUp }: Standing, task: Task, wait: Wait): Verdict {
-  const mayPass = !hasGivenUp && task.status?.state !== "REJECTED";
-  const patientMs = mayPass ? (wait.patientUntilMs?.() ?? 0) : 0;
-  const untilMs = Math.min(patientMs, wait.sinceMs + wait.timeoutMs);
+function judgeFailure(service: Service, { givenUp }: Standing, task: Task, wait: Wait): Verdict {
+  const mayPass = givenUp === undefined && task.status?.state !== "REJECTED";
+  const untilMs = mayPass ? (wait.patientUntilMs?.() ?? 0) : 0;
   if (wait.nowMs >= untilMs) return taskFailure(service, task);
-  const note = `${task.status?.err || "it has ended"}; it is restarted while the other services set themselves up`;
+  const note = `${endText(task)}; it is restarted while the other services set themselves up`;
   return { kind: "working", untilMs, note };
-}
-
-// An update pauses between its tasks, and one that has just been resumed has not moved a task yet.
-function quietSinceMs(service: Service, { movedAtMs }: Standing, { sinceMs }: Wait): number {
-  const lastMs = Math.max(sinceMs, movedAtMs);
-  if (!isUpdating(service)) return lastMs;
-  const { delayMs, monitorMs } = updateConfigOf(service);
-  return Math.max(lastMs, timestampMs(service.meta?.updatedAt)) + delayMs + monitorMs;
 }
 
 function isReached(service: Service, standing: Standing, goal: string): boolean {
@@ -147,19 +155,18 @@ function stableAtMs(service: Service, { upAtMs }: Standing, { sinceMs }: Wait): 
   return isWatched || upAtMs < sinceMs ? 0 : upAtMs + updateConfigOf(service).monitorMs;
 }
 
-// The status names the task only until a rollback has completed.
+// An older leader names the task only until a rollback has completed.
 function updateFailure(view: StoreView, service: Service, wait: Wait): Verdict {
   const said = service.updateStatus?.message ?? "";
   const tasks = tasksSince(view, service, wait);
-  const task = tasks.find(({ id }) => said.includes(id)) ?? tasks.find(endedByItself);
+  const task =
+    tasks.find(({ id }) => id === updateReasonOf(service)?.taskId) ?? tasks.find(endedByItself);
   if (task !== undefined && endedByItself(task)) return taskFailure(service, task);
   return { kind: "failed", message: `service ${nameOf(service)}: ${said}`, taskId: task?.id ?? "" };
 }
 
 function taskFailure(service: Service, task: Task): Verdict {
-  const plain = endedByItself(task) ? "it has ended" : "its node was lost or drained";
-  const noun = isJob(service) ? "job" : "service";
-  const message = `${noun} ${nameOf(service)} failed: task ${task.id}: ${task.status?.err || plain}`;
+  const message = `${titleOf(service)} failed: task ${task.id}: ${endText(task)}`;
   return { kind: "failed", message, taskId: task.id };
 }
 

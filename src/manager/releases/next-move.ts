@@ -6,7 +6,7 @@ import { patientUntilMs } from "./first-start.ts";
 import { stoppedEarly } from "./handovers.ts";
 import {
   type Failure,
-  judgeService,
+  judgeGoal,
   judgeStep,
   runsOnce,
   serviceOf,
@@ -90,11 +90,11 @@ export function gatesOf(
     )
       return [];
     const sinceMs = other.begunAt ? timestampMs(other.begunAt) : reachedMs;
-    const verdict = judgeService(view, service, condition, {
+    const verdict = judgeGoal(view, service, condition, {
       sinceMs,
       timeoutMs,
       nowMs,
-      patientUntilMs: () => patientUntilMs(view, release, other),
+      patientUntilMs: () => patientUntilMs(view, release, other, nowMs),
     });
     return { service: name, verdict };
   });

@@ -8,7 +8,6 @@ import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec, ServiceSpecInput } from "../../gen/skep/ServiceSpec.ts";
 import type { StepAction } from "../../gen/skep/StepAction.ts";
 import { withAutoscaledReplicas } from "../../model/autoscale.ts";
-import { restartPolicyOf } from "../../model/defaults.ts";
 import { withStoredLogin } from "../../model/images/stored-login.ts";
 import { hasSucceeded, stackOfSpec } from "../../model/releases.ts";
 import { desiredReplicas, serviceModeOf } from "../../model/service-mode.ts";
@@ -20,8 +19,8 @@ import { type MoveContext, writeStep } from "./apply-move.ts";
 import type { Content } from "./content.ts";
 import { isStoppedByBar } from "./handovers.ts";
 import { runsOnce } from "./judge-step.ts";
+import { hasRunToEnd, isAtRest, lastRunOf } from "./last-run.ts";
 import { checkOwner, type Objects, withObjectIds } from "./put-objects.ts";
-import { hasRunToEnd, isAtRest, standingOf } from "./standing.ts";
 
 const codec = messageCodec<ServiceSpecInput, ServiceSpec>("ServiceSpec");
 
@@ -160,13 +159,11 @@ function actionFor(
   const isSame = isDeepStrictEqual(spec, service.spec);
   if (isOnce && isRollback) return isSame && !service.stopped ? "STEP_KEEP" : "STEP_RECORD";
   if (!isSame) return "STEP_UPDATE";
-  const staysDown = isOnce || restartPolicyOf(spec.task).condition === "RESTART_NONE";
-  const isStuck =
-    (staysDown && standingOf(view, service).failed !== undefined) || (!isOnce && isPaused(service));
+  const { failed, givenUp, completed, wanted } = lastRunOf(view, service);
+  const isStuck = isOnce ? failed !== undefined : givenUp !== undefined || isPaused(service);
   if (isStuck || isStoppedByBar(service)) return "STEP_RETRY";
   if (!service.stopped) return "STEP_KEEP";
   // Work that was done before the stop is not repeated.
-  const { completed, wanted } = standingOf(view, service);
   return completed >= wanted ? "STEP_RECORD" : "STEP_RETRY";
 }
 

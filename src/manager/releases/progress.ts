@@ -3,9 +3,9 @@ import type { ReleaseStep } from "../../gen/skep/ReleaseStep.ts";
 import type { StepProgress } from "../../gen/skep/StepProgress.ts";
 import { timestampMs } from "../../model/time.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { judgeService, runsOnce, serviceOf, type Verdict } from "./judge-step.ts";
+import { judgeGoal, runsOnce, serviceOf, type Verdict } from "./judge-step.ts";
+import { lastRunOf } from "./last-run.ts";
 import { gatesOf, verdictOn } from "./next-move.ts";
-import { standingOf } from "./standing.ts";
 
 /** Pure: how far the services that a release changes are. After a failure: how far they are on their way back. */
 export function progressOf(release: Release, view: StoreView, nowMs: number): StepProgress[] {
@@ -44,12 +44,12 @@ function wayBack(
     return [{ ...shown(step, view, { kind: "done" }), state: "stays" }];
   if (!hasRestarted && step.action !== "STEP_REMOVE") return [];
   const wait = { sinceMs: timestampMs(step.undoneAt), timeoutMs: release.timeoutMs, nowMs };
-  return [shown(step, view, judgeService(view, service, "service_healthy", wait))];
+  return [shown(step, view, judgeGoal(view, service, "service_healthy", wait))];
 }
 
 function shown(step: ReleaseStep, view: StoreView, verdict: Verdict): StepProgress {
   const service = serviceOf(view, step);
-  const { ready = 0, wanted = 0 } = service === undefined ? {} : standingOf(view, service);
+  const { ready = 0, wanted = 0 } = service === undefined ? {} : lastRunOf(view, service);
   const note =
     verdict.kind === "done" ? "" : verdict.kind === "failed" ? verdict.message : verdict.note;
   return { name: step.name, state: verdict.kind, readyTasks: ready, wantedTasks: wanted, note };

@@ -98,7 +98,10 @@ async function inspect(request: RestRequest, context: RestContext): Promise<Repl
   const transformSpec = queryFlag(request.query, "insertDefaults")
     ? { transformSpec: withDefaults }
     : {};
-  return ok(serviceJson(service, transformSpec));
+  const status = queryFlag(request.query, "status")
+    ? await context.backend.cluster.listServiceCounts({ serviceIds: [service.id] })
+    : undefined;
+  return ok(serviceJson(service, { ...transformSpec, counts: status?.counts[0] }));
 }
 
 async function remove(request: RestRequest, { backend }: RestContext): Promise<Reply> {

@@ -2,6 +2,7 @@ import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import { restartPolicyOf } from "../../../model/defaults.ts";
 import { isNodeFault } from "../../../model/pressure.ts";
+import { routesOf } from "../../../model/routes/service-routes.ts";
 import { timestampMs } from "../../../model/time.ts";
 import type { Slot } from "../slots.ts";
 import {
@@ -64,7 +65,9 @@ function progressOfTask(task: Task, monitorMs: number): SlotProgress {
   if (endedByItself(task)) {
     const endMs = observedAtMs(task);
     const isDone =
-      observedState(task) === "COMPLETE" && restartPolicyOf(task.spec).condition === "RESTART_NONE";
+      observedState(task) === "COMPLETE" &&
+      restartPolicyOf(task.spec).condition === "RESTART_NONE" &&
+      routesOf(task.serviceAnnotations?.labels).length === 0;
     const counts =
       observedState(task) === "FAILED" || upAtMs === undefined || endMs - upAtMs <= monitorMs;
     return {

@@ -8,9 +8,10 @@ import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
 import type { Task } from "../../../../src/gen/skep/Task.ts";
 import type { VolumeInput } from "../../../../src/gen/skep/Volume.ts";
 import { findProblems, listProblems } from "../../../../src/manager/problems/find-problems.ts";
-import { judgeService } from "../../../../src/manager/problems/judge-service.ts";
+import { judgeService } from "../../../../src/manager/standing/judge-service.ts";
 import { stackLabel } from "../../../../src/model/validate/annotations.ts";
 import { aCluster, aNode, aService, aServiceSpec, aTaskSpec } from "../../../support/builders.ts";
+import { FakeClock } from "../../../support/fake-clock.ts";
 import { createMemoryStore, type MemoryStore } from "../../../support/memory-proposer.ts";
 import { ago, exit1, nowMs, task } from "./tasks.ts";
 
@@ -25,7 +26,8 @@ interface Given {
 }
 
 function storeOf({ cluster, nodes = [], spec, service, tasks, volume, releases = [] }: Given) {
-  const memory = createMemoryStore();
+  // The store stamps each object with the time of its last change.
+  const memory = createMemoryStore(new FakeClock(nowMs - 900_000));
   memory.seed("cluster", aCluster(cluster));
   memory.seed("node", aNode(), ...nodes.map(aNode));
   if (tasks) memory.seed("service", aService({ spec: aServiceSpec(spec), ...service }));
@@ -159,7 +161,12 @@ describe("the problems of a service", () => {
     ],
     "that has ended as it should": [{ tasks: [task("COMPLETE", 900, "", once)] }, "completed"],
     "that rests for its restart delay": [
-      { tasks: [task("COMPLETE", 900, "", hourly), task("READY", 899, "", hourly)] },
+      {
+        tasks: [
+          task("COMPLETE", 900, "", hourly),
+          task("READY", 899, "", { ...hourly, desiredState: "READY" }),
+        ],
+      },
       "completed",
     ],
     "that is not restarted": [

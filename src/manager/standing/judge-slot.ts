@@ -1,11 +1,9 @@
+import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
-import { durationMs } from "../../model/time.ts";
-import { hostnameOf } from "../../model/volumes/copies.ts";
-import { volumesOfTask } from "../../model/volumes/tracking.ts";
+import { waitOf } from "../../model/reasons.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { isPullNote } from "../../syntax/pull-note.ts";
-import { mentionsVolume } from "../../syntax/volume-note.ts";
-import { causeOf, hasFailed } from "../failures/task-failure.ts";
+import { isAboutVolume, isPull } from "../../syntax/reasons/kinds.ts";
+import { hasFailed } from "../failures/task-failure.ts";
 import type { Slot } from "../orchestrator/slots.ts";
 import {
   hasEnded,
@@ -15,9 +13,12 @@ import {
   runningAtMs,
 } from "../orchestrator/task-facts.ts";
 import { sameTaskSpec } from "../orchestrator/updates/dirty.ts";
+import { isUpdating } from "../orchestrator/updates/update.ts";
 import { withVolumeNote } from "../volumes/task-notes.ts";
+import type { Cause } from "./fault.ts";
+import { changedAtMs, slotQuietSinceMs } from "./quiet-since.ts";
 
-/** How long a task may stay in one step of an ordinary start, update or move. */
+/** So long a time without progress is a problem. */
 export const patienceMs = 300_000;
 /** So many failures of one slot in a row, within `loopWindowMs`, are a crash loop. */
 const loopFailures = 3;
@@ -27,38 +28,31 @@ const recoveredMs = 60_000;
 
 export type SlotVerdict =
   | { readonly state: "running" | "starting" | "completed" }
-  | { readonly state: "missing" | "volume"; readonly reason: string };
-
-export interface SlotContext {
-  readonly view: StoreView;
-  readonly nowMs: number;
-  /** During an update, successors wait for the places of the tasks that they replace. */
-  readonly isUpdating: boolean;
-}
+  | { readonly state: "missing" | "volume"; readonly cause: Cause };
 
 /** Pure: whether the slot runs, and if not, whether that is in order. */
-export function judgeSlot(slot: Slot, context: SlotContext): SlotVerdict {
-  const { view, nowMs } = context;
+export function judgeSlot(
+  view: StoreView,
+  service: Service,
+  slot: Slot,
+  nowMs: number,
+): SlotVerdict {
   if (slot.tasks.some((task) => isUp(task, view))) return { state: "running" };
   const live = slot.clean.at(-1) ?? slot.dirty.at(-1);
   const before = slot.tasks.findLast(({ id }) => id !== live?.id);
-  const changedMs = Math.max(0, ...slot.tasks.map(observedAtMs));
-  const startPeriodMs = durationMs(live?.spec?.container?.healthcheck?.startPeriod, 0);
-  const isLate = nowMs - changedMs > patienceMs + startPeriodMs;
-  const obstacle = live && obstacleOf(live, isLate, context);
+  const quietMs = nowMs - slotQuietSinceMs(view, service, slot);
+  const obstacle = live && obstacleOf(service, withVolumeNote(view, live), quietMs, nowMs);
   if (obstacle !== undefined) return obstacle;
-  if (before !== undefined && observedState(before) === "COMPLETE" && !hasFailed(before)) {
-    return { state: "completed" };
-  }
+  const isLate = live !== undefined && quietMs > patienceMs;
+  const hasCompleted =
+    before !== undefined && observedState(before) === "COMPLETE" && !hasFailed(before);
+  if (hasCompleted && !isLate && live?.desiredState !== "RUNNING") return { state: "completed" };
   const loss = before && lossOf(before, view);
-  if (slot.finished) {
-    const reason = `${loss ?? "a task was stopped"}, and its restart policy allows no further attempt`;
-    return { state: "missing", reason };
-  }
-  if (loss !== undefined) return { state: "missing", reason: loss };
-  if (live === undefined || !isLate) return { state: "starting" };
-  const reason = `a task does not get beyond the state ${observedState(live).toLowerCase()}`;
-  return { state: "missing", reason };
+  if (slot.finished) return { state: "missing", cause: { kind: "given-up", after: loss } };
+  if (loss !== undefined) return { state: "missing", cause: loss };
+  return isLate
+    ? { state: "missing", cause: { kind: "stuck", task: live } }
+    : { state: "starting" };
 }
 
 /** Pure: the latest failed task of a slot that is in a crash loop; undefined if it is in none. */
@@ -83,24 +77,26 @@ export function isUp(task: Task, view: StoreView): boolean {
 }
 
 function obstacleOf(
+  service: Service,
   task: Task,
-  isLate: boolean,
-  { view, isUpdating }: SlotContext,
+  quietMs: number,
+  nowMs: number,
 ): SlotVerdict | undefined {
-  const reason = withVolumeNote(view, task).status?.err ?? "";
-  if (reason === "" || isPullNote(reason) || reason.startsWith("warning: ")) return undefined;
-  if (mentionsVolume(reason)) {
-    const isOnItsWay = volumesOfTask(view, task).some(
-      ({ transfer, home }) => transfer !== null || home?.isNew,
-    );
-    return isOnItsWay && !isLate ? undefined : { state: "volume", reason };
-  }
-  return isLate || (isUnassigned(task) && !isUpdating) ? { state: "missing", reason } : undefined;
+  const wait = waitOf(task);
+  if (!task.status?.err || isPull(wait)) return undefined;
+  const cause = { kind: "obstacle", task } as const;
+  // A transfer takes as long as it must. But if the service is down for long meanwhile, somebody should know.
+  if (wait === "volume-transfer" && nowMs - changedAtMs(task) <= patienceMs) return undefined;
+  if (wait === "handover" && quietMs < 0) return undefined;
+  if (isAboutVolume(wait)) return { state: "volume", cause };
+  // During an update, successors wait for the places of the tasks that they replace.
+  const isPlaceless = isUnassigned(task) && !isUpdating(service);
+  return isPlaceless || quietMs > patienceMs ? { state: "missing", cause } : undefined;
 }
 
 /** Why the slot has lost this task; undefined if it was stopped on request. */
-function lossOf(task: Task, view: StoreView): string | undefined {
-  if (hasFailed(task)) return causeOf(task);
+function lossOf(task: Task, view: StoreView): Cause | undefined {
+  if (hasFailed(task)) return { kind: "failure", task };
   const node = view.get("node", task.nodeId);
-  return node?.status?.state === "DOWN" ? `node ${hostnameOf(node)} is down` : undefined;
+  return node?.status?.state === "DOWN" ? { kind: "node-down", node } : undefined;
 }
