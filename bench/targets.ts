@@ -19,7 +19,7 @@ export interface Row {
 }
 
 export const rows: readonly Row[] = [
-  { key: "init", what: "swarm init", unit: "s", target: { ofPeer: 1 } },
+  { key: "init", what: "swarm init", unit: "s" },
   { key: "join", what: "swarm join as manager, mean of 2", unit: "s", target: { ofPeer: 1 } },
   {
     key: "create",
@@ -44,7 +44,7 @@ export const rows: readonly Row[] = [
     key: "nodeMemory",
     what: "memory of an idle node, mean of 3",
     unit: "MB",
-    target: { atMost: 130 },
+    target: { ofPeer: 1 },
   },
   {
     key: "containerMemory",

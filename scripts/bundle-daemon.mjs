@@ -44,7 +44,7 @@ const { metafile, outputFiles } = await build({
   logLevel: "warning",
 });
 copyNativeParts(process.arch, join(dist, "skep/native"));
-mkdirSync(join(dist, "skep/lib"), { recursive: true });
+mkdirSync(join(dist, "skep/lib/@grpc"), { recursive: true });
 for (const { path, text } of outputFiles) writeFileSync(path, inAscii(text));
 writeLicences(metafile, `${bundle}.licences`);
 execFileSync(process.execPath, [fileURLToPath(new URL("cache-daemon-code.mjs", import.meta.url)), bundle]);

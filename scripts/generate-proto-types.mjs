@@ -1,11 +1,11 @@
 // Generates TypeScript types from proto/ into src/gen, which git ignores. Decoded messages have the plain name
 // (`Task`). Messages to encode, whose fields are optional, have a suffix (`TaskInput`). It also writes the
-// tables by which messages are encoded; the options below describe what src/rpc/proto-codec.ts makes of them.
+// parsed schema, which src/rpc/load-proto.ts gives to proto-loader with the same options.
 import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { schemaSource } from "./proto-schema.mjs";
+import protobuf from "protobufjs";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 const out = join(root, "src/gen");
@@ -29,7 +29,8 @@ execFileSync(
   ],
   { cwd: root, stdio: ["ignore", "ignore", "inherit"] },
 );
-writeFileSync(join(out, "schema.ts"), schemaSource(files.map((name) => join(root, "proto", name))));
+const schema = JSON.stringify(protobuf.loadSync(files.map((name) => join(root, "proto", name))));
+writeFileSync(join(out, "schema.ts"), `export const schema: string = ${JSON.stringify(schema)};\n`);
 
 // The generated files have unused names, which the compiler settings would refuse.
 for (const name of readdirSync(out).filter((entry) => entry.endsWith(".ts"))) {

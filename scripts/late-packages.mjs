@@ -1,12 +1,10 @@
-// Keeps packages that most daemons never use out of the daemon's bundle (docs/decisions/0088). Each gets a bundle of its
+// Keeps packages that most runs of skepd never use out of the daemon's bundle (docs/decisions/0088). Each gets a bundle of its
 // own in dist/skep/lib, which is loaded when one of its exports is first read. The code imports them as usual, but must
 // not use them at the top level of a module.
 import { createRequire } from "node:module";
 
 const require = createRequire(import.meta.url);
-const names = ["croner", "prom-client", "tar-stream", "yaml"];
-/** grpc-js needs it only for its services of channelz and ORCA, which Skep does not offer. */
-const unused = "@grpc/proto-loader";
+const names = ["@grpc/proto-loader", "croner", "prom-client", "tar-stream", "yaml"];
 
 /** For `entryPoints` of esbuild. */
 export const packageEntryPoints = Object.fromEntries(
@@ -16,9 +14,7 @@ export const packageEntryPoints = Object.fromEntries(
 /** An esbuild plugin that replaces each package by getters for its exports. */
 export function loadOnFirstUse({ onResolve, onLoad }) {
   onResolve({ filter: new RegExp(`^(${names.join("|")})$`) }, ({ path }) => ({ path, namespace: "late" }));
-  onResolve({ filter: new RegExp(`^(${unused}|\\./lib/.*\\.cjs)$`) }, ({ path, namespace }) =>
-    path === unused || namespace === "late" ? { external: true } : undefined,
-  );
+  onResolve({ filter: /./, namespace: "late" }, () => ({ external: true }));
   onLoad({ filter: /./, namespace: "late" }, ({ path }) => ({
     contents: `let loaded;
       for (const key of ${JSON.stringify(Object.keys(require(path)))}) {

@@ -49,7 +49,7 @@ export function addManagerServices(
   add(
     "Control",
     controlHandlers({ local: parts.control, leaderAddress, store, clock }),
-    controlRoles,
+    controlRoles(),
   );
   const dispatcher = { active: parts.dispatcher, leaderAddress };
   add("Dispatcher", dispatcherHandlers(dispatcher, news), dispatcherRoles);

@@ -1,7 +1,7 @@
-import type { MethodDefinition, ServiceDefinition } from "@grpc/grpc-js";
-import { assert, must } from "../base/assert.ts";
+import type { ServiceDefinition } from "@grpc/grpc-js";
+import { fromJSON, type MessageTypeDefinition, type PackageDefinition } from "@grpc/proto-loader";
+import { must } from "../base/assert.ts";
 import { schema } from "../gen/schema.ts";
-import { ProtoTypes } from "./proto-codec.ts";
 
 /** Encodes messages, in which fields may be missing, and decodes them with all fields present. */
 export interface MessageCodec<Input, Output> {
@@ -9,45 +9,31 @@ export interface MessageCodec<Input, Output> {
   decode(bytes: Uint8Array): Output;
 }
 
-const types = new ProtoTypes(schema);
-const services = new Map<string, ServiceDefinition>();
+// The options must be those of scripts/generate-proto-types.mjs.
+const options = { longs: Number, enums: String, defaults: true, oneofs: true };
+let definitions: PackageDefinition | undefined;
 
 /** The codec of the message `skep.<name>`. The type arguments are its generated types. */
 export function messageCodec<Input extends object, Output>(
   name: string,
 ): MessageCodec<Input, Output> {
-  assert(name in schema.messages, `no message skep.${name}`);
+  const fullName = `skep.${name}`;
+  const type = () => definitionOf(fullName) as MessageTypeDefinition<Input, object>;
   return {
-    encode: (message) => types.encode(name, message),
-    decode: (bytes) => types.decode(name, asBuffer(bytes)) as Output,
+    encode: (message) => type().serialize(message),
+    decode: (bytes) => type().deserialize(asBuffer(bytes)) as Output,
   };
 }
 
 /** The gRPC service `skep.<name>`, for servers and clients. */
 export function serviceDefinition(name: string): ServiceDefinition {
-  const definition = services.get(name) ?? Object.fromEntries(methodsOf(name));
-  services.set(name, definition);
-  return definition;
+  return definitionOf(`skep.${name}`) as ServiceDefinition;
 }
 
-function methodsOf(service: string): [string, MethodDefinition<object, object>][] {
-  const methods = must(schema.services[service], `the service skep.${service}`)();
-  return methods.map(([name, requestType, requestStream, responseType, responseStream]) => {
-    const request = messageCodec<object, object>(requestType);
-    const response = messageCodec<object, object>(responseType);
-    return [
-      name,
-      {
-        path: `/skep.${service}/${name}`,
-        requestStream,
-        responseStream,
-        requestSerialize: request.encode,
-        requestDeserialize: request.decode,
-        responseSerialize: response.encode,
-        responseDeserialize: response.decode,
-      },
-    ];
-  });
+// skepd also runs as a short-lived helper of itself, which needs no schema and should not wait for it.
+function definitionOf(name: string): PackageDefinition[string] {
+  definitions ??= fromJSON(JSON.parse(schema), options);
+  return must(definitions[name], name);
 }
 
 function asBuffer(bytes: Uint8Array): Buffer {

@@ -148,7 +148,6 @@ export const slowUnitTests = [
   "raft/storage/",
   "rest/limits.test",
   "rpc/held-links.test",
-  "rpc/proto-codec.test",
   "rpc/recheck.test",
   "rpc/request-limits.test",
   "runtime/record-exit.test",

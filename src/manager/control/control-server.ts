@@ -16,9 +16,10 @@ export interface ControlServerDeps {
 }
 
 /** Only managers may call the Control service. */
-export const controlRoles: Readonly<Record<string, RoleRule>> = Object.fromEntries(
-  Object.keys(serviceDefinition("Control")).map((name) => [name, "manager" as const]),
-);
+export function controlRoles(): Readonly<Record<string, RoleRule>> {
+  const names = Object.keys(serviceDefinition("Control"));
+  return Object.fromEntries(names.map((name) => [name, "manager" as const]));
+}
 
 /**
  * Handles the Control service. A manager that is not the leader responds with the leader's address, and the caller must

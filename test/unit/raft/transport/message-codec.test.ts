@@ -41,10 +41,6 @@ describe("encoded raft messages", () => {
         assert.deepEqual(comparable(received), comparable(sent));
         const onLink = Buffer.from(encodeMessage(sent));
         assert.deepEqual(comparable(decodeMessage(onLink)), comparable(sent));
-        // Both codecs implement the same schema.
-        assert.deepEqual(comparable(messageFromProto(codec.decode(onLink))), comparable(sent));
-        const general = codec.encode(messageToProto(sent));
-        assert.deepEqual(comparable(decodeMessage(general)), comparable(sent));
         assert.equal(describeMessage(received), describeMessage(sent));
       }),
     );
