@@ -158,7 +158,7 @@ describe("the day's work in a project's folder", function () {
 
   it("keeps the logs of a failed release, but not for the deployer of another stack", async () => {
     await sh(`cd blog; ${deploy}`, 1);
-    await sh("cd blog; skep stack rm --detach=false");
+    await sh("cd blog; skep stack rm --force --detach=false");
     for (const line of [
       "cd blog; skep stack logs",
       "cd blog; skep service logs migrate",

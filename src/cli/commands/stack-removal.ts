@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import { ClusterError } from "../../base/errors.ts";
 import type { NetworkJson } from "../../rest/wire/network.ts";
 import type { TaskJson } from "../../rest/wire/task.ts";
 import { servicesOf } from "../compose/deploy/stack-state.ts";
@@ -8,7 +9,6 @@ import { chosenStack, type ProjectFlags, withProjectFlags } from "../deploy/proj
 import { removeReleases } from "../deploy/release-calls.ts";
 import { escapeControl } from "../output/escape-control.ts";
 import { pause } from "../pause.ts";
-import { ofProject } from "../project/stack-and-services.ts";
 import { filterQuery, type OpenSession, problemText, type Session } from "../session.ts";
 import { volumesIfKnown } from "../volumes/volume-calls.ts";
 
@@ -23,18 +23,28 @@ export function addStackRemoval(stack: Command, open: OpenSession): void {
     .description(
       "Remove stacks with their services, secrets, configs, networks and releases; volumes are kept",
     )
-    .argument("[stack...]", ofProject)
+    .argument("[stack...]")
+    .option("--force", "without a name, remove the stack of the compose file in this folder")
     .option("-d, --detach", "do not wait until the tasks have ended", true)
     .option("--no-detach", "wait for the result; the same as --detach=false")
-    .action(async (names: string[], options: { detach: boolean } & ProjectFlags) => {
-      const session = open();
-      const problems: string[] = [];
-      for (const given of names.length > 0 ? names : [undefined]) {
-        const name = await chosenStack(given, options);
-        problems.push(...(await removeStack(session, name, options.detach)));
-      }
-      if (problems.length > 0) throw new Error(problems.join("\n"));
-    });
+    .action(
+      async (names: string[], options: { detach: boolean; force?: boolean } & ProjectFlags) => {
+        const session = open();
+        const problems: string[] = [];
+        for (const given of names.length > 0 ? names : [undefined]) {
+          const name = await chosenStack(given, options);
+          // An unset variable in a script must not take production down.
+          if (!given && !options.projectName && !options.force) {
+            throw new ClusterError(
+              "INVALID_ARGUMENT",
+              `nothing was removed; to remove this project's stack, run \`skep stack rm ${name}\`, or add --force`,
+            );
+          }
+          problems.push(...(await removeStack(session, name, options.detach)));
+        }
+        if (problems.length > 0) throw new Error(problems.join("\n"));
+      },
+    );
 }
 
 /** Resolves with what has failed. Networks are removed last, with retries while stopping tasks still use them. */
