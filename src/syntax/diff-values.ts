@@ -10,6 +10,12 @@ export function isSettingLabel(key: string): boolean {
 const freeText =
   /^( *[-+~] (?:[A-Z].*?\.)??(?:(Env|Labels|Options|DriverOpts)\[(.*?)\]|Args|Command|Test)): ["[]/s;
 
+/** Pure: whether `withoutValues` hides the value of this field. */
+export function mayBePassword(field: string): boolean {
+  const [found, , map, key = ""] = freeText.exec(`~ ${field}: "`) ?? [];
+  return found !== undefined && !(map === "Labels" && isSettingLabel(key));
+}
+
 /**
  * Pure: a diff of specs without the values of variables, commands, health checks, labels and options of drivers. It
  * hides all of them, because nobody knows which parts of the old spec came from an env file.

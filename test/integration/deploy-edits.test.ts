@@ -54,6 +54,18 @@ describe("edits of a project with data", function () {
     project.write(files(server("pg", "./other") + service("web", idle("2"))));
     assert.doesNotMatch(await project.skep(`${deploy} web`), /one_pg|left behind/);
     assert.match(await project.skep(`${deploy} --dry-run`, 2), /left behind in one_\S*data/);
+    for (const [line, want] of [
+      [`${deploy} --dry-run`, "update one_pg"],
+      ["rollback --dry-run", "update one_web"],
+      ["stack diff 1 2", "create one_pg,remove one_db"],
+    ]) {
+      const { stdout, exitCode } = await project.run(`${line} --format json`);
+      const changes: { Action: string; Name: string }[] = JSON.parse(stdout).Changes;
+      assert.deepEqual(
+        [changes.map(({ Action, Name }) => `${Action} ${Name}`).join(), exitCode],
+        [want, 2],
+      );
+    }
   });
 
   it("hand volumes over with `stack deploy`", async () => {

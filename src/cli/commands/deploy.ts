@@ -8,6 +8,7 @@ import { servicesOf } from "../compose/deploy/stack-state.ts";
 import { type BuildFlags, buildImages } from "../deploy/build-images.ts";
 import { checkSameProject } from "../deploy/check-project.ts";
 import { chooseServices } from "../deploy/choose-services.ts";
+import { type DiffSession, diffSession } from "../deploy/diff-json.ts";
 import { printCluster } from "../deploy/first-deploy.ts";
 import { gitCommitOf, placeOf } from "../deploy/git-commit.ts";
 import { pruneOf } from "../deploy/locate-project.ts";
@@ -43,12 +44,14 @@ export function addDeployCommand(program: Command, open: OpenSession): void {
         "always",
       )
       .option("--with-registry-auth", "send the registry credentials to the nodes"),
-  ).action((named: string[], flags: DeployFlags) => deploy(open(), flags, named));
+  ).action((named: string[], flags: DeployFlags) =>
+    deploy(diffSession(open(), flags), flags, named),
+  );
 }
 
 /** Runs `skep deploy`. */
 export async function deploy(
-  session: Session,
+  session: DiffSession,
   flags: DeployFlags,
   named: readonly string[] = [],
 ): Promise<void> {

@@ -1,11 +1,13 @@
 import type { Command } from "commander";
 import type { ReleaseCreatedJson } from "../../rest/wire/release.ts";
+import { type DiffSession, diffSession } from "../deploy/diff-json.ts";
 import {
   awaitRelease,
   followRelease,
   hasMigration,
   migrationNote,
 } from "../deploy/follow-release.ts";
+import { changesBetween, changesOfRelease } from "../deploy/object-changes.ts";
 import { chosenStack, type ProjectFlags, withProjectFlags } from "../deploy/project.ts";
 import {
   cancelRelease,
@@ -25,6 +27,7 @@ import { shownDiff, type ValueFlags, withValueFlag } from "../deploy/shown-value
 import { Interrupted } from "../exit-code.ts";
 import { invalid, parseDuration } from "../input/values.ts";
 import { escapeControlInLines } from "../output/escape-control.ts";
+import { jsonOption } from "../output/json-option.ts";
 import { checkFormat, formatHelp } from "../output/list.ts";
 import { ofProject, stackAndReleases } from "../project/stack-and-services.ts";
 import { type OpenSession, printList, type Session } from "../session.ts";
@@ -65,13 +68,14 @@ export function addRollback(parent: Command, open: OpenSession): void {
       .argument("[stack]", ofProject)
       .option("--to <release>", "number of the release (default: the good one before the present)"),
   ).action((name: string | undefined, flags: ReleaseFlags & { to?: string }) =>
-    rollback(open(), name, flags),
+    rollback(diffSession(open(), flags), name, flags),
   );
 }
 
 export function withReleaseFlags(command: Command): Command {
   return withValueFlag(command)
     .option("--dry-run", "only show the changes (exit code 2 if there are any)")
+    .addOption(jsonOption())
     .option("--prune", "also remove the stack's services that are not part of the present release")
     .option("-d, --detach", "do not wait for the outcome")
     .option("-q, --quiet", "show only the outcome")
@@ -91,7 +95,7 @@ export function timeoutOf({ waitTimeout }: ReleaseFlags): number {
 
 /** Shows the changes of a new release and waits for it. Resolves with whether it was seen to succeed. */
 export async function carryOut(
-  session: Session,
+  session: DiffSession,
   created: ReleaseCreatedJson,
   flags: Partial<ReleaseFlags>,
 ): Promise<boolean> {
@@ -99,6 +103,7 @@ export async function carryOut(
   const { Stack, RollbackTo } = release;
   session.setUnfinished?.(undefined);
   for (const warning of Warnings) session.warn(warning);
+  session.printJson?.(Unchanged ? [] : changesOfRelease(release));
   if (Unchanged) {
     session.print(`No changes: release ${release.Number} of stack ${Stack} is serving.`);
     return false;
@@ -120,7 +125,7 @@ export async function carryOut(
 
 /** Prints what differs between two releases. Without `to`, that is the present one. */
 export async function diffReleases(
-  session: Session,
+  session: DiffSession,
   stack: string,
   from: string,
   to: string | undefined,
@@ -132,10 +137,10 @@ export async function diffReleases(
   ];
   const present = (await listReleases(session, stack)).find(({ State }) => State === "deployed");
   const [first = 0, second = present?.Number ?? first] = numbers;
-  const text = betweenText(
-    await getRelease(session, stack, first),
-    await getRelease(session, stack, second),
-  );
+  const before = await getRelease(session, stack, first);
+  const after = await getRelease(session, stack, second);
+  session.printJson?.(changesBetween(before, after));
+  const text = betweenText(before, after);
   session.print(text === "" ? "no changes" : shownDiff(text, flags));
   if (text !== "") process.exitCode = changesExitCode;
 }

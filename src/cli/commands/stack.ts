@@ -1,5 +1,6 @@
 import type { Command } from "commander";
 import { ClusterError } from "../../base/errors.ts";
+import type { DryRunServiceJson } from "../../rest/wire/dry-run.ts";
 import { deployStack } from "../compose/deploy/deploy-stack.ts";
 import { dryRun, tryDryRun } from "../compose/deploy/dry-run.ts";
 import { withChangedSecrets } from "../compose/deploy/file-versions.ts";
@@ -11,6 +12,8 @@ import { checkStackName } from "../compose/names.ts";
 import { configOf, configText } from "../compose/print-config.ts";
 import { type ComposeFiles, readComposeFiles, readModel } from "../compose/read-files.ts";
 import { buildImages } from "../deploy/build-images.ts";
+import { type DiffSession, diffSession } from "../deploy/diff-json.ts";
+import { changesOfPlan } from "../deploy/object-changes.ts";
 import {
   chosenStack,
   openProject,
@@ -76,7 +79,9 @@ export function addStackCommands(program: Command, open: OpenSession): void {
       "maximum time to wait for each dependency, and for jobs",
       "10m",
     )
-    .action(async (name: string, flags: DeployFlags) => deploy(open(), name, flags));
+    .action(async (name: string, flags: DeployFlags) =>
+      deploy(diffSession(open(), flags), name, flags),
+    );
   withPlanFlags(
     withProjectFlags(stack.command("diff"))
       .description(
@@ -92,7 +97,7 @@ export function addStackCommands(program: Command, open: OpenSession): void {
       third: string | undefined,
       options: DiffOptions,
     ) => {
-      const session = open();
+      const session = diffSession(open(), { ...options, dryRun: true });
       const dryDeploy = (name: ProjectFlags) =>
         deployProject(session, { ...options, ...name, dryRun: true, waitTimeout: "10m" });
       if (first === undefined) return await dryDeploy({});
@@ -150,6 +155,7 @@ function withFiles(command: Command): Command {
 
 function withPlanFlags(command: Command): Command {
   return withValueFlag(withFiles(command))
+    .addOption(jsonOption())
     .option("--prune", "remove services that are no longer in the compose files")
     .option(
       "--resolve-image <when>",
@@ -194,7 +200,7 @@ async function showPlan(session: Session, plan: StackPlan, options: DiffOptions)
   const complete = withChangedSecrets(plan, first.ChangedSecrets);
   // The users of a changed secret get new tasks.
   const result = first.ChangedSecrets.length > 0 ? await dryRun(session, complete, prune) : first;
-  printChanges(session, complete, options);
+  printChanges(session, complete, options, result.Services);
   session.print(`\nPlacement:\n${escapeControlInLines(placementText(result))}`);
   const refused = result.Services.filter(({ Refusal }) => Refusal !== "").map(({ Name }) => Name);
   if (refused.length > 0) {
@@ -205,9 +211,15 @@ async function showPlan(session: Session, plan: StackPlan, options: DiffOptions)
   }
 }
 
-function printChanges(session: Session, plan: StackPlan, options: DiffOptions): void {
+function printChanges(
+  session: DiffSession,
+  plan: StackPlan,
+  options: DiffOptions,
+  placement?: readonly DryRunServiceJson[],
+): void {
   const { prune = false } = options;
   for (const warning of plan.warnings) session.warn(warning);
+  session.printJson?.(changesOfPlan(plan, prune), placement);
   const shown = diffText(plan, prune);
   session.print(shown === "" ? "no changes" : shownDiff(shown, options));
   if (hasChanges(plan, prune)) process.exitCode = changesExitCode;

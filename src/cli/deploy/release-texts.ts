@@ -1,10 +1,10 @@
-import type { ReleaseFileJson, ReleaseJson, ReleaseServiceJson } from "../../rest/wire/release.ts";
-import type { ServiceSpecJson } from "../../rest/wire/service.ts";
-import { compareSpecs } from "../compose/deploy/compare-specs.ts";
+import type { ReleaseJson, ReleaseServiceJson } from "../../rest/wire/release.ts";
+import { compareSpecs, type FieldChange } from "../compose/deploy/compare-specs.ts";
 import { changeLine, newServiceLines } from "../compose/deploy/print-diff.ts";
 import type { Column } from "../output/list.ts";
 import { formatAge, parseTime } from "../output/units.ts";
 import { serviceSummary } from "./first-deploy.ts";
+import { changesBetween } from "./object-changes.ts";
 import { shownCompose, type ValueFlags } from "./shown-values.ts";
 
 type NetworkNames = ReadonlyMap<string, string>;
@@ -89,40 +89,21 @@ export function changesText(release: ReleaseJson, isFull: boolean): string {
 
 /** Pure: what differs between the contents of two releases. */
 export function betweenText(from: ReleaseJson, to: ReleaseJson): string {
-  const names = networkNamesOf(from, to);
-  const files = (release: ReleaseJson, kind: "Secrets" | "Configs") =>
-    new Map<string, ReleaseFileJson>(release[kind].map((file) => [file.Name, file]));
-  const specs = ({ Services }: ReleaseJson) =>
-    new Map(Services.flatMap(({ Name, Spec }) => (Spec ? [[Name, Spec] as const] : [])));
-  const networks = ({ Networks }: ReleaseJson) => new Map(Networks.map((one) => [one.Name, one]));
-  return [
-    ...between("network", networks(from), networks(to), () => []),
-    ...fileKinds.flatMap(([noun, kind]) =>
-      between(noun, files(from, kind), files(to, kind), (a, b) =>
-        a.ID === b.ID ? [] : ["    ~ its content"],
-      ),
-    ),
-    ...between("service", specs(from), specs(to), (a, b) => fieldLines(a, b, names)),
-  ].join("\n");
-}
-
-function between<T>(
-  noun: string,
-  from: ReadonlyMap<string, T>,
-  to: ReadonlyMap<string, T>,
-  compare: (before: T, after: T) => string[],
-): string[] {
-  return [...new Set([...to.keys(), ...from.keys()])].flatMap((name) => {
-    const [before, after] = [from.get(name), to.get(name)];
-    if (before === undefined || after === undefined) return `${after ? "+" : "-"} ${noun} ${name}`;
-    const lines = compare(before, after);
-    return lines.length === 0 ? [] : [`~ ${noun} ${name}`, ...lines];
-  });
+  return changesBetween(from, to)
+    .flatMap(({ kind, name, action, fields }) => {
+      if (action !== "update") return `${action === "create" ? "+" : "-"} ${kind} ${name}`;
+      return [
+        `~ ${kind} ${name}`,
+        ...(kind === "service" ? fieldLines(fields) : ["    ~ its content"]),
+      ];
+    })
+    .join("\n");
 }
 
 function stepLines(service: ReleaseServiceJson, names: NetworkNames, isFull: boolean): string[] {
   const { Name, Action, Spec, PreviousSpec } = service;
-  const fields = Spec && PreviousSpec ? fieldLines(PreviousSpec, Spec, names) : [];
+  const fields =
+    Spec && PreviousSpec ? fieldLines(compareSpecs(PreviousSpec, Spec, (id) => names.get(id))) : [];
   if (service.WasStopped && (Action === "retry" || Action === "update"))
     return [`~ service ${Name} is stopped, and starts`, ...fields];
   switch (Action) {
@@ -143,12 +124,8 @@ function stepLines(service: ReleaseServiceJson, names: NetworkNames, isFull: boo
 }
 
 // Two whole digests would hide the rest of the line. The IDs of versions are random, and say nothing to people.
-function fieldLines(
-  before: ServiceSpecJson,
-  after: ServiceSpecJson,
-  names: NetworkNames,
-): string[] {
-  return compareSpecs(before, after, (id) => names.get(id)).map((change) => {
+function fieldLines(changes: readonly FieldChange[]): string[] {
+  return changes.map((change) => {
     const isVersion = /\]\.(Secret|Config)ID$/.test(change.field) && change.before && change.after;
     if (isVersion) return `    ~ ${change.field.replace(/\.\w+$/, "")}: other content`;
     return `    ${changeLine(change).replace(/(@sha256:[0-9a-f]{12})[0-9a-f]{52}/g, "$1…")}`;
@@ -165,6 +142,6 @@ function descriptionOf({ Failure, RollbackTo, Services, Stack }: ReleaseJson): s
   return changed.join(", ") || "no service changed";
 }
 
-function networkNamesOf(...releases: readonly ReleaseJson[]): NetworkNames {
-  return new Map(releases.flatMap(({ Networks }) => Networks.map(({ ID, Name }) => [ID, Name])));
+function networkNamesOf({ Networks }: ReleaseJson): NetworkNames {
+  return new Map(Networks.map(({ ID, Name }) => [ID, Name]));
 }

@@ -44,6 +44,7 @@ describe("the commands of skep stack", () => {
     writeFileSync(join(folder, "key.txt"), "data");
     writeFileSync(join(folder, "a.yml"), compose);
     writeFileSync(join(folder, "b.yml"), "services:\n  web: {image: busybox, hostname: h}\n");
+    writeFileSync(join(folder, "env.yml"), "services:\n  web: {environment: [KEY=sesame]}\n");
     writeFileSync(join(folder, "bad.yml"), "services:\n  web: {imag: x}\n");
     writeFileSync(join(folder, "build.yml"), "services:\n  web: {build: ./app}\n");
     writeFileSync(join(folder, "large.yml"), `# ${"x".repeat(1024 * 1024)}\n`);
@@ -98,6 +99,8 @@ describe("the commands of skep stack", () => {
   const lines: { line: string; want: RegExp; exitCode?: number }[] = [
     { line: "stack ls", want: /^NAME +SERVICES$/ },
     { line: "stack rm shop", want: /^Nothing found in stack: shop$/ },
+    { line: "stack rm --file @a.yml", want: /^nothing was removed; .*rm skep-stack-/ },
+    { line: "stack rm --file @a.yml --force", want: /^Nothing found in stack: skep-stack-/ },
     { line: "stack ps shop", want: /nothing found in stack: shop/ },
     { line: "stack services shop", want: /^Nothing found in stack: shop$/ },
 
@@ -150,6 +153,21 @@ describe("the commands of skep stack", () => {
     { line: "stack services --format {{.Name}} shop", want: /^shop_db\nshop_web$/ },
     { line: "stack services --filter name=shop_web -q shop", want: /^\w{12}$/ },
     { line: "stack ps --format {{.Name}} shop", want: /^shop_db\.1\nshop_web\.1$/ },
+    {
+      line: "stack diff --format json -c @a.yml shop",
+      want: /^\{"Changes":\[\],"Notes":\[\],"Warnings":\[\]\}$/,
+    },
+    {
+      line: "stack diff --format json -c @a.yml -c @env.yml shop",
+      want: /^\{"Changes":\[\{"Kind":"service","Name":"shop_web","Action":"update".*Env\[KEY\]","Before":null,"After":"\(hidden\)"[^\n]*\}$/,
+      exitCode: 2,
+    },
+    {
+      line: "stack deploy --dry-run --format json --show-values -c @a.yml -c @env.yml shop",
+      want: /^\{.*"After":"sesame".*"Placement":\[\{"Name":"shop_db".*\}$/,
+      exitCode: 2,
+    },
+    { line: "stack deploy --format json -c @a.yml shop", want: /^--format json needs --dry-run/ },
     { line: "stack diff -c @a.yml shop", want: /^no changes$/ },
     {
       line: "stack deploy -c @a.yml shop",

@@ -1,0 +1,64 @@
+import { ClusterError } from "../../base/errors.ts";
+import type { DryRunServiceJson } from "../../rest/wire/dry-run.ts";
+import { hiddenValue, mayBePassword } from "../../syntax/diff-values.ts";
+import type { Session } from "../session.ts";
+import type { ObjectChange } from "./object-changes.ts";
+import type { ValueFlags } from "./shown-values.ts";
+
+/** The session of a diff or a dry run. */
+export interface DiffSession extends Session {
+  /** Set with `--format json`. It prints the only output, which has all that was said before it. */
+  readonly printJson?: (
+    changes: readonly ObjectChange[],
+    placement?: readonly DryRunServiceJson[],
+  ) => void;
+}
+
+export interface DiffFlags extends ValueFlags {
+  readonly json?: boolean;
+  readonly dryRun?: boolean;
+}
+
+/** Throws INVALID_ARGUMENT if JSON is asked of a real deploy. */
+export function diffSession(session: Session, flags: DiffFlags): DiffSession {
+  if (!flags.json) return session;
+  if (!flags.dryRun) {
+    throw new ClusterError(
+      "INVALID_ARGUMENT",
+      "--format json needs --dry-run; `skep stack history --format json` shows what was deployed",
+    );
+  }
+  const [Notes, Warnings]: [string[], string[]] = [[], []];
+  return {
+    ...session,
+    terminal: false,
+    print: (text) => void Notes.push(text),
+    warn(text) {
+      Warnings.push(text);
+      session.warn(text);
+    },
+    printJson(changes, Placement) {
+      const Changes = changes.map(({ kind, name, action, fields }) => ({
+        Kind: kind,
+        Name: name,
+        Action: action,
+        Fields: fields.map(({ field, before, after }) => ({
+          Field: field,
+          Before: shownValue(field, before, flags),
+          After: shownValue(field, after, flags),
+        })),
+      }));
+      session.print(JSON.stringify({ Changes, Placement, Notes, Warnings }));
+    },
+  };
+}
+
+function shownValue(field: string, text: string | undefined, { showValues }: ValueFlags): unknown {
+  if (text === undefined) return null;
+  if (!showValues && mayBePassword(field)) return hiddenValue;
+  try {
+    return JSON.parse(text);
+  } catch {
+    return text; // It has a unit, as in 10s.
+  }
+}
