@@ -1,3 +1,4 @@
+import { readFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { freemem, totalmem } from "node:os";
 import { dirname, join } from "node:path";
@@ -79,6 +80,11 @@ async function machineSupply(resource: SharedResource): Promise<Supply> {
 }
 
 // A cgroup may not exist yet, or lack the controller.
-function readText(path: string): Promise<string> {
-  return readFile(path, "utf8").catch(() => "");
+async function readText(path: string): Promise<string> {
+  try {
+    // The kernel may take long to sum up statistics. It answers all else faster than the thread pool could.
+    return path.endsWith(".stat") ? await readFile(path, "utf8") : readFileSync(path, "utf8");
+  } catch {
+    return "";
+  }
 }
