@@ -10,7 +10,7 @@ import type { RepositoryAccess } from "../../gen/skep/RepositoryAccess.ts";
 import type { SavedImage } from "../../gen/skep/SavedImage.ts";
 import { canServe, Holdings, hostnameOf } from "../../manager/images/holdings.ts";
 import { changeSavedImages, markImages } from "../../manager/images/saved/record-images.ts";
-import { repositoryAccess } from "../../manager/repository/access.ts";
+import { backgroundAccess } from "../../manager/repository/access.ts";
 import {
   imageFile,
   imageTag,
@@ -75,7 +75,7 @@ export class ImageSaver {
   // A manager that was killed as the leader has left a lock.
   async #heal(): Promise<void> {
     const { store, restic, clock } = this.#deps;
-    const access = repositoryAccess(store.view());
+    const access = backgroundAccess(store.view());
     if (access === undefined || clock.monotonic() - this.#healedAtMs < retryMs) return;
     this.#healedAtMs = clock.monotonic();
     await restic.removeOwnLocks(access, { signal: this.#stop.signal });
@@ -84,7 +84,7 @@ export class ImageSaver {
   async #step(): Promise<void> {
     const { store, clock } = this.#deps;
     const { repository, savedImages } = store.view().cluster() ?? {};
-    const access = repositoryAccess(store.view());
+    const access = backgroundAccess(store.view());
     if (!repository || !access || !savedImages?.images.length) return;
     const { images, answeredRequests } = savedImages;
     const { id, status, requests } = repository;

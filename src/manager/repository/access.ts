@@ -18,6 +18,15 @@ export function repositoryAccess(view: StoreView): RepositoryAccess | undefined 
   };
 }
 
+/**
+ * Pure: the access for the leader's work in the background. That work begins after the first attempt to back up the
+ * swarm, for which the user waits: each run of restic derives a key, and four at once starve a small host.
+ */
+export function backgroundAccess(view: StoreView): RepositoryAccess | undefined {
+  const { digest, backupError } = view.cluster()?.repository?.status ?? {};
+  return digest || backupError ? repositoryAccess(view) : undefined;
+}
+
 /** Pure: the access with the user's own password, which stays on managers. */
 export function ownerAccess(view: StoreView, spec: RepositorySpec): RepositoryAccess {
   const dataOf = (name: string): Buffer =>

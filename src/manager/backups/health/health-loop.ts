@@ -3,7 +3,7 @@ import { anySignal } from "../../../base/async/any-signal.ts";
 import { sleep } from "../../../base/clock.ts";
 import { errorMessage } from "../../../base/errors.ts";
 import { clockAheadMs } from "../../../model/agreed-time.ts";
-import { repositoryAccess } from "../../repository/access.ts";
+import { backgroundAccess } from "../../repository/access.ts";
 import { checkRepository } from "./check.ts";
 import { nextCheck } from "./check-schedule.ts";
 import { type HealthDeps, type HealthJob, statusOf } from "./health-job.ts";
@@ -61,7 +61,7 @@ export class HealthLoop {
   }
 
   #access(): HealthJob["access"] | undefined {
-    return this.#deps.isLeader() ? repositoryAccess(this.#deps.store.view()) : undefined;
+    return this.#deps.isLeader() ? backgroundAccess(this.#deps.store.view()) : undefined;
   }
 
   async #repeat(next: NextWork): Promise<void> {
