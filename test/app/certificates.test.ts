@@ -160,4 +160,36 @@ describe("the certificates of routes on three nodes", function () {
     await until("the problem", waitMs, async () => problem.test(await problems()), 1_000);
     assert.match(await refusal("status"), problem);
   });
+
+  it("binds the account, and orders a wildcard and a name without an address by a hook", async () => {
+    const key = Buffer.alloc(32, 0xfb).toString("base64url");
+    await pebble.stop();
+    await pebble.start(undefined, { shop: key });
+    const set = `swarm acme set --agree-terms ${pebble.flags.join(" ")}`;
+    assert.match(await refusal(set), /needs an external account binding: give --eab-kid/);
+    const file = join(pebble.host.stateDir, "eab.key");
+    writeFileSync(file, "A".repeat(43));
+    assert.match(
+      await refusal(`${set} --eab-kid shop --eab-key-file ${file}`),
+      /refuses: .*binding/,
+    );
+    writeFileSync(file, `\ufeff${key}\r\n`);
+    await run(`${set} --eab-kid shop --eab-key-file ${file}`);
+
+    const script = `[ -n "$API" ] || { echo no API >&2; exit 3; }
+      [ $SKEP_DNS_ACTION = add ] && verb=set || verb=clear
+      busybox wget -qO- --post-data '{"host":"'$SKEP_DNS_NAME'.","value":"'$SKEP_DNS_VALUE'"}' $API/$verb-txt`;
+    await run("service create -d --name dns --replicas 0 --entrypoint sh skep-web:1 -c", script);
+    await run(`${set} --dns-hook dns --dns-domain inner.example.net`);
+    assert.match(
+      await run("swarm acme show"),
+      /DNS hook:\s+dns\n.*inner.example.net\nBinding:\s+shop/,
+    );
+    await addRoute("*.inner.example.net");
+    await noted("*.inner.example.net", /the hook dns has exited with code 3: no API/);
+    await run(`service update -d --env-add API=http://${pebble.host.ip}:8055 dns`);
+    await addRoute("inner.example.net");
+    await served(ofPebble("wiki.inner.example.net"));
+    await served(ofPebble("inner.example.net"));
+  });
 });

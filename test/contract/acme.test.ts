@@ -21,6 +21,7 @@ describe("the leader with an ACME authority", () => {
   const clock: Clock = {
     ...systemClock,
     now: () => Date.now() + skippedMs,
+    monotonic: () => systemClock.monotonic() + skippedMs,
     // Pauses are shortened, and deadlines are not.
     setTimer: (ms, fn) => systemClock.setTimer(ms <= 1_000 ? ms / 20 : ms, fn),
   };
@@ -70,6 +71,7 @@ describe("the leader with an ACME authority", () => {
     const first = await issued();
     assert.equal(new X509Certificate(first.chain).checkHost(shop), shop);
     assert.equal(leader.state(shop).note, "");
+    assert.equal(authority.count("challenge"), 1);
     assert.deepEqual(authority.requests.find(({ step }) => step === "new-account")?.payload, {
       termsOfServiceAgreed: true,
       contact: ["mailto:admin@example.com"],
@@ -169,6 +171,35 @@ describe("the leader with an ACME authority", () => {
     assert.equal(progress()?.order, null);
     authority.validationError = "";
     await leader.control.retryAcme({});
+    await issued();
+  });
+
+  it("shows the error of a challenge that stays pending", async () => {
+    Object.assign(authority, { validationError: "no route to host", staysPending: true });
+    leader.route(shop);
+    await turnOn();
+    await noted(/could not validate the name: no route to host/);
+    authority.validationError = "";
+    await later(15_000);
+    await issued();
+  });
+
+  it("shows why a validation has failed just before its challenge is posted", async () => {
+    const failure = { status: "invalid", attempted: "http-01", error: { detail: "timeout" } };
+    authority.faults.challenge = () => void Object.assign(authority.orders[0] ?? {}, failure);
+    leader.route(shop);
+    await turnOn();
+    await noted(/could not validate the name: timeout/);
+  });
+
+  it("gives up a validation that the authority has lost", async () => {
+    authority.orders.push({ host: shop, status: "pending", attempted: "http-01", polls: -1_000 });
+    leader.route(shop);
+    await turnOn();
+    await until("polls after the conflict", waitMs, () => authority.count("order") > 1);
+    skippedMs += 120_000;
+    await noted(/has not finished the validation/);
+    await later(15_000);
     await issued();
   });
 

@@ -5,6 +5,7 @@ import type { SiteCertificate } from "../../src/gen/skep/SiteCertificate.ts";
 import { AcmeLoop } from "../../src/manager/certificates/acme/acme-loop.ts";
 import type { Obstacle } from "../../src/manager/certificates/acme/judge-name.ts";
 import { CertificateReconciler } from "../../src/manager/certificates/certificate-reconciler.ts";
+import type { DnsDeps } from "../../src/manager/certificates/dns/dns-proof.ts";
 import { completeRequests, createControl } from "../../src/manager/control/local-control.ts";
 import type { ControlMethods } from "../../src/manager/control/methods.ts";
 import { certificateState } from "../../src/model/certificates/certificate-state.ts";
@@ -14,6 +15,9 @@ import { aCluster, aService, aServiceSpec } from "./builders.ts";
 import { createMemoryStore, type MemoryStore } from "./memory-proposer.ts";
 import { seededRandom } from "./seeded-random.ts";
 
+type Dns = Required<Pick<DnsDeps, "runHook" | "askServer">>;
+const noDns: Dns = { runHook: async () => ({ kind: "missing" }), askServer: async () => undefined };
+
 /** The leader's loops and control methods for certificates, on a store in memory. It never asks DNS. */
 export class CertificateLeader {
   readonly memory: MemoryStore;
@@ -21,10 +25,12 @@ export class CertificateLeader {
   /** What the check of a name finds. */
   readonly obstacles = new Map<string, Obstacle>();
   readonly #clock: Clock;
+  readonly #dns: Dns;
   #loops: { start(): void; stop(): Promise<void> }[] = [];
 
   /** Without a clock, it runs on the fake one of its store. */
-  constructor(clock?: Clock) {
+  constructor(clock?: Clock, dns = noDns) {
+    this.#dns = dns;
     this.memory = createMemoryStore();
     this.memory.seed("cluster", aCluster());
     this.#clock = clock ?? this.memory.clock;
@@ -38,7 +44,11 @@ export class CertificateLeader {
     const deps = this.#deps();
     this.#loops = [
       new ReconcileLoop(new CertificateReconciler(), deps),
-      new AcmeLoop({ ...deps, checkName: async ({ host }) => this.obstacles.get(host) }),
+      new AcmeLoop({
+        ...deps,
+        ...this.#dns,
+        checkName: async ({ host }) => this.obstacles.get(host),
+      }),
     ];
     for (const loop of this.#loops) loop.start();
   }

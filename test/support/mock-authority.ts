@@ -32,12 +32,18 @@ export interface Payload {
   readonly identifiers?: readonly { readonly value: string }[];
   readonly replaces?: string;
   readonly csr?: string;
+  readonly status?: string;
   readonly contact?: readonly string[];
 }
 
 interface Order {
   readonly host: string;
-  status: "pending" | "ready" | "valid" | "invalid";
+  status: "pending" | "ready" | "processing" | "valid" | "invalid";
+  /** The type of the challenge that was posted. */
+  attempted?: string;
+  /** The reads of the order since then. */
+  polls: number;
+  error?: { readonly detail: string };
   chain?: string;
 }
 
@@ -46,7 +52,10 @@ export function problem(status: number, type: string, detail: string, headers = 
   return { status, headers, body: { type: `urn:ietf:params:acme:error:${type}`, detail } };
 }
 
-/** An ACME server on loopback with one account. It validates nothing, and tests can replace each of its answers. */
+/**
+ * An ACME server on loopback with one account, and the states of boulder, which Let's Encrypt runs. It validates nothing,
+ * and tests can replace each of its answers.
+ */
 export class MockAuthority {
   readonly ca = new OutsideCa();
   readonly requests: { readonly step: Step; readonly id: string; readonly payload: Payload }[] = [];
@@ -59,6 +68,10 @@ export class MockAuthority {
   window: { start: string; end: string } | undefined;
   /** Why validations fail; "" lets them succeed. */
   validationError = "";
+  /** A validation ends when its order has been read so often. */
+  validationPolls = 3;
+  /** As at step-ca, a challenge stays pending after a failed validation. */
+  staysPending = false;
   leaf: Partial<LeafOptions> = {};
   hasAccount = false;
   readonly #server: Server;
@@ -138,31 +151,64 @@ export class MockAuthority {
     if (!this.hasAccount) return problem(400, "accountDoesNotExist", "no such account");
     if (step === "new-order") {
       const host = must(payload.identifiers?.[0], "an identifier").value;
-      const number = String(this.orders.push({ host, status: "pending" }) - 1);
+      const open = this.orders.findIndex(
+        (one) => one.host === host && !one.error && /pending|ready/.test(one.status),
+      );
+      const number = String(
+        open >= 0 ? open : this.orders.push({ host, status: "pending", polls: 0 }) - 1,
+      );
       return { status: 201, headers: { location: this.#url("order", number) } };
     }
-    const order = this.orders[Number(id)];
+    const order = this.orders[Number.parseInt(id, 10)];
     return order ? this.#advance(order, step, id, payload) : problem(404, "malformed", "no order");
   }
 
-  #advance(order: Order, step: Step, id: string, { csr = "" }: Payload): MockAnswer {
+  #advance(order: Order, step: Step, id: string, { csr = "", status }: Payload): MockAnswer {
     if (step === "certificate") return { body: order.chain ?? "" };
-    if (step === "challenge") order.status = this.validationError === "" ? "ready" : "invalid";
+    if (step === "challenge") return this.#challenge(order, id.replace(/^\d+/, ""));
+    if (status === "deactivated") order.status = "invalid";
+    if (step === "authorization") return { body: this.#authorization(order, id) };
+    if (step === "order") this.#poll(order);
     if (step === "finalize") {
       if (order.status !== "ready") return problem(403, "orderNotReady", "it is not ready");
       const leaf = { names: [order.host], fromMs: this.#now(), ...this.leaf };
       order.chain = this.ca.sign(publicKeyOf(csr), leaf);
-      order.status = "valid";
-    }
-    if (step === "authorization") {
-      const status = order.status === "ready" ? "valid" : order.status;
-      const error = status === "invalid" ? { detail: this.validationError } : undefined;
-      const challenge = { type: "http-01", status, url: this.#url("challenge", id), error };
-      return { body: { status, challenges: [{ type: "dns-01", status }, challenge] } };
+      order.status = "processing";
     }
     const [finalize, certificate] = [this.#url("finalize", id), this.#url("certificate", id)];
     const authorizations = [this.#url("authorization", id)];
     return { body: { status: order.status, authorizations, finalize, certificate } };
+  }
+
+  #challenge(order: Order, type: string): MockAnswer {
+    if (order.status === "invalid") return problem(400, "malformed", "it is not pending");
+    if (order.status === "pending" && order.attempted)
+      return problem(409, "conflict", "it has begun");
+    order.attempted ??= type;
+    return { body: { type, status: "pending" } };
+  }
+
+  #poll(order: Order): void {
+    if (order.status === "processing") order.status = "valid";
+    if (order.status !== "pending" || !order.attempted) return;
+    order.polls += 1;
+    if (order.polls < this.validationPolls) return;
+    if (this.validationError === "") order.status = "ready";
+    else order.error = { detail: this.validationError };
+    if (order.error && !this.staysPending) order.status = "invalid";
+  }
+
+  #authorization({ host, attempted, error, ...order }: Order, id: string): object {
+    const status = /pending|invalid/.test(order.status) ? order.status : "valid";
+    const offered = host.startsWith("*.") ? ["dns-01"] : ["dns-01", "tls-alpn-01", "http-01"];
+    const challenges = (status === "pending" ? offered : [attempted]).map((type) => ({
+      type,
+      status,
+      token: `token${id}`,
+      url: this.#url("challenge", `${id}${type}`),
+      ...(type === attempted && { error }),
+    }));
+    return { status, challenges };
   }
 
   #url(step: Step, id = ""): string {

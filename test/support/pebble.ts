@@ -36,14 +36,14 @@ export class Pebble {
     const unused = ["defaultIPv4", "defaultIPv6", "http01", "https01", "tlsalpn01"];
     pebble.#spawn("pebble-challtestsrv", [
       ...unused.map((flag) => `-${flag}=`),
-      ...[`-dns01=${host.ip}:53`, "-management=127.0.0.1:8055"],
+      ...[`-dns01=${host.ip}:53`, "-management=:8055"],
     ]);
     await Promise.all([pebble.start(), ...[host, ...clients].map((one) => pebble.serveNames(one))]);
     return pebble;
   }
 
-  /** Starts the authority, which has forgotten all accounts and orders. */
-  async start(lifetimeSeconds = 90 * 86_400): Promise<void> {
+  /** Starts the authority, which has forgotten all accounts and orders. With `bindings`, an account needs one of these keys. */
+  async start(lifetimeSeconds = 90 * 86_400, bindings?: Record<string, string>): Promise<void> {
     const pebble = {
       listenAddress: `${this.host.ip}:14000`,
       managementListenAddress: `${this.host.ip}:15000`,
@@ -52,6 +52,8 @@ export class Pebble {
       httpPort: 80,
       tlsPort: 443,
       certificateValidityPeriod: lifetimeSeconds,
+      externalAccountBindingRequired: bindings !== undefined,
+      externalAccountMACKeys: bindings,
       retryAfter: { authz: 1, order: 1 },
     };
     writeFileSync(this.#file("config.json"), JSON.stringify({ pebble }));

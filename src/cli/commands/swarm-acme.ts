@@ -7,7 +7,7 @@ import { invalid } from "../input/values.ts";
 import { jsonOption } from "../output/json-option.ts";
 import { outline } from "../output/outline.ts";
 import { pacedPause } from "../pause.ts";
-import type { OpenSession, Session } from "../session.ts";
+import { collect, type OpenSession, type Session } from "../session.ts";
 
 interface SetOptions {
   agreeTerms?: boolean;
@@ -16,6 +16,11 @@ interface SetOptions {
   ca?: string;
   skipNameCheck?: boolean;
   nameCheck?: boolean;
+  dnsHook?: string | false;
+  dnsDomain?: string[];
+  dnsResolver?: string;
+  eabKid?: string;
+  eabKeyFile?: string;
 }
 
 const path = "/swarm/acme";
@@ -37,6 +42,19 @@ export function addAcmeCommands(swarm: Command, open: OpenSession): void {
     .option("--ca <file>", "root certificate of a private authority's HTTPS server")
     .option("--skip-name-check", "order without checking that a name leads to the swarm")
     .option("--name-check", "check names again before they are ordered")
+    .option("--dns-hook <service>", "prove names by DNS-01, with this service to set the records")
+    .option("--no-dns-hook", "prove all names by HTTP-01 again")
+    .option(
+      "--dns-domain <domain>",
+      'use the hook only for this domain and the names below it, or for "all"',
+      collect,
+    )
+    .option(
+      "--dns-resolver <address>",
+      'resolver that sees the zones as the authority does, or "host"',
+    )
+    .option("--eab-kid <id>", 'key ID of an external account binding, or "none"')
+    .option("--eab-key-file <file>", "file with the HMAC key of that binding")
     .action((options: SetOptions) => set(open(), options));
   acme
     .command("show")
@@ -85,7 +103,9 @@ async function set(session: Session, options: SetOptions): Promise<void> {
   const ca =
     options.ca === undefined ? undefined : cleanPem(await readFlagFile("--ca", options.ca));
   if (ca === "") throw invalid("--ca", options.ca ?? "", "a file with a certificate as PEM");
-  const { Spec: present } = await session.client.get<AcmeJson>(path);
+  if (options.dnsHook === "") throw invalid("--dns-hook", "", "the name of a service");
+  const binding = await bindingOf(options);
+  const { Spec: present, DNS } = await session.client.get<AcmeJson>(path);
   const Directory = directory ? new URL(directory).href : (present?.Directory ?? letsEncrypt);
   const body: AcmeSetJson = {
     Directory,
@@ -94,10 +114,46 @@ async function set(session: Session, options: SetOptions): Promise<void> {
     CA: ca ?? (Directory === present?.Directory ? present.CA : ""),
     SkipNameCheck: skipNameCheck ?? (nameCheck !== true && present?.SkipNameCheck === true),
     AgreeTerms: options.agreeTerms === true,
+    ...dnsOf(options, DNS),
+    ...binding,
   };
-  const { Terms } = await confirmed(session, await session.client.post<AcmeJson>(path, { body }));
+  const answer = await session.client.post<AcmeJson>(path, { body });
+  if ((body.DNS?.Hook && !answer.DNS) || (body.Binding?.KeyID && !answer.Binding)) {
+    const text =
+      "ACME is on, but without --dns-hook and --eab-kid: upgrade all managers to 0.4.0, and run this again";
+    throw new ClusterError("FAILED_PRECONDITION", text);
+  }
+  const { Terms } = await confirmed(session, answer);
   session.print(`ACME is on: routes get their certificates from ${new URL(Directory).host}.`);
   if (Terms !== "") session.print(`The terms to which you have agreed: ${Terms}`);
+}
+
+function dnsOf(
+  { dnsHook, dnsDomain, dnsResolver }: SetOptions,
+  present: AcmeJson["DNS"],
+): Pick<AcmeSetJson, "DNS"> {
+  if ((dnsHook ?? dnsDomain ?? dnsResolver) === undefined) return {};
+  const kept = dnsHook === false ? undefined : present;
+  const DNS = {
+    Hook: dnsHook || (kept?.Hook ?? ""),
+    Domains: dnsDomain?.includes("all") ? [] : (dnsDomain ?? kept?.Domains ?? []),
+    Resolver: dnsResolver === "host" ? "" : (dnsResolver ?? kept?.Resolver ?? ""),
+  };
+  return { DNS };
+}
+
+async function bindingOf({
+  eabKid,
+  eabKeyFile,
+}: SetOptions): Promise<Pick<AcmeSetJson, "Binding">> {
+  if (eabKeyFile === undefined && eabKid === undefined) return {};
+  if (eabKeyFile === undefined && eabKid === "none") return { Binding: { KeyID: "", Key: "" } };
+  const text =
+    eabKeyFile === undefined ? undefined : await readFlagFile("--eab-key-file", eabKeyFile);
+  if (text === undefined || !eabKid) {
+    throw new ClusterError("INVALID_ARGUMENT", "give both --eab-kid and --eab-key-file");
+  }
+  return { Binding: { KeyID: eabKid, Key: text.trim() } };
 }
 
 /** Waits until the authority has confirmed the account. Throws UNAVAILABLE if it does not. */
@@ -128,6 +184,10 @@ async function show(session: Session, { json }: { json?: boolean }): Promise<voi
       ["Root", acme.Spec.CA === "" ? "public" : "given with --ca"],
       ["Email", acme.Spec.Email],
       ["Name check", acme.Spec.SkipNameCheck ? "off" : "on"],
+      ["DNS hook", acme.DNS?.Hook],
+      ["DNS domains", acme.DNS && (acme.DNS.Domains.join(", ") || "all")],
+      ["DNS resolver", acme.DNS?.Resolver],
+      ["Binding", acme.Binding?.KeyID],
       ["Account", acme.Account || "not confirmed yet"],
       ["Terms", acme.Terms],
       ["Failed", acme.Error],

@@ -103,5 +103,5 @@ function retire(certificate: SiteCertificate, nowMs: number): Decision {
 // The features grow when the last old manager is upgraded.
 function settingsOf(cluster: Cluster | undefined): unknown {
   const { acme, siteCa, features } = cluster ?? {};
-  return [acme?.spec?.directory, acme?.spec?.ca, siteCa?.certificate, features?.length];
+  return [acme?.spec, siteCa?.certificate, features?.length];
 }

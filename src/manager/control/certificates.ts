@@ -5,7 +5,8 @@ import { requireFeature } from "../../model/features/availability.ts";
 import type { Store } from "../../store/store.ts";
 import type { Transaction } from "../../store/store-view.ts";
 import { createKey } from "../certificates/acme/account-key.ts";
-import { nextSetting } from "../certificates/acme/setting.ts";
+import { nextSetting, withoutAcmeKeys } from "../certificates/acme/setting.ts";
+import { nextDnsSpec } from "../certificates/dns/dns-setting.ts";
 import { ensureSiteCa, replaceSiteCa } from "../certificates/site-ca.ts";
 import { required } from "../common/resolve.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
@@ -20,7 +21,7 @@ export function certificateMethods({
 }: ControlDeps): Pick<ControlMethods, Methods> {
   const setting = (): AcmeResponse => {
     const acme = store.view().cluster()?.acme;
-    return { acme: acme ? { ...acme, accountKey: "" } : null };
+    return { acme: acme ? withoutAcmeKeys(acme) : null };
   };
   const root = async (change: typeof ensureSiteCa) => {
     const { certificate } = await store.update((tx) => {
@@ -34,7 +35,7 @@ export function certificateMethods({
       await readBarrier();
       return setting();
     },
-    async setAcme({ spec, agreesToTerms }) {
+    async setAcme({ spec, ...request }) {
       const newKey = createKey();
       const isChanged = await store.update((tx) => {
         const { acme: present, ...cluster } = required(tx.cluster() ?? null, "the cluster");
@@ -42,8 +43,14 @@ export function certificateMethods({
           if (present) tx.update("cluster", cluster);
           return false;
         }
-        const acme = nextSetting(present, { spec, agreesToTerms }, newKey);
-        requireFeature(tx, "certificates", "ACME");
+        const { dns: given, ...others } = spec;
+        const dns = nextDnsSpec(tx, given);
+        const acme = nextSetting(
+          present,
+          { ...request, spec: dns ? { ...others, dns } : others },
+          newKey,
+        );
+        requireFeature(tx, dns || acme.binding ? "dns-challenges" : "certificates", "ACME");
         tx.update("cluster", { ...cluster, acme });
         return !isDeepStrictEqual(acme.spec, { ...present?.spec });
       });

@@ -9,6 +9,7 @@ import type { NodeTlsInfo } from "../../gen/skep/NodeTlsInfo.ts";
 import type { UpdateClusterRequest } from "../../gen/skep/UpdateClusterRequest.ts";
 import { validateClusterSpec } from "../../model/validate/cluster.ts";
 import { updateRoot } from "../ca/ca-update.ts";
+import { withoutAcmeKeys } from "../certificates/acme/setting.ts";
 import { checkVersion, required } from "../common/resolve.ts";
 import { admitCluster } from "../features/admit.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
@@ -66,7 +67,7 @@ export function withoutKeys(cluster: Cluster): Cluster {
     ...(cluster.webhook ? { webhook: null } : {}),
     ...(cluster.tunnelKeys ? { tunnelKeys: null } : {}),
     ...(cluster.repository ? { repository: { ...cluster.repository, nodePassword: "" } } : {}),
-    ...(cluster.acme ? { acme: { ...cluster.acme, accountKey: "" } } : {}),
+    ...(cluster.acme ? { acme: withoutAcmeKeys(cluster.acme) } : {}),
     ...(cluster.siteCa ? { siteCa: { ...cluster.siteCa, key: "" } } : {}),
     spec: spec?.ca ? { ...spec, ca: { ...spec.ca, signingCaKey: noBytes } } : spec,
     rootCa: rootCa && {

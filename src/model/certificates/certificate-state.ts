@@ -102,16 +102,20 @@ function judgeUnordered(
   acme: Acme | null | undefined,
   nowMs: number,
 ): Verdict {
+  const lacksHook = acme?.spec && isKnownTo(id, acme.spec);
   if (served.issuer === "ISSUER_ACME") {
-    const reason = acme ? "the present authority does not sign such a name" : "ACME is off";
+    const ofName = lacksHook
+      ? "a wildcard needs --dns-hook for its domain"
+      : "the present authority does not sign such a name";
+    const reason = acme ? ofName : "ACME is off";
     return {
       note: `the certificate ${expiry(served, nowMs)} and is not renewed, because ${reason}`,
       isProblem: nowMs >= timestampMs(progress?.renewAt),
     };
   }
-  if (!acme?.spec || !isKnownTo(id, acme.spec)) return fine;
+  if (!lacksHook) return fine;
   const note =
-    "Skep cannot order a wildcard: put your own into a secret with the label skep.certificate";
+    'Skep cannot order a wildcard without a hook for its domain: run "skep swarm acme set --dns-hook SERVICE", or put your own into a secret with the label skep.certificate';
   return { note, isProblem: false };
 }
 

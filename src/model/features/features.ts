@@ -94,6 +94,11 @@ const rows = {
     cluster: ({ acme, siteCa }) => Boolean(acme ?? siteCa),
     table: "certificate",
   },
+  "dns-challenges": {
+    title: "--dns-hook and external account bindings",
+    since: "0.4.0",
+    cluster: ({ acme }) => Boolean(acme?.spec?.dns ?? acme?.binding),
+  },
   webhook: { title: "webhooks", since: "0.3.0", cluster: ({ webhook }) => Boolean(webhook) },
   heartbeat: {
     title: "heartbeats, and webhooks of Discord and Teams",

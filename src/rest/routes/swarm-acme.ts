@@ -33,13 +33,27 @@ export const swarmAcmeRoutes: readonly Route[] = [
 
 async function set(request: RestRequest, { backend }: RestContext): Promise<Reply> {
   const object = new JsonObject(await readJson(request));
+  const [dns, binding] = [object.object("DNS"), object.object("Binding")];
   const spec = {
     directory: object.text("Directory"),
     email: object.text("Email"),
     ca: object.text("CA"),
     skipsNameCheck: object.flag("SkipNameCheck"),
+    ...(dns && {
+      dns: {
+        hook: dns.text("Hook"),
+        domains: [...dns.texts("Domains")],
+        resolver: dns.text("Resolver"),
+      },
+    }),
   };
-  return setting(await backend.cluster.setAcme({ spec, agreesToTerms: object.flag("AgreeTerms") }));
+  return setting(
+    await backend.cluster.setAcme({
+      spec,
+      agreesToTerms: object.flag("AgreeTerms"),
+      ...(binding && { binding: { keyId: binding.text("KeyID"), key: binding.text("Key") } }),
+    }),
+  );
 }
 
 async function unset(_: RestRequest, { backend }: RestContext): Promise<Reply> {
@@ -48,7 +62,8 @@ async function unset(_: RestRequest, { backend }: RestContext): Promise<Reply> {
 }
 
 function setting({ acme }: AcmeResponse): Reply {
-  const { spec = null, setback } = acme ?? {};
+  const { spec = null, setback, binding } = acme ?? {};
+  const dns = spec?.dns;
   return ok({
     Spec: spec && {
       Directory: spec.directory,
@@ -56,6 +71,8 @@ function setting({ acme }: AcmeResponse): Reply {
       CA: spec.ca,
       SkipNameCheck: spec.skipsNameCheck,
     },
+    ...(dns && { DNS: { Hook: dns.hook, Domains: dns.domains, Resolver: dns.resolver } }),
+    ...(binding && { Binding: { KeyID: binding.keyId } }),
     Account: acme?.accountUrl ?? "",
     Terms: acme?.termsUrl ?? "",
     Error: setback?.error ?? "",

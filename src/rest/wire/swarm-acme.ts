@@ -8,16 +8,31 @@ export interface AcmeSpecJson {
   SkipNameCheck?: boolean;
 }
 
+/** How names are proven by DNS-01. */
+export interface AcmeDnsJson {
+  /** The service that sets the records; "" for HTTP-01. */
+  Hook: string;
+  /** Empty for all names. */
+  Domains: string[];
+  Resolver: string;
+}
+
 /** The body of POST /swarm/acme. */
 export interface AcmeSetJson extends AcmeSpecJson {
   /** Needed unless the directory stays the same. */
   AgreeTerms?: boolean;
+  /** Without it, the present one stays. */
+  DNS?: AcmeDnsJson;
+  /** The external account binding. Without it, the present one stays as long as the directory does. */
+  Binding?: { KeyID: string; Key: string };
 }
 
 /** The response of GET and POST /swarm/acme, and of POST /swarm/acme/retry. */
 export interface AcmeJson {
   /** Null while ACME is off. */
   Spec: Required<AcmeSpecJson> | null;
+  DNS?: AcmeDnsJson;
+  Binding?: { KeyID: string };
   /** "" until the authority has confirmed the account. */
   Account: string;
   Terms: string;

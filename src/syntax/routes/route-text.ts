@@ -113,7 +113,7 @@ export function refusal(subject: string, text: string, reason: string): ClusterE
 }
 
 /** Whether the text is a DNS name, which may begin with "*.". An IP address is none. */
-function isRouteHost(text: string): boolean {
+export function isRouteHost(text: string): boolean {
   const labels = text.replace(/^\*\./, "").split(".");
   return (
     text.length <= hostMax &&

@@ -1,11 +1,13 @@
 import {
   createHash,
+  createHmac,
   createPrivateKey,
   createPublicKey,
   generateKeyPairSync,
   type KeyObject,
   sign,
 } from "node:crypto";
+import type { AccountBinding } from "../../../gen/skep/AccountBinding.ts";
 
 /** Creates a P-256 key, as PEM. Accounts and ordered certificates have such keys. */
 export function createKey(): string {
@@ -28,6 +30,13 @@ export class AccountKey {
   /** RFC 7638 */
   get thumbprint(): string {
     return createHash("sha256").update(JSON.stringify(this.#jwk)).digest("base64url");
+  }
+
+  /** The field `externalAccountBinding` of a request to `url` (RFC 8555 §7.3.4). */
+  bind({ keyId, key }: AccountBinding, url: string): object {
+    const [header, payload] = [encode({ alg: "HS256", kid: keyId, url }), encode(this.#jwk)];
+    const mac = createHmac("sha256", Buffer.from(key, "base64url")).update(`${header}.${payload}`);
+    return { protected: header, payload, signature: mac.digest("base64url") };
   }
 
   /**

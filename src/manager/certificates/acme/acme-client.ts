@@ -3,6 +3,7 @@ import { errnoCode, errorMessage } from "../../../base/errors.ts";
 import type { Proxies } from "../../../base/http/choose-proxy.ts";
 import { type Answer, type Call, sendRequest } from "../../../base/http/send-request.ts";
 import { field } from "../../../base/json-field.ts";
+import type { AccountBinding } from "../../../gen/skep/AccountBinding.ts";
 import type { AcmeSpec } from "../../../gen/skep/AcmeSpec.ts";
 import { AccountKey } from "./account-key.ts";
 import { AcmeFailure, failureOf, textOf } from "./acme-failure.ts";
@@ -19,6 +20,7 @@ export interface Account {
   readonly spec: AcmeSpec;
   readonly accountKey: string;
   readonly accountUrl: string;
+  readonly binding?: AccountBinding | null;
 }
 
 const timeoutMs = 20_000;
@@ -55,15 +57,16 @@ export class AcmeClient {
 
   /** Creates the account, or finds it by its key and gives it the present address. */
   async register(): Promise<{ accountUrl: string; termsUrl: string }> {
-    const { email } = this.#account.spec;
+    const { spec, binding } = this.#account;
     const meta = field(await this.#readDirectory(), "meta");
-    if (field(meta, "externalAccountRequired") === true) {
-      const reason = "needs an external account binding, which Skep does not have";
-      throw new AcmeFailure("authority", `${this.host} ${reason}: choose another --directory`);
+    if (field(meta, "externalAccountRequired") === true && !binding) {
+      const reason = "needs an external account binding: give --eab-kid and --eab-key-file";
+      throw new AcmeFailure("authority", `${this.host} ${reason}`);
     }
-    const contact = email === "" ? [] : [`mailto:${email}`];
+    const contact = spec.email === "" ? [] : [`mailto:${spec.email}`];
     const wanted = { termsOfServiceAgreed: true, contact };
-    const reply = await this.post(await this.urlOf("newAccount"), wanted, "");
+    const url = await this.urlOf("newAccount");
+    const reply = await (binding ? this.#bind(url, wanted, binding) : this.post(url, wanted, ""));
     const accountUrl = this.locationOf(reply);
     if (reply.status === 200) await this.post(accountUrl, { contact }, accountUrl);
     return { accountUrl, termsUrl: textOf(meta, "termsOfService").slice(0, urlCharsMax) };
@@ -98,6 +101,18 @@ export class AcmeClient {
   /** Makes a request that needs no account. */
   async get(url: string, method: "GET" | "HEAD" = "GET"): Promise<Reply> {
     return this.#accepted(await this.#send(url, { method }));
+  }
+
+  // Some authorities accept a binding only once, so the account is looked for first.
+  async #bind(url: string, wanted: object, binding: AccountBinding): Promise<Reply> {
+    try {
+      return await this.post(url, { onlyReturnExisting: true }, "");
+    } catch (error) {
+      const status = error instanceof AcmeFailure ? (error.details.status ?? 0) : 0;
+      if (status < 400 || status >= 429) throw error;
+    }
+    const externalAccountBinding = this.#key.bind(binding, url);
+    return await this.post(url, { ...wanted, externalAccountBinding }, "");
   }
 
   async #takeNonce(): Promise<string> {

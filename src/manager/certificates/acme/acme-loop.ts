@@ -4,10 +4,8 @@ import type { Timer } from "../../../base/clock.ts";
 import { errorMessage } from "../../../base/errors.ts";
 import type { Acme } from "../../../gen/skep/Acme.ts";
 import { type AcmeDeps, AcmeSession } from "./acme-session.ts";
-import { type AcmeJob, planJobs } from "./plan-jobs.ts";
+import { type AcmeJob, mayStart, planJobs } from "./plan-jobs.ts";
 
-/** Further jobs wait, the longest due first. */
-const jobsMax = 4;
 /** One deploy may change many certificates, and one look at all of them is enough. */
 const debounceMs = 100;
 const retries = { initialMs: 1_000, maxMs: 60_000 };
@@ -26,7 +24,7 @@ interface Term {
 /** On the leader, starts the jobs of `planJobs` when they are due. While ACME is off, it has no timer. */
 export class AcmeLoop {
   readonly #deps: AcmeDeps;
-  readonly #running = new Map<string, Promise<void>>();
+  readonly #running = new Map<string, AcmeJob & { readonly run: Promise<void> }>();
   #term: Term | undefined;
   #timer: { readonly timer: Timer; readonly atMs: number } | undefined;
   #unsubscribe: (() => void) | undefined;
@@ -50,12 +48,14 @@ export class AcmeLoop {
     this.#term?.ending.abort();
     this.#term = undefined;
     this.#timer?.timer.cancel();
-    await Promise.all(this.#running.values());
+    await Promise.all([...this.#running.values()].map(({ run }) => run));
   }
 
   #changed(): void {
     const acme = this.#deps.store.view().cluster()?.acme;
-    const identity = acme ? JSON.stringify([acme.spec, acme.thumbprint, acme.accountUrl]) : "";
+    const identity = acme
+      ? JSON.stringify([acme.spec, acme.binding, acme.thumbprint, acme.accountUrl])
+      : "";
     if (identity !== (this.#term?.identity ?? "")) {
       this.#term?.ending.abort();
       const ending = new AbortController();
@@ -88,13 +88,14 @@ export class AcmeLoop {
       .sort((a, b) => a.atMs - b.atMs);
     const next = jobs.find(({ atMs }) => atMs > nowMs);
     if (next !== undefined) this.#lookIn(Math.min(lookEveryMs, next.atMs - nowMs));
-    for (const job of jobs.slice(0, jobsMax - this.#running.size)) {
+    for (const job of jobs) {
       if (job.atMs > nowMs) break;
+      if (!mayStart(job, [...this.#running.values()])) continue;
       const run = this.#run(job, acme, term).finally(() => {
         this.#running.delete(job.host);
         this.#lookIn(debounceMs);
       });
-      this.#running.set(job.host, run);
+      this.#running.set(job.host, { ...job, run });
     }
   }
 

@@ -1,17 +1,18 @@
 import { isDeepStrictEqual } from "node:util";
-import { type Clock, sleep } from "../../../base/clock.ts";
+import { sleep } from "../../../base/clock.ts";
 import { errorMessage } from "../../../base/errors.ts";
 import type { Proxies } from "../../../base/http/choose-proxy.ts";
-import type { Logger } from "../../../base/log.ts";
 import type { Random } from "../../../base/random.ts";
 import type { Acme } from "../../../gen/skep/Acme.ts";
 import type { AcmeProgress } from "../../../gen/skep/AcmeProgress.ts";
+import type { DnsRecord } from "../../../gen/skep/DnsRecord.ts";
 import type { OpenOrder } from "../../../gen/skep/OpenOrder.ts";
 import type { SiteCertificate } from "../../../gen/skep/SiteCertificate.ts";
 import type { SitePair } from "../../../gen/skep/SitePair.ts";
-import { covers } from "../../../model/certificates/site-names.ts";
+import { covers, dnsSpecFor } from "../../../model/certificates/site-names.ts";
 import { timestampMs, toTimestamp } from "../../../model/time.ts";
 import type { Store } from "../../../store/store.ts";
+import { type DnsDeps, DnsProof } from "../dns/dns-proof.ts";
 import { type ReadPair, readPair } from "../read-pair.ts";
 import { type Account, AcmeClient } from "./acme-client.ts";
 import { AcmeFailure } from "./acme-failure.ts";
@@ -20,13 +21,12 @@ import { checkName } from "./check-name.ts";
 import { completeOrder, openOrder } from "./order.ts";
 import { type AcmeJob, progressAt } from "./plan-jobs.ts";
 import { nextQuestionMs, renewalByLifetime, renewalByWindow, renewalIdOf } from "./renewal.ts";
+import type { Proof } from "./validation.ts";
 
-export interface AcmeDeps {
+export interface AcmeDeps extends DnsDeps {
   readonly store: Store;
-  readonly clock: Clock;
   readonly random: Random;
   readonly proxies?: Proxies | undefined;
-  readonly log: Logger;
   /** Asks DNS and port 80 unless it is given. */
   readonly checkName?: typeof checkName;
 }
@@ -60,6 +60,7 @@ export class AcmeSession {
     try {
       if (kind === "account") await this.#register();
       else if (certificate && kind === "order") await this.#order(certificate);
+      else if (certificate && kind === "clean") await this.#dnsProof(certificate).remove();
       else if (certificate) await this.#ask(certificate);
       return "recorded";
     } catch (error) {
@@ -79,7 +80,8 @@ export class AcmeSession {
     const { id: host } = certificate;
     const progress = progressAt(this.#account.spec.directory, certificate);
     const order = progress.order ?? (await this.#open(certificate, progress));
-    const deps = { client: this.#client, clock, signal: this.#signal };
+    const proof = this.#proofFor(certificate);
+    const deps = { client: this.#client, proof, clock, signal: this.#signal };
     const issued = this.#issuedPair(
       host,
       `${await completeOrder(host, order, deps)}\n${order.key}`,
@@ -90,25 +92,41 @@ export class AcmeSession {
     log.info({ host, authority: this.#client.host }, "a certificate was issued");
   }
 
-  async #open(certificate: SiteCertificate, { issued, setback }: AcmeProgress): Promise<OpenOrder> {
-    const { clock, checkName: check = checkName } = this.#deps;
+  #proofFor(certificate: SiteCertificate): Proof {
     const { spec, thumbprint } = this.#account;
+    const dns = dnsSpecFor(certificate.id, spec);
+    // The nodes know the answer to every token of HTTP-01.
+    if (dns === undefined) return { type: "http-01", prepare: async () => {} };
+    const proof = this.#dnsProof(certificate);
+    return { type: "dns-01", prepare: (token) => proof.add(dns, `${token}.${thumbprint}`) };
+  }
+
+  #dnsProof({ id: host, acme }: SiteCertificate): DnsProof {
+    const keep = (record: DnsRecord | null) => this.#change(host, () => ({ record }));
+    return new DnsProof({ host, record: acme?.record ?? null, keep }, this.#deps, this.#signal);
+  }
+
+  async #open(certificate: SiteCertificate, progress: AcmeProgress): Promise<OpenOrder> {
+    const { spec } = this.#account;
     const { id: host } = certificate;
-    const { directory } = spec;
-    if (spec.skipsNameCheck) await this.#settle(certificate);
-    else {
-      const obstacle = await check(
-        { host, thumbprint, directory, signal: this.#signal },
-        this.#deps,
-      );
-      const hasWaited = setback !== null && clock.now() - timestampMs(setback.since) >= settleMs;
-      if (obstacle && !(obstacle.isDoubt && hasWaited))
-        throw new AcmeFailure("name", obstacle.text);
-    }
-    const replaces = issued?.origin === directory ? renewalIdOf(issued.chain) : "";
+    const { issued, setback } = progress;
+    if (!dnsSpecFor(host, spec)) await this.#checkName(certificate, progress);
+    const replaces = issued?.origin === spec.directory ? renewalIdOf(issued.chain) : "";
     const order = await openOrder(this.#client, host, replaces);
     await this.#change(host, () => ({ order, setback: setback?.failures ? setback : null }));
     return order;
+  }
+
+  async #checkName(certificate: SiteCertificate, { setback }: AcmeProgress): Promise<void> {
+    const { clock, checkName: check = checkName } = this.#deps;
+    const { spec, thumbprint } = this.#account;
+    if (spec.skipsNameCheck) return await this.#settle(certificate);
+    const obstacle = await check(
+      { host: certificate.id, thumbprint, directory: spec.directory, signal: this.#signal },
+      this.#deps,
+    );
+    const hasWaited = setback !== null && clock.now() - timestampMs(setback.since) >= settleMs;
+    if (obstacle && !(obstacle.isDoubt && hasWaited)) throw new AcmeFailure("name", obstacle.text);
   }
 
   async #settle({ meta }: SiteCertificate): Promise<void> {

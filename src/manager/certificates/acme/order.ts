@@ -17,11 +17,13 @@ import {
 import type { OpenOrder } from "../../../gen/skep/OpenOrder.ts";
 import { alternativeName } from "../site-ca.ts";
 import { createKey } from "./account-key.ts";
-import type { AcmeClient, Reply } from "./acme-client.ts";
-import { AcmeFailure, listOf, problemText, textOf } from "./acme-failure.ts";
+import type { AcmeClient } from "./acme-client.ts";
+import { AcmeFailure, problemText, textOf } from "./acme-failure.ts";
+import { type Proof, readPart, Validation } from "./validation.ts";
 
 export interface OrderDeps {
   readonly client: AcmeClient;
+  readonly proof: Proof;
   readonly clock: Clock;
   readonly signal: AbortSignal;
 }
@@ -58,71 +60,36 @@ export async function openOrder(
 export async function completeOrder(
   host: string,
   order: OpenOrder,
-  { client, clock, signal }: OrderDeps,
+  { client, proof, clock, signal }: OrderDeps,
 ): Promise<string> {
+  let reply = await readPart(client, order.url);
+  const validation = new Validation(client, reply.json);
+  if (textOf(reply.json, "status") === "pending") await validation.start(proof);
   const untilMs = clock.monotonic() + waitMsMax;
   for (let tries = 1; ; tries += 1) {
-    let reply = await readPart(client, order.url);
     if (textOf(reply.json, "status") === "ready") {
       const csr = requestFor(host, order.key).toString("base64url");
       reply = await client.post(textOf(reply.json, "finalize"), { csr });
     }
     const status = textOf(reply.json, "status");
     if (status === "valid") return (await readPart(client, textOf(reply.json, "certificate"))).text;
-    if (status === "pending") await authorize(client, reply.json);
-    else if (status !== "processing") throw await failureOfOrder(client, reply.json);
+    if (status !== "processing") await validation.check();
+    if (status !== "processing" && status !== "pending") throw failureOfOrder(client, reply.json);
     const waitMs = Math.max(backoffMs(polls, tries), (reply.retryAtMs ?? 0) - clock.now());
     if (clock.monotonic() + waitMs > untilMs) {
+      await validation.giveUp();
       throw new AcmeFailure("passing", `${client.host} has not finished the order yet`, {
         retryAtMs: reply.retryAtMs,
       });
     }
     await sleep(clock, waitMs, signal);
+    reply = await readPart(client, order.url);
   }
 }
 
-/** Lets the authority validate the name, unless it has begun. The nodes know the answer to every token. */
-async function authorize(client: AcmeClient, order: unknown): Promise<void> {
-  const authorization = await authorizationOf(client, order);
-  const status = textOf(authorization, "status");
-  if (status === "valid") return;
-  if (status !== "pending") throw await failureOfOrder(client, order);
-  const challenge = httpChallengeOf(authorization);
-  if (challenge === undefined) {
-    const text = `${client.host} does not offer the challenge HTTP-01 for this name`;
-    throw new AcmeFailure("refusal", text, { endsOrder: true });
-  }
-  if (textOf(challenge, "status") === "pending") await client.post(textOf(challenge, "url"), {});
-}
-
-async function failureOfOrder(client: AcmeClient, order: unknown): Promise<AcmeFailure> {
-  const challenge = httpChallengeOf(await authorizationOf(client, order));
-  const validation = problemText(field(challenge, "error"));
+function failureOfOrder({ host }: AcmeClient, order: unknown): AcmeFailure {
   const reason = problemText(field(order, "error")) || "it gives no reason";
-  const text =
-    validation === ""
-      ? `${client.host} has ended the order: ${reason}`
-      : `${client.host} could not validate the name: ${validation}`;
-  return new AcmeFailure("refusal", text, { endsOrder: true });
-}
-
-// An order for one name has one authorization.
-async function authorizationOf(client: AcmeClient, order: unknown): Promise<unknown> {
-  return (await readPart(client, String(listOf(order, "authorizations")[0]))).json;
-}
-
-function httpChallengeOf(authorization: unknown): unknown {
-  return listOf(authorization, "challenges").find((one) => textOf(one, "type") === "http-01");
-}
-
-/** Reads the order or a part of it. If the authority no longer has it, a new order is the way out. */
-async function readPart(client: AcmeClient, url: string): Promise<Reply> {
-  try {
-    return await client.post(url);
-  } catch (error) {
-    if (!(error instanceof AcmeFailure) || error.details.status !== 404) throw error;
-    throw new AcmeFailure("passing", `${client.host} has lost the order`, { endsOrder: true });
-  }
+  return new AcmeFailure("refusal", `${host} has ended the order: ${reason}`, { endsOrder: true });
 }
 
 /** A certificate request (PKCS#10) as DER. Authorities take the name from the extension. */

@@ -1,5 +1,6 @@
 import { errorMessage } from "../../../base/errors.ts";
 import { certificatesOf, trustedPem } from "../../../ca/x509/trust.ts";
+import type { AccountBinding } from "../../../gen/skep/AccountBinding.ts";
 import type { Acme } from "../../../gen/skep/Acme.ts";
 import type { AcmeSpec } from "../../../gen/skep/AcmeSpec.ts";
 import { invalid } from "../../../model/validate/common-checks.ts";
@@ -11,11 +12,15 @@ const caCharsMax = 64 * 1024;
 
 /**
  * Pure: the setting after a user has given this spec. The account keeps its key, so that the nodes' answers stay right;
- * `newKey` is for the first setting. Throws INVALID_ARGUMENT.
+ * `newKey` is for the first setting, and for another binding, which only a new account can get. Throws INVALID_ARGUMENT.
  */
 export function nextSetting(
   present: Acme | null | undefined,
-  given: { readonly spec: AcmeSpec; readonly agreesToTerms: boolean },
+  given: {
+    readonly spec: AcmeSpec;
+    readonly agreesToTerms: boolean;
+    readonly binding?: AccountBinding | null;
+  },
   newKey: string,
 ): Acme {
   const spec = checkedSpec(given.spec);
@@ -25,9 +30,36 @@ export function nextSetting(
       `${new URL(spec.directory).host} signs only for those who agree to its terms of service: read them, and add this flag`,
     );
   }
-  const accountKey = present?.accountKey ?? newKey;
+  const kept = present?.spec?.directory === spec.directory ? present.binding : undefined;
+  const binding = given.binding ? checkedBinding(given.binding) : kept;
+  const isRebound = binding && binding.keyId !== kept?.keyId;
+  const accountKey = present && !isRebound ? present.accountKey : newKey;
   const { thumbprint } = new AccountKey(accountKey);
-  return { spec, accountKey, thumbprint, accountUrl: "", termsUrl: "", setback: null };
+  return {
+    spec,
+    accountKey,
+    thumbprint,
+    accountUrl: "",
+    termsUrl: "",
+    setback: null,
+    ...(binding && { binding }),
+  };
+}
+
+/** Pure: the setting as callers may see it. */
+export function withoutAcmeKeys(acme: Acme): Acme {
+  const { binding } = acme;
+  return { ...acme, accountKey: "", ...(binding && { binding: { ...binding, key: "" } }) };
+}
+
+function checkedBinding({ keyId, key }: AccountBinding): AccountBinding | undefined {
+  if (keyId === "" && key === "") return undefined;
+  if (!/^[!-~]{1,256}$/.test(keyId))
+    throw invalid("--eab-kid", "give the key ID that the authority has shown you");
+  if (!/^[\w+/-]{16,1024}={0,2}$/.test(key)) {
+    throw invalid("--eab-key-file", "give a file with only the authority's HMAC key, in base64");
+  }
+  return { keyId, key };
 }
 
 function checkedSpec(spec: AcmeSpec): AcmeSpec {

@@ -22,6 +22,7 @@ const availability = "active, pause, drain";
 const file = "a file that can be read";
 const time = "an RFC 3339 time or a duration such as 10m";
 const address = { none: "the daemon looks addresses up: see test/integration/bad-values.test.ts" };
+const byLeader = { none: "the leader checks it: see test/contract/acme-dns.test.ts" };
 const externalCa = "protocol=cfssl,url=https://…";
 
 const format = [
@@ -204,6 +205,11 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
     rows: {
       "--directory": ["", "http://ca.test/"].map((url) => bad("--directory", url, "https://")),
       "--email": { none: "the leader checks it: see test/unit/manager/certificates" },
+      "--dns-hook": [bad("--dns-hook", "", "the name of a service")],
+      "--dns-domain": byLeader,
+      "--dns-resolver": byLeader,
+      "--eab-kid": byLeader,
+      "--eab-key-file": [bad("--eab-key-file", "/does/not/exist", file)],
       "--ca": [bad("--ca", "/does/not/exist", file), bad("--ca", "/dev/null", "as PEM")],
     },
   },

@@ -1,0 +1,127 @@
+import dns2 from "dns2";
+import { AcmeFailure } from "../acme/acme-failure.ts";
+import type { Question } from "./ask-server.ts";
+
+export interface Lookup {
+  /** They find zones and the addresses of their servers. */
+  readonly resolvers: readonly string[];
+  ask(question: Question): Promise<dns2.Packet | undefined>;
+}
+
+interface NameServer {
+  readonly name: string;
+  readonly address: string;
+}
+
+/** Where a TXT record belongs. */
+export interface Place {
+  readonly name: string;
+  /** "" if the resolvers know none. */
+  readonly zone: string;
+  readonly servers: readonly NameServer[];
+}
+
+const { TYPE } = dns2.Packet;
+const aliasesMax = 8;
+/** Further servers of a zone, and further addresses of a server in one family, are not asked. */
+const serversMax = 13;
+const addressesMax = 2;
+
+/** Follows CNAME records and a delegation of the name, as the authority will. Throws AcmeFailure. */
+export async function findPlace(first: string, lookup: Lookup): Promise<Place> {
+  let name = first;
+  for (let aliases = 0; aliases <= aliasesMax; aliases += 1) {
+    // The name comes from outside, and goes to a hook that may be a shell script.
+    if (name.length > 253 || !/^\w[\w-]*(\.[\w-]+)+$/.test(name)) break;
+    const place = await placeInParent(name, lookup);
+    const packets = (await askForText(place, lookup)).map(({ packet }) => packet);
+    const records = packets.flatMap(({ answers, authorities }) => [...answers, ...authorities]);
+    const [alias] = recordsOf(records, name, "CNAME");
+    if (alias === undefined) {
+      const own = recordsOf(records, name, "NS");
+      if (own.length > 0) return { name, zone: name, servers: await serversOf(own, lookup) };
+      return recordsOf(records, name, "SOA").length > 0 ? { ...place, zone: name } : place;
+    }
+    name = alias.domain?.toLowerCase() ?? "";
+  }
+  throw new AcmeFailure("passing", `${first} leads to no valid name: correct its CNAME record`);
+}
+
+/** The names of the servers that have this value, and of those that answer without it. */
+export async function findText(
+  place: Place,
+  value: string,
+  lookup: Lookup,
+): Promise<{ having: string[]; lacking: string[] }> {
+  const [having, lacking] = [new Set<string>(), new Set<string>()];
+  for (const { server, packet } of await askForText(place, lookup)) {
+    const texts = recordsOf(packet.answers, place.name, "TXT").map(({ data }) =>
+      [data].flat().join(""),
+    );
+    (texts.includes(value) ? having : lacking).add(server);
+  }
+  return { having: [...having], lacking: [...lacking] };
+}
+
+// A resolver would remember that the record is missing. So it is asked only if no server of the zone answers, as behind
+// a firewall.
+async function askForText({ name, servers }: Place, lookup: Lookup) {
+  const asked = servers.map(async ({ name: server, address }) => {
+    const packet = await lookup.ask({ server: address, name, type: "TXT", isRecursive: false });
+    return packet === undefined ? [] : [{ server, packet }];
+  });
+  const answers = (await Promise.all(asked)).flat();
+  if (answers.length > 0) return answers;
+  const packet = await resolve(name, "TXT", lookup);
+  if (packet !== undefined) return [{ server: "the leader's resolver", packet }];
+  throw new AcmeFailure(
+    "passing",
+    `no name server answers the leader for ${name}: check those of the domain, or give --dns-resolver`,
+  );
+}
+
+async function placeInParent(name: string, lookup: Lookup): Promise<Place> {
+  const labels = name.split(".");
+  for (let start = 1; start < labels.length; start += 1) {
+    const zone = labels.slice(start).join(".");
+    const packet = await resolve(zone, "NS", lookup);
+    if (packet === undefined) break; // The zone above would be the wrong one.
+    const records = recordsOf(packet.answers, zone, "NS");
+    if (records.length > 0) return { name, zone, servers: await serversOf(records, lookup) };
+  }
+  return { name, zone: "", servers: [] };
+}
+
+async function serversOf(
+  records: readonly dns2.Packet.Resource[],
+  lookup: Lookup,
+): Promise<NameServer[]> {
+  const names = [...new Set(records.flatMap(({ ns }) => ns ?? []))].sort((a, b) =>
+    a < b ? -1 : 1,
+  );
+  const found = names.slice(0, serversMax).flatMap((name) =>
+    (["A", "AAAA"] as const).map(async (type) => {
+      const answers = (await resolve(name, type, lookup))?.answers ?? [];
+      return answers
+        .flatMap(({ address }) => (address ? { name, address } : []))
+        .slice(0, addressesMax);
+    }),
+  );
+  return (await Promise.all(found)).flat();
+}
+
+async function resolve(name: string, type: Question["type"], lookup: Lookup) {
+  for (const server of lookup.resolvers) {
+    const packet = await lookup.ask({ server, name, type, isRecursive: true });
+    if (packet !== undefined) return packet;
+  }
+  return undefined;
+}
+
+function recordsOf(
+  records: readonly dns2.Packet.Resource[],
+  name: string,
+  type: keyof typeof TYPE,
+) {
+  return records.filter((one) => one.type === TYPE[type] && one.name.toLowerCase() === name);
+}
