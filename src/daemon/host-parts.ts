@@ -225,6 +225,10 @@ export async function openHostParts(
       hostIp: otherPorts.hostIp,
       isPublished: (port, hostIp) =>
         overlay.isPublished("tcp", port, hostIp) || local.sandboxes.hasPort("tcp", port, hostIp),
+      async makePlaceholder() {
+        const { createPlaceholder } = await import("../ca/issuing/placeholder.ts");
+        return createPlaceholder(clock.now());
+      },
       firewall,
     },
     async close() {

@@ -17,12 +17,14 @@ const sockStream = 1;
 const sockDatagram = 2;
 const sockNonblock = 0x800;
 const sockCloexec = 0x80000;
+const shutBoth = 2;
 
 const libc = koffi.load(null);
 const sysSocket = libc.func("int socket(int domain, int type, int protocol)");
 const sysGetsockname = libc.func("int getsockname(int fd, uint8_t *address, uint32_t *length)");
 const sysBind = libc.func("int bind(int fd, const uint8_t *address, uint32_t length)");
 const sysListen = libc.func("int listen(int fd, int backlog)");
+const sysShutdown = libc.func("int shutdown(int fd, int how)");
 
 /**
  * Creates and binds an IPv4 socket in the network namespace at `path`, which takes about 0.2 ms. The caller passes the
@@ -67,6 +69,11 @@ export function listenOn(fd: number, ip: string, port: number): void {
   setSocketOption(fd, "IPV6_V6ONLY", 1);
   // The kernel lowers the length of the queue to its own limit.
   if (sysBind(fd, address, address.length) === 0) sysListen(fd, 65_535);
+}
+
+/** Ends a connection for all processes that have its socket. */
+export function shutDown(fd: number): void {
+  sysShutdown(fd, shutBoth);
 }
 
 export function isListening(fd: number): boolean {

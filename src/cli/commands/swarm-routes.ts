@@ -1,14 +1,25 @@
 import {
+  headerSizeLabel,
   parseBalancers,
+  parseHeaderSize,
   parseNodeSelector,
+  parseTrustedProxies,
   proxyNodesLabel,
   proxyProtocolLabel,
+  trustedProxiesLabel,
 } from "../../syntax/routes/proxy-settings.ts";
+
+export interface ProxyFlags {
+  readonly routeNodes?: string;
+  readonly routeProxyProtocol?: string;
+  readonly routeTrustedProxies?: string;
+  readonly routeMaxHeaderSize?: string;
+}
 
 /** Pure: the labels of the swarm with the flags for the proxy. */
 export function withProxySettings(
   labels: Readonly<Record<string, string>>,
-  flags: { readonly routeNodes?: string; readonly routeProxyProtocol?: string },
+  flags: ProxyFlags,
 ): Record<string, string> {
   const changed = { ...labels };
   const { routeNodes: nodes, routeProxyProtocol: balancers } = flags;
@@ -20,6 +31,18 @@ export function withProxySettings(
   if (balancers === "off") delete changed[proxyProtocolLabel];
   else if (balancers !== undefined) {
     changed[proxyProtocolLabel] = parseBalancers(balancers, "--route-proxy-protocol").join(",");
+  }
+  const { routeTrustedProxies: trusted, routeMaxHeaderSize: size } = flags;
+  if (trusted === "off") delete changed[trustedProxiesLabel];
+  else if (trusted !== undefined) {
+    changed[trustedProxiesLabel] = parseTrustedProxies(trusted, "--route-trusted-proxies").join(
+      ",",
+    );
+  }
+  if (size === "default") delete changed[headerSizeLabel];
+  else if (size !== undefined) {
+    parseHeaderSize(size, "--route-max-header-size");
+    changed[headerSizeLabel] = size;
   }
   return changed;
 }

@@ -32,9 +32,12 @@ export function routeItem(view: StoreView, service: Service): RouteAssignment | 
 
 export function proxyItem(view: StoreView): ProxyAssignment {
   const cluster = view.cluster();
+  const { proxyProtocolFrom, trustedProxies, headerBytesMax } = proxySettingsOf(cluster?.spec);
   return {
     id: "proxy",
-    proxyProtocolFrom: proxySettingsOf(cluster?.spec).proxyProtocolFrom,
+    proxyProtocolFrom,
+    trustedProxies,
+    headerBytesMax,
     acmeThumbprint: cluster?.acme?.thumbprint ?? "",
   };
 }

@@ -1,34 +1,58 @@
 import type { ClusterSpec } from "../../gen/skep/ClusterSpec.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import {
+  headerSizeLabel,
   type NodeSelector,
   parseBalancers,
+  parseHeaderSize,
   parseNodeSelector,
+  parseTrustedProxies,
   proxyNodesLabel,
   proxyProtocolLabel,
+  trustedProxiesLabel,
 } from "../../syntax/routes/proxy-settings.ts";
 
 export interface ProxySettings {
   /** Undefined for all nodes. */
   readonly nodes: NodeSelector | undefined;
   readonly proxyProtocolFrom: string[];
+  readonly trustedProxies: string[];
+  /** 0 for the default. */
+  readonly headerBytesMax: number;
 }
+
+/** The dispatcher asks for each node, and a label may have hundreds of subnets. */
+const parsed = new WeakMap<ClusterSpec, ProxySettings>();
 
 /** Reads the labels of the swarm. Throws INVALID_ARGUMENT. */
 export function parseProxySettings(spec: ClusterSpec | null | undefined): ProxySettings {
-  const { [proxyNodesLabel]: nodes, [proxyProtocolLabel]: from } = spec?.annotations?.labels ?? {};
+  const {
+    [proxyNodesLabel]: nodes,
+    [proxyProtocolLabel]: from,
+    [trustedProxiesLabel]: trusted,
+    [headerSizeLabel]: size,
+  } = spec?.annotations?.labels ?? {};
   return {
     nodes: nodes ? parseNodeSelector(nodes, `route-nodes (label ${proxyNodesLabel})`) : undefined,
     proxyProtocolFrom: from
       ? parseBalancers(from, `route-proxy-protocol (label ${proxyProtocolLabel})`)
       : [],
+    trustedProxies: trusted
+      ? parseTrustedProxies(trusted, `route-trusted-proxies (label ${trustedProxiesLabel})`)
+      : [],
+    headerBytesMax: size
+      ? parseHeaderSize(size, `route-max-header-size (label ${headerSizeLabel})`)
+      : 0,
   };
 }
 
 /** Like `parseProxySettings`. Malformed labels, which only an earlier version can have stored, mean the defaults. */
 export function proxySettingsOf(spec: ClusterSpec | null | undefined): ProxySettings {
+  if (!spec) return parseProxySettings(undefined);
   try {
-    return parseProxySettings(spec);
+    const settings = parsed.get(spec) ?? parseProxySettings(spec);
+    parsed.set(spec, settings);
+    return settings;
   } catch {
     return parseProxySettings(undefined);
   }

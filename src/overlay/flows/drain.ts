@@ -9,20 +9,27 @@ const recentMs = 1_000;
 /** The TCP states in which a client may still wait for data, and that of listeners. */
 const states = ["listening", "syn-recv", "established", "close-wait", "fin-wait-1", "last-ack"];
 
+export interface DrainedSandbox {
+  /** Its network namespace. */
+  readonly path: string;
+  /** The "address:port" to which the nodes' proxies connect. */
+  readonly routed: readonly string[];
+}
+
 /**
  * Waits until the servers in a network namespace get no new connections and have no busy ones, for `periodMs` at most.
  * New ones come from clients that resolved the task's address just before it left DNS. A task that has never accepted
  * a connection waits for nothing.
  */
 export async function drainConnections(
-  path: string,
+  { path, routed }: DrainedSandbox,
   periodMs: number,
   clock: Clock,
   signal?: AbortSignal,
 ): Promise<void> {
   const endMs = clock.monotonic() + periodMs;
   const args = ["-HOnti", ...states.flatMap((state) => ["state", state])];
-  const isBusy = async () => hasBusyConnection((await runIn(path, "ss", args)).stdout);
+  const isBusy = async () => hasBusyConnection((await runIn(path, "ss", args)).stdout, routed);
   while (clock.monotonic() < endMs) {
     const accepted = acceptedCount(path);
     if (accepted === 0) return;
@@ -33,22 +40,25 @@ export async function drainConnections(
 
 /**
  * Pure: whether the output of `ss -HOnti` has a busy connection that a server accepted from outside the container.
- * It is busy if data is queued, has flowed within the last second, or last came from the client.
+ * It is busy if data is queued, has flowed within the last second, or last came from the client. The proxies close their
+ * idle connections, so one to a `routed` address and port has a request under way, however long it has been silent.
  */
-export function hasBusyConnection(listing: string): boolean {
+export function hasBusyConnection(listing: string, routed: readonly string[] = []): boolean {
   const sockets = Array.from(
     listing.matchAll(/^(\S+) +(\d+) +(\d+) +(\S+):(\d+) +(\S+):\S+(.*)$/gm),
-    ([, state, unread, unsent, address, port, peer, info = ""]) => ({
+    ([, state, unread, unsent, address = "", port, peer, info = ""]) => ({
       state,
       port,
       info,
       isQueued: unread !== "0" || unsent !== "0",
       isInternal: address === peer,
+      isRouted: routed.includes(`${address.replace(/^\[::ffff:(.*)\]$/, "$1")}:${port}`),
     }),
   );
   const served = new Set(sockets.filter(({ state }) => state === "LISTEN").map(({ port }) => port));
-  return sockets.some(({ state, port, info, isQueued, isInternal }) => {
+  return sockets.some(({ state, port, info, isQueued, isInternal, isRouted }) => {
     if (state === "LISTEN" || isInternal || !served.has(port)) return false;
+    if (isRouted && state === "ESTAB") return true;
     const sinceSentMs = counter(info, "lastsnd");
     // The times are equal if both fell into one tick of the kernel's clock, as with a request right after connecting.
     const isUnanswered =

@@ -1,6 +1,7 @@
 import type { Clock } from "../../base/clock.ts";
 import { sleep } from "../../base/clock.ts";
 import { ClusterError } from "../../base/errors.ts";
+import { addressOf } from "../../base/ip.ts";
 import { localNames } from "../../dns/local-names.ts";
 import { NameIndex } from "../../dns/name-index.ts";
 import type { DnsServer } from "../../dns/server.ts";
@@ -8,6 +9,7 @@ import { makeZone, type Zone } from "../../dns/zone.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskLinks } from "../../local-networks/task-links.ts";
 import { drainPeriodMs } from "../../model/networks/balancer-labels.ts";
+import { routedPorts } from "../../model/routes/service-routes.ts";
 import { taskName } from "../../model/task-name.ts";
 import { durationMs } from "../../model/time.ts";
 import { stackLabel } from "../../model/validate/annotations.ts";
@@ -132,7 +134,12 @@ export class TaskNetworking {
     // The task has its service's labels only as they were at its creation.
     const period = this.#set.service.get(task.serviceId)?.drainPeriod;
     const periodMs = durationMs(period, drainPeriodMs(task.serviceAnnotations?.labels));
-    await drainConnections(sandbox.path, periodMs, this.#deps.clock, signal);
+    const ports = routedPorts(task.serviceAnnotations?.labels);
+    const routed = task.networks
+      .filter(({ networkId }) => this.#set.network.get(networkId)?.ingress)
+      .flatMap(({ addresses }) => addresses)
+      .flatMap((address) => ports.map((port) => `${addressOf(address)}:${port}`));
+    await drainConnections({ path: sandbox.path, routed }, periodMs, this.#deps.clock, signal);
   }
 
   async detach(containerId: string): Promise<void> {

@@ -10,32 +10,31 @@ import { ask } from "./haproxy/ask.ts";
 import { removeWorkerSockets, workerSocket, writeFiles } from "./haproxy/folder.ts";
 import type { Master } from "./haproxy/master.ts";
 import { planCertificateCommands, planCommands } from "./plans/commands.ts";
-import { certificateFile, planFiles } from "./plans/config.ts";
+import { certificateFile, placeholderFile, planFiles } from "./plans/config.ts";
 import { type Content, freshContent, nextContent } from "./plans/content.ts";
-import type { Sites } from "./plans/sites.ts";
+import { singleRunServerOptions } from "./plans/single-run.ts";
+import type { Wanted } from "./plans/wanted.ts";
 
 /** With more commands for certificates than this, a reload is faster. */
 const certificateCommandsMax = 400;
-
-/** What HAProxy shall serve. */
-export interface Wanted {
-  readonly head: string;
-  readonly sites: Sites;
-  readonly certificates: Content["certificates"];
-}
 
 /** HAProxy's current worker. Each has a command socket of its own, so no command can reach another. */
 export interface Loaded {
   readonly version: string;
   readonly socket: string;
   readonly pid: string;
+  /** What a new server needs in this version of HAProxy. */
+  readonly serverOptions: readonly string[];
   readonly head: string;
   readonly content: Content;
 }
 
 export interface DriverDeps {
   readonly folder: string;
-  readonly master: Master;
+  readonly master: Pick<Master, "check"> & {
+    answerOf(socket: string, line: string): Promise<{ answer: string }>;
+  };
+  readonly makePlaceholder: () => Promise<string>;
   readonly random: Random;
   readonly log: Logger;
 }
@@ -106,7 +105,7 @@ export class Driver {
     if (ofCertificates.length > certificateCommandsMax) return false;
     try {
       for (const { text, success } of [
-        ...planCommands(loaded.content, content),
+        ...planCommands(loaded.content, content, loaded.serverOptions),
         ...ofCertificates,
       ]) {
         const answer = await ask(join(this.#deps.folder, loaded.socket), text);
@@ -129,16 +128,27 @@ export class Driver {
     this.forget();
     await launch();
     const { answer } = await master.answerOf(socket, "show info");
-    this.#loaded = { version: skepVersion, socket, pid: pidIn(answer), head: wanted.head, content };
+    this.#loaded = {
+      version: skepVersion,
+      socket,
+      pid: pidIn(answer),
+      serverOptions: singleRunServerOptions(answer),
+      head: wanted.head,
+      content,
+    };
     this.#certificates = content.certificates;
     await removeWorkerSockets(folder, socket);
   }
 
   // One certificate that HAProxy refuses must not keep it from serving the others.
   async #write({ head, sites, certificates }: Wanted, socket: string): Promise<Content> {
+    const placeholder = await this.#deps.makePlaceholder();
     for (;;) {
       const content = freshContent(sites, this.#usable(certificates));
-      await writeFiles(this.#deps.folder, planFiles(head, content, socket));
+      await writeFiles(
+        this.#deps.folder,
+        planFiles(head, content, socket).set(placeholderFile, placeholder),
+      );
       const complaint = await this.#deps.master.check();
       if (complaint === "") return content;
       const blamed = [...content.certificates.values()].filter(({ id }) =>

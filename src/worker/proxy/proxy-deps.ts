@@ -11,6 +11,8 @@ export interface ProxyHost {
   readonly hostIp: string | undefined;
   /** Whether a task or a standalone container has published this TCP port of the node. */
   readonly isPublished: (port: number, hostIp?: string) => boolean;
+  /** Makes a certificate that is valid for no host, followed by its key, as PEM. */
+  readonly makePlaceholder: () => Promise<string>;
   readonly firewall: { siteProblems(): readonly HostProblem[] };
 }
 

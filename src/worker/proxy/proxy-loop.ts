@@ -10,16 +10,16 @@ import type { ProxyStatus } from "../../gen/skep/ProxyStatus.ts";
 import type { HostProblem } from "../../network/firewall/describe-refusal.ts";
 import { findProgram } from "../../runtime/find-program.ts";
 import { type AssignmentSet, emptyAssignmentSet } from "../agent/assignment-set.ts";
-import { Driver, type Wanted } from "./driver.ts";
+import { Driver } from "./driver.ts";
 import { ask } from "./haproxy/ask.ts";
 import { Enclosure } from "./haproxy/enclosure.ts";
 import { makeFolder } from "./haproxy/folder.ts";
+import { HandshakeSweeper, sweepMs } from "./haproxy/handshakes.ts";
 import { Master } from "./haproxy/master.ts";
 import { closeAll, listenAt, openSiteSockets, sitePorts } from "./haproxy/site-sockets.ts";
-import { planHead } from "./plans/config.ts";
 import type { Listening } from "./plans/frontends.ts";
 import { certificateProblem, failureProblem, noAddress, noProgram } from "./plans/problems.ts";
-import { planSites } from "./plans/sites.ts";
+import { planWanted, type Wanted } from "./plans/wanted.ts";
 import { PortKeeper } from "./port-keeper.ts";
 import type { ProxyDeps, RunningProxy } from "./proxy-deps.ts";
 
@@ -36,6 +36,7 @@ export class ProxyLoop {
   readonly #driver: Driver;
   readonly #ports: PortKeeper;
   readonly #enclosure: Enclosure;
+  readonly #handshakes = new HandshakeSweeper();
   readonly #run = new CoalescedRun(() => this.#sync());
   #set: AssignmentSet = emptyAssignmentSet;
   /** The set that HAProxy serves. */
@@ -45,6 +46,7 @@ export class ProxyLoop {
   #status: ProxyStatus | undefined;
   #wantedSinceMs: number | undefined;
   #timer: Timer | undefined;
+  #sweepAtMs = 0;
   #isCheckDue = false;
   #hasTakenOver = false;
   #isStopped = false;
@@ -137,7 +139,7 @@ export class ProxyLoop {
     if (!isKnown || free.length > 0) {
       const problem = await this.#launch(set, settings, namespacePath);
       if (problem !== undefined) return [problem];
-    } else if (set !== this.#served) await this.#update(this.#wanted(set, settings));
+    } else if (set !== this.#served) await this.#update(planWanted(set, settings, this.#sockets));
     this.#served = set;
     return [
       ...this.#portProblems(),
@@ -148,7 +150,16 @@ export class ProxyLoop {
   async #check(): Promise<void> {
     this.#isCheckDue = false;
     await this.#driver.verify();
-    if (this.#driver.loaded !== undefined) await this.#master.limitOutput();
+    const { loaded } = this.#driver;
+    if (loaded === undefined) return;
+    await this.#master.limitOutput();
+    const { clock, folder, log } = this.#deps;
+    if (clock.monotonic() < this.#sweepAtMs) return;
+    this.#sweepAtMs = clock.monotonic() + sweepMs;
+    // Changes of routes do not wait for it.
+    this.#handshakes
+      .sweep(join(folder, loaded.socket), Number(loaded.pid))
+      .catch((err: unknown) => log.debug({ err }, "could not end the proxy's silent connections"));
   }
 
   /** Adopts or starts HAProxy, and gives it the ports that are free. */
@@ -169,7 +180,7 @@ export class ProxyLoop {
       this.#sockets = listenAt(fds, await this.#ports.free(this.#lackingPorts(), set), hostIp);
       // The answer to the first route waits for this report, but not long enough for a start on a busy host.
       if (this.#status === undefined && adopted === undefined) this.#report(this.#portProblems());
-      const wanted = this.#wanted(set, settings);
+      const wanted = planWanted(set, settings, this.#sockets);
       if (adopted !== undefined) await this.#update(wanted);
       else if (this.#sockets.length > 0) {
         await makeFolder(folder);
@@ -185,15 +196,6 @@ export class ProxyLoop {
   async #update(wanted: Wanted): Promise<void> {
     if (await this.#driver.change(wanted)) return;
     await this.#driver.load(wanted, () => this.#master.reload());
-  }
-
-  #wanted(set: AssignmentSet, settings: ProxyAssignment): Wanted {
-    const sites = planSites(set);
-    const hasGuards = sites.routes.some(({ route }) => route.allowed.length > 0);
-    const hasAccessLogs = sites.routes.some(({ logsAs }) => logsAs !== "");
-    const head = planHead({ ...settings, sockets: this.#sockets, hasGuards, hasAccessLogs });
-    const hasTls = !this.#lackingPorts().includes(443);
-    return { head, sites, certificates: hasTls ? set.certificate : new Map() };
   }
 
   #portProblems(): HostProblem[] {

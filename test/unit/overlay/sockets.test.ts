@@ -34,13 +34,26 @@ describe("a connection of a stopping task", () => {
       `FIN-WAIT-1 0 900 ${ends} ${used} lastsnd:2000 lastrcv:3000`,
       true,
     ],
+    ...(
+      [
+        ["is busy while a proxy keeps it open", "ESTAB 0 0 10.0.0.3:80", true],
+        ["is so also at a server for both families", "ESTAB 0 0 [::ffff:10.0.0.3]:80", true],
+        ["is idle once the proxy has closed it", "CLOSE-WAIT 0 0 10.0.0.3:80", false],
+      ] as const
+    ).map(
+      ([name, start, want]) =>
+        [name, `${start} 10.0.0.2:40000 ${used} lastsnd:8000 lastrcv:9000`, want] as const,
+    ),
     ["is busy during its handshake", "SYN-RECV 0 0 [fd00::3]:80 [fd00::9]:40000", true],
     ["does not count if the task opened it", "ESTAB 0 0 10.0.1.3:40000 10.0.1.7:5432", false],
     ["does not count within the container", "ESTAB 0 0 127.0.0.1:80 127.0.0.1:40000", false],
   ] as const;
   for (const [name, given, want] of cases) {
     it(name, () =>
-      assert.equal(hasBusyConnection(`LISTEN 0 511 *:80 *:* cwnd:10\n${given}\n`), want),
+      assert.equal(
+        hasBusyConnection(`LISTEN 0 511 *:80 *:* cwnd:10\n${given}\n`, ["10.0.0.3:80"]),
+        want,
+      ),
     );
   }
 });

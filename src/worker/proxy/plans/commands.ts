@@ -1,9 +1,9 @@
 import type { CertificateAssignment } from "../../../gen/skep/CertificateAssignment.ts";
-import { certificateFile, certificateLine, pemOf, serverText } from "./config.ts";
+import { certificateFile, certificateLine, idleOption, pemOf, serverText } from "./config.ts";
 import { type Content, type LoadedBackend, mapNames } from "./content.ts";
 
 /** The defaults of a server in the configuration. One that is added lacks them, and would open a connection per request. */
-const keepsConnections = "pool-max-conn -1 pool-purge-delay 5s";
+const keepsConnections = `pool-max-conn -1 ${idleOption}`;
 
 /** A line of commands must fit HAProxy's buffer of 16 KiB. */
 const lineMax = 8000;
@@ -15,9 +15,14 @@ export interface Command {
 }
 
 /** Pure: the commands that change the servers and maps. What is new comes first, so no request finds a gap. */
-export function planCommands(before: Content, after: Content): Command[] {
+export function planCommands(
+  before: Content,
+  after: Content,
+  serverOptions: readonly string[] = [],
+): Command[] {
+  const options = [keepsConnections, ...serverOptions].join(" ");
   const backends = [...after.backends].map(([name, backend]) =>
-    serverChanges(name, before.backends.get(name), backend),
+    serverChanges(name, before.backends.get(name), backend, options),
   );
   const lines = [
     ...backends.flatMap(({ arrivals }) => arrivals),
@@ -54,13 +59,18 @@ export function planCertificateCommands(
   ];
 }
 
-function serverChanges(name: string, before: LoadedBackend | undefined, after: LoadedBackend) {
+function serverChanges(
+  name: string,
+  before: LoadedBackend | undefined,
+  after: LoadedBackend,
+  options: string,
+) {
   const arrivals: string[] = [];
   for (const [server, state] of after.servers) {
     const path = `${name}/${server}`;
     const known = before?.servers.get(server) ?? before?.retired.get(server);
     if (known === undefined) {
-      arrivals.push(`add server ${path} ${serverText(after, state)} ${keepsConnections}`);
+      arrivals.push(`add server ${path} ${serverText(after, state)} ${options}`);
       // This computes the cookies again, which a server that is added does not have.
       if (after.isSticky) arrivals.push(`enable dynamic-cookie backend ${name}`);
     } else if (known.weight !== state.weight) arrivals.push(`set weight ${path} ${state.weight}`);

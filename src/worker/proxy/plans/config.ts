@@ -2,9 +2,22 @@ import { createHash } from "node:crypto";
 import type { CertificateAssignment } from "../../../gen/skep/CertificateAssignment.ts";
 import { type Content, type LoadedBackend, mapNames } from "./content.ts";
 import { type FrontendSettings, frontendLines } from "./frontends.ts";
+import { singleRunGlobals, singleRunServerWords } from "./single-run.ts";
 import type { Backend, Server } from "./sites.ts";
 
 export const configFile = "haproxy.cfg";
+
+/** The certificate for clients that name no host, or one without a certificate. It must be the first of the list. */
+export const placeholderFile = "placeholder.pem";
+
+/**
+ * Half of the idle connections to a task are closed after each such delay. A stopping task counts on that, because it
+ * takes every connection of a proxy for a request under way.
+ */
+export const idleOption = "pool-purge-delay 250ms";
+
+/** How much a client of HTTP/2 may send in one round trip. It is above TCP's own window, and takes no memory. */
+const uploadWindowBytes = 16 * 2 ** 20;
 
 const globalLines = [
   "master-worker no-exit-on-failure",
@@ -15,6 +28,12 @@ const globalLines = [
   "ssl-default-bind-options ssl-min-ver TLSv1.2",
   "ssl-default-bind-ciphers ECDHE+AESGCM:ECDHE+CHACHA20",
   "ssl-load-extra-files none",
+  ...singleRunGlobals,
+  ".if version_atleast(2.8)",
+  `tune.h2.fe.initial-window-size ${uploadWindowBytes}`,
+  ".else",
+  `tune.h2.initial-window-size ${uploadWindowBytes}`,
+  ".endif",
 ];
 
 const defaultLines = [
@@ -24,9 +43,12 @@ const defaultLines = [
   "retry-on conn-failure",
   "retries 5",
   "option redispatch 1",
+  `default-server ${idleOption}`,
+  // The connection to the task is closed when the client leaves.
+  "option abortonclose",
   "timeout connect 1s",
   "timeout http-request 30s",
-  // Earlier versions give a TLS handshake the time of `timeout client`.
+  // For earlier versions, see `HandshakeSweeper`.
   ".if version_atleast(2.9)",
   "timeout client-hs 30s",
   ".endif",
@@ -54,7 +76,7 @@ export function planHead(settings: FrontendSettings): string {
     ...defaultLines.map(indented),
     ...frontendLines(settings),
     "global",
-    ...globalLines.map(indented),
+    ...[...globalLines, ...headerLines(settings.headerBytesMax)].map(indented),
   ].join("\n");
 }
 
@@ -70,7 +92,10 @@ export function planFiles(head: string, content: Content, socket: string): Map<s
   const text = (lines: readonly string[]) => lines.map((line) => `${line}\n`).join("");
   return new Map([
     [configFile, text(config)],
-    ["certificates", text(certificates.map(({ id }) => certificateLine(id)))],
+    [
+      "certificates",
+      text([`${placeholderFile} !*`, ...certificates.map(({ id }) => certificateLine(id))]),
+    ],
     ...certificates.map((one) => [certificateFile(one.id), pemOf(one)] as const),
     ...mapNames.map(
       (name) =>
@@ -97,6 +122,13 @@ export function pemOf({ chain, key }: CertificateAssignment): string {
   return `${chain}\n${key}\n`.replace(/\s*\n/g, "\n").trimStart();
 }
 
+/** A buffer holds all headers of a message, 8 more bytes for each, and those that the proxy adds. */
+function headerLines(bytes: number): string[] {
+  if (bytes === 0) return [];
+  const count = Math.ceil(bytes / 128);
+  return [`tune.bufsize ${bytes + 8 * count + 2048}`, `tune.http.maxhdr ${count}`];
+}
+
 function backendLines(name: string, backend: LoadedBackend): string[] {
   // The value of the cookie follows from the key and the server's address, so all nodes agree on it.
   const digest = digestOf(backend.key);
@@ -105,7 +137,7 @@ function backendLines(name: string, backend: LoadedBackend): string[] {
     `dynamic-cookie-key ${digest}`,
   ];
   const servers = [...backend.servers].map(
-    ([server, state]) => `server ${server} ${serverText(backend, state)}`,
+    ([server, state]) => `server ${server} ${serverText(backend, state)} ${singleRunServerWords}`,
   );
   return [`backend ${name}`, ...[...(backend.isSticky ? sticky : []), ...servers].map(indented)];
 }

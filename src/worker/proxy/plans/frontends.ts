@@ -1,6 +1,15 @@
 import type { ProxyAssignment } from "../../../gen/skep/ProxyAssignment.ts";
 import { accessLogRules, accessLogSection, accessLogSettings, silenceRule } from "./access-log.ts";
 import { openRoute } from "./content.ts";
+import {
+  forwardingRules,
+  hasOtherScheme,
+  otherScheme,
+  portOf,
+  type Scheme,
+  trustLines,
+} from "./forwarding.ts";
+import { singleRunLines, takesHop } from "./single-run.ts";
 
 const healthPath = "/.well-known/skep/health";
 const challengePath = "/.well-known/acme-challenge/";
@@ -26,26 +35,29 @@ export interface FrontendSettings extends Omit<ProxyAssignment, "id"> {
 export function frontendLines(settings: FrontendSettings): string[] {
   return [
     ...(settings.hasAccessLogs ? accessLogSection : []),
-    ...frontend("http", 80, settings),
-    ...frontend("https", 443, settings),
+    ...frontend("http", settings),
+    ...frontend("https", settings),
     "backend no_route",
     '  http-request return status 404 content-type text/plain string "No route has this host and path.\\n"',
   ];
 }
 
-function frontend(scheme: "http" | "https", port: number, settings: FrontendSettings): string[] {
+function frontend(scheme: Scheme, settings: FrontendSettings): string[] {
   const { sockets, proxyProtocolFrom, acmeThumbprint, hasGuards, hasAccessLogs } = settings;
-  const tls = scheme === "https" ? " ssl crt-list certificates strict-sni alpn h2,http/1.1" : "";
-  const redirects = scheme === "http" && sockets.some((socket) => socket.port === 443);
+  const tls = scheme === "https" ? " ssl crt-list certificates alpn h2,http/1.1" : "";
+  const hasTrust = settings.trustedProxies.length > 0;
+  const wholeHost = (one: Scheme) => `set-var(txn.backend) req.fhdr(host),map_str(${one}.map)`;
   const rules = [
-    ...(hasAccessLogs ? [silenceRule] : []),
-    // The current process judges the requests that a former one passes on.
-    "allow if { stopping }",
     `return status 200 content-type text/plain string "ok\\n" if { path ${healthPath} }`,
     ...challengeRules(acmeThumbprint),
-    ...headerRules(scheme, port),
+    ...forwardingRules(scheme, hasTrust),
     // Each further rule costs speed, and a host with a single open route needs none of them.
-    `set-var(txn.backend) req.fhdr(host),map_str(${scheme}.map)`,
+    ...(hasTrust
+      ? [
+          `${wholeHost(scheme)} unless ${hasOtherScheme}`,
+          `${wholeHost(otherScheme(scheme))} if ${hasOtherScheme}`,
+        ]
+      : [wholeHost(scheme)]),
     "allow if { var(txn.backend) -m found }",
     "set-var(txn.path) path",
     `set-var(txn.host) ${plainHost} if ${isOneHost}`,
@@ -53,11 +65,7 @@ function frontend(scheme: "http" | "https", port: number, settings: FrontendSett
     "set-var(txn.site) var(txn.host),field(2,.,0),map_str(wildcards.map) unless { var(txn.site) -m found }",
     "set-var(txn.route) var(txn.site),concat(,txn.path,/),map_beg(routes.map)",
     ...(hasAccessLogs ? accessLogRules : []),
-    ...(redirects
-      ? [
-          `redirect location https://%[${plainHost}]%[pathq] code 308 if { var(txn.route),field(2,:) -m str redirect }`,
-        ]
-      : []),
+    ...redirectRules(scheme, settings),
     ...(hasGuards ? guardRules : []),
     "set-var(txn.backend) var(txn.route),field(1,:)",
   ];
@@ -65,45 +73,34 @@ function frontend(scheme: "http" | "https", port: number, settings: FrontendSett
     `frontend ${scheme}`,
     // The kind is "fd", except in a check of the files, which inherits no sockets.
     ...sockets
-      .filter((socket) => socket.port === port)
+      .filter((socket) => socket.port === portOf[scheme])
       .map(({ fd }) => `  bind "$\{SOCKET_KIND}@${fd}"${tls}`),
     `  bind abns@skep-${scheme} accept-proxy`,
     ...(proxyProtocolFrom.length === 0
       ? []
       : [`  tcp-request connection expect-proxy layer4 if { src ${proxyProtocolFrom.join(" ")} }`]),
     ...(hasAccessLogs ? accessLogSettings.map((line) => `  ${line}`) : []),
+    ...(hasAccessLogs ? [`  http-request ${silenceRule}`] : []),
+    // The current process judges the requests that a former one passes on.
+    "  http-request allow if { stopping }",
+    ...[...singleRunLines, ...trustLines(settings.trustedProxies)].map((line) => `  ${line}`),
     ...rules.map((rule) => `  http-request ${rule}`),
-    `  use_backend successor_${scheme} if { stopping }`,
+    `  use_backend hop_${scheme} if { stopping } || ${takesHop}`,
     "  use_backend %[var(txn.backend)]",
     "  default_backend no_route",
-    `backend successor_${scheme}`,
+    `backend hop_${scheme}`,
     "  retries 1",
-    `  server current abns@skep-${scheme} send-proxy-v2`,
+    "  http-reuse never",
+    `  server current abns@skep-${scheme} send-proxy-v2 max-reuse 0`,
   ];
 }
 
-// CGI and its heirs read "_" in a header's name as "-". A regular expression would run once for each header of a request.
-const forgeableHeaders = [
-  "forwarded",
-  "x-forwarded -m beg",
-  "x_forwarded -m beg",
-  "x-real-ip",
-  "x-real_ip",
-  "x_real-ip",
-  "x_real_ip",
-];
-
-function headerRules(scheme: string, port: number): string[] {
-  return [
-    ...forgeableHeaders.map((match) => `del-header ${match}`),
-    // After such an upgrade, further requests would reach the task without passing these rules.
-    "del-header Upgrade if { req.hdr(upgrade) -i h2c }",
-    "add-header X-Forwarded-For %[src]",
-    "add-header X-Real-IP %[src]",
-    "add-header X-Forwarded-Host %[req.fhdr(host)]",
-    `add-header X-Forwarded-Proto ${scheme}`,
-    `add-header X-Forwarded-Port ${port}`,
-  ];
+/** For the clients that have come without TLS. */
+function redirectRules(scheme: Scheme, { sockets, trustedProxies }: FrontendSettings): string[] {
+  if (!sockets.some(({ port }) => port === portOf.https)) return [];
+  const rule = `redirect location https://%[${plainHost}]%[pathq] code 308 if { var(txn.route),field(2,:) -m str redirect }`;
+  if (trustedProxies.length === 0) return scheme === "http" ? [rule] : [];
+  return [`${rule} ${scheme === "http" ? "!" : ""}${hasOtherScheme}`];
 }
 
 /** The answer to HTTP-01 needs no knowledge of the order (RFC 8555, section 8.3). */

@@ -58,7 +58,7 @@ describe("the commands for HAProxy", () => {
       name: "enable a new task before they disable the old one, and delete none",
       given: [sitesOf("a.test:80", [2])],
       want: [
-        "add server b0/t2:80 10.0.0.2:80 weight 100 pool-max-conn -1 pool-purge-delay 5s",
+        "add server b0/t2:80 10.0.0.2:80 weight 100 pool-max-conn -1 pool-purge-delay 250ms",
         "enable server b0/t2:80",
         "disable server b0/t1:80",
       ],
@@ -72,7 +72,7 @@ describe("the commands for HAProxy", () => {
       name: "give a new protocol a spare backend",
       given: [sitesOf("a.test:80,protocol=grpc", [1])],
       want: [
-        "add server b1/t1:80 10.0.0.1:80 weight 100 proto h2 pool-max-conn -1 pool-purge-delay 5s",
+        "add server b1/t1:80 10.0.0.1:80 weight 100 proto h2 pool-max-conn -1 pool-purge-delay 250ms",
         "enable server b1/t1:80",
         "set map routes.map a.test/ b1:redirect:-",
         "set map https.map a.test b1",

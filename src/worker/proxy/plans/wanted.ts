@@ -1,0 +1,27 @@
+import type { ProxyAssignment } from "../../../gen/skep/ProxyAssignment.ts";
+import type { AssignmentSet } from "../../agent/assignment-set.ts";
+import { planHead } from "./config.ts";
+import type { Content } from "./content.ts";
+import type { Listening } from "./frontends.ts";
+import { planSites, type Sites } from "./sites.ts";
+
+/** What HAProxy shall serve. */
+export interface Wanted {
+  readonly head: string;
+  readonly sites: Sites;
+  readonly certificates: Content["certificates"];
+}
+
+/** Pure: that for a node with these assignments and listening sockets. */
+export function planWanted(
+  set: AssignmentSet,
+  settings: ProxyAssignment,
+  sockets: readonly Listening[],
+): Wanted {
+  const sites = planSites(set);
+  const hasGuards = sites.routes.some(({ route }) => route.allowed.length > 0);
+  const hasAccessLogs = sites.routes.some(({ logsAs }) => logsAs !== "");
+  const head = planHead({ ...settings, sockets, hasGuards, hasAccessLogs });
+  const hasTls = sockets.some(({ port }) => port === 443);
+  return { head, sites, certificates: hasTls ? set.certificate : new Map() };
+}
