@@ -7,7 +7,6 @@ import { type ConnectionOptions, connect } from "node:tls";
 import { urlToHttpOptions } from "node:url";
 import { dialOptions } from "../dial-options.ts";
 import { bareHost, portOf } from "./addresses.ts";
-import { chooseProxy, type Proxies } from "./choose-proxy.ts";
 
 const tunnelTimeoutMs = 30_000;
 
@@ -16,28 +15,6 @@ export class ProxyRefusal extends Error {}
 
 /** Whom a client trusts: as the server of its request, and as a proxy that speaks HTTPS. */
 export type Trust = Readonly<Record<"server" | "proxy", ConnectionOptions>>;
-
-/**
- * Sends a request on a connection of its own, by way of the proxy that the daemon has for the URL. Resolves when the
- * headers of the response have arrived. The signal closes the connection.
- */
-export async function sendSingleRequest(
-  url: URL,
-  { body, ...options }: RequestOptions & { readonly body?: string; readonly signal: AbortSignal },
-  proxies: Proxies | undefined,
-): Promise<IncomingMessage> {
-  const proxy = chooseProxy(url, proxies);
-  const direct = url.protocol === "https:" ? httpsRequest : httpRequest;
-  const request = proxy
-    ? await openByProxy(url, options, proxy, { server: { ca: options.ca }, proxy: {} })
-    : direct(url, { ...options, ...dialOptions, agent: false });
-  return await new Promise((resolve, reject) => {
-    request
-      .on("response", (response) => resolve(response.on("error", () => {})))
-      .on("error", reject)
-      .end(body);
-  });
-}
 
 /** Opens a request by way of a proxy, or for HTTPS through its tunnel. */
 export async function openByProxy(

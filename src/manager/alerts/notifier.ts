@@ -1,3 +1,4 @@
+import { backoffMs } from "../../base/async/backoff.ts";
 import { sleep } from "../../base/clock.ts";
 import type { Problem } from "../../gen/skep/Problem.ts";
 import type { Webhook } from "../../gen/skep/Webhook.ts";
@@ -40,7 +41,7 @@ export class Notifier {
   #own: { sightings: Sightings; told: readonly Problem[] } = { sightings: new Map(), told: [] };
   #unsaved: Outcome | undefined;
   readonly #heartbeat: Heartbeat;
-  #retry = { url: "", pauseMs: 0, atMs: 0 };
+  #retry = { url: "", failures: 0, atMs: 0 };
 
   constructor(deps: NotifierDeps) {
     this.#deps = deps;
@@ -149,11 +150,12 @@ export class Notifier {
   async #post(webhook: Webhook, message: Message): Promise<string> {
     const { post, clock, log } = this.#deps;
     const error = await post(webhook, message, this.#deps, this.#stopping.signal);
-    const lastMs = this.#retry.url === webhook.url ? this.#retry.pauseMs : 0;
-    const firstMs = Math.min(durationMs(webhook.after, 0), lookEveryMsMax);
-    const pauseMs = error === "" ? 0 : Math.min(2 * lastMs || firstMs, retryMsMax);
-    this.#retry = { url: webhook.url, pauseMs, atMs: clock.monotonic() + pauseMs };
-    if (error !== "" && lastMs === 0) log.warn({ reason: error }, "the webhook took no message");
+    const earlier = this.#retry.url === webhook.url ? this.#retry.failures : 0;
+    const failures = error === "" ? 0 : earlier + 1;
+    const initialMs = Math.min(durationMs(webhook.after, 0), lookEveryMsMax);
+    const pauseMs = error === "" ? 0 : backoffMs({ initialMs, maxMs: retryMsMax }, failures);
+    this.#retry = { url: webhook.url, failures, atMs: clock.monotonic() + pauseMs };
+    if (failures === 1) log.warn({ reason: error }, "the webhook took no message");
     return error;
   }
 

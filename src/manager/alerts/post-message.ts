@@ -1,14 +1,14 @@
-import { withDeadline } from "../../base/async/deadline.ts";
 import type { Clock } from "../../base/clock.ts";
 import { isClusterError } from "../../base/errors.ts";
-import { ProxyRefusal, sendSingleRequest } from "../../base/http/by-proxy.ts";
+import { ProxyRefusal } from "../../base/http/by-proxy.ts";
 import type { Proxies } from "../../base/http/choose-proxy.ts";
+import { sendRequest } from "../../base/http/send-request.ts";
 import { field } from "../../base/json-field.ts";
 import type { Webhook } from "../../gen/skep/Webhook.ts";
 import { type Message, requestFor } from "./webhook-request.ts";
 
 const timeoutMs = 10_000;
-const headers = { "Content-Type": "application/json", "User-Agent": "skep" };
+const headers = { "Content-Type": "application/json" };
 
 interface Deps {
   readonly clock: Clock;
@@ -40,24 +40,17 @@ async function send(
   { clock, proxies }: Deps,
   signal?: AbortSignal,
 ): Promise<string> {
-  const ending = new AbortController();
-  const end = (): void => ending.abort();
-  signal?.addEventListener("abort", end);
   try {
-    const options = { ...request, headers, signal: ending.signal };
-    const posted = sendSingleRequest(url, options, proxies);
-    const { statusCode = 0 } = await withDeadline(clock, timeoutMs, "the webhook", posted);
-    return statusCode >= 200 && statusCode < 300 ? "" : refusalOf(statusCode, request.method);
+    const call = { ...request, headers, proxies, signal, timeoutMs, bytesMax: 0 };
+    const { status } = await sendRequest(clock, url, call);
+    return status >= 200 && status < 300 ? "" : refusalOf(status, request.method);
   } catch (error) {
     if (isClusterError(error, "DEADLINE_EXCEEDED")) {
       return `it did not answer within ${timeoutMs / 1000} seconds`;
     }
     if (error instanceof ProxyRefusal) return error.message;
-    const code = field(error instanceof AggregateError ? error.errors[0] : error, "code");
+    const code = field(error, "code");
     return `the connection to it failed (${typeof code === "string" ? code : "invalid request"})`;
-  } finally {
-    signal?.removeEventListener("abort", end);
-    end();
   }
 }
 

@@ -1,3 +1,4 @@
+import { backoffMs } from "../../base/async/backoff.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import { excludes, pathLimitOf } from "../../model/host-paths/path-limit.ts";
@@ -32,7 +33,7 @@ export interface GroupPlan {
 }
 
 /** After a failure the next move waits this long, and twice as long after each further one. */
-const retryMs = { initial: 10_000, max: 10 * 60_000 };
+const retries = { initialMs: 10_000, maxMs: 10 * 60_000 };
 /** How often to look again when a move cannot begin. Room on other nodes comes without an event for the volume. */
 const lookAgainMs = 5_000;
 /** So many groups leave a node by themselves at a time. The others wait. */
@@ -57,8 +58,7 @@ export function planMove(
   if (followedBy(view, group).some((one) => isLeaving(view, one)))
     return blockedBy("", nowMs + lookAgainMs);
   const failure = group.find((volume) => volume.failure !== null)?.failure;
-  const delayMs = Math.min(retryMs.initial * 2 ** ((failure?.count ?? 1) - 1), retryMs.max);
-  const retryAtMs = failure ? timestampMs(failure.at) + delayMs : 0;
+  const retryAtMs = failure ? timestampMs(failure.at) + backoffMs(retries, failure.count) : 0;
   if (failure && retryAtMs > nowMs) {
     const text = `its move has failed ${failure.count} times and will be tried again: ${failure.reason}`;
     return blockedBy(failure.count > 1 ? text : "", retryAtMs);
