@@ -3,6 +3,8 @@ import type { Proxies } from "../base/http/choose-proxy.ts";
 import type { Logger } from "../base/log.ts";
 import type { Random } from "../base/random.ts";
 import type { DnsServer } from "../dns/server.ts";
+import type { DiskOrder } from "../gen/skep/DiskOrder.ts";
+import type { DiskReport } from "../gen/skep/DiskReport.ts";
 import type { NodeDescription } from "../gen/skep/NodeDescription.ts";
 import type { SessionMessage } from "../gen/skep/SessionMessage.ts";
 import type { ImageStore } from "../image/image-store.ts";
@@ -10,7 +12,6 @@ import type { TaskLinks } from "../local-networks/task-links.ts";
 import type { Overlay } from "../overlay/overlay.ts";
 import type { ChannelPool } from "../rpc/channel-pool.ts";
 import type { ContainerRuntime } from "../runtime/container-runtime.ts";
-import type { DiskReporterDeps } from "./agent/disk-reporter.ts";
 import type { SwarmAttachments } from "./executor/attachment-tasks.ts";
 import type { OnContainer } from "./executor/container-task.ts";
 import type { ImageSharingDeps } from "./images/image-sharing.ts";
@@ -36,7 +37,7 @@ export interface WorkerDeps extends Pick<ImageSharingDeps, "identity" | "address
   /** Called when `assigned` has changed. */
   readonly onAssignments: () => void;
   /** Called when a manager refuses this node, for example because it was removed from the cluster. */
-  readonly carryOutDiskOrder: DiskReporterDeps["carryOutDiskOrder"];
+  readonly carryOutDiskOrder: (order: DiskOrder) => Promise<DiskReport>;
   readonly onRefused: (reason: string, isFinal: boolean) => void;
   readonly images: ImageStore;
   readonly runtime: ContainerRuntime;

@@ -14,11 +14,10 @@ import {
   emptyAssignmentSet,
 } from "./agent/assignment-set.ts";
 import { AssignmentStore } from "./agent/assignment-store.ts";
-import { DiskReporter } from "./agent/disk-reporter.ts";
 import { DispatcherClient, type SessionListener } from "./agent/dispatcher-client.ts";
 import { ExecRunner } from "./agent/exec-runner.ts";
 import { describeAddresses, describeHeldPorts } from "./agent/held-ports.ts";
-import { Prober } from "./agent/prober.ts";
+import { NodeOrders } from "./agent/node-orders.ts";
 import { Reporter } from "./agent/reporter.ts";
 import { UsageMeter } from "./agent/usage-meter.ts";
 import { watchLeader } from "./agent/watch-leader.ts";
@@ -59,8 +58,7 @@ export class Worker implements SessionListener {
   readonly #executor: Executor;
   readonly #reporter: Reporter;
   readonly #execs: ExecRunner;
-  readonly #prober: Prober;
-  readonly #disk: DiskReporter;
+  readonly #orders: NodeOrders;
   readonly #client: DispatcherClient;
   readonly #logs: LogPublisher;
   readonly #traffic: NodeTraffic;
@@ -136,8 +134,7 @@ export class Worker implements SessionListener {
       clock,
     });
     this.#execs = new ExecRunner(deps);
-    this.#prober = new Prober(deps);
-    this.#disk = new DiskReporter(deps);
+    this.#orders = new NodeOrders(deps);
     this.#reporter = new Reporter({ clock, log: deps.log.child({ module: "reporter" }) });
     this.#executor = new Executor({
       controller: new Controllers(this.#controller, this.attachments),
@@ -303,8 +300,7 @@ export class Worker implements SessionListener {
     this.#logs.connected(address);
     this.#traffic.meter.useLeader(address);
     this.#execs.connected(address);
-    this.#prober.connected(address);
-    this.#disk.connected(address);
+    this.#orders.connected(address);
     this.#leaderWatch = new AbortController();
     const follow = (next: string) => this.followLeader(next);
     void watchLeader(address, follow, this.#leaderWatch.signal, this.#deps);
@@ -334,8 +330,7 @@ export class Worker implements SessionListener {
     this.#deps.onSession(message);
     for (const id of message.execIds) this.#execs.take(id);
     this.#volumes.hostPaths.follow(message.pathQuestion);
-    this.#disk.follow(message.diskOrders);
-    if (message.probeOrder) this.#prober.take(message.probeOrder);
+    this.#orders.follow(message);
   }
 
   async assignments(message: AssignmentsMessage): Promise<void> {

@@ -7,6 +7,7 @@ import type { Node } from "../../gen/skep/Node.ts";
 import type { ReportDiskRequest } from "../../gen/skep/ReportDiskRequest.ts";
 import { emptyDiskReport, largestMax } from "../../model/disk-report.ts";
 import type { Store } from "../../store/store.ts";
+import { OrderRelay, type Round } from "../common/order-relay.ts";
 
 /** How long a node has to say that it is at work, and to finish. */
 const answerMs = 10_000;
@@ -22,24 +23,22 @@ export interface DiskOrdersDeps {
   readonly clock: Clock;
 }
 
-interface Round {
-  readonly order: DiskOrder;
+interface DiskRound extends Round<DiskOrder, DiskReport> {
   readonly startMs: number;
   askedMs: number;
-  isComplete: boolean;
-  /** Null for a node that is at work. */
-  readonly reports: Map<string, DiskReport | null>;
+  /** The nodes that have said that they are at work. */
+  readonly working: Set<string>;
 }
 
 /** Hands the orders of `skep system df` and `prune` to the sessions of all nodes, and collects their reports. */
 export class DiskOrders {
   readonly #deps: DiskOrdersDeps;
-  readonly #wakeSession: (nodeId: string) => void;
-  readonly #rounds = new Map<string, Round>();
+  readonly #relay: OrderRelay<DiskOrder, DiskReport>;
+  readonly #rounds = new Map<string, DiskRound>();
 
   constructor(deps: DiskOrdersDeps, wakeSession: (nodeId: string) => void) {
     this.#deps = deps;
-    this.#wakeSession = wakeSession;
+    this.#relay = new OrderRelay(wakeSession);
   }
 
   /** Gives the order unless its id is known, and says how far it is. Throws RESOURCE_EXHAUSTED. */
@@ -48,54 +47,58 @@ export class DiskOrders {
     const nodes = [...this.#deps.store.view().all("node")];
     const round = this.#rounds.get(order.id) ?? this.#begin(order, nodes, nowMs);
     round.askedMs = nowMs;
-    const reports = nodes.flatMap((node) => outcome(node, round, nowMs) ?? []);
-    round.isComplete = reports.length === nodes.length;
-    return { isComplete: round.isComplete, reports: round.isComplete ? reports : [] };
+    const asked = nodes.filter(({ id }) => round.open.has(id) || round.reports.has(id));
+    const reports = asked.flatMap((node) => outcome(node, round, nowMs) ?? []);
+    if (reports.length < asked.length) return { isComplete: false, reports: [] };
+    round.end();
+    return { isComplete: true, reports };
   }
 
   /** The part of the node's session message with its open orders; empty if there are none. */
   ordersFor(nodeId: string): { diskOrders?: DiskOrder[] } {
-    const diskOrders = this.#open()
-      .filter(({ reports }) => !reports.get(nodeId))
-      .map(({ order }) => order);
+    this.#forgetAbandoned();
+    const diskOrders = this.#relay.ordersFor(nodeId);
     return diskOrders.length === 0 ? {} : { diskOrders };
   }
 
   report(nodeId: string, { orderId, report }: ReportDiskRequest): void {
-    const reports = this.#rounds.get(orderId)?.reports;
-    if (!reports?.get(nodeId)) reports?.set(nodeId, report && bounded(report));
+    if (report) this.#relay.report(nodeId, orderId, bounded(report));
+    else this.#rounds.get(orderId)?.working.add(nodeId);
   }
 
-  #open(): Round[] {
-    for (const [id, { askedMs }] of this.#rounds) {
-      if (this.#deps.clock.monotonic() - askedMs > forgetMs) this.#rounds.delete(id);
+  #forgetAbandoned(): void {
+    for (const [id, { askedMs, end }] of this.#rounds) {
+      if (this.#deps.clock.monotonic() - askedMs <= forgetMs) continue;
+      end();
+      this.#rounds.delete(id);
     }
-    return [...this.#rounds.values()].filter(({ isComplete }) => !isComplete);
   }
 
-  #begin(order: DiskOrder, nodes: readonly Node[], nowMs: number): Round {
-    if (this.#open().length >= ordersMax) {
+  #begin(order: DiskOrder, nodes: readonly Node[], nowMs: number): DiskRound {
+    this.#forgetAbandoned();
+    if (this.#relay.openRounds >= ordersMax) {
       throw new ClusterError(
         "RESOURCE_EXHAUSTED",
         `the disks of the nodes are being measured ${ordersMax} times already; try again when that has ended`,
       );
     }
-    const round = { order, startMs: nowMs, askedMs: nowMs, isComplete: false, reports: new Map() };
+    const orders = nodes.map(({ id }) => [id, order] as const);
+    const begun = this.#relay.begin(order.id, orders);
+    const round = { ...begun, startMs: nowMs, askedMs: nowMs, working: new Set<string>() };
     this.#rounds.set(order.id, round);
-    for (const { id } of nodes) this.#wakeSession(id);
     return round;
   }
 }
 
 /** Undefined while the node is waited for. */
-function outcome(node: Node, round: Round, nowMs: number): DiskReport | undefined {
+function outcome(node: Node, round: DiskRound, nowMs: number): DiskReport | undefined {
   const names = { nodeId: node.id, hostname: node.description?.hostname || node.id };
   const failed = (error: string) => ({ ...emptyDiskReport, ...names, error });
   const report = round.reports.get(node.id);
   if (report) return { ...report, ...names };
   if (node.status?.state === "DOWN") return failed("it is down");
   const waitedMs = nowMs - round.startMs;
-  if (report === undefined && waitedMs > answerMs) {
+  if (!round.working.has(node.id) && waitedMs > answerMs) {
     return failed("it does not answer, or runs an older version of Skep");
   }
   return waitedMs > workMs

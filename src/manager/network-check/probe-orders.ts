@@ -6,6 +6,7 @@ import type { HeldPort } from "../../gen/skep/HeldPort.ts";
 import type { ProbeOrder } from "../../gen/skep/ProbeOrder.ts";
 import type { ProbeResult } from "../../gen/skep/ProbeResult.ts";
 import type { ReportProbesRequest } from "../../gen/skep/ReportProbesRequest.ts";
+import { OrderRelay } from "../common/order-relay.ts";
 
 /** How long nodes have for their reports. It must be shorter than a call of the control API may take. */
 const reportsTimeoutMs = 14_000;
@@ -18,20 +19,10 @@ const textMax = 200;
 export type Order = Omit<ProbeOrder, "id" | "ports">;
 type Results = Map<string, readonly ProbeResult[]>;
 
-interface Round {
-  readonly id: string;
-  /** The orders of the nodes that have not reported yet. */
-  readonly open: Map<string, Order>;
-  readonly ports: string[];
-  readonly reports: Map<string, ReportProbesRequest>;
-  readonly finish: () => void;
-}
-
 /** Hands probes to the sessions of nodes and collects their results, for one check at a time. */
 export class ProbeOrders {
   readonly #deps: { readonly clock: Clock; readonly random: Random };
-  readonly #wakeSession: (nodeId: string) => void;
-  #round: Round | undefined;
+  readonly #relay: OrderRelay<ProbeOrder, ReportProbesRequest>;
   /** Settles when the current survey has ended. */
   #survey: Promise<unknown> | undefined;
 
@@ -40,7 +31,7 @@ export class ProbeOrders {
     wakeSession: (nodeId: string) => void,
   ) {
     this.#deps = deps;
-    this.#wakeSession = wakeSession;
+    this.#relay = new OrderRelay(wakeSession);
   }
 
   /** Takes orders by node id, and resolves with the results of the nodes that have reported in time. */
@@ -52,7 +43,7 @@ export class ProbeOrders {
 
   /** The programs that use these ports, by node id. Empty while another check or survey is running. */
   async survey(nodeIds: readonly string[], ports: string[]): Promise<Map<string, HeldPort[]>> {
-    if (this.#round !== undefined) return new Map();
+    if (this.#relay.openRounds > 0) return new Map();
     const survey = this.#collect(
       new Map(nodeIds.map((id) => [id, { probes: [], trial: null }])),
       ports,
@@ -70,42 +61,33 @@ export class ProbeOrders {
     orders: ReadonlyMap<string, Order>,
     ports: string[],
     timeoutMs: number,
-  ): Promise<Round["reports"]> {
-    if (this.#round !== undefined) {
+  ): Promise<Map<string, ReportProbesRequest>> {
+    if (this.#relay.openRounds > 0) {
       throw new ClusterError(
         "FAILED_PRECONDITION",
         "another check of the networks is running: try again in a few seconds",
       );
     }
     const { clock, random } = this.#deps;
-    const reports: Round["reports"] = new Map();
-    if (orders.size === 0) return reports;
-    const timer = clock.setTimer(timeoutMs, () => this.#round?.finish());
-    await new Promise<void>((finish) => {
-      this.#round = { id: newId(random), open: new Map(orders), ports, reports, finish };
-      for (const nodeId of orders.keys()) this.#wakeSession(nodeId);
-    });
+    const id = newId(random);
+    const given = [...orders].map(([nodeId, order]) => [nodeId, { ...order, id, ports }] as const);
+    const round = this.#relay.begin(id, given);
+    const timer = clock.setTimer(timeoutMs, round.end);
+    await round.ended;
     timer.cancel();
-    this.#round = undefined;
-    return reports;
+    return round.reports;
   }
 
   /** The part of the node's session message that asks it to probe; empty if there is nothing to do. */
   orderFor(nodeId: string): { probeOrder?: ProbeOrder } {
-    const order = this.#round?.open.get(nodeId);
-    return this.#round && order
-      ? { probeOrder: { id: this.#round.id, ports: this.#round.ports, ...order } }
-      : {};
+    const [probeOrder] = this.#relay.ordersFor(nodeId);
+    return probeOrder ? { probeOrder } : {};
   }
 
   /** Ignores a report that is late, or does not fit the node's order. */
   report(nodeId: string, report: ReportProbesRequest): void {
-    const { orderId, results } = report;
-    const round = this.#round;
-    if (round?.id !== orderId || round.open.get(nodeId)?.probes.length !== results.length) return;
-    round.open.delete(nodeId);
-    round.reports.set(nodeId, report);
-    if (round.open.size === 0) round.finish();
+    const fits = this.orderFor(nodeId).probeOrder?.probes.length === report.results.length;
+    if (fits) this.#relay.report(nodeId, report.orderId, report);
   }
 }
 

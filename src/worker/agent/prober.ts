@@ -13,10 +13,9 @@ import { removeNamespaceFile } from "../../network/kernel/namespace-file.ts";
 import type { Overlay } from "../../overlay/overlay.ts";
 import { probeTargets } from "../../overlay/probes/probe-targets.ts";
 import { makeTrialNetwork, type TrialSettings } from "../../overlay/probes/trial-network.ts";
-import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import { findHeldPorts } from "./held-ports.ts";
+import type { OrderKind } from "./order-runner.ts";
 
-const reportTimeoutMs = 5_000;
 /** The sources begin this far apart, because each starts a program. */
 const staggerMs = 10;
 /** How long other nodes may take to set up the trial network, and how long it stays for their probes. */
@@ -24,36 +23,21 @@ const trialTimes = { setupMs: 3_000, lifeMs: 15_000 };
 
 export interface ProberDeps {
   readonly overlay: Pick<Overlay, "sandboxes" | "attachedContainers" | "networkPath" | "folder">;
-  readonly channels: Pick<ChannelPool, "unary">;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
 }
 
-/** Carries out this node's part of `skep network check`, and reports the results to the leader. */
-export class Prober {
+/** Carries out this node's part of `skep network check`. */
+export class Prober implements OrderKind<ProbeOrder> {
+  readonly method = "ReportProbes";
   readonly #deps: ProberDeps;
-  #leader = "";
-  #lastOrderId = "";
 
   constructor(deps: ProberDeps) {
     this.#deps = deps;
   }
 
-  connected(leaderAddress: string): void {
-    this.#leader = leaderAddress;
-  }
-
-  /** Every message of the session repeats the order until it is answered, but it is carried out once. */
-  take(order: ProbeOrder): void {
-    if (order.id === this.#lastOrderId) return;
-    this.#lastOrderId = order.id;
-    this.#carryOut(order).catch((error: unknown) => {
-      this.#deps.log.warn({ err: errorMessage(error) }, "could not report a check of the networks");
-    });
-  }
-
-  async #carryOut({ id, probes, trial, ports }: ProbeOrder): Promise<void> {
+  async carryOut({ probes, trial, ports }: ProbeOrder): Promise<ReportProbesRequestInput> {
     const sourceOf = ({ networkId, source }: Probe): string => `${networkId}/${source}`;
     const sources = new Map(probes.map((probe) => [sourceOf(probe), probe]));
     const results = new Map<Probe, ProbeResultInput | undefined>();
@@ -69,17 +53,10 @@ export class Prober {
         for (const [at, probe] of own.entries()) results.set(probe, measured[at]);
       }),
     );
-    await this.#deps.channels.unary<ReportProbesRequestInput, object>(
-      this.#leader,
-      "Dispatcher",
-      "ReportProbes",
-      {
-        orderId: id,
-        results: probes.map((probe) => results.get(probe) ?? {}),
-        heldPorts: await findHeldPorts(ports),
-      },
-      { timeoutMs: reportTimeoutMs },
-    );
+    return {
+      results: probes.map((probe) => results.get(probe) ?? {}),
+      heldPorts: await findHeldPorts(ports),
+    };
   }
 
   async #measure(

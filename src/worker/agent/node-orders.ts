@@ -1,0 +1,28 @@
+import type { DiskOrder } from "../../gen/skep/DiskOrder.ts";
+import type { ProbeOrder } from "../../gen/skep/ProbeOrder.ts";
+import type { SessionMessage } from "../../gen/skep/SessionMessage.ts";
+import type { WorkerDeps } from "../worker-options.ts";
+import { OrderRunner } from "./order-runner.ts";
+import { Prober } from "./prober.ts";
+
+/** This node's part of `skep network check`, `skep system df` and `skep system prune`. */
+export class NodeOrders {
+  readonly #probes: OrderRunner<ProbeOrder>;
+  readonly #disks: OrderRunner<DiskOrder>;
+
+  constructor(deps: WorkerDeps) {
+    const carryOut = async (order: DiskOrder) => ({ report: await deps.carryOutDiskOrder(order) });
+    this.#probes = new OrderRunner(new Prober(deps), deps);
+    this.#disks = new OrderRunner({ method: "ReportDisk", announces: true, carryOut }, deps);
+  }
+
+  connected(leaderAddress: string): void {
+    this.#probes.connected(leaderAddress);
+    this.#disks.connected(leaderAddress);
+  }
+
+  follow({ probeOrder, diskOrders }: SessionMessage): void {
+    this.#probes.follow(probeOrder ? [probeOrder] : []);
+    this.#disks.follow(diskOrders);
+  }
+}
