@@ -5,7 +5,7 @@ import { untilAborted } from "../../src/base/async/deadline.ts";
 import { type Clock, systemClock } from "../../src/base/clock.ts";
 import type { DnsSpecInput } from "../../src/gen/skep/DnsSpec.ts";
 import { askServer } from "../../src/manager/certificates/dns/ask-server.ts";
-import type { RunHook } from "../../src/manager/one-off/hooks.ts";
+import type { RunHook } from "../../src/manager/common/hook.ts";
 import { aService, aServiceSpec } from "../support/builders.ts";
 import { CertificateLeader } from "../support/certificate-leader.ts";
 import { MockAuthority } from "../support/mock-authority.ts";

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import type { ExecCommand } from "../../../src/gen/skep/ExecCommand.ts";
 import type { ExecOutput } from "../../../src/gen/skep/ExecOutput.ts";
-import { type HookOutcome, hookName, hookRunner } from "../../../src/manager/one-off/hooks.ts";
+import { type HookOutcome, hookName } from "../../../src/manager/common/hook.ts";
+import { hookRunner } from "../../../src/manager/one-off/hooks.ts";
 import { OneOffs } from "../../../src/manager/one-off/one-offs.ts";
 import { aCluster, aService, aServiceSpec, aTask } from "../../support/builders.ts";
 import { createMemoryStore } from "../../support/memory-proposer.ts";

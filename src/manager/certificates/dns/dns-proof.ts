@@ -4,7 +4,7 @@ import { type Clock, sleep } from "../../../base/clock.ts";
 import type { Logger } from "../../../base/log.ts";
 import type { DnsRecord } from "../../../gen/skep/DnsRecord.ts";
 import type { DnsSpec } from "../../../gen/skep/DnsSpec.ts";
-import { describeHookFailure, type RunHook } from "../../one-off/hooks.ts";
+import { describeHookFailure, type RunHook } from "../../common/hook.ts";
 import { AcmeFailure } from "../acme/acme-failure.ts";
 import { askServer } from "./ask-server.ts";
 import { findPlace, findText, type Lookup, type Place } from "./zone.ts";
