@@ -10,6 +10,7 @@ const { VERSION: version = "1", PORT: port = "8000", DELAY_MS: delayMs = "0" } =
 const server = createServer({ keepAliveTimeout: 600_000 }, (request, answer) => {
   const { method, url = "", headers } = request;
   if (url === "/echo") return void request.pipe(answer);
+  if (url === "/sink") return void request.resume().on("end", () => answer.end());
   if (method === "POST") appendFileSync("/shared/posts", `${url}\n`);
   if (url.startsWith("/crash")) return void request.socket.destroy();
   const seen = url.includes("headers") ? { headers } : {};
