@@ -86,7 +86,10 @@ export function judgeStep(
   return judgeGoal(view, service, runsOnce(release.steps, step) ? completion : "stable", wait);
 }
 
-/** Pure: whether the service fulfils a condition of `depends_on`, or is "stable": healthy for its monitor time. */
+/**
+ * Pure: whether the service fulfils a condition of `depends_on`, is "updated" (healthy, and no update is under way), or is
+ * "stable" (also healthy for its monitor time).
+ */
 export function judgeGoal(view: StoreView, service: Service, goal: string, wait: Wait): Verdict {
   // A deploy does not start a job that has a schedule.
   if (scheduleOf(service) !== undefined) return { kind: "done" };
@@ -146,7 +149,9 @@ function judgeFailure(service: Service, { givenUp }: Standing, task: Task, wait:
 function isReached(service: Service, standing: Standing, goal: string): boolean {
   if (goal === "service_started") return standing.hasStarted;
   if (goal === completion) return standing.completed >= standing.wanted;
-  return standing.ready >= standing.wanted && (isJob(service) || !isUpdating(service));
+  // Dependants begin while the update still watches its last tasks. If one of those fails, so does the release.
+  const awaitsUpdate = goal !== "service_healthy" && !isJob(service) && isUpdating(service);
+  return standing.ready >= standing.wanted && !awaitsUpdate;
 }
 
 // An update has watched its tasks by itself.

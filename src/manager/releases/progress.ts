@@ -44,7 +44,7 @@ function wayBack(
     return [{ ...shown(step, view, { kind: "done" }), state: "stays" }];
   if (!hasRestarted && step.action !== "STEP_REMOVE") return [];
   const wait = { sinceMs: timestampMs(step.undoneAt), timeoutMs: release.timeoutMs, nowMs };
-  return [shown(step, view, judgeGoal(view, service, "service_healthy", wait))];
+  return [shown(step, view, judgeGoal(view, service, "updated", wait))];
 }
 
 function shown(step: ReleaseStep, view: StoreView, verdict: Verdict): StepProgress {
