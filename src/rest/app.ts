@@ -3,6 +3,7 @@ import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/log.ts";
 import type { Random } from "../base/random.ts";
 import { dockerVersion } from "../base/version.ts";
+import { hasReason } from "../syntax/reasons/from-texts.ts";
 import { type Audit, audited } from "./access/audit.ts";
 import type { Caller } from "./access/caller.ts";
 import { Gate, type ReadPolicy } from "./access/gate.ts";
@@ -128,7 +129,7 @@ export class RestApp {
   #errorReply(request: AppRequest, shown: HttpError, error: unknown): Reply {
     const fields = { method: request.method, status: shown.status, err: error };
     // An update of an outdated version is an error of the client, although Docker's status for it is 500.
-    const isServerError = shown.status === 500 && !shown.message.endsWith("update out of sequence");
+    const isServerError = shown.status === 500 && !hasReason(shown, "out-of-date");
     if (isServerError) this.#context.log.warn(fields, "request failed");
     else this.#context.log.debug(fields, "request refused");
     return { kind: "json", status: shown.status, body: { message: shown.message } };

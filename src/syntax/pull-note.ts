@@ -1,7 +1,7 @@
 import { formatBytes } from "../base/size.ts";
 
 // Docker's clients show only the error text of a task, and 30 characters of it. So that text also says how far the
-// task's image is, and its beginning marks it for Skep's clients.
+// task's image is. Clients before 0.4.0 know such a note by its beginning.
 
 /** Without new bytes for this long, a transfer has no time left to show. */
 const stalledMs = 15_000;
@@ -30,16 +30,6 @@ export function pullNote(transfer: Transfer, nowMs: number): string {
 /** Whether bytes are missing, and none have arrived for a while. */
 export function isStalled({ doneBytes, totalBytes, latestAtMs }: Transfer, nowMs: number): boolean {
   return doneBytes < totalBytes && nowMs - latestAtMs >= stalledMs;
-}
-
-/** Whether a task's error or message is such a note. */
-export function isPullNote(text: string | undefined): boolean {
-  return /^(pulling|unpacking) [\d.]+[kMGT]?B($|\/)/.test(text ?? "");
-}
-
-/** The note in a task's status; undefined if it has none. A task that is only tried has it in its message. */
-export function pullNoteOf(status: { Err?: string; Message?: string }): string | undefined {
-  return [status.Err, status.Message].find(isPullNote);
 }
 
 function roughly(seconds: number): string {

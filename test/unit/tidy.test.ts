@@ -112,6 +112,25 @@ const banned = [
   /\bprocess\.exit\b/,
 ];
 const mayUseBanned = ["base", "daemon", "cli", "dashboard"];
+
+const matchesMessage = [
+  /\.(test|exec)\([^()]*\b(message|err|errorMessage)\b/i,
+  /(\b(message|err)|errorMessage\(\w+\))\??\.(includes|startsWith|endsWith|match)\(\s*["`/]/i,
+  /\.(message|err) [!=]== ("\w+ |\w+Message\b)/i,
+];
+/** The first file reads older nodes and dockerd. The others read the kernel, Node, libraries and other programs. */
+const mayMatchMessages = [
+  "syntax/reasons/from-texts.ts",
+  "base/errors.ts",
+  "cli/compose/files/parse.ts",
+  "cli/connection/open-transport.ts",
+  "daemon/cluster/request-membership.ts",
+  "image/build/buildah/build-output.ts",
+  "local-networks/endpoint-links.ts",
+  "network/firewall/other-firewalls.ts",
+  "raft/transport/peer.ts",
+  "worker/volumes/transfer/reception.ts",
+];
 const linesMax = 400;
 const readmeLinesMax = 40;
 
@@ -149,6 +168,14 @@ describe("the source tree", () => {
       .flatMap(({ path, text }) =>
         banned.filter((word) => word.test(text)).map((word) => `${path} uses ${word.source}`),
       );
+    assert.deepEqual(wrong, []);
+  });
+
+  it("decides by typed reasons, and not by messages", () => {
+    const wrong = files
+      .filter(({ text }) => matchesMessage.some((pattern) => pattern.test(text)))
+      .map(({ path }) => path)
+      .filter((path) => !mayMatchMessages.includes(path));
     assert.deepEqual(wrong, []);
   });
 
@@ -194,6 +221,11 @@ describe("the tidy test", () => {
     assert.equal(runsUpward("manager/unlisted/x.ts", "manager/common/a.ts"), true);
     assert.ok(banned.some((word) => word.test(" setTimeout(f, 1)")));
     assert.ok(!banned.some((word) => word.test("clock.setTimer(1, f); socket.setTimeout(5)")));
+    for (const code of ["/x/.test(status.err)", 'Message?.includes("x")', 'e.message === "a b"'])
+      assert.ok(
+        matchesMessage.some((pattern) => pattern.test(code)),
+        code,
+      );
     assert.equal(withoutComments("a // Date.now\n/* x */b"), "a \nb");
   });
 });

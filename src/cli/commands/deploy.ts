@@ -103,7 +103,8 @@ export async function deploy(
     session.setUnfinished?.(`\`skep stack history ${stack}\` shows whether a release has begun`);
   const created = await createRelease(session, stack, request, { isDryRun: flags.dryRun ?? false });
   if (!created.Unchanged) await warnOfArchitectures(session, built.images);
-  if (await carryOut(session, created, flags)) await printRoutes(session, stack);
+  if (await carryOut(session, created, flags, { plan, untouched: request.Untouched }))
+    await printRoutes(session, stack);
 }
 
 async function warnOfArchitectures(

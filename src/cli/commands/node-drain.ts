@@ -1,8 +1,8 @@
 import type { Command } from "commander";
 import type { ClusterVolumeJson } from "../../rest/wire/cluster-volume.ts";
 import type { NodeJson } from "../../rest/wire/node.ts";
+import { taskReason } from "../../rest/wire/reasons.ts";
 import type { TaskJson } from "../../rest/wire/task.ts";
-import { isPathNote } from "../../syntax/volume-note.ts";
 import { parseDuration } from "../input/values.ts";
 import { escapeControl } from "../output/escape-control.ts";
 import { Progress } from "../output/progress.ts";
@@ -126,7 +126,11 @@ async function observe(session: Session, nodeId: string) {
   const tasks = await session.client.get<TaskJson[]>("/tasks", { filters });
   const running = tasks.filter(({ Status }) => !ended.includes(Status.State ?? "new"));
   const volumes = await readLeavingVolumes(session, nodeId);
-  const held = new Set(running.map(({ Status }) => Status.Err ?? "").filter(isPathNote));
+  const held = new Set(
+    running
+      .filter((task) => taskReason(task) === "host-path")
+      .map(({ Status }) => Status.Err ?? ""),
+  );
   return { running, ...volumes, stuck: [...volumes.stuck, ...[...held].map((Note) => ({ Note }))] };
 }
 

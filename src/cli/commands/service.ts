@@ -196,9 +196,12 @@ function replicasText({
   Spec: { Mode, TaskTemplate },
   ServiceStatus,
   Stopped,
+  Standing,
+  JobStatus,
 }: ServiceJson): string {
   const text = `${ServiceStatus?.RunningTasks ?? 0}/${ServiceStatus?.DesiredTasks ?? 0}`;
   if (Stopped) return `${text} (stopped)`;
+  if (Standing?.State === "completed" && JobStatus === undefined) return `${text} (completed)`;
   const max = TaskTemplate.Placement?.MaxReplicas ?? 0;
   if (Mode.ReplicatedJob !== undefined) {
     return `${text} (${ServiceStatus?.CompletedTasks ?? 0}/${Mode.ReplicatedJob.TotalCompletions ?? 0} completed)`;

@@ -1,5 +1,7 @@
 import type { Command } from "commander";
 import type { ReleaseCreatedJson } from "../../rest/wire/release.ts";
+import type { StackPlan } from "../compose/deploy/plan-stack.ts";
+import { reportUnchecked } from "../compose/deploy/unchecked-images.ts";
 import { type DiffSession, diffSession } from "../deploy/diff-json.ts";
 import {
   awaitRelease,
@@ -23,6 +25,7 @@ import {
   historyColumns,
   historyRows,
 } from "../deploy/release-texts.ts";
+import { readLapses, reportServing } from "../deploy/serving.ts";
 import { shownDiff, type ValueFlags, withValueFlag } from "../deploy/shown-values.ts";
 import { Interrupted } from "../exit-code.ts";
 import { invalid, parseDuration } from "../input/values.ts";
@@ -34,6 +37,7 @@ import { type OpenSession, printList, type Session } from "../session.ts";
 
 /** The exit code of diffs and dry runs when something differs. */
 export const changesExitCode = 2;
+const defaultTimeout = "10m";
 
 /** The flags that `deploy` and `stack rollback` share. */
 export interface ReleaseFlags extends ValueFlags {
@@ -82,7 +86,7 @@ export function withReleaseFlags(command: Command): Command {
     .option(
       "--wait-timeout <duration>",
       "go back if a service makes no progress for this time",
-      "10m",
+      defaultTimeout,
     );
 }
 
@@ -93,24 +97,37 @@ export function timeoutOf({ waitTimeout }: ReleaseFlags): number {
   throw invalid("--wait-timeout", waitTimeout, "between 1s and 168h");
 }
 
-/** Shows the changes of a new release and waits for it. Resolves with whether it was seen to succeed. */
+/** Shows the changes of a new release and waits for it. Resolves with whether it was seen to serve. */
 export async function carryOut(
   session: DiffSession,
   created: ReleaseCreatedJson,
   flags: Partial<ReleaseFlags>,
+  {
+    plan,
+    untouched = [],
+  }: { readonly plan?: StackPlan; readonly untouched?: readonly string[] } = {},
 ): Promise<boolean> {
   const { Release: release, Unchanged, Warnings } = created;
   const { Stack, RollbackTo } = release;
   session.setUnfinished?.(undefined);
   for (const warning of Warnings) session.warn(warning);
+  const changes = Unchanged
+    ? ""
+    : shownDiff(changesText(release, flags.showValues ?? false), flags);
+  const looksSame = changes === "" && (Unchanged || flags.dryRun);
+  const isUnsure = looksSame && plan !== undefined && reportUnchecked(session, plan);
   session.printJson?.(Unchanged ? [] : changesOfRelease(release));
+  const timeoutMs =
+    flags.dryRun || flags.detach
+      ? 0
+      : timeoutOf({ waitTimeout: flags.waitTimeout ?? defaultTimeout }) / 1e6;
+  const outcome = { isUnchanged: Unchanged && !isUnsure, timeoutMs, untouched };
   if (Unchanged) {
-    session.print(`No changes: release ${release.Number} of stack ${Stack} is serving.`);
+    await reportServing(session, release, outcome);
     return false;
   }
-  const changes = shownDiff(changesText(release, flags.showValues ?? false), flags);
   if (flags.dryRun) {
-    session.print(changes || "no changes");
+    if (!isUnsure) session.print(changes || "no changes");
     if (changes !== "") process.exitCode = changesExitCode;
     return false;
   }
@@ -119,8 +136,7 @@ export async function carryOut(
   if (!flags.quiet && changes !== "") session.print(changes);
   if (flags.detach) return false;
   await followRelease(session, release, flags.quiet ?? false);
-  session.print(`Release ${release.Number} of stack ${Stack} is serving.`);
-  return true;
+  return await reportServing(session, release, outcome);
 }
 
 /** Prints what differs between two releases. Without `to`, that is the present one. */
@@ -165,7 +181,9 @@ async function history(
   if (number === undefined) {
     if (releases.length === 0)
       throw new Error(`stack ${stack} has no releases; \`skep deploy\` makes them`);
-    printList(session, historyColumns, historyRows(releases, session.now()), options);
+    const present = releases.find(({ State }) => State === "deployed");
+    const isServing = present !== undefined && (await readLapses(session, present)).length === 0;
+    printList(session, historyColumns, historyRows(releases, isServing, session.now()), options);
     return;
   }
   const release = await getRelease(session, stack, number);

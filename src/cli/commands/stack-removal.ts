@@ -2,6 +2,7 @@ import type { Command } from "commander";
 import { ClusterError } from "../../base/errors.ts";
 import type { NetworkJson } from "../../rest/wire/network.ts";
 import type { TaskJson } from "../../rest/wire/task.ts";
+import { hasReason } from "../../syntax/reasons/from-texts.ts";
 import { servicesOf } from "../compose/deploy/stack-state.ts";
 import { stackLabel } from "../compose/names.ts";
 import { ApiError } from "../connection/client.ts";
@@ -102,7 +103,7 @@ async function removeWhenFree(session: Session, path: string): Promise<void> {
       return;
     } catch (error) {
       if (error instanceof ApiError && error.status === 404) return;
-      const isInUse = error instanceof ApiError && /in use/.test(error.message);
+      const isInUse = hasReason(error, "in-use");
       if (!isInUse || session.now() > until) throw error;
       if (!(await pause(session.interrupted, pollMs))) throw error;
     }

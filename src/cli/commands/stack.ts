@@ -8,6 +8,7 @@ import { makePlan } from "../compose/deploy/make-plan.ts";
 import { hasChanges, type StackPlan } from "../compose/deploy/plan-stack.ts";
 import { diffText, placementText } from "../compose/deploy/print-diff.ts";
 import { resolveChoices } from "../compose/deploy/resolve-images.ts";
+import { reportUnchecked } from "../compose/deploy/unchecked-images.ts";
 import { checkStackName } from "../compose/names.ts";
 import { configOf, configText } from "../compose/print-config.ts";
 import { type ComposeFiles, readComposeFiles, readModel } from "../compose/read-files.ts";
@@ -219,9 +220,10 @@ function printChanges(
 ): void {
   const { prune = false } = options;
   for (const warning of plan.warnings) session.warn(warning);
-  session.printJson?.(changesOfPlan(plan, prune), placement);
   const shown = diffText(plan, prune);
-  session.print(shown === "" ? "no changes" : shownDiff(shown, options));
+  const isUnsure = shown === "" && reportUnchecked(session, plan);
+  session.printJson?.(changesOfPlan(plan, prune), placement);
+  if (!isUnsure) session.print(shown === "" ? "no changes" : shownDiff(shown, options));
   if (hasChanges(plan, prune)) process.exitCode = changesExitCode;
 }
 

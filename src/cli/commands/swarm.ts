@@ -3,6 +3,7 @@ import type { NodeJson } from "../../rest/wire/node.ts";
 import type { SwarmJson, SwarmSpecJson } from "../../rest/wire/swarm.ts";
 import type { InfoJson } from "../../rest/wire/system.ts";
 import { prometheusLabel } from "../../syntax/autoscale/policy.ts";
+import { hasReason } from "../../syntax/reasons/from-texts.ts";
 import { ApiError } from "../connection/client.ts";
 import { invalid, parseChoice, parseCount, parseDuration } from "../input/values.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
@@ -218,8 +219,7 @@ async function withAddressHint<T>(answer: Promise<T>): Promise<T> {
   try {
     return await answer;
   } catch (error) {
-    const isAddress = /could not (find the system's|choose an) IP address/;
-    if (!(error instanceof ApiError) || !isAddress.test(error.message)) throw error;
+    if (!(error instanceof ApiError) || !hasReason(error, "no-address")) throw error;
     const text = `${error.message} - specify one with --advertise-addr`;
     throw new ApiError(error.status, text);
   }

@@ -1,10 +1,10 @@
 import { ClusterError } from "../../base/errors.ts";
-import { ApiError } from "./client.ts";
+import { hasReason } from "../../syntax/reasons/from-texts.ts";
 
 /** For `catch`: says that `command` needs a newer daemon if the route is unknown, and passes other errors on. */
 export function explainOldDaemon(command: string): (error: unknown) => never {
   return (error) => {
-    if (!(error instanceof ApiError) || error.message !== "page not found") throw error;
+    if (!hasReason(error, "unknown-route")) throw error;
     const text = `this daemon is too old, or is not Skep's: ${command} needs a current skepd`;
     throw new ClusterError("UNIMPLEMENTED", text, { cause: error });
   };

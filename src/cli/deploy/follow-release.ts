@@ -7,6 +7,7 @@ import { patiently } from "../patiently.ts";
 import { pacedPause } from "../pause.ts";
 import type { Session } from "../session.ts";
 import { getRelease, isUnderWay, listReleases } from "./release-calls.ts";
+import { readLapses } from "./serving.ts";
 
 const pollMs = 150;
 /** Of more services, those that wait or are done are not listed, so that the lines fit on a terminal. */
@@ -53,12 +54,17 @@ export async function followRelease(
   session.setUnfinished?.(release.Failure && `release ${release.Number} has failed`);
   if (release.Failure === undefined) return;
   const releases = await listReleases(session, release.Stack).catch(() => []);
-  const serving = releases.find(({ State }) => State === "deployed");
-  throw new Error(escapeControlInLines(failureText(release, serving?.Number)));
+  const present = releases.find(({ State }) => State === "deployed");
+  const lapses = present && (await readLapses(session, present).catch(() => undefined));
+  const former = present && lapses && { number: present.Number, lapses };
+  throw new Error(escapeControlInLines(failureText(release, former)));
 }
 
 /** Pure: why a release has failed, and what the stack is like now. */
-export function failureText(release: ReleaseJson, serving: number | undefined): string {
+export function failureText(
+  release: ReleaseJson,
+  former: { readonly number: number; readonly lapses: readonly string[] } | undefined,
+): string {
   const { Stack, Failure, Progress: wayBack = [], Services } = release;
   const lines = [`release ${release.Number} of stack ${Stack} failed: ${Failure?.Message}`];
   if (Failure?.Log) lines.push("its last log lines:", Failure.Log);
@@ -72,8 +78,13 @@ export function failureText(release: ReleaseJson, serving: number | undefined): 
     );
   } else if (stuck.length > 0)
     lines.push("The services have their former specs again, but not all of them run.");
-  else if (serving !== undefined)
-    lines.push(`The deploy was undone, and release ${serving} is serving.`);
+  else if (former?.lapses.length)
+    lines.push(
+      `The deploy was undone, but release ${former.number} is not serving:`,
+      ...former.lapses,
+    );
+  else if (former !== undefined)
+    lines.push(`The deploy was undone, and release ${former.number} is serving.`);
   else if (Services.every(({ Action }) => Action === "create")) {
     lines.push("Its services were removed again. Their volumes are kept.");
   } else lines.push("The deploy was undone.");

@@ -6,6 +6,7 @@ import type {
   ReleaseOptionsJson,
   ReleaseRequestJson,
 } from "../../rest/wire/release.ts";
+import { hasReason } from "../../syntax/reasons/from-texts.ts";
 import { ApiError } from "../connection/client.ts";
 import { patiently } from "../patiently.ts";
 import type { Session } from "../session.ts";
@@ -71,8 +72,9 @@ export function isUnderWay({ State }: ReleaseJson): boolean {
 export function lacksReleases(error: unknown): boolean {
   if (!(error instanceof ApiError)) return error instanceof Error && lacksReleases(error.cause);
   return (
-    /^page not found|version of Skep without releases/.test(error.message) ||
-    (error.status === 501 && !error.message.includes("not supported by this daemon"))
+    hasReason(error, "unknown-route") ||
+    hasReason(error, "no-releases") ||
+    (error.status === 501 && !hasReason(error, "unsupported-field"))
   );
 }
 

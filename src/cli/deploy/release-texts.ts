@@ -26,14 +26,18 @@ export const historyColumns: readonly Column[] = [
 ];
 
 /** Pure: a row for each release, which come newest first. */
-export function historyRows(releases: readonly ReleaseJson[], nowMs: number): string[][] {
+export function historyRows(
+  releases: readonly ReleaseJson[],
+  isServing: boolean,
+  nowMs: number,
+): string[][] {
   const present = releases.find(({ State }) => State === "deployed");
   return releases.map((release) => {
     const { State, CreatedAt = "", User, GitCommit } = release;
     const text = descriptionOf(release).replace(/ task [0-9a-z]{25}:/, "");
     return [
       String(release.Number),
-      release === present ? "serving" : State,
+      release === present ? (isServing ? "serving" : "not serving") : State,
       formatAge(nowMs - parseTime(CreatedAt)),
       User,
       GitCommit.replace(/^([0-9a-f]{8})[0-9a-f]*/, "$1"),

@@ -1,9 +1,9 @@
 import { elapsedInWords } from "../../base/elapsed.ts";
 import type { NodeJson } from "../../rest/wire/node.ts";
+import { pullNoteOf, taskReason } from "../../rest/wire/reasons.ts";
 import type { ServiceJson } from "../../rest/wire/service.ts";
 import type { TaskJson } from "../../rest/wire/task.ts";
-import { isPullNote, pullNoteOf } from "../../syntax/pull-note.ts";
-import { mentionsVolume } from "../../syntax/volume-note.ts";
+import { isAboutVolume, isPull } from "../../syntax/reasons/kinds.ts";
 import { formatPort } from "../input/ports.ts";
 import { hasSlots } from "../service/convergence.ts";
 import { printList, type Session } from "../session.ts";
@@ -69,18 +69,18 @@ export function taskNotes(tasks: readonly TaskJson[], services: ObjectNames["ser
   return [...notes, ...long, ...new Set(warnings)];
 }
 
-function hasWarning({ Status }: TaskJson): boolean {
-  return Status.Message?.startsWith("warning: ") ?? false;
+function hasWarning(task: TaskJson): boolean {
+  return taskReason(task) === "warning";
 }
 
 // A new task repeats its warning as an error for Docker's clients, which do not show messages.
 function errorOf(task: TaskJson): string {
-  if (isPullNote(task.Status.Err)) return "";
+  if (isPull(taskReason(task))) return "";
   return hasWarning(task) && task.Status.Err === task.Status.Message ? "" : (task.Status.Err ?? "");
 }
 
 function hasVolumeNote(task: TaskJson): boolean {
-  return mentionsVolume(errorOf(task));
+  return isAboutVolume(taskReason(task));
 }
 
 /** The names of services and nodes by ID. */
@@ -161,7 +161,7 @@ function taskRow(
   const error = errorOf(task);
   // A task that is not to start may be on a node that went down in the middle of a transfer.
   const isWanted = task.DesiredState === "running" || task.DesiredState === "ready";
-  const pulling = isWanted ? pullNoteOf(task.Status) : undefined;
+  const pulling = isWanted ? pullNoteOf(task) : undefined;
   const elapsed = elapsedInWords(nowMs - parseTime(task.Status.Timestamp)).toLowerCase();
   // Only the default table has the notes below it.
   const isCut = error.length > errorLengthMax && format === "table";

@@ -113,7 +113,7 @@ async function waitFor(
   while (!interrupted.aborted && (await pause())) {
     const [service, tasks, nodes] = await patiently(session, () =>
       Promise.all([
-        client.get<ServiceJson>(`/services/${name}`),
+        client.get<ServiceJson>(`/services/${name}`, { status: true }),
         client.get<TaskJson[]>("/tasks", { filters: filterQuery([], { service: [name] }) }),
         client.get<NodeJson[]>("/nodes"),
       ]),
@@ -144,6 +144,10 @@ function hasStopped(session: Session, name: string, live: TaskJson[], nodes: Nod
 function hasStarted(service: ServiceJson, tasks: TaskJson[], nodes: NodeJson[]): boolean {
   const { Mode, TaskTemplate } = service.Spec;
   if (Mode.ReplicatedJob || Mode.GlobalJob) return true;
+  if (service.Standing)
+    return (
+      service.Standing.State === "running" || service.Standing.Ready >= service.Standing.Wanted
+    );
   const mayEnd = (TaskTemplate.RestartPolicy?.Condition ?? "any") !== "any";
   const byAge = tasks.toSorted((a, b) => Date.parse(a.CreatedAt) - Date.parse(b.CreatedAt));
   const newest = [...new Map(byAge.map((task) => [task.Slot || task.NodeID, task])).values()];

@@ -1,8 +1,8 @@
 import type { NodeJson } from "../../rest/wire/node.ts";
+import { pullNoteOf, taskReason, updateReason } from "../../rest/wire/reasons.ts";
 import type { ServiceJson } from "../../rest/wire/service.ts";
 import type { TaskJson, TaskStateJson } from "../../rest/wire/task.ts";
-import { isPullNote, pullNoteOf } from "../../syntax/pull-note.ts";
-import { isVolumeNote } from "../../syntax/volume-note.ts";
+import { isAboutVolume, isPull } from "../../syntax/reasons/kinds.ts";
 
 /** More slots than these are not listed one by one. */
 const linesMax = 20;
@@ -44,7 +44,10 @@ export interface Convergence {
   readonly rollback: boolean;
 }
 
-/** Pure: the progress of a service. `tasks` are those with its current spec. */
+/**
+ * Pure: the progress of a service. `tasks` are those with its current spec. The leader's judgement decides, and the tasks
+ * are counted here only for dockerd and older leaders.
+ */
 export function convergenceOf(
   service: ServiceJson,
   tasks: readonly TaskJson[],
@@ -64,33 +67,34 @@ export function convergenceOf(
     const other = bySlot.get(slotOf(task));
     if (other === undefined || rank(task) < rank(other)) bySlot.set(slotOf(task), task);
   }
-  const wanted = wantedTasks(service, nodes, bySlot.size);
+  const { Standing } = service;
+  const wanted = Standing?.Wanted ?? wantedTasks(service, nodes, bySlot.size);
   const goal: TaskStateJson = job === undefined ? "running" : "complete";
   // A failed task is replaced immediately, so the reason is found in an earlier task of the slot.
   const lastErrors = new Map(
     tasksOfRun
-      .filter((task) => (task.Status.Err ?? "") !== "" && !isPullNote(task.Status.Err))
+      .filter((task) => (task.Status.Err ?? "") !== "" && !isPull(taskReason(task)))
       .sort((a, b) => Date.parse(a.CreatedAt) - Date.parse(b.CreatedAt))
-      .map((task) => [slotOf(task), task.Status.Err ?? ""]),
+      .map((task) => [slotOf(task), task]),
   );
   const slots = wanted > linesMax ? [] : slotsOf(service, bySlot, wanted, goal, lastErrors);
-  const running = [...bySlot.values()].filter((task) => task.Status.State === goal).length;
+  const running =
+    Standing?.Ready ?? [...bySlot.values()].filter((task) => task.Status.State === goal).length;
   const { State, Message = "" } = service.UpdateStatus ?? {};
   const paused = State === "paused" ? "update" : State === "rollback_paused" ? "rollback" : "";
   const updateEnded = State === "completed" || State === "rollback_completed";
-  const note = /^update in progress: (.+)/.exec(Message)?.[1];
+  const note = State === "updating" ? updateReason(service)?.detail : undefined;
   return {
     wanted,
     running,
     lines: slots.map(
-      ({ label, state, error }) =>
-        `${label}: ${state}${error === "" ? "" : `   ${shortened(error)}`}`,
+      ({ label, state, shortError }) => `${label}: ${state}${shortError && `   ${shortError}`}`,
     ),
     errors: slots
       .filter(({ error }) => error !== "")
       .map(({ label, error }) => `${label}: ${error}`),
     pulls: pullsOf([...bySlot.values()], nodes),
-    converged: running >= wanted && bySlot.size <= wanted,
+    converged: running >= wanted && (!slotted || bySlot.size <= wanted),
     settled: State === undefined || updateEnded,
     updateEnded,
     ...(note === undefined ? {} : { note }),
@@ -141,27 +145,31 @@ function slotsOf(
   bySlot: ReadonlyMap<string, TaskJson>,
   wanted: number,
   goal: TaskStateJson,
-  lastErrors: ReadonlyMap<string, string>,
-): { label: string; state: string; error: string }[] {
+  lastErrors: ReadonlyMap<string, TaskJson>,
+): { label: string; state: string; error: string; shortError: string }[] {
   const slotted = hasSlots(service);
   const first = service.Spec.Mode.ReplicatedJob === undefined ? 1 : 0;
   const keys = slotted
     ? Array.from({ length: wanted }, (_, index) => String(first + index))
     : [...bySlot.keys()];
   return keys.map((key, index) => {
-    const state = bySlot.get(key)?.Status.State ?? "new";
+    const task = bySlot.get(key);
+    const state = task?.Status.State ?? "new";
+    const troubled = state === goal ? task : lastErrors.get(key);
     return {
       label: slotted ? `${index + 1}/${wanted}` : key.slice(0, 12),
-      state: pullNoteOf(bySlot.get(key)?.Status ?? {}) ?? state,
-      error: (state === goal ? bySlot.get(key)?.Status.Err : lastErrors.get(key)) ?? "",
+      state: (task && pullNoteOf(task)) ?? state,
+      error: troubled?.Status.Err ?? "",
+      shortError: troubled ? shortened(troubled) : "",
     };
   });
 }
 
 function pullsOf(tasks: readonly TaskJson[], nodes: readonly NodeJson[]): string[] {
   const lines = new Map<string, string>();
-  for (const { NodeID = "", Status } of tasks) {
-    const note = pullNoteOf(Status);
+  for (const task of tasks) {
+    const { NodeID = "" } = task;
+    const note = pullNoteOf(task);
     if (note === undefined) continue;
     const hostname = nodes.find(({ ID }) => ID === NodeID)?.Description.Hostname;
     lines.set(NodeID, hostname === undefined ? note : `${hostname}: ${note}`);
@@ -170,7 +178,8 @@ function pullsOf(tasks: readonly TaskJson[], nodes: readonly NodeJson[]): string
 }
 
 // A note about a volume ends with the ways out, so it stays whole.
-function shortened(text: string): string {
-  if (isVolumeNote(text)) return text;
+function shortened(task: TaskJson): string {
+  const text = task.Status.Err ?? "";
+  if (isAboutVolume(taskReason(task))) return text;
   return text.length > errorLengthMax ? `${text.slice(0, errorLengthMax - 1)}…` : text;
 }

@@ -16,6 +16,7 @@ export async function pinImage(
   session: Session,
   spec: ServiceSpecJson,
   headers: Readonly<Record<string, string>>,
+  onUnchecked: () => void = () => {},
 ): Promise<ServiceSpecJson> {
   const image = spec.TaskTemplate.ContainerSpec?.Image ?? "";
   if (image === "" || image.includes("@")) return spec;
@@ -26,6 +27,12 @@ export async function pinImage(
       {},
       { headers, signal },
     );
+    if (found.RegistryError) {
+      session.warn(
+        `the registry of ${image} has failed, so the tag may have moved since the swarm pushed it (${found.RegistryError})`,
+      );
+      onUnchecked();
+    }
     return withDigest(spec, found.Descriptor.digest, found.Platforms);
   } catch (error) {
     // Without a daemon the command cannot work, so this is not only a warning about the registry.
@@ -34,6 +41,7 @@ export async function pinImage(
     session.warn(
       `image ${image} could not be accessed on a registry to record its digest; nodes may run different versions of it (${errorMessage(error)})`,
     );
+    onUnchecked();
     return spec;
   }
 }

@@ -9,12 +9,11 @@ const textLengthMax = 16 * 1024;
 const logsTimeoutMs = 10_000;
 
 /**
- * The error for a failure. If its message names a task, it also has that task's error and last log lines, as far as
+ * The error for a failure. If a task is to blame, it also has that task's error and last log lines, as far as
  * they can be read.
  */
-export async function taskFailure(session: Session, message: string): Promise<Error> {
-  const [, taskId] = /\btask ([0-9a-z]{25})\b/.exec(message) ?? [];
-  if (taskId === undefined) return new Error(message);
+export async function taskFailure(session: Session, message: string, taskId = ""): Promise<Error> {
+  if (taskId === "") return new Error(message);
   let text = message;
   try {
     const task = await session.client.get<TaskJson>(`/tasks/${taskId}`);

@@ -1,5 +1,5 @@
 import type { TaskJson } from "../../rest/wire/task.ts";
-import { ApiError } from "../connection/client.ts";
+import { hasReason } from "../../syntax/reasons/from-texts.ts";
 import { filterQuery, type Session } from "../session.ts";
 
 /**
@@ -17,7 +17,7 @@ export async function upToDateTasks(
   try {
     return await list("up-to-date");
   } catch (error) {
-    if (!(error instanceof ApiError && /invalid filter/i.test(error.message))) throw error;
+    if (!hasReason(error, "unknown-filter")) throw error;
     return await list("_up-to-date");
   }
 }

@@ -1,4 +1,5 @@
 import type { NodeJson } from "../../rest/wire/node.ts";
+import { updateReason } from "../../rest/wire/reasons.ts";
 import type { ServiceJson } from "../../rest/wire/service.ts";
 import { Progress } from "../output/progress.ts";
 import { patiently } from "../patiently.ts";
@@ -25,7 +26,7 @@ export interface WaitOptions {
 /**
  * Waits until the service has converged and is stable, and shows the progress. Ctrl-C ends only the waiting.
  * It does not wait for a job that runs on a schedule.
- * Rejects when a job has failed for good, and when the update was paused, or rolled back without `options.rollback`.
+ * Rejects when a job or task has failed for good, and when the update was paused, or rolled back without `options.rollback`.
  */
 export async function waitForService(
   session: Session,
@@ -37,11 +38,12 @@ export async function waitForService(
   let rolledBackFor: string | undefined;
   const pause = pacedPause(session.interrupted, pollMs);
   for (;;) {
-    const { service, state } = await patiently(session, () => observe(session, serviceId));
+    const observed = await patiently(session, () => observe(session, serviceId));
+    const { service, state } = observed;
     if (service.Stopped) return session.print(`Service ${service.Spec.Name} is stopped`);
     if (isScheduled(service.Spec.Labels ?? {}) && options.force !== true) return;
     if (!options.quiet) progress.show(linesOf(state, session.terminal));
-    if (state.failure !== undefined) throw await taskFailure(session, state.failure);
+    await throwFailure(session, observed);
     stableSince = state.converged ? (stableSince ?? session.now()) : undefined;
     const { Spec, UpdateStatus } = service;
     // The message has the reason only while the rollback runs.
@@ -66,16 +68,31 @@ export async function waitForService(
   }
 }
 
+async function throwFailure(
+  session: Session,
+  { service, state, hasTasks }: Observation,
+): Promise<void> {
+  if (state.failure !== undefined)
+    throw await taskFailure(session, state.failure, updateReason(service)?.taskId);
+  const { Standing, JobStatus } = service;
+  if (!Standing?.Problem || JobStatus !== undefined || !state.settled) return;
+  const hasNoNode =
+    service.Spec.Mode.Global !== undefined && !hasTasks && Standing.State === "down";
+  if (Standing.GivenUpTaskID !== "" || hasNoNode)
+    throw await taskFailure(session, Standing.Problem, Standing.GivenUpTaskID);
+}
+
 interface Observation {
   readonly service: ServiceJson;
   readonly state: Convergence;
+  readonly hasTasks: boolean;
 }
 
 async function observe(session: Session, serviceId: string): Promise<Observation> {
-  const service = await session.client.get<ServiceJson>(`/services/${serviceId}`);
+  const service = await session.client.get<ServiceJson>(`/services/${serviceId}`, { status: true });
   const tasks = await upToDateTasks(session, serviceId);
   const nodes = await session.client.get<NodeJson[]>("/nodes");
-  return { service, state: convergenceOf(service, tasks, nodes) };
+  return { service, state: convergenceOf(service, tasks, nodes), hasTasks: tasks.length > 0 };
 }
 
 // Outside a terminal, only the total, the transfers of images and the errors are printed.

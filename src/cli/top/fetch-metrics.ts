@@ -1,6 +1,7 @@
 import { ClusterError } from "../../base/errors.ts";
 import type { ClusterMetricsJson } from "../../rest/wire/metrics.ts";
-import { type ApiClient, ApiError } from "../connection/client.ts";
+import { hasReason } from "../../syntax/reasons/from-texts.ts";
+import type { ApiClient } from "../connection/client.ts";
 import type { Selection } from "./selection.ts";
 
 /** The query for the values that a selection needs. */
@@ -18,7 +19,7 @@ export async function fetchMetrics(
     return await client.get<ClusterMetricsJson>("/swarm/metrics", queryOf(selection), { signal });
   } catch (error) {
     if (signal.aborted) return undefined;
-    if (!(error instanceof ApiError) || error.message !== "page not found") throw error;
+    if (!hasReason(error, "unknown-route")) throw error;
     const text = "this daemon has no metrics of the cluster: skep top needs a current skepd";
     throw new ClusterError("UNIMPLEMENTED", text, { cause: error });
   }

@@ -1,4 +1,5 @@
 import type { ClusterVolumeJson } from "../../rest/wire/cluster-volume.ts";
+import { hasReason } from "../../syntax/reasons/from-texts.ts";
 import { ApiError } from "../connection/client.ts";
 import { filterQuery, type Session } from "../session.ts";
 
@@ -41,7 +42,7 @@ async function knowing<T>(call: Promise<T>, what: string, version: string): Prom
   try {
     return await call;
   } catch (error) {
-    if (!(error instanceof ApiError) || error.message !== "page not found") throw error;
+    if (!hasReason(error, "unknown-route")) throw error;
     throw new Error(
       `this daemon does not know ${what}; that needs Skep ${version} or later on the managers`,
     );

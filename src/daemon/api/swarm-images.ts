@@ -53,6 +53,7 @@ async function resolve(
     mediaType: "application/octet-stream",
     sizeBytes: 0,
     platforms,
+    isPushed,
     yieldsToRegistry: isPushed || isUntrusted === true,
     registryConflict: registryConflict ?? "",
   };

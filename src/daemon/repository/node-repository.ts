@@ -137,8 +137,7 @@ export class NodeRepository implements SwarmRepository {
     const restored = await swarm
       .restore({ ...request, key }, Readable.from(file))
       .catch((cause: unknown) => {
-        if (!isClusterError(cause) || !cause.message.startsWith("the key does not belong"))
-          throw cause;
+        if (!isClusterError(cause) || cause.details["wrong"] !== "key") throw cause;
         const text = `the password opens the repository, but not backup ${id.slice(0, 8)}: give the password that the swarm had at that time`;
         throw new ClusterError("INVALID_ARGUMENT", text, { cause });
       });

@@ -1,3 +1,5 @@
+import { hasReason } from "../../syntax/reasons/from-texts.ts";
+
 export type Query = Readonly<Record<string, string | number | boolean | undefined>>;
 
 /** An error response of the daemon or of the console's server. Status 0 means that there was no response. */
@@ -17,7 +19,7 @@ export function isRefusal(error: unknown): boolean {
 
 /** Whether the daemon or the leader is too old for a request, or is not Skep's. */
 export function lacksRoute(error: unknown): boolean {
-  return error instanceof ApiError && (error.status === 501 || error.message === "page not found");
+  return error instanceof ApiError && (error.status === 501 || hasReason(error, "unknown-route"));
 }
 
 export const serverGone = 'Check that "skep dashboard" is still running, and any ssh tunnel to it.';

@@ -1,5 +1,5 @@
-import { errorMessage } from "../../base/errors.ts";
 import type { NodeJson, NodeSpecJson } from "../../rest/wire/node.ts";
+import { hasReason } from "../../syntax/reasons/from-texts.ts";
 import { api } from "../api/client.ts";
 
 /** Changes the node's current spec, so that changes of other users stay. */
@@ -13,7 +13,7 @@ export async function updateNode(
     await api.post(`/nodes/${id}/update`, { ...Spec, ...change(Spec) }, { version: Version.Index });
   } catch (error) {
     // The node's version also changes with its status.
-    if (retries === 0 || !errorMessage(error).includes("out of sequence")) throw error;
+    if (retries === 0 || !hasReason(error, "out-of-date")) throw error;
     await updateNode(id, change, retries - 1);
   }
 }

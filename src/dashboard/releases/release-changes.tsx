@@ -2,6 +2,7 @@ import { useState } from "preact/hooks";
 import type { ReleaseJson } from "../../rest/wire/release.ts";
 import { Diff } from "../components/diff.tsx";
 import { Card, Problem } from "../components/page.tsx";
+import { useCluster } from "../state/live.ts";
 import { useConsoleCall } from "../state/use-console-call.ts";
 import { lastGood, releaseHealth } from "./release-state.ts";
 
@@ -12,6 +13,7 @@ interface Props {
 
 /** The diff from another release to this one; at first from the one that was serving before it. */
 export function ReleaseChanges({ release: { Stack, Number: to }, releases }: Props) {
+  const { services } = useCluster();
   const [from, setFrom] = useState(lastGood(releases, Stack, to)?.Number ?? 0);
   const others = releases.filter((one) => one.Number !== to);
   if (others.length === 0) return null;
@@ -21,7 +23,7 @@ export function ReleaseChanges({ release: { Stack, Number: to }, releases }: Pro
       <select value={from} onChange={(event) => setFrom(Number(event.currentTarget.value))}>
         {others.map((one) => (
           <option key={one.Number} value={one.Number}>
-            release {one.Number} ({releaseHealth(one, releases).text})
+            release {one.Number} ({releaseHealth(one, releases, services).text})
           </option>
         ))}
         <option value={0}>an empty stack</option>

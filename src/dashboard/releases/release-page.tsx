@@ -12,6 +12,7 @@ import { Status } from "../components/status.tsx";
 import { Table } from "../components/table.tsx";
 import { none, timeText } from "../components/values.tsx";
 import { href } from "../shell/location.ts";
+import { useCluster } from "../state/live.ts";
 import { useLoaded, usePolled } from "../state/use-polled.ts";
 import { ReleaseChanges } from "./release-changes.tsx";
 import { isUnderWay, releaseHealth } from "./release-state.ts";
@@ -41,12 +42,13 @@ export function ReleasePage({
   readonly stack: string;
   readonly number: string;
 }) {
+  const { services } = useCluster();
   const polled = usePolled<ReleaseJson[]>(releasesPath(stack), 2000);
   const releases = polled.value ?? [];
   const release = releases.find((one) => String(one.Number) === number);
   const subtitle = (
     <>
-      {release && <Status {...releaseHealth(release, releases)} />}
+      {release && <Status {...releaseHealth(release, releases, services)} />}
       {release?.RollbackTo && <span>Rollback to {release.RollbackTo}</span>}
       <a href={href("releases", stack)}>All releases</a>
       <a href={href("stacks", stack)}>Stack {stack}</a>

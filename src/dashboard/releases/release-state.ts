@@ -1,4 +1,6 @@
 import type { ReleaseJson } from "../../rest/wire/release.ts";
+import { lapsesOf } from "../../rest/wire/serving.ts";
+import type { Cluster } from "../state/cluster.ts";
 import type { Health } from "../state/health.ts";
 
 /** Pure: the newest release of the stack that has succeeded, among those with a number below `below`. */
@@ -13,12 +15,18 @@ export function lastGood(
 }
 
 /** Pure: `releases` must contain all releases of the stack. */
-export function releaseHealth(release: ReleaseJson, releases: readonly ReleaseJson[]): Health {
+export function releaseHealth(
+  release: ReleaseJson,
+  releases: readonly ReleaseJson[],
+  services: Cluster["services"],
+): Health {
   const { State: text, Stack } = release;
   if (text === "failed") return { tone: "bad", text };
   if (text !== "deployed") return { tone: "busy", text };
-  const isServing = lastGood(releases, Stack)?.Number === release.Number;
-  return isServing ? { tone: "good", text: "serving" } : { tone: "idle", text: "replaced" };
+  if (lastGood(releases, Stack)?.Number !== release.Number)
+    return { tone: "idle", text: "replaced" };
+  const isServing = lapsesOf(release, services.values()).length === 0;
+  return isServing ? { tone: "good", text: "serving" } : { tone: "bad", text: "not serving" };
 }
 
 export function isUnderWay({ State }: ReleaseJson): boolean {

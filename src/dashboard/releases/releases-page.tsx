@@ -7,6 +7,7 @@ import { Status } from "../components/status.tsx";
 import { type Columns, Table } from "../components/table.tsx";
 import { Age, none, Tags } from "../components/values.tsx";
 import { href } from "../shell/location.ts";
+import { useCluster } from "../state/live.ts";
 import { usePolled } from "../state/use-polled.ts";
 import { changedNames, releaseHealth } from "./release-state.ts";
 import { GoBack } from "./roll-back.tsx";
@@ -18,12 +19,13 @@ export function releasesPath(stack: string): string {
 
 /** The releases of one stack, or of all. */
 export function ReleasesPage({ stack }: { readonly stack: string | undefined }) {
+  const { services } = useCluster();
   const polled = usePolled<ReleaseJson[]>(stack === undefined ? "/releases" : releasesPath(stack));
   const all = polled.value ?? [];
   const filter = useFilter("Filter releases");
   const matching = all
     .filter((one) => {
-      const { text } = releaseHealth(one, all);
+      const { text } = releaseHealth(one, all, services);
       return filter.matches(one.Stack, text, one.User, one.GitCommit, ...changedNames(one));
     })
     .sort((a, b) => Date.parse(b.CreatedAt ?? "") - Date.parse(a.CreatedAt ?? ""));
@@ -34,7 +36,7 @@ export function ReleasesPage({ stack }: { readonly stack: string | undefined }) 
         {one.Stack} {one.Number}
       </a>
     ),
-    State: (one) => <Status {...releaseHealth(one, all)} />,
+    State: (one) => <Status {...releaseHealth(one, all, services)} />,
     Created: ({ CreatedAt = "" }) => <Age time={CreatedAt} />,
     By: ({ User }) => User || none,
     Commit: ({ GitCommit }) =>

@@ -1,4 +1,5 @@
 import { useState } from "preact/hooks";
+import { updateReason } from "../../rest/wire/reasons.ts";
 import type { ServiceJson, ServiceSpecJson } from "../../rest/wire/service.ts";
 import type { TaskJson } from "../../rest/wire/task.ts";
 import { api, withQuery } from "../api/client.ts";
@@ -16,7 +17,8 @@ interface Props {
 }
 
 /** The progress of an unfinished update or rollback. */
-export function UpdateProgress({ service: { ID, UpdateStatus = {}, ServiceStatus } }: Props) {
+export function UpdateProgress({ service }: Props) {
+  const { ID, UpdateStatus = {}, ServiceStatus } = service;
   const { State = "", Message } = UpdateStatus;
   const filters = JSON.stringify({ service: [ID], "up-to-date": ["true"] });
   const { value: tasks = [] } = usePolled<TaskJson[]>(withQuery("/tasks", { filters }), 1500);
@@ -24,7 +26,7 @@ export function UpdateProgress({ service: { ID, UpdateStatus = {}, ServiceStatus
   const done = tasks.filter((task) => taskHealth(task).tone === "good").length;
   const total = Math.max(done, ServiceStatus?.DesiredTasks ?? 0);
   // An update that waits for its canary is not paused, but its message offers to go on.
-  const running = Message?.includes("service resume") ? ["Resume", "Pause"] : ["Pause"];
+  const running = updateReason(service)?.kind === "canary" ? ["Resume", "Pause"] : ["Pause"];
   const buttons = (State.endsWith("paused") ? ["Resume"] : running).map((verb, at) => (
     <button
       key={at}

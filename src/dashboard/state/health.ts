@@ -1,8 +1,9 @@
 import type { ClusterVolumeJson } from "../../rest/wire/cluster-volume.ts";
 import type { NodeJson } from "../../rest/wire/node.ts";
+import { taskReason } from "../../rest/wire/reasons.ts";
 import type { ServiceJson } from "../../rest/wire/service.ts";
 import type { TaskJson } from "../../rest/wire/task.ts";
-import { isPullNote } from "../../syntax/pull-note.ts";
+import { isPull } from "../../syntax/reasons/kinds.ts";
 import type { Cluster } from "./cluster.ts";
 
 /** Each tone has its own colour and shape. */
@@ -13,7 +14,8 @@ export interface Health {
   readonly text: string;
 }
 
-export function taskHealth({ Status, DesiredState }: TaskJson): Health {
+export function taskHealth(task: TaskJson): Health {
+  const { Status, DesiredState } = task;
   const text = Status.State ?? "new";
   if (["failed", "rejected", "orphaned"].includes(text)) return { tone: "bad", text };
   if (["complete", "shutdown", "remove"].includes(text)) return { tone: "idle", text };
@@ -21,7 +23,11 @@ export function taskHealth({ Status, DesiredState }: TaskJson): Health {
     return { tone: "idle", text: "stopping" };
   }
   if (text === "running") return { tone: "good", text };
-  return { tone: Status.Err && !isPullNote(Status.Err) ? "bad" : "busy", text };
+  const reason = taskReason(task);
+  return {
+    tone: Status.Err && !isPull(reason) && reason !== "volume-transfer" ? "bad" : "busy",
+    text,
+  };
 }
 
 export function nodeHealth({ Status, Spec, ManagerStatus }: NodeJson): Health {
@@ -41,8 +47,7 @@ export function volumeHealth({ State: text }: ClusterVolumeJson): Health {
 }
 
 export function serviceHealth(service: ServiceJson, tasks: Cluster["tasks"]): Health {
-  const { Spec, ServiceStatus, UpdateStatus, JobStatus } = service;
-  const { RunningTasks = 0, DesiredTasks = 0 } = ServiceStatus ?? {};
+  const { Standing, UpdateStatus, JobStatus } = service;
   if (service.Stopped) return { tone: "idle", text: "stopped" };
   // A job that has failed for good counts as a paused update in the API.
   const update = JobStatus === undefined ? UpdateStatus?.State : undefined;
@@ -50,6 +55,17 @@ export function serviceHealth(service: ServiceJson, tasks: Cluster["tasks"]): He
   if (update === "rollback_paused") return { tone: "bad", text: "rollback paused" };
   if (update === "updating") return { tone: "busy", text: "updating" };
   if (update === "rollback_started") return { tone: "busy", text: "rolling back" };
+  if (Standing === undefined) return countedHealth(service, tasks);
+  const { State: text, Problem } = Standing;
+  if (text === "starting" || text === "degraded") return { tone: "busy", text };
+  if (Problem !== "") return { tone: "bad", text };
+  return { tone: text === "running" ? "good" : "idle", text };
+}
+
+// dockerd and older leaders do not judge their services.
+function countedHealth(service: ServiceJson, tasks: Cluster["tasks"]): Health {
+  const { Spec, ServiceStatus, JobStatus } = service;
+  const { RunningTasks = 0, DesiredTasks = 0 } = ServiceStatus ?? {};
   if (JobStatus !== undefined) {
     return RunningTasks > 0 ? { tone: "good", text: "running" } : lastRunHealth(service, tasks);
   }

@@ -61,8 +61,10 @@ export async function* openBackup(
   const salt = header?.subarray(magic.length + 2, headerBytes - checkBytes) ?? Buffer.alloc(0);
   const { cipherKey, check } = deriveFileKey(key, salt);
   if (header === undefined || !timingSafeEqual(check, header.subarray(-checkBytes))) {
-    throw invalidBackup(
+    throw new ClusterError(
+      "INVALID_ARGUMENT",
       "the key does not belong to this backup: give the one that was shown when the backup was made (or the beginning of the file is damaged)",
+      { details: { wrong: "key" } },
     );
   }
   for (let number = 0; ; number += 1) {

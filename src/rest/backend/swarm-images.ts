@@ -9,6 +9,7 @@ export type ImageRelease =
 export interface MadeImage extends DistributionData {
   /** Whether the registry is asked first, because the tag was pushed afterwards or is a worker's. */
   readonly yieldsToRegistry: boolean;
+  readonly isPushed: boolean;
   /** The text with which the name is refused if the registry has another image; "" if that image is simply taken. */
   readonly registryConflict: string;
 }

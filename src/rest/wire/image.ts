@@ -29,6 +29,8 @@ export interface ProgressJson {
 export interface DistributionJson {
   Descriptor: { mediaType: string; digest: string; size: number };
   Platforms: { architecture: string; os: string }[];
+  /** Not part of Docker's API: the registry has failed, so this is the image that the swarm has last pushed there. */
+  RegistryError?: string;
 }
 
 /** DELETE /images/{name} */

@@ -10,6 +10,23 @@ const byMessage = new Map<string, TaskReasonKind>([
 ]);
 const pullNote = /^(pulling|unpacking) [\d.]+[kMGT]?B($|\/)/;
 
+/** An error of Docker's API has only a status and a text. Released clients match these, so our daemon keeps them too. */
+const refusals = {
+  "unknown-route": /^page not found/,
+  "unknown-filter": /invalid filter/i,
+  "unsupported-field": /not supported by this daemon/,
+  "no-releases": /version of Skep without releases/,
+  "no-address": /could not (find the system's|choose an) IP address/,
+  "no-volume": /no node has a volume/,
+  "out-of-date": /out of sequence/,
+  "in-use": /in use/,
+};
+
+/** Pure: whether an error of the API has this reason. */
+export function hasReason(error: unknown, reason: keyof typeof refusals): boolean {
+  return error instanceof Error && refusals[reason].test(error.message);
+}
+
 /** Pure: the reason of a task that has none of its own. `state` may have either case. */
 export function taskReasonFromTexts(
   state: string,
@@ -44,6 +61,7 @@ export function updateReasonFromText(message: string): UpdateReasonFacts | undef
 function fromError(state: string, err: string): TaskReasonFacts | undefined {
   if (state === "failed" || state === "rejected") return undefined;
   if (/^volume \S+ is (moving to|being restored on) /.test(err)) return { kind: "volume-transfer" };
+  if (err.startsWith("the host path /")) return { kind: "host-path" };
   if (/\bvolumes? \S/.test(err)) return { kind: "volume" };
   if (state === "new") {
     return {

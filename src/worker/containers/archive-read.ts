@@ -23,7 +23,9 @@ export function readArchive(
   const open = (name: string, flags: number): number => {
     const fd = openInRoot(root, name, flags | openPathOnly);
     if (fd !== undefined) return fd;
-    throw new ClusterError("NOT_FOUND", `Could not find the file ${requestedPath} in container`);
+    throw new ClusterError("NOT_FOUND", `Could not find the file ${requestedPath} in container`, {
+      details: { missing: "file" },
+    });
   };
   const fd = open(path, /\/\.?$/.test(requestedPath) ? 0 : constants.O_NOFOLLOW);
   const isFolder = fstatSync(fd).isDirectory();

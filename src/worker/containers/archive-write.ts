@@ -167,7 +167,9 @@ async function withFolder(
 ): Promise<void> {
   const fd = openInRoot(root, path, openPathOnly);
   if (fd === undefined) {
-    throw new ClusterError("NOT_FOUND", `Could not find the file ${path} in container`);
+    throw new ClusterError("NOT_FOUND", `Could not find the file ${path} in container`, {
+      details: { missing: "file" },
+    });
   }
   try {
     if (!fstatSync(fd).isDirectory()) {

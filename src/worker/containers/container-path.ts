@@ -79,7 +79,9 @@ export async function withOpened<T>(
 ): Promise<T> {
   const fd = openInRoot(root, path, flags | openPathOnly);
   if (fd === undefined) {
-    throw new ClusterError("NOT_FOUND", `Could not find the file ${path} in container`);
+    throw new ClusterError("NOT_FOUND", `Could not find the file ${path} in container`, {
+      details: { missing: "file" },
+    });
   }
   try {
     return await use(`/proc/${process.pid}/fd/${fd}`, fstatSync(fd));

@@ -1,5 +1,6 @@
 import { type Clock, sleep } from "../../base/clock.ts";
 import type { HealthConfig } from "../../gen/skep/HealthConfig.ts";
+import { healthDefaults } from "../../model/health-time.ts";
 import type { HealthcheckConfig } from "../../model/images/image-config.ts";
 import { durationMs } from "../../model/time.ts";
 
@@ -29,9 +30,9 @@ export function planHealthCheck(
   if (given === undefined || kind === "NONE" || rest.length === 0) return undefined;
   return {
     args: kind === "CMD-SHELL" ? ["/bin/sh", "-c", rest.join(" ")] : rest,
-    intervalMs: given.intervalMs || 30_000,
-    timeoutMs: given.timeoutMs || 30_000,
-    retries: given.retries || 3,
+    intervalMs: given.intervalMs || healthDefaults.intervalMs,
+    timeoutMs: given.timeoutMs || healthDefaults.timeoutMs,
+    retries: given.retries || healthDefaults.retries,
     startPeriodMs: given.startPeriodMs,
     startIntervalMs: given.startIntervalMs || 5_000,
   };

@@ -42,17 +42,17 @@ describe("an event in the console", () => {
 
 describe("a release in the console", () => {
   const releases = [
-    { Stack: "blog", Number: 9, State: "deployed" },
+    { Stack: "blog", Number: 9, State: "deployed", Services: [{ Name: "gone", DependsOn: [] }] },
     { Stack: "shop", Number: 4, State: "deploying" },
-    { Stack: "shop", Number: 3, State: "deployed" },
+    { Stack: "shop", Number: 3, State: "deployed", Services: [] },
     { Stack: "shop", Number: 2, State: "failed" },
     { Stack: "shop", Number: 1, State: "deployed" },
-  ] as ReleaseJson[];
+  ] as unknown as ReleaseJson[];
 
-  it("is serving if it is the newest of its stack that has succeeded", () => {
+  it("is serving if it is the newest of its stack that has succeeded, and its services do", () => {
     assert.deepEqual(
-      releases.map((one) => releaseHealth(one, releases).text),
-      ["serving", "deploying", "serving", "failed", "replaced"],
+      releases.map((one) => releaseHealth(one, releases, new Map()).text),
+      ["not serving", "deploying", "serving", "failed", "replaced"],
     );
   });
 

@@ -3,7 +3,9 @@ import { setImmediate } from "node:timers/promises";
 import { must } from "../../../src/base/assert.ts";
 import { ClusterError } from "../../../src/base/errors.ts";
 import { silentLogger } from "../../../src/base/log.ts";
-import { isPullNote, pullNote, type Transfer } from "../../../src/syntax/pull-note.ts";
+import { pullNote, type Transfer } from "../../../src/syntax/pull-note.ts";
+import { taskReasonFromTexts } from "../../../src/syntax/reasons/from-texts.ts";
+import { isPull } from "../../../src/syntax/reasons/kinds.ts";
 import { EarlyFetches } from "../../../src/worker/images/early-fetches.ts";
 import { OrderedImages } from "../../../src/worker/images/ordered-images.ts";
 import { PullNotes } from "../../../src/worker/images/pull-notes.ts";
@@ -17,6 +19,8 @@ const transfer = {
   firstAtMs: 0,
   latestAtMs: 4000,
 };
+
+const isPullNote = (err: string) => isPull(taskReasonFromTexts("preparing", "", err)?.kind);
 
 describe("pullNote", () => {
   const rows = [

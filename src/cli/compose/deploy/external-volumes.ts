@@ -1,4 +1,5 @@
 import type { ClusterVolumeJson } from "../../../rest/wire/cluster-volume.ts";
+import { hasReason } from "../../../syntax/reasons/from-texts.ts";
 import type { Session } from "../../session.ts";
 import type { StackModel } from "../stack-model.ts";
 
@@ -13,7 +14,7 @@ export async function warnOfMissingVolumes(session: Session, model: StackModel):
       .then(
         () => false,
         // An older daemon cannot tell, and a deployer may not see the volume.
-        (error: unknown) => error instanceof Error && error.message.startsWith("no node has"),
+        (error: unknown) => hasReason(error, "no-volume"),
       );
     if (isMissing)
       session.warn(

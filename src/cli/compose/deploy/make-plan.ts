@@ -35,9 +35,14 @@ export async function makePlan(
   );
   const when = ({ Name }: { Name: string }) =>
     (resolveImage === "always" && policies.get(Name)) || resolveImage;
-  const resolved = await resolveImages(session, specs, state.services, when, built);
+  const unchecked = new Set<string>();
+  const resolved = await resolveImages(session, specs, state.services, when, built, unchecked);
   const plan = withUpSteps(stack, model, planStack(stack, model, resolved, state));
-  return await withFailedJobs(session, { ...plan, warnings: [...plan.warnings, ...withheld] });
+  return await withFailedJobs(session, {
+    ...plan,
+    uncheckedImages: [...unchecked],
+    warnings: [...plan.warnings, ...withheld],
+  });
 }
 
 function fileIds({ secrets, configs }: StackState): FileIds {

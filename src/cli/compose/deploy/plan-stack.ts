@@ -46,6 +46,8 @@ export interface StackPlan {
   readonly services: readonly ServiceStep[];
   /** Services of the stack that are missing in the compose files. */
   readonly orphans: readonly ServiceJson[];
+  /** The tags that may have moved, because their registry has failed. */
+  readonly uncheckedImages?: readonly string[];
   readonly warnings: readonly string[];
 }
 

@@ -23,7 +23,7 @@ export interface BuiltImage {
  * Replaces the tags of images in `specs` by digests, like `docker stack deploy --resolve-image`. A service whose image
  * has the same name as before keeps its digest with "changed" and "never", and when the registry does not answer. Each
  * image is resolved only once, so that services with the same image get the same digest. `services` are the existing
- * ones.
+ * ones. The images whose registry has failed are added to `unchecked`.
  */
 export async function resolveImages(
   session: Session,
@@ -31,6 +31,7 @@ export async function resolveImages(
   services: readonly ServiceJson[],
   choice: ResolveImage | ((spec: ServiceSpecJson) => ResolveImage),
   built: ReadonlyMap<string, BuiltImage> = new Map(),
+  unchecked = new Set<string>(),
 ): Promise<ServiceSpecJson[]> {
   const resolved: ServiceSpecJson[] = [];
   const pinnedSpecs = new Map<string, ServiceSpecJson>();
@@ -57,7 +58,9 @@ export async function resolveImages(
     const earlier = pinnedSpecs.get(image);
     const pinned =
       earlier === undefined
-        ? await pinImage(session, spec, await registryAuthHeaders(image))
+        ? await pinImage(session, spec, await registryAuthHeaders(image), () =>
+            unchecked.add(image),
+          )
         : withImageOf(spec, earlier);
     pinnedSpecs.set(image, pinned);
     // Docker spells the same image differently, and another spelling would replace all tasks.

@@ -1,12 +1,17 @@
+import { defined } from "../../../base/defined.ts";
 import type { NodeJson } from "../../../rest/wire/node.ts";
+import { pullNoteOf, taskReason, updateReason } from "../../../rest/wire/reasons.ts";
 import type { ServiceJson } from "../../../rest/wire/service.ts";
 import type { TaskJson } from "../../../rest/wire/task.ts";
-import { nodeFaultMessage } from "../../../syntax/node-fault-message.ts";
-import { pullNoteOf } from "../../../syntax/pull-note.ts";
-import { isCopyNote, isVolumeNote } from "../../../syntax/volume-note.ts";
+import { isAboutVolume } from "../../../syntax/reasons/kinds.ts";
 import { Progress as ShownProgress } from "../../output/progress.ts";
 import { pause } from "../../pause.ts";
-import { convergenceOf, hasSlots, ofCurrentRun } from "../../service/convergence.ts";
+import {
+  type Convergence,
+  convergenceOf,
+  hasSlots,
+  ofCurrentRun,
+} from "../../service/convergence.ts";
 import { taskFailure } from "../../service/task-failure.ts";
 import { upToDateTasks } from "../../service/up-to-date-tasks.ts";
 import { filterQuery, type Session } from "../../session.ts";
@@ -15,7 +20,10 @@ import type { Dependency } from "../schema/dependencies.ts";
 const pollMs = 300;
 
 /** The state of a `depends_on` condition. `failed` is the reason why it can no longer be fulfilled. */
-export type Progress = "fulfilled" | "waiting" | { readonly failed: string };
+export type Progress =
+  | "fulfilled"
+  | "waiting"
+  | { readonly failed: string; readonly taskId?: string };
 
 /**
  * Waits until the dependencies of a service fulfil their conditions. `deployed` has the IDs of the services deployed so
@@ -39,10 +47,11 @@ export async function waitForDependencies(
         throw await taskFailure(
           session,
           `service ${step.name} waits for ${service}: ${progress.failed}`,
+          progress.taskId,
         );
       }
-      const notes = await notesOf(session, id);
-      if (notes.some(isCopyNote)) deadlineMs = session.now() + timeoutMs;
+      const { notes, isCopying } = await notesOf(session, id);
+      if (isCopying) deadlineMs = session.now() + timeoutMs;
       if (session.now() > deadlineMs) {
         throw new Error(
           `service ${step.name} waited ${timeoutMs / 1000} s for ${service} (${condition}); see \`skep service ps ${service}\`, and deploy again`,
@@ -54,12 +63,14 @@ export async function waitForDependencies(
   }
 }
 
-async function notesOf(session: Session, id: string): Promise<string[]> {
+async function notesOf(session: Session, id: string) {
   const filters = filterQuery([], { service: [id], "desired-state": ["running", "ready"] });
   const tasks = await session.client.get<TaskJson[]>("/tasks", { filters });
-  const errors = new Set(tasks.map(({ Status }) => Status.Err ?? ""));
-  const pulls = tasks.flatMap(({ Status }) => pullNoteOf(Status) ?? []);
-  return [...[...errors].filter(isVolumeNote), ...pulls.slice(0, 1)];
+  const ofVolumes = tasks.filter((task) => isAboutVolume(taskReason(task)));
+  const errors = new Set(ofVolumes.map(({ Status }) => Status.Err ?? ""));
+  const pulls = tasks.flatMap((task) => pullNoteOf(task) ?? []);
+  const isCopying = ofVolumes.some((task) => taskReason(task) === "volume-transfer");
+  return { notes: [...errors, ...pulls.slice(0, 1)], isCopying };
 }
 
 /** Asks the daemon whether a service fulfils a condition. */
@@ -68,7 +79,7 @@ export async function progressOf(
   id: string,
   condition: NonNullable<Dependency["condition"]>,
 ): Promise<Progress> {
-  const service = await session.client.get<ServiceJson>(`/services/${id}`);
+  const service = await session.client.get<ServiceJson>(`/services/${id}`, { status: true });
   const tasks = await upToDateTasks(session, id);
   const nodes = await session.client.get<NodeJson[]>("/nodes");
   return conditionProgress(condition, service, tasks, nodes);
@@ -87,7 +98,27 @@ export function conditionProgress(
 ): Progress {
   const tasks = ofCurrentRun(service, allTasks);
   const state = convergenceOf(service, tasks, nodes);
-  if (state.failure !== undefined) return { failed: state.failure };
+  if (state.failure !== undefined)
+    return { failed: state.failure, ...defined({ taskId: updateReason(service)?.taskId }) };
+  const { Standing } = service;
+  if (Standing === undefined) return countedProgress(condition, service, tasks, state);
+  const isFulfilled = {
+    service_started: Standing.HasStarted,
+    service_healthy: state.converged && state.settled,
+    service_completed_successfully: Standing.Completed >= Standing.Wanted,
+  }[condition];
+  if (isFulfilled) return "fulfilled";
+  const givenUp = tasks.find(({ ID }) => ID === Standing.GivenUpTaskID);
+  return givenUp !== undefined && state.settled ? failedBy(givenUp) : "waiting";
+}
+
+// dockerd and older leaders do not judge their services.
+function countedProgress(
+  condition: NonNullable<Dependency["condition"]>,
+  service: ServiceJson,
+  tasks: readonly TaskJson[],
+  state: Convergence,
+): Progress {
   const jobMode = service.Spec.Mode.ReplicatedJob ?? service.Spec.Mode.GlobalJob;
   const ended = tasks.filter(({ Status }) => Status.State === "complete").length;
   switch (condition) {
@@ -118,8 +149,9 @@ function waitingOrFailed(service: ServiceJson, tasks: readonly TaskJson[]): Prog
   const { Condition, MaxAttempts = 0 } = service.Spec.TaskTemplate.RestartPolicy ?? {};
   // A task that was rejected for a fault of its node is replaced whatever the policy says.
   const failed = tasks.filter(
-    ({ Status: { State, Message } }) =>
-      State === "failed" || (State === "rejected" && Message !== nodeFaultMessage),
+    (task) =>
+      task.Status.State === "failed" ||
+      (task.Status.State === "rejected" && taskReason(task) !== "node-fault"),
   );
   const slotted = hasSlots(service);
   const slotOf = ({ Slot = 0, NodeID = "" }: TaskJson): string => (slotted ? String(Slot) : NodeID);
@@ -128,6 +160,9 @@ function waitingOrFailed(service: ServiceJson, tasks: readonly TaskJson[]): Prog
     const attempts = failed.filter((other) => slotOf(other) === slotOf(task)).length;
     return MaxAttempts > 0 && attempts > MaxAttempts;
   });
-  if (last === undefined) return "waiting";
-  return { failed: `task ${last.ID} failed: ${last.Status.Err ?? "no reason given"}` };
+  return last === undefined ? "waiting" : failedBy(last);
+}
+
+function failedBy({ ID, Status }: TaskJson): Progress {
+  return { failed: `task ${ID} failed: ${Status.Err ?? "no reason given"}`, taskId: ID };
 }

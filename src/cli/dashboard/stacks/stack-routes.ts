@@ -66,7 +66,7 @@ export async function deployDraft(call: SocketCall): Promise<void> {
     return await deployStack(session, plan, options);
   }
   const created = await createRelease(session, draft.name, release, { isDryRun: false });
-  await carryOut(session, created, {});
+  await carryOut(session, created, {}, { plan });
 }
 
 /** Does what `stack rm` does. */

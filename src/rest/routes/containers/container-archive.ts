@@ -73,8 +73,7 @@ async function named<T>(request: RestRequest, work: Promise<T>): Promise<T> {
   try {
     return await work;
   } catch (error) {
-    if (!isClusterError(error, "NOT_FOUND") || !error.message.endsWith(" in container"))
-      throw error;
+    if (!isClusterError(error, "NOT_FOUND") || error.details["missing"] !== "file") throw error;
     throw notFound(`${error.message} ${param(request, "id")}`);
   }
 }

@@ -228,6 +228,7 @@ async function distribution(request: RestRequest, { backend }: RestContext): Pro
   return ok({
     Descriptor: { mediaType: found.mediaType, digest: found.digest, size: found.sizeBytes },
     Platforms: found.platforms.map(({ os, architecture }) => ({ architecture, os })),
+    ...(found.registryError && { RegistryError: found.registryError }),
   });
 }
 

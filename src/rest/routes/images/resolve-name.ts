@@ -1,4 +1,4 @@
-import { ClusterError, isClusterError } from "../../../base/errors.ts";
+import { ClusterError, errorMessage, isClusterError } from "../../../base/errors.ts";
 import { imageKey } from "../../../model/images/image-key.ts";
 import { parseRegistryAuth } from "../../../model/images/registry-auth.ts";
 import type { DistributionData } from "../../backend/images.ts";
@@ -11,6 +11,8 @@ import { withTag } from "../../translate/images/image-name.ts";
 /** How long a registry has to answer for a name that was made in the swarm. */
 const registryTimeoutMs = 5_000;
 
+type Resolved = DistributionData & { readonly registryError?: string };
+
 /**
  * The image that a name means for a service: the swarm's or the registry's. Throws ALREADY_EXISTS if a worker's tag is
  * in conflict with it, and the errors of the registry.
@@ -19,7 +21,7 @@ export async function resolveName(
   request: RestRequest,
   backend: Backend,
   name: string,
-): Promise<DistributionData> {
+): Promise<Resolved> {
   try {
     const made = await backend.node.swarmImages.resolve(withTag(name));
     if (made === undefined) return await askRegistry(request, backend, name, request.signal);
@@ -51,9 +53,11 @@ async function preferRegistry(
   backend: Backend,
   name: string,
   made: MadeImage,
-): Promise<DistributionData> {
+): Promise<Resolved> {
   const signal = AbortSignal.timeout(registryTimeoutMs);
-  const found = await askRegistry(request, backend, name, signal).catch(() => made);
+  const found = await askRegistry(request, backend, name, signal).catch((error: unknown) =>
+    made.isPushed ? { ...made, registryError: errorMessage(error) } : made,
+  );
   if (found.digest === made.digest || made.registryConflict === "") return found;
   throw new ClusterError("ALREADY_EXISTS", made.registryConflict);
 }

@@ -753,7 +753,7 @@ describe("waiting for dependencies", () => {
     {
       name: "completed: a job gave up",
       given: ["service_completed_successfully", job, [task("failed", 0), task("failed", 0)], []],
-      want: { failed: "task t0 failed: boom" },
+      want: { failed: "task t0 failed: boom", taskId: "t0" },
     },
     {
       name: "completed: a service ended well",
@@ -763,12 +763,12 @@ describe("waiting for dependencies", () => {
     {
       name: "completed: a service failed for good",
       given: ["service_completed_successfully", once, [task("failed")], []],
-      want: { failed: "task t1 failed: boom" },
+      want: { failed: "task t1 failed: boom", taskId: "t1" },
     },
     {
       name: "completed: a service was rejected for good",
       given: ["service_completed_successfully", once, [task("rejected")], []],
-      want: { failed: "task t1 failed: boom" },
+      want: { failed: "task t1 failed: boom", taskId: "t1" },
     },
     {
       name: "completed: a service runs elsewhere after a fault of a node",

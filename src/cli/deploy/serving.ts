@@ -1,0 +1,114 @@
+import type { ReleaseJson } from "../../rest/wire/release.ts";
+import type { ServiceJson } from "../../rest/wire/service.ts";
+import { type Lapse, lapsesOf } from "../../rest/wire/serving.ts";
+import { stackLabel } from "../compose/names.ts";
+import { Interrupted } from "../exit-code.ts";
+import { escapeControlInLines } from "../output/escape-control.ts";
+import { Progress } from "../output/progress.ts";
+import { patiently } from "../patiently.ts";
+import { pause } from "../pause.ts";
+import { filterQuery, type Session } from "../session.ts";
+
+const pollMs = 300;
+/** A service that is between two tasks gets so long to come back, and must then stay up for `steadyMs`. */
+const comebackMs = 15_000;
+const steadyMs = 5_000;
+
+export interface Outcome {
+  readonly isUnchanged: boolean;
+  /** How long a service may be without progress; 0 if the command neither waits nor fails. */
+  readonly timeoutMs: number;
+  /** The services that the user has left out of this deploy. They do not fail it. */
+  readonly untouched: readonly string[];
+}
+
+/** Says whether the present release is serving, and resolves with that. Rejects if a deployed service is down. */
+export async function reportServing(
+  session: Session,
+  release: ReleaseJson,
+  outcome: Outcome,
+): Promise<boolean> {
+  const { isUnchanged, timeoutMs } = outcome;
+  const title = `${release.Number} of stack ${release.Stack}`;
+  const services = await settledServices(session, release, outcome);
+  const lapses = lapsesOf(release, services);
+  if (lapses.length === 0) {
+    for (const { Standing } of unwatched(release, services, outcome))
+      if (Standing?.Problem) session.warn(escapeControlInLines(Standing.Problem));
+    session.print(`${isUnchanged ? "No changes: release" : "Release"} ${title} is serving.`);
+    return true;
+  }
+  const head = isUnchanged
+    ? `No changes, but release ${title} is not serving:`
+    : `Release ${title} is deployed, but not serving:`;
+  const text = escapeControlInLines([head, ...lapses.map(lapseText)].join("\n"));
+  if (timeoutMs > 0 && lapses.some((lapse) => isFault(lapse, outcome))) throw new Error(text);
+  session.print(text);
+  return false;
+}
+
+/** A sentence for each service that keeps the release from serving now. */
+export async function readLapses(session: Session, release: ReleaseJson): Promise<string[]> {
+  return lapsesOf(release, await readServices(session, release)).map(lapseText);
+}
+
+async function settledServices(
+  session: Session,
+  release: ReleaseJson,
+  outcome: Outcome,
+): Promise<ServiceJson[]> {
+  const { timeoutMs } = outcome;
+  const progress = new Progress(session);
+  let services = await readServices(session, release);
+  let quietMs = session.now();
+  // A service that keeps crashing may be up at this very moment.
+  const isShaky = unwatched(release, services, outcome).some(
+    ({ Standing }) => Standing?.State === "crashing",
+  );
+  let steadyAtMs = isShaky ? quietMs + steadyMs : 0;
+  while (timeoutMs > 0) {
+    const nowMs = session.now();
+    const down = lapsesOf(release, services).filter((lapse) => isFault(lapse, outcome));
+    if (down.length === 0 && nowMs >= steadyAtMs) break;
+    if (down.length > 0) {
+      const isStarting = down.every(({ service }) => service?.Standing?.State === "starting");
+      if (isStarting && down.every(({ service }) => service?.Standing?.OnSchedule)) quietMs = nowMs;
+      if (nowMs - quietMs >= (isStarting ? timeoutMs : Math.min(timeoutMs, comebackMs))) break;
+      steadyAtMs = nowMs + steadyMs;
+      progress.show(down.map(({ name }) => `${name}: waiting for it to serve`));
+    }
+    if (!(await pause(session.interrupted, pollMs)))
+      throw new Interrupted("interrupted: `skep status` shows how the services stand");
+    services = await readServices(session, release);
+  }
+  return services;
+}
+
+/** The services that the release has not just watched by itself. */
+function unwatched(
+  { Services }: ReleaseJson,
+  services: readonly ServiceJson[],
+  { isUnchanged }: Outcome,
+): ServiceJson[] {
+  const names = Services.filter(({ Action }) => isUnchanged || Action === "keep").map(
+    ({ Name }) => Name,
+  );
+  return services.filter(({ Spec }) => names.includes(Spec.Name));
+}
+
+function isFault({ name, service }: Lapse, { untouched }: Outcome): boolean {
+  return !service?.Stopped && !untouched.includes(name);
+}
+
+function lapseText({ name, service }: Lapse): string {
+  if (service === undefined) return `service ${name} was removed`;
+  if (service.Stopped) return `service ${name} is stopped`;
+  return service.Standing?.Problem || `service ${name} has no running task`;
+}
+
+function readServices(session: Session, { Stack }: ReleaseJson): Promise<ServiceJson[]> {
+  const filters = filterQuery([], { label: [`${stackLabel}=${Stack}`] });
+  return patiently(session, () =>
+    session.client.get<ServiceJson[]>("/services", { filters, status: true }),
+  );
+}
