@@ -176,6 +176,7 @@ export class FakeCluster implements ClusterApi {
     proxies: [],
     warnings: [],
   });
+  readonly setMaintenance: ClusterApi["setMaintenance"] = async () => ({});
   readonly listProblems: ClusterApi["listProblems"] = async () => ({ problems: [] });
   readonly listFailures: ClusterApi["listFailures"] = async () => ({ records: [] });
   readonly getWebhook = async (): Promise<never> => {

@@ -10,6 +10,7 @@ import { systemRandom } from "../../src/base/random.ts";
 import { createPlaceholder } from "../../src/ca/issuing/placeholder.ts";
 import type { Assignment, AssignmentInput } from "../../src/gen/skep/Assignment.ts";
 import type { ProxyAssignmentInput } from "../../src/gen/skep/ProxyAssignment.ts";
+import type { RouteExtrasInput } from "../../src/gen/skep/RouteExtras.ts";
 import { messageCodec } from "../../src/rpc/load-proto.ts";
 import { parseRoutes } from "../../src/syntax/routes/route-text.ts";
 import { emptyAssignmentSet } from "../../src/worker/agent/assignment-set.ts";
@@ -31,6 +32,7 @@ export interface PlainProxyOptions {
   readonly version: HaproxyVersion;
   /** As in the label. They lead to the loopback address of the host. */
   readonly routes: string;
+  readonly extras?: RouteExtrasInput;
   readonly settings?: ProxyAssignmentInput;
 }
 
@@ -111,7 +113,7 @@ function listener(): { fd: number; port: number } {
   return { fd, port: boundPort(fd, loopback) };
 }
 
-function wantedFor({ routes: label, settings = {} }: PlainProxyOptions) {
+function wantedFor({ routes: label, settings = {}, extras = {} }: PlainProxyOptions) {
   const routes = parseRoutes(label);
   const routed = { ports: routes.map(({ port }) => port) };
   const endpoint = { taskId: "t", serviceId: "s", serving: true, address: `${loopback}/8`, routed };
@@ -122,7 +124,7 @@ function wantedFor({ routes: label, settings = {} }: PlainProxyOptions) {
   });
   const set = {
     ...emptyAssignmentSet,
-    route: new Map([["s", must(decoded({ route: { id: "s", routes } }).route, "routes")]]),
+    route: new Map([["s", must(decoded({ route: { id: "s", routes, extras } }).route, "routes")]]),
     endpoint: new Map([["t", must(decoded({ endpoint }).endpoint, "a task")]]),
     certificate: new Map(certificates),
   };

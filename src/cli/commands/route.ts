@@ -3,6 +3,7 @@ import type { RouteCertificateJson, RouteListJson } from "../../rest/wire/route.
 import { checkFormat, formatHelp } from "../output/list.ts";
 import { collect, filterQuery, type OpenSession, printList, type Session } from "../session.ts";
 import { addRouteLogs } from "./route-logs.ts";
+import { addRouteMaintenance } from "./route-maintenance.ts";
 
 interface ListOptions {
   readonly filter?: string[];
@@ -23,7 +24,7 @@ const columns = [
 
 /** Adds `skep route …` */
 export function addRouteCommands(program: Command, open: OpenSession): void {
-  const route = program.command("route").description("Show the host names that lead to services");
+  const route = program.command("route").description("Manage the host names that lead to services");
   route
     .command("ls")
     .alias("list")
@@ -33,6 +34,7 @@ export function addRouteCommands(program: Command, open: OpenSession): void {
     .option("--format <format>", formatHelp)
     .action((options: ListOptions) => list(open(), options));
   addRouteLogs(route, open);
+  addRouteMaintenance(route, open);
 }
 
 async function list(session: Session, options: ListOptions): Promise<void> {
@@ -44,12 +46,11 @@ async function list(session: Session, options: ListOptions): Promise<void> {
   const rows = Routes.map((route) => [
     route.Host + route.Path,
     route.ServiceName,
-    String(route.Port),
-    String(route.ServingTasks),
+    ...(route.Port === 0 ? ["-", "-"] : [String(route.Port), String(route.ServingTasks)]),
     `${route.Problem === "" ? serving : 0}/${Proxies.length}`,
     issuerText(route.Certificate),
     route.Certificate?.ExpiresAt.slice(0, 10) ?? "",
-    route.Options.join(","),
+    [...(route.Maintenance ? ["MAINTENANCE"] : []), ...route.Options].join(","),
   ]);
   printList(session, columns, rows, options);
   for (const { Host, Path, ServiceName, Problem } of Routes) {

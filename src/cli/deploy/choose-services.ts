@@ -1,6 +1,8 @@
+import { filesInRoute } from "../../syntax/routes/route-files.ts";
 import { describeStorage } from "../../syntax/storage-path.ts";
 import { handedPath } from "../compose/deploy/handovers.ts";
 import { fittedKey, scopedName } from "../compose/names.ts";
+import { writtenRoutes } from "../compose/specs/stack-routes.ts";
 import type { StackModel, StackService } from "../compose/stack-model.ts";
 import { draftSpecs, type RunningStack } from "./check-project.ts";
 
@@ -42,7 +44,11 @@ export function chooseServices(
       ...(fields[kind] ?? []),
       ...((kind === "secrets" && build?.secrets) || []),
     ]);
-    const isUsed = (key: string) => references.some(({ source }) => source === key);
+    const ofRoutes = services
+      .flatMap(writtenRoutes)
+      .flatMap((text) => filesInRoute(text, kind === "secrets" ? "secret" : "config"));
+    const isUsed = (key: string) =>
+      ofRoutes.includes(key) || references.some(({ source }) => source === key);
     return Object.fromEntries(Object.entries(model[kind]).filter(([key]) => isUsed(key)));
   };
   return {

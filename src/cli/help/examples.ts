@@ -26,6 +26,7 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   ],
   "swarm acme set": [
     "skep swarm acme set --agree-terms --email admin@example.com",
+    "skep swarm acme set --dns-hook dns --dns-domain example.com",
     "skep swarm acme set --agree-terms --directory https://ca.internal/acme/directory --ca root.pem",
   ],
   "swarm acme show": ["skep swarm acme show"],
@@ -108,6 +109,10 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   "service exec": ["skep service exec -it web sh", "skep service exec web.2 cat /etc/hosts"],
   "service pause": ["skep service pause web"],
   "service resume": ["skep service resume web"],
+  "route maintenance on": [
+    "skep route maintenance on --page back-soon.html --allow 203.0.113.7 shop.example.com",
+  ],
+  "route maintenance off": ["skep route maintenance off shop.example.com"],
   "route logs": ["skep route logs --follow --tail 10 web"],
   "service restart": ["skep service restart web"],
   "service forward": ["skep service forward db 5432", "skep service forward web.2 8080:80 :9090"],

@@ -5,6 +5,8 @@ import type { Health } from "../state/health.ts";
 export function routeHealth(route: RouteJson, proxies: readonly ProxyJson[]): Health {
   if (route.Problem !== "") return { tone: "bad", text: "not in force" };
   if (!proxies.some(({ Ports }) => Ports.length > 0)) return { tone: "bad", text: "no proxy" };
+  if (route.Maintenance) return { tone: "busy", text: "maintenance" };
+  if (route.Port === 0) return { tone: "good", text: "redirecting" };
   if (route.ServingTasks === 0) return { tone: "bad", text: "no tasks" };
   return { tone: "good", text: "serving" };
 }

@@ -38,7 +38,7 @@ export function RoutesPage() {
     Service: ({ ServiceID, ServiceName, Port }) => (
       <>
         <a href={href("services", ServiceID)}>{ServiceName}</a>
-        <span class="muted">:{Port}</span>
+        {Port > 0 && <span class="muted">:{Port}</span>}
       </>
     ),
     Tasks: ({ ServingTasks }) => ServingTasks,

@@ -208,7 +208,7 @@ function refusalOf(view: StoreView, spec: ServiceSpec, ownId: string, templates:
     admitService(view, spec, view.get("service", ownId)?.spec);
     checkFileNames(view, spec, view.get("service", ownId)?.spec);
     checkPublishedPorts(view, spec, ownId);
-    checkRouteClaims(view, spec, ownId);
+    checkRouteClaims(view, spec, ownId, true);
     checkChangedDrivers(view, { id: ownId, spec }, view.get("service", ownId)?.spec ?? null);
     checkServiceEdit(view, spec);
     return "";

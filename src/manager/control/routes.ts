@@ -1,7 +1,9 @@
 import { sleep } from "../../base/clock.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import { isRouted } from "../../model/routes/service-routes.ts";
+import { required } from "../common/resolve.ts";
 import { listRoutes } from "../routes/list-routes.ts";
+import { planMaintenance } from "../routes/plan-maintenance.ts";
 import { listProxies, routeWarnings } from "../routes/route-warnings.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 
@@ -9,16 +11,25 @@ import type { ControlDeps, ControlMethods } from "./methods.ts";
 const reportWaitMs = 3_000;
 const pollMs = 50;
 
-/** The control method behind `skep route ls`. */
+/** The control methods behind `skep route`. */
 export function routeMethods({
   store,
   readBarrier,
   clock,
-}: ControlDeps): Pick<ControlMethods, "listRoutes"> {
+}: ControlDeps): Pick<ControlMethods, "listRoutes" | "setMaintenance"> {
   return {
     async listRoutes() {
       await readBarrier();
       return listRoutes(store.view(), clock.now());
+    },
+    async setMaintenance(request) {
+      await store.update((tx) => {
+        const cluster = required(tx.cluster() ?? null, "the cluster");
+        const sites = planMaintenance(tx, request);
+        if (request.isOn || cluster.maintenance)
+          tx.update("cluster", { ...cluster, maintenance: { sites } });
+      });
+      return {};
     },
   };
 }

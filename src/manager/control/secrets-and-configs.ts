@@ -13,6 +13,7 @@ import { checkOwnCertificate } from "../certificates/own-certificates.ts";
 import { checkNotServed } from "../certificates/secret-in-use.ts";
 import { checkVersion, nameConflict, required, resolve } from "../common/resolve.ts";
 import { type FileTable, usesFile } from "../file-versions/references.ts";
+import { servicesRouting } from "../file-versions/route-files.ts";
 import { type FileObject, fileName, versionsOf } from "../file-versions/versions.ts";
 import { servicesThatNeed, type User } from "../orchestrator/needed-objects.ts";
 import { checkNotForRepository } from "../repository/spec.ts";
@@ -125,6 +126,8 @@ function fileOperations<T extends FileTable>(
           ({ id }) => id,
         );
         checkUnused(table, name, usersOf(tx, table, ids));
+        if (!object.superseded)
+          checkUnused(table, name, servicesRouting(tx, { kind: table, name }));
         if (table === "secret" && !object.superseded) {
           checkNotForRepository(tx, name);
           checkNotServed(tx, name, clock.now());

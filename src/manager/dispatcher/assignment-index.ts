@@ -9,7 +9,7 @@ import { canaryPercentOf } from "../../model/canary.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { rekeyedNetworks, TunnelAssignments } from "../encryption/tunnel-assignments.ts";
-import { routeItem } from "../routes/route-items.ts";
+import { routeAssignment, routesConcerned } from "../routes/route-extras.ts";
 import { reorderedVolumes } from "../volumes/orders.ts";
 import {
   endpointsOfNode,
@@ -139,6 +139,7 @@ export class AssignmentIndex {
       case "volume":
         break;
     }
+    for (const id of routesConcerned(event, this.#routes)) this.#reroute(id, view, dirty);
     for (const id of reorderedVolumes(event, view))
       dirty.push({ scope: "all", key: `volume/${id}` });
     for (const id of rekeyedNetworks(event, view)) {
@@ -199,7 +200,7 @@ export class AssignmentIndex {
     if (isOnIngress(service)) scopes.add("all");
     this.#services.set(service.id, { item: serviceItem(service), scopes });
     for (const scope of scopes) this.#link(scope, `service/${service.id}`, dirty);
-    const routes = routeItem(view, service);
+    const routes = routeAssignment(view, service);
     if (routes === undefined) return;
     if (this.#routes.size === 0) dirty.push({ scope: "all", key: proxyKey });
     this.#routes.set(service.id, routes);
@@ -213,10 +214,15 @@ export class AssignmentIndex {
     if (before === undefined || service === undefined) return;
     const isEven = Object.keys(before.weights).length === 0;
     if (isEven && !task.trafficFailure && canaryPercentOf(service) === undefined) return;
-    const routes = routeItem(view, service);
-    if (routes === undefined || isDeepStrictEqual(routes, before)) return;
-    this.#routes.set(service.id, routes);
-    dirty.push({ scope: "proxy", key: `route/${service.id}` });
+    this.#reroute(service.id, view, dirty);
+  }
+
+  #reroute(id: string, view: StoreView, dirty: DirtyItem[]): void {
+    const service = view.get("service", id);
+    const routes = service && routeAssignment(view, service);
+    if (routes === undefined || isDeepStrictEqual(routes, this.#routes.get(id))) return;
+    this.#routes.set(id, routes);
+    dirty.push({ scope: "proxy", key: `route/${id}` });
   }
 
   #removeService(id: string, dirty: DirtyItem[]): void {

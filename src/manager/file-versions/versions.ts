@@ -13,6 +13,7 @@ import type { StoreView, Transaction } from "../../store/store-view.ts";
 import { checkOwnCertificate } from "../certificates/own-certificates.ts";
 import { checkNotForRepository } from "../repository/spec.ts";
 import type { FileTable } from "./references.ts";
+import { checkContentForRoutes } from "./route-files.ts";
 
 export type FileSpec = SecretSpec | ConfigSpec;
 export type FileObject = ObjectOf[FileTable];
@@ -50,6 +51,7 @@ export function putVersion(
   const current = tx.byName(table, fileName({ spec }));
   if (table === "secret") checkOwnCertificate(spec, current?.spec, context.nowMs);
   const found = findVersion(tx, table, spec);
+  if (found !== current) checkContentForRoutes(tx, table, spec);
   if (current !== undefined && found?.id !== current.id)
     supersede(tx, table, current, context.nowMs);
   // All versions spell the name alike.

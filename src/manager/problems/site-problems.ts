@@ -3,6 +3,7 @@ import { certificateState } from "../../model/certificates/certificate-state.ts"
 import { rankRoutes } from "../../model/routes/routes-in-force.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { routeName } from "../../syntax/routes/route-text.ts";
+import { optionProblems } from "../routes/check-options.ts";
 import { routeItem } from "../routes/route-items.ts";
 import { proxyWarnings } from "../routes/route-warnings.ts";
 import { problemOf, theSwarm } from "./problem.ts";
@@ -14,11 +15,14 @@ export function siteProblems(view: StoreView, nowMs: number): Problem[] {
   const ofProxies = proxyWarnings(view).join("; ");
   const problems = ofProxies === "" ? [] : [problemOf(theSwarm, "route", ofProxies)];
   const hosts = new Set<string>();
-  for (const { route, service, lostTo } of rankRoutes(services)) {
+  const ranked = rankRoutes(services);
+  const ofOptions = optionProblems(view, ranked);
+  for (const { route, service, lostTo } of ranked) {
     const { id, serviceName: name, stack } = service;
-    if (lostTo !== undefined) {
-      const other = lostTo.stack === stack ? `service ${lostTo.serviceName}` : "another stack";
-      const text = `the route ${routeName(route)} of service ${name} is not served: ${other} has it or its host`;
+    const other = lostTo?.stack === stack ? `service ${lostTo.serviceName}` : "another stack";
+    const reason = lostTo ? `${other} has it or its host` : ofOptions.get(route);
+    if (reason !== undefined) {
+      const text = `the route ${routeName(route)} of service ${name} is not served: ${reason}`;
       const subject = { object: "service", objectId: id, name, stack };
       problems.push(problemOf(subject, "route", text, routeName(route)));
     } else if (!hosts.has(route.host)) {

@@ -4,6 +4,7 @@ import { hasSucceeded, releasesOf, stackOfSpec } from "../../model/releases.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
 import { isHeld } from "../file-versions/holders.ts";
 import { type FileTable, usesFile } from "../file-versions/references.ts";
+import { servicesRouting } from "../file-versions/route-files.ts";
 import { servicesThatNeed } from "../orchestrator/needed-objects.ts";
 import { checkNotForRepository } from "../repository/spec.ts";
 
@@ -59,8 +60,10 @@ function isLeftOver(view: StoreView, stack: string, table: FileTable, id: string
   if (file === undefined || file.superseded || stackOfSpec(file.spec) !== stack) return false;
   if (isHeld(view, table, id)) return false;
   if (servicesThatNeed(view, [], (spec) => usesFile(spec, table, id)).length > 0) return false;
+  const name = file.spec?.annotations?.name ?? "";
+  if (servicesRouting(view, { kind: table, name }).length > 0) return false;
   try {
-    if (table === "secret") checkNotForRepository(view, file.spec?.annotations?.name ?? "");
+    if (table === "secret") checkNotForRepository(view, name);
     return true;
   } catch {
     return false;

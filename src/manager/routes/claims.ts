@@ -7,6 +7,7 @@ import { isRouted, routesOf } from "../../model/routes/service-routes.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { routeName } from "../../syntax/routes/route-text.ts";
 import { specToReturnTo } from "../orchestrator/needed-objects.ts";
+import { checkRouteOptions } from "./check-options.ts";
 import { listProxies } from "./route-warnings.ts";
 
 /** Every proxy has all routes in memory. Further ones are refused. */
@@ -15,10 +16,16 @@ const clusterRoutesMax = 10_000;
 /**
  * Throws INVALID_ARGUMENT if another stack has one of the hosts, also in a spec that it may yet roll back to. Services
  * without a stack may share a host, but no route. Those of one stack may, so that a deployment can move it. It also
- * throws if the spec begins to publish a port that a proxy has.
+ * throws if the spec begins to publish a port that a proxy has, and the errors of `checkRouteOptions`.
  */
-export function checkRouteClaims(view: StoreView, spec: ServiceSpec, ownId: string): void {
+export function checkRouteClaims(
+  view: StoreView,
+  spec: ServiceSpec,
+  ownId: string,
+  isDryRun = false,
+): void {
   checkProxyPorts(view, spec, ownId);
+  checkRouteOptions(view, spec, ownId, isDryRun);
   const wanted = routesOf(spec.annotations?.labels);
   if (wanted.length === 0) return;
   const hosts = new Set(wanted.map(({ host }) => host));

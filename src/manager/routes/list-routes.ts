@@ -2,10 +2,12 @@ import type { ListedRoute } from "../../gen/skep/ListedRoute.ts";
 import type { ListRoutesResponse } from "../../gen/skep/ListRoutesResponse.ts";
 import { certificateState } from "../../model/certificates/certificate-state.ts";
 import { isServing } from "../../model/networks/endpoint-assignments.ts";
+import { maintenanceOf } from "../../model/routes/maintenance.ts";
 import { rankRoutes } from "../../model/routes/routes-in-force.ts";
 import { portOnTask, routedPorts } from "../../model/routes/service-routes.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { routeName } from "../../syntax/routes/route-text.ts";
+import { optionProblems } from "./check-options.ts";
 import { routeItem } from "./route-items.ts";
 import { listProxies, proxyWarnings } from "./route-warnings.ts";
 
@@ -23,7 +25,9 @@ export function listRoutes(view: StoreView, nowMs: number): ListRoutesResponse {
     ]),
   );
   const acme = view.cluster()?.acme;
-  const routes = rankRoutes(services).map(
+  const ranked = rankRoutes(services);
+  const problems = optionProblems(view, ranked);
+  const routes = ranked.map(
     ({ route, service, lostTo }): ListedRoute => ({
       route,
       serviceId: service.id,
@@ -33,7 +37,10 @@ export function listRoutes(view: StoreView, nowMs: number): ListRoutesResponse {
       servingTasks: (portsOfTasks.get(service.id) ?? []).filter(
         (ports) => portOnTask(route.port, ports, service) !== undefined,
       ).length,
-      problem: lostTo ? `the older service ${lostTo.serviceName} has this route or its host` : "",
+      problem: lostTo
+        ? `the older service ${lostTo.serviceName} has this route or its host`
+        : (problems.get(route) ?? ""),
+      ...(maintenanceOf(view.cluster(), route.host, service.stack) && { isInMaintenance: true }),
     }),
   );
   const nameOf = ({ route }: ListedRoute) => (route ? routeName(route) : "");

@@ -13,7 +13,7 @@ import { hasAccessLog } from "../../syntax/routes/access-log.ts";
 import { routeWeights } from "../orchestrator/judging/weights.ts";
 import { nodesOf } from "../orchestrator/service-reconciler.ts";
 
-/** The routes of a service as the proxies get them; undefined if it has none. */
+/** The routes of a service, to which `routeAssignment` adds for the proxies; undefined if it has none. */
 export function routeItem(view: StoreView, service: Service): RouteAssignment | undefined {
   const { id, meta, spec, pendingDelete } = service;
   const routes = pendingDelete ? [] : routesOf(spec?.annotations?.labels);

@@ -5,6 +5,7 @@ import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { hasFeature } from "../../model/features/features.ts";
 import { stopsAllAtOnce } from "../../model/networks/proxy-gap.ts";
 import { isProxyNode, proxySettingsOf } from "../../model/routes/proxy-nodes.ts";
+import { hasNewerOptions } from "../../model/routes/route-options.ts";
 import { isRouted, routesOf } from "../../model/routes/service-routes.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { routeName } from "../../syntax/routes/route-text.ts";
@@ -12,6 +13,8 @@ import { routeName } from "../../syntax/routes/route-text.ts";
 /** A warning names this many nodes, and counts the others. */
 const namedMax = 5;
 const tooOld = { ports: [], problems: ["this version of Skep has no routes: upgrade it"] };
+const lacksOptions =
+  "this version of Skep ignores hsts, http2 and error-page, and answers 403 in place of a login, redirect, strip or maintenance: upgrade it";
 
 /** The nodes that should run the proxy. The status of one that has not reported yet is null. */
 export function listProxies(view: StoreView): ListedProxy[] {
@@ -37,8 +40,14 @@ export function proxyWarnings(view: StoreView): string[] {
     ];
   }
   const nodesOf = new Map<string, string[]>();
-  for (const { hostname, status } of proxies) {
-    for (const problem of status?.problems ?? []) {
+  for (const { nodeId, hostname, status } of proxies) {
+    const isOld =
+      status !== tooOld &&
+      !hasFeature(view.get("node", nodeId)?.description ?? null, "route-options");
+    for (const problem of [
+      ...(status?.problems ?? []),
+      ...(isOld && usesOptions(view) ? [lacksOptions] : []),
+    ]) {
       const names = nodesOf.get(problem) ?? [];
       names.push(hostname);
       nodesOf.set(problem, names);
@@ -58,6 +67,13 @@ export function routeWarnings(
 ): string[] {
   if (spec === null || !isRouted(spec)) return [];
   return [...proxyWarnings(view), ...gapWarnings(spec, before), ...twinWarnings(view, id, spec)];
+}
+
+function usesOptions(view: StoreView): boolean {
+  if (view.cluster()?.maintenance?.sites.length) return true;
+  return [...view.all("service")].some(({ spec }) =>
+    routesOf(spec?.annotations?.labels).some(hasNewerOptions),
+  );
 }
 
 function gapWarnings(spec: ServiceSpec, before: ServiceSpec | null): string[] {

@@ -16,6 +16,7 @@ import { isOverlay } from "../networks/network-drivers.ts";
 import { hasBoundPorts } from "../networks/service-ports.ts";
 import { usedPrivilegeKeys } from "../privileges/task-privileges.ts";
 import { usesProjectFiles } from "../project-files.ts";
+import { hasNewerOptions } from "../routes/route-options.ts";
 import { routesOf } from "../routes/service-routes.ts";
 import { hasOptions } from "../task-options.ts";
 import { policyLabel } from "../volumes/volume-policy.ts";
@@ -136,6 +137,12 @@ const rows = {
     task: (spec) => (spec?.container?.mounts ?? []).some(({ bind }) => bind?.submounts),
   },
   routes: { title: "routes", since: "0.3.0", task: (_, labels) => routesOf(labels).length > 0 },
+  "route-options": {
+    title: "logins, redirects, maintenance and other options of routes",
+    since: "0.4.0",
+    task: (_, labels) => routesOf(labels).some(hasNewerOptions),
+    cluster: ({ maintenance }) => Boolean(maintenance),
+  },
   releases: { title: "releases of stacks", since: "0.3.0", table: "release" },
   "release-patches": { title: "compact records of large deploys", since: "0.4.0" },
   restores: { title: "verified backups and restores into other volumes", since: "0.4.0" },

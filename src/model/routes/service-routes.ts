@@ -34,7 +34,7 @@ export function isRouted(spec: ServiceSpec | null | undefined): boolean {
 
 /** The ports to which the routes lead, in ascending order. For a task, pass the labels of its `serviceAnnotations`. */
 export function routedPorts(labels: Labels | undefined): number[] {
-  return [...new Set(routesOf(labels).map(({ port }) => port))].sort((a, b) => a - b);
+  return [...new Set(routesOf(labels).flatMap(({ port }) => port || []))].sort((a, b) => a - b);
 }
 
 /** Throws INVALID_ARGUMENT for a malformed route, and for a service that cannot have one. */
@@ -84,7 +84,7 @@ export function formerPortsOf(
   const formers = new Map<number, number>();
   for (const route of routes) {
     const former = earlier.get(routeName(route));
-    if (former === undefined) continue;
+    if (!former || route.redirectTo) continue;
     formers.set(route.port, (formers.get(route.port) ?? former) === former ? former : route.port);
   }
   return Object.fromEntries([...formers].filter(([port, former]) => port !== former));

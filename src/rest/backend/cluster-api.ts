@@ -23,6 +23,7 @@ type ControlMethod =
   | "CheckNetwork"
   | "CheckDisks"
   | "ListRoutes"
+  | "SetMaintenance"
   | "GetSecret"
   | "ListSecrets"
   | "CreateSecret"

@@ -1,14 +1,21 @@
 import { must } from "../../base/assert.ts";
 import type { ListedRoute } from "../../gen/skep/ListedRoute.ts";
 import { routeOptions } from "../../syntax/routes/route-text.ts";
+import { readJson } from "../http/body.ts";
 import { parseFilters } from "../http/filters.ts";
-import { ok, type Reply } from "../http/reply.ts";
+import { empty, ok, type Reply } from "../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../http/request.ts";
+import { JsonObject } from "../translate/fields/json-object.ts";
 import { timestampJson } from "../translate/fields/time.ts";
 import type { RouteCertificateJson, RouteJson, RouteListJson } from "../wire/route.ts";
+import { plainly } from "./plain-errors.ts";
 
-/** Lists the routes from host names to services. Docker's API has no such path. */
-export const siteRoutes: readonly Route[] = [{ method: "GET", pattern: "/routes", handler: list }];
+/** The routes from host names to services. Docker's API has no such paths. */
+export const siteRoutes: readonly Route[] = [
+  { method: "GET", pattern: "/routes", handler: list },
+  { method: "POST", pattern: "/routes/maintenance", handler: plainly(maintain), cluster: true },
+  { method: "DELETE", pattern: "/routes/maintenance", handler: plainly(maintain), cluster: true },
+];
 
 const issuers = {
   ISSUER_CLUSTER: "cluster",
@@ -35,6 +42,18 @@ async function list({ query }: RestRequest, { backend }: RestContext): Promise<R
   } satisfies RouteListJson);
 }
 
+async function maintain(request: RestRequest, { backend }: RestContext): Promise<Reply> {
+  const isOn = request.method === "POST";
+  const object = new JsonObject(isOn ? await readJson(request) : {});
+  await backend.cluster.setMaintenance({
+    hosts: request.query.getAll("names").flatMap((names) => names.split(",")),
+    isOn,
+    page: object.text("Page"),
+    allowed: [...object.texts("Allow")],
+  });
+  return empty(204);
+}
+
 function routeJson(listed: ListedRoute): RouteJson {
   const route = must(listed.route, "a listed route");
   return {
@@ -47,6 +66,7 @@ function routeJson(listed: ListedRoute): RouteJson {
     Stack: listed.stack,
     ServingTasks: listed.servingTasks,
     Problem: listed.problem,
+    ...(listed.isInMaintenance && { Maintenance: true }),
     Certificate: certificateJson(listed),
   };
 }

@@ -3,6 +3,7 @@ export interface RouteJson {
   Host: string;
   /** "" for all paths. */
   Path: string;
+  /** 0 for a redirect. */
   Port: number;
   /** As they are written, such as "sticky". */
   Options: string[];
@@ -12,6 +13,7 @@ export interface RouteJson {
   ServingTasks: number;
   /** Why the route is not in force; "" if it is. */
   Problem: string;
+  Maintenance?: boolean;
   /** Null in the moment before the leader has signed the first one. */
   Certificate: RouteCertificateJson | null;
 }
@@ -42,4 +44,12 @@ export interface RouteListJson {
   Routes: RouteJson[];
   Proxies: ProxyJson[];
   Warnings: string[];
+}
+
+/** The body of `POST /routes/maintenance?names=HOST,HOST`. */
+export interface MaintenanceJson {
+  /** HTML; "" for the default. */
+  Page?: string;
+  /** The addresses and subnets that still reach the site. */
+  Allow?: string[];
 }

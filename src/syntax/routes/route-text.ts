@@ -8,6 +8,8 @@ const routesMax = 1000;
 const subnetsMax = 100;
 const hostMax = 253;
 const pathMax = 255;
+/** One year, which the preload list of browsers asks for. */
+const hstsSeconds = 31_536_000;
 /** An error shows this much of a text. */
 const shownMax = 120;
 
@@ -20,14 +22,21 @@ export interface RouteSpec {
   isSticky: boolean;
   servesHttp: boolean;
   allowed: string[];
+  refusesHttp2?: boolean;
+  redirectTo?: string;
+  stripsPrefix?: boolean;
+  login?: string;
+  hsts?: { seconds: number; scope: string } | null;
+  errorPage?: string;
 }
 
 /** Reads "HOST[/PATH]:PORT[,OPTION…]". Throws INVALID_ARGUMENT, whose message calls the text `subject`. */
 export function parseRoute(text: string, subject = "route"): RouteSpec {
   const fail = (reason: string) => refusal(subject, text, reason);
   const [target = "", ...options] = text.split(",");
-  const [, host = "", path = "", port] = /^([^/:]*)([^:]*):(\d{1,9})$/.exec(target) ?? [];
-  if (port === undefined) {
+  const [, host = "", path = "", port] = /^([^/:]*)([^:]*)(?::(\d{1,9}))?$/.exec(target) ?? [];
+  const isRedirect = options.some((option) => option.trim().startsWith("redirect="));
+  if (port === undefined && !isRedirect) {
     throw fail("write HOST[/PATH]:PORT with the port of the tasks, such as shop.example.com:8000");
   }
   if (!isRouteHost(host)) {
@@ -44,13 +53,18 @@ export function parseRoute(text: string, subject = "route"): RouteSpec {
   const route: RouteSpec = {
     host: host.toLowerCase(),
     path: path.replace(/\/$/, ""),
-    port: Number(port),
+    port: isRedirect ? 0 : Number(port),
     isHttp2: false,
     isSticky: false,
     servesHttp: false,
     allowed: [],
   };
   for (const option of options) applyOption(route, option.trim(), fail);
+  const conflict = conflictOf(
+    route,
+    options.some((option) => option.trim() === "protocol=grpc"),
+  );
+  if (conflict !== undefined) throw fail(conflict);
   return route;
 }
 
@@ -87,12 +101,22 @@ export function routeNameIn(text: string): string {
 }
 
 /** The options of a route as they are written. */
-export function routeOptions({ isHttp2, isSticky, servesHttp, allowed }: RouteSpec): string[] {
+export function routeOptions(route: RouteSpec): string[] {
+  const { isHttp2, isSticky, servesHttp, allowed, hsts } = route;
   return [
     ...(isHttp2 ? ["protocol=h2c"] : []),
     ...(isSticky ? ["sticky"] : []),
     ...(servesHttp ? ["http=serve"] : []),
     ...allowed.map((subnet) => `allow=${subnet}`),
+    ...[
+      route.refusesHttp2 && "http2=off",
+      route.redirectTo && `redirect=${route.redirectTo}`,
+      route.stripsPrefix && "strip",
+      route.login && `login=${route.login}`,
+      hsts && (hsts.seconds === hstsSeconds ? "hsts" : `hsts=${hsts.seconds}`),
+      hsts && hsts.scope !== "host" && `hsts=${hsts.scope}`,
+      route.errorPage && `error-page=${route.errorPage}`,
+    ].flatMap((option) => option || []),
   ];
 }
 
@@ -122,19 +146,67 @@ export function isRouteHost(text: string): boolean {
   );
 }
 
-function applyOption(route: RouteSpec, option: string, fail: (reason: string) => Error): void {
-  if (/^sticky(=(true|false))?$/.test(option)) route.isSticky = option !== "sticky=false";
-  else if (/^protocol=(http|h2c|grpc)$/.test(option)) route.isHttp2 = option !== "protocol=http";
-  else if (/^http=(redirect|serve)$/.test(option)) route.servesHttp = option === "http=serve";
-  else if (option.startsWith("allow=")) {
-    const subnet = readSubnet(option.slice("allow=".length));
-    if (subnet === undefined) throw fail("allow takes an address or a subnet, such as 10.0.0.0/8");
-    if (route.allowed.push(subnet) > subnetsMax) {
-      throw fail(`a route may allow at most ${subnetsMax} subnets`);
-    }
-  } else {
+function applyOption(route: RouteSpec, option: string, fail: Fail): void {
+  const [, name = "", value] = /^([^=]*)(?:=(.*))?$/s.exec(option) ?? [];
+  if (/^sticky(=(true|false))?$/.test(option)) route.isSticky = value !== "false";
+  else if (/^protocol=(http|h2c|grpc)$/.test(option)) route.isHttp2 = value !== "http";
+  else if (/^http=(redirect|serve)$/.test(option)) route.servesHttp = value === "serve";
+  else if (/^http2=(on|off)$/.test(option)) route.refusesHttp2 = value === "off";
+  else if (/^strip(=(true|false))?$/.test(option)) route.stripsPrefix = value !== "false";
+  else if (name === "allow") route.allowed = withSubnet(route.allowed, value ?? "", fail);
+  else if (name === "hsts") route.hsts = hstsOf(route.hsts, value, fail);
+  else if (Object.hasOwn(namingOptions, name))
+    applyName(route, name as keyof typeof namingOptions, value, fail);
+  else {
     throw fail(
-      "the options are sticky, protocol=grpc or h2c, http=serve, and allow=SUBNET for each subnet",
+      "the options are sticky, protocol=grpc or h2c, http=serve, http2=off, strip, hsts, redirect=HOST, login=SECRET, error-page=CONFIG, and allow=SUBNET for each subnet",
     );
   }
+}
+
+type Fail = (reason: string) => Error;
+
+const isFileName = (text: string) => /^[\w.-]{1,255}$/.test(text);
+const isTarget = (text: string) => text.length > 1 && !text.startsWith("*") && isRouteHost(text);
+const namingOptions = {
+  redirect: ["redirectTo", isTarget, "one host without a scheme or a path, such as example.com"],
+  login: ["login", isFileName, "the name of one secret with lines USER:PASSWORD"],
+  "error-page": ["errorPage", isFileName, "the name of one config with HTML"],
+} as const;
+
+function applyName(
+  route: RouteSpec,
+  option: keyof typeof namingOptions,
+  value: string | undefined,
+  fail: Fail,
+): void {
+  const [field, isValid, wanted] = namingOptions[option];
+  if (value === undefined || !isValid(value) || field in route)
+    throw fail(`${option} takes ${wanted}`);
+  route[field] = option === "redirect" ? value.toLowerCase() : value;
+}
+
+function withSubnet(allowed: readonly string[], text: string, fail: Fail): string[] {
+  const subnet = readSubnet(text);
+  if (subnet === undefined) throw fail("allow takes an address or a subnet, such as 10.0.0.0/8");
+  if (allowed.length >= subnetsMax) throw fail(`a route may allow at most ${subnetsMax} subnets`);
+  return [...allowed, subnet];
+}
+
+function hstsOf(before: RouteSpec["hsts"], value: string | undefined, fail: Fail) {
+  const hsts = before ?? { seconds: hstsSeconds, scope: "host" };
+  if (value === undefined || (value === "subdomains" && hsts.scope === "preload")) return hsts;
+  if (value === "subdomains" || value === "preload") return { ...hsts, scope: value };
+  if (/^\d{1,9}$/.test(value)) return { ...hsts, seconds: Number(value) };
+  throw fail("hsts takes nothing, a number of seconds, subdomains or preload");
+}
+
+function conflictOf(route: RouteSpec, isGrpc: boolean): string | undefined {
+  if (route.redirectTo === route.host) return "it redirects to itself: name another host";
+  if (route.redirectTo && (route.isSticky || route.isHttp2 || route.errorPage)) {
+    return "a redirect reaches no task: remove sticky, protocol and error-page";
+  }
+  if (route.stripsPrefix && route.path === "")
+    return "strip needs a path, as in shop.example.com/api:8000,strip";
+  return isGrpc && route.refusesHttp2 ? "clients of gRPC need HTTP/2: remove http2=off" : undefined;
 }

@@ -50,6 +50,28 @@ describe("the text of a route", () => {
     ].map((path) => `a.test${path}:80`),
     "from 1 to 65535": ["a.test:0", "a.test:65536"],
     "the options are": ["a.test:80,", "a.test:80,stiky", "a.test:80,protocol=h3"],
+    "redirects to itself": ["a.test,redirect=A.test", "a.test/x:80,redirect=a.test"],
+    "reaches no task": ["a.test,redirect=b.test,sticky"],
+    "strip needs a path": ["a.test/:80,strip"],
+    "need HTTP/2": ["a.test:80,http2=off,protocol=grpc"],
+    "redirect takes": ["https://b.test", "*.test", "b.test,redirect=c.test"].map(
+      (one) => `a.test,redirect=${one}`,
+    ),
+    "(redirect|login|hsts|error-page) takes": ["redirect", "login", "hsts", "error-page"].flatMap(
+      (name) =>
+        [
+          "",
+          "%[src]",
+          "a if TRUE",
+          "a\nb",
+          "a:b",
+          "a;b",
+          "a#",
+          '"$HOME"',
+          "a\\",
+          "9".repeat(300),
+        ].map((value) => `a.test:80,${name}=${value}`),
+    ),
     "allow takes": ["a.test:80,allow=", "a.test:80,allow=10.0.0.0/33", "a.test:80,allow=1.1.1.1 }"],
   };
   for (const [want, texts] of Object.entries(refused)) {

@@ -28,6 +28,7 @@ import type { ServiceFields } from "../schema/decode-service.ts";
 import { servicePorts } from "../schema/service-ports.ts";
 import type { StackModel, StackService } from "../stack-model.ts";
 import { containerOf, type FileIds } from "./stack-container.ts";
+import { stackRoutes } from "./stack-routes.ts";
 
 type Deploy = NonNullable<ServiceFields["deploy"]>;
 
@@ -70,8 +71,7 @@ export function serviceSpecOf(
     Mode: modeOf(deploy),
     EndpointSpec: { Mode: deploy.endpoint_mode ?? "vip", Ports: ports.map(({ port }) => port) },
   };
-  const routes = [...(fields.routes ?? []), ...(fields["x-routes"] ?? [])];
-  spec.Labels = withRoutes(spec.Labels, "routes", routes);
+  spec.Labels = withRoutes(spec.Labels, "routes", stackRoutes(stack, service, model));
   if (deploy.update_config !== undefined) {
     spec.UpdateConfig = {
       ...updateDefaults,

@@ -1,3 +1,4 @@
+import { filesInRoute } from "../../../syntax/routes/route-files.ts";
 import {
   child,
   isNull,
@@ -60,12 +61,16 @@ export function withoutInactive(tree: MapTree, context: UpContext, problems: Pro
   return { tree: active, inactive };
 }
 
-/** Pure: the secrets, configs or volumes that these services and their builds use. */
+/** Pure: the secrets, configs or volumes that these services, their builds and their routes use. */
 export function sourcesOf(services: MapTree, section: string): Set<string> {
   const items = [...services.entries.values()]
     .flatMap(({ value }) => [value, child(value, "build")])
     .flatMap((holder) => itemsOf(child(holder, section)));
-  return new Set(items.flatMap((item) => textOf(child(item, "source")) ?? []));
+  const kind = (["secret", "config"] as const).find((one) => section === `${one}s`);
+  const ofRoutes = [...services.entries.values()]
+    .flatMap(({ value }) => ["routes", "x-routes"].flatMap((key) => itemsOf(child(value, key))))
+    .flatMap((item) => (kind ? filesInRoute(textOf(item) ?? "", kind) : []));
+  return new Set([...items.flatMap((item) => textOf(child(item, "source")) ?? []), ...ofRoutes]);
 }
 
 function inactiveOf(services: MapTree, context: UpContext) {

@@ -7,6 +7,7 @@ import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { UpdateServiceRequestInput } from "../../../gen/skep/UpdateServiceRequest.ts";
 import { withStoredLogin } from "../../../model/images/stored-login.ts";
 import { hostNetwork } from "../../../model/networks/host-network.ts";
+import { filesOfRoutes, type RouteFile } from "../../../model/routes/route-options.ts";
 import { routesOf } from "../../../model/routes/service-routes.ts";
 import type { ClusterApi } from "../../backend/cluster-api.ts";
 import { noFilters } from "../../translate/cluster/list-filters.ts";
@@ -60,6 +61,9 @@ export async function judgeSpec(
   }
   for (const { configId: ref } of spec.task.container?.configs ?? []) {
     use("config", (await cluster.getConfig({ ref })).config?.spec);
+  }
+  for (const file of filesOfRoutes(routesOf(spec.annotations?.labels))) {
+    for (const used of await specsOf(cluster, file)) use(file.kind, used);
   }
   const networks: NetworkAttachmentConfig[] = [];
   for (const attachment of spec.task.networks) {
@@ -121,6 +125,17 @@ export async function judgeUpdate(
     : await judgeSpec(cluster, deployer, request.spec);
   const source = request.registryAuthFrom === "previous-spec" ? service.previousSpec : current;
   return { ...pinned, spec: withStoredLogin(spec, source) };
+}
+
+// The leader refuses a route's file that does not exist, unless the same release creates it.
+async function specsOf(cluster: ClusterApi, { kind, name }: RouteFile): Promise<Annotated[]> {
+  const all =
+    kind === "secret"
+      ? (await cluster.listSecrets({ filters: noFilters })).secrets
+      : (await cluster.listConfigs({ filters: noFilters, dataBytesMax: 1 })).configs;
+  return all
+    .map(({ spec }) => spec)
+    .filter((spec) => nameOf(spec).toLowerCase() === name.toLowerCase());
 }
 
 // `serviceNeeds` knows only the default port, and a swarm may have another.

@@ -47,6 +47,18 @@ export function stackWrites(cluster: ClusterApi, deployer: Deployer): Partial<Cl
       cluster.setServiceStopped({ ...request, ref: (await service(request.ref)).id }),
     setUpdatePaused: async (request) =>
       cluster.setUpdatePaused({ ...request, ref: (await service(request.ref)).id }),
+    async setMaintenance(request) {
+      const { routes } = await cluster.listRoutes({});
+      for (const host of request.hosts ?? []) {
+        const stacks = routes.flatMap(({ route, stack }) =>
+          route?.host === host.toLowerCase() ? stack : [],
+        );
+        const action = `change the maintenance of ${host}, which no stack of this user routes`;
+        if (stacks.length === 0 || !stacks.every((stack) => deployer.deploys(stack)))
+          deployer.require([{ right: "admin", action }]);
+      }
+      return cluster.setMaintenance(request);
+    },
     async createNetwork(request) {
       await checkNew("network", request.spec);
       deployer.require(networkNeeds(request.spec ?? {}));

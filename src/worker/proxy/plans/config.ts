@@ -2,6 +2,7 @@ import { createHash } from "node:crypto";
 import type { CertificateAssignment } from "../../../gen/skep/CertificateAssignment.ts";
 import { type Content, type LoadedBackend, mapNames } from "./content.ts";
 import { type FrontendSettings, frontendLines } from "./frontends.ts";
+import { pageAnswer } from "./pages.ts";
 import { singleRunGlobals, singleRunServerWords } from "./single-run.ts";
 import type { Backend, Server } from "./sites.ts";
 
@@ -131,7 +132,7 @@ function headerLines(bytes: number): string[] {
 
 function backendLines(name: string, backend: LoadedBackend): string[] {
   // The value of the cookie follows from the key and the server's address, so all nodes agree on it.
-  const digest = digestOf(backend.key);
+  const digest = digestOf(backend.key.replace(/\/.*/, ""));
   const sticky = [
     `cookie skep_${digest.slice(0, 8)} insert indirect nocache httponly dynamic attr SameSite=Lax`,
     `dynamic-cookie-key ${digest}`,
@@ -139,7 +140,11 @@ function backendLines(name: string, backend: LoadedBackend): string[] {
   const servers = [...backend.servers].map(
     ([server, state]) => `server ${server} ${serverText(backend, state)} ${singleRunServerWords}`,
   );
-  return [`backend ${name}`, ...[...(backend.isSticky ? sticky : []), ...servers].map(indented)];
+  const page = backend.errorPage ? [`http-error ${pageAnswer(backend.errorPage)}`] : [];
+  return [
+    `backend ${name}`,
+    ...[...(backend.isSticky ? sticky : []), ...page, ...servers].map(indented),
+  ];
 }
 
 function digestOf(text: string): string {

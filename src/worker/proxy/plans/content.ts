@@ -2,6 +2,7 @@ import { must } from "../../../base/assert.ts";
 import { parseCidr } from "../../../base/cidr.ts";
 import type { CertificateAssignment } from "../../../gen/skep/CertificateAssignment.ts";
 import { routeName } from "../../../syntax/routes/route-text.ts";
+import { guardedHosts, loginMaps, optionFields } from "./route-options.ts";
 import type { Backend, Server, Sites } from "./sites.ts";
 
 /** HAProxy cannot add a backend without a reload, so it gets at least this many empty ones. */
@@ -13,6 +14,8 @@ const retiredMax = 2000;
 export const mapNames = [
   "allowed",
   "guards",
+  "users",
+  "salts",
   "routes",
   "hosts",
   "wildcards",
@@ -73,8 +76,8 @@ export function nextContent(
   }
   const spares = [...before.spares];
   for (const [key, backend] of unplaced) {
-    // The name of a sticky backend's cookie stands in the configuration.
-    const name = backend.isSticky ? undefined : spares.shift();
+    // The name of a sticky backend's cookie and an error page stand in the configuration.
+    const name = backend.isSticky || backend.errorPage ? undefined : spares.shift();
     if (name === undefined) return undefined;
     backends.set(name, { ...backend, key, retired: new Map() });
   }
@@ -85,15 +88,16 @@ export function nextContent(
 /**
  * `frontends.ts` has the rules that read these maps:
  * - hosts, wildcards: the route's host, by the request's host or by what follows its first label.
- * - routes: "BACKEND:serve|redirect:GUARD[:SERVICE]", by "HOST/PATH/". GUARD is the route's name if it has `allow`, else
- *   `openRoute`, and "-" if no route of the host has `allow`. SERVICE is the id of one that has an access log.
+ * - routes: "BACKEND:serve|redirect:GUARD[:SERVICE[:OPTION…]]", by "HOST/PATH/". GUARD is the route's name if it has `allow`, else
+ *   `openRoute`, and "-" if the host is not guarded. SERVICE is the id of one that has an access log.
+ * - users, salts, and the options of a route: see `route-options.ts`.
  * - guards: GUARD, by "HOST/PATH/" in lower case.
  * - allowed: an entry "GUARD|PREFIX" for each of the `hexPrefixes` of the route's subnets.
  * - http, https: the backend, by the header Host, if all requests with that scheme and host go there without a check or a log.
  */
 function mapsOf({ routes }: Sites, backends: Content["backends"]): Content["maps"] {
   const names = new Map([...backends].map(([name, { key }]) => [key, name]));
-  const guarded = new Set(routes.flatMap(({ route }) => (route.allowed[0] ? route.host : [])));
+  const guarded = guardedHosts(routes);
   const empty = () => new Map<string, string>();
   const maps = {
     allowed: empty().set(`${openRoute}|`, "1"),
@@ -101,17 +105,19 @@ function mapsOf({ routes }: Sites, backends: Content["backends"]): Content["maps
     routes: empty(),
     hosts: empty(),
     wildcards: empty(),
+    ...loginMaps(routes),
     ...wholeHostMaps(routes, names),
   };
-  for (const { route, backendKey, logsAs } of routes) {
+  for (const site of routes) {
+    const { route, backendKey, logsAs } = site;
     const { host, allowed, servesHttp } = route;
     const name = routeName(route);
     const guard = allowed.length > 0 ? name : openRoute;
     if (host.startsWith("*.")) maps.wildcards.set(host.slice(2), host);
     else maps.hosts.set(host, host);
     const fields = [names.get(backendKey), servesHttp ? "serve" : "redirect"];
-    fields.push(guarded.has(host) ? guard : "-", ...(logsAs === "" ? [] : [logsAs]));
-    maps.routes.set(`${name}/`, fields.join(":"));
+    fields.push(guarded.has(host) ? guard : "-", logsAs, ...optionFields(site));
+    maps.routes.set(`${name}/`, fields.join(":").replace(/:$/, ""));
     if (!guarded.has(host)) continue;
     const lowered = `${name.toLowerCase()}/`;
     if (guard !== openRoute || !maps.guards.has(lowered)) maps.guards.set(lowered, guard);
@@ -125,7 +131,9 @@ function wholeHostMaps(routes: Sites["routes"], backendNames: ReadonlyMap<string
     routes.flatMap(({ route }) => (routeName(route) === route.host ? [] : route.host)),
   );
   const maps = { http: new Map<string, string>(), https: new Map<string, string>() };
-  for (const { route, backendKey, logsAs } of routes) {
+  for (const { route, backendKey, logsAs } of routes.filter(
+    (one) => optionFields(one).length === 0,
+  )) {
     const { host, allowed, servesHttp } = route;
     if (host.startsWith("*.") || divided.has(host) || allowed.length > 0 || logsAs !== "") continue;
     const backend = must(backendNames.get(backendKey), "the route's backend");

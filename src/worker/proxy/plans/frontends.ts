@@ -26,9 +26,10 @@ export interface Listening {
 /** What only a reload can change. */
 export interface FrontendSettings extends Omit<ProxyAssignment, "id"> {
   readonly sockets: readonly Listening[];
-  /** Whether any route has a list of allowed clients. */
+  /** Whether there are `guardedHosts`. */
   readonly hasGuards: boolean;
   readonly hasAccessLogs: boolean;
+  readonly optionLines?: readonly string[];
 }
 
 /** Pure: the sections of the configuration that receive requests. */
@@ -85,6 +86,7 @@ function frontend(scheme: Scheme, settings: FrontendSettings): string[] {
     "  http-request allow if { stopping }",
     ...[...singleRunLines, ...trustLines(settings.trustedProxies)].map((line) => `  ${line}`),
     ...rules.map((rule) => `  http-request ${rule}`),
+    ...(settings.optionLines ?? []).map((line) => `  ${line}`),
     `  use_backend hop_${scheme} if { stopping } || ${takesHop}`,
     "  use_backend %[var(txn.backend)]",
     "  default_backend no_route",

@@ -1,10 +1,11 @@
 import { addressOf } from "../../../base/ip.ts";
 import type { EndpointAssignment } from "../../../gen/skep/EndpointAssignment.ts";
-import type { Route } from "../../../gen/skep/Route.ts";
 import type { RouteAssignment } from "../../../gen/skep/RouteAssignment.ts";
+import { unsealed } from "../../../model/routes/route-options.ts";
 import { rankRoutes } from "../../../model/routes/routes-in-force.ts";
 import { defaultWeight, portOnTask } from "../../../model/routes/service-routes.ts";
 import type { AssignmentSet } from "../../agent/assignment-set.ts";
+import { type RouteWithExtras, withExtras } from "./route-options.ts";
 
 export interface Server {
   /** "address:port" */
@@ -17,20 +18,21 @@ export interface Backend {
   readonly serviceId: string;
   readonly isHttp2: boolean;
   readonly isSticky: boolean;
+  /** The HTML of its answer 503. */
+  readonly errorPage?: string;
   /** By "task id:port". */
   readonly servers: ReadonlyMap<string, Server>;
 }
 
 /** What the proxy shall serve. */
 export interface Sites {
-  /** By a key that is the same on all nodes. */
+  /** By a key that is the same on all nodes. What follows "/" in it stands for the error page. */
   readonly backends: ReadonlyMap<string, Backend>;
-  readonly routes: readonly {
-    readonly route: Route;
+  readonly routes: readonly (RouteWithExtras & {
     readonly backendKey: string;
     /** The id of the service if it has an access log, and otherwise "". */
     readonly logsAs: string;
-  }[];
+  })[];
 }
 
 /** Pure: the routes that are in force, and their tasks. */
@@ -46,12 +48,20 @@ export function planSites(set: Pick<AssignmentSet, "route" | "endpoint">): Sites
   const routes = rankRoutes(set.route.values()).flatMap(({ route, service, lostTo }) => {
     if (lostTo !== undefined) return [];
     const { port, isHttp2, isSticky } = route;
-    const backendKey = `${service.id}:${port}${isHttp2 ? ":h2" : ""}${isSticky ? ":sticky" : ""}`;
+    const site = withExtras(unsealed(route), service);
+    const page = site.errorPage;
+    const backendKey = `${service.id}:${port}${isHttp2 ? ":h2" : ""}${isSticky ? ":sticky" : ""}${page ? `/${page.key}` : ""}`;
     if (!backends.has(backendKey)) {
       const servers = serversOf(service, port, tasks.get(service.id) ?? []);
-      backends.set(backendKey, { serviceId: service.id, isHttp2, isSticky, servers });
+      backends.set(backendKey, {
+        serviceId: service.id,
+        isHttp2,
+        isSticky,
+        servers,
+        ...(page && { errorPage: page.html }),
+      });
     }
-    return { route, backendKey, logsAs: service.hasAccessLog ? service.id : "" };
+    return { ...site, backendKey, logsAs: service.hasAccessLog ? service.id : "" };
   });
   return { backends, routes };
 }

@@ -3,6 +3,7 @@ import type { AssignmentSet } from "../../agent/assignment-set.ts";
 import { planHead } from "./config.ts";
 import type { Content } from "./content.ts";
 import type { Listening } from "./frontends.ts";
+import { guardedHosts, optionLines } from "./route-options.ts";
 import { planSites, type Sites } from "./sites.ts";
 
 /** What HAProxy shall serve. */
@@ -19,9 +20,15 @@ export function planWanted(
   sockets: readonly Listening[],
 ): Wanted {
   const sites = planSites(set);
-  const hasGuards = sites.routes.some(({ route }) => route.allowed.length > 0);
+  const hasGuards = guardedHosts(sites.routes).size > 0;
   const hasAccessLogs = sites.routes.some(({ logsAs }) => logsAs !== "");
-  const head = planHead({ ...settings, sockets, hasGuards, hasAccessLogs });
+  const head = planHead({
+    ...settings,
+    sockets,
+    hasGuards,
+    hasAccessLogs,
+    optionLines: optionLines(sites.routes),
+  });
   const hasTls = sockets.some(({ port }) => port === 443);
   return { head, sites, certificates: hasTls ? set.certificate : new Map() };
 }

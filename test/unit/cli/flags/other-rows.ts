@@ -386,6 +386,13 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
   },
   "image prune": { rest: [], rows: { "--filter": [bad("--filter", "old", "key=value")] } },
   "route logs": { rest: ["web"], rows: { ...logTimes, "--tail": tail } },
+  "route maintenance on": {
+    rest: ["shop.test"],
+    rows: {
+      "--page": [bad("--page", "/does/not/exist", file)],
+      "--allow": { none: "the leader checks it: see test/unit/manager/routes" },
+    },
+  },
   "route ls": { rest: [], rows: list },
   "system df": { rest: [], rows: inspect },
   "image ls": { rest: [], rows: list },

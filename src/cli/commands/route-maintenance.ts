@@ -1,0 +1,41 @@
+import type { Command } from "commander";
+import type { MaintenanceJson } from "../../rest/wire/route.ts";
+import { readPage } from "../../syntax/routes/route-files.ts";
+import { readFlagBytes } from "../input/flag-file.ts";
+import { collect, type OpenSession } from "../session.ts";
+
+const path = "/routes/maintenance";
+
+/** Adds `skep route maintenance on` and `off`. */
+export function addRouteMaintenance(route: Command, open: OpenSession): void {
+  const maintenance = route
+    .command("maintenance")
+    .description("Show visitors a maintenance page in place of a site");
+  maintenance
+    .command("on")
+    .description(
+      "Answer all requests for these hosts with a page and status 503; their tasks run on",
+    )
+    .argument("<host...>", "host of a route")
+    .option("--page <file>", "HTML to show (default: the route's error-page, or a plain page)")
+    .option("--allow <subnet>", "address or subnet of clients that still reach the site", collect)
+    .action(async (names: string[], { page, allow = [] }: { page?: string; allow?: string[] }) => {
+      const Page =
+        page === undefined ? "" : readPage(await readFlagBytes("--page", page), `--page ${page}`);
+      const { client, print } = open();
+      await client.post(path, {
+        query: { names: names.join(",") },
+        body: { Page, Allow: allow } satisfies MaintenanceJson,
+      });
+      for (const host of names) print(`${host} is in maintenance`);
+    });
+  maintenance
+    .command("off")
+    .description("Let visitors reach these hosts again")
+    .argument("<host...>", "host of a route")
+    .action(async (names: string[]) => {
+      const { client, print } = open();
+      await client.delete(path, { names: names.join(",") });
+      for (const host of names) print(`${host} is open to visitors`);
+    });
+}

@@ -1,0 +1,33 @@
+import type { Route } from "../../gen/skep/Route.ts";
+import { routeName } from "../../syntax/routes/route-text.ts";
+
+/** Browsers give up after about so many redirects, so a longer chain counts as a loop. */
+const hopsMax = 20;
+
+/** Pure: the routes whose redirects never end, each with the routes on its way. Of two with one name, the first counts. */
+export function redirectLoops(routes: readonly Route[]): Map<Route, Route[]> {
+  const loops = new Map<Route, Route[]>();
+  const redirects = routes.filter(({ redirectTo }) => redirectTo);
+  if (redirects.length === 0) return loops;
+  const hosts = new Set(routes.map(({ host }) => host));
+  const byName = new Map(routes.toReversed().map((route) => [routeName(route), route]));
+  const match = (host: string, path: string): Route | undefined =>
+    byName.get((hosts.has(host) ? host : host.replace(/^[^.]+/, "*")) + path) ??
+    (path === "" ? undefined : match(host, path.slice(0, path.lastIndexOf("/"))));
+  for (const first of redirects) {
+    const way: Route[] = [];
+    let { path } = first;
+    let route: Route | undefined = first;
+    while (route?.redirectTo && way.push(route) < hopsMax) {
+      if (route.stripsPrefix) path = path.slice(route.path.length);
+      route = match(route.redirectTo, path);
+    }
+    if (way.length === hopsMax) loops.set(first, [...new Set(way)]);
+  }
+  return loops;
+}
+
+export function describeLoop(way: readonly Route[]): string {
+  const steps = way.map((route) => `${routeName(route)} to ${route.redirectTo}`);
+  return `redirects run in a circle (${steps.join(", ")}): give one target a route that does not redirect`;
+}

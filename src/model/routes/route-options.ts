@@ -1,0 +1,39 @@
+import type { Route } from "../../gen/skep/Route.ts";
+import type { RouteFileKind } from "../../syntax/routes/route-files.ts";
+
+export interface RouteFile {
+  readonly kind: RouteFileKind;
+  readonly name: string;
+}
+
+/** No connection comes from this address. */
+const nobody = "255.255.255.255/32";
+
+/** Whether the route needs the feature "route-options". */
+export function hasNewerOptions(route: Route): boolean {
+  return needsSeal(route) || Boolean(route.hsts || route.errorPage || route.refusesHttp2);
+}
+
+/** Whether a proxy that ignores the route's options would let the wrong requests through. */
+export function needsSeal({ login, redirectTo, stripsPrefix }: Route): boolean {
+  return Boolean(login || redirectTo || stripsPrefix);
+}
+
+/**
+ * The route as nodes get it if version 0.3.0 must not serve it. That version reads it as allowing no client, whatever
+ * the leader believes the node's version to be.
+ */
+export function sealed(route: Route): Route {
+  return { ...route, allowed: [nobody], seal: { allowed: route.allowed } };
+}
+
+export function unsealed(route: Route): Route {
+  return route.seal ? { ...route, allowed: route.seal.allowed } : route;
+}
+
+/** The secrets and configs that the routes name, each once. */
+export function filesOfRoutes(routes: readonly Route[]): RouteFile[] {
+  const of = (kind: RouteFileKind, field: "login" | "errorPage") =>
+    [...new Set(routes.flatMap((route) => route[field] ?? []))].map((name) => ({ kind, name }));
+  return [...of("secret", "login"), ...of("config", "errorPage")];
+}

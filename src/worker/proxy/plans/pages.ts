@@ -1,0 +1,23 @@
+import { createHash } from "node:crypto";
+
+export const defaultMaintenancePage = `<!doctype html>
+<html lang="en">
+<meta name="viewport" content="width=device-width">
+<title>Down for maintenance</title>
+<body style="font-family: system-ui, sans-serif; text-align: center; margin: 20vh 1em">
+<h1>Down for maintenance</h1>
+<p>This site will be back soon.</p>
+`;
+
+/** Pure: the words for an answer 503 with this page. All but letters and digits are escaped, so it stays text. */
+export function pageAnswer(html: string): string {
+  const escaped = html.replace(/[^A-Za-z0-9]+/g, (run) =>
+    Buffer.from(run).toString("hex").replace(/../g, "\\x$&"),
+  );
+  return `status 503 content-type "text/html; charset=utf-8" hdr Cache-Control no-store string ${escaped}`;
+}
+
+/** Pure: a word that stands for the text in maps and keys. */
+export function keyOfText(text: string): string {
+  return createHash("sha256").update(text).digest("hex").slice(0, 32);
+}
