@@ -134,6 +134,9 @@ function withFiles(source: Source, around: Surroundings, scan: Scan, keptSecret?
       kind,
       refusal: `${scan.problem}. ${choiceText(source, "volume")} sends nothing of it`,
     };
+  // Leaving it out would remove it from the volume, if a checkout with git has sent it.
+  if (scan.doubtful)
+    return { kind, refusal: dataRefusal(source, around, { ...scan, databases: [] }) };
   if (leftOut === undefined || around.hasServerData || source.choice) return content;
   return {
     ...content,
@@ -143,7 +146,10 @@ function withFiles(source: Source, around: Surroundings, scan: Scan, keptSecret?
 
 // A folder that a local container has filled may be a developer's toy, or the only copy of a site that is moving in.
 function guess(source: Source, around: Surroundings, scan: Scan): Content {
-  const isData = scan.databases.length > 0 || (scan.ignored.length > 0 && !scan.hasFiles);
+  const isData =
+    scan.databases.length > 0 ||
+    scan.doubtful !== undefined ||
+    (scan.ignored.length > 0 && !scan.hasFiles);
   const hasOwn = scan.hasFiles || scan.hasFolders || scan.problem !== undefined;
   if (isData && !around.hasServerData)
     return { kind: "volume", refusal: dataRefusal(source, around, scan) };
@@ -157,7 +163,9 @@ function dataRefusal(source: Source, around: Surroundings, scan: Scan): string {
   const [path, isDatabase] = [leftOutOf(scan, around), scan.databases.length > 0];
   const fact = isDatabase
     ? `${path} looks like a database of this machine`
-    : `git ignores its files, such as ${path}, so they may be data of this machine`;
+    : scan.doubtful
+      ? `${path} may be data of this machine, and there is no git repository that could tell`
+      : `git ignores its files, such as ${path}, so they may be data of this machine`;
   const each = isDatabase
     ? "sends the other files with each deploy"
     : "sends them with each deploy";
@@ -174,8 +182,11 @@ function sent(kind: Kind, { entries, problem }: Scan): Content {
   return problem === undefined ? { kind, entries } : { kind, refusal: problem };
 }
 
-function leftOutOf({ databases, ignored }: Scan, { folder }: Surroundings): string | undefined {
-  const path = databases[0] ?? ignored[0];
+function leftOutOf(
+  { databases, ignored, doubtful }: Scan,
+  { folder }: Surroundings,
+): string | undefined {
+  const path = databases[0] ?? ignored[0] ?? doubtful;
   return path && shownPath(folder, path);
 }
 

@@ -28,6 +28,8 @@ export interface Scan {
   /** What was left out. Folders that cannot be read count as databases, whose containers take them for themselves. */
   readonly databases: string[];
   readonly ignored: string[];
+  /** Without git: the first of the entries that a program may have written. */
+  doubtful?: string | undefined;
   /** Why the files cannot be sent. The scan has ended there. */
   problem?: string;
 }

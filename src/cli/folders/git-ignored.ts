@@ -4,8 +4,8 @@ import { dirname, resolve } from "node:path";
 /** Past either limit, git counts as absent. */
 const limits = { timeout: 60_000, maxBuffer: 64 * 2 ** 20 };
 
-/** Tells which absolute paths git ignores. None is, without git or in a project that is ignored as a whole. */
-export function gitIgnored(folder: string): (path: string) => boolean {
+/** Tells which absolute paths git ignores. Undefined without git, and in a project that is ignored as a whole. */
+export function gitIgnored(folder: string): ((path: string) => boolean) | undefined {
   const git = (cwd: string, ...args: string[]) =>
     execFileSync("git", args, {
       ...limits,
@@ -32,8 +32,8 @@ export function gitIgnored(folder: string): (path: string) => boolean {
     );
     const isIgnored = (path: string): boolean =>
       paths.has(path) || (path !== dirname(path) && isIgnored(dirname(path)));
-    return isIgnored(folder) ? () => false : isIgnored;
+    return isIgnored(folder) ? undefined : isIgnored;
   } catch {
-    return () => false;
+    return undefined;
   }
 }

@@ -1,3 +1,5 @@
+import { basename } from "node:path";
+
 // How to tell what a program has written on the developer's machine from the files of the project.
 
 const folderMarks = [
@@ -13,6 +15,11 @@ const folderMarks = [
 ];
 const databaseName =
   /\.(sqlite3?|rdb|aof|aof\.manifest|duckdb|mdb|mdf|ldf|ibd|bolt|wal)$|\.(sqlite3?|db3?)-(wal|shm|journal)$/i;
+const dataFolder =
+  /(^|[/_.-])(\w*data|db|database|uploads?|storage|media|files|photos|pictures|documents|attachments|backups?|dumps?|logs?|cache|sessions|state|mail)\//i;
+const sourceName =
+  /\.(cfg|cnf|conf|hcl|ini|properties|template|toml|ya?ml|sh|css|html|[cm]?[jt]sx?|php|py|rb)$|(^|\/)(Caddyfile|Dockerfile|\.htaccess|readme[.\w]*)$/i;
+const assetName = /\.(png|jpe?g|gif|webp|avif|ico|woff2?|ttf|otf|eot|mo|jar|wasm)$/i;
 const placeholders = /^(\.(git)?keep|\.gitignore|\.empty|\.placeholder|\.DS_Store|Thumbs\.db)$/;
 
 /** Pure: whether a folder with these entries belongs to a database as a whole. */
@@ -26,6 +33,24 @@ export function isDatabaseFile(name: string, size: number, head: () => Buffer): 
   if (databaseName.test(name)) return true;
   if (/\.db3?$/i.test(name)) return head().includes(0) || !/\s(SOA|IN)\s/.test(String(head()));
   return size % 512 === 0 && head().toString("latin1", 0, 16) === "SQLite format 3\0";
+}
+
+/**
+ * Pure: without git, the first of a mount's files that does not pass for one of the project. Settings and code do.
+ * Outside of folders with names like "uploads", so do other text, and pictures and fonts that come with code.
+ */
+export function firstDoubtful(
+  paths: readonly string[],
+  isBinary: (path: string) => boolean,
+): string | undefined {
+  const hasSources = paths.some((path) => sourceName.test(path));
+  return paths.find((path) => {
+    if (sourceName.test(path) || isPlaceholder(basename(path))) return false;
+    // The scripts that set up a database often lie in ./db.
+    if (/\.sql$/i.test(path)) return /backup|dump/i.test(path);
+    if (dataFolder.test(path) || /\.(dat|log|pid|jsonl)$/i.test(path)) return true;
+    return assetName.test(path) ? !hasSources : isBinary(path);
+  });
 }
 
 /** Whether a folder with only such files counts as empty. */

@@ -16,7 +16,13 @@ import { bytesMax, type Entry, entriesMax } from "../../syntax/project-files/arc
 import { byText } from "../compose/names.ts";
 import { type Disk, emptyScan, type Scan, type ScanOptions } from "./disk.ts";
 import { gitIgnored } from "./git-ignored.ts";
-import { isDatabaseFile, isDatabaseFolder, isPlaceholder, isStateName } from "./local-data.ts";
+import {
+  firstDoubtful,
+  isDatabaseFile,
+  isDatabaseFolder,
+  isPlaceholder,
+  isStateName,
+} from "./local-data.ts";
 import { isBelow, isWithin, shownPath } from "./project-paths.ts";
 
 const chunkBytes = 64 * 1024;
@@ -26,16 +32,18 @@ const neverSent = /^(\.git|\.DS_Store|\.skep-files)$/;
 
 /** The files of this machine, for the project in `folder`. */
 export function localDisk(folder: string): Disk {
-  let ignored: ((path: string) => boolean) | undefined;
-  const isIgnored = (path: string) => {
-    ignored ??= gitIgnored(folder);
-    return ignored(path);
-  };
-  return {
-    typeOf,
-    read,
-    scan: (path, options) => new Scanner(folder, path, options, isIgnored).run(),
-  };
+  let git: { isIgnored: ReturnType<typeof gitIgnored> } | undefined;
+  function scan(path: string, options: ScanOptions): Scan {
+    if (options.onlyOwn) git ??= { isIgnored: gitIgnored(folder) };
+    const found = new Scanner(folder, path, options, git?.isIgnored ?? (() => false)).run();
+    if (git?.isIgnored || !options.onlyOwn || options.withIgnored || found.problem) return found;
+    const files = found.entries
+      .filter(({ size }) => size > 0)
+      .map((entry) => relative(folder, join(path, entry.path)));
+    const first = firstDoubtful(files, (file) => headOf(join(folder, file)).includes(0));
+    return { ...found, doubtful: first && join(folder, first) };
+  }
+  return { typeOf, read, scan };
 }
 
 function typeOf(path: string): ReturnType<Disk["typeOf"]> {
@@ -63,14 +71,16 @@ function* read(path: string): Generator<Buffer> {
 }
 
 function isDatabase(path: string, { size }: Stats): boolean {
-  return isDatabaseFile(basename(path), size, () => {
-    try {
-      const [head = Buffer.alloc(0)] = read(path);
-      return head;
-    } catch {
-      return Buffer.alloc(1); // A container has made the file, for itself alone.
-    }
-  });
+  return isDatabaseFile(basename(path), size, () => headOf(path));
+}
+
+function headOf(path: string): Buffer {
+  try {
+    const [head = Buffer.alloc(0)] = read(path);
+    return head;
+  } catch {
+    return Buffer.alloc(1); // A container has made the file, for itself alone.
+  }
 }
 
 class Scanner {

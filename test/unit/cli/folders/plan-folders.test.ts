@@ -64,6 +64,41 @@ const rows: readonly (readonly [name: string, deploys: Deploy[], want: string[] 
     ["volume s_a.json/a.json 600"],
   ],
   ["a writable folder with files", [conf], ["volume-with-files s_conf [a]"]],
+  [
+    "without git, records in ./data",
+    [{ ...data, files: "data/users.json" }],
+    /users.json may be data.*import/s,
+  ],
+  [
+    "without git, pictures alone",
+    [{ mounts: "./cats:/c", files: "cats/a.jpg" }],
+    /a.jpg may be data/,
+  ],
+  [
+    "without git, an unknown binary file that appears later",
+    [conf, { ...conf, script: "head -c9 /dev/zero > conf/b" }],
+    /conf\/b may be data/,
+  ],
+  [
+    "without git, a site",
+    [{ mounts: "./w:/w", files: "w/a.png w/i.html" }],
+    ["volume-with-files s_w [a.png i.html]"],
+  ],
+  [
+    "without git, its uploads",
+    [{ mounts: "./w:/w", files: "w/uploads/a.png w/i.html" }],
+    /a.png may be data/,
+  ],
+  [
+    "without git, settings in ./data",
+    [{ ...data, files: "data/a.conf" }],
+    ["volume-with-files s_data [a.conf]"],
+  ],
+  [
+    "without git, data that the file asks for",
+    [{ ...data, files: "data/a", choices: "./data: volume-with-files" }],
+    ["volume-with-files s_data [a]"],
+  ],
   ["an absolute path", [{ mounts: "/srv/data:/d" }], ["bind /srv/data"]],
   [
     "a folder that one reads and one writes",
