@@ -222,7 +222,7 @@ volumes: { shop_data: { external: true } }`,
     await until("the command", 120_000, async () => existsSync(inVolume("shop_data", "guest")));
     await run("ci", "volume restore shop_data");
     assert.notEqual((await command).exitCode, 0);
-    await soon("guest", "service exec blog_all test ! -e /v/guest");
+    await soon("root", "service exec blog_all test ! -e /v/guest");
     await run("guest", "service rm blog_all");
     await run("ci", "service update --force --update-monitor=1s shop_db");
     await run("root", `kill ${(await run("root", "ps -q --filter name=blog_all")).trim()}`);

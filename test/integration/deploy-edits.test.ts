@@ -83,7 +83,8 @@ describe("edits of a project with data", function () {
   it("hold a service back that `docker stack deploy` has renamed, but not one that it adds", async () => {
     const project = new DeployProject(cluster.first, "ren", {});
     async function byDocker(services: string, ...flags: string[]): Promise<void> {
-      project.write(files(services));
+      // Docker's client takes a single letter for a drive of Windows.
+      project.write(files(services.replaceAll('"a:', '"rows:'), "rows: {}"));
       const args = ["--resolve-image=never", `-c${project.folder}/compose.yaml`, ...flags, "ren"];
       const { exitCode, stderr } = await cluster.first.docker("stack", "deploy", ...args);
       assert.equal(exitCode, 0, stderr);
