@@ -1,6 +1,7 @@
 import { applied, each, refused, table, warned } from "./field.ts";
 
 const notForServices = warned("services do not support it");
+const derivedMac = warned("overlay networks derive it from the address of each task");
 const useLimits = "set deploy.resources instead";
 const findByName = "services on the same network find each other by name";
 
@@ -33,7 +34,8 @@ export const attachmentKeys = table(
   {
     ...each("aliases driver_opts", applied()),
     ...each("ipv4_address ipv6_address", warned("the swarm assigns the addresses")),
-    ...each("interface_name link_local_ips mac_address gw_priority priority", notForServices),
+    ...each("interface_name link_local_ips gw_priority priority", notForServices),
+    mac_address: derivedMac,
   },
   "map",
 );
@@ -156,9 +158,13 @@ export const serviceKeys = table(
     privileged: applied("a warning says if no node has `--allow-privileged`"),
     gpus: deviceRequestKeys,
 
-    ...each("annotations blkio_config cgroup cgroup_parent cgroupns_mode", notForServices),
-    ...each("device_cgroup_rules ipc mac_address mem_swappiness memswap_limit", notForServices),
-    ...each("oom_kill_disable runtime storage_opt userns_mode uts", notForServices),
+    ...each("annotations blkio_config cgroup cgroupns_mode", notForServices),
+    ...each("device_cgroup_rules ipc mem_swappiness memswap_limit", notForServices),
+    ...each("runtime userns_mode uts", notForServices),
+    mac_address: derivedMac,
+    cgroup_parent: warned("the daemon's option of that name holds for all containers"),
+    oom_kill_disable: warned("cgroup v2 does not have it; lower oom_score_adj instead"),
+    storage_opt: warned("the writable layer has no quota; use a tmpfs with a size"),
     ...each("cpu_count cpu_percent cpu_period cpu_rt_period cpu_rt_runtime", warned(useLimits)),
     ...each("attach develop provider", warned("only docker compose uses it")),
     ...each("pull_policy pull_refresh_after", warned("nodes pull missing images")),

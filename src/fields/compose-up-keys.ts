@@ -1,4 +1,4 @@
-import { applied, each, refused, table } from "./field.ts";
+import { applied, each, refused, table, warned } from "./field.ts";
 
 export const hookKeys = table(
   {
@@ -7,6 +7,17 @@ export const hookKeys = table(
   },
   "list",
 );
+
+export const blockIoKeys = table({
+  ...each(
+    "device_read_bps device_write_bps device_read_iops device_write_iops",
+    applied("the node must have the device"),
+  ),
+  ...each(
+    "weight weight_device",
+    warned("only the BFQ scheduler has weights; limit the rates of a device instead"),
+  ),
+});
 
 /** The keys of a service that `skep deploy` applies, although `skep stack deploy` ignores or refuses them. */
 export const upKeys = table({
@@ -20,6 +31,11 @@ export const upKeys = table({
   external_links: applied("without an alias"),
   network_mode: applied("not `service:NAME` and `container:NAME`"),
   ...each("ipc uts cgroup", applied("`host` needs `admin`")),
+  userns_mode: applied(
+    "`host` needs `admin`, and `--allow-privileged` on a node with `--userns-remap`",
+  ),
+  device_cgroup_rules: applied("it needs `admin`, and counts on nodes with `--allow-devices`"),
+  blkio_config: blockIoKeys,
   volumes_from: applied("the mounts that the file gives the other service"),
   platform: applied("tasks run on the nodes of that architecture"),
   pull_policy: applied("`missing` and `never` keep the digest that the service has"),

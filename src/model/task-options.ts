@@ -2,12 +2,13 @@ import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
 import type { TaskSpec } from "../gen/skep/TaskSpec.ts";
 import { type Hook, hasNoNetwork, type OptionKey, optionLabels } from "../syntax/compose-labels.ts";
 import { routesLabel } from "../syntax/routes/route-text.ts";
+import { parseDeviceRule, type Throttle, throttleKinds } from "./containers/host-options.ts";
 import { invalid } from "./validate/common-checks.ts";
 
 type Spec = TaskSpec | null | undefined;
 type Syntax = readonly [isValid: (text: string) => boolean, wanted: string];
 
-const hooksMax = 32;
+const itemsMax = 32;
 
 const word = (wanted: string): Syntax => [(text) => text === wanted, wanted];
 const number = (min: number, max = Number.MAX_SAFE_INTEGER): Syntax => [
@@ -15,8 +16,8 @@ const number = (min: number, max = Number.MAX_SAFE_INTEGER): Syntax => [
   `a whole number from ${min} to ${max}`,
 ];
 const hooks: Syntax = [
-  (text) => readHooks(text) !== undefined,
-  `a JSON list of up to ${hooksMax} commands, each with args, env, user and cwd`,
+  (text) => readList(text, isHook) !== undefined,
+  `a JSON list of up to ${itemsMax} commands, each with args, env, user and cwd`,
 ];
 
 const syntax: Readonly<Record<OptionKey, Syntax>> = {
@@ -32,13 +33,22 @@ const syntax: Readonly<Record<OptionKey, Syntax>> = {
   ipc: word("host"),
   uts: word("host"),
   cgroup: word("host"),
+  userns_mode: word("host"),
+  blkio_config: [
+    (text) => readList(text, isThrottle) !== undefined,
+    `a JSON list of up to ${itemsMax} limits, each with a kind, a path below /dev and a rate`,
+  ],
+  device_cgroup_rules: [
+    (text) => text.split(",").every(parseDeviceRule),
+    "a list of rules such as c 188:* rwm",
+  ],
 };
 
 const optionKeys = Object.keys(syntax) as readonly OptionKey[];
 
 /** The labels of the options that give a container nothing of its host, so that deployers may set them. */
 export const confinedOptionLabels: readonly string[] = optionKeys
-  .filter((key) => !["ipc", "uts", "cgroup"].includes(key))
+  .filter((key) => !["ipc", "uts", "cgroup", "userns_mode", "device_cgroup_rules"].includes(key))
   .map((key) => optionLabels[key]);
 
 /** The value of one of `optionLabels`. It is undefined if it is malformed, which `checkOptions` refuses. */
@@ -53,7 +63,12 @@ export function hasOptions(spec: Spec): boolean {
 
 /** A task of `service run` has no hooks, because they are about the service's own program. */
 export function hooksOf(spec: Spec, key: "post_start" | "pre_stop"): readonly Hook[] {
-  return spec?.oneOff ? [] : (readHooks(optionOf(spec, key) ?? "[]") ?? []);
+  return spec?.oneOff ? [] : (readList(optionOf(spec, key) ?? "[]", isHook) ?? []);
+}
+
+export function throttlesOf(spec: Spec): readonly Throttle[] | undefined {
+  const text = optionOf(spec, "blkio_config");
+  return text === undefined ? undefined : readList(text, isThrottle);
 }
 
 /** Throws INVALID_ARGUMENT for a malformed option, and for one that contradicts the spec. */
@@ -88,10 +103,10 @@ function isCpuRange(text: string): boolean {
   return Number(first) <= Number(last);
 }
 
-function readHooks(text: string): Hook[] | undefined {
+function readList<T>(text: string, isItem: (value: unknown) => value is T): T[] | undefined {
   try {
     const list: unknown = JSON.parse(text);
-    return Array.isArray(list) && list.length <= hooksMax && list.every(isHook) ? list : undefined;
+    return Array.isArray(list) && list.length <= itemsMax && list.every(isItem) ? list : undefined;
   } catch {
     return undefined;
   }
@@ -102,4 +117,15 @@ function isHook(value: unknown): value is Hook {
   const areTexts = (list: unknown): list is string[] =>
     Array.isArray(list) && list.every((one) => typeof one === "string" && !one.includes("\0"));
   return areTexts(args) && args.length > 0 && areTexts(env) && areTexts([user, cwd]);
+}
+
+function isThrottle(value: unknown): value is Throttle {
+  const { kind, path, rate } = Object(value) as Record<string, unknown>;
+  const isDevice = typeof path === "string" && /^\/dev\/(?!.*\.\.)\P{Cc}+$/u.test(path);
+  return (
+    throttleKinds.some((one) => one === kind) &&
+    isDevice &&
+    Number.isSafeInteger(rate) &&
+    Number(rate) >= 0
+  );
 }

@@ -18,6 +18,9 @@ export const optionLabels = {
   ipc: "io.skep.ipc",
   uts: "io.skep.uts",
   cgroup: "io.skep.cgroupns",
+  userns_mode: "io.skep.userns",
+  blkio_config: "io.skep.block-io",
+  device_cgroup_rules: "io.skep.device-rules",
 } as const;
 
 export type OptionKey = keyof typeof optionLabels;

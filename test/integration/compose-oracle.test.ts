@@ -77,17 +77,28 @@ describe("skep deploy on two nodes, compared with docker compose up on a Docker 
     });
   }
 
+  function ask(project: OracleProject, key: string, script: string, ours: RegExp, theirs = ours) {
+    const command = ["sh", "-c", `${script}; true`];
+    const service = scopedName(project.name, fittedKey(project.name, key));
+    return Promise.all([
+      settled(ours, () => skep(cluster.first, "service", "exec", service, ...command)),
+      settled(theirs, () => compose(project, "exec", "-T", key, ...command)),
+    ]);
+  }
+
   for (const project of oracleProjects) {
     for (const [key, [script, expected]] of Object.entries(project.probes)) {
       it(`agrees on ${project.title}: ${key}`, async () => {
-        const command = ["sh", "-c", `${script}; true`];
-        const service = scopedName(project.name, fittedKey(project.name, key));
-        const [theirs, ours] = await Promise.all([
-          settled(expected, () => compose(project, "exec", "-T", key, ...command)),
-          settled(expected, () => skep(cluster.first, "service", "exec", service, ...command)),
-        ]);
+        const [ours, theirs] = await ask(project, key, script, expected);
         assert.equal(ours, theirs);
         assert.match(theirs, expected);
+      });
+    }
+    for (const [key, [script, ...expected]] of Object.entries(project.differences ?? {})) {
+      it(`follows the specification where Compose does not: ${key}`, async () => {
+        const [ours, theirs] = await ask(project, key, script, ...expected);
+        assert.match(ours, expected[0]);
+        assert.match(theirs, expected[1]);
       });
     }
   }

@@ -171,6 +171,16 @@ describe("a daemon with --userns-remap", function () {
     );
   });
 
+  it("lets no task leave the user namespace without the node's consent", async () => {
+    const site = new DeployProject(daemon, "out", {
+      "compose.yaml": 'services: { a: { image: skep-test, restart: "no", userns_mode: host } }',
+    });
+    assert.match(
+      await site.skep("deploy --resolve-image never", 1),
+      /userns_mode: host needs --allow-privileged/,
+    );
+  });
+
   it("remaps a task on the host's network", async () => {
     const script = "cat /proc/self/uid_map >/www/map && exec httpd -f -p 8080 -h /www";
     const ContainerSpec = { Image: "skep-test", Args: ["sh", "-c", script] };

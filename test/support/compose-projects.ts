@@ -1,3 +1,5 @@
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+
 /** A project that both real Compose and `skep deploy` start. */
 export interface OracleProject {
   readonly name: string;
@@ -6,6 +8,10 @@ export interface OracleProject {
   readonly flags?: readonly string[];
   /** Shell scripts by the services in which they run. Each must print the same in both, and match its pattern. */
   readonly probes: Readonly<Record<string, readonly [script: string, expected: RegExp]>>;
+  /** Where Compose departs from its specification, and Skep does not. docs/compose.md lists these. */
+  readonly differences?: Readonly<
+    Record<string, readonly [script: string, ours: RegExp, theirs: RegExp]>
+  >;
 }
 
 /** The command of the image: a web server whose page says $WHO. */
@@ -22,8 +28,13 @@ const cgroupFiles = [
   "memory.max memory.low memory.swap.max cpu.max cpu.weight cpuset.cpus pids.max",
   "memory/memory.limit_in_bytes memory/memory.soft_limit_in_bytes memory/memory.memsw.limit_in_bytes",
   "memory/memory.swappiness cpu/cpu.cfs_quota_us cpu/cpu.shares cpuset/cpuset.cpus pids/pids.max",
+  "io.max blkio/blkio.throttle.write_bps_device blkio/blkio.throttle.read_iops_device",
 ].join(" ");
 const limits = `cd /sys/fs/cgroup; grep . ${cgroupFiles} 2>/dev/null`;
+const disk = readdirSync("/sys/block").find(
+  (name) => existsSync(`/dev/${name}`) && Number(readFileSync(`/sys/block/${name}/size`)) > 0,
+);
+const rate = (value: string) => (disk ? `[{ path: /dev/${disk}, rate: ${value} }]` : "[]");
 const variables = "env | grep -v ^HOSTNAME= | busybox sort";
 
 const names: OracleProject = {
@@ -95,7 +106,10 @@ services:
     image: skep-test
     working_dir: /tmp
     group_add: [extra]
-    environment: { INHERITED: yes }
+    environment: { INHERITED: yes, DROPPED: yes }
+    read_only: true
+  listed:
+    environment: [LISTED=yes]
 `,
     "part/one.env": "PART=one\n",
     "part/two.env": "PART=two\n",
@@ -117,7 +131,10 @@ services:
     hostname: app
     domainname: example.test
     env_file: app.env
-    environment: { BOTH: own, PATTERN: "^a$", FORMAT: "{{ .Title }} {{{raw}}}", NUMBER: 10 }
+    environment: { BOTH: own, PATTERN: "^a$", FORMAT: "{{ .Title }} {{{raw}}}", NUMBER: 10, DROPPED: !reset null }
+    read_only: !reset null
+    userns_mode: host
+    blkio_config: { device_write_bps: ${rate("12mb")}, device_read_iops: ${rate("5000")} }
     mem_limit: \${SIZE}
     memswap_limit: 96m
     mem_reservation: 32m
@@ -135,16 +152,22 @@ services:
     entrypoint: []
     command: [sh, -c, "trap 'exit 0' TERM; echo entered=$$ENTERED > /tmp/who; sleep 9999 & wait"]
     ipc: host
+    extends: { file: base/base.yaml, service: listed }
+    environment: { LISTED: !reset null }
 networks: { default: {} }
 `,
     "later.yaml": `
 services:
   app:
     working_dir: !reset null
+---
+services:
+  app:
     cap_drop: !override [MKNOD]
 `,
   },
   flags: ["-f", "compose.yaml", "-f", "later.yaml"],
+  differences: { bare: ["echo is=$LISTED", /^is=\n$/, /^is=yes\n$/] },
   probes: {
     app: [
       `cat /tmp/hook /proc/sys/kernel/domainname; id -u; id -G; hostname; grep CapBnd /proc/1/status; grep files /proc/1/limits; ${variables}; ${limits}`,
@@ -159,7 +182,7 @@ services:
 };
 
 const script = (name: string, rest: string, end = "true") =>
-  `  ${name}: { image: skep-test, volumes: ["log:/log"], command: [sh, -c, "echo ran >> /log/${name}; ${end}"], ${rest} }`;
+  `  ${name}: { image: skep-test, volumes: ["x-log:/log"], command: [sh, -c, "echo ran >> /log/${name}; ${end}"], ${rest} }`;
 
 const runs: OracleProject = {
   name: "runs",
@@ -170,6 +193,7 @@ const runs: OracleProject = {
 services:
 ${script("awaited", "")}
 ${script("once", 'restart: "no"')}
+${script("x-ray", "restart: none")}
 ${script("plain", "")}
 ${script("reset", "profiles: [tools]")}
 ${script("seed", "profiles: [demo, tools]")}
@@ -177,7 +201,7 @@ ${script("twice", "restart: on-failure", "test $$(wc -l < /log/twice) = 2")}
   server:
     image: skep-test
     restart: "no"
-    volumes: ["log:/log", /tmp]
+    volumes: ["x-log:/log", /tmp]
     environment: { WHO: server }
     depends_on:
       awaited: { condition: service_completed_successfully }
@@ -185,12 +209,13 @@ ${script("twice", "restart: on-failure", "test $$(wc -l < /log/twice) = 2")}
   reader:
     image: skep-test
     command: [sh, -c, "trap 'exit 0' TERM; sleep 9999 & wait"]
-    volumes_from: [server]
-volumes: { log: }
+    volumes_from: ["server:ro"]
+volumes: { x-log: }
 `,
   },
+  differences: { reader: ["touch /tmp/new 2>&1; echo $?", /Read-only/, /^0\n$/] },
   probes: {
-    server: ["cd /log; grep -c ran *", /^awaited:1\nonce:1\nplain:1\nseed:1\ntwice:2\n$/],
+    server: ["cd /log; grep -c ran *", /^awaited:1\nonce:1\nplain:1\nseed:1\ntwice:2\nx-ray:1\n$/],
     reader: ["cat /tmp/who /log/once", /^server\nran\n$/],
   },
 };

@@ -79,6 +79,7 @@ async function nodesOf({ client }: Session): Promise<Pick<UpContext, "nodes" | "
     nodes: nodes.map(({ Description }) => ({
       hostname: Description.Hostname ?? "",
       architecture: Description.Platform?.Architecture ?? "",
+      allowsDevices: Description.Offers?.AllowsDevices ?? false,
     })),
   };
 }

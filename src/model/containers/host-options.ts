@@ -40,6 +40,19 @@ export interface DeviceRule {
   readonly access: string;
 }
 
+/** Pure: reads a rule such as "c 188:* rwm"; undefined if it is malformed. */
+export function parseDeviceRule(text: string): DeviceRule | undefined {
+  const [, type, major, minor, access] =
+    /^([abc]) (\d{1,7}|\*):(\d{1,7}|\*) ([rwm]{1,3})$/.exec(text) ?? [];
+  if (type === undefined || access === undefined) return undefined;
+  return {
+    type,
+    ...(major === "*" ? {} : { major: Number(major) }),
+    ...(minor === "*" ? {} : { minor: Number(minor) }),
+    access,
+  };
+}
+
 export const throttleKinds = ["ReadBps", "WriteBps", "ReadIOPS", "WriteIOPS"] as const;
 
 /** A limit of bytes or operations per second on a block device of the host. */

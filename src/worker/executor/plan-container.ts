@@ -67,7 +67,7 @@ export function planContainer(input: PlanContainerInput): ContainerSpec {
   ];
   const ofSecrets = planFiles({ ...input, spec, context, env });
   const { secretEnv = {} } = ofSecrets;
-  return withOptions(task, {
+  return withOptions(task, input.node, {
     id,
     name: taskName(task),
     layerPaths: input.layerPaths,

@@ -1,16 +1,33 @@
 import { defined } from "../../base/defined.ts";
+import { ClusterError } from "../../base/errors.ts";
+import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
 import type { Task } from "../../gen/skep/Task.ts";
-import { hasOptions, optionOf } from "../../model/task-options.ts";
+import { parseDeviceRule } from "../../model/containers/host-options.ts";
+import { offersOf } from "../../model/privileges/requirements.ts";
+import { hasOptions, optionOf, throttlesOf } from "../../model/task-options.ts";
 import type { ContainerSpec } from "../../runtime/container-spec.ts";
 import type { OptionKey } from "../../syntax/compose-labels.ts";
 
-/** Pure: the container with the limits and namespaces that the task's labels ask for. */
-export function withOptions({ spec }: Task, container: ContainerSpec): ContainerSpec {
+/** Pure: the container with the limits and namespaces that the task's labels ask for. Throws FAILED_PRECONDITION. */
+export function withOptions(
+  { spec }: Task,
+  node: NodeDescription,
+  container: ContainerSpec,
+): ContainerSpec {
   if (!hasOptions(spec)) return container;
   const number = (key: OptionKey) => {
     const text = optionOf(spec, key);
     return text === undefined ? undefined : Number(text);
   };
+  const { remapsUsers, allowsPrivileged, allowsDevices } = offersOf(node);
+  const hostUsers = optionOf(spec, "userns_mode") !== undefined;
+  if (hostUsers && remapsUsers && !allowsPrivileged) {
+    throw new ClusterError(
+      "FAILED_PRECONDITION",
+      `userns_mode: host needs --allow-privileged on ${node.hostname}, which has --userns-remap`,
+    );
+  }
+  const rules = allowsDevices ? optionOf(spec, "device_cgroup_rules")?.split(",") : undefined;
   const swapBytes = number("memswap_limit");
   const { resources, hostNamespaces = [], hostOptions } = container;
   return {
@@ -34,7 +51,12 @@ export function withOptions({ spec }: Task, container: ContainerSpec): Container
     ],
     hostOptions: {
       ...hostOptions,
-      ...defined({ swappiness: number("mem_swappiness") }),
+      ...defined({
+        swappiness: number("mem_swappiness"),
+        throttles: throttlesOf(spec),
+        deviceRules: rules?.flatMap((text) => parseDeviceRule(text) ?? []),
+      }),
+      ...(hostUsers && { hostUsers }),
       ...(optionOf(spec, "cgroup") && { hostCgroups: true }),
     },
   };

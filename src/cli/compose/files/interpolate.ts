@@ -5,6 +5,9 @@ import type { Entry, MapTree, Tree } from "./tree.ts";
 /** Skep reads these keys, but a file may have them for a purpose of its own. */
 const sharedKeys = ["x-routes", "x-access-log", "x-canary"];
 
+/** For Compose, the keys below these are names, even if they begin with "x-". */
+const namingKeys = "environment labels args services volumes networks secrets configs".split(" ");
+
 /** Pure: replaces the variables in values, but not in keys. It warns of variables that are not set. */
 export function interpolate(
   tree: MapTree,
@@ -17,7 +20,7 @@ export function interpolate(
     const isShared = sharedKeys.includes(key);
     const isForeign = /^x-(?!autoscale$|skep-)/.test(key) && !isShared && !hasUserKeys;
     const reported = isShared && !problems.isUp ? new Problems() : problems;
-    const isUsers = problems.isUp && ["environment", "labels", "args"].includes(key);
+    const isUsers = problems.isUp && !hasUserKeys && namingKeys.includes(key);
     entries.set(
       key,
       isForeign ? entry : { ...entry, value: filled(entry.value, variables, reported, isUsers) },

@@ -82,7 +82,9 @@ interface OpenedFile extends ComposeSource {
 class Loader {
   readonly #files: Files;
   readonly #problems: Problems;
-  readonly #parsed = new Map<string, MapTree | undefined>();
+  readonly #parsed = new Map<string, MapTree[]>();
+  /** The merged documents of files that are extended. A circle is found only if they stay the same objects. */
+  readonly #extended = new Map<string, MapTree>();
   #included = 0;
 
   constructor(files: Files, problems: Problems) {
@@ -91,8 +93,18 @@ class Loader {
   }
 
   onto(base: MapTree, source: OpenedFile, chain: readonly string[]): MapTree {
-    const content = this.#file(source);
-    if (content === undefined) return base;
+    return this.#documents(source).reduce(
+      (merged, content) => this.#documentOnto(merged, content, source, chain),
+      base,
+    );
+  }
+
+  #documentOnto(
+    base: MapTree,
+    content: MapTree,
+    source: OpenedFile,
+    chain: readonly string[],
+  ): MapTree {
     const included = this.#includes(content, source, chain);
     const file = withChild(content, "include", undefined);
     this.#checkNoDuplicates(included, file);
@@ -123,25 +135,29 @@ class Loader {
   }
 
   // Several services may extend services of the same file, so each file is parsed only once.
-  #file({ file, text, folder, variables }: OpenedFile): MapTree | undefined {
+  #documents({ file, text, folder, variables }: OpenedFile): MapTree[] {
     const key = `${file}\n${folder}\n${text}`;
-    if (!this.#parsed.has(key)) {
-      const tree = this.#bounded(parseFile(text, file, this.#problems));
-      const filled = tree && interpolate(tree, variables, this.#problems);
-      this.#parsed.set(key, filled && toLongForms(filled, folder, this.#problems));
-    }
-    return this.#parsed.get(key);
+    const documents =
+      this.#parsed.get(key) ??
+      this.#bounded(parseFile(text, file, this.#problems)).map((tree) =>
+        toLongForms(interpolate(tree, variables, this.#problems), folder, this.#problems),
+      );
+    this.#parsed.set(key, documents);
+    return documents;
   }
 
   // The limit protects recursive functions that follow `extends` and `depends_on`.
-  #bounded(tree: MapTree | undefined): MapTree | undefined {
-    const services = child(tree, "services");
-    if (services?.kind !== "map" || services.entries.size <= servicesMax) return tree;
+  #bounded(documents: MapTree[]): MapTree[] {
+    const sections = documents
+      .map((tree) => child(tree, "services"))
+      .filter((one) => one?.kind === "map");
+    const count = sections.reduce((sum, { entries }) => sum + entries.size, 0);
+    if (sections[0] === undefined || count <= servicesMax) return documents;
     this.#problems.error(
-      services.location,
-      `${services.entries.size} services in one file; the limit is ${servicesMax}`,
+      sections[0].location,
+      `${count} services in one file; the limit is ${servicesMax}`,
     );
-    return undefined;
+    return [];
   }
 
   #opener(from: OpenedFile): OpenFile {
@@ -150,7 +166,10 @@ class Loader {
       const text = this.#read(file, location);
       if (text === undefined) return undefined;
       const source = { file, text, folder: dirname(file), variables: from.variables };
-      const services = child(this.#file(source), "services");
+      const whole =
+        this.#extended.get(file) ?? this.#documents(source).reduce(mergeFiles, map({}, location));
+      this.#extended.set(file, whole);
+      const services = child(whole, "services");
       if (services?.kind === "map") return { services, open: this.#opener(source) };
       return { services: map({}, location), open: this.#opener(source) };
     };

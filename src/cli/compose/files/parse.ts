@@ -15,15 +15,16 @@ import type { Entry, MapTree, MergeTag, Tree } from "./tree.ts";
 /** Limit of values after resolving aliases, which can multiply each other ("billion laughs"). */
 const valuesMax = 100_000;
 const depthMax = 100;
+const documentsMax = 100;
 /** No-break spaces look like blanks, and are common in text copied from web pages. */
 const noBreakSpace = " (the line contains a no-break space; replace it by an ordinary one)";
 const tab = " (a line is indented with a tab; YAML requires spaces)";
 
 /**
- * Parses a YAML file into a tree with source locations, and resolves aliases and merge keys (`<<`). Reports problems
- * and returns undefined when the file is not valid YAML or not a map.
+ * Parses each document of a YAML file into a tree with source locations, and resolves aliases and merge keys (`<<`).
+ * Reports problems and returns none when the file is not valid YAML or not a map. Only Compose takes several documents.
  */
-export function parseFile(text: string, file: string, problems: Problems): MapTree | undefined {
+export function parseFile(text: string, file: string, problems: Problems): MapTree[] {
   const lines = new LineCounter();
   const builder = new TreeBuilder(file, lines, problems);
   const documents = documentsOf(text, lines);
@@ -33,27 +34,29 @@ export function parseFile(text: string, file: string, problems: Problems): MapTr
   );
   if (documents === undefined || isTooDeep === true) {
     problems.error(builder.start, `too large: more than ${depthMax} levels`);
-    return undefined;
+    return [];
   }
-  const [first, ...more] = documents;
-  const second = more.find(({ contents }) => !isScalar(contents) || contents.value !== null);
+  const filled = documents.filter(({ contents }) => !isScalar(contents) || contents.value !== null);
+  const surplus = filled[problems.isUp ? documentsMax : 1];
   for (const { message, pos } of documents.flatMap(({ errors }) => errors)) {
     const location = builder.locationAt(pos[0]);
     problems.error(location, `not valid YAML: ${plain(message)}${hintFor(lines, text, location)}`);
   }
   const isValid = documents.every(({ errors }) => errors.length === 0);
-  if (second !== undefined && isValid) {
+  if (surplus !== undefined && isValid) {
     problems.error(
-      builder.locationAt(second.range[0]),
-      "a compose file must be a single YAML document",
+      builder.locationAt(surplus.range[0]),
+      problems.isUp
+        ? `too large: more than ${documentsMax} YAML documents`
+        : "a compose file must be a single YAML document; `skep deploy` takes several",
     );
   }
-  if (first === undefined) problems.error(builder.start, "the file is empty");
-  if (first === undefined || second !== undefined || !isValid) return undefined;
-  const tree = builder.build(first);
-  if (tree?.kind === "map") return tree;
+  if (documents.length === 0) problems.error(builder.start, "the file is empty");
+  if (documents.length === 0 || surplus !== undefined || !isValid) return [];
+  const trees = filled.map((document) => builder.build(document));
+  if (trees.length > 0 && trees.every((tree) => tree?.kind === "map")) return trees;
   problems.error(builder.start, "a compose file must be a map with the key services");
-  return undefined;
+  return [];
 }
 
 // Undefined when the file is nested so deeply that the recursive parser overflows the stack.

@@ -76,7 +76,7 @@ function decodeServices(tree: MapTree, problems: Problems, isBuilt: boolean): Pr
   const section = child(tree, "services");
   if (section?.kind !== "map") return [];
   return [...section.entries].flatMap(([name, { keyLocation, value }]) => {
-    if (name.startsWith("x-")) return [];
+    if (name.startsWith("x-") && !problems.isUp) return [];
     checkName("service", name, keyLocation, problems);
     const path = `services.${name}`;
     // A file that is deployed without a build may have anything there.
@@ -100,7 +100,7 @@ function objects<T extends object>(
   if (section?.kind !== "map") return {};
   const found: Record<string, T> = {};
   for (const [key, { keyLocation, value }] of section.entries) {
-    if (key.startsWith("x-")) continue;
+    if (key.startsWith("x-") && !problems.isUp) continue;
     locations.set(`${name}.${key}`, keyLocation);
     checkName(name.slice(0, -1), key, keyLocation, problems);
     const empty = value.kind === "scalar" && value.value === null;

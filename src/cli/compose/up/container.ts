@@ -29,6 +29,7 @@ export function rewriteContainer(
   setLabels(draft, surroundings);
   setResources(draft);
   setKernelLimits(draft);
+  setDeviceLimits(draft, context);
   setNamespaces(draft);
   setHooks(draft, surroundings.variables);
   setPlatform(draft, context);
@@ -117,6 +118,30 @@ function setKernelLimits(draft: Draft): void {
     draft.setOption("mem_swappiness", swappiness);
 }
 
+function setDeviceLimits(draft: Draft, { nodes }: UpContext): void {
+  const { blkio_config: io = {}, device_cgroup_rules: rules = [] } = draft.up;
+  const rates = {
+    ReadBps: io.device_read_bps,
+    WriteBps: io.device_write_bps,
+    ReadIOPS: io.device_read_iops,
+    WriteIOPS: io.device_write_iops,
+  };
+  const throttles = Object.entries(rates).flatMap(([kind, devices = []]) =>
+    devices.map(({ path, rate }) => ({ kind, path, rate })),
+  );
+  if (throttles.length > 0 && draft.takes("blkio_config"))
+    draft.setOption("blkio_config", JSON.stringify(throttles));
+  if (rules.length === 0 || !draft.takes("device_cgroup_rules")) return;
+  draft.setOption("device_cgroup_rules", rules.join());
+  const closed = nodes.filter(({ allowsDevices }) => !allowsDevices);
+  // With `devices`, the task runs only on a node that allows them.
+  if (closed[0] && (closed.length === nodes.length || !draft.fields.devices))
+    draft.warn(
+      "device_cgroup_rules",
+      `it has no effect on nodes without --allow-devices, such as ${closed[0].hostname}`,
+    );
+}
+
 function setNamespaces(draft: Draft): void {
   const { fields, up } = draft;
   for (const key of ["ipc", "uts", "cgroup"] as const) {
@@ -129,6 +154,11 @@ function setNamespaces(draft: Draft): void {
         `a task has a namespace of its own or its host's, so it must be private or host, not "${mode}"`,
       );
     }
+  }
+  if (up.userns_mode === "host") {
+    if (draft.takes("userns_mode")) draft.setOption("userns_mode", "host");
+  } else if (up.userns_mode !== undefined) {
+    draft.warn("userns_mode", `"${up.userns_mode}" is ignored, because the only mode is host`);
   }
   if (up.domainname !== undefined && up.uts !== "host" && draft.takes("domainname")) {
     fields.sysctls = { "kernel.domainname": up.domainname, ...fields.sysctls };

@@ -1,4 +1,4 @@
-import { hookKeys, upKeys } from "../../../fields/compose-up-keys.ts";
+import { blockIoKeys, hookKeys, upKeys } from "../../../fields/compose-up-keys.ts";
 import { textOf } from "../files/tree.ts";
 import {
   anyText,
@@ -29,11 +29,22 @@ const hooks = list(
   ),
 );
 
+const rates = list(record({ path: nonEmptyText, rate: bytes }));
+
 export const profileNames = list(textOrNumber);
 
 /** Decodes the keys of a service that only `skep deploy` applies. */
 export const upService = record(
   {
+    blkio_config: record(
+      {
+        device_read_bps: rates,
+        device_write_bps: rates,
+        device_read_iops: rates,
+        device_write_iops: rates,
+      },
+      blockIoKeys,
+    ),
     cgroup: choice("host", "private"),
     container_name: textOrNumber,
     cpu_period: integer(0, 1_000_000),
@@ -41,6 +52,7 @@ export const upService = record(
     cpu_shares: integer(0, 262_144),
     cpus,
     cpuset: textOrNumber,
+    device_cgroup_rules: list(nonEmptyText),
     domainname: text,
     external_links: list(nonEmptyText),
     ipc: text,
@@ -60,6 +72,7 @@ export const upService = record(
     runtime: text,
     scale: integer(),
     use_api_socket: flag,
+    userns_mode: text,
     uts: choice("host"),
     volumes_from: list(nonEmptyText),
   },

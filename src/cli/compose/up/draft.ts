@@ -21,7 +21,11 @@ export interface UpContext {
   /** The user's word that these get Compose's meaning too. */
   readonly convertsAll: boolean;
   /** Empty if the user may not list them. */
-  readonly nodes: readonly { readonly hostname: string; readonly architecture: string }[];
+  readonly nodes: readonly {
+    readonly hostname: string;
+    readonly architecture: string;
+    readonly allowsDevices?: boolean;
+  }[];
   /** Managers before 0.4.0, which would ignore options in labels, and remove the services that a release leaves out. */
   readonly oldManagers: readonly string[];
 }

@@ -29,7 +29,8 @@ const changes: readonly (readonly [path: string, change: Change])[] = [
   ...idleUpKeys.map((path) => [path, drop] as const),
   ["depends_on.*.restart", drop],
   ["oom_kill_disable", dropIf(/^false$/)],
-  ["userns_mode", dropIf(/^$/)],
+  ["restart", replace(/^none$/, "no")],
+  ["restart", replace(/^any$/, "always")],
   ["image", dropIf(/^$/)],
   ["env_file.format", dropIf(/^dotenv$/)],
   // "${UID}:${GID}" becomes ":" in a shell that does not export them.

@@ -17,6 +17,7 @@ import type { StackModel, UpFacts, UpService } from "../stack-model.ts";
 import { rewriteContainer, type Surroundings, withLiteralBraces } from "./container.ts";
 import { type UpFields, upService } from "./decode-up.ts";
 import { Draft, isEarlier, presentSpec, type UpContext } from "./draft.ts";
+import { withoutExtensions } from "./extensions.ts";
 import { withFittedNames } from "./fit-names.ts";
 import { addAlias, networksOf, rewriteNetworks } from "./networks.ts";
 import { checkOneHost } from "./one-host.ts";
@@ -32,7 +33,11 @@ export function decodeUpProject(
   surroundings: Surroundings,
   problems: Problems,
 ): { readonly project: Project; readonly up: UpFacts } {
-  const { tree: active, inactive } = withoutInactive(whole, context, problems);
+  const { tree: active, inactive } = withoutInactive(
+    withoutExtensions(whole, context, problems),
+    context,
+    problems,
+  );
   const tree = withoutUnreadable(withoutKeys(active, ["version"]), surroundings);
   const kept = new Set(locationsOf(tree));
   problems.dropWarningsAt(new Set(locationsOf(whole).filter((location) => !kept.has(location))));
@@ -73,14 +78,7 @@ function decodeDrafts(tree: MapTree, context: UpContext, problems: Problems) {
   let services = written;
   const further = new Map<string, { up: UpFields; tree: MapTree }>();
   for (const [name, { value, keyLocation }] of written.entries) {
-    if (name.startsWith("x-") && (child(value, "image") ?? child(value, "build"))) {
-      const way = "rename it if it should run, or else move it to the top level";
-      problems.warn(
-        keyLocation,
-        `services.${name} is ignored, because x- begins an extension; ${way}`,
-      );
-    }
-    if (value.kind !== "map" || name.startsWith("x-")) continue;
+    if (value.kind !== "map") continue;
     const { common, up } = splitService(value);
     services = withChild(services, name, common);
     further.set(name, {

@@ -2,6 +2,7 @@ import type { ContainerConfig } from "../../../model/containers/container-config
 import {
   type DeviceRule,
   type HostOptions,
+  parseDeviceRule,
   type Throttle,
   throttleKinds,
 } from "../../../model/containers/host-options.ts";
@@ -83,17 +84,9 @@ function readIpcMode(mode: string): Pick<HostOptions, "ipc" | "ipcOwner"> {
 }
 
 function readDeviceRule(text: string): DeviceRule {
-  const [, type, major, minor, access] =
-    /^([abc]) (\d{1,7}|\*):(\d{1,7}|\*) ([rwm]{1,3})$/.exec(text) ?? [];
-  if (type === undefined || access === undefined) {
-    throw badRequest(`invalid device cgroup rule format: '${text}': write it as 'c 188:* rwm'`);
-  }
-  return {
-    type,
-    ...(major === "*" ? {} : { major: Number(major) }),
-    ...(minor === "*" ? {} : { minor: Number(minor) }),
-    access,
-  };
+  const rule = parseDeviceRule(text);
+  if (rule !== undefined) return rule;
+  throw badRequest(`invalid device cgroup rule format: '${text}': write it as 'c 188:* rwm'`);
 }
 
 function readThrottles(host: JsonObject): Throttle[] {

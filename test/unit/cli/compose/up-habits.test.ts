@@ -38,8 +38,20 @@ describe("habits of files for docker compose up", () => {
     for (const image of ["redis:alpine", "ubuntu/squid"]) assert.equal(restartOf(image), undefined);
   });
 
-  it("a service that is named like an extension gets a warning", () => {
-    assert.match(read("a: {image: x}, x-ray: {image: x}").said, /^warning: services.x-ray is/);
+  it("later documents are merged like later files", () => {
+    const { fields, said } = read(
+      "a: {image: x, user: u}",
+      "---\nservices: {a: {image: y}}\n---\n",
+    );
+    assert.deepEqual([fields?.image, fields?.user, said], ["y", "u", ""]);
+  });
+
+  it("a service that is named like an extension runs, unless it has no image", () => {
+    const { fields, said } = read(
+      "x-ray: {image: x, working_dir: $PWD, volumes: ['x-v:/v'], networks: [x-n]}",
+      "volumes: {x-v: {}, x-notes: [a]}\nnetworks: {x-n: {}}",
+    );
+    assert.deepEqual([fields?.working_dir, said], ["/p", ""]);
     assert.equal(read("a: {image: x}, x-common: {init: true}").said, "");
   });
 

@@ -47,6 +47,26 @@ function read(services: Services, given: Partial<UpContext> = {}, purpose: Purpo
 }
 
 describe("the meaning of docker compose up", () => {
+  it("starts no service with a name like x-ray in a running stack unasked", () => {
+    const [both, present] = [{ a: "", "x-ray": "" }, read({ a: "" }).specs];
+    assert.equal(read(both, { present }).specs.length, 1);
+    assert.match(read(both, { present }).warnings, /skep deploy x-ray/);
+    assert.equal(read(both, { present, named: ["x-ray"] }).specs.length, 2);
+    assert.equal(read(both, { present: read(both).specs }).specs.length, 2);
+  });
+
+  it("checks rules and rates of devices", () => {
+    assert.match(
+      read({ a: "device_cgroup_rules: ['c 188:* rwm']" }).warnings,
+      /without --allow-devices, such as n1/,
+    );
+    assert.throws(() => read({ a: "device_cgroup_rules: [usb]" }), /such as c 188/);
+    assert.throws(
+      () => read({ a: "blkio_config: {device_read_bps: [{path: sda, rate: 1}]}" }),
+      /below \/dev/,
+    );
+  });
+
   describe("profiles", () => {
     const services = {
       a: "depends_on: {b: {condition: service_started, required: false}}",
