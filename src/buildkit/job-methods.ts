@@ -12,7 +12,7 @@ export const control = "/moby.buildkit.v1.Control";
 const gateway = "/moby.buildkit.v1.frontend.LLBBridge";
 
 const has = (id: string) => ({ id, enabled: true });
-const capabilities = messages.capabilities.encode({
+const capabilities = {
   ofGateway: [
     ...["solve.base", "return", "returnmap", "proto.refarray", "gateway.evaluate"].map(has),
     ...["importcaches", "frontend.caps", "frontend.inputs", "reference.output"].map(has),
@@ -24,7 +24,7 @@ const capabilities = messages.capabilities.encode({
       reason: lacksText(remoteInputs),
     })),
   ],
-});
+};
 
 /** The methods by which a client builds. Its jobs are known only on its own connection. */
 export function jobMethods(deps: JobDeps, onAction: OnBuildAction): [string, Method][] {
@@ -69,7 +69,7 @@ export function jobMethods(deps: JobDeps, onAction: OnBuildAction): [string, Met
   return [
     [`${control}/Solve`, open],
     [`${control}/Status`, follow],
-    [`${gateway}/Ping`, async () => capabilities],
+    [`${gateway}/Ping`, async () => messages.capabilities.encode(capabilities)],
     [`${gateway}/Solve`, start],
     [`${gateway}/Evaluate`, async () => emptyMessage],
     [`${gateway}/Return`, end],
