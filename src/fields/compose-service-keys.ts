@@ -76,7 +76,7 @@ const updateRows = each(
 
 export const deployKeys = table({
   ...each("mode endpoint_mode replicas labels x-autoscale", applied()),
-  update_config: table({ ...updateRows, "x-canary": applied() }),
+  update_config: table({ ...updateRows, "x-canary": applied(), "x-probe": applied() }),
   rollback_config: table(updateRows),
   resources: table({
     limits: table(each("cpus memory pids", applied())),

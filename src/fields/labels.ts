@@ -30,6 +30,7 @@ export const labelRows: readonly LabelRow[] = [
   ["skep.folder.source", ["volume"], "set by Skep: the path that the service names"],
   ["skep.host-ip", ["service"], "the addresses of published ports"],
   ["skep.image-tags", ["node"], "whether the cluster trusts its tags"],
+  ["skep.job-timeout", ["service"], "the time limit of each run of a job"],
   ["skep.keep-source", ["service"], "keeps the addresses of clients"],
   ["skep.rebalance", ["service"], "whether tasks move to even out the nodes"],
   ["skep.renewal", ["image"], "set by Skep during builds"],
@@ -42,6 +43,7 @@ export const labelRows: readonly LabelRow[] = [
   ["skep.stop-delay", ["service"], "the same as --stop-delay"],
   ["skep.stop-drain-period", ["service"], "the same as --stop-drain-period"],
   ["skep.update-canary", ["service"], "the share of requests for a new version"],
+  ["skep.update-probe", ["service"], "false turns off the GET that checks an update"],
   ["skep.volume", ["volume"], "follow, stay or cache"],
 ];
 

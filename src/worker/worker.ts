@@ -168,12 +168,16 @@ export class Worker implements SessionListener {
     this.#traffic = new NodeTraffic({
       stateDir: options.stateDir,
       proxy: () => this.proxy.running,
+      tasks: () => this.#executor.states(),
+      hasHealthCheck: (task) => this.#controller.hasHealthCheck(task),
+      networkPath: (networkId) => deps.overlay.networkPath(networkId),
       channels: deps.channels,
       clock,
       log: deps.log.child({ module: "traffic" }),
     });
     this.#logs = new LogPublisher({
       keptLogs,
+      failedCheckOf: (id) => this.#controller.failedCheckOf(id),
       accessLogs: this.#traffic.accessLogs,
       nodeId: options.nodeId,
       channels: deps.channels,
@@ -368,6 +372,7 @@ export class Worker implements SessionListener {
 
   #statusChanged(taskId: string, status: TaskStatus): void {
     this.#reporter.report(taskId, status, this.#set.task.get(taskId));
+    this.#traffic.prober.look();
     this.#logFailure(this.#store.saveStatus(taskId, status));
   }
 

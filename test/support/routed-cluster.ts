@@ -6,6 +6,7 @@ import { TrafficRecords } from "../../src/manager/metrics/traffic-records.ts";
 import { routeWeights } from "../../src/manager/orchestrator/judging/weights.ts";
 import type { DecisionContext } from "../../src/manager/orchestrator/new-task.ts";
 import { defaultWeight } from "../../src/model/routes/service-routes.ts";
+import { probedRoutes } from "../../src/model/routes/update-probe.ts";
 import type { TableName } from "../../src/store/objects.ts";
 import type { StoreView } from "../../src/store/store-view.ts";
 import { seededRandom } from "./seeded-random.ts";
@@ -24,6 +25,13 @@ export class RoutedCluster extends ToyCluster {
   perSecond: () => number = () => 50;
   /** The chance that a task answers a request with 5xx. */
   errorShare: (task: Task) => number = (task) => Number(imageOf(task) === "bad");
+  /** The status of Skep's own GET; undefined for a task with a health check. */
+  probeStatus: (task: Task) => number | undefined = () => undefined;
+  /** What becomes of a task's further requests in each second. */
+  further: (
+    task: Task,
+  ) => Partial<Record<"good" | "errors" | "waiting" | "abandoned" | "dropped", number>> =
+    () => ({});
   /** How many states a task passes in a second. */
   pace = 6;
   /** All requests so far, and those that have failed. */
@@ -74,6 +82,7 @@ export class RoutedCluster extends ToyCluster {
       for (let step = 0; step < this.pace; step += 1) {
         const changes = this.decide().filter(({ kind }) => kind !== "wakeAt");
         this.apply(changes);
+        this.#probe();
         if (!this.moveTasks() && changes.length === 0) break;
       }
       this.nowMs += 1_000;
@@ -105,6 +114,22 @@ export class RoutedCluster extends ToyCluster {
     const tasks = [...ofOneProxy(), ...this.#late];
     this.#late = ofOneProxy();
     this.#records.report("node1", { durationMs: 1_000, services: [], tasks });
+    for (const task of serving) {
+      const { good = 0, errors = 0, ...rest } = this.further(task);
+      const count = { id: task.id, requests: good + errors, errors, latencyMs: 1 };
+      const waits = [{ id: task.id, waiting: 0, abandoned: 0, dropped: 0, ...rest }];
+      this.#records.report("node1", { durationMs: 1_000, tasks: [count], waits });
+    }
+  }
+
+  #probe(): void {
+    for (const task of probedRoutes(this.service).length > 0 ? this.serving : []) {
+      const status = this.probeStatus(task);
+      if (status === undefined) continue;
+      this.#records.report(task.nodeId, {
+        probes: [{ taskId: task.id, route: "shop.test", status }],
+      });
+    }
   }
 
   #newRecords(): TrafficRecords {

@@ -17,6 +17,8 @@ export interface SkepFlags {
   readonly stopDelay?: string;
   readonly stopDrainPeriod?: string;
   readonly updateCanary?: string;
+  readonly updateProbe?: string;
+  readonly jobTimeout?: string;
   readonly accessLog?: string;
 }
 
@@ -32,6 +34,10 @@ export const skepFlags: readonly (readonly [flags: string, help: string])[] = [
     "--schedule-overlap <word>",
     "what to do when the previous run has not ended: skip (default), queue or replace",
   ],
+  [
+    "--job-timeout <duration>",
+    "stop and fail a run of the job that takes longer, such as 30m; or off (default)",
+  ],
   ["--rebalance <word>", "auto moves tasks when nodes join; manual (default) does not"],
   [
     "--stop-delay <duration>",
@@ -44,6 +50,10 @@ export const skepFlags: readonly (readonly [flags: string, help: string])[] = [
   [
     "--update-canary <share>",
     "in each update, one new task first gets this share of the routes' requests, such as 10%, until it is judged; or off",
+  ],
+  [
+    "--update-probe <word>",
+    "on (default) checks the update of a service without a health check by a GET of its routes; off does not",
   ],
   [
     "--access-log <word>",
@@ -60,6 +70,8 @@ const names = {
   stopDelay: "skep.stop-delay",
   stopDrainPeriod: "skep.stop-drain-period",
   updateCanary: canaryLabel,
+  updateProbe: "skep.update-probe",
+  jobTimeout: "skep.job-timeout",
   accessLog: accessLogLabel,
 } as const;
 
@@ -91,6 +103,8 @@ export function withSkepLabels(
       ? undefined
       : parseChoice("--access-log", flags.accessLog, ["on", "off"]);
   const values = {
+    updateProbe: updateProbeOf(flags),
+    jobTimeout: jobTimeoutOf(flags),
     accessLog: accessLog && (accessLog === "on" ? "true" : ""),
     updateCanary,
     autoscale,
@@ -107,6 +121,16 @@ export function withSkepLabels(
     else if (value !== undefined) changed[name] = value;
   }
   return changed;
+}
+
+function updateProbeOf({ updateProbe }: SkepFlags): string | undefined {
+  if (updateProbe === undefined) return undefined;
+  return parseChoice("--update-probe", updateProbe, ["on", "off"]) === "off" ? "false" : "";
+}
+
+function jobTimeoutOf({ jobTimeout }: SkepFlags): string | undefined {
+  if (jobTimeout === undefined) return undefined;
+  return jobTimeout === "off" || parseDuration("--job-timeout", jobTimeout) === 0 ? "" : jobTimeout;
 }
 
 function checkPolicy(text: string): void {

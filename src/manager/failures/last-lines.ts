@@ -13,7 +13,7 @@ const retryMs = 500;
 
 type Lines = Pick<Failure, "logLines" | "logError">;
 
-/** Reads the end of a task's log from its node, which may not have found a new leader yet. Never rejects. */
+/** Reads the end of a task's log, and its failed health check. Its node may not have found a new leader yet. Never rejects. */
 export async function readLastLines(
   taskId: string,
   { logs, clock }: { readonly logs: Pick<LogBroker, "subscribe">; readonly clock: Clock },
@@ -46,7 +46,14 @@ async function readOnce(
     lines = lastLines([...lines, ...own.slice(-linesMax).map(({ data }) => lineOf(data))]);
   };
   const selector = { serviceIds: [], nodeIds: [], taskIds: [taskId] };
-  const options = { streams: [], follow: false, tail: linesMax, since: null, until: null };
+  const options = {
+    streams: [],
+    follow: false,
+    tail: linesMax,
+    since: null,
+    until: null,
+    withHealth: true,
+  };
   await logs.subscribe({ selector, options }, take, signal);
   return lines;
 }

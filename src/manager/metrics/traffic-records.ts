@@ -1,11 +1,15 @@
 import type { Clock } from "../../base/clock.ts";
 import type { ReportTrafficRequest } from "../../gen/skep/ReportTrafficRequest.ts";
+import type { RouteProbe } from "../../gen/skep/RouteProbe.ts";
+import type { TaskWaits } from "../../gen/skep/TaskWaits.ts";
 import type { Traffic } from "../../gen/skep/Traffic.ts";
 import type { TrafficCount } from "../../gen/skep/TrafficCount.ts";
 import { isProxyNode, proxySettingsOf } from "../../model/routes/proxy-nodes.ts";
+import { isWell, probedRoutesMax } from "../../model/routes/update-probe.ts";
 import type { Store } from "../../store/store.ts";
-import type { TaskAnswers } from "../orchestrator/judging/task-answers.ts";
+import type { Probe, TaskAnswers, WaitSecond } from "../orchestrator/judging/task-answers.ts";
 import type { Second } from "../orchestrator/judging/verdict.ts";
+import { nextStreak, type Outcomes, type Streak } from "../orchestrator/outages/streak.ts";
 import { shouldRun } from "../orchestrator/task-facts.ts";
 import { lagSeconds, RateWindow } from "./rate-window.ts";
 
@@ -36,6 +40,9 @@ export class TrafficRecords implements TaskAnswers {
   readonly #rates = new Map<string, RateWindow>();
   readonly #totals = new Map<string, TrafficTotals>();
   readonly #seconds = new Map<string, Second[]>();
+  readonly #waits = new Map<string, WaitSecond[]>();
+  readonly #probes = new Map<string, (Probe & { readonly atMs: number })[]>();
+  readonly #streaks = new Map<string, Streak>();
   readonly #ended = new Set<string>();
   readonly #startedAtMs: number;
 
@@ -45,7 +52,9 @@ export class TrafficRecords implements TaskAnswers {
   }
 
   /** Takes the counts of a proxy. Impossible values, unknown objects and nodes without a proxy are ignored. */
-  report(nodeId: string, { durationMs, services, tasks }: ReportTrafficRequest): void {
+  report(nodeId: string, request: Partial<ReportTrafficRequest>): void {
+    const { durationMs = 0, services = [], tasks = [], waits = [], probes = [] } = request;
+    for (const probe of probes) this.#addProbe(nodeId, probe);
     const view = this.#deps.store.view();
     const node = view.get("node", nodeId);
     if (durationMs === 0 || !node || !isProxyNode(node, proxySettingsOf(view.cluster()?.spec)))
@@ -58,11 +67,13 @@ export class TrafficRecords implements TaskAnswers {
       totals.errors += count.errors;
       totals.responseSeconds += (count.requests * count.latencyMs) / 1_000;
       this.#totals.set(count.id, totals);
+      this.#addOutcomes(count.id, { errors: count.errors });
     }
+    for (const ofTask of waits) this.#addWaits(ofTask);
     for (const count of tasks.filter(isPossible)) {
-      const task = view.get("task", count.id);
-      // The requests that are cut off when a task stops say nothing about its version.
-      if (task === undefined || !shouldRun(task) || this.#ended.has(task.id)) continue;
+      const serviceId = this.#serviceOf(count.id);
+      if (serviceId === undefined) continue;
+      this.#addOutcomes(serviceId, { good: count.requests - count.errors });
       this.#addRate(count, durationMs);
       this.#addSecond(count);
     }
@@ -86,6 +97,19 @@ export class TrafficRecords implements TaskAnswers {
     return this.#seconds.get(taskId) ?? [];
   }
 
+  waitsOf(taskId: string): readonly WaitSecond[] {
+    return this.#waits.get(taskId) ?? [];
+  }
+
+  probesOf(taskId: string, ageMaxMs: number): readonly Probe[] {
+    const sinceMs = this.#deps.clock.monotonic() - ageMaxMs;
+    return this.#probes.get(taskId)?.filter(({ atMs }) => atMs >= sinceMs) ?? [];
+  }
+
+  streakOf(serviceId: string): Streak | undefined {
+    return this.#streaks.get(serviceId);
+  }
+
   nowSecond(): number {
     return Math.floor(this.#deps.clock.monotonic() / 1_000);
   }
@@ -96,7 +120,8 @@ export class TrafficRecords implements TaskAnswers {
 
   /** Must be called when a task no longer runs. */
   end(taskId: string): void {
-    if (!this.#rates.delete(taskId)) return;
+    this.#rates.delete(taskId);
+    if (!this.#seconds.has(taskId) && !this.#waits.has(taskId)) return;
     this.#ended.add(taskId);
     const [oldest = ""] = this.#ended;
     if (this.#ended.size > endedMax) this.remove(oldest);
@@ -105,6 +130,54 @@ export class TrafficRecords implements TaskAnswers {
   /** Must be called when a service or task leaves the store. */
   remove(id: string): void {
     for (const table of [this.#rates, this.#totals, this.#seconds, this.#ended]) table.delete(id);
+    for (const table of [this.#waits, this.#probes, this.#streaks]) table.delete(id);
+  }
+
+  /** Undefined for a task that stops, because the requests that are cut off then say nothing about its version. */
+  #serviceOf(taskId: string): string | undefined {
+    const task = this.#deps.store.view().get("task", taskId);
+    return task && shouldRun(task) && !this.#ended.has(taskId) ? task.serviceId : undefined;
+  }
+
+  #addOutcomes(
+    serviceId: string,
+    { good = 0, errors = 0, abandoned = 0 }: Partial<Outcomes>,
+  ): void {
+    if (good + errors + abandoned === 0) return;
+    const streak = nextStreak(
+      this.streakOf(serviceId),
+      { good, errors, abandoned },
+      this.nowSecond(),
+    );
+    this.#streaks.set(serviceId, streak);
+  }
+
+  #addWaits({ id, waiting, abandoned, dropped }: TaskWaits): void {
+    const serviceId = this.#serviceOf(id);
+    if (serviceId === undefined) return;
+    this.#addOutcomes(serviceId, { errors: dropped, abandoned });
+    if (dropped > 0) this.#addSecond({ id, requests: dropped, errors: dropped, latencyMs: 0 });
+    if (waiting + abandoned === 0) return;
+    const at = this.nowSecond();
+    const seconds = this.#waits.get(id) ?? [];
+    const same = seconds.at(-1)?.at === at ? seconds.pop() : undefined;
+    seconds.push({
+      at,
+      waiting: waiting + (same?.waiting ?? 0),
+      abandoned: abandoned + (same?.abandoned ?? 0),
+    });
+    this.#waits.set(id, seconds.slice(-secondsMax));
+  }
+
+  #addProbe(nodeId: string, { taskId, route, status }: RouteProbe): void {
+    const { store, clock } = this.#deps;
+    if (store.view().get("task", taskId)?.nodeId !== nodeId) return;
+    const known = this.#probes.get(taskId) ?? [];
+    const before = known.find((probe) => probe.route === route);
+    const hasRecovered = before !== undefined && !isWell(before.status) && isWell(status);
+    const recoveredAt = hasRecovered ? this.nowSecond() : before?.recoveredAt;
+    const others = known.filter((probe) => probe !== before).slice(1 - probedRoutesMax);
+    this.#probes.set(taskId, [...others, { route, status, recoveredAt, atMs: clock.monotonic() }]);
   }
 
   #addRate(count: TrafficCount, durationMs: number): void {

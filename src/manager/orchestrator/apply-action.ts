@@ -57,7 +57,7 @@ export function applyAction(tx: ActionStore, action: Action, nowMs: number): voi
       const { state, message, err } = action;
       const before = withReason(
         task.status,
-        state === "REJECTED" ? { kind: "evicted" } : undefined,
+        state === "REJECTED" && !isUnassigned(task) ? { kind: "evicted" } : undefined,
       );
       const status = { ...before, state, message, err, timestamp: now, appliedAt: now };
       tx.update("task", { ...task, status });

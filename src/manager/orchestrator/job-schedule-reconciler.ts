@@ -1,10 +1,14 @@
+import { defined } from "../../base/defined.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { nextRunMs, scheduledUntilMs, scheduleOf } from "../../model/job-schedule.ts";
-import { toTimestamp } from "../../model/time.ts";
+import { mayStillRun } from "../../model/may-still-run.ts";
+import { durationMs, toTimestamp } from "../../model/time.ts";
 import type { Reconciler } from "../../store/reconcile-loop.ts";
+import { failedRunOf } from "./modes/job-failure.ts";
+import { runningSinceMs } from "./modes/job-runs.ts";
 import { jobIterationOf } from "./new-task.ts";
-import { hasEnded, shouldRun } from "./task-facts.ts";
+import { observedAtMs } from "./task-facts.ts";
 
 /** What to do with a scheduled job now. */
 export type ScheduleStep =
@@ -13,12 +17,14 @@ export type ScheduleStep =
   | { readonly kind: "skip" };
 
 /** Maximum length of a timer. A longer one would be wrong after a change of the system time. */
-const longestWaitMs = 3_600_000;
+export const longestWaitMs = 3_600_000;
+/** The time for a stop besides a configured grace period. */
+const stopMs = 30_000;
 
 /** Decides whether a run is due, and what to do then. If several runs were missed, only one is started. */
 export function nextScheduleStep(
   service: Service,
-  tasks: Iterable<Task>,
+  tasks: readonly Task[],
   nowMs: number,
 ): ScheduleStep {
   const schedule = scheduleOf(service);
@@ -27,7 +33,10 @@ export function nextScheduleStep(
   if (dueMs === undefined) return { kind: "wait", untilMs: undefined };
   if (dueMs > nowMs) return { kind: "wait", untilMs: Math.min(dueMs, nowMs + longestWaitMs) };
   if (service.stopped) return { kind: "skip" };
-  if (!isRunning(service, tasks) || schedule.overlap === "replace") return { kind: "run" };
+  const stoppedMs = stoppingUntilMs(service, tasks);
+  if (stoppedMs > nowMs) return { kind: "wait", untilMs: stoppedMs };
+  if (runningSinceMs(service, tasks) === undefined || schedule.overlap === "replace")
+    return { kind: "run" };
   // A queued run starts when the previous tasks have ended, which causes an event.
   return schedule.overlap === "skip" ? { kind: "skip" } : { kind: "wait", untilMs: undefined };
 }
@@ -63,6 +72,7 @@ export const jobScheduleReconciler: Reconciler = {
             lastExecution: now,
             lastScheduled: now,
             startedAs: null,
+            ...defined({ failedRun: failedRunOf(service, view) }),
           }
         : {
             jobIteration: null,
@@ -75,11 +85,11 @@ export const jobScheduleReconciler: Reconciler = {
   },
 };
 
-function isRunning(service: Service, tasks: Iterable<Task>): boolean {
-  const iteration = jobIterationOf(service);
-  for (const task of tasks) {
-    const current = (task.jobIteration?.index ?? 0) === iteration;
-    if (current && shouldRun(task) && !hasEnded(task)) return true;
-  }
-  return false;
+/** Until when the tasks that were failed at their time limit may still run. A node that is gone never reports their end. */
+function stoppingUntilMs(service: Service, tasks: readonly Task[]): number {
+  if (!service.jobStatus?.exceededLimitMs) return 0;
+  return tasks.filter(mayStillRun).reduce((ms, task) => {
+    const graceMs = durationMs(task.spec?.container?.stopGracePeriod, 0);
+    return Math.max(ms, observedAtMs(task) + graceMs + stopMs);
+  }, 0);
 }

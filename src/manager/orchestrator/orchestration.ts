@@ -4,8 +4,10 @@ import type { Random } from "../../base/random.ts";
 import { ReconcileLoop } from "../../store/reconcile-loop.ts";
 import type { Store } from "../../store/store.ts";
 import { jobScheduleReconciler } from "./job-schedule-reconciler.ts";
+import { jobTimeoutReconciler } from "./job-timeout-reconciler.ts";
 import type { TaskAnswers } from "./judging/task-answers.ts";
 import { nodeReconciler } from "./node-reconciler.ts";
+import { outageReconciler } from "./outages/outage-reconciler.ts";
 import { reaperReconciler } from "./reaper-reconciler.ts";
 import { rebalanceReconciler } from "./rebalance-reconciler.ts";
 import { serviceReconciler } from "./service-reconciler.ts";
@@ -27,8 +29,10 @@ export function startOrchestration(deps: OrchestrationDeps): { stop(): Promise<v
     new ReconcileLoop(serviceReconciler(deps.answers), deps),
     new ReconcileLoop(nodeReconciler, deps),
     new ReconcileLoop(jobScheduleReconciler, deps),
+    new ReconcileLoop(jobTimeoutReconciler, deps),
     new ReconcileLoop(rebalanceReconciler, deps),
     new ReconcileLoop(reaperReconciler, { ...deps, debounceMs: reapDebounceMs }),
+    ...(deps.answers ? [new ReconcileLoop(outageReconciler(deps.answers), deps)] : []),
   ];
   for (const loop of loops) loop.start();
   return {

@@ -5,6 +5,7 @@ import { serviceModeOf } from "../../model/service-mode.ts";
 import type { Action } from "./actions.ts";
 import { type NodeList, reconcileGlobal } from "./modes/global.ts";
 import { reconcileGlobalJob } from "./modes/global-job.ts";
+import { endRun } from "./modes/job-runs.ts";
 import { reconcileReplicated } from "./modes/replicated.ts";
 import { reconcileReplicatedJob } from "./modes/replicated-job.ts";
 import type { DecisionContext } from "./new-task.ts";
@@ -29,6 +30,8 @@ export function reconcileService(
       task.desiredState === "COMPLETE" && task.status?.state === "COMPLETE";
     return [...tasks].filter((task) => shouldRun(task) && !isDone(task)).map(stopTask);
   }
+  const exceededMs = service.jobStatus?.exceededLimitMs;
+  if (exceededMs) return endRun(service, tasks, exceededMs);
   switch (serviceModeOf(service.spec)) {
     case "replicated":
       return reconcileReplicated(service, tasks, nodes, context);

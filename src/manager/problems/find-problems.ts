@@ -46,6 +46,10 @@ export function* findProblems(view: StoreView, nowMs: number): Generator<readonl
     const text = 'the webhook does not take messages: "skep swarm webhook show" says why';
     yield [problemOf(theSwarm, "webhook", text)];
   }
+  if (view.cluster()?.webhook?.heartbeatError) {
+    const text = 'the heartbeat URL does not take calls: "skep swarm webhook show" says why';
+    yield [problemOf(theSwarm, "heartbeat", text)];
+  }
 }
 
 /** Collects the result of `findProblems` without blocking the event loop. */

@@ -11,6 +11,7 @@ export type ProblemKind =
   | "node-clock"
   | "replicas"
   | "crash-loop"
+  | "outage"
   | "volume"
   | "job"
   | "update"
@@ -19,6 +20,7 @@ export type ProblemKind =
   | "certificate"
   | "backup"
   | "webhook"
+  | "heartbeat"
   | "more";
 
 /** What has a problem. */

@@ -11,6 +11,9 @@ const kinds: Readonly<Record<Fault["kind"], ProblemKind>> = {
   "crash-loop": "crash-loop",
   volume: "volume",
   replicas: "replicas",
+  outage: "outage",
+  "job-overdue": "job",
+  "job-failed-before": "job",
   "job-waits": "job",
   "job-failed": "job",
 };

@@ -1,3 +1,4 @@
+import type { FailedRun } from "../../gen/skep/FailedRun.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 
@@ -12,6 +13,10 @@ export type Cause =
 /** What is wrong with the tasks of a service. */
 export type Fault =
   | { readonly kind: "crash-loop" | "volume" | "replicas" | "job-waits"; readonly cause: Cause }
+  /** Its tasks run, but fail the requests of its routes. */
+  | { readonly kind: "outage" }
+  | { readonly kind: "job-overdue"; readonly sinceMs: number }
+  | { readonly kind: "job-failed-before"; readonly run: FailedRun }
   | { readonly kind: "job-failed"; readonly task: Task };
 
 /** What is wrong with the update of a service. */

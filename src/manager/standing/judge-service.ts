@@ -21,6 +21,7 @@ import { dirtyTest } from "../orchestrator/updates/dirty.ts";
 import { isUpdating } from "../orchestrator/updates/update.ts";
 import { isPaused, isRollback } from "../orchestrator/updates/update-status.ts";
 import type { Cause, Fault, UpdateFault } from "./fault.ts";
+import { judgeRuns } from "./judge-runs.ts";
 import { crashOf, judgeSlot, patienceMs, type SlotVerdict } from "./judge-slot.ts";
 import { quietSinceMs } from "./quiet-since.ts";
 import { type Rollout, rolloutOf } from "./rollout.ts";
@@ -60,10 +61,29 @@ export function judgeService(
   sinceMs = Number.POSITIVE_INFINITY,
 ): Standing {
   const ofTasks = plainlyRunning(view, service) ?? judgeTasks(view, service, nowMs, sinceMs);
-  return { ...ofTasks, updateFault: updateFaultOf(service, nowMs - ofTasks.quietSinceMs) };
+  return {
+    ...ofTasks,
+    ...judgeWork(view, service, ofTasks, nowMs),
+    updateFault: updateFaultOf(service, nowMs - ofTasks.quietSinceMs),
+  };
 }
 
 type OfTasks = Omit<Standing, "updateFault">;
+
+/** Tasks may run as they should, and still not do their work. */
+function judgeWork(
+  view: StoreView,
+  service: Service,
+  { fault, running }: OfTasks,
+  nowMs: number,
+): Partial<OfTasks> {
+  if (service.stopped) return {};
+  if (service.outage && running > 0)
+    return { state: "down", serves: false, fault: { kind: "outage" } };
+  const ofRuns =
+    isJob(service) && !fault && judgeRuns(service, view.tasksOfService(service.id), nowMs);
+  return ofRuns ? { fault: ofRuns } : {};
+}
 
 function judgeTasks(view: StoreView, service: Service, nowMs: number, sinceMs: number): OfTasks {
   const { slots, wanted } = wantedSlots(view, service);

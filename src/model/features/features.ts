@@ -9,6 +9,7 @@ import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
 import { variableOf } from "../../syntax/secret-variable.ts";
 import { policyTextOf, prometheusUrlOf } from "../autoscale.ts";
+import { jobTimeoutMs } from "../job-timeout.ts";
 import { hasBalancerLabels, hasStopDelayLabel } from "../networks/balancer-labels.ts";
 import { isEncrypted } from "../networks/encrypted-network.ts";
 import { usesHostNetwork } from "../networks/host-network.ts";
@@ -128,6 +129,11 @@ const rows = {
     title: "service run",
     since: "0.3.0",
     task: (spec) => Boolean(spec?.oneOff),
+  },
+  "job-timeout": {
+    title: "--job-timeout",
+    since: "0.4.0",
+    service: (spec) => jobTimeoutMs(spec) !== undefined,
   },
   relays: { title: "service forward and volume cp", since: "0.4.0" },
   "stopped-services": { title: "stack stop", since: "0.4.0" },

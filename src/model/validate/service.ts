@@ -4,10 +4,12 @@ import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { checkAutoscale } from "../autoscale.ts";
 import { checkCanary } from "../canary.ts";
 import { checkSchedule } from "../job-schedule.ts";
+import { checkJobTimeout } from "../job-timeout.ts";
 import { checkBalancerLabels } from "../networks/balancer-labels.ts";
 import { usesHostNetwork } from "../networks/host-network.ts";
 import { checkRebalance } from "../rebalance-label.ts";
 import { checkRoutes } from "../routes/service-routes.ts";
+import { checkUpdateProbe } from "../routes/update-probe.ts";
 import { serviceModeOf } from "../service-mode.ts";
 import { checkOptions } from "../task-options.ts";
 import { checkDnsName } from "./annotations.ts";
@@ -50,7 +52,9 @@ export function validateServiceSpec(spec: ServiceSpec, whole?: Budget): void {
   checkSchedule(spec);
   checkRebalance(spec);
   checkAutoscale(spec);
+  checkJobTimeout(spec);
   checkCanary(spec);
+  checkUpdateProbe(spec);
   checkRoutes(spec);
   checkBalancerLabels(spec.annotations?.labels);
 }

@@ -27,7 +27,7 @@ import type { TaskVolumes } from "../volumes/task-volumes.ts";
 import { awaitListening } from "./await-listening.ts";
 import { withTimeForSetup } from "./first-setup.ts";
 import { type HealthCheck, type HealthStatus, planHealthCheck } from "./health-check.ts";
-import { type HealthView, HealthWatch } from "./health-watch.ts";
+import { type HealthProbe, type HealthView, HealthWatch } from "./health-watch.ts";
 import { readHostNames } from "./name-files.ts";
 import { planContainer, taskMounts } from "./plan-container.ts";
 import { runHooks } from "./run-hooks.ts";
@@ -73,6 +73,7 @@ export interface ContainerTaskDeps {
 /** Carries out the steps of all tasks that run a container. */
 export class ContainerTasks implements TaskController {
   readonly #deps: ContainerTaskDeps;
+  readonly #failedChecks = new Map<string, HealthProbe>();
   readonly #health = new Map<string, HealthWatch>();
 
   constructor(deps: ContainerTaskDeps) {
@@ -208,6 +209,16 @@ export class ContainerTasks implements TaskController {
     return this.#health.get(containerId)?.view;
   }
 
+  hasHealthCheck(task: Task): boolean {
+    return this.#healthCheck(task) !== undefined;
+  }
+
+  /** The last health check of a container if it has failed, also after the container's end. */
+  failedCheckOf(containerId: string): HealthProbe | undefined {
+    const last = this.healthOf(containerId)?.log.at(-1) ?? this.#failedChecks.get(containerId);
+    return last?.exitCode === 0 ? undefined : last;
+  }
+
   async #create(id: string, task: Task, signal: AbortSignal, ended: AbortSignal): Promise<void> {
     const { images, runtime, networking, volumes, files } = this.#deps;
     const container = must(task.spec?.container, "container of a task");
@@ -283,6 +294,7 @@ export class ContainerTasks implements TaskController {
   // Removes the container, its network and its volumes, as far as they exist.
   async #clear(id: string): Promise<void> {
     this.#stopHealth(id);
+    this.#failedChecks.delete(id);
     const { runtime, networking, volumes } = this.#deps;
     await volumes.abandon(id);
     if (runtime.find(id) !== undefined) {
@@ -345,6 +357,9 @@ export class ContainerTasks implements TaskController {
   }
 
   #stopHealth(id: string): void {
+    // A container that has ended by itself fails its checks for that reason alone.
+    const failed = this.#deps.runtime.find(id)?.state !== "exited" && this.failedCheckOf(id);
+    if (failed) this.#failedChecks.set(id, failed);
     this.#health.get(id)?.stop();
     this.#health.delete(id);
   }

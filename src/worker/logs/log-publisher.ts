@@ -16,8 +16,10 @@ import type { ChannelPool, UploadCall } from "../../rpc/channel-pool.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import type { LogEntry } from "../../runtime/logs/log-parser.ts";
 import type { LogOptions } from "../../runtime/logs/log-reader.ts";
+import type { HealthProbe } from "../executor/health-watch.ts";
 import type { AccessLogFiles } from "../traffic/access-log-files.ts";
 import type { KeptLog } from "./expiry.ts";
+import { healthLines } from "./health-lines.ts";
 import type { KeptLogs } from "./kept-logs.ts";
 
 const retryMs = 500;
@@ -25,7 +27,7 @@ const newTaskPollMs = 250;
 const messagesPerPushMax = 100;
 
 type Source = Pick<LogOwner, "serviceId" | "taskId" | "taskName">;
-type Read = (options: LogOptions) => AsyncIterable<LogEntry>;
+type Read = (options: LogOptions) => AsyncIterable<LogEntry> | Iterable<LogEntry>;
 /** Sends one log, and resolves with the number of its lines. */
 type Send = (source: Source, read: Read) => Promise<number>;
 
@@ -35,6 +37,7 @@ export interface LogPublisherDeps {
   readonly runtime: ContainerRuntime;
   readonly accessLogs: Pick<AccessLogFiles, "read">;
   readonly keptLogs: KeptLogs;
+  readonly failedCheckOf?: (containerId: string) => HealthProbe | undefined;
   readonly tasks: () => readonly Task[];
   readonly clock: Clock;
   readonly log: Logger;
@@ -160,6 +163,14 @@ export class LogPublisher {
       await sleep(clock, newTaskPollMs, signal);
     }
     await Promise.all(readers);
+    if (options?.withHealth) await this.#sendFailedChecks(selector.taskIds, send);
+  }
+
+  async #sendFailedChecks(taskIds: readonly string[], send: Send): Promise<void> {
+    for (const task of this.#deps.tasks().filter(({ id }) => taskIds.includes(id))) {
+      const failed = this.#deps.failedCheckOf?.(containerIdOf(task.id));
+      if (failed) await send(logOwnerOf(task), () => healthLines(failed));
+    }
   }
 
   /** There may be thousands, so they are read in turn, and for `tail` those of a service count as one log. */

@@ -4,12 +4,13 @@ import type { Logger } from "../../base/log.ts";
 import type { ReportTrafficRequestInput } from "../../gen/skep/ReportTrafficRequest.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import type { RunningProxy } from "../proxy/proxy-deps.ts";
-import { countsCommand, readCounts } from "./read-counts.ts";
+import { countsCommand, readCounts, readRows } from "./read-counts.ts";
+import { readWaits, type Waiting } from "./read-waits.ts";
 
 /** Counts of more time, as after a stall of the daemon, would not describe the present. */
 const durationMaxMs = 10_000;
-/** So many services and so many tasks fit into the 64 KiB that the leader accepts. More take further reports. */
-const countsPerReportMax = 500;
+/** So many of each kind fit into the 64 KiB that the leader accepts. More take further reports. */
+const countsPerReportMax = 350;
 const timeoutMs = 2_000;
 
 export interface TrafficMeterDeps {
@@ -23,6 +24,7 @@ export class TrafficMeter {
   readonly #deps: TrafficMeterDeps;
   #leader: string | undefined;
   #readAtMs = Number.NEGATIVE_INFINITY;
+  #before: { readonly socketPath: string; readonly waiting: Waiting } | undefined;
 
   constructor(deps: TrafficMeterDeps) {
     this.#deps = deps;
@@ -38,22 +40,34 @@ export class TrafficMeter {
   }
 
   async #measure(proxy: RunningProxy): Promise<void> {
-    const { channels, clock } = this.#deps;
+    const { clock } = this.#deps;
     const csv = await proxy.ask(countsCommand);
     const durationMs = Math.round(clock.monotonic() - this.#readAtMs);
     this.#readAtMs = clock.monotonic();
-    if (this.#leader === undefined || durationMs > durationMaxMs) return;
-    const { services, tasks } = readCounts(csv, proxy.serviceOfBackend);
-    while (services.length + tasks.length > 0) {
-      const request: ReportTrafficRequestInput = {
+    const rows = readRows(csv, proxy.serviceOfBackend);
+    const { socketPath } = proxy;
+    // After a reload, the waiting requests stay with the former process.
+    const before =
+      this.#before && (this.#before.socketPath === socketPath ? this.#before.waiting : new Map());
+    const { waits, waiting } = readWaits(rows, before);
+    this.#before = { socketPath, waiting };
+    if (durationMs > durationMaxMs) return;
+    const { services, tasks } = readCounts(rows);
+    while (services.length + tasks.length + waits.length > 0) {
+      this.send({
         durationMs,
         services: services.splice(0, countsPerReportMax),
         tasks: tasks.splice(0, countsPerReportMax),
-      };
-      channels
-        .unary(this.#leader, "Dispatcher", "ReportTraffic", request, { timeoutMs })
-        .catch((error: unknown) => this.#dropped(error));
+        waits: waits.splice(0, countsPerReportMax),
+      });
     }
+  }
+
+  send(request: ReportTrafficRequestInput): void {
+    if (this.#leader === undefined) return;
+    this.#deps.channels
+      .unary(this.#leader, "Dispatcher", "ReportTraffic", request, { timeoutMs })
+      .catch((error: unknown) => this.#dropped(error));
   }
 
   #dropped(error: unknown): void {

@@ -3,7 +3,7 @@ import { SubstitutionError, substitute, type Variables } from "./substitute.ts";
 import type { Entry, MapTree, Tree } from "./tree.ts";
 
 /** Skep reads these keys, but a file may have them for a purpose of its own. */
-const sharedKeys = ["x-routes", "x-access-log", "x-canary"];
+const sharedKeys = ["x-routes", "x-access-log", "x-canary", "x-probe"];
 
 /** For Compose, the keys below these are names, even if they begin with "x-". */
 const namingKeys = "environment labels args services volumes networks secrets configs".split(" ");

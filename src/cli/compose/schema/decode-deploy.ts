@@ -42,7 +42,11 @@ export const deploy = record(
     replicas: integer(),
     "x-autoscale": autoscale,
     labels: mapOf(anyText, ""),
-    update_config: record({ ...decodersOf(updateFields), "x-canary": lenient(canaryShare) }),
+    update_config: record({
+      ...decodersOf(updateFields),
+      "x-canary": lenient(canaryShare),
+      "x-probe": lenient(flag),
+    }),
     rollback_config: record(decodersOf(rollbackFields)),
     resources: record({
       limits: record(decodersOf(limitFields)),

@@ -63,6 +63,7 @@ export function serviceSpecOf(
           stopDrainPeriod: fields.stop_drain_period,
           accessLog: fields["x-access-log"] ? "on" : undefined,
           updateCanary: deploy.update_config?.["x-canary"],
+          updateProbe: deploy.update_config?.["x-probe"] === false ? "off" : undefined,
         }),
       ),
       ports,

@@ -6,8 +6,10 @@ import { updateConfigOf } from "../../../model/defaults.ts";
 import type { Action } from "../actions.ts";
 import type { Slot } from "../slots.ts";
 import { observedState, runningAtMs, specVersionOf } from "../task-facts.ts";
+import { suspectVersion } from "./suspect-version.ts";
+import type { Suspicion } from "./suspicion.ts";
 import type { TaskAnswers } from "./task-answers.ts";
-import { type Counts, judgeTraffic, sumOf, type Verdict } from "./verdict.ts";
+import { type Counts, judgeTraffic, shareOf, sumOf, type Verdict } from "./verdict.ts";
 
 /** What the traffic of a service means for its update. */
 export interface Judgement {
@@ -44,7 +46,12 @@ export function judgeUpdate(
   nowMs: number,
 ): Judgement {
   const percent = canaryPercentOf(service);
-  const { fresh, old } = sidesOf(service, slots, answers, percent !== undefined && !hasFailed);
+  const { fresh, old, allOld } = sidesOf(
+    service,
+    slots,
+    answers,
+    percent !== undefined && !hasFailed,
+  );
   const oldSeconds = old.map(({ id }) => answers.secondsOf(id));
   const freshSeconds = new Map(fresh.map(({ id }) => [id, answers.secondsOf(id)]));
   const sinceSecond = answers.nowSecond() - busySeconds;
@@ -60,21 +67,41 @@ export function judgeUpdate(
     before: { requests: known.oldRequests, errors: known.oldErrors },
     countsAfterOld: !hasOld && !known.passed && !known.sawOutage,
   });
-  const actions = [...verdict.failures].map(
-    ([taskId, reason]): Action => ({ kind: "failByTraffic", taskId, reason }),
-  );
-  const isGood = verdict.requests >= passRequests && !verdict.isDoubtful && actions.length === 0;
   const running = fresh.filter(isUp).sort((a, b) => upAtMs(a) - upAtMs(b));
   // A new leader must hear the proxies for as long as its predecessor would have.
   const ageMs = (task: Task): number => Math.min(nowMs - upAtMs(task), answers.listenedMs());
   const { monitorMs, failureAction } = updateConfigOf(service);
   const [first] = running;
+  const answered = sumOf([...freshSeconds.values()].flat());
+  const servesVisitors = answered.requests >= firstLookRequests && shareOf(answered) < 0.1;
+  const { suspicions, ...found } = suspectVersion(
+    service,
+    { fresh, old, allOld, known, servesVisitors },
+    answers,
+    nowMs,
+  );
+  const last = running.at(-1);
+  const isDue = ({ isProven, patienceMs }: Suspicion): boolean => {
+    const task = isProven ? last : first;
+    return task !== undefined && ageMs(task) >= patienceMs;
+  };
+  const proven = suspicions.find((one) => one.isProven && isDue(one));
+  const failures = proven
+    ? running.map(({ id }) => [id, proven.reason] as const)
+    : [...verdict.failures];
+  const actions = failures.map(
+    ([taskId, reason]): Action => ({ kind: "failByTraffic", taskId, reason }),
+  );
+  const isSuspect = !suspicions.every(isDue);
+  const isGood =
+    verdict.requests >= passRequests && !verdict.isDoubtful && !isSuspect && actions.length === 0;
   const hasLasted = first !== undefined && nowMs - upAtMs(first) >= monitorMs;
   const canaryEnded = percent === undefined || !hasOld || hasFailed || (isGood && hasLasted);
   const judgement = (slotsMax: number, watched?: Task, waitsFor?: string): Judgement => ({
     actions,
     traffic: {
       ...known,
+      ...found,
       passed: known.passed || isGood,
       sawOutage: known.sawOutage || verdict.isOutage,
       canaryEnded,
@@ -93,14 +120,27 @@ export function judgeUpdate(
   }
   // The next decision sees that the canary has ended, and so replaces tasks in the update's own order.
   if (percent !== undefined) return judgement(0);
-  const last = running.at(-1);
   if (first !== undefined && last !== undefined && failureAction !== "CONTINUE_UPDATE") {
-    if (verdict.isDoubtful && ageMs(last) < doubtMs) {
-      return judgement(0, last, "waiting to see whether the errors of the new tasks last");
-    }
-    if (lacksFirstLook(known, verdict, isBusy) && ageMs(first) < firstLookMs) {
-      return judgement(0, last, "waiting for the first answers of the new tasks");
-    }
+    const lacksAnswers =
+      lacksFirstLook(known, verdict, isBusy) || found.probes.wellOnOld.length > 0;
+    const [, waitsFor] =
+      (
+        [
+          [
+            verdict.isDoubtful && ageMs(last) < doubtMs,
+            "waiting to see whether the errors of the new tasks last",
+          ],
+          [
+            lacksAnswers && ageMs(first) < firstLookMs,
+            "waiting for the first answers of the new tasks",
+          ],
+          [
+            isSuspect,
+            "the new tasks fail requests or let them wait; waiting to see whether that lasts",
+          ],
+        ] as const
+      ).find(([applies]) => applies) ?? [];
+    if (waitsFor !== undefined) return judgement(0, last, waitsFor);
   }
   return judgement(Number.POSITIVE_INFINITY);
 }
@@ -114,7 +154,8 @@ function sidesOf(
   slots: readonly Slot[],
   answers: TaskAnswers,
   isCanary: boolean,
-): { fresh: Task[]; old: Task[] } {
+): { fresh: Task[]; old: Task[]; allOld: Task[] } {
+  const allOld: Task[] = [];
   const fresh: Task[] = [];
   const old: Task[] = [];
   const lastAt = ({ id }: Task): number => answers.secondsOf(id).at(-1)?.at ?? 0;
@@ -125,9 +166,10 @@ function sidesOf(
       if (task.trafficFailure && !(isCanary && isClean)) continue;
       (isClean || specVersionOf(task) === specVersionOf(service) ? fresh : others).push(task);
     }
+    allOld.push(...others);
     old.push(...others.sort((a, b) => lastAt(a) - lastAt(b)).slice(-1));
   }
-  return { fresh, old };
+  return { fresh, old, allOld };
 }
 
 function atStart(old: readonly Counts[], wasBusy: boolean): UpdateTraffic {

@@ -161,7 +161,8 @@ class OldTasks {
   }
 }
 
-function merged(tasks: readonly (readonly Second[])[]): Second[] {
+/** The seconds of several tasks as one series. */
+export function merged(tasks: readonly (readonly Second[])[]): Second[] {
   const byTime = new Map<number, { at: number; requests: number; errors: number }>();
   for (const seconds of tasks) {
     for (const { at, requests, errors } of seconds) {
@@ -193,12 +194,12 @@ function withoutWorst(seconds: readonly Compared[]): Compared[] {
 }
 
 /** An end of Wilson's interval for the true share: the upper one for a positive `z`. Without requests it is 0 or 1. */
-function bound({ requests, errors }: Counts, z: number): number {
+export function bound({ requests, errors }: Counts, z: number): number {
   const variance = requests === 0 ? 0 : (errors * (requests - errors)) / requests;
   return (errors + z ** 2 / 2 + z * Math.sqrt(variance + z ** 2 / 4)) / (requests + z ** 2);
 }
 
-function shareOf({ requests, errors }: Counts): number {
+export function shareOf({ requests, errors }: Counts): number {
   return requests === 0 ? 0 : errors / requests;
 }
 

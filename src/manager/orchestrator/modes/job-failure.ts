@@ -1,11 +1,13 @@
+import type { FailedRun } from "../../../gen/skep/FailedRun.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import { isGlobalJob, isJob } from "../../../model/service-mode.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import { nodesOf } from "../service-reconciler.ts";
 import { isCompleted, slotKeysOf, slotsOf } from "../slots.ts";
-import { endedByItself, observedState } from "../task-facts.ts";
+import { endedByItself, observedAtMs, observedState } from "../task-facts.ts";
 import type { NodeList } from "./global.ts";
+import { runningSinceMs } from "./job-runs.ts";
 import { ofIteration } from "./replicated-job.ts";
 
 /**
@@ -24,7 +26,7 @@ export function withJobFailure(service: Service, view: StoreView): Service {
     startedAt: service.jobStatus?.lastExecution ?? null,
     completedAt: null,
     reason: { kind: "task-failed", taskId: task.id, detail: "" },
-    message: `job ${service.spec?.annotations?.name} failed, and its restart policy allows no further attempt: task ${task.id}: ${reason}`,
+    message: `job ${service.spec?.annotations?.name} failed${service.jobStatus?.exceededLimitMs ? "" : ", and its restart policy allows no further attempt"}: task ${task.id}: ${reason}`,
   } as const;
   return { ...service, updateStatus };
 }
@@ -39,10 +41,23 @@ export function failedForGood(
   const isGlobal = isGlobalJob(service);
   const { current } = ofIteration(service, tasks);
   if (!current.some(mayHaveFailed)) return undefined;
+  if (service.jobStatus?.exceededLimitMs)
+    return current.filter(mayHaveFailed).sort((a, b) => observedAtMs(b) - observedAtMs(a))[0];
   return slotsOf(service, current, nodes, slotKeysOf(service))
     .filter((slot) => slot.finished && !isCompleted(slot))
     .flatMap((slot) => slot.tasks.slice(-1))
     .find((task) => !isGlobal || endedByItself(task));
+}
+
+/** Pure: why the current run of a scheduled job has not completed, when the next one begins. */
+export function failedRunOf(job: Service, view: StoreView): FailedRun | undefined {
+  if (job.jobStatus?.startedAs) return undefined;
+  const tasks = view.tasksOfService(job.id);
+  const failed = failedForGood(job, tasks, nodesOf(view));
+  if (failed) return { cause: failed.status?.err || "its node was lost or drained" };
+  if (runningSinceMs(job, tasks) === undefined) return undefined;
+  const error = ofIteration(job, tasks).current.findLast(({ status }) => status?.err)?.status?.err;
+  return { cause: error ?? "it had not ended when the next run replaced it" };
 }
 
 function mayHaveFailed(task: Task): boolean {

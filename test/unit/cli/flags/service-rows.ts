@@ -136,6 +136,8 @@ const common: BadFlagTable = {
     bad("--update-canary", "10", "such as 10%"),
     bad("--update-canary", "90%", "from 1% to 50%"),
   ],
+  "--update-probe": [bad("--update-probe", "yes", "on, off")],
+  "--job-timeout": [bad("--job-timeout", "soon", "a duration")],
   "--access-log": [bad("--access-log", "yes", "on, off")],
   "--stop-delay": [bad("--stop-delay", "soon", "a duration")],
   "--stop-drain-period": [bad("--stop-drain-period", "soon", "a duration")],

@@ -1,0 +1,31 @@
+import { patienceMs, type Suspicion } from "./suspicion.ts";
+import { type Counts, merged, type Second, shareOf, sumOf } from "./verdict.ts";
+
+const errorsMin = 5;
+const shareMin = 0.9;
+/** The errors prove nothing if the old version could have had as many in a row with this chance. */
+const chanceMax = 1e-5;
+
+/**
+ * Pure: whether the new version fails all its requests. On a quiet site they are too few for `judgeTraffic`.
+ * `before` has the old tasks' answers for a leader that has not seen them.
+ */
+export function suspectErrors(
+  fresh: readonly (readonly Second[])[],
+  old: readonly (readonly Second[])[],
+  before: Counts,
+  mayBeStarting: boolean,
+): Suspicion[] {
+  const [seconds, oldSeconds] = [merged(fresh), merged(old)];
+  const sum = sumOf(seconds);
+  const isFailing = (all: readonly Second[]): boolean => shareOf(sumOf(all.slice(-1))) >= 0.5;
+  if (shareOf(sum) < shareMin || !isFailing(seconds) || isFailing(oldSeconds)) return [];
+  const oldShare = Math.max(shareOf(sumOf(oldSeconds)), shareOf(before));
+  return [
+    {
+      reason: `5xx for ${sum.errors} of ${sum.requests} requests`,
+      isProven: sum.errors >= errorsMin && oldShare ** sum.errors < chanceMax,
+      patienceMs: mayBeStarting ? patienceMs.start : patienceMs.errors,
+    },
+  ];
+}

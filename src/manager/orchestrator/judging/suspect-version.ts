@@ -1,0 +1,93 @@
+import type { ProbedVersions } from "../../../gen/skep/ProbedVersions.ts";
+import type { Service } from "../../../gen/skep/Service.ts";
+import type { Task } from "../../../gen/skep/Task.ts";
+import type { UpdateTraffic } from "../../../gen/skep/UpdateTraffic.ts";
+import type { UsualWaits } from "../../../gen/skep/UsualWaits.ts";
+import { probedRoutes } from "../../../model/routes/update-probe.ts";
+import { routeName } from "../../../syntax/routes/route-text.ts";
+import { hasEnded, shouldRun } from "../task-facts.ts";
+import { startedAtMs } from "../updates/update-status.ts";
+import { suspectErrors } from "./only-errors.ts";
+import { mayBeStarting, probedVersions, suspectProbes } from "./probes.ts";
+import type { Suspicion } from "./suspicion.ts";
+import type { TaskAnswers } from "./task-answers.ts";
+import { type Requests, suspectHanging, usualWaits } from "./unanswered.ts";
+
+export interface Versions {
+  readonly fresh: readonly Task[];
+  /** Of each slot, the old task that has answered last. */
+  readonly old: readonly Task[];
+  readonly allOld: readonly Task[];
+  readonly known: UpdateTraffic;
+  /** Whether visitors get good answers from the new tasks, which outweigh Skep's own GET. */
+  readonly servesVisitors: boolean;
+}
+
+export interface Findings {
+  readonly suspicions: readonly Suspicion[];
+  /** To be stored in the update's status, as is `usualWaits`. */
+  readonly probes: ProbedVersions;
+  readonly usualWaits: UsualWaits;
+}
+
+/** Pure: the signs of a bad version that a comparison of error rates cannot see. */
+export function suspectVersion(
+  service: Service,
+  { fresh, old, allOld, known, servesVisitors }: Versions,
+  answers: TaskAnswers,
+  nowMs: number,
+): Findings {
+  const nowSecond = answers.nowSecond();
+  const probesOf = (tasks: readonly Task[]) =>
+    tasks.flatMap(({ id }) => answers.probesOf(id, nowMs - startedAtMs(service)));
+  const requestsOf = (tasks: readonly Task[], after = Number.NEGATIVE_INFINITY): Requests[] =>
+    tasks.map(({ id }) => ({
+      answers: answers.secondsOf(id).filter(({ at }) => at > after),
+      waits: answers.waitsOf(id),
+    }));
+  const isLive = (task: Task): boolean => shouldRun(task) && !hasEnded(task);
+  const ofFresh = probesOf(fresh);
+  const probes = probedVersions(known.probes, probedRoutes(service).map(routeName), {
+    fresh: ofFresh,
+    oldRunning: probesOf(allOld.filter(isLive)),
+    oldStopped: probesOf(allOld.filter((task) => !isLive(task))),
+  });
+  const ofOld = requestsOf(old);
+  // A leader that has heard nothing yet cannot tell long polls from requests that hang.
+  const isDeaf = answers.listenedMs() < 0 && ofOld.every((task) => task.answers.length === 0);
+  const usual =
+    known.usualWaits ??
+    (isDeaf
+      ? { held: 0, unansweredShare: 1 }
+      : usualWaits(requestsOf(allOld.filter(isLive)), nowSecond));
+  const found = { probes, usualWaits: usual };
+  const wasDown = probes.wasDown && probes.wellOnNew.length === 0;
+  // A version may fail the route's own path, and still serve its visitors.
+  const hadVisitors = known.oldRequests > known.oldErrors && known.wasBusy;
+  if (known.passed || known.sawOutage || (wasDown && !hadVisitors))
+    return { ...found, suspicions: [] };
+  // If the version starts slowly, errors count only where the GET has shown that the start is over.
+  const started = fresh.flatMap((task) => {
+    if (!probes.startsSlowly) return requestsOf([task]);
+    const times = probesOf([task]).flatMap(({ recoveredAt }) => recoveredAt ?? []);
+    return times.length === 0 ? [] : requestsOf([task], Math.max(...times) + 1);
+  });
+  const suspicions = [
+    ...suspectErrors(
+      started.map((task) => task.answers),
+      ofOld.map((task) => task.answers),
+      { requests: known.oldRequests, errors: known.oldErrors },
+      ofFresh.some(({ status }) => mayBeStarting(status)),
+    ),
+    ...suspectHanging({
+      fresh: requestsOf(fresh),
+      old: requestsOf(allOld.filter(isLive)),
+      usual,
+      hasAnswered: probes.wellOnNew.length > 0,
+      wasBusy: known.wasBusy,
+      nowSecond,
+    }),
+    ...(servesVisitors ? [] : suspectProbes(probes, ofFresh)),
+  ];
+  return { ...found, suspicions };
+}

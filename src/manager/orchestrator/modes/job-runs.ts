@@ -1,0 +1,55 @@
+import type { Service } from "../../../gen/skep/Service.ts";
+import type { Task } from "../../../gen/skep/Task.ts";
+import { jobTimeoutMs, timeoutCause } from "../../../model/job-timeout.ts";
+import { isGlobalJob } from "../../../model/service-mode.ts";
+import { timestampMs } from "../../../model/time.ts";
+import type { Action } from "../actions.ts";
+import { createdAtMs, hasEnded, observedState, shouldRun, stopTask } from "../task-facts.ts";
+import { ofIteration } from "./replicated-job.ts";
+
+/** Pure: since when the job's current run has been under way; undefined if it is not. */
+export function runningSinceMs(job: Service, tasks: Iterable<Task>): number | undefined {
+  const { current } = ofIteration(job, tasks);
+  const live = current.filter(isLive);
+  if (live.length === 0) return undefined;
+  const sinceMs = Math.max(timestampMs(job.jobStatus?.lastExecution), timestampMs(job.startedAt));
+  if (!isGlobalJob(job) || !current.some(isComplete)) return sinceMs;
+  // A node that joins later runs a global job long after the others.
+  const nodeIds = new Set(live.map(({ nodeId }) => nodeId));
+  return Math.max(
+    sinceMs,
+    Math.min(...current.filter(({ nodeId }) => nodeIds.has(nodeId)).map(createdAtMs)),
+  );
+}
+
+/** Pure: when the run that is under way reaches its time limit. A new limit applies to it too. */
+export function deadlineOf(
+  job: Service,
+  tasks: Iterable<Task>,
+): { atMs: number; limitMs: number } | undefined {
+  const limitMs = jobTimeoutMs(job.spec);
+  if (limitMs === undefined || job.stopped || job.jobStatus?.exceededLimitMs) return undefined;
+  const sinceMs = runningSinceMs(job, tasks);
+  return sinceMs === undefined ? undefined : { atMs: sinceMs + limitMs, limitMs };
+}
+
+/** Fails the tasks of a run that has exceeded its limit. They get no replacement. */
+export function endRun(job: Service, tasks: Iterable<Task>, limitMs: number): Action[] {
+  const { current, actions } = ofIteration(job, tasks);
+  const err = timeoutCause(limitMs);
+  for (const task of current.filter((one) => shouldRun(one) && !isComplete(one))) {
+    actions.push(
+      { kind: "setObserved", taskId: task.id, state: "REJECTED", message: "timed out", err },
+      stopTask(task),
+    );
+  }
+  return actions;
+}
+
+function isLive(task: Task): boolean {
+  return shouldRun(task) && !hasEnded(task);
+}
+
+function isComplete(task: Task): boolean {
+  return observedState(task) === "COMPLETE";
+}

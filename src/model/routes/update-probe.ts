@@ -1,0 +1,33 @@
+import type { Route } from "../../gen/skep/Route.ts";
+import type { Service } from "../../gen/skep/Service.ts";
+import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
+import { routeName } from "../../syntax/routes/route-text.ts";
+import { invalid } from "../validate/common-checks.ts";
+import { routesOf } from "./service-routes.ts";
+
+const label = "skep.update-probe";
+/** Further routes of a service get no GET. */
+export const probedRoutesMax = 10;
+
+/** The routes for which nodes send a GET to the service's tasks now: in an update, until a new task has answered well. */
+export function probedRoutes({ spec, updateStatus }: Service): Route[] {
+  const labels = spec?.annotations?.labels;
+  const traffic = updateStatus?.state === "UPDATING" ? updateStatus.traffic : undefined;
+  if (!traffic || traffic.passed || labels?.[label] === "false") return [];
+  return routesOf(labels)
+    .filter(({ port }) => port !== 0)
+    .slice(0, probedRoutesMax)
+    .filter((route) => !traffic.probes?.wellOnNew.includes(routeName(route)));
+}
+
+/** Whether a GET with this status shows that the task works. 0 stands for no answer. */
+export function isWell(status: number): boolean {
+  return status > 0 && status < 500;
+}
+
+/** Throws INVALID_ARGUMENT for a malformed label. */
+export function checkUpdateProbe(spec: ServiceSpec): void {
+  const text = spec.annotations?.labels[label] ?? "true";
+  if (text === "true" || text === "false") return;
+  throw invalid(`update-probe "${text}" (label ${label})`, "give true or false");
+}
