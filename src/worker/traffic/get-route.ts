@@ -42,7 +42,8 @@ async function getHead(route: Route, url: URL, socket: Socket, signal: AbortSign
   socket.on("error", () => {});
   try {
     await once(socket, "connect", { signal });
-    const path = url.pathname + url.search;
+    const prefix = route.stripsPrefix ? route.path : "";
+    const path = (url.pathname.slice(prefix.length) || "/") + url.search;
     const headers = {
       accept: "*/*",
       "user-agent": "skep-update-probe",
@@ -51,6 +52,7 @@ async function getHead(route: Route, url: URL, socket: Socket, signal: AbortSign
       "x-forwarded-host": url.host,
       "x-forwarded-proto": "https",
       "x-forwarded-port": "443",
+      ...(prefix && { "x-forwarded-prefix": prefix }),
     };
     const createConnection = () => socket;
     // HAProxy accepts more than Node does by default, such as lines that end without a carriage return.

@@ -4,7 +4,7 @@ import { jobTimeoutMs, timeoutCause } from "../../../model/job-timeout.ts";
 import { isGlobalJob } from "../../../model/service-mode.ts";
 import { timestampMs } from "../../../model/time.ts";
 import type { Action } from "../actions.ts";
-import { createdAtMs, hasEnded, observedState, shouldRun, stopTask } from "../task-facts.ts";
+import { createdAtMs, hasEnded, observedState, shouldRun } from "../task-facts.ts";
 import { ofIteration } from "./replicated-job.ts";
 
 /** Pure: since when the job's current run has been under way; undefined if it is not. */
@@ -40,7 +40,8 @@ export function endRun(job: Service, tasks: Iterable<Task>, limitMs: number): Ac
   for (const task of current.filter((one) => shouldRun(one) && !isComplete(one))) {
     actions.push(
       { kind: "setObserved", taskId: task.id, state: "REJECTED", message: "timed out", err },
-      stopTask(task),
+      // A task without a node stays too, because it shows why the run has failed.
+      { kind: "setDesired", taskId: task.id, desired: "SHUTDOWN" },
     );
   }
   return actions;

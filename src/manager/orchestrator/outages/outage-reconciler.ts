@@ -15,8 +15,10 @@ const settleSeconds = 10;
 export function outageReconciler(answers: TaskAnswers): Reconciler {
   return {
     name: "outages",
-    keysOf: (event) =>
-      event.table === "service" && isWatched(event.object) ? [event.object.id] : [],
+    *keysOf({ table, object }, view) {
+      if (table === "service" && isWatched(object)) yield object.id;
+      if (table === "task" && view.get("service", object.serviceId)?.outage) yield object.serviceId;
+    },
     allKeys: (view) => [...view.all("service")].filter(isWatched).map(({ id }) => id),
     reconcile(view, key, { nowMs }) {
       const service = view.get("service", key);

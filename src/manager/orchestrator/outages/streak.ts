@@ -11,6 +11,8 @@ export interface Outcomes {
 export interface Streak {
   /** The failed requests that good ones have not made up for. 0 means that the service works. */
   readonly weight: number;
+  /** All good answers that this leader has heard of. */
+  readonly answered: number;
   readonly firstAt: number;
   readonly lastAt: number;
 }
@@ -22,6 +24,8 @@ const weightMax = 30;
 const weightMin = 3;
 /** Clients also leave for reasons of their own. */
 const abandonedWeight = 0.3;
+/** A service that has given fewer good answers may be one of long polls, which its clients end. */
+const answeredMin = 50;
 const lastsSeconds = 30;
 /** Without a request for so long, nothing is known about a site any more. */
 export const forgetSeconds = 3_600;
@@ -33,11 +37,13 @@ export function nextStreak(
   at: number,
 ): Streak {
   const goesOn = before !== undefined && before.weight > 0 && at - before.lastAt < forgetSeconds;
-  const failed = errors + abandonedWeight * abandoned;
+  const answered = (before?.answered ?? 0) + good;
+  const failed = errors + (answered < answeredMin ? 0 : abandonedWeight * abandoned);
   const kept = before?.lastAt === at ? before.weight : Math.min(weightMax, before?.weight ?? 0);
   const weight = (goesOn ? kept : 0) + failed - failuresPerGood * good;
   return {
     weight: Math.max(0, weight),
+    answered,
     firstAt: goesOn ? before.firstAt : at,
     lastAt: at,
   };

@@ -11,11 +11,16 @@ describe("an outage", () => {
     ["only errors", () => ({ errors: 50 }), true],
     ["an error each minute", (at) => at % 60 === 0 && { errors: 1 }, true],
     ["errors but for a few files", () => ({ errors: 500, good: 10 }), true],
-    ["clients that all give up", () => ({ abandoned: 1 }), true],
+    ["clients that all give up", (at) => (at < 60 ? { good: 1 } : { abandoned: 1 }), true],
+    ["long polls that their clients end", () => ({ abandoned: 5 }), false],
     ["errors until the visitors stay away", (at) => at < 60 && { errors: 1 }, true],
     ["one burst of errors", (at) => at < 10 && { errors: 100 }, false],
     ["errors for every other request", (at) => (at % 2 ? { good: 1 } : { errors: 1 }), false],
-    ["a client that leaves now and then", (at) => at % 60 === 0 && { abandoned: 1 }, false],
+    [
+      "a client that leaves now and then",
+      (at) => (at === 0 ? { good: 99 } : at % 60 === 0 && { abandoned: 1 }),
+      false,
+    ],
     [
       "errors, and then a few good answers",
       (at) => (at < 175 ? { errors: 999 } : { good: 1 }),
