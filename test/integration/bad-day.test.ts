@@ -225,7 +225,7 @@ volumes: { shop_data: { external: true } }`,
     await soon("root", "service exec blog_all test ! -e /v/guest");
     await run("guest", "service rm blog_all");
     await run("ci", "service update --force --update-monitor=1s shop_db");
-    await run("root", `kill ${(await run("root", "ps -q --filter name=blog_all")).trim()}`);
+    await daemon.docker("kill", (await run("root", "ps -q --filter name=blog_all")).trim());
   });
 
   it("let a deployer restore a volume that it has removed, and nobody else", async () => {
