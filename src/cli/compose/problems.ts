@@ -11,6 +11,7 @@ export interface SourceLocation {
 export interface Problem {
   readonly location: SourceLocation;
   readonly message: string;
+  readonly kind?: "missing-file";
 }
 
 /** Formats a location as "compose.yml:3:5". */
@@ -30,8 +31,8 @@ export class Problems {
     this.isUp = isUp;
   }
 
-  error(location: SourceLocation, message: string): void {
-    this.#errors.push({ location, message });
+  error(location: SourceLocation, message: string, kind?: Problem["kind"]): void {
+    this.#errors.push({ location, message, ...(kind && { kind }) });
   }
 
   warn(location: SourceLocation, message: string): void {

@@ -114,6 +114,7 @@ class ContentReader {
           this.#problems.error(
             location,
             `services.${service.name}.env_file: there is no file ${path}`,
+            "missing-file",
           );
         }
         continue;
@@ -172,7 +173,11 @@ class ContentReader {
       try {
         const bytes = this.#files.readBytes(file);
         if (bytes !== undefined) return bytes;
-        this.#problems.error(location, `${noun}s.${name}.file: there is no file ${file}`);
+        this.#problems.error(
+          location,
+          `${noun}s.${name}.file: there is no file ${file}`,
+          "missing-file",
+        );
       } catch (error) {
         this.#problems.error(location, `${noun}s.${name}.file: ${errorMessage(error)}`);
       }

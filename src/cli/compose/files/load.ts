@@ -129,7 +129,7 @@ class Loader {
   dotenv(path: string, environment: Variables, location: SourceLocation | undefined): Variables {
     const text = this.#files.read(path);
     if (text === undefined && location !== undefined) {
-      this.#problems.error(location, `there is no env file ${path}`);
+      this.#problems.error(location, `there is no env file ${path}`, "missing-file");
     }
     return envVariables([{ file: path, text: text ?? "" }], environment, this.#problems);
   }
@@ -265,7 +265,8 @@ class Loader {
 
   #read(path: string, location: SourceLocation): string | undefined {
     const text = this.#files.read(path);
-    if (text === undefined) this.#problems.error(location, `there is no file ${path}`);
+    if (text === undefined)
+      this.#problems.error(location, `there is no file ${path}`, "missing-file");
     return text;
   }
 }

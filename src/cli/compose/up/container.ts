@@ -77,7 +77,7 @@ function setLabels(draft: Draft, { assignments }: Surroundings): void {
   const { fields, up } = draft;
   for (const path of up.label_file && draft.takes("label_file") ? up.label_file.toReversed() : []) {
     const labels = assignments(path);
-    if (labels === undefined) draft.error("label_file", `there is no file ${path}`);
+    if (labels === undefined) draft.error("label_file", `there is no file ${path}`, "missing-file");
     fields.labels = { ...labels, ...fields.labels };
   }
   if (!draft.isEarlier) fields.labels = { [composeServiceLabel]: draft.name, ...fields.labels };

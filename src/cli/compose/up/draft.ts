@@ -104,8 +104,12 @@ export class Draft {
     this.fields.depends_on = { [name]: {}, ...this.fields.depends_on };
   }
 
-  error(key: string, text: string): void {
-    this.#problems.error(locationOf(this.service, key), `services.${this.name}.${key}: ${text}`);
+  error(key: string, text: string, kind?: "missing-file"): void {
+    this.#problems.error(
+      locationOf(this.service, key),
+      `services.${this.name}.${key}: ${text}`,
+      kind,
+    );
   }
 
   warn(key: string, text: string): void {

@@ -126,9 +126,7 @@ function relativeBinds({ services }: StackModel): StackProblemJson[] {
 function problemJson(problem: Problem): StackProblemJson {
   const isInEditor = problem.location.file === file;
   const text = withRelativePaths(isInEditor ? problem.message : problemLine(problem));
-  const message = /there is no (env )?file/.test(text)
-    ? `${text}; add it with "Attach files"`
-    : text;
+  const message = problem.kind === "missing-file" ? `${text}; add it with "Attach files"` : text;
   return isInEditor ? { message, line: problem.location.line } : { message };
 }
 
