@@ -37,7 +37,7 @@ describe("the outcome of a deploy", function () {
     const site = new DeployProject(
       cluster.first,
       "site",
-      files("true", { keys: "restart: 'no',", inDeploy: route }),
+      files("true", { inDeploy: `${route} restart_policy: { condition: none },` }),
     );
     assert.match(await site.skep(deploy, 1), /site_app failed: .* ended with exit code 0/);
     site.write(files(idle, { inDeploy: `${route} mode: global, ${on("node.labels.edge==yes")}` }));
