@@ -22,6 +22,7 @@ export const labelRows: readonly LabelRow[] = [
   ["skep.backup.max-pause", ["volume"], "how long a backup may pause the tasks"],
   ["skep.backup.timezone", ["volume"], "the time zone of the schedule"],
   ["skep.certificate", ["secret"], "marks your own certificate of a site"],
+  ["skep.drain", ["node"], "set by node drain --stop-blocked"],
   ["skep.folder", ["volume", "secret"], "set by Skep: the path in the project"],
   ["skep.folder.access", ["volume"], "set by Skep: the first mode and owner"],
   ["skep.folder.file", ["volume"], "set by Skep: the mount is one file"],

@@ -86,6 +86,7 @@ export class Manager {
       readBarrier: () => this.#readBarrier(),
       probeOrders: () => this.#leadership?.dispatcher?.probeOrders,
       paths: () => this.#leadership?.dispatcher?.paths,
+      floating: () => this.#leadership?.dispatcher?.floating,
       diskOrders: () => this.#leadership?.dispatcher?.diskOrders,
       autoscaler: () => this.#leadership?.autoscaler,
       metrics: () => this.#leadership?.dispatcher?.metrics,

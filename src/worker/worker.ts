@@ -28,6 +28,7 @@ import { Executor } from "./executor/executor.ts";
 import type { HealthView } from "./executor/health-watch.ts";
 import { shutDownTasks } from "./executor/shut-down-tasks.ts";
 import { TaskNetworking } from "./executor/task-networking.ts";
+import { NodeAddresses } from "./floating/node-addresses.ts";
 import { ImageSharing } from "./images/image-sharing.ts";
 import { KeptLogs } from "./logs/kept-logs.ts";
 import { LogPublisher } from "./logs/log-publisher.ts";
@@ -50,6 +51,7 @@ export class Worker implements SessionListener {
   readonly sharing: ImageSharing;
   readonly volumeSource: VolumeSource;
   readonly proxy: NodeProxy;
+  readonly floating: NodeAddresses;
   readonly #deps: WorkerDeps;
   readonly #volumes: VolumeAgent;
   readonly #store: AssignmentStore;
@@ -101,6 +103,12 @@ export class Worker implements SessionListener {
       clock,
       random,
       log: deps.log.child({ module: "proxy" }),
+    });
+    this.floating = new NodeAddresses({
+      ...deps,
+      hostIp: deps.proxyHost.hostIp,
+      hasSession: () => this.#hasSession,
+      onReports: () => this.describeAgain(),
     });
     const keptLogs = new KeptLogs(join(options.stateDir, "logs"), deps);
     this.#controller = new ContainerTasks({
@@ -154,6 +162,7 @@ export class Worker implements SessionListener {
         heldPorts: describeHeldPorts(deps.overlay.portHolders()),
         addresses: describeAddresses(),
         ...(this.proxy.status && { proxy: this.proxy.status }),
+        ...this.floating.describe(),
       }),
       listener: this,
       meter: new UsageMeter({
@@ -212,6 +221,7 @@ export class Worker implements SessionListener {
       await store.close();
       throw error;
     }
+    worker.floating.start();
     worker.#client.start();
     return worker;
   }
@@ -242,6 +252,7 @@ export class Worker implements SessionListener {
       hasManagers: () => managers().length > 0,
     };
     await shutDownTasks(node, { clock, log: log.child({ module: "executor" }) });
+    await this.floating.handOver();
     await Promise.all([this.#reporter.flushed(finalReportTimeoutMs), this.proxy.remove()]);
   }
 
@@ -253,6 +264,7 @@ export class Worker implements SessionListener {
     await this.#logs.stop();
     this.#traffic.stop();
     await this.#client.stop();
+    await this.floating.stop();
     await this.proxy.stop();
     await this.#executor.stop();
     // Tells the leader not to wait for further heartbeats.
@@ -267,6 +279,7 @@ export class Worker implements SessionListener {
     await this.#logs.stop();
     this.#traffic.stop();
     await this.#client.stop();
+    await this.floating.remove();
     await this.proxy.remove();
     await this.#executor.clear();
     await this.#client.leave();
@@ -322,6 +335,7 @@ export class Worker implements SessionListener {
 
   refused(reason: string, isFinal: boolean): void {
     this.#deps.onRefused(reason, isFinal);
+    this.floating.follow([]);
     if (!isFinal) return;
     // Another machine is this node now and runs its tasks. Stopped containers keep their data.
     for (const task of this.#executor.tasks()) {
@@ -332,6 +346,7 @@ export class Worker implements SessionListener {
   message(message: SessionMessage): void {
     this.sharing.message(message);
     this.#deps.onSession(message);
+    this.floating.follow(message.floating?.orders ?? []);
     for (const id of message.execIds) this.#execs.take(id);
     this.#volumes.hostPaths.follow(message.pathQuestion);
     this.#orders.follow(message);

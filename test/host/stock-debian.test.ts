@@ -7,6 +7,7 @@ import { checkEngine, checkUserRemap } from "./engine.ts";
 import { checkFastPath } from "./fast-path.ts";
 import { checkFirewalls } from "./firewalls.ts";
 import { checkFiveMinutes } from "./five-minutes.ts";
+import { checkFloating } from "./floating.ts";
 import type { Hosts } from "./hosts.ts";
 import { checkIpv6 } from "./ipv6.ts";
 import { checkRemoval, checkUnpacking, checkUpgrade } from "./package.ts";
@@ -60,6 +61,7 @@ describe("Skep as it is installed on stock Debian 12 and 13", function () {
     checkRouting(theHosts);
     checkEncryption(theHosts);
     checkFirewalls(theHosts);
+    checkFloating(theHosts, "10.0.0.100");
   });
 
   describe("during a reboot of Debian 13", () => {
@@ -81,6 +83,7 @@ describe("Skep as it is installed on stock Debian 12 and 13", function () {
 
   describe("after leaving the cluster", () => {
     checkIpv6(theHosts);
+    checkFloating(theHosts, "fd00:51::100");
   });
 
   describe("during the removal from Debian 13", () => {

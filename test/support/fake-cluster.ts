@@ -193,6 +193,9 @@ export class FakeCluster implements ClusterApi {
     warnings: [],
   });
 
+  readonly listAddresses: ClusterApi["listAddresses"] = async () => ({ addresses: [] });
+  readonly addAddress: ClusterApi["addAddress"] = this.listAddresses;
+  readonly removeAddress: ClusterApi["removeAddress"] = this.listAddresses;
   readonly getAcme: ClusterApi["getAcme"] = async () => ({ acme: null });
   readonly setAcme: ClusterApi["setAcme"] = this.getAcme;
   readonly retryAcme: ClusterApi["retryAcme"] = this.getAcme;

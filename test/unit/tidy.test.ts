@@ -82,7 +82,7 @@ const innerLayers: Readonly<Record<string, readonly (readonly string[])[]>> = {
     ["autoscaler", "repository"],
     ["file-versions", "volumes"],
     ["backups", "exec", "routes", "images"],
-    ["one-off"],
+    ["one-off", "floating"],
     ["dispatcher"],
     ["failures"],
     ["standing"],

@@ -3,6 +3,8 @@ import type { ClusterVolumeJson } from "../../rest/wire/cluster-volume.ts";
 import type { NodeJson } from "../../rest/wire/node.ts";
 import { taskReason } from "../../rest/wire/reasons.ts";
 import type { TaskJson } from "../../rest/wire/task.ts";
+import { drainLabel, stopsBlocked } from "../../syntax/drain-label.ts";
+import { daemonHas } from "../connection/daemon-features.ts";
 import { parseDuration } from "../input/values.ts";
 import { escapeControl } from "../output/escape-control.ts";
 import { Progress } from "../output/progress.ts";
@@ -13,9 +15,11 @@ import { filterQuery, type OpenSession, type Session } from "../session.ts";
 import { warnOfLocalData } from "../volumes/find-paths.ts";
 import { readLeavingVolumes } from "../volumes/leaving-volumes.ts";
 import { progressLine } from "../volumes/wait-for-transfer.ts";
+import { awaitAddressesGone } from "./swarm-address.ts";
 
 interface DrainOptions {
   wait?: boolean;
+  stopBlocked?: boolean;
   timeout?: string;
 }
 
@@ -43,13 +47,21 @@ export function addNodeDrain(
       "--timeout <duration>",
       "maximum time to wait (default: 10m, plus the time for moving volumes)",
     )
-    .action(async (name: string, { wait, timeout }: DrainOptions) => {
+    .option(
+      "--stop-blocked",
+      "stop the tasks whose data cannot move, until the node is active again",
+    )
+    .action(async (name: string, { wait, timeout, stopBlocked }: DrainOptions) => {
       const timeoutMs =
         timeout === undefined ? undefined : parseDuration("--timeout", timeout) / 1e6;
       const session = open();
+      if (stopBlocked && !(await daemonHas(session.client, "stopping-drains"))) {
+        throw new Error("--stop-blocked needs skepd 0.4.0 or later");
+      }
       await warnOfLocalData(session, (await getNode(session, name)).ID, name);
       const { ID, Spec, Version } = await getNode(session, name);
-      const body = { ...Spec, Availability: "drain" };
+      const Labels = { ...Spec.Labels, [drainLabel.key]: drainLabel.value };
+      const body = { ...Spec, Availability: "drain", ...(stopBlocked && { Labels }) };
       await session.client.post(`/nodes/${ID}/update`, { query: { version: Version.Index }, body });
       if (wait === true) await waitUntilEmpty(session, ID, name, timeoutMs);
       else await reportVolumes(session, ID, name);
@@ -73,6 +85,7 @@ export async function reportVolumes(session: Session, nodeId: string, name: stri
     );
   }
   for (const { Note } of volumes.stuck) session.warn(Note);
+  tellOfStaying(session, name, volumes.staying);
   warnOfIdle(session, name, volumes.idle);
 }
 
@@ -87,7 +100,7 @@ async function waitUntilEmpty(
   let startMs = session.now();
   let unstuckMs = startMs;
   for (;;) {
-    const { running, moving, stuck, idle, gone } = await patiently(session, () =>
+    const { running, moving, stuck, staying, idle, gone } = await patiently(session, () =>
       observe(session, nodeId),
     );
     for (const { ServiceID } of running) services.add(ServiceID ?? "");
@@ -99,12 +112,19 @@ async function waitUntilEmpty(
     ]);
     const isSwitching = arrived.some(({ State }) => State === "switching");
     if (running.length + moving.length + stuck.length === 0 && !isSwitching) {
+      tellOfStaying(session, name, staying);
       warnOfIdle(session, name, idle);
+      await awaitAddressesGone(session, nodeId);
       return await warnOfUnplaced(session, services);
     }
     if (stuck.length === 0) unstuckMs = session.now();
     if (session.now() - unstuckMs > decisionMs) {
-      throw new Error([`${name} cannot be emptied:`, ...stuck.map(({ Note }) => Note)].join("\n"));
+      const ways = stuck.some(isBlocked)
+        ? ["To stop these tasks and leave their data on the node, add --stop-blocked."]
+        : [];
+      throw new Error(
+        [`${name} cannot be emptied:`, ...stuck.map(({ Note }) => Note), ...ways].join("\n"),
+      );
     }
     if (timeoutMs === undefined && moving.some(({ Transfer }) => Transfer)) startMs = session.now();
     if (session.now() - startMs > (timeoutMs ?? defaultTimeoutMs)) {
@@ -131,7 +151,32 @@ async function observe(session: Session, nodeId: string) {
       .filter((task) => taskReason(task) === "host-path")
       .map(({ Status }) => Status.Err ?? ""),
   );
-  return { running, ...volumes, stuck: [...volumes.stuck, ...[...held].map((Note) => ({ Note }))] };
+  const stuck = [...volumes.stuck, ...[...held].map((Note) => ({ Note, State: "blocked" }))];
+  const node = stuck.some(isBlocked)
+    ? await session.client.get<NodeJson>(`/nodes/${nodeId}`)
+    : undefined;
+  const stays = (one: { State: string }) => isBlocked(one) && stopsBlocked(node?.Spec.Labels ?? {});
+  return {
+    running,
+    ...volumes,
+    stuck: stuck.filter((one) => !stays(one)),
+    staying: volumes.stuck.filter(stays),
+  };
+}
+
+function isBlocked({ State }: { readonly State: string }): boolean {
+  return State === "blocked";
+}
+
+function tellOfStaying(
+  session: Session,
+  name: string,
+  staying: readonly ClusterVolumeJson[],
+): void {
+  if (staying.length === 0) return;
+  session.warn(
+    `${name} keeps ${namesOf(staying)}, whose tasks wait for \`skep node update --availability active ${name}\``,
+  );
 }
 
 function warnOfIdle(session: Session, name: string, idle: readonly ClusterVolumeJson[]): void {

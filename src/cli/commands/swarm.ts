@@ -8,6 +8,7 @@ import { ApiError } from "../connection/client.ts";
 import { invalid, parseChoice, parseCount, parseDuration } from "../input/values.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
 import { addAcmeCommands } from "./swarm-acme.ts";
+import { addAddressCommands } from "./swarm-address.ts";
 import { addBackupCommand } from "./swarm-backup.ts";
 import { addCaCommand, type CaFlags, readCaFlags } from "./swarm-ca.ts";
 import { addRepositoryCommands } from "./swarm-repository.ts";
@@ -152,6 +153,7 @@ export function addSwarmCommands(program: Command, open: OpenSession): void {
     });
   addCaCommand(swarm, open);
   addAcmeCommands(swarm, open);
+  addAddressCommands(swarm, open);
   addUnlockCommands(swarm, open);
   addBackupCommand(swarm, open);
   addRestoreCommand(swarm, open);

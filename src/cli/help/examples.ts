@@ -32,6 +32,12 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   "swarm acme show": ["skep swarm acme show"],
   "swarm acme retry": ["skep swarm acme retry"],
   "swarm acme unset": ["skep swarm acme unset"],
+  "swarm address add": [
+    "skep swarm address add 192.0.2.100",
+    "skep swarm address add --hook move-address 203.0.113.7",
+  ],
+  "swarm address ls": ["skep swarm address ls"],
+  "swarm address rm": ["skep swarm address rm 192.0.2.100"],
   "swarm site-ca": ["skep swarm site-ca > sites.pem", "skep swarm site-ca --rotate"],
   "swarm unlock": ["skep swarm unlock", "skep swarm unlock < unlock.key"],
   "swarm unlock-key": ["skep swarm unlock-key -q", "skep swarm unlock-key --rotate"],

@@ -58,7 +58,12 @@ export class AddressFollower {
     const { node, record, clock, log } = this.#deps;
     const before = record.state;
     const exists = (link: string) => linkIndex(link) !== 0;
-    const now = detectAgain(before, { interfaces: networkInterfaces(), exists });
+    // A floating address is no substitute for one that the host has lost.
+    const own = Object.entries(networkInterfaces()).map(([link, entries]) => [
+      link,
+      entries?.filter(({ address }) => !node.worker()?.floating.holds(address)),
+    ]);
+    const now = detectAgain(before, { interfaces: Object.fromEntries(own), exists });
     const hasMoved = now.advertiseAddress !== before.advertiseAddress;
     if (hasMoved || now.dataPathAddress !== before.dataPathAddress) {
       const { advertiseAddress, dataPathAddress } = now;

@@ -1,5 +1,6 @@
 import { must } from "../../base/assert.ts";
 import { serviceDefinition } from "../../rpc/load-proto.ts";
+import { addressMethods } from "./addresses.ts";
 import { certificateMethods } from "./certificates.ts";
 import { clusterMethods } from "./clusters.ts";
 import { diskMethods } from "./disks.ts";
@@ -35,6 +36,7 @@ export function createControl(deps: ControlDeps): ControlMethods {
     ...routeMethods(deps),
     ...secretMethods(deps),
     ...configMethods(deps),
+    ...addressMethods(deps),
     ...certificateMethods(deps),
     ...clusterMethods(deps),
     ...repositoryMethods(deps),

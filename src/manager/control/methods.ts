@@ -7,6 +7,7 @@ import type { Store } from "../../store/store.ts";
 import type { Autoscaler } from "../autoscaler/autoscaler.ts";
 import type { DiskOrders } from "../dispatcher/disk-orders.ts";
 import type { PathQuestions } from "../dispatcher/path-questions.ts";
+import type { AddressLoop } from "../floating/address-loop.ts";
 import type { ClusterMetrics } from "../metrics/cluster-metrics.ts";
 import type { ProbeOrders } from "../network-check/probe-orders.ts";
 
@@ -35,6 +36,7 @@ export interface ControlDeps {
   /** Reaches the sessions of the nodes; undefined until the dispatcher runs. */
   readonly probeOrders?: () => ProbeOrders | undefined;
   readonly diskOrders?: () => DiskOrders | undefined;
+  readonly floating?: () => AddressLoop | undefined;
   readonly paths?: () => PathQuestions | undefined;
   /** Knows the reasons of its latest decisions; undefined until the leader's loops run. */
   readonly autoscaler?: () => Pick<Autoscaler, "explain"> | undefined;

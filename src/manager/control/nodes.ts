@@ -1,12 +1,15 @@
 import { ClusterError } from "../../base/errors.ts";
 import type { Cluster } from "../../gen/skep/Cluster.ts";
 import type { Node } from "../../gen/skep/Node.ts";
+import type { NodeSpec } from "../../gen/skep/NodeSpec.ts";
 import { clusterSettingsOf } from "../../model/defaults.ts";
+import { requireFeature } from "../../model/features/availability.ts";
 import { timestampMs, toTimestamp } from "../../model/time.ts";
 import { validateNodeSpec } from "../../model/validate/node.ts";
 import { copiesOf, hostnameOf } from "../../model/volumes/copies.ts";
 import { servicesNeeding } from "../../model/volumes/tracking.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { drainLabel } from "../../syntax/drain-label.ts";
 import { allEndedMs } from "../ca/ca-state.ts";
 import { checkVersion, required, resolve } from "../common/resolve.ts";
 import { checkPromotion } from "../features/manager-role.ts";
@@ -38,7 +41,7 @@ export function nodeMethods({ store, readBarrier, clock }: ControlDeps): NodeMet
         if (node.spec?.desiredRole !== "MANAGER" && spec.desiredRole === "MANAGER") {
           checkPromotion(tx.cluster(), node);
         }
-        tx.update("node", { ...node, spec, specVersion: null });
+        tx.update("node", { ...node, spec: withDrainLabel(tx, node, spec), specVersion: null });
         return node.id;
       });
       return { node: store.view().get("node", id) ?? null };
@@ -55,6 +58,22 @@ export function nodeMethods({ store, readBarrier, clock }: ControlDeps): NodeMet
       return {};
     },
   };
+}
+
+/** The label lasts for one drain, so that a later one stops no database by surprise. Throws a ClusterError. */
+function withDrainLabel(view: StoreView, node: Node, spec: NodeSpec): NodeSpec {
+  const { [drainLabel.key]: value, ...labels } = spec.annotations?.labels ?? {};
+  if (value === undefined || spec.annotations === null) return spec;
+  const subject = `node ${hostnameOf(node)}`;
+  if (spec.availability === "DRAIN" && value === drainLabel.value) {
+    requireFeature(view, "stopping-drains", subject);
+    return spec;
+  }
+  if (value === node.spec?.annotations?.labels[drainLabel.key]) {
+    return { ...spec, annotations: { ...spec.annotations, labels } };
+  }
+  const text = `${subject}: the label ${drainLabel.key} is set by "skep node drain --stop-blocked"`;
+  throw new ClusterError("INVALID_ARGUMENT", text);
 }
 
 /** Throws FAILED_PRECONDITION when the remaining managers would be no majority. */

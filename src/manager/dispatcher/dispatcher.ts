@@ -4,14 +4,12 @@ import { ClusterError } from "../../base/errors.ts";
 import { newId } from "../../base/ids.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Random } from "../../base/random.ts";
-import { trustBundleOf } from "../../ca/x509/trust.ts";
 import type { AssignmentsMessageInput } from "../../gen/skep/AssignmentsMessage.ts";
 import type { AssignmentsRequest } from "../../gen/skep/AssignmentsRequest.ts";
 import type { AttachNetworkResponse } from "../../gen/skep/AttachNetworkResponse.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
 import type { Peer } from "../../gen/skep/Peer.ts";
-import type { RootCa } from "../../gen/skep/RootCa.ts";
 import type { SessionMessageInput } from "../../gen/skep/SessionMessage.ts";
 import type { TaskStatusUpdate } from "../../gen/skep/TaskStatusUpdate.ts";
 import type { HostWatches } from "../../rpc/host-watch.ts";
@@ -21,11 +19,13 @@ import { changeNode, withState } from "../common/change-node.ts";
 import { servicesWithNews, upcomingImages } from "../common/upcoming-images.ts";
 import { ExecRelay } from "../exec/exec-relay.ts";
 import { demotedIfTooOld } from "../features/manager-role.ts";
+import { AddressLoop } from "../floating/address-loop.ts";
 import { Holdings } from "../images/holdings.ts";
 import { described } from "../images/tag-records.ts";
 import { formerRaftIds } from "../membership/removed-members.ts";
 import { ClusterMetrics } from "../metrics/cluster-metrics.ts";
 import { ProbeOrders } from "../network-check/probe-orders.ts";
+import { hookRunner } from "../one-off/hooks.ts";
 import { OneOffs } from "../one-off/one-offs.ts";
 import { AssignmentFeed } from "./assignment-feed.ts";
 import { NodeClocks } from "./clocks/node-clocks.ts";
@@ -37,6 +37,7 @@ import { afterLeaderChange, leaveMessage, registered } from "./node-states.ts";
 import { PathQuestions } from "./path-questions.ts";
 import type { AttachmentRequest } from "./plan-attachment.ts";
 import { RollCalls } from "./roll-calls.ts";
+import { bundleOf } from "./root-bundle.ts";
 import { SessionRateLimit } from "./session-rate-limit.ts";
 import { SilentNodes } from "./silent-nodes.ts";
 import { StatusIntake } from "./status-intake.ts";
@@ -69,6 +70,7 @@ interface Session {
 export class Dispatcher {
   readonly execRelay: ExecRelay;
   readonly oneOffs: OneOffs;
+  readonly floating: AddressLoop;
   readonly probeOrders: ProbeOrders;
   readonly diskOrders: DiskOrders;
   readonly paths: PathQuestions;
@@ -96,6 +98,7 @@ export class Dispatcher {
       ...deps,
       log: this.#log,
       onOutOfRotation: (tasks) => this.#feed.setOutOfRotation(tasks),
+      onSilence: () => this.floating.changed(),
     });
     this.#intake = new StatusIntake(deps);
     this.#attacher = new NetworkAttacher(deps);
@@ -108,6 +111,15 @@ export class Dispatcher {
     this.rollCalls = new RollCalls({ ...deps, log: this.#log }, (nodeId) => {
       this.#liveness.beat(nodeId); // One of the two machines is alive.
       wakeSession(nodeId);
+    });
+    this.floating = new AddressLoop({
+      ...deps,
+      runHook: hookRunner(deps, this.oneOffs),
+      wakeSessions: () => this.peersChanged(),
+      contactOf: (nodeId) => {
+        if (this.#silent.has(nodeId)) return "silent";
+        return this.rollCalls.isConnected(nodeId) ? "connected" : "disconnected";
+      },
     });
     this.clocks = new NodeClocks(deps);
     this.metrics = new ClusterMetrics(deps);
@@ -128,7 +140,7 @@ export class Dispatcher {
     this.oneOffs.start();
     // If the previous leader's host has died, it will open no session on which its silence could be noticed.
     for (const { nodeId, address } of this.#deps.peers()) {
-      if (nodeId === this.#deps.nodeId || !this.#silent.hasBackends(nodeId)) continue;
+      if (nodeId === this.#deps.nodeId || !this.#silent.isChecked(nodeId)) continue;
       this.#silent.watch(nodeId, this.#deps.hosts?.connect(address));
     }
     this.#unsubscribe = store.subscribe((events) => this.#apply(events));
@@ -150,6 +162,7 @@ export class Dispatcher {
     this.metrics.stop();
     this.execRelay.stop();
     this.oneOffs.stop();
+    this.floating.stop();
     const reason = new ClusterError("NOT_LEADER", "this manager is no longer the leader");
     for (const { ended } of this.#sessions.values()) ended.abort(reason);
     this.#sessions.clear();
@@ -177,6 +190,7 @@ export class Dispatcher {
     const session = await this.#open(nodeId, request.description, request.address);
     const either = AbortSignal.any([signal, session.ended.signal]);
     this.rollCalls.hold(nodeId, { sessionId: session.id, address: request.address }, either);
+    this.floating.changed();
     let last: SessionMessageInput | undefined;
     while (!either.aborted) {
       const message = this.#sessionMessage(session);
@@ -320,6 +334,7 @@ export class Dispatcher {
       ...(upcoming.length === 0 ? {} : { upcomingImages: upcoming }),
       ...this.diskOrders.ordersFor(session.nodeId),
       ...this.paths.question(),
+      ...this.floating.ordersFor(session.nodeId),
       ...this.execRelay.offersFor(session.nodeId),
       ...this.probeOrders.orderFor(session.nodeId),
       ...this.rollCalls.questionFor(session.nodeId),
@@ -338,6 +353,8 @@ export class Dispatcher {
   }
 
   #apply(events: readonly StoreEvent[]): void {
+    if (events.some(({ table }) => table === "cluster" || table === "node"))
+      this.floating.changed();
     for (const event of events) {
       this.#silent.apply(event);
       this.metrics.apply(event);
@@ -369,15 +386,6 @@ export class Dispatcher {
     this.#sessions.get(nodeId)?.ended.abort(reason);
     this.#sessions.delete(nodeId);
   }
-}
-
-/** Each session keeps its last message, so they share these bytes. */
-const bundles = new WeakMap<RootCa, Buffer>();
-
-function bundleOf(rootCa: RootCa): Buffer {
-  const bundle = bundles.get(rootCa) ?? Buffer.from(trustBundleOf(rootCa));
-  bundles.set(rootCa, bundle);
-  return bundle;
 }
 
 function removed(nodeId: string): ClusterError {

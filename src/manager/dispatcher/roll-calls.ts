@@ -55,6 +55,11 @@ export class RollCalls {
     });
   }
 
+  /** Whether the stream of the node's session is open. */
+  isConnected(nodeId: string): boolean {
+    return this.#holders.has(nodeId);
+  }
+
   /** Resolves when the caller may open a session. Throws PERMISSION_DENIED if the node runs on another machine. */
   async admit(nodeId: string, { sessionId, address }: Caller): Promise<void> {
     const holder = this.#holders.get(nodeId);

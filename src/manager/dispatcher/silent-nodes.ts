@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import type { Clock, Timer } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Task } from "../../gen/skep/Task.ts";
@@ -12,6 +13,8 @@ export interface SilentNodesDeps {
   readonly store: Pick<Store, "view">;
   /** Receives all tasks that are out of rotation, whenever they may have changed. */
   readonly onOutOfRotation: (tasks: readonly Task[]) => void;
+  /** Called when a node has fallen silent, or answers again. */
+  readonly onSilence?: () => void;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -24,7 +27,7 @@ interface Watched {
 
 /**
  * Takes the tasks of a node out of rotation while its host answers nothing, long before missing heartbeats mark the
- * node as down (decision 0034). Only nodes with backends are checked, and nothing is stored.
+ * node as down (decision 0034). Nothing is stored.
  */
 export class SilentNodes {
   readonly #deps: SilentNodesDeps;
@@ -49,8 +52,13 @@ export class SilentNodes {
     this.#timer?.cancel();
   }
 
-  hasBackends(nodeId: string): boolean {
-    return this.#backends.has(nodeId);
+  has(nodeId: string): boolean {
+    return this.#silent.has(nodeId);
+  }
+
+  /** Only nodes with backends are checked, unless there is a floating address, which any node may have to take. */
+  isChecked(nodeId: string): boolean {
+    return this.#backends.has(nodeId) || this.#checksAll;
   }
 
   /** Replaces the node's watch. A node without one counts as answering. */
@@ -63,10 +71,15 @@ export class SilentNodes {
 
   apply(event: StoreEvent): void {
     if (event.table === "node" && event.kind === "remove") this.watch(event.object.id, undefined);
+    if (event.table === "cluster") this.#schedule();
     if (event.table !== "task") return;
     if (event.kind === "update" && event.previous !== undefined) this.#count(event.previous, -1);
     this.#count(event.object, event.kind === "remove" ? -1 : 1);
     this.#schedule();
+  }
+
+  get #checksAll(): boolean {
+    return Boolean(this.#deps.store.view().cluster()?.floating);
   }
 
   #count(task: Task, change: number): void {
@@ -78,7 +91,8 @@ export class SilentNodes {
 
   #schedule(): void {
     // With backends on one node alone, requests have nowhere else to go.
-    const isNeeded = this.#silent.size > 0 || (this.#backends.size > 1 && this.#watched.size > 0);
+    const hasChoice = this.#backends.size > 1 || this.#checksAll;
+    const isNeeded = this.#silent.size > 0 || (hasChoice && this.#watched.size > 0);
     if (!isNeeded || this.#timer !== undefined) return;
     this.#timer = this.#deps.clock.setTimer(checkMs, () => {
       this.#timer = undefined;
@@ -93,6 +107,7 @@ export class SilentNodes {
     const silent = this.#findSilent();
     if (silent.size === 0 && before.size === 0) return;
     this.#silent = silent;
+    if (!isDeepStrictEqual(silent, before)) this.#deps.onSilence?.();
     for (const nodeId of silent) {
       if (!before.has(nodeId)) log.info({ nodeId }, "a node's host has stopped answering");
     }
@@ -103,7 +118,7 @@ export class SilentNodes {
   #findSilent(): Set<string> {
     const nowMs = this.#deps.clock.monotonic();
     const silent = new Set<string>();
-    for (const nodeId of this.#backends.keys()) {
+    for (const nodeId of (this.#checksAll ? this.#watched : this.#backends).keys()) {
       const node = this.#watched.get(nodeId);
       if (node === undefined) continue;
       if (node.dueMs === undefined) node.watch.probeOften();

@@ -4,10 +4,11 @@ import type { Task } from "../../gen/skep/Task.ts";
 import { hasBinds } from "../../model/host-paths/binds.ts";
 import { isHeldByPaths } from "../../model/host-paths/path-limit.ts";
 import { isReplicated, isReplicatedJob } from "../../model/service-mode.ts";
-import { isWithItsVolume } from "../../model/volumes/tracking.ts";
+import { isWithItsVolume, volumesOfTask } from "../../model/volumes/tracking.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import { type Reconciler, restAfter } from "../../store/reconcile-loop.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { stopsBlocked } from "../../syntax/drain-label.ts";
 import { type Action, earliestWake } from "./actions.ts";
 import { changesOf } from "./apply-action.ts";
 import type { TaskAnswers } from "./judging/task-answers.ts";
@@ -59,8 +60,16 @@ export function nodesOf(view: StoreView): NodeList {
   return {
     get: (nodeId) => view.get("node", nodeId),
     all: () => view.all("node"),
-    hasVolumeOf: (task) => isWithItsVolume(view, task) || isHeldByPaths(view, task),
+    hasVolumeOf: (task) => staysWithItsData(view, task),
   };
+}
+
+function staysWithItsData(view: StoreView, task: Task): boolean {
+  const hasVolume = isWithItsVolume(view, task);
+  if (!stopsBlocked(view.get("node", task.nodeId)?.spec?.annotations?.labels)) {
+    return hasVolume || isHeldByPaths(view, task);
+  }
+  return hasVolume && volumesOfTask(view, task).every(({ obstacle }) => obstacle === "");
 }
 
 function* serviceKeysOf(event: StoreEvent, view: StoreView): Iterable<string> {

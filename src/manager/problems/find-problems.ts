@@ -3,6 +3,7 @@ import type { Problem } from "../../gen/skep/Problem.ts";
 import { agreedNowMs } from "../../model/agreed-time.ts";
 import { Slice } from "../../scheduler/slice.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { addressProblems } from "./address-problems.ts";
 import {
   repositoryProblems,
   swarmBackupProblems,
@@ -34,6 +35,7 @@ export function* findProblems(view: StoreView, nowMs: number): Generator<readonl
   yield outdatedVolumeProblems(view);
   for (const service of [...view.all("service")]) yield serviceProblems(view, service, nowMs);
   yield releaseProblems(view, nowMs);
+  yield addressProblems(view);
   yield siteProblems(view, nowMs);
   const agreedMs = agreedNowMs(view, nowMs);
   for (const volume of [...view.all("volume")]) yield volumeBackupProblems(view, volume, agreedMs);

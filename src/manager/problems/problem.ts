@@ -17,6 +17,7 @@ export type ProblemKind =
   | "update"
   | "release"
   | "route"
+  | "address"
   | "certificate"
   | "backup"
   | "webhook"

@@ -108,6 +108,12 @@ const rows = {
     cluster: ({ webhook }) =>
       Boolean(webhook?.heartbeatUrl) || ["discord", "teams"].includes(webhook?.kind ?? ""),
   },
+  "stopping-drains": { title: "node drain --stop-blocked", since: "0.4.0" },
+  "floating-addresses": {
+    title: "floating addresses",
+    since: "0.4.0",
+    cluster: ({ floating }) => Boolean(floating),
+  },
   "port-addresses": { title: "ports on chosen addresses", since: "0.3.0", endpoint: hasBoundPorts },
   privileges: {
     title: "devices, privileges and security options of services",

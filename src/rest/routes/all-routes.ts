@@ -26,6 +26,7 @@ import { siteRoutes } from "./site-routes.ts";
 import { stackLogRoutes } from "./stack-logs.ts";
 import { swarmRoutes } from "./swarm.ts";
 import { swarmAcmeRoutes } from "./swarm-acme.ts";
+import { swarmAddressRoutes } from "./swarm-addresses.ts";
 import { swarmBackupRoutes } from "./swarm-backup.ts";
 import { swarmRepositoryRoutes } from "./swarm-repository.ts";
 import { systemRoutes } from "./system.ts";
@@ -43,6 +44,7 @@ export const allRoutes: readonly Route[] = [
   ...swarmRoutes,
   ...swarmBackupRoutes,
   ...swarmAcmeRoutes,
+  ...swarmAddressRoutes,
   ...swarmRepositoryRoutes,
   ...volumeBackupRoutes,
   ...nodeRoutes,

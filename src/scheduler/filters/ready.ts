@@ -1,4 +1,5 @@
 import type { Node } from "../../gen/skep/Node.ts";
+import { stopsBlocked } from "../../syntax/drain-label.ts";
 import { type Filter, nodes } from "./filter.ts";
 import { pinOf } from "./pin.ts";
 
@@ -7,7 +8,9 @@ export const readyFilter: Filter = {
   isFixed: true,
   appliesTo: () => true,
   check: (task) =>
-    pinOf(task)?.waivesAvailability ? (info) => isUp(info.node) : (info) => takesTasks(info.node),
+    pinOf(task)?.waivesAvailability
+      ? ({ node }) => isUp(node) && !stopsBlocked(node.spec?.annotations?.labels)
+      : (info) => takesTasks(info.node),
   explain: (count) => `${nodes(count)} not available for new tasks`,
 };
 

@@ -8,11 +8,13 @@ import { sorted } from "../../support/test-cluster.ts";
 
 /** Lists that lack one of the usual flags. */
 const withoutFlag: Readonly<Record<string, readonly string[]>> = {
+  "swarm address ls": ["--filter"], // It has 16 rows at most.
   // Users have only a few contexts.
   "context ls": ["--filter"],
 };
 /** Lists that never shorten IDs. */
 const nothingToShorten = [
+  "swarm address ls",
   ...["node ls", "secret ls", "config ls", "stack ls", "context ls", "volume ls", "route ls"],
 ];
 

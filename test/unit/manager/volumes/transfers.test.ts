@@ -163,6 +163,34 @@ describe("a volume follows its task", () => {
     });
   }
 
+  it("stops only the tasks that cannot move if the drain says so, until it ends", async () => {
+    const update = async (availability: "DRAIN" | "ACTIVE") => {
+      const { spec, meta } = must(cluster.view.get("node", "n1"), "n1");
+      const annotations = { name: "", labels: { "skep.drain": "stop-blocked" } };
+      const version = meta?.version ?? null;
+      await cluster.control.updateNode({
+        nodeId: "n1",
+        version,
+        spec: { ...must(spec, "its spec"), availability, annotations },
+      });
+      await cluster.settle();
+    };
+    await assert.rejects(update("ACTIVE"), /is set by "skep node drain --stop-blocked"/);
+    await cluster.deploy("db", withVolumes({ labels: { "skep.volume": "stay" } }));
+    await update("DRAIN");
+    for (const state of ["DOWN", "READY_NODE"] as const) {
+      await cluster.changeNode("n1", withState(state));
+      await cluster.settle();
+      assert.deepEqual([cluster.running("db"), copies()], [[], ["n1 COPY_ACTIVE"]]);
+    }
+    await update("ACTIVE");
+    assert.match(cluster.running("db").join(), /^n1:/);
+    assert.deepEqual({ ...cluster.view.get("node", "n1")?.spec?.annotations?.labels }, {});
+    await cluster.deploy("db", withVolumes({ labels: { "skep.volume": "follow" } }));
+    await update("DRAIN");
+    assert.match(cluster.running("db").join(), /^n2:/);
+  });
+
   it("deletes the old copy after some days of the agreed time, but not while the home is unreachable", async () => {
     await move("n2");
     await cluster.memory.clock.run(oldCopyKeptMs);
