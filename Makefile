@@ -93,6 +93,10 @@ bench-network: deps-cluster deps-docker deps-encryption deps-traffic compile
 bench-lost-requests: deps-cluster deps-docker compile
 	@node dist/bench/lost-requests.js
 
+## Measures how long the shop with Patroni pauses when each of three hosts loses its power or its link.
+bench-any-plug: deps-cluster deps-builds deps-routes deps-volumes deps-debian-root compile
+	@node dist/bench/any-plug.js
+
 ## Compares routes with an HAProxy that is configured by hand, and with Traefik.
 bench-routes: deps-cluster deps-routes deps-web-load compile
 	@node dist/bench/routes/main.js

@@ -35,6 +35,11 @@ export async function debianBase(): Promise<string> {
   return await debianRoot("shop-base", shopParts.flatMap(packagesOf), trim);
 }
 
+/** The same for compose.failover.yaml, whose packages the other scenarios need not unpack. */
+export async function failoverBase(): Promise<string> {
+  return await debianRoot("failover-base", ["failover", "redis", "web"].flatMap(packagesOf), trim);
+}
+
 /** The cached folder with `root.tar` of Debian 12 with these packages. The script `hook` gets the root as "$1". */
 export async function debianRoot(
   kind: string,

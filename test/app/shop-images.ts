@@ -43,8 +43,13 @@ export async function shopArchive(): Promise<string> {
 
 /** Gives a daemon the stand-in for the image that the Dockerfiles start from. */
 export async function importBase(daemon: TestDaemon): Promise<void> {
+  await importRoot(daemon, await debianBase());
+}
+
+/** The same with `root.tar` of another folder. */
+export async function importRoot(daemon: TestDaemon, folder: string): Promise<void> {
   const path = "ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
-  await slowly(daemon, "import", "--change", path, join(await debianBase(), "root.tar"), baseTag);
+  await slowly(daemon, "import", "--change", path, join(folder, "root.tar"), baseTag);
 }
 
 function sources(): string[] {
