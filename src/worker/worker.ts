@@ -264,8 +264,7 @@ export class Worker implements SessionListener {
     await this.#logs.stop();
     this.#traffic.stop();
     await this.#client.stop();
-    await this.floating.stop();
-    await this.proxy.stop();
+    await Promise.all([this.floating.stop(), this.proxy.stop()]);
     await this.#executor.stop();
     // Tells the leader not to wait for further heartbeats.
     if (this.#isShuttingDown) await this.#client.leave();
@@ -279,8 +278,7 @@ export class Worker implements SessionListener {
     await this.#logs.stop();
     this.#traffic.stop();
     await this.#client.stop();
-    await this.floating.remove();
-    await this.proxy.remove();
+    await Promise.all([this.floating.remove(), this.proxy.remove()]);
     await this.#executor.clear();
     await this.#client.leave();
     await this.#store.close();
@@ -394,10 +392,8 @@ export class Worker implements SessionListener {
   // A failed write is not fatal, because the managers send the state again after a restart.
   #logFailure(saved: Promise<void>): void {
     saved.catch((error: unknown) => {
-      this.#deps.log.warn(
-        { err: errorMessage(error) },
-        "could not store the state of the node's tasks",
-      );
+      const err = errorMessage(error);
+      this.#deps.log.warn({ err }, "could not store the state of the node's tasks");
     });
   }
 }
