@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
+import { type AddressInfo, createServer } from "node:net";
 import { untilAborted } from "../../src/base/async/deadline.ts";
 import { type Clock, systemClock } from "../../src/base/clock.ts";
 import type { DnsSpecInput } from "../../src/gen/skep/DnsSpec.ts";
@@ -181,6 +182,16 @@ describe("the leader with DNS-01", () => {
     assert.deepEqual([acme?.spec?.dns?.hook, acme?.binding], ["dns", { keyId: "k", key: "" }]);
     assert.notEqual(acme?.thumbprint, first.acme?.thumbprint);
     assert.doesNotMatch(JSON.stringify(await leader.control.getCluster({})), /k{43}/);
+  });
+
+  it("asks by TCP if UDP brings no answer", async () => {
+    const echo = createServer((socket) => socket.on("error", () => {}).pipe(socket));
+    await once(echo.listen(0, "127.0.0.1"), "listening");
+    const server = `127.0.0.1:${(echo.address() as AddressInfo).port}`;
+    const question = { server, name: record, type: "TXT", isRecursive: false } as const;
+    const answer = await askServer(question, systemClock, new AbortController().signal);
+    echo.close();
+    assert.equal(answer?.questions[0]?.name, record);
   });
 
   it("does not read an answer that claims 65,535 records", async () => {

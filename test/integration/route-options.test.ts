@@ -155,6 +155,20 @@ describe("the options of routes", function () {
     assert.equal((await client.until("https://other.test/", 503)).body, "soon");
   });
 
+  it("returns to the password of a release whose file has called the secret external", async () => {
+    project.write({
+      "compose.yaml": compose
+        .replace("file: staff.txt", "external: true, name: shop_staff")
+        .replace("hsts=0", "hsts=1"),
+    });
+    await project.skep("deploy");
+    project.write({ "compose.yaml": compose });
+    await project.skep("deploy");
+    await client.until("https://staging.test/", 200, as("staff:new"));
+    await project.skep("stack rollback shop");
+    await client.until("https://staging.test/", 200, staff);
+  });
+
   it("lets a node of 0.3.0 serve no site without its login", async () => {
     const old = must(cluster.spares[0], "a host");
     await old.restartAs(await releasedBuild("0.3.0"));

@@ -129,8 +129,9 @@ async function printRoutes(session: Session, stack: string): Promise<void> {
   const list = await session.client.get<RouteListJson>("/routes").catch(() => undefined);
   const routes = list?.Routes.filter(({ Stack }) => Stack === stack) ?? [];
   for (const { Host, Path, ServiceName, Options, Maintenance } of routes) {
-    const target = Options.find((one) => one.startsWith("redirect="))?.replace("=", " to ") ?? ServiceName;
+    const target =
+      Options.find((one) => one.startsWith("redirect="))?.replace("=", " to ") ?? ServiceName;
     session.print(`https://${Host}${Path} -> ${target}${Maintenance ? " (in maintenance)" : ""}`);
-}
+  }
   if (routes.length > 0) for (const warning of list?.Warnings ?? []) session.warn(warning);
 }

@@ -4,6 +4,8 @@ import type { ReleaseNetwork } from "../../gen/skep/ReleaseNetwork.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { hostNetwork } from "../../model/networks/host-network.ts";
 import { stackOfSpec } from "../../model/releases.ts";
+import { filesOfRoutes } from "../../model/routes/route-options.ts";
+import { routesOf } from "../../model/routes/service-routes.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
 import { tryResolve } from "../common/resolve.ts";
 import { filesOf, fileTables, withFileIds } from "../file-versions/references.ts";
@@ -61,9 +63,13 @@ function undefinedFiles(
   { services, files }: Content,
   stack: string,
 ): ReleaseFile[] {
+  const ofRoutes = filesOfRoutes(
+    services.flatMap(({ spec }) => routesOf(spec?.annotations?.labels)),
+  );
   return fileTables.flatMap((table) => {
     const defined = files.flatMap((file) => (file.table === table ? file.name.toLowerCase() : []));
     const used = services.flatMap(({ spec }) => filesOf(spec?.task, table).map(([, name]) => name));
+    used.push(...ofRoutes.flatMap(({ kind, name }) => (kind === table ? name : [])));
     return [...new Set(used)].flatMap((name) => {
       const current = defined.includes(name.toLowerCase()) ? undefined : view.byName(table, name);
       if (current === undefined || stackOfSpec(current.spec) !== stack) return [];
