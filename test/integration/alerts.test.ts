@@ -66,6 +66,21 @@ describe("problems, the webhook and records of failures", function () {
     await cluster?.destroy();
   });
 
+  it("call a heartbeat URL without a webhook, and list its failure", async () => {
+    const follower = must(cluster.managers[1], "a follower");
+    const url = `http://${cluster.first.host.ip}:8099/hooks/hush`;
+    const webhook = (...args: string[]) => skep(follower, "swarm", "webhook", ...args);
+    await webhook("set", "--after=2s", "--heartbeat", `${url}-wrong`);
+    await untilKinds(follower, "heartbeat");
+    assert.match(await webhook("show"), /Heartbeat failed.*404: check its URL$/m);
+    await webhook("set", "--heartbeat", url);
+    await untilTold(/^beat$/);
+    await untilKinds(follower, "");
+    assert.match(await webhook("test"), /^\S+ has taken the heartbeat/);
+    assert.match(await webhook("set", "--heartbeat=off"), /no heartbeat now/);
+    assert.equal((await follower.api("GET", "/swarm/webhook")).status, 404);
+  });
+
   it("send a test message, and say why one is refused", async () => {
     const follower = must(cluster.managers[1], "a follower");
     const url = `http://${cluster.first.host.ip}:8099/hooks/hush`;

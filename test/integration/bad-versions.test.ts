@@ -1,16 +1,20 @@
 import assert from "node:assert/strict";
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
 import { copyFileSync, writeFileSync } from "node:fs";
 import { connect } from "node:http2";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { must } from "../../src/base/assert.ts";
 import type { ProblemsJson } from "../../src/rest/wire/problem.ts";
 import type { ServiceJson } from "../../src/rest/wire/service.ts";
 import { SiteClient, siteImage, siteMounts } from "../support/sites.ts";
 import { getJson, skep, TestCluster, tasksOf } from "../support/test-cluster.ts";
-import type { TestDaemon } from "../support/test-daemon.ts";
+import { binaries, type TestDaemon } from "../support/test-daemon.ts";
 import { until } from "../support/until.ts";
 
 const waitMs = 240_000;
+const hookUrl = "http://127.0.0.1:8099/hook";
 const checked = { healthcheck: { test: ["CMD", "/bin/true"] } };
 
 /** Each is a stack with one service, and goes from the first mode of `versions-main.ts` to the second. */
@@ -23,6 +27,7 @@ const sites: Record<string, readonly [string, string, object?]> = {
   unprobed: ["200", "500", { deploy: { update_config: { "x-probe": false } } }],
   slow: ["200", "slow"],
   polls: ["200", "201", checked],
+  streams: ["200", "201", checked],
   broken: ["500", "501"],
   unhealthy: [
     "200",
@@ -44,9 +49,11 @@ describe("versions that run, but may not work", function () {
   let node: TestDaemon;
   let client: SiteClient;
   let load: NodeJS.Timeout | undefined;
+  let receiver: ChildProcess | undefined;
+  let told = "";
   let volumes: string[];
 
-  const deploy = async (name: string, version: 0 | 1): Promise<void> => {
+  const fileOf = (name: string, version: 0 | 1, more: object = {}): string => {
     const site = must(sites[name], name);
     const web = {
       image: siteImage.tag,
@@ -56,11 +63,14 @@ describe("versions that run, but may not work", function () {
       stop_signal: "SIGKILL",
       volumes,
       ...site[2],
+      ...more,
     };
     const file = join(node.host.stateDir, `${name}.json`);
     writeFileSync(file, JSON.stringify({ services: { web } }));
-    await skep(node, "deploy", "-d", "-p", name, "-f", file, "--resolve-image=never");
+    return file;
   };
+  const deploy = (name: string, version: 0 | 1) =>
+    skep(node, "deploy", "-d", "-p", name, "-f", fileOf(name, version), "--resolve-image=never");
   const outcomeOf = async (name: string) => {
     const hasEnded = async () =>
       /completed/.test(
@@ -124,6 +134,13 @@ describe("versions that run, but may not work", function () {
     cluster = await TestCluster.create({ managers: 1, workers: 1, images: [siteImage] });
     node = cluster.first;
     client = new SiteClient(node.host, must(cluster.workers[0], "the worker"));
+    const main = fileURLToPath(new URL("../support/webhook-receiver-main.js", import.meta.url));
+    receiver = node.host.spawn(process.execPath, [main, "127.0.0.1", "8099", "/hook"], {
+      stdio: ["ignore", "pipe", "inherit"],
+    });
+    receiver.stdout?.on("data", (data) => {
+      told += data;
+    });
     const folder = join(node.host.stateDir, "site");
     volumes = siteMounts(folder).map((flag) =>
       flag.replace(/.*source=(.*),target=(.*)/, "$1:$2:ro"),
@@ -134,8 +151,12 @@ describe("versions that run, but may not work", function () {
     );
     for (const name of Object.keys(sites)) await deploy(name, 0);
     load = setInterval(() => {
-      for (const url of ["hang.test/a", "broken.test/a", "polls.test/poll"])
+      for (const url of ["hang.test/a", "broken.test/a", "polls.test/poll", "streams.test/stream"])
         visit(`http://${url}`, 3_000);
+      client.websocket("http://streams.test").then(
+        ({ close }) => setTimeout(close, 3_000),
+        () => {},
+      );
       visitByHttp2("https://close.test");
     }, 500);
     for (const name of Object.keys(sites))
@@ -154,6 +175,7 @@ describe("versions that run, but may not work", function () {
 
   after(async () => {
     clearInterval(load);
+    receiver?.kill();
     await cluster?.destroy();
   });
 
@@ -204,8 +226,8 @@ describe("versions that run, but may not work", function () {
     });
   }
 
-  it("keep slow starters, long polls, and what is no worse than before", async () => {
-    for (const name of ["slow", "polls", "broken", "unprobed"]) {
+  it("keep slow starters, long polls, streams, and what is no worse than before", async () => {
+    for (const name of ["slow", "polls", "streams", "broken", "unprobed"]) {
       const { output } = await outcomeOf(name);
       const { Spec } = await getJson<ServiceJson>(node, `/services/${name}_web`);
       assert.match(JSON.stringify(Spec), new RegExp(`MODE=${sites[name]?.[1]}`), output);
@@ -221,8 +243,37 @@ describe("versions that run, but may not work", function () {
     }
   });
 
+  it("are not called a success by a deploy that is interrupted", async () => {
+    const file = fileOf("unvisited", 1, { labels: { "skep.bakup": "@daily" } });
+    const endOf = async (args: string[], interrupt: (child: ChildProcess) => void) => {
+      const child = spawn(binaries.skep, ["-H", `unix://${node.socket}`, ...args], {
+        timeout: waitMs,
+      });
+      interrupt(child);
+      const [chunks, [code]] = await Promise.all([child.stderr.toArray(), once(child, "exit")]);
+      return `${code} ${chunks.join("")}`;
+    };
+    const atCtrlC = await endOf(
+      ["deploy", "-p", "unvisited", "-f", file, "--resolve-image=never"],
+      (child) =>
+        child.stdout?.on(
+          "data",
+          (data) => !child.killed && /waiting/.test(String(data)) && child.kill("SIGINT"),
+        ),
+    );
+    assert.match(atCtrlC, /^130 .*skep.bakup has no effect.*goes on with release 3.*--wait/s);
+    const atClosedPipe = await endOf(["stack", "history", "unvisited", "3", "--wait"], (child) =>
+      child.stdout?.destroy(),
+    );
+    assert.match(atClosedPipe, /^141 .*goes on with release 3/s);
+  });
+
   it("are a problem while a site answers only errors", async () => {
     await untilProblem("broken_web", /fails its requests/);
+    await skep(node, "swarm", "webhook", "set", "--after=1s", hookUrl);
+    await until("the alert", waitMs, () =>
+      /PROBLEM: service broken_web .*fails its requests/.test(told),
+    );
     await skep(node, "service", "update", "-d", "--env-add=MODE=200", "broken_web");
     await untilProblem("broken_web", /^$/);
   });

@@ -9,7 +9,7 @@ const print = (line: string) => process.stdout.write(`${JSON.stringify(line)}\n`
 createServer(async (request, response) => {
   const body = await text(request);
   if (existsSync(hangFile)) return;
-  if (request.url === path) print(JSON.parse(body).text);
+  if (request.url === path) print(request.method === "GET" ? "beat" : JSON.parse(body).text);
   else response.statusCode = 404;
   response.end(request.url);
 }).listen(Number(port), address, () => print("listening"));
