@@ -7,7 +7,11 @@ import {
   type SegmentHandle,
 } from "./segment-files.ts";
 
-const chunkBytes = 1024 * 1024;
+/**
+ * Linux caches a file in folios as large as the writes that have made it, and counts a whole folio as written for each
+ * record that is later put into it.
+ */
+const chunkBytes = 16 * 1024;
 const reserveBytesMax = 16 * 1024 * 1024;
 
 /** The paths of the two segments. Either may contain the newest records. */
@@ -44,7 +48,7 @@ export class Segment {
     const file = await files.open(path, createFlags);
     try {
       for (let offset = 0; offset < capacity; offset += zeros.length) {
-        await file.write(zeros.subarray(0, capacity - offset), offset);
+        await file.write(zeros.subarray(0, capacity - offset), offset, true);
       }
       await file.sync();
     } finally {
