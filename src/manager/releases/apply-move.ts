@@ -79,7 +79,7 @@ function moved(
 ): Release {
   switch (move.kind) {
     case "begin":
-      return begun(tx, release, move.step, context);
+      return allBegun(tx, release, move.steps, context);
     case "fail":
       return failed(release, move, context.nowMs);
     case "undo":
@@ -89,6 +89,22 @@ function moved(
     default:
       return unreachable(move);
   }
+}
+
+function allBegun(
+  tx: Transaction,
+  release: Release,
+  steps: readonly ReleaseStep[],
+  context: MoveContext,
+): Release {
+  let next = release;
+  for (const step of steps) {
+    next = begun(tx, next, step, context);
+    if (next.failure !== null) break;
+    // The checks of the following step read from the release where other services are heading.
+    tx.update("release", next);
+  }
+  return next;
 }
 
 function begun(

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import type { Release } from "../../gen/skep/Release.ts";
 import type { ReleaseStep } from "../../gen/skep/ReleaseStep.ts";
 import { timestampMs } from "../../model/time.ts";
@@ -15,9 +16,12 @@ import {
 
 /** How long a failed task is kept for its log to be read. Its node may not answer. */
 const logWaitMs = 10_000;
+/** More steps in one move would block the event loop for too long. */
+const stepsAtOnceMax = 10;
 
 export type Move =
-  | { readonly kind: "begin" | "undo"; readonly step: ReleaseStep }
+  | { readonly kind: "begin"; readonly steps: readonly ReleaseStep[] }
+  | { readonly kind: "undo"; readonly step: ReleaseStep }
   | ({ readonly kind: "fail" } & Failure)
   | { readonly kind: "end" }
   | { readonly kind: "wait"; readonly untilMs: number };
@@ -37,7 +41,7 @@ export function nextMove(release: Release, view: StoreView, nowMs: number): Move
   // A service is removed only when the release no longer needs to go back to it, or when its successor can begin.
   const awaited = gated === undefined ? verdicts : gates;
   if (awaited.every(({ kind }) => kind === "done")) {
-    return step === undefined ? { kind: "end" } : { kind: "begin", step };
+    return step === undefined ? { kind: "end" } : { kind: "begin", steps: withPeers(release, step) };
   }
   const times = all.flatMap((verdict) => (verdict.kind === "working" ? verdict.untilMs : []));
   return { kind: "wait", untilMs: Math.min(...times) };
@@ -98,6 +102,17 @@ export function gatesOf(
     });
     return { service: name, verdict };
   });
+}
+
+// Each move judges all steps that have begun. So those that follow a step, and wait for the same, begin with it.
+function withPeers({ steps }: Release, first: ReleaseStep): ReleaseStep[] {
+  const at = steps.indexOf(first);
+  const next = steps.slice(at, at + stepsAtOnceMax);
+  const other = next.findIndex(
+    ({ action, dependsOn }) =>
+      action !== first.action || !isDeepStrictEqual(dependsOn, first.dependsOn),
+  );
+  return other < 0 ? next : next.slice(0, other);
 }
 
 // In reverse order, each service finds its ports free again.
