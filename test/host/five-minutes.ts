@@ -3,12 +3,12 @@ import { readmeCommands } from "../support/readme-commands.ts";
 import { until } from "../support/until.ts";
 import { dockerCli, fetchFrom, type Hosts, joinCommandIn } from "./hosts.ts";
 
-/** Runs the commands of "A cluster in five minutes" in README.md. Later checks use the cluster and its service. */
-export function checkFiveMinutes(hosts: () => Hosts): void {
-  const blocks = readmeCommands("A cluster in five minutes");
-  const first = blocks.findIndex(([command]) => command?.startsWith("skep swarm init"));
-  const [begin = [], use = []] = blocks.slice(first);
+const blocks = readmeCommands("A cluster in five minutes");
+const first = blocks.findIndex(([command]) => command?.startsWith("skep swarm init"));
+const [begin = [], use = []] = blocks.slice(first);
 
+/** Forms the cluster of "A cluster in five minutes" in README.md, which later checks use. */
+export function checkNewCluster(hosts: () => Hosts): void {
   it("runs containers, whose published ports other hosts reach", async () => {
     const { debian12, debian13 } = hosts();
     const run = `${dockerCli} run -d --name one --restart always -p 8081:80 nginx:1.27`;
@@ -26,7 +26,10 @@ export function checkFiveMinutes(hosts: () => Hosts): void {
     const nodes = await debian12.run("skep node ls --format '{{.Hostname}} {{.Status}}'");
     assert.deepEqual(nodes.trim().split("\n").sort(), ["host1 Ready", "host2 Ready"]);
   });
+}
 
+/** Runs the other commands of that section. Later checks use the service. */
+export function checkFirstService(hosts: () => Hosts): void {
   it("runs, updates and rolls back a service with the commands of README.md", async () => {
     const { debian12, debian13 } = hosts();
     assert.ok(use.length > 5);

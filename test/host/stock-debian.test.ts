@@ -6,7 +6,7 @@ import { checkEncryption } from "./encryption.ts";
 import { checkEngine, checkUserRemap } from "./engine.ts";
 import { checkFastPath } from "./fast-path.ts";
 import { checkFirewalls } from "./firewalls.ts";
-import { checkFiveMinutes } from "./five-minutes.ts";
+import { checkFirstService, checkNewCluster } from "./five-minutes.ts";
 import { checkFloating } from "./floating.ts";
 import type { Hosts } from "./hosts.ts";
 import { checkIpv6 } from "./ipv6.ts";
@@ -52,9 +52,11 @@ describe("Skep as it is installed on stock Debian 12 and 13", function () {
   });
 
   describe("in a new cluster", () => {
-    checkFiveMinutes(theHosts);
+    checkNewCluster(theHosts);
+    // Backups need the whole processor of the manager, so they come before it has tasks to watch.
     checkVolumes(theHosts);
     checkProject(theHosts);
+    checkFirstService(theHosts);
     checkSteering(theHosts);
     checkFastPath(theHosts);
     checkWalls(theHosts);
