@@ -234,7 +234,7 @@ function withUser(volume: Volume, user: VolumeUser): Volume {
 }
 
 // A service that now uses the volume as a cache writes to other copies too. The home counts as its data only while one
-// of its slots stays there.
+// of its slots stays there. One that has handed the volume over leaves the home to its successor.
 function released(
   view: StoreView,
   volume: Volume,
@@ -248,6 +248,7 @@ function released(
     service !== undefined &&
     owner !== undefined &&
     names(owner) &&
+    !isBarred(service) &&
     !trackedVolumesOf(view, service, owner).some((one) => one.name === volume.name);
   if (isUntracked && !staysOn(view.tasksOfService(service.id), volume.home?.nodeId)) {
     const rest = without(volume, name);

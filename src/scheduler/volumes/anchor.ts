@@ -65,10 +65,12 @@ export function anchorOf(view: VolumeView, task: Task): Anchor {
     };
   }
   // A task with desired state READY waits for its slot's old task anyway, and can be prepared meanwhile. But the
-  // last writer of a service that is back at one replica may have had another slot.
-  const holdsBack = ({ serviceId, slot }: Task): boolean =>
+  // last writer of a service that is back at one replica may have had another slot, or one that was removed.
+  const holdsBack = ({ serviceId, slot, desiredState }: Task): boolean =>
     task.desiredState !== "READY" ||
-    (serviceId === service.id && slot !== task.slot && isSingle(service));
+    (serviceId === service.id &&
+      (slot !== task.slot || desiredState === "REMOVE") &&
+      isSingle(service));
   return stoppingWriters(view, home.pin.nodeId, task).some(holdsBack) ? briefWait : home;
 }
 

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { must } from "../../../../src/base/assert.ts";
 import type { ReleaseState } from "../../../../src/gen/skep/ReleaseState.ts";
 import type { ReleaseStepInput } from "../../../../src/gen/skep/ReleaseStep.ts";
+import { planUsers } from "../../../../src/manager/volumes/users.ts";
 import { toTimestamp } from "../../../../src/model/time.ts";
 import { isGivingUp } from "../../../../src/model/volumes/giving-up.ts";
 import { splitReasonOf } from "../../../../src/model/volumes/sharing.ts";
@@ -82,6 +83,27 @@ describe("a service that gives a volume up", () => {
         );
       });
       assert.deepEqual(kinds, ["home", "wait"]);
+    });
+
+    it("lets it also wait for the writer of a removed slot with the same number", async () => {
+      const old = must(cluster.tasksOf("db")[0], "the task");
+      const { kind } = await cluster.memory.store.update((tx) => {
+        tx.update("task", { ...old, desiredState: "REMOVE" });
+        return anchorOf(tx, { ...old, id: "next", desiredState: "READY" });
+      });
+      assert.equal(kind, "wait");
+    });
+
+    it("leaves the home of a split volume to its successor, although no replica is there", async () => {
+      const more = { task: { placement: { maxReplicasPerNode: 1, constraints: ["node.id!=n1"] } } };
+      await cluster.deploy("db", withVolumes({ replicas: 2, more }));
+      await cluster.settle(20_000);
+      const handover = { yielded: ["data"], awaitedServiceIds: [] };
+      const homes = await cluster.memory.store.update((tx) => {
+        tx.update("service", { ...db(), handover });
+        return planUsers(tx, "db").map(({ home }) => home?.nodeId);
+      });
+      assert.deepEqual(homes, ["n1"]);
     });
 
     it("keeps its old tasks at the home, however its new spec spreads the replicas", () => {
