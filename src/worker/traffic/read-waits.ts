@@ -20,7 +20,10 @@ export function readWaits(
     const unanswered = before ? (before.get(name) ?? 0) + sent - answers - broken : open;
     if (unanswered <= 0) continue;
     const waiting = Math.min(unanswered, open);
-    const abandoned = Math.min(unanswered - waiting, left);
+    // An answer between the reading and the clearing of the counters is lost. Of a task that answers others, a request
+    // that was waiting then must not count as an error.
+    const doubtful = answers > 0 ? (before?.get(name) ?? 0) : 0;
+    const abandoned = Math.min(unanswered - waiting, left + doubtful);
     after.set(name, waiting);
     waits.push({ id: taskId, waiting, abandoned, dropped: unanswered - waiting - abandoned });
   }

@@ -112,5 +112,5 @@ export class RouteProber {
 function routeOnTask(task: Task, wanted: Route): Route | undefined {
   const own = routesOf(task.serviceAnnotations?.labels);
   if (own.some(({ port }) => port === wanted.port)) return wanted;
-  return own.find((route) => routeName(route) === routeName(wanted));
+  return own.find((route) => route.port !== 0 && routeName(route) === routeName(wanted));
 }

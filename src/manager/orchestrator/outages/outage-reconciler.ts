@@ -1,7 +1,10 @@
 import type { Service } from "../../../gen/skep/Service.ts";
-import { isRouted } from "../../../model/routes/service-routes.ts";
+import { stackOfSpec } from "../../../model/releases.ts";
+import { maintenanceOf } from "../../../model/routes/maintenance.ts";
+import { isRouted, routesOf } from "../../../model/routes/service-routes.ts";
 import { timestampMs, toTimestamp } from "../../../model/time.ts";
 import type { Reconciler } from "../../../store/reconcile-loop.ts";
+import type { StoreView } from "../../../store/store-view.ts";
 import type { TaskAnswers } from "../judging/task-answers.ts";
 import { observedState, runningAtMs, shouldRun } from "../task-facts.ts";
 import { isOut } from "./streak.ts";
@@ -30,7 +33,7 @@ export function outageReconciler(answers: TaskAnswers): Reconciler {
         ? timestampMs(outage)
         : nowMs - 1_000 * (nowSecond - (streak?.lastAt ?? 0) + settleSeconds);
       const isOutNow =
-        isRouted(service.spec) &&
+        isOpen(view, service) &&
         isOut(Boolean(outage), streak, nowSecond, answers.listenedMs()) &&
         view
           .tasksOfService(key)
@@ -50,4 +53,11 @@ export function outageReconciler(answers: TaskAnswers): Reconciler {
 
 function isWatched({ spec, outage }: Service): boolean {
   return isRouted(spec) || Boolean(outage);
+}
+
+/** Whether visitors reach the service. During maintenance, only those who work on it do. */
+function isOpen(view: StoreView, { spec }: Service): boolean {
+  return routesOf(spec?.annotations?.labels).some(
+    ({ host, port }) => port !== 0 && !maintenanceOf(view.cluster(), host, stackOfSpec(spec)),
+  );
 }

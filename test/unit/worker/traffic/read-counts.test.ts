@@ -70,6 +70,7 @@ describe("the requests without an answer", () => {
     ["one that still hangs", 1, { scur: 1 }, { waiting: 1 }],
     ["one whose client gives up", 1, { left: 2 }, { abandoned: 1 }],
     ["one by HTTP/2 that the task closes", 0, { stot: 1 }, { dropped: 1 }],
+    ["one whose answer may not have been counted", 1, { stot: 9, ok: 9 }, { abandoned: 1 }],
     ["no late answer", 1, { ok: 1 }, undefined],
     ["no stream", 0, { scur: 1, stot: 1, ok: 1 }, undefined],
     ["no stream whose client leaves", 0, { left: 1 }, undefined],
