@@ -36,8 +36,18 @@ export const labelRows: readonly LabelRow[] = [
   ["skep.rebalance", ["service"], "whether tasks move to even out the nodes"],
   ["skep.renewal", ["image"], "set by Skep during builds"],
   ["skep.routes", ["service"], "its routes"],
+  [
+    "skep.routes.max-header-size",
+    ["swarm"],
+    "the size that the headers of a routed request may have",
+  ],
   ["skep.routes.nodes", ["swarm"], "the nodes that serve routes"],
   ["skep.routes.proxy-protocol", ["swarm"], "the balancers that send the PROXY protocol"],
+  [
+    "skep.routes.trusted-proxies",
+    ["swarm"],
+    "the proxies whose forwarded address and scheme count",
+  ],
   ["skep.schedule", ["service"], "the schedule of a job"],
   ["skep.schedule.overlap", ["service"], "what happens if the last run has not ended"],
   ["skep.schedule.timezone", ["service"], "the time zone of the schedule"],

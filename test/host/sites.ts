@@ -3,6 +3,12 @@ import type { Machine } from "../support/machine.ts";
 import { fetchFrom, type Hosts } from "./hosts.ts";
 
 const master = "cat /run/skep-proxy/*/master";
+/** It serves one connection: a GET gets the number of POSTs so far, and a POST ends it without an answer. */
+const closingServer = String.raw`touch /posts
+while read -r method rest; do case $method in
+  GET) printf "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n%s\n" $(wc -l </posts) ;;
+  POST) echo >>/posts; exit ;;
+esac; done`;
 
 /** Needs a cluster. The first host has ufw by now. `checkSitesAfterRestart` removes the service. */
 export function checkSites(hosts: () => Hosts): () => string {
@@ -22,6 +28,22 @@ export function checkSites(hosts: () => Hosts): () => string {
       assert.equal(output.trim(), "inactive");
     }
     before = await debian12.run(master);
+  });
+  it("runs a POST once on Debian 13 if its task closes, and answers TLS without a name", async () => {
+    const { debian12, debian13 } = hosts();
+    await debian12.run(`skep service create -d --no-resolve-image --name once --route once.test:80 \\
+      --stop-signal KILL --env SERVE='${closingServer}' --entrypoint sh nginx:1.27 -c 'echo "$SERVE" >/serve; nc -ll -p 80 -e sh /serve'`);
+    const site = "-k --connect-to ::host2: https://once.test/";
+    assert.equal(await fetchFrom(debian13, `--fail ${site}`), "0\n");
+    for (const protocol of ["--http1.1", "--http2"]) {
+      const request = `-sS -o /dev/null -w '%{http_code} ' ${protocol} ${site}`;
+      assert.equal(await debian13.run(`curl ${request} --next -d a=1 ${request}`), "200 502 ");
+    }
+    assert.equal(
+      await fetchFrom(debian13, "--fail -k -H 'Host: once.test' https://127.0.0.1/"),
+      "2\n",
+    );
+    await debian12.run("skep service rm once");
   });
   return () => before;
 }

@@ -7,6 +7,7 @@ import { connect } from "node:net";
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { tryCommand } from "../../src/base/command.ts";
+import { ask } from "../../src/worker/proxy/haproxy/ask.ts";
 import { HandshakeSweeper } from "../../src/worker/proxy/haproxy/handshakes.ts";
 import { TestBrowser } from "../support/console/test-browser.ts";
 import { haproxyVersions } from "../support/haproxy-programs.ts";
@@ -19,7 +20,7 @@ import { outerAddress, startOuterProxy } from "./proxy-faults/outer-proxy.ts";
 const waitMs = 60_000;
 const protocols = ["--http1.1", "--http2"];
 const routes =
-  "a.test:8000;localhost:8000,http=serve;h2.test:9000,protocol=h2c;inner.test:8000,allow=127.0.0.7;outer.test:8000,allow=127.0.0.2";
+  "a.test:8000;one.test:8000,http2=off;localhost:8000,http=serve;h2.test:9000,protocol=h2c;inner.test:8000,allow=127.0.0.7;outer.test:8000,allow=127.0.0.2";
 const manySubnets = Array.from({ length: 120 }, (_, index) => `2001:db8:${index + 1}::/48`);
 const settings = {
   trustedProxies: [...manySubnets, `${outerAddress}/32`, "127.0.0.3/32"],
@@ -83,7 +84,7 @@ describe("the proxy's configuration", function () {
     describe(`in HAProxy ${version}`, () => {
       before(async () => {
         proxy = await startPlainProxy(host(), { version, routes, settings });
-        await proxy.change(`${routes};late.test:8001`);
+        await proxy.change(`${routes};late.test:8001;*.one.test:8000,http2=off`);
       });
       after(() => proxy?.stop());
 
@@ -169,6 +170,29 @@ function checkConnections(version: string): void {
       await page.close();
     }
     assert.equal(task.runs, 2);
+  });
+
+  it("shows that an answer has broken off; by HTTP/2 only from 3.0 on", async () => {
+    for (const request of [
+      ["--http1.1", "https://a.test/break"],
+      ["--http2", "https://one.test/break"],
+      ["--http2", "https://late.one.test/break"],
+      ...(version === "2.6" ? [] : [["--http2", "https://a.test/break"]]),
+    ]) {
+      // These are curl's codes for a partial body, and for a stream that was reset.
+      assert.match(String((await curl([request])).exitCode), /^(18|92)$/, request.join(" "));
+    }
+  });
+
+  it("passes a POST to itself at most once, and counts it once for its task", async () => {
+    await ask(proxy.socketPath, "clear counters all");
+    await curl(Array(5).fill(["--http2", "https://a.test/", "-da=1"]));
+    const rows = (await ask(proxy.socketPath, "show stat"))
+      .split("\n")
+      .map((row) => row.split(","));
+    const total = (server: string) =>
+      rows.reduce((sum, row) => sum + (row[1] === server ? Number(row[7]) : 0), 0);
+    assert.deepEqual([total("current"), total("t:8000")], [version === "2.6" ? 5 : 0, 5]);
   });
 
   it("streams a POST in both directions", async () => {

@@ -6,16 +6,22 @@ import { createServer as createHttp2Server } from "node:http2";
 import { hostname } from "node:os";
 
 const { VERSION: version = "1", PORT: port = "8000", DELAY_MS: delayMs = "0" } = process.env;
+const pauseMs = 10_000;
 
-const server = createServer({ keepAliveTimeout: 600_000 }, (request, answer) => {
-  const { method, url = "", headers } = request;
-  if (url === "/echo") return void request.pipe(answer);
-  if (url === "/sink") return void request.resume().on("end", () => answer.end());
-  if (method === "POST") appendFileSync("/shared/posts", `${url}\n`);
-  if (url.startsWith("/crash")) return void request.socket.destroy();
-  const seen = url.includes("headers") ? { headers } : {};
-  answer.end(JSON.stringify({ version, task: hostname(), ...seen }));
-});
+const server = createServer(
+  { keepAliveTimeout: 600_000, maxHeaderSize: 65_536 },
+  (request, answer) => {
+    const { method, url = "", headers } = request;
+    if (url === "/echo") return void request.pipe(answer);
+    if (url === "/sink") return void request.resume().on("end", () => answer.end());
+    if (url === "/pause")
+      return void answer.write("first", () => setTimeout(() => answer.end(", last"), pauseMs));
+    if (method === "POST") appendFileSync("/shared/posts", `${url}\n`);
+    if (url.startsWith("/crash")) return void request.socket.destroy();
+    const seen = url.includes("headers") ? { headers } : {};
+    answer.end(JSON.stringify({ version, task: hostname(), ...seen }));
+  },
+);
 
 // After the handshake of a websocket, it returns all bytes as they are.
 server.on("upgrade", ({ headers }, socket) => {

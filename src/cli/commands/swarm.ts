@@ -13,7 +13,7 @@ import { addBackupCommand } from "./swarm-backup.ts";
 import { addCaCommand, type CaFlags, readCaFlags } from "./swarm-ca.ts";
 import { addRepositoryCommands } from "./swarm-repository.ts";
 import { addRestoreCommand } from "./swarm-restore.ts";
-import { withProxySettings } from "./swarm-routes.ts";
+import { type ProxyFlags, withProxySettings } from "./swarm-routes.ts";
 import { updateSwarm } from "./swarm-settings.ts";
 import { addUnlockCommands, parseAutolock, printUnlockKey } from "./swarm-unlock.ts";
 import { addWebhookCommands } from "./swarm-webhook.ts";
@@ -21,15 +21,13 @@ import { addWebhookCommands } from "./swarm-webhook.ts";
 const availabilities = ["active", "pause", "drain"] as const;
 
 /** Flags for the swarm's settings, which `init` and `update` have in common. */
-interface SettingFlags {
+interface SettingFlags extends ProxyFlags {
   certExpiry?: string;
   dispatcherHeartbeat?: string;
   taskHistoryLimit?: string;
   snapshotInterval?: string;
   maxSnapshots?: string;
   autoscalePrometheus?: string;
-  routeNodes?: string;
-  routeProxyProtocol?: string;
   autolock?: string | boolean;
 }
 
@@ -140,6 +138,14 @@ export function addSwarmCommands(program: Command, open: OpenSession): void {
     .option(
       "--route-proxy-protocol <subnets>",
       "addresses of outer balancers that send the PROXY protocol, with commas between them, or off",
+    )
+    .option(
+      "--route-trusted-proxies <subnets>",
+      "addresses of outer proxies whose X-Forwarded-For and X-Forwarded-Proto count, with commas between them, or off",
+    )
+    .option(
+      "--route-max-header-size <size>",
+      "size that the headers of a routed request or answer may have: 16k to 256k, or default",
     )
     .option("--autolock [true|false]", "lock managers after a restart until they are given a key")
     .option(

@@ -2,9 +2,9 @@ import { isDeepStrictEqual } from "node:util";
 import type { ListedProxy } from "../../gen/skep/ListedProxy.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
-import { hasFeature } from "../../model/features/features.ts";
+import { type Feature, hasFeature } from "../../model/features/features.ts";
 import { stopsAllAtOnce } from "../../model/networks/proxy-gap.ts";
-import { isProxyNode, proxySettingsOf } from "../../model/routes/proxy-nodes.ts";
+import { hasNewerSettings, isProxyNode, proxySettingsOf } from "../../model/routes/proxy-nodes.ts";
 import { hasNewerOptions } from "../../model/routes/route-options.ts";
 import { isRouted, routesOf } from "../../model/routes/service-routes.ts";
 import type { StoreView } from "../../store/store-view.ts";
@@ -13,6 +13,8 @@ import { routeName } from "../../syntax/routes/route-text.ts";
 /** A warning names this many nodes, and counts the others. */
 const namedMax = 5;
 const tooOld = { ports: [], problems: ["this version of Skep has no routes: upgrade it"] };
+const lacksSettings =
+  "this version of Skep ignores --route-trusted-proxies and --route-max-header-size: upgrade it";
 const lacksOptions =
   "this version of Skep ignores hsts, http2 and error-page, and answers 403 in place of a login, redirect, strip or maintenance: upgrade it";
 
@@ -41,12 +43,12 @@ export function proxyWarnings(view: StoreView): string[] {
   }
   const nodesOf = new Map<string, string[]>();
   for (const { nodeId, hostname, status } of proxies) {
-    const isOld =
-      status !== tooOld &&
-      !hasFeature(view.get("node", nodeId)?.description ?? null, "route-options");
+    const lacks = (feature: Feature) =>
+      status !== tooOld && !hasFeature(view.get("node", nodeId)?.description ?? null, feature);
     for (const problem of [
       ...(status?.problems ?? []),
-      ...(isOld && usesOptions(view) ? [lacksOptions] : []),
+      ...(lacks("route-options") && usesOptions(view) ? [lacksOptions] : []),
+      ...(lacks("proxy-settings") && hasNewerSettings(view.cluster()?.spec) ? [lacksSettings] : []),
     ]) {
       const names = nodesOf.get(problem) ?? [];
       names.push(hostname);

@@ -17,6 +17,7 @@ import { isOverlay } from "../networks/network-drivers.ts";
 import { hasBoundPorts } from "../networks/service-ports.ts";
 import { usedPrivilegeKeys } from "../privileges/task-privileges.ts";
 import { usesProjectFiles } from "../project-files.ts";
+import { hasNewerSettings } from "../routes/proxy-nodes.ts";
 import { hasNewerOptions } from "../routes/route-options.ts";
 import { routesOf } from "../routes/service-routes.ts";
 import { hasOptions } from "../task-options.ts";
@@ -154,6 +155,11 @@ const rows = {
     since: "0.4.0",
     task: (_, labels) => routesOf(labels).some(hasNewerOptions),
     cluster: ({ maintenance }) => Boolean(maintenance),
+  },
+  "proxy-settings": {
+    title: "--route-trusted-proxies and --route-max-header-size",
+    since: "0.4.0",
+    cluster: ({ spec }) => hasNewerSettings(spec),
   },
   releases: { title: "releases of stacks", since: "0.3.0", table: "release" },
   "release-patches": { title: "compact records of large deploys", since: "0.4.0" },

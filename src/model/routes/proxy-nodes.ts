@@ -58,6 +58,12 @@ export function proxySettingsOf(spec: ClusterSpec | null | undefined): ProxySett
   }
 }
 
+/** Whether the swarm has settings that the proxy of 0.3.0 ignores. */
+export function hasNewerSettings(spec: ClusterSpec | null | undefined): boolean {
+  const { trustedProxies, headerBytesMax } = proxySettingsOf(spec);
+  return trustedProxies.length > 0 || headerBytesMax > 0;
+}
+
 /** Whether the node should run the proxy. Labels of the engine do not count, or a worker could ask for the sites' keys. */
 export function isProxyNode(node: Node, { nodes }: ProxySettings): boolean {
   if (nodes === undefined) return true;

@@ -1,6 +1,5 @@
-import type { CertificateAssignment } from "../../../gen/skep/CertificateAssignment.ts";
 import { certificateFile, certificateLine, idleOption, pemOf, serverText } from "./config.ts";
-import { type Content, type LoadedBackend, mapNames } from "./content.ts";
+import { type Content, type LoadedBackend, mapNames, type SiteCertificate } from "./content.ts";
 
 /** The defaults of a server in the configuration. One that is added lacks them, and would open a connection per request. */
 const keepsConnections = `pool-max-conn -1 ${idleOption}`;
@@ -82,10 +81,7 @@ function serverChanges(
   return { arrivals, departures };
 }
 
-function certificateChange(
-  before: CertificateAssignment | undefined,
-  after: CertificateAssignment,
-): Command[] {
+function certificateChange(before: SiteCertificate | undefined, after: SiteCertificate): Command[] {
   if (before?.chain === after.chain && before.key === after.key) return [];
   const file = certificateFile(after.id);
   const write = [
@@ -97,7 +93,7 @@ function certificateChange(
     { text: `new ssl cert ${file}`, success: /New empty certificate store/ },
     ...write,
     {
-      text: `add ssl crt-list certificates <<\n${certificateLine(after.id)}\n`,
+      text: `add ssl crt-list certificates <<\n${certificateLine(after)}\n`,
       success: /Success!/,
     },
   ];

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import type { CertificateAssignment } from "../../../gen/skep/CertificateAssignment.ts";
-import { type Content, type LoadedBackend, mapNames } from "./content.ts";
+import { type Content, type LoadedBackend, mapNames, type SiteCertificate } from "./content.ts";
 import { type FrontendSettings, frontendLines } from "./frontends.ts";
 import { pageAnswer } from "./pages.ts";
 import { singleRunGlobals, singleRunServerWords } from "./single-run.ts";
@@ -93,10 +93,7 @@ export function planFiles(head: string, content: Content, socket: string): Map<s
   const text = (lines: readonly string[]) => lines.map((line) => `${line}\n`).join("");
   return new Map([
     [configFile, text(config)],
-    [
-      "certificates",
-      text([`${placeholderFile} !*`, ...certificates.map(({ id }) => certificateLine(id))]),
-    ],
+    ["certificates", text([`${placeholderFile} !*`, ...certificates.map(certificateLine)])],
     ...certificates.map((one) => [certificateFile(one.id), pemOf(one)] as const),
     ...mapNames.map(
       (name) =>
@@ -114,8 +111,8 @@ export function certificateFile(host: string): string {
   return `${digestOf(host)}.pem`;
 }
 
-export function certificateLine(host: string): string {
-  return `${certificateFile(host)} ${host}`;
+export function certificateLine({ id, refusesHttp2 }: SiteCertificate): string {
+  return `${certificateFile(id)}${refusesHttp2 ? " [alpn http/1.1]" : ""} ${id}`;
 }
 
 /** An empty line would end the payload of a command. */

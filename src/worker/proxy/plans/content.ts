@@ -33,6 +33,11 @@ export interface LoadedBackend extends Backend {
   readonly retired: ReadonlyMap<string, Server>;
 }
 
+export interface SiteCertificate extends CertificateAssignment {
+  /** The handshake for its host offers only HTTP/1.1. */
+  readonly refusesHttp2?: true;
+}
+
 /** All that commands can change in a running HAProxy. */
 export interface Content {
   /** By name. */
@@ -40,7 +45,7 @@ export interface Content {
   readonly spares: readonly string[];
   readonly maps: Readonly<Record<MapName, ReadonlyMap<string, string>>>;
   /** By host. */
-  readonly certificates: ReadonlyMap<string, CertificateAssignment>;
+  readonly certificates: ReadonlyMap<string, SiteCertificate>;
 }
 
 /** Pure: the content of a new process. */
@@ -62,6 +67,11 @@ export function nextContent(
   sites: Sites,
   certificates: Content["certificates"],
 ): Content | undefined {
+  for (const [host, { refusesHttp2 }] of certificates) {
+    // Commands would leave the host without a certificate for a moment.
+    const loaded = before.certificates.get(host);
+    if (loaded !== undefined && loaded.refusesHttp2 !== refusesHttp2) return undefined;
+  }
   const backends = new Map<string, LoadedBackend>();
   const unplaced = new Map(sites.backends);
   let retiredCount = 0;

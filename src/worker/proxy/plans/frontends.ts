@@ -93,7 +93,8 @@ function frontend(scheme: Scheme, settings: FrontendSettings): string[] {
     `backend hop_${scheme}`,
     "  retries 1",
     "  http-reuse never",
-    `  server current abns@skep-${scheme} send-proxy-v2 max-reuse 0`,
+    "  option http-server-close",
+    `  server current abns@skep-${scheme} send-proxy-v2`,
   ];
 }
 

@@ -1,7 +1,7 @@
 import type { ProxyAssignment } from "../../../gen/skep/ProxyAssignment.ts";
 import type { AssignmentSet } from "../../agent/assignment-set.ts";
 import { planHead } from "./config.ts";
-import type { Content } from "./content.ts";
+import type { Content, SiteCertificate } from "./content.ts";
 import type { Listening } from "./frontends.ts";
 import { guardedHosts, optionLines } from "./route-options.ts";
 import { planSites, type Sites } from "./sites.ts";
@@ -30,5 +30,10 @@ export function planWanted(
     optionLines: optionLines(sites.routes),
   });
   const hasTls = sockets.some(({ port }) => port === 443);
-  return { head, sites, certificates: hasTls ? set.certificate : new Map() };
+  const certificates = new Map<string, SiteCertificate>(hasTls ? set.certificate : []);
+  for (const { route } of sites.routes) {
+    const certificate = route.refusesHttp2 && certificates.get(route.host);
+    if (certificate) certificates.set(route.host, { ...certificate, refusesHttp2: true });
+  }
+  return { head, sites, certificates };
 }

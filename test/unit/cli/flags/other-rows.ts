@@ -144,6 +144,14 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
       ...settings,
       "--route-nodes": [bad("--route-nodes", "node.labels.edge==true", "KEY=VALUE")],
       "--route-proxy-protocol": [bad("--route-proxy-protocol", "10.0.0.1 #", "subnets")],
+      "--route-trusted-proxies": [
+        bad("--route-trusted-proxies", "cloudflare", "subnets"),
+        bad("--route-trusted-proxies", "10.0.0.1}", "subnets"),
+        bad("--route-trusted-proxies", "0.0.0.0/0", "forge"),
+      ],
+      "--route-max-header-size": ["64", "1g", "64k #"].map((text) =>
+        bad("--route-max-header-size", text, "16k to 256k"),
+      ),
       "--autoscale-prometheus": [
         bad("--autoscale-prometheus", "localhost:9090", "base URL", "daemon"),
         bad("--autoscale-prometheus", "http://a:b@localhost", "omit the credentials", "daemon"),
