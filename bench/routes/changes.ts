@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { SiteClient } from "../../test/support/sites.ts";
 import type { TestDaemon } from "../../test/support/test-daemon.ts";
 import type { TestHost } from "../../test/support/test-hosts.ts";
@@ -15,9 +16,12 @@ export async function timeChanges(
   const client = new SiteClient(outside, node);
   // The services have no tasks, so a route that is in force answers 503.
   const inForce = (host: string) => {
-    const answers = async () =>
-      (await client.visit(`https://${host}/`).catch(() => undefined))?.status === 503;
-    return until(`the route ${host}`, 120_000, answers, 10);
+    const answers = async () => {
+      const [answer] = await once(client.begin(`https://${host}/`).end(), "response");
+      const hasCertificate = answer.socket.getPeerCertificate().subject?.CN === host;
+      return answer.resume().statusCode === 503 && hasCertificate;
+    };
+    return until(`the route ${host}`, 120_000, () => answers().catch(() => false), 10);
   };
   const create = async (name: string, hosts: readonly string[]) => {
     const { status, body } = await node.api("POST", "/services/create", {

@@ -1,4 +1,5 @@
 import { spawn } from "node:child_process";
+import { createHash } from "node:crypto";
 import { closeSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
@@ -8,9 +9,9 @@ import { OutsideCa } from "../../test/support/site-certificates.ts";
 import { proxyPids } from "../../test/support/sites.ts";
 import type { TestDaemon } from "../../test/support/test-daemon.ts";
 import { until } from "../../test/support/until.ts";
-import { site } from "./site.ts";
+import { site, staging } from "./site.ts";
 
-export interface Proxy {
+export interface Contender {
   readonly name: string;
   readonly ports: { readonly http: number; readonly https: number };
   pids(): readonly number[];
@@ -34,28 +35,50 @@ frontend sites
   http-request set-header X-Forwarded-Port %[dst_port]
   http-request set-header X-Forwarded-Proto %[ssl_fc,iif(https,http)]
   use_backend web if { req.hdr(host),field(1,:) -i ${site} }
+  use_backend staging if { req.hdr(host),field(1,:) -i ${staging.host} } { path_beg /api/ }
 backend web
   server task ${task}
+backend staging
+  http-request auth unless { http_auth(users) }
+  http-request set-path %[path,bytes(4)]
+  http-response set-header Strict-Transport-Security max-age=31536000 if { ssl_fc }
+  server task ${task}
+userlist users
+  user ${staging.user} insecure-password ${staging.password}
 `;
 
 const forTraefik = (pem: string, task: string) => {
   const router = { rule: `Host(\`${site}\`)`, service: "web" };
+  // It is the fastest hash that Traefik takes.
+  const hash = createHash("sha1").update(staging.password).digest("base64");
+  const middlewares = {
+    login: { basicAuth: { users: [`${staging.user}:{SHA}${hash}`] } },
+    strip: { stripPrefix: { prefixes: ["/api"] } },
+    hsts: { headers: { stsSeconds: 31_536_000 } },
+  };
+  const rule = `Host(\`${staging.host}\`) && PathPrefix(\`/api\`)`;
+  const withOptions = { ...router, rule, middlewares: Object.keys(middlewares) };
   const routers = {
+    plainStaging: { ...withOptions, entryPoints: ["http"] },
+    secureStaging: { ...withOptions, entryPoints: ["https"], tls: {} },
     plain: { ...router, entryPoints: ["http"] },
     secure: { ...router, entryPoints: ["https"], tls: {} },
   };
   const services = { web: { loadBalancer: { servers: [{ url: `http://${task}` }] } } };
   const certificates = [{ certFile: pem, keyFile: pem }];
-  return JSON.stringify({ http: { routers, services }, tls: { certificates } });
+  return JSON.stringify({ http: { routers, middlewares, services }, tls: { certificates } });
 };
 
 /** Skep's proxy, and two others that have the same way to the task. Traefik is left out without micromamba. */
-export async function startProxies(node: TestDaemon, task: string): Promise<Proxy[]> {
+export async function startProxies(node: TestDaemon, task: string): Promise<Contender[]> {
   const file = (name: string, text: string): string => {
     writeFileSync(join(node.host.stateDir, name), text);
     return join(node.host.stateDir, name);
   };
-  const pem = file("site.pem", Object.values(new OutsideCa().issue({ names: [site] })).join(""));
+  const pem = file(
+    "site.pem",
+    Object.values(new OutsideCa().issue({ names: [site, staging.host] })).join(""),
+  );
   const traefik = await condaProgram("traefik=3.7.1", "traefik");
   const proxies = [
     { name: "Skep", ports: { http: 80, https: 443 }, pids: () => proxyPids(node), stop() {} },
@@ -75,7 +98,7 @@ export async function startProxies(node: TestDaemon, task: string): Promise<Prox
 }
 
 /** The proportional set size, which counts the pages that processes share once. */
-export function memoryMb(proxy: Proxy): number {
+export function memoryMb(proxy: Contender): number {
   const kib = (pid: number) =>
     Number(/^Pss: +(\d+)/m.exec(readFileSync(`/proc/${pid}/smaps_rollup`, "utf8"))?.[1]);
   return (proxy.pids().reduce((sum, pid) => sum + kib(pid), 0) * 1024) / 1e6;
@@ -87,7 +110,7 @@ async function launch(
   name: string,
   port: number,
   command: string[],
-): Promise<Proxy> {
+): Promise<Contender> {
   const ports = { http: port, https: port + 1 };
   const sockets = Object.values(ports).map((one) => {
     const fd = socketInNamespace(`/run/netns/${node.host.name}`, "tcp", 4);

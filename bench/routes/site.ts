@@ -8,6 +8,8 @@ import type { TestHost } from "../../test/support/test-hosts.ts";
 import type { TestImageOptions } from "../../test/support/test-image.ts";
 
 export const site = "shop.test";
+/** Its path /api is stripped, and has HSTS and a login. */
+export const staging = { host: "staging.test", user: "tester", password: "secret" };
 
 const config = `daemon off;
 master_process off;
@@ -38,8 +40,17 @@ export async function startSite(node: TestDaemon, outside: TestHost): Promise<st
   const route = `--route=${site}:8000,http=serve`;
   await skep(node, "service", "create", "-d", "--name=web", ...mounts, route, "skep-nginx:1");
   await new SiteClient(outside, node).until(`https://${site}/`);
-  writeFileSync(join(outside.stateDir, "hosts"), `${node.host.ip} ${site}\n`);
+  writeFileSync(join(outside.stateDir, "hosts"), `${node.host.ip} ${site} ${staging.host}\n`);
   const [task] = await tasksOf(node, "web");
   const address = must(task?.NetworksAttachments?.[0]?.Addresses?.[0], "the task's address");
   return `${address.split("/")[0]}:8000`;
+}
+
+export async function addStagingRoute(node: TestDaemon, outside: TestHost): Promise<void> {
+  const file = join(outside.stateDir, "users");
+  writeFileSync(file, `${staging.user}:${staging.password}\n`);
+  await skep(node, "secret", "create", "users", file);
+  const route = `${staging.host}/api:8000,http=serve,strip,hsts,login=users`;
+  await skep(node, "service", "update", "-d", `--route-add=${route}`, "web");
+  await new SiteClient(outside, node).until(`https://${staging.host}/api`, 401);
 }
