@@ -342,9 +342,11 @@ describe("the control API", () => {
         task("c", "RUNNING", { nodeId: "down" }),
       );
       const { counts } = await control.listServiceCounts({ serviceIds: ["service1", "gone"] });
-      assert.deepEqual(counts, [
-        { serviceId: "service1", desiredTasks: 4, runningTasks: 1, completedTasks: 0 },
-      ]);
+      assert.deepEqual([counts[0]?.standing?.ready, counts[0]?.standing?.wanted], [1, 4]);
+      assert.deepEqual(
+        counts.map(({ standing: _, ...numbers }) => numbers),
+        [{ serviceId: "service1", desiredTasks: 4, runningTasks: 1, completedTasks: 0 }],
+      );
     });
   });
 
