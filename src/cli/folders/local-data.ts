@@ -18,7 +18,7 @@ const databaseName =
 const dataFolder =
   /(^|[/_.-])(\w*data|db|database|uploads?|storage|media|files|photos|pictures|documents|attachments|backups?|dumps?|logs?|cache|sessions|state|mail)\//i;
 const sourceName =
-  /\.(cfg|cnf|conf|hcl|ini|properties|template|toml|ya?ml|sh|css|html|[cm]?[jt]sx?|php|py|rb)$|(^|\/)(Caddyfile|Dockerfile|\.htaccess|readme[.\w]*)$/i;
+  /\.(cfg|cnf|conf|hcl|ini|properties|template|toml|ya?ml|sh|css|html|[cm]?[jt]sx?|php|py|rb)$|(^|\/)((config|settings)(\.json|\.xml)?|Caddyfile|Dockerfile|\.htaccess|readme[.\w]*)$/i;
 const assetName = /\.(png|jpe?g|gif|webp|avif|ico|woff2?|ttf|otf|eot|mo|jar|wasm)$/i;
 const placeholders = /^(\.(git)?keep|\.gitignore|\.empty|\.placeholder|\.DS_Store|Thumbs\.db)$/;
 

@@ -91,8 +91,8 @@ const rows: readonly (readonly [name: string, deploys: Deploy[], want: string[] 
   ],
   [
     "without git, settings in ./data",
-    [{ ...data, files: "data/a.conf" }],
-    ["volume-with-files s_data [a.conf]"],
+    [{ ...data, files: "data/a.conf data/settings" }],
+    ["volume-with-files s_data [a.conf settings]"],
   ],
   [
     "without git, data that the file asks for",
