@@ -114,6 +114,7 @@ bench-images: deps-cluster deps-docker deps-builds deps-registry deps-debian-roo
 bench-volumes: deps-cluster deps-builds deps-volumes deps-debian-root compile
 	@node dist/bench/volumes/database.js
 	@node dist/bench/volumes/files.js
+	@node dist/bench/volumes/fetch.js
 
 ## Builds twenty Dockerfiles beside dockerd, with Compose 2 and buildx, and with a context of 10 GB.
 bench-builds: deps-cluster deps-docker deps-builds deps-compose deps-debian-root compile
