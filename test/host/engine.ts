@@ -32,6 +32,23 @@ export function checkEngine(machine: () => Machine): void {
   });
 }
 
+/** Needs the container "one". The files of cgroup v2 have other values for "no limit" than those of v1. */
+export function checkLiftedLimits(machine: () => Machine): void {
+  const update = (limits: object) =>
+    machine().run(`set -e
+      curl -sS --fail-with-body --unix-socket /var/run/skep.sock --json '${JSON.stringify(limits)}' \\
+        http://skep/containers/one/update >&2
+      cd /sys/fs/cgroup/skep/$(${dockerCli} inspect -f '{{.Id}}' one)
+      cat pids.max memory.low cpu.weight`);
+
+  it("sets limits of a running container, and lifts them again", async () => {
+    const limited = await update({ PidsLimit: 100, MemoryReservation: 2 ** 24, CpuShares: 2 });
+    assert.equal(limited, "100\n16777216\n1\n");
+    const lifted = await update({ PidsLimit: 0, MemoryReservation: -1, CpuShares: -1 });
+    assert.match(lifted, /^(?!100\n)\w+\n0\n100\n$/);
+  });
+}
+
 /** Leaves the daemon with `userns-remap`, so this must be the machine's last check. */
 export function checkUserRemap(machine: () => Machine): void {
   const output = beginEarly(

@@ -3,7 +3,7 @@ import { createInstalledMachines } from "../support/installed-machines.ts";
 import type { MachineNetwork } from "../support/machines.ts";
 import { checkApparmor } from "./apparmor.ts";
 import { checkEncryption } from "./encryption.ts";
-import { checkEngine, checkUserRemap } from "./engine.ts";
+import { checkEngine, checkLiftedLimits, checkUserRemap } from "./engine.ts";
 import { checkFastPath } from "./fast-path.ts";
 import { checkFirewalls } from "./firewalls.ts";
 import { checkFirstService, checkNewCluster } from "./five-minutes.ts";
@@ -53,6 +53,7 @@ describe("Skep as it is installed on stock Debian 12 and 13", function () {
 
   describe("in a new cluster", () => {
     checkNewCluster(theHosts);
+    checkLiftedLimits(() => theHosts().debian12);
     // Backups need the whole processor of the manager, so they come before it has tasks to watch.
     checkVolumes(theHosts);
     checkProject(theHosts);
