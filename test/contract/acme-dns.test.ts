@@ -7,6 +7,7 @@ import { type Clock, systemClock } from "../../src/base/clock.ts";
 import type { DnsSpecInput } from "../../src/gen/skep/DnsSpec.ts";
 import { askServer } from "../../src/manager/certificates/dns/ask-server.ts";
 import type { RunHook } from "../../src/manager/common/hook.ts";
+import { siteProblems } from "../../src/manager/problems/site-problems.ts";
 import { aService, aServiceSpec } from "../support/builders.ts";
 import { CertificateLeader } from "../support/certificate-leader.ts";
 import { MockAuthority } from "../support/mock-authority.ts";
@@ -130,6 +131,26 @@ describe("the leader with DNS-01", () => {
     await leader.unroute(wildcard);
     skippedMs += 120_000;
     await until("the removal", waitMs, () => names.records.get(primary)?.length === 0);
+  });
+
+  it("tries a removal three times", async () => {
+    written = [primary];
+    await turnOn({}, wildcard);
+    await polled();
+    fault = async () => ({ kind: "failed", exitCode: 1, output: "busy" });
+    names.records.set(secondary, names.records.get(primary) ?? []);
+    await done(wildcard);
+    assert.equal(calls.filter((call) => call.startsWith("remove")).length, 3);
+  });
+
+  it("tells of a removed hook before a renewal needs it", async () => {
+    await turnOn({}, wildcard);
+    await done(wildcard);
+    const { store } = leader.memory;
+    const problems = () => JSON.stringify(siteProblems(store.view(), clock.now()));
+    assert.doesNotMatch(problems(), /hook/);
+    await store.update((tx) => tx.remove("service", tx.byName("service", "dns")?.id ?? ""));
+    assert.match(problems(), /--dns-hook: the hook dns is no service any more/);
   });
 
   it("follows a CNAME into another zone", async () => {

@@ -39,6 +39,13 @@ export function hookName(view: StoreView, flag: string, ref: string): string {
   );
 }
 
+/** Pure: a sentence if the service of a hook has been removed, and otherwise "". Its next run would show that too late. */
+export function missingHookText(view: StoreView, name: string): string {
+  const service = view.byName("service", name);
+  if (name === "" || (service !== undefined && !service.pendingDelete)) return "";
+  return describeHookFailure({ service: name, timeoutMs: 0 }, { kind: "missing" });
+}
+
 /** Pure: the failure as a sentence for users. */
 export function describeHookFailure(
   { service, timeoutMs }: Pick<HookCall, "service" | "timeoutMs">,

@@ -3,6 +3,7 @@ import { certificateState } from "../../model/certificates/certificate-state.ts"
 import { rankRoutes } from "../../model/routes/routes-in-force.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { routeName } from "../../syntax/routes/route-text.ts";
+import { missingHookText } from "../common/hook.ts";
 import { optionProblems } from "../routes/check-options.ts";
 import { routeItem } from "../routes/route-items.ts";
 import { proxyWarnings } from "../routes/route-warnings.ts";
@@ -14,6 +15,8 @@ export function siteProblems(view: StoreView, nowMs: number): Problem[] {
   if (services.length === 0) return [];
   const ofProxies = proxyWarnings(view).join("; ");
   const problems = ofProxies === "" ? [] : [problemOf(theSwarm, "route", ofProxies)];
+  const ofHook = missingHookText(view, view.cluster()?.acme?.spec?.dns?.hook ?? "");
+  if (ofHook) problems.push(problemOf(theSwarm, "certificate", `--dns-hook: ${ofHook}`));
   const hosts = new Set<string>();
   const ranked = rankRoutes(services);
   const ofOptions = optionProblems(view, ranked);

@@ -30,6 +30,9 @@ const spreadMsMax = 120_000;
 const pollMs = 2_000;
 /** An address of a provider stands for servers in many places, of which the leader sees only one. */
 const settleMs = 5_000;
+/** After so many failures a record stays. It does no harm, and further attempts would hold up the name's next order. */
+const removalsMax = 3;
+const removalPauseMs = 5_000;
 
 /** Pure: the name of a host's TXT record. A wildcard shares it with its domain. */
 export function challengeNameOf(host: string): string {
@@ -68,11 +71,14 @@ export class DnsProof {
     await this.#awaitSpread(place, record, lookup);
   }
 
-  /** Tries only once, because a record that stays does no harm. */
   async remove(): Promise<void> {
     const { record } = this.#proven;
     if (record === null) return;
-    const err = await this.#run("remove", record);
+    let err = await this.#run("remove", record);
+    for (let tries = 1; err && tries < removalsMax; tries += 1) {
+      await sleep(this.#deps.clock, removalPauseMs, this.#signal);
+      err = await this.#run("remove", record);
+    }
     if (err) this.#deps.log.warn({ record: record.name, err }, "a TXT record of ACME stays");
     await this.#proven.keep(null);
   }
