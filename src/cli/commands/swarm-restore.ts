@@ -4,6 +4,7 @@ import { decodeLeniently } from "../../base/decode-text.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { NodeJson } from "../../rest/wire/node.ts";
 import type { SwarmJson } from "../../rest/wire/swarm.ts";
+import type { AddressJson } from "../../rest/wire/swarm-address.ts";
 import { backupKeyHeader, type RestoredSwarmJson } from "../../rest/wire/swarm-backup.ts";
 import type {
   RepositoryAccessJson,
@@ -178,6 +179,9 @@ async function finish(
       'Tasks whose volumes were on lost nodes wait until you run "skep volume restore --all".',
     );
   }
+  // An older daemon has no floating addresses.
+  const addresses = await session.client.get<AddressJson[]>("/swarm/addresses").catch(() => []);
+  for (const { Address, Problem } of addresses) session.warn(`address ${Address}: ${Problem}`);
   const { Spec } = await session.client.get<SwarmJson>("/swarm");
   if (Spec.EncryptionConfig?.AutoLockManagers === true) {
     session.warn(

@@ -25,13 +25,21 @@ export function parseAddress(text: string): string {
   );
 }
 
-/** Pure: the addresses after the request. For one that exists, it sets the hook. Throws a ClusterError. */
+/** Pure: the addresses after the request. For one that exists, it sets the hook and ends the wait after a restore. Throws a ClusterError. */
 export function withAddress(view: StoreView, request: AddAddressRequest): FloatingAddress[] {
   const ip = parseAddress(request.ip);
   requireFeature(view, "floating-addresses", `address ${ip}`);
   const setting = hookSetting(view, request);
   const all = addressesOf(view);
   const known = all.find((one) => one.ip === ip);
+  if (known?.isRestored) {
+    const taken = {
+      ...movedTo(known, known.nodeId),
+      ...(setting.hook && setting),
+      isRestored: false,
+    };
+    return all.map((one) => (one === known ? taken : one));
+  }
   if (known !== undefined) {
     if (known.hook !== "" && setting.hook === "") {
       const text = `address ${ip} has the hook ${known.hook}: give --hook, or remove the address first`;
@@ -49,7 +57,15 @@ export function withAddress(view: StoreView, request: AddAddressRequest): Floati
   if (owner !== undefined) throw refusal(ip, `node ${hostnameOf(owner)} has it; choose a free one`);
   return [
     ...all,
-    { ip, ...setting, nodeId: "", formerNodeId: "", isSettled: false, hookError: "" },
+    {
+      ip,
+      ...setting,
+      nodeId: "",
+      formerNodeId: "",
+      isSettled: false,
+      hookError: "",
+      isRestored: false,
+    },
   ];
 }
 

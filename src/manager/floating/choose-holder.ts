@@ -37,6 +37,7 @@ export function planAddresses(
   const loadOf = ({ id }: Node) => planned.filter(({ nodeId }) => nodeId === id).length;
   const problemsOf = ({ description }: Node) => description?.proxy?.problems.length ?? 0;
   for (const [index, address] of planned.entries()) {
+    if (address.isRestored) continue;
     const holder = view.get("node", address.nodeId);
     const present =
       holder && canStay(address, holder, contactOf(holder.id))

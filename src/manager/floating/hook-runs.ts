@@ -31,7 +31,9 @@ export class HookRuns {
   /** Starts and ends runs as the store demands. */
   follow(): void {
     const view = this.#deps.store.view();
-    const due = addressesOf(view).filter(({ hook, isSettled }) => hook !== "" && !isSettled);
+    const due = addressesOf(view).filter(
+      ({ hook, isSettled, isRestored }) => hook !== "" && !isSettled && !isRestored,
+    );
     for (const [key, run] of this.#runs) {
       if (due.some((address) => keyOf(address) === key)) continue;
       run.abort();

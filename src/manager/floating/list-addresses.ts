@@ -4,6 +4,7 @@ import type { Node } from "../../gen/skep/Node.ts";
 import { isProxyNode, proxySettingsOf } from "../../model/routes/proxy-nodes.ts";
 import { hostnameOf } from "../../model/volumes/copies.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { missingHookText } from "../common/hook.ts";
 import { addressesOf, candidatesFor, reportOf } from "./choose-holder.ts";
 
 /** The obstacles of so many kinds are named. */
@@ -19,7 +20,12 @@ export function listAddresses(view: StoreView): ListedAddress[] {
       .map(hostnameOf)
       .sort((a, b) => a.localeCompare(b));
     const hostname = holder ? hostnameOf(holder) : "";
-    return { address, hostname, standbys, problem: problemText(view, address) };
+    return {
+      address,
+      hostname,
+      standbys,
+      problem: problemText(view, address) || missingHookText(view, address.hook),
+    };
   });
 }
 
@@ -33,7 +39,13 @@ export function describeObstacles(nodes: Iterable<Node>, ip: string): string {
   return [...reasons.values()].slice(0, obstaclesMax).join("; ") || "none has reported";
 }
 
-function problemText(view: StoreView, { ip, nodeId, hookError }: FloatingAddress): string {
+function problemText(
+  view: StoreView,
+  { ip, nodeId, hookError, isRestored }: FloatingAddress,
+): string {
+  if (isRestored) {
+    return `it does not move, because the swarm of the backup may still use it: if that is gone, run "skep swarm address add ${ip}"`;
+  }
   const holder = view.get("node", nodeId);
   const report = reportOf(holder, ip);
   if (holder === undefined || holder.status?.state === "DOWN" || report?.obstacle) {

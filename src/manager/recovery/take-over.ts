@@ -65,11 +65,13 @@ function recordRestore(tx: Transaction, id: string): void {
   for (const volume of [...tx.all("volume")]) {
     if (volume.home === null) tx.update("volume", { ...volume, mayHaveBackup: true });
   }
-  const { repository } = cluster;
+  const { repository, floating } = cluster;
+  const addresses = floating?.addresses.map((one) => ({ ...one, isRestored: true }));
   const status = repository?.status && { ...repository.status, backupAt: null };
   tx.update("cluster", {
     ...cluster,
     restoreIds: [id, ...cluster.restoreIds].slice(0, restoresMax),
+    ...(addresses && { floating: { addresses } }),
     ...(repository && status ? { repository: { ...repository, status } } : {}),
   });
 }

@@ -3,7 +3,9 @@ import type { NodeInput } from "../../../src/gen/skep/Node.ts";
 import type { NodeDescriptionInput } from "../../../src/gen/skep/NodeDescription.ts";
 import { withAddress } from "../../../src/manager/floating/admit-address.ts";
 import { type Contact, planAddresses } from "../../../src/manager/floating/choose-holder.ts";
+import { writeAddresses } from "../../../src/manager/floating/write-addresses.ts";
 import { addressProblems } from "../../../src/manager/problems/address-problems.ts";
+import { takeOver } from "../../../src/manager/recovery/take-over.ts";
 import { featureNames } from "../../../src/model/features/features.ts";
 import { aCluster, aNode } from "../../support/builders.ts";
 import { createMemoryStore } from "../../support/memory-proposer.ts";
@@ -19,11 +21,11 @@ const noLink = described({ floating: { reports: [{ ip, obstacle: "no link" }] } 
 const old = described({ features: ["routes"], floating: null });
 
 /** The address is on node a. */
-function viewOf(nodes: { a: Given; b: Given }) {
+function storeOf(nodes: { a: Given; b: Given }, hook = "") {
   const memory = createMemoryStore();
   memory.seed(
     "cluster",
-    aCluster({ floating: { addresses: [{ ip, nodeId: "a", isSettled: true }] } }),
+    aCluster({ floating: { addresses: [{ ip, hook, nodeId: "a", isSettled: true }] } }),
   );
   for (const [id, given] of Object.entries(nodes)) {
     const working = {
@@ -34,8 +36,10 @@ function viewOf(nodes: { a: Given; b: Given }) {
     };
     memory.seed("node", aNode({ ...given, id, description: { ...working, ...given.description } }));
   }
-  return memory.store.view();
+  return memory.store;
 }
+
+const viewOf = (nodes: { a: Given; b: Given }) => storeOf(nodes).view();
 
 describe("a floating address", () => {
   const rows: [string, Given, Given, "stays" | "moves"][] = [
@@ -80,6 +84,27 @@ describe("a floating address", () => {
       texts(described({ floating: { reports: [{ ip, rival: "MAC" }] } })),
       /MAC answers/,
     );
+  });
+
+  it("is a problem as soon as the service of its hook is gone", () => {
+    const [problem] = addressProblems(storeOf({ a: {}, b: {} }, "move").view());
+    assert.match(problem?.text ?? "", /the hook move is no service any more/);
+  });
+
+  it("moves in a restored swarm only when it is added again, and keeps its hook", async () => {
+    const store = storeOf({ a: down, b: {} }, "move");
+    const planned = () =>
+      planAddresses(store.view(), () => "connected").map(({ nodeId, hook }) => [nodeId, hook]);
+    await store.update((tx) => {
+      takeOver(tx, { nodeId: "c", raftId: 7, address: "192.0.2.3:2377", certificatePem: "" });
+      tx.remove("node", "c"); // It has not reported its features.
+    });
+    assert.deepEqual(planned(), [["a", "move"]]);
+    assert.match(addressProblems(store.view())[0]?.text ?? "", /run "skep swarm address add /);
+    await store.update((tx) =>
+      writeAddresses(tx, withAddress(tx, { ip, hook: "", hookTimeoutMs: 0 })),
+    );
+    assert.deepEqual(planned(), [["b", "move"]]);
   });
 
   const add = (text: string, b: Given = {}) =>
