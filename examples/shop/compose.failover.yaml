@@ -67,7 +67,7 @@ services:
       ETCD_LISTEN_PEER_URLS: http://0.0.0.0:2380
       ETCD_LISTEN_CLIENT_URLS: http://0.0.0.0:2379
       ETCD_PRE_VOTE: "true" # A member that returns then causes no election.
-      ETCD_AUTO_COMPACTION_RETENTION: 1h
+      ETCD_ENABLE_V2: "true" # failover/patroni.yaml says why.
     networks: [members]
     volumes: [etcd:/data]
     healthcheck:

@@ -23,9 +23,9 @@ describe("the shop that fails over", function () {
         const node = must(shop.cluster.members[number - 1], "a node");
         await plug.pull(node);
         await shop.served();
-        await shop.assertAllRows();
         await plug.restore(node);
         await shop.whole();
+        await shop.assertAllRows();
       });
     }
   }

@@ -1,5 +1,7 @@
 scope: shop
-etcd3:
+# Do not change this to etcd3 with Patroni 3.0.2 of Debian 12. There, a primary that was cut off can take the lock back
+# from its successor by an outdated cache, and confirmed orders are lost. With version 2 of the API, etcd refuses that.
+etcd:
   hosts: [etcd-1:2379, etcd-2:2379, etcd-3:2379]
 restapi:
   listen: 0.0.0.0:8008
