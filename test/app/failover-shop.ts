@@ -8,7 +8,7 @@ import { connect } from "node:tls";
 import { runCommand } from "../../src/base/command.ts";
 import { connectFrom } from "../support/connect-from.ts";
 import { setCable, soleHolder } from "../support/floating.ts";
-import { httpGet, skep, TestCluster } from "../support/test-cluster.ts";
+import { httpGet, TestCluster } from "../support/test-cluster.ts";
 import { binaries, type TestDaemon } from "../support/test-daemon.ts";
 import type { TestHost } from "../support/test-hosts.ts";
 import { until } from "../support/until.ts";
@@ -79,7 +79,9 @@ export class FailoverShop {
   /** Waits until new pages and orders succeed steadily. */
   async served(): Promise<void> {
     const nowMs = performance.now();
-    await Promise.all([this.pages.pauseSince(nowMs), this.orders.pauseSince(nowMs)]);
+    await Promise.all([this.pages.pauseSince(nowMs), this.orders.pauseSince(nowMs)]).catch(
+      (error) => this.#explain(error),
+    );
   }
 
   /** Waits until the shop can lose a host again. */
@@ -92,11 +94,9 @@ export class FailoverShop {
       const states = (await this.primary())?.standbys ?? [];
       return states.includes("streaming sync") && states.includes("streaming async");
     };
-    await until("a primary with two standbys", waitMs, hasStandbys, 1_000).catch(async (error) => {
-      throw new Error(
-        `${error}\n${await skep(cluster.first, "stack", "logs", "--tail=20", "shop")}`,
-      );
-    });
+    await until("a primary with two standbys", waitMs, hasStandbys, 1_000).catch((error) =>
+      this.#explain(error),
+    );
     await soleHolder(floatingIp, cluster.members);
   }
 
@@ -138,6 +138,13 @@ export class FailoverShop {
     this.pages.stop();
     this.orders.stop();
     await this.cluster.destroy();
+  }
+
+  /** Throws the error with the logs. A node that is cut off has none to show. */
+  async #explain(error: unknown): Promise<never> {
+    const read = (node: TestDaemon) => node.skep("stack", "logs", "--tail=40", "shop");
+    const logs = await Promise.all(this.cluster.members.map(read));
+    throw new Error(`${error}\n${logs.find(({ stdout }) => stdout !== "")?.stdout}`);
   }
 
   async #ask(path: string, form?: string): Promise<string> {

@@ -208,6 +208,14 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
     },
   },
   ...backupRows,
+  "swarm address add": {
+    rest: ["192.0.2.100"],
+    rows: {
+      "--hook": [bad("--hook", "", "the name of a service")],
+      "--hook-timeout": [bad("--hook-timeout", "soon", duration)],
+    },
+  },
+  "swarm address ls": { rest: [], rows: inspect },
   "swarm acme set": {
     rest: [],
     rows: {
