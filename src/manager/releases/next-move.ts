@@ -41,7 +41,9 @@ export function nextMove(release: Release, view: StoreView, nowMs: number): Move
   // A service is removed only when the release no longer needs to go back to it, or when its successor can begin.
   const awaited = gated === undefined ? verdicts : gates;
   if (awaited.every(({ kind }) => kind === "done")) {
-    return step === undefined ? { kind: "end" } : { kind: "begin", steps: withPeers(release, step) };
+    return step === undefined
+      ? { kind: "end" }
+      : { kind: "begin", steps: withPeers(release, step) };
   }
   const times = all.flatMap((verdict) => (verdict.kind === "working" ? verdict.untilMs : []));
   return { kind: "wait", untilMs: Math.min(...times) };
