@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { runClusterSim } from "../support/cluster-sim.ts";
 import { runSeeds } from "../support/cluster-sim-runs.ts";
 import { editNames } from "../support/editing/project.ts";
+import { Timeline } from "../support/sim-timeline.ts";
 
 const seeds = 60;
 
@@ -10,6 +11,11 @@ const required = [
   ...editNames.map((edit) => `edit: ${edit}`),
   ...["rollback", "cancel", "drain"].map((request) => `${request} accepted`),
   "RELEASE_FAILED",
+  "good version judged",
+  ...["bad", "crashes", "exits", "huge", "unhealthy", "errors", "hangs"].map(
+    (name) => `undone: ${name}:1`,
+  ),
+  ...["crashes", "exits", "errors"].map((name) => `problem: late-${name}`),
   "backup made",
   "volume split",
   "volume step: last pass",
@@ -20,13 +26,22 @@ const required = [
 describe("a simulated user who edits a project", function () {
   this.timeout(0); // The number of edits limits a run, which may have to wait long for a processor.
 
-  it("gets no second writer and no wrong copy, and sees every release end", async () => {
+  it("gets no second writer and no wrong copy, sees every release end, and is told the truth", async () => {
     const run = await runSeeds({ from: 1, seeds, steps: 1, heaviest: false, edits: true, jobs: 1 });
     assert.deepEqual(run.failures, []);
     assert.deepEqual(
       required.filter((event) => !run.counts.has(event)),
       [],
     );
+  });
+
+  it("fails a run in which time stands still", () => {
+    const timeline = new Timeline();
+    const again = (): void => void timeline.plan(0, undefined, "again", again);
+    again();
+    assert.throws(() => {
+      while (timeline.steps < 100_000) timeline.step();
+    }, /time stands still/);
   });
 
   it("does the same again with the same seed", async () => {

@@ -15,6 +15,8 @@ import { isTerminal, taskStateOrder } from "../../src/model/task-state.ts";
 import { toTimestamp } from "../../src/model/time.ts";
 import { aNode } from "./builders.ts";
 import type { SimManager } from "./cluster-sim-manager.ts";
+import { programOf, visitsOf } from "./cluster-sim-programs.ts";
+import { callMs, SimStreams } from "./cluster-sim-streams.ts";
 import type { SimVolumeNode } from "./cluster-sim-volume-node.ts";
 import { HostClock } from "./sim-clock.ts";
 import type { SimNetwork } from "./sim-network.ts";
@@ -33,6 +35,8 @@ interface LocalTask {
   state: TaskState;
   message: string;
   isTold: boolean;
+  /** When it got its state, by the timeline. */
+  sinceMs: number;
 }
 
 interface Session {
@@ -45,8 +49,6 @@ interface Session {
   described: NodeDescription | null;
 }
 
-const callMs = 3_000;
-
 /** A simulated worker. It keeps a session with the leader, runs tasks that only take time, and reports their status. */
 export class SimAgent {
   readonly name: string;
@@ -57,14 +59,15 @@ export class SimAgent {
   readonly #tasks = new Map<string, LocalTask>();
   #process: SimProcess | undefined;
   #session: Session | undefined;
-  /** The managers' ends of this worker's streams. */
-  readonly #served = new Map<AbortController, SimProcess>();
+  #visitedMs = 0;
+  readonly #streams: SimStreams;
 
   constructor(name: string, world: AgentSurroundings, volumes?: SimVolumeNode) {
     this.#volumes = volumes;
     this.#description = workerNode(name).description;
     this.name = name;
     this.#world = world;
+    this.#streams = new SimStreams(world);
     this.clock = new HostClock(world.timeline);
   }
 
@@ -105,22 +108,23 @@ export class SimAgent {
     }
   }
 
-  /**
-   * Node keeps an abort signal with listeners in memory until it is aborted, and with it the whole state of a process
-   * that has ended.
-   */
   sweep(): void {
-    for (const [served, { isAlive }] of this.#served) {
-      if (!isAlive) served.abort(new Error("the process has ended"));
-      if (served.signal.aborted) this.#served.delete(served);
-    }
+    this.#streams.sweep();
+  }
+
+  runningTasks(): Task[] {
+    return this.#running().map(({ task }) => task);
   }
 
   /** Fails one of the running tasks. */
   failTask(pick: number): void {
-    const running = [...this.#tasks.values()].filter(({ state }) => state === "RUNNING");
+    const running = this.#running();
     const victim = running[pick % Math.max(1, running.length)];
     if (victim !== undefined) this.#to(victim, "FAILED", "the program died");
+  }
+
+  #running(): LocalTask[] {
+    return [...this.#tasks.values()].filter(({ state }) => state === "RUNNING");
   }
 
   async #run(process: SimProcess, clock: Clock): Promise<void> {
@@ -139,7 +143,7 @@ export class SimAgent {
     this.#session = session;
     this.#world.count("session opened");
     for (const local of this.#tasks.values()) local.isTold = false;
-    this.#stream<AssignmentsMessageInput>(
+    this.#streams.open<AssignmentsMessageInput>(
       process,
       session.process,
       session.over,
@@ -183,7 +187,7 @@ export class SimAgent {
     const over = new AbortController();
     const description = this.#describeNode();
     const id = await new Promise<string>((resolve, reject) => {
-      this.#stream<SessionMessageInput>(
+      this.#streams.open<SessionMessageInput>(
         process,
         target,
         over,
@@ -203,55 +207,6 @@ export class SimAgent {
     const volumes = this.#volumes?.inventory();
     const description = this.#description;
     return description && volumes ? { ...description, volumes } : description;
-  }
-
-  /** Simulates a server stream: messages arrive in order until either side or the link fails. */
-  #stream<M>(
-    process: SimProcess,
-    target: SimProcess,
-    over: AbortController,
-    serve: (write: (message: M) => Promise<void>, signal: AbortSignal) => Promise<void>,
-    take: (message: M) => void,
-  ): void {
-    const { network, timeline } = this.#world;
-    const served = new AbortController();
-    this.#served.set(served, target);
-    let lastMs = 0;
-    const write = async (message: M): Promise<void> => {
-      const delayMs = network.fate(target.name, process.name);
-      if (delayMs === undefined) {
-        // Keep-alives will detect the failure.
-        timeline.plan(1_500, process, "stream broke", () => over.abort());
-        timeline.plan(1_500, target, "stream broke", () => served.abort(new Error("broken")));
-        return;
-      }
-      lastMs = Math.max(lastMs, timeline.nowMs + delayMs);
-      timeline.plan(lastMs - timeline.nowMs, process, "stream message", () => {
-        if (!over.signal.aborted) take(message);
-      });
-    };
-    const watch = (): void => {
-      timeline.plan(1_500, process, "keep-alive", () => {
-        if (over.signal.aborted) return;
-        const works =
-          network.works(process.name, target.name) && network.works(target.name, process.name);
-        if (target.isAlive && works) watch();
-        else over.abort();
-      });
-    };
-    over.signal.addEventListener("abort", () => {
-      timeline.plan(1, target, "stream closed", () => served.abort(new Error("closed")));
-    });
-    let isOpen = false;
-    timeline.plan(callMs, process, "stream not opened", () => {
-      if (!isOpen) over.abort();
-    });
-    network.carry(process.name, target, "open stream", () => {
-      isOpen = true;
-      const end = (): void => void timeline.plan(1, process, "stream ended", () => over.abort());
-      serve(write, served.signal).then(end, end);
-    });
-    watch();
   }
 
   #take(message: AssignmentsMessageInput, session: Session, clock: Clock): void {
@@ -300,7 +255,7 @@ export class SimAgent {
       return;
     }
     const said = task.status?.state ?? "ASSIGNED";
-    const local: LocalTask = { task, state: said, message: "", isTold: true };
+    const local: LocalTask = { task, state: said, message: "", isTold: true, sinceMs: 0 };
     this.#tasks.set(task.id, local);
     // The task ran here before the host crashed.
     if (taskStateOrder(said) > taskStateOrder("ASSIGNED") && !isTerminal(said)) {
@@ -314,6 +269,7 @@ export class SimAgent {
     if (isTerminal(local.state)) return;
     const { desiredState, spec } = local.task;
     const image = spec?.container?.image ?? "";
+    const { failsStartMs, fault, afterMs = 0 } = programOf(image);
     if (taskStateOrder(desiredState) > taskStateOrder("COMPLETE")) {
       this.#volumes?.stop(local.task.id);
       this.#later(local, clock, 300, "SHUTDOWN");
@@ -321,16 +277,18 @@ export class SimAgent {
       this.#later(local, clock, 200, image.startsWith("refused") ? "REJECTED" : "READY");
     } else if (local.state === "READY") {
       if (taskStateOrder(desiredState) < taskStateOrder("RUNNING")) return;
-      this.#later(local, clock, 300, image.startsWith("bad") ? "FAILED" : "RUNNING");
+      this.#later(local, clock, failsStartMs ?? 300, failsStartMs ? "FAILED" : "RUNNING");
     } else if (local.state === "RUNNING" && desiredState === "COMPLETE") {
       this.#later(local, clock, 1_000, "COMPLETE");
+    } else if (fault === "crashes" || fault === "exits") {
+      this.#later(local, clock, afterMs, fault === "exits" ? "COMPLETE" : "FAILED", afterMs);
     }
   }
 
-  #later(local: LocalTask, clock: Clock, maxMs: number, to: TaskState): void {
+  #later(local: LocalTask, clock: Clock, maxMs: number, to: TaskState, minMs = 10): void {
     const from = local.state;
     const { desiredState } = local.task;
-    clock.setTimer(randomInteger(this.#world.random, 10, maxMs), () => {
+    clock.setTimer(randomInteger(this.#world.random, minMs, maxMs), () => {
       const isStill = this.#tasks.get(local.task.id) === local && local.state === from;
       if (!isStill || local.task.desiredState !== desiredState) return;
       const outcome = this.#withVolumes(local.task, to);
@@ -349,17 +307,30 @@ export class SimAgent {
 
   #to(local: LocalTask, state: TaskState, message: string): void {
     local.state = state;
+    local.sinceMs = this.#world.timeline.nowMs;
     local.message = message;
     local.isTold = false;
     if (isTerminal(state)) this.#volumes?.containers.delete(local.task.id);
   }
 
   async #report(process: SimProcess, session: Session, clock: Clock): Promise<void> {
+    this.#reportVisits(session);
     // States and descriptions go separate ways, so either may be the first.
     const describesFirst = this.#volumes !== undefined && this.#world.random.float() < 0.5;
     if (describesFirst) await this.#reportDescription(process, session);
     await this.#reportStates(process, session, clock);
     if (this.#volumes !== undefined) await this.#reportDescription(process, session);
+  }
+
+  #reportVisits({ process, dispatcher, manager: { store } }: Session): void {
+    const { timeline, network } = this.#world;
+    if (store === undefined || timeline.nowMs < this.#visitedMs + 1_000) return;
+    this.#visitedMs = timeline.nowMs;
+    const report = visitsOf(this.#running(), store.view(), timeline.nowMs);
+    if (report.tasks.length + report.waits.length === 0) return;
+    network.carry(this.name, process, "traffic", () =>
+      dispatcher.metrics.traffic.report(this.name, report),
+    );
   }
 
   async #reportDescription(process: SimProcess, session: Session): Promise<void> {

@@ -3,6 +3,7 @@ import type { Task } from "../../src/gen/skep/Task.ts";
 import { hasEnded, observedState, shouldRun } from "../../src/manager/orchestrator/task-facts.ts";
 import { serviceModeOf } from "../../src/model/service-mode.ts";
 import type { StoreView } from "../../src/store/store-view.ts";
+import { programOf } from "./cluster-sim-programs.ts";
 import { findDuplicateAllocation } from "./duplicate-allocation.ts";
 
 /**
@@ -31,6 +32,8 @@ function whyNot(service: Service, tasks: readonly Task[], workers: number): stri
   if (service.pendingDelete) return "it is still there though removed";
   const image = service.spec?.task?.container?.image ?? "";
   const current = tasks.filter((task) => task.spec?.container?.image === image);
+  // Such containers never come to rest.
+  if (programOf(image).fault) return undefined;
   // The containers of this service cannot start, so it only has to report why.
   if (!image.startsWith("ok")) {
     const isTold = current.some((task) => (task.status?.err ?? "") !== "");

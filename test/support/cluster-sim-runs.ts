@@ -56,6 +56,8 @@ export interface RunsResult {
 
 /** No more seeds are started after this number of failures. */
 const failuresMax = 3;
+/** A thread without an event for so long is in an endless loop, even on a very busy machine. */
+const stuckMs = 120_000;
 
 /** Runs the seeds on all cores, each in its own thread. */
 export async function runSeeds(options: RunsOptions): Promise<RunsResult> {
@@ -108,8 +110,9 @@ function runThread(
   take: (answer: WorkerAnswer | WorkerProgress) => boolean,
 ): Promise<void> {
   return new Promise((resolve) => {
+    const events = new Int32Array(new SharedArrayBuffer(4));
     const worker = new Worker(new URL("./cluster-sim-worker.js", import.meta.url), {
-      workerData: task,
+      workerData: { ...task, events },
     });
     let seed = nextSeed();
     worker.postMessage(seed);
@@ -121,6 +124,14 @@ function runThread(
     worker.on("error", (error) => {
       take({ seed: seed ?? 0, failure: `seed ${seed}: the thread broke: ${errorMessage(error)}` });
     });
-    worker.on("exit", () => resolve());
+    const watchdog = setInterval(() => {
+      if (Atomics.exchange(events, 0, 0) > 0) return;
+      take({ seed: seed ?? 0, failure: `seed ${seed}: an event does not end` });
+      void worker.terminate();
+    }, stuckMs);
+    worker.on("exit", () => {
+      clearInterval(watchdog);
+      resolve();
+    });
   });
 }

@@ -10,7 +10,9 @@ import type { WorkerAnswer, WorkerTask } from "./cluster-sim-runs.ts";
 Error.stackTraceLimit = 0;
 
 const port = must(parentPort ?? undefined, "a parent");
-const { steps, hours, heaviest, volumes, edits } = workerData as WorkerTask;
+const { steps, hours, heaviest, volumes, edits, events } = workerData as WorkerTask & {
+  events: Int32Array;
+};
 
 port.on("message", (seed: number | undefined) => {
   if (seed === undefined) port.close();
@@ -27,6 +29,7 @@ async function run(seed: number): Promise<void> {
       heaviest,
       volumes,
       edits,
+      onEvent: () => Atomics.add(events, 0, 1),
       ...(hours === undefined ? {} : { hours, onRound }),
     });
     answer = { seed, result: { ...result, counts: [...counts] } };

@@ -15,6 +15,9 @@ interface PlannedEvent {
   isCancelled: boolean;
 }
 
+/** More events than this without any time between them are an endless loop. */
+const eventsAtOnceMax = 50_000;
+
 /**
  * All future events, ordered by time and then by when they were scheduled. The hash of past events is the same for the
  * same seed.
@@ -27,6 +30,7 @@ export class Timeline {
   onEvent: ((atMs: number, name: string, label: string) => void) | undefined;
   readonly #heap: PlannedEvent[] = [];
   #sequence = 0;
+  #eventsAtOnce = 0;
 
   /** Schedules `run` in the process or, without one, in the simulation itself. Returns a function that cancels it. */
   plan(
@@ -56,6 +60,9 @@ export class Timeline {
         this.#push(event); // keeps its sequence, and so its place among the others
         continue;
       }
+      this.#eventsAtOnce = event.atMs > this.nowMs ? 0 : this.#eventsAtOnce + 1;
+      if (this.#eventsAtOnce > eventsAtOnceMax)
+        throw new Error(`time stands still: ${process?.name} repeats "${event.label}"`);
       this.nowMs = Math.max(this.nowMs, event.atMs);
       this.steps += 1;
       this.note(event.label);

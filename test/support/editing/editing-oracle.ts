@@ -109,6 +109,11 @@ export class EditingOracle implements DataOracle {
     }
   }
 
+  /** Whether a task may have to wait until the user chooses a copy. */
+  get mayNeedChoice(): boolean {
+    return this.#ambiguous.size > 0;
+  }
+
   isAmbiguous(name: string): boolean {
     return this.#ambiguous.has(name);
   }

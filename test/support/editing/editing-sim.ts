@@ -4,12 +4,20 @@ import { type SimProfile, volumesProfileOf } from "../cluster-sim-profile.ts";
 import { healedMaxMs, SimWorld, type WorldOptions } from "../cluster-sim-world.ts";
 import { EditingOracle } from "./editing-oracle.ts";
 import { EditingUser } from "./editing-user.ts";
+import { badImages } from "./project.ts";
+import { ServingOracle } from "./serving-oracle.ts";
+
+/** One of so many seeds has no faults and more bad versions, so that the right outcome of a release is known. */
+const calmEvery = 3;
 
 /** One run of the editing user: edits under faults, and then a plain deploy that must serve the right data. */
 export class EditingSim {
   readonly world: SimWorld;
   readonly operations: number;
   readonly #oracle: EditingOracle;
+  readonly #serving: ServingOracle;
+  /** The calm seeds take these in turn, so that thirty seeds in a row deploy each. */
+  readonly #badImage: string | undefined;
   readonly #user: EditingUser;
 
   constructor(options: WorldOptions) {
@@ -17,8 +25,12 @@ export class EditingSim {
     this.world = world;
     this.operations = randomInteger(world.surroundings().random, 2, 6);
     this.#oracle = new EditingOracle(world.report, world.count);
-    this.#user = new EditingUser(world, this.#oracle);
-    world.addVolumes(this.#oracle).aimFaults(this.#user, false);
+    this.#serving = new ServingOracle(world, options.seed % calmEvery === 0);
+    this.#user = new EditingUser(world, this.#oracle, this.#serving);
+    const volumes = world.addVolumes(this.#oracle);
+    if (this.#serving.isCalm)
+      this.#badImage = badImages[(options.seed / calmEvery) % badImages.length];
+    else volumes.aimFaults(this.#user, false);
   }
 
   async run(): Promise<void> {
@@ -34,8 +46,11 @@ export class EditingSim {
     const { world } = this;
     await world.begin();
     await this.#settle();
-    world.faults.start();
-    this.#user.run(this.operations).catch((error: unknown) => world.report(String(error)));
+    if (this.#serving.isCalm) this.#serving.start();
+    else world.faults.start();
+    this.#user
+      .run(this.operations, this.#badImage)
+      .catch((error: unknown) => world.report(String(error)));
     while (!this.#user.isStopping) await world.step();
     world.faults.heal();
   }

@@ -22,6 +22,7 @@ import {
   stack,
   workers,
 } from "./project.ts";
+import type { ServingOracle } from "./serving-oracle.ts";
 
 /** Shorter than some stops and most outages, so that releases also fail in the middle of a hand-over. */
 const timeoutMs = 8_000;
@@ -37,23 +38,33 @@ export class EditingUser {
   isStopping = false;
   readonly #world: SimWorld;
   readonly #oracle: EditingOracle;
+  readonly #serving: ServingOracle;
   readonly #random: Random;
   readonly #clock: Clock;
   readonly #clis = new WeakMap<SimProcess, ManagerCli>();
   readonly #drained = new Set<string>();
   #project = firstProject;
 
-  constructor(world: SimWorld, oracle: EditingOracle) {
+  constructor(world: SimWorld, oracle: EditingOracle, serving: ServingOracle) {
+    this.#serving = serving;
     this.#world = world;
     this.#oracle = oracle;
     this.#random = world.surroundings().random;
     this.#clock = world.clientClock.of(this.process);
   }
 
-  async run(actions: number): Promise<void> {
+  /** With `badImage`, the first action gives it to the service that has a route. */
+  async run(actions: number, badImage?: string): Promise<void> {
     await this.#deploy("first deploy", this.#project);
     await this.#watch();
-    for (let done = 0; done < actions; done += 1) await this.#act();
+    if (badImage !== undefined) {
+      const project = this.#project.map((one) =>
+        one.isRouted ? { ...one, image: badImage } : one,
+      );
+      await this.#deploy("deploy", project);
+      await this.#watch();
+    }
+    for (let done = badImage ? 1 : 0; done < actions; done += 1) await this.#act();
     this.isStopping = true;
   }
 
@@ -107,8 +118,9 @@ export class EditingUser {
     } else {
       if (dice < 0.4) await this.#release("rollback", "", (cli) => cli.rollBack(timeoutMs));
       else await this.#edit();
-      if (random.float() < 0.2) await this.#cancel();
-      await this.#watch();
+      const cancels = random.float() < 0.2;
+      if (cancels) await this.#cancel();
+      await this.#watch(cancels);
     }
   }
 
@@ -117,6 +129,7 @@ export class EditingUser {
     const edits = Array.from({ length: randomInteger(random, 1, 3) }, () =>
       pick(random, editNames),
     );
+    if (this.#serving.isCalm && random.float() < 0.2) edits.push("bad image");
     const project = edits.reduce((before, edit) => edited(before, edit, random), this.#project);
     if (await this.#deploy("deploy", project))
       for (const edit of edits) this.#world.count(`edit: ${edit}`);
@@ -128,17 +141,24 @@ export class EditingUser {
     await this.#ask("cancel", "", (control) => control.cancelRelease({ stack, user: "user" }));
   }
 
-  async #watch(): Promise<void> {
+  async #watch(hasCancelled = false): Promise<void> {
+    const { isCalm } = this.#serving;
     for (
       let waitedMs = 0;
-      waitedMs < patienceMs && !this.newestRelease()?.endedAt;
+      waitedMs < (isCalm ? lastTimeoutMs : patienceMs) && !this.newestRelease()?.endedAt;
       waitedMs += pollMs
     ) {
       await sleep(this.#clock, pollMs);
     }
-    const { number, state, failure } = this.newestRelease() ?? {};
+    const release = this.newestRelease();
+    const { number, state, failure } = release ?? {};
     if (state) this.#world.count(state);
     this.#note(`  release ${number} is ${state} ${failure?.message ?? ""}`);
+    if (release?.endedAt) this.#serving.ended(release, hasCancelled || this.#oracle.mayNeedChoice);
+    if (!isCalm || failure) return;
+    // A version that goes bad after its deploy stays until the cluster reports it.
+    this.#serving.look();
+    while (this.#serving.isAhead) await sleep(this.#clock, 1_000);
   }
 
   #deploy(what: string, project: Project, waitMs = timeoutMs): Promise<boolean> {
@@ -165,6 +185,7 @@ export class EditingUser {
     if (leader?.process === undefined) return false;
     const cli = this.#clis.get(leader.process) ?? new ManagerCli(leader, this.#random);
     this.#clis.set(leader.process, cli);
+    this.#serving.sending();
     return await this.#ask(what, details, async (_, store) => {
       const warnings = await send(cli, store.view());
       this.#oracle.told(warnings);

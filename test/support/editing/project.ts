@@ -1,9 +1,10 @@
 import { type Random, randomInteger } from "../../../src/base/random.ts";
+import { badPrograms, failsRequests, programOf } from "../cluster-sim-programs.ts";
 
 /** What the simulated user has written about one service. */
 export interface ProjectService {
   readonly name: string;
-  /** Tasks of an image "bad:…" fail at their start. */
+  /** Its name chooses the program, and "ok" works. */
   readonly image: string;
   readonly replicas: number;
   /** The key of the volume at /data; "" for none. */
@@ -11,6 +12,8 @@ export interface ProjectService {
   readonly isReadOnly: boolean;
   readonly constraint: string;
   readonly isOnePerNode: boolean;
+  /** It has a route, and visitors. */
+  readonly isRouted: boolean;
   /** It waits for the service before it in the project. */
   readonly dependsOnPrevious: boolean;
 }
@@ -19,6 +22,10 @@ export type Project = readonly ProjectService[];
 
 export const stack = "shop";
 export const workers = ["w1", "w2", "w3"];
+export const monitorMs = 1_000;
+/** A service with this image reserves more memory than any node has. */
+export const hugeImage = "huge:1";
+export const badImages = [hugeImage, ...badPrograms.map((name) => `${name}:1`)];
 
 /** A full name in the cluster. */
 export const scoped = (name: string): string => `${stack}_${name}`;
@@ -32,12 +39,13 @@ const plain = {
   isReadOnly: false,
   constraint: "",
   isOnePerNode: false,
+  isRouted: false,
   dependsOnPrevious: false,
 };
 
 export const firstProject: Project = [
   { ...plain, name: "db", volume: "data" },
-  { ...plain, name: "web", volume: "uploads" },
+  { ...plain, name: "web", volume: "uploads", isRouted: true },
 ];
 
 /** The choices that an edit may use. */
@@ -79,7 +87,12 @@ const edits = {
     }),
   depend: ({ change, one }) => change({ dependsOnPrevious: !one.dependsOnPrevious }),
   "new image": ({ change, random }) => change({ image: `ok:${randomInteger(random, 2, 999)}` }),
-  "bad image": ({ change }) => change({ image: "bad:1" }),
+  "bad image": ({ change, one, random }) => {
+    const image = pick(random, badImages);
+    // Only a route makes these faults count.
+    const needsRoute = programOf(image).fault === "exits" || failsRequests(programOf(image));
+    return change({ image, isRouted: one.isRouted || needsRoute });
+  },
 } satisfies Record<string, (choices: Choices) => Project>;
 
 export type Edit = keyof typeof edits;
@@ -114,8 +127,9 @@ export function edited(project: Project, edit: Edit, random: Random): Project {
 
 /** The project with one replica of each service, and nothing that could keep it from running. */
 export function simplified(project: Project): Project {
-  return project.map(({ name, image, volume, isReadOnly }) => ({
+  return project.map(({ name, image, volume, isReadOnly, isRouted }) => ({
     ...plain,
+    isRouted,
     name,
     image,
     volume,
@@ -144,6 +158,7 @@ export function describeProject(project: Project): string {
     one.isReadOnly && "ro",
     one.constraint,
     one.isOnePerNode && "one-per-node",
+    one.isRouted && "routed",
     one.dependsOnPrevious && "waits",
   ];
   return project.map((one) => words(one).filter(Boolean).join(" ")).join("; ");
@@ -155,16 +170,21 @@ export function pick<T>(random: Random, items: readonly T[]): T {
 
 function composeService(service: ProjectService, previous: ProjectService | undefined): object {
   const { image, replicas, volume, isReadOnly, constraint, isOnePerNode } = service;
+  const condition = previous?.volume ? "service_healthy" : "service_started";
   return {
     image,
+    stop_grace_period: "20s",
+    ...(programOf(image).fault === "exits" && { restart: "on-failure" }),
     ...(volume && { volumes: [`${volume}:/data${isReadOnly ? ":ro" : ""}`] }),
     ...(previous &&
       service.dependsOnPrevious && {
-        depends_on: { [previous.name]: { condition: "service_started" } },
+        depends_on: { [previous.name]: { condition } },
       }),
     deploy: {
       replicas,
-      update_config: { monitor: "1s" },
+      update_config: { monitor: `${monitorMs}ms` },
+      ...(service.isRouted && { labels: { "skep.routes": `${service.name}.test:80` } }),
+      ...(image === hugeImage && { resources: { reservations: { memory: "999g" } } }),
       placement: {
         ...(constraint && { constraints: [constraint] }),
         ...(isOnePerNode && { max_replicas_per_node: 1 }),
