@@ -62,7 +62,7 @@ export function startLeaderLoops(deps: LeaderLoopDeps): { stop(): Promise<void> 
   // By then the tasks of a new service have their nodes, which may fetch the image anyway.
   const copies = new ReconcileLoop(copyReconciler(), { ...deps, debounceMs: 2_000 });
   const savedImages = new ReconcileLoop(imageRecorder(), { ...deps, debounceMs: 200 });
-  const releases = new ReconcileLoop(releaseReconciler(releaseWrites()), {
+  const releases = new ReconcileLoop(releaseReconciler(releaseWrites(), deps.answers), {
     ...deps,
     debounceMs: 10,
   });

@@ -23,6 +23,7 @@ const sites: Record<string, readonly [string, string, object?]> = {
   close: ["200", "close", checked],
   quiet: ["200", "500", checked],
   unvisited: ["200", "500"],
+  renamed: ["200", "500"],
   grpc: ["200", "500", { routes: ["grpc.test:81,protocol=h2c,http=serve"] }],
   unprobed: ["200", "500", { deploy: { update_config: { "x-probe": false } } }],
   slow: ["200", "slow"],
@@ -66,7 +67,8 @@ describe("versions that run, but may not work", function () {
       ...more,
     };
     const file = join(node.host.stateDir, `${name}.json`);
-    writeFileSync(file, JSON.stringify({ services: { web } }));
+    const services = name === "renamed" && version === 1 ? { front: web } : { web };
+    writeFileSync(file, JSON.stringify({ services }));
     return file;
   };
   const deploy = (name: string, version: 0 | 1) =>
@@ -225,6 +227,34 @@ describe("versions that run, but may not work", function () {
       await client.until(`http://${name}.test/a`);
     });
   }
+
+  it("fail a release that renames a site and breaks it", async () => {
+    const { exitCode, stderr } = await node.skep("stack", "history", "renamed", "2", "--wait");
+    assert.match(stderr, /renamed_front failed: it answers 500 to Skep's GET of renamed.test/);
+    assert.equal(exitCode, 1);
+    await client.until("http://renamed.test/a");
+  });
+
+  it("stay after a first deploy, which warns of them", async () => {
+    const file = fileOf("broken", 0, {
+      routes: ["first.test:80,http=serve"],
+      deploy: { update_config: { monitor: "15s" } },
+    });
+    for (const head of ["Release", "No changes: release"]) {
+      const { exitCode, stdout, stderr } = await node.skep(
+        "deploy",
+        "-p",
+        "first",
+        "-f",
+        file,
+        "--resolve-image=never",
+      );
+      assert.match(stderr, /first_web answered 500 to Skep's GET of first.test/);
+      assert.match(stdout, new RegExp(`${head} 1 of stack first is deployed, but`));
+      assert.equal(exitCode, 0);
+    }
+    await client.until("http://first.test/a", 500);
+  });
 
   it("keep slow starters, long polls, streams, and what is no worse than before", async () => {
     for (const name of ["slow", "polls", "streams", "broken", "unprobed"]) {

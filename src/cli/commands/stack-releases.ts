@@ -135,8 +135,8 @@ export async function carryOut(
   if (!flags.quiet || flags.detach) session.print(`Deploying ${title}`);
   if (!flags.quiet && changes !== "") session.print(changes);
   if (flags.detach) return false;
-  await followRelease(session, release, flags.quiet ?? false);
-  return await reportServing(session, release, outcome);
+  const ended = await followRelease(session, release, flags.quiet ?? false);
+  return await reportServing(session, ended, outcome);
 }
 
 /** Prints what differs between two releases. Without `to`, that is the present one. */

@@ -44,15 +44,15 @@ export async function awaitRelease(
   throw new Interrupted(`interrupted: ${goesOn}`);
 }
 
-/** Waits for a release, and rejects with its failure. */
+/** Resolves with the release as it has ended, or rejects with its failure. */
 export async function followRelease(
   session: Session,
   created: ReleaseJson,
   isQuiet: boolean,
-): Promise<void> {
+): Promise<ReleaseJson> {
   const release = await awaitRelease(session, created, isQuiet);
   session.setUnfinished?.(release.Failure && `release ${release.Number} has failed`);
-  if (release.Failure === undefined) return;
+  if (release.Failure === undefined) return release;
   const releases = await listReleases(session, release.Stack).catch(() => []);
   const present = releases.find(({ State }) => State === "deployed");
   const lapses = present && (await readLapses(session, present).catch(() => undefined));

@@ -22,7 +22,7 @@ export interface Outcome {
   readonly untouched: readonly string[];
 }
 
-/** Says whether the present release is serving, and resolves with that. Rejects if a deployed service is down. */
+/** Says whether the present release is serving, and resolves with whether all runs. Rejects if a deployed service is down. */
 export async function reportServing(
   session: Session,
   release: ReleaseJson,
@@ -35,7 +35,11 @@ export async function reportServing(
   if (lapses.length === 0) {
     for (const { Standing } of unwatched(release, services, outcome))
       if (Standing?.Problem) session.warn(escapeControlInLines(Standing.Problem));
-    session.print(`${isUnchanged ? "No changes: release" : "Release"} ${title} is serving.`);
+    const warnings = routeWarnings(release, isUnchanged);
+    for (const warning of warnings) session.warn(escapeControlInLines(warning));
+    const state =
+      warnings.length > 0 ? "deployed, but Skep has not seen all its routes work" : "serving";
+    session.print(`${isUnchanged ? "No changes: release" : "Release"} ${title} is ${state}.`);
     return true;
   }
   const head = isUnchanged
@@ -45,6 +49,19 @@ export async function reportServing(
   if (timeoutMs > 0 && lapses.some((lapse) => isFault(lapse, outcome))) throw new Error(text);
   session.print(text);
   return false;
+}
+
+function routeWarnings({ Services }: ReleaseJson, isUnchanged: boolean): string[] {
+  const when = isUnchanged ? " when it was deployed" : "; it may still be starting";
+  return Services.flatMap(({ Name, FailingRoutes = [], FailsVisitors }) =>
+    [
+      // Many servers do not listen yet at the end of their release, which says nothing about a later day.
+      ...FailingRoutes.filter(({ Status }) => Status > 0 || !isUnchanged).map(
+        ({ Route, Status }) => `${Status || "nothing"} to Skep's GET of ${Route}`,
+      ),
+      ...(FailsVisitors ? ["5xx to all its visitors"] : []),
+    ].map((what) => `service ${Name} answered ${what}${when}: see \`skep service logs ${Name}\``),
+  );
 }
 
 /** A sentence for each service that keeps the release from serving now. */

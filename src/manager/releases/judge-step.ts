@@ -15,6 +15,7 @@ import { isUpdating } from "../orchestrator/updates/update.ts";
 import { judgeService, type Standing } from "../standing/judge-service.ts";
 import { endText, faultText, titleOf, waitText } from "../standing/texts.ts";
 import { patientUntilMs } from "./first-start.ts";
+import { doubtRoutes } from "./judge-routes.ts";
 
 export const completion = "service_completed_successfully";
 export const conditions = ["service_started", "service_healthy", completion];
@@ -83,7 +84,19 @@ export function judgeStep(
     const message = `service ${step.name} was changed by somebody else during the deploy`;
     return { kind: "failed", message, taskId: "" };
   }
-  return judgeGoal(view, service, runsOnce(release.steps, step) ? completion : "stable", wait);
+  const verdict = judgeGoal(
+    view,
+    service,
+    runsOnce(release.steps, step) ? completion : "stable",
+    wait,
+  );
+  const doubt = verdict.kind === "done" && doubtRoutes(view, release, step, service, nowMs);
+  if (!doubt) return verdict;
+  const { isFault, untilMs, note } = doubt;
+  if (nowMs < untilMs) return { kind: "working", untilMs, note };
+  if (!isFault) return verdict;
+  const taskId = tasksSince(view, service, wait).at(-1)?.id ?? "";
+  return { kind: "failed", message: `service ${step.name} failed: ${note}`, taskId };
 }
 
 /**

@@ -6,13 +6,14 @@ import type { StoreView, Transaction } from "../../store/store-view.ts";
 import { applyMove } from "./apply-move.ts";
 import { isStackGone } from "./kept.ts";
 import { nextMove } from "./next-move.ts";
+import { checkRoutes, nextLookMs, probeOnly, type RouteAnswers } from "./route-checks.ts";
 import type { Writes } from "./writes.ts";
 
 /** A first deploy that fails may leave no object, and its client must still find the release. */
 const keptWithoutStackMs = 60_000;
 
 /** Drives the releases that are under way, and forgets those of removed stacks. Its keys are the names of stacks. */
-export function releaseReconciler(writes: Writes): Reconciler {
+export function releaseReconciler(writes: Writes, answers?: RouteAnswers): Reconciler {
   // The many events of tasks concern only these stacks.
   const busy = new Set<string>();
   return {
@@ -32,11 +33,17 @@ export function releaseReconciler(writes: Writes): Reconciler {
         return forget(view, stack, context.nowMs);
       }
       busy.add(stack);
+      const check = answers && checkRoutes({ view, release, answers, nowMs: context.nowMs });
+      if (check !== undefined) return check;
       const move = nextMove(release, view, context.nowMs);
       if (move.kind === "wait") {
-        return { changes: [], ...(Number.isFinite(move.untilMs) && { wakeAtMs: move.untilMs }) };
+        const wakeAtMs = Math.min(move.untilMs, nextLookMs(release, context.nowMs));
+        return { changes: [], ...(Number.isFinite(wakeAtMs) && { wakeAtMs }) };
       }
-      const change = (tx: Transaction) => applyMove(tx, release, move, { ...context, writes });
+      const change = (tx: Transaction) => {
+        applyMove(tx, release, move, { ...context, writes });
+        if (move.kind === "end") for (const stop of probeOnly(tx, release, [])) stop(tx);
+      };
       // Steps that wait for nothing share an entry of the log.
       return { changes: [change], ...(move.kind !== "end" && { alsoDecide: [stack] }) };
     },

@@ -9,15 +9,22 @@ const label = "skep.update-probe";
 /** Further routes of a service get no GET. */
 export const probedRoutesMax = 10;
 
-/** The routes for which nodes send a GET to the service's tasks now: in an update, until a new task has answered well. */
-export function probedRoutes({ spec, updateStatus }: Service): Route[] {
-  const labels = spec?.annotations?.labels;
+/** The routes for which nodes send a GET to the service's tasks now: for a release or an update, until a good answer. */
+export function probedRoutes({ spec, updateStatus, isProbed }: Service): Route[] {
   const traffic = updateStatus?.state === "UPDATING" ? updateStatus.traffic : undefined;
-  if (!traffic || traffic.passed || labels?.[label] === "false") return [];
+  if (!traffic || traffic.passed) return isProbed ? routesToProbe(spec) : [];
+  return routesToProbe(spec).filter(
+    (route) => !traffic.probes?.wellOnNew.includes(routeName(route)),
+  );
+}
+
+/** The routes that may get a GET at all. */
+export function routesToProbe(spec: ServiceSpec | null): Route[] {
+  const labels = spec?.annotations?.labels;
+  if (labels?.[label] === "false") return [];
   return routesOf(labels)
     .filter(({ port }) => port !== 0)
-    .slice(0, probedRoutesMax)
-    .filter((route) => !traffic.probes?.wellOnNew.includes(routeName(route)));
+    .slice(0, probedRoutesMax);
 }
 
 /** Whether a GET with this status shows that the task works. 0 stands for no answer. */

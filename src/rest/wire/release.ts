@@ -61,6 +61,10 @@ export interface ReleaseServiceJson {
   readonly DependsOn: readonly DependencyJson[];
   /** The service was stopped, and any action but "keep" and "remove" starts it. */
   readonly WasStopped?: boolean;
+  /** For a new service: the routes whose last answer to Skep's GET in this release was 5xx, or 0 for none. */
+  readonly FailingRoutes?: readonly { readonly Route: string; readonly Status: number }[];
+  /** For a new service that got no GET: during the release, its visitors got nothing but errors. */
+  readonly FailsVisitors?: boolean;
   /** Absent in brief answers, and for a removal. */
   readonly Spec?: ServiceSpecJson;
   /** Only until the release has ended. */

@@ -14,6 +14,8 @@ import { getRoute } from "./get-route.ts";
 
 /** A good answer is asked for again too, because an outage may begin, or the leader may change. */
 const pauseMs = { afterGood: 4_000, afterBad: 2_000 };
+/** A new task may not listen yet. It is asked again soon, or its release would end with an outdated answer. */
+const atStart = { pauseMs: 250, forMs: 5_000 };
 /** After this time the leader hears that the first GET is under way, so that the update waits for it. */
 const slowMs = 1_000;
 const timeoutMs = 50_000;
@@ -80,6 +82,7 @@ export class RouteProber {
       this.#report({ taskId: task.id, route: routeName(route), status });
     const shouldRun = () => this.#set?.task.get(task.id)?.desiredState === "RUNNING";
     const slow = clock.setTimer(slowMs, () => report(0));
+    const startEndsMs = clock.monotonic() + atStart.forMs;
     do {
       const ending = new AbortController();
       const end = (): void => ending.abort();
@@ -91,9 +94,9 @@ export class RouteProber {
       slow.cancel();
       // The failure of a task that stops says nothing about its version.
       if (!signal.aborted && (isWell(status) || shouldRun())) report(status);
-      await sleep(clock, isWell(status) ? pauseMs.afterGood : pauseMs.afterBad, signal).catch(
-        () => {},
-      );
+      const isStarting = status === 0 && clock.monotonic() < startEndsMs;
+      const afterBad = isStarting ? atStart.pauseMs : pauseMs.afterBad;
+      await sleep(clock, isWell(status) ? pauseMs.afterGood : afterBad, signal).catch(() => {});
     } while (!signal.aborted && shouldRun());
   }
 

@@ -3,6 +3,7 @@ import type { Release } from "../../../gen/skep/Release.ts";
 import type { ReleaseStep, ReleaseStepInput } from "../../../gen/skep/ReleaseStep.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { StepProgress } from "../../../gen/skep/StepProgress.ts";
+import { isWell } from "../../../model/routes/update-probe.ts";
 import type { WhoAmIJson } from "../../wire/access.ts";
 import type {
   ReleaseFileJson,
@@ -140,12 +141,18 @@ function stepJson({
   spec,
   before,
   wasStopped,
+  routeCheck,
 }: ReleaseStep): ReleaseServiceJson {
+  const failing = (routeCheck?.answers ?? [])
+    .filter(({ status }) => !isWell(status))
+    .map(({ route, status }) => ({ Route: route, Status: status }));
   return {
     Name: name,
     Image: image,
     Action: actions[action],
     ...(wasStopped && { WasStopped: true }),
+    ...(failing.length > 0 && { FailingRoutes: failing }),
+    ...(routeCheck?.failsVisitors && { FailsVisitors: true }),
     DependsOn: dependsOn.map(({ service, condition }) => ({
       Service: service,
       Condition: condition,

@@ -18,7 +18,9 @@ import {
   shouldRun,
 } from "../../../../src/manager/orchestrator/task-facts.ts";
 import { releaseReconciler } from "../../../../src/manager/releases/release-reconciler.ts";
+import type { RouteAnswers } from "../../../../src/manager/releases/route-checks.ts";
 import { isUnderWay, releasesOf } from "../../../../src/model/releases.ts";
+import { probedRoutes } from "../../../../src/model/routes/update-probe.ts";
 import { toTimestamp } from "../../../../src/model/time.ts";
 import { stackLabel } from "../../../../src/model/validate/annotations.ts";
 import type { ClusterApi } from "../../../../src/rest/backend/cluster-api.ts";
@@ -172,11 +174,32 @@ export class ReleaseCluster {
       random: seededRandom(1_000_000 + store.view().index),
       log: silentLogger,
     };
-    const loops = [releaseReconciler(releaseWrites()), versionCollector].map(
+    const loops = [releaseReconciler(releaseWrites(), this.#answers()), versionCollector].map(
       (one) => new ReconcileLoop(one, deps),
     );
     for (const loop of loops) loop.start();
     return loops;
+  }
+
+  /** The image "get:500" answers Skep's GET so. "errors" fails its visitors, and "visited" serves them. */
+  #answers(): RouteAnswers {
+    const imageOf = (id: string) => this.view.get("task", id)?.spec?.container?.image ?? "";
+    return {
+      probesOf: (id) => {
+        const service = this.view.get("service", this.view.get("task", id)?.serviceId ?? "");
+        const [, status] = imageOf(id).split("get:");
+        if (service === undefined || status === undefined) return [];
+        return probedRoutes(service).map(({ host }) => ({
+          route: host,
+          status: Number(status),
+          recoveredAt: undefined,
+        }));
+      },
+      secondsOf: (id) =>
+        /errors|visited/.test(imageOf(id))
+          ? [{ at: 0, requests: 10, errors: imageOf(id) === "errors" ? 10 : 0 }]
+          : [],
+    };
   }
 
   #reported(task: Task): Task | undefined {
