@@ -62,7 +62,9 @@ export function fakeContainers(
     writtenBytes: async () => 0,
     statPath: async (_, path) => {
       if (path !== "/etc/motd") {
-        throw new ClusterError("NOT_FOUND", `Could not find the file ${path} in container`);
+        throw new ClusterError("NOT_FOUND", `Could not find the file ${path} in container`, {
+          details: { missing: "file" },
+        });
       }
       const times = { modifiedAtMs: 1_700_000_000_000 };
       return { name: "motd", sizeBytes: 5, mode: 0o100644, linkTarget: "", ...times };
