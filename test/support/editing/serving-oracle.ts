@@ -11,7 +11,7 @@ import { hugeImage, monitorMs } from "./project.ts";
 
 const lookEveryMs = 1_000;
 /** For how many looks in a row the leader may be wrong. It hears of things late, and gives them time to pass. */
-const looksMax = { serves: 3, lacksTasks: 90, failsRequests: 200 };
+const looksMax = { serves: 3, lacksTasks: 90, "answers 500": 200, hangs: 700 };
 
 /**
  * Compares what the leader says about releases and services with the containers that the workers run. Faults can hide a
@@ -116,7 +116,8 @@ export class ServingOracle {
     if ([...findProblems(view, nowMs)].flat().some(({ objectId }) => objectId === id))
       this.#world.count(`problem: ${image?.split(":")[0]}`);
     else {
-      const max = failsRequests(programOf(image)) ? looksMax.failsRequests : looksMax.lacksTasks;
+      const { fault } = programOf(image);
+      const max = looksMax[fault === "hangs" || fault === "answers 500" ? fault : "lacksTasks"];
       untruths.push([`${name} does not work with ${image}, but has no problem`, max]);
     }
     return untruths;

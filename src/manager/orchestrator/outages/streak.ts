@@ -13,6 +13,8 @@ export interface Streak {
   readonly weight: number;
   /** All good answers that this leader has heard of. */
   readonly answered: number;
+  /** When the first request after the last good answer was counted. */
+  readonly unansweredAt: number | undefined;
   readonly firstAt: number;
   readonly lastAt: number;
 }
@@ -26,6 +28,8 @@ const weightMin = 3;
 const abandonedWeight = 0.3;
 /** A service that has given fewer good answers may be one of long polls, which its clients end. */
 const answeredMin = 50;
+/** But even that answers somebody within this time. */
+const pollSecondsMax = 600;
 const lastsSeconds = 30;
 /** Without a request for so long, nothing is known about a site any more. */
 export const forgetSeconds = 3_600;
@@ -38,12 +42,15 @@ export function nextStreak(
 ): Streak {
   const goesOn = before !== undefined && before.weight > 0 && at - before.lastAt < forgetSeconds;
   const answered = (before?.answered ?? 0) + good;
-  const failed = errors + (answered < answeredMin ? 0 : abandonedWeight * abandoned);
+  const unansweredAt = good > 0 ? undefined : (before?.unansweredAt ?? at);
+  const mayBePolls = answered < answeredMin && at - (unansweredAt ?? at) < pollSecondsMax;
+  const failed = errors + (mayBePolls ? 0 : abandonedWeight * abandoned);
   const kept = before?.lastAt === at ? before.weight : Math.min(weightMax, before?.weight ?? 0);
   const weight = (goesOn ? kept : 0) + failed - failuresPerGood * good;
   return {
     weight: Math.max(0, weight),
     answered,
+    unansweredAt,
     firstAt: goesOn ? before.firstAt : at,
     lastAt: at,
   };

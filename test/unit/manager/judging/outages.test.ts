@@ -42,6 +42,16 @@ describe("an outage", () => {
     });
   }
 
+  it("follows from a service that has answered nobody for over ten minutes", () => {
+    const isOutWith = (goodAt: number) => {
+      let streak: Streak | undefined;
+      for (let at = 0; at <= 660; at += 1)
+        streak = nextStreak(streak, { good: Number(at === goodAt), errors: 0, abandoned: 1 }, at);
+      return isOut(false, streak, 660, 660_000);
+    };
+    assert.deepEqual([-1, 0, 300].map(isOutWith), [true, true, false]);
+  });
+
   it("outlasts a change of the leader", () => {
     assert.equal(isOut(true, undefined, 10, 10_000), true);
   });
