@@ -15,6 +15,7 @@ import { messageCodec } from "../../rpc/load-proto.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
 import { filesOf, fileTables } from "../file-versions/references.ts";
 import { isPaused } from "../orchestrator/updates/update-status.ts";
+import { jointWarnings } from "../volumes/joint-warnings.ts";
 import { type MoveContext, writeStep } from "./apply-move.ts";
 import type { Content } from "./content.ts";
 import { isStoppedByBar } from "./handovers.ts";
@@ -104,8 +105,8 @@ export function trySteps(
   isRollback: boolean,
   context: MoveContext,
 ): string[] {
-  return steps.flatMap((step) => {
-    if (step.action === "STEP_KEEP") return [];
+  const changing = steps.filter(({ action }) => action !== "STEP_KEEP");
+  const warnings = changing.flatMap((step) => {
     try {
       return writeStep(trial, steps, step, isRollback, context).warnings;
     } catch (cause) {
@@ -117,6 +118,10 @@ export function trySteps(
       });
     }
   });
+  const written = changing.flatMap(
+    ({ name, spec }) => (spec && trial.byName("service", name)) ?? [],
+  );
+  return [...warnings, ...jointWarnings(trial, written).filter((text) => !warnings.includes(text))];
 }
 
 // The services of the present release, and those that a failed one has created and left.

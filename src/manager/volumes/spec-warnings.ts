@@ -41,7 +41,8 @@ function twoWriters(view: StoreView, service: VolumeService): string[] {
     );
 }
 
-function separateVolumes(view: StoreView, service: VolumeService): string[] {
+/** Pure: tells of the volumes under whose name the service would get other data than their other users. */
+export function separateVolumes(view: StoreView, service: VolumeService): string[] {
   const serviceName = service.spec?.annotations?.name ?? "";
   return trackedVolumesOf(view, service, ownerOfSlot(service, 1)).flatMap(({ name }) => {
     const { id } = volumeFor(view, service, name);

@@ -55,6 +55,20 @@ describe("an edit that concerns data", () => {
     });
   }
 
+  for (const [constraint, count] of [
+    ["node.id==node2", 1],
+    ["node.id!=node2", 0],
+  ] as const) {
+    it(`gets ${count} warnings for a new volume on node1, and another user with ${constraint}`, async () => {
+      const mount = { type: "VOLUME", source: "files", target: "/files" } as const;
+      const services = ["node.id==node1", constraint].map((one, at) =>
+        writer(`user${at}`, "app", mount, { task: { placement: { constraints: [one] } } }),
+      );
+      const { warnings } = await cluster.request({ services: [db, ...services], isDryRun: true });
+      assert.equal(warnings.filter((text) => text.includes("files@shop_user1")).length, count);
+    });
+  }
+
   const refused = /^refused: stack staging is a second copy of stack shop.*volume v.*external/;
   const warned =
     /^service staging_\w+ will write volume v, which service shop_db of stack shop writes too/;
