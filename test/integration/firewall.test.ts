@@ -151,7 +151,12 @@ COMMIT
     await node.exec(["nft", "flush", "ruleset"]);
     await node.exec(["iptables-legacy", "-P", "FORWARD", "ACCEPT"]);
     await allPass("traffic of containers");
-    assert.equal(await connects(inside, outside.ip, outsidePort), false);
+    // The flush has also deleted the table that prevents routing, which comes back after the others.
+    await until(
+      "no router",
+      20_000,
+      async () => !(await connects(inside, outside.ip, outsidePort)),
+    );
     await node.exec(["sysctl", "-qw", "net.ipv4.ip_forward=1"]);
     await until("a router", 20_000, () => connects(inside, outside.ip, outsidePort));
     await allPass("traffic of containers on a router");
