@@ -59,9 +59,9 @@ export const transportMutants: readonly Mutant[] = [
     foundBy: ["transport"],
   },
   {
-    name: "omits the last field of a message",
+    name: "omits a field of a message",
     file: "transport/message-codec",
-    from: "writer.uint32(96).uint64(rejectHint);",
+    from: "proto.rejectHint = rejectHint;",
     to: ";",
     foundBy: ["transport"],
   },
