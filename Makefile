@@ -135,7 +135,7 @@ bench-console: deps-cluster deps-browser compile
 bench-failover: deps-cluster compile
 	@node dist/bench/failover.js
 
-## Compares with a real dockerd, command by command, and writes docs/compatibility.md.
+## Compares with a real dockerd, command by command, and writes docs/reference/compatibility.md.
 compatibility: deps-cluster deps-docker deps-builds compile
 	@node dist/bench/docker-differences.js
 

@@ -18,7 +18,7 @@ import { differencesPage, type Outcome, withSection } from "./differences-page.t
 import { installPeer } from "./install-peer.ts";
 
 // Runs the commands of the compatibility suite with a real dockerd and with skepd, and writes the differences to
-// docs/compatibility.md.
+// docs/reference/compatibility.md.
 
 const groups = [
   ...swarmSteps,
@@ -36,7 +36,7 @@ if (missing !== undefined) throw new Error(`there is no dockerd to compare with:
 const theirs = await outcomesOf("dockerd");
 const ours = await outcomesOf("skepd");
 const page = differencesPage(groups, theirs, ours);
-const file = process.argv[2] ?? "docs/compatibility.md";
+const file = process.argv[2] ?? "docs/reference/compatibility.md";
 writeFileSync(file, withSection(readFileSync(file, "utf8"), page.text));
 console.log(page.summary);
 

@@ -36,7 +36,7 @@ export function skepdReference(): string {
     "`skepd --help` and `man skepd` show the same. In `/etc/skep/daemon.json`, an option has the name of its long flag,\n" +
       "unless the table gives a key. A flag that may be repeated is a list there, but `log-opts` and `default-ulimits` are maps. The\n" +
       "three proxy options may also stand in a map `proxies`.\n" +
-      "[operations.md](../operations.md#configuring-the-daemon) says how to change them.",
+      "[operations.md](operations.md#configuring-the-daemon) says how to change them.",
     table(
       ["flag", "key", "meaning"],
       flags.map((flag) => [

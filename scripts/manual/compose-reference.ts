@@ -24,7 +24,7 @@ const sections = [
 ] as const;
 
 const introduction = `These are the keys that \`skep stack\` knows, in their long syntax. They mean what the Compose specification says, and
-its short syntax works too. [stacks.md](../stacks.md#compose-files) has the differences, and describes variables.
+its short syntax works too. [stacks.md](stacks.md#compose-files) has the differences, and describes variables.
 
 \`[]\` stands for each item of a list, and \`NAME\` for a key of your choice. A warning or a refusal of a key holds for
 all keys below it. Other keys that begin with \`x-\` are skipped, and any further key is an error. [fields.md](fields.md)
@@ -57,7 +57,7 @@ export function composeReference(): string {
       ];
     }),
     "## A service in `skep deploy`",
-    "`skep deploy` gives a file [Compose's meaning](../compose.md), whatever its `version` is. For these keys, this table holds instead of those above.",
+    "`skep deploy` gives a file [Compose's meaning](compose-projects.md), whatever its `version` is. For these keys, this table holds instead of those above.",
     table(
       ["key", "value", "note"],
       rowsOf(upKeys)

@@ -23,7 +23,7 @@ export function fieldsReference(): string {
     "# What Skep applies, warns of and refuses",
     introduction,
     "## A service",
-    "The last column says what a user with only `deploy=STACK` may set ([access.md](../access.md#roles)).",
+    "The last column says what a user with only `deploy=STACK` may set ([access.md](access.md#roles)).",
     table(
       ["field", "treatment", "note", "deployers"],
       rowsOf(serviceFields)

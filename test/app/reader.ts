@@ -22,9 +22,11 @@ export interface Machine {
   readonly env: Readonly<Record<string, string>>;
 }
 
-/** Follows docs/tutorial.md in a shell, and asserts that each command prints the lines that the page shows. */
+/** Follows docs/guides/tutorial.md in a shell, and asserts that each command prints the lines that the page shows. */
 export class Reader {
-  readonly #unread = transcriptsOf(readFileSync(join(projectRoot, "docs/tutorial.md"), "utf8"));
+  readonly #unread = transcriptsOf(
+    readFileSync(join(projectRoot, "docs/guides/tutorial.md"), "utf8"),
+  );
   readonly #machines: Readonly<Record<string, Machine>>;
   readonly #names: Map<string, string>;
   readonly #chat: readonly string[];

@@ -1,4 +1,4 @@
-# Puts Traefik in front of the shop, as the recipe in docs/proxies.md does. It comes after prebuilt.yaml.
+# Puts Traefik in front of the shop, as the recipe in docs/reference/proxies.md does. It comes after prebuilt.yaml.
 services:
   proxy:
     image: traefik:v3.7.1

@@ -23,7 +23,7 @@ const orderEveryMs = 250;
 const ordersMax = 320;
 
 // Each case continues with what the one before has left. The daemons stand for the package, which test/host installs.
-describe("docs/tutorial.md, typed as it stands", function () {
+describe("docs/guides/tutorial.md, typed as it stands", function () {
   this.timeout(900_000);
   let cluster: TestCluster;
   let hosts: readonly TestDaemon[];

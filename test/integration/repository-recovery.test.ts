@@ -18,7 +18,7 @@ describe("a new cluster from the repository", function () {
   this.timeout(300_000);
   const [onFirstHost = [], afterJoining = []] = readmeCommands(
     "A new cluster from the repository",
-    "docs/backups.md",
+    "docs/reference/backups.md",
   );
   let cluster: TestCluster;
   let manager: TestDaemon;

@@ -4,7 +4,7 @@ import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 
 /**
- * What each folder of src/ may import besides itself: the table of docs/architecture.md.
+ * What each folder of src/ may import besides itself: the table of docs/internals/architecture.md.
  * The longest path that fits counts; a file may be named too.
  */
 const mayImport: Readonly<Record<string, readonly string[]>> = {

@@ -1,4 +1,4 @@
-// The files of projects, which are not part of Docker's API. docs/folders.md lists the routes.
+// The files of projects, which are not part of Docker's API. docs/reference/folders.md lists the routes.
 
 /** Body of POST /stacks/{name}/files/dry-run. */
 export interface FilesQueryJson {

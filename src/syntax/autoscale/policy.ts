@@ -9,7 +9,7 @@ export const autoscaleLabel = "skep.autoscale";
 /** The label of the swarm that holds the URL of the Prometheus server for all queries. */
 export const prometheusLabel = "skep.autoscale.prometheus";
 
-/** How a service is scaled. docs/autoscaling.md explains the values. All targets are per task. */
+/** How a service is scaled. docs/reference/autoscaling.md explains the values. All targets are per task. */
 export interface AutoscalePolicy {
   readonly min: number;
   readonly max: number;

@@ -66,7 +66,7 @@ export class TwoStacks {
     return new TwoStacks(options, await tasksOf("red"), blue);
   }
 
-  /** Tries from red to blue, on one host and between both, what docs/security.md calls closed, and some open paths. */
+  /** Tries from red to blue, on one host and between both, what docs/reference/security.md calls closed, and some open paths. */
   async assertWalls(): Promise<void> {
     const { hosts, vxlanPort, timeoutMs } = this.#options;
     const network = (name: string) => apiOf<NetworkJson>(hosts[0], `/networks/${name}`);
