@@ -57,7 +57,7 @@ export function composeReference(): string {
       ];
     }),
     "## A service in `skep deploy`",
-    "`skep deploy` gives a file [Compose's meaning](compose-projects.md), whatever its `version` is. For these keys, this table holds instead of those above.",
+    "`skep deploy` gives a file [Compose's meaning](../guides/from-compose.md), whatever its `version` is. For these keys, this table holds instead of those above.",
     table(
       ["key", "value", "note"],
       rowsOf(upKeys)

@@ -8,7 +8,7 @@ export interface OracleProject {
   readonly flags?: readonly string[];
   /** Shell scripts by the services in which they run. Each must print the same in both, and match its pattern. */
   readonly probes: Readonly<Record<string, readonly [script: string, expected: RegExp]>>;
-  /** Where Compose departs from its specification, and Skep does not. docs/reference/compose-projects.md lists these. */
+  /** Where Compose departs from its specification, and Skep does not. docs/guides/from-compose.md lists these. */
   readonly differences?: Readonly<
     Record<string, readonly [script: string, ours: RegExp, theirs: RegExp]>
   >;

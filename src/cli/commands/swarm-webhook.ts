@@ -24,7 +24,7 @@ const explain = explainOldDaemon("skep swarm webhook");
 export function addWebhookCommands(swarm: Command, open: OpenSession): void {
   const webhook = swarm
     .command("webhook")
-    .description("Manage the webhook that is told of the swarm's problems");
+    .description("Manage the webhook that gets alerts about the swarm's problems");
   webhook
     .command("set")
     .description("Set the webhook, or change its settings")
@@ -92,9 +92,7 @@ async function setWebhook(
         : "The swarm has no heartbeat now.",
     );
   if (Server)
-    session.print(
-      `Problems are told to ${Server} (${Kind}). Try it with "skep swarm webhook test".`,
-    );
+    session.print(`Alerts are sent to ${Server} (${Kind}). Try it with "skep swarm webhook test".`);
 }
 
 async function show(session: Session, { json }: { json?: boolean }): Promise<void> {
@@ -111,7 +109,7 @@ async function show(session: Session, { json }: { json?: boolean }): Promise<voi
       ["After", `${webhook.After / 1e9}s`],
       ["Last message", DeliveredAt ? formatAge(session.now() - parseTime(DeliveredAt)) : "none"],
       ["Failed", webhook.Error],
-      ...webhook.Told.map(({ Text }) => ["Told", Text] as const),
+      ...webhook.Told.map(({ Text }) => ["Sent", Text] as const),
     ]),
   );
 }

@@ -25,7 +25,7 @@ export function nextWebhook(present: Webhook | undefined, request: SetWebhookReq
   }
   const ms = durationMs(request.after ?? present?.after, afterMs.usual);
   if (ms < afterMs.min || ms > afterMs.max) {
-    throw invalid("the time after which it is told (--after) must be from 1s to 24h");
+    throw invalid("the time after which an alert is sent (--after) must be from 1s to 24h");
   }
   const name = request.name ?? present?.name ?? "";
   if (name.length > nameLengthMax || /\p{Cc}/u.test(name)) {

@@ -1,6 +1,6 @@
 import type { ServiceSpecJson } from "./service.ts";
 
-// The releases of stacks, which are not part of Docker's API. docs/reference/deploying.md lists the routes.
+// The releases of stacks, which are not part of Docker's API. docs/reference/stacks.md lists the routes.
 
 export type ReleaseStateJson = "deploying" | "undoing" | "deployed" | "failed";
 
