@@ -2,13 +2,15 @@ import type { Clock, Timer } from "../base/clock.ts";
 
 const repairMs = 30_000;
 
-/** Starts a repair 30 s after the last one has ended. `repair` must not reject. */
+/** Starts a repair some time after the last one has ended, by default 30 s. `repair` must not reject. */
 export class RepairTimer {
   readonly #clock: Clock;
   readonly #repair: () => Promise<void>;
+  readonly #pauseMs: number;
   #timer: Timer | undefined;
 
-  constructor(clock: Clock, repair: () => Promise<void>) {
+  constructor(clock: Clock, repair: () => Promise<void>, pauseMs = repairMs) {
+    this.#pauseMs = pauseMs;
     this.#clock = clock;
     this.#repair = repair;
   }
@@ -18,7 +20,7 @@ export class RepairTimer {
   }
 
   start(): void {
-    this.#timer = this.#clock.setTimer(repairMs, () => {
+    this.#timer = this.#clock.setTimer(this.#pauseMs, () => {
       void this.#repair().finally(() => {
         if (this.isRunning) this.start();
       });

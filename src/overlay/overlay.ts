@@ -4,6 +4,7 @@ import type { Listener } from "../network/ports/listeners.ts";
 import type { PortProtocol } from "../network/ports/port-protocol.ts";
 import { RepairTimer } from "../network/repair-timer.ts";
 import { portsOverlap } from "../syntax/port-addresses/port-uses.ts";
+import { heldPortLookMs } from "./host/held-ports.ts";
 import type { OverlayOptions } from "./overlay-options.ts";
 import { createParts, type OverlayParts } from "./overlay-parts.ts";
 import { Reconciler } from "./reconciler.ts";
@@ -28,6 +29,7 @@ export class Overlay {
   readonly #parts: OverlayParts;
   readonly #reconciler: Reconciler;
   readonly #timer: RepairTimer;
+  readonly #holderTimer: RepairTimer;
   readonly #defaultHostIp: string | undefined;
   /** Settles with all calls of `apply` so far. */
   #applied: Promise<unknown> = Promise.resolve();
@@ -47,6 +49,14 @@ export class Overlay {
       this.repair().catch((err: unknown) =>
         options.log.error({ err }, "cannot repair this node's networks"),
       ),
+    );
+    this.#holderTimer = new RepairTimer(
+      options.clock,
+      () =>
+        this.#followHolders().catch((err: unknown) =>
+          options.log.warn({ err }, "cannot take over a port that a program has freed"),
+        ),
+      heldPortLookMs,
     );
     this.tunnel = this.#parts.tunnel;
     this.folder = this.#parts.folder;
@@ -70,11 +80,13 @@ export class Overlay {
     // Containers without an overlay network need the egress bridge before any state is applied.
     await Promise.all([this.#reconciler.run(), this.#parts.egressSources.sync()]);
     this.#timer.start();
+    this.#holderTimer.start();
   }
 
   /** Stops the periodic repair; the networks of running containers stay as they are. */
   async stop(): Promise<void> {
     this.#timer.stop();
+    this.#holderTimer.stop();
     await this.#reconciler.idle();
     await this.#parts.host.ipv6.stop();
   }
@@ -205,5 +217,10 @@ export class Overlay {
     const errors = await this.#reconciler.removeAll();
     this.#started = undefined;
     throwCombined(errors);
+  }
+
+  async #followHolders(): Promise<void> {
+    const hasChanged = await this.#parts.host.haveHoldersChanged();
+    if (hasChanged && this.#holderTimer.isRunning) await this.#reconciler.run();
   }
 }

@@ -1,5 +1,6 @@
 import { isIPv6 } from "node:net";
 import { isDeepStrictEqual } from "node:util";
+import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
 import { hostListeners, type Listener, useOf } from "../../network/ports/listeners.ts";
 import { hostAddresses } from "../../network/ports/own-addresses.ts";
@@ -9,15 +10,23 @@ import type { PublishedPort } from "../state/published-ports.ts";
 
 /** Lower user ids belong to root and to the accounts of system services (login.defs(5)). */
 const firstUserUid = 1000;
+/** How often `isOutdated` should be asked. */
+export const heldPortLookMs = 1_000;
+/** A program that has given up its port may only be restarting. It gets the port back within this time. */
+const returnMs = 30_000;
 
 /** Finds the ports of the routing mesh that programs of the host use. These programs keep them. */
 export class HeldPorts {
   readonly #log: Logger;
+  readonly #clock: Clock;
   #published: ReadonlySet<string> = new Set();
   #holders: readonly Listener[] = [];
+  #former: readonly { readonly holder: Listener; readonly untilMs: number }[] = [];
+  #isReviewDue = false;
 
-  constructor(log: Logger) {
+  constructor(log: Logger, clock: Clock) {
     this.#log = log;
+    this.#clock = clock;
   }
 
   /** The result of the last review. It is the same object until it changes. */
@@ -25,15 +34,25 @@ export class HeldPorts {
     return this.#holders;
   }
 
+  /** Whether a holder has left or has come back, which the next review takes in. It costs nothing without holders. */
+  async isOutdated(): Promise<boolean> {
+    if (this.#holders.length + this.#returning().length === 0) return false;
+    const isOutdated = await this.#differs(this.#published);
+    this.#isReviewDue ||= isOutdated;
+    return isOutdated;
+  }
+
   /** Looks at the host's listeners if the published ports have changed, or if `verify` is set. */
   async review(ports: readonly PublishedPort[], verify: boolean): Promise<void> {
     const published = servedPorts(ports.filter(({ mode }) => mode === "ingress").map(portName));
-    if (!verify && isDeepStrictEqual(published, this.#published)) return;
-    const before = { published: this.#published, holders: this.#holders };
-    const find = async (withPrograms: boolean) =>
-      published.size === 0 ? [] : planHolders(await hostListeners(withPrograms), published, before);
-    if (!isDeepStrictEqual((await find(false)).map(socketOf), this.#holders.map(socketOf))) {
-      this.#holders = await find(true);
+    if (!verify && !this.#isReviewDue && isDeepStrictEqual(published, this.#published)) return;
+    this.#isReviewDue = false;
+    if (await this.#differs(published)) {
+      const untilMs = this.#clock.monotonic() + returnMs;
+      const before = this.#holders;
+      this.#holders = await this.#find(published, true);
+      const left = before.filter((one) => !this.#holders.map(socketOf).includes(socketOf(one)));
+      this.#former = [...this.#returning(), ...left.map((holder) => ({ holder, untilMs }))];
       for (const holder of this.#holders) {
         this.#log.warn(
           { ...holder },
@@ -42,6 +61,27 @@ export class HeldPorts {
       }
     }
     this.#published = published;
+  }
+
+  async #differs(published: ReadonlySet<string>): Promise<boolean> {
+    const found = await this.#find(published, false);
+    return !isDeepStrictEqual(found.map(socketOf), this.#holders.map(socketOf));
+  }
+
+  async #find(published: ReadonlySet<string>, withPrograms: boolean): Promise<Listener[]> {
+    if (published.size === 0) return [];
+    const listeners = await hostListeners(withPrograms);
+    const returned = this.#returning()
+      .map(({ holder }) => holder)
+      .filter((former) =>
+        listeners.some((one) => socketOf(one) === socketOf(former) && one.uid === former.uid),
+      );
+    const holders = [...this.#holders, ...returned];
+    return planHolders(listeners, published, { published: this.#published, holders });
+  }
+
+  #returning() {
+    return this.#former.filter(({ untilMs }) => untilMs > this.#clock.monotonic());
   }
 }
 

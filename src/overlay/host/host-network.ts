@@ -1,3 +1,4 @@
+import type { Clock } from "../../base/clock.ts";
 import { parseSubnet, subnetOf, subnetsOverlap } from "../../base/ip.ts";
 import { listJson, nftTable, tryIn } from "../../network/kernel/commands.ts";
 import { hostRoutes } from "../../network/kernel/host-routes.ts";
@@ -21,6 +22,7 @@ import type { IngressLink } from "./plan-ingress-link.ts";
 
 export interface HostNetworkOptions extends HostIpv6Options, FastPathOptions {
   readonly bridge: EgressBridge;
+  readonly clock: Clock;
 }
 
 /** This daemon's links and rules in the host's namespace, and the host's link to the ingress network. */
@@ -39,7 +41,7 @@ export class HostNetwork {
   constructor(options: HostNetworkOptions) {
     this.#options = options;
     this.ipv6 = new HostIpv6(options);
-    this.#held = new HeldPorts(options.log);
+    this.#held = new HeldPorts(options.log, options.clock);
     this.#hairpins = new HairpinPorts(options.names.table, options.log);
     this.#gateway = new IngressGateway(options.names, options);
     this.#rules = new RuleTable(undefined, options.names.table);
@@ -123,6 +125,11 @@ export class HostNetwork {
   /** Programs of the host that keep a port of the routing mesh. */
   portHolders(): readonly Listener[] {
     return this.#held.holders;
+  }
+
+  /** Whether `portHolders` has changed on the host, so that the ports must be published again. */
+  haveHoldersChanged(): Promise<boolean> {
+    return this.#held.isOutdated();
   }
 
   /** Removes all links and rules of this daemon from the host's namespace. */
