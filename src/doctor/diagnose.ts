@@ -1,5 +1,6 @@
 import type { Shortage } from "../gen/skep/Shortage.ts";
 import { workerImagePort } from "../model/defaults.ts";
+import { encryptionRemedy } from "../model/networks/clear-traffic.ts";
 import type { HostProblemData, HostReportData } from "../rest/backend/host-report.ts";
 
 type Problem = Omit<HostProblemData, "check">;
@@ -26,6 +27,8 @@ export interface HostState {
   readonly refusals: readonly Problem[];
   /** What keeps this node from using the encrypted networks that it was given. */
   readonly tunnelProblem?: Problem | undefined;
+  /** Says which networks of this node send clear text over public addresses. */
+  readonly clearTraffic?: string | undefined;
   /** What keeps this node from serving the routes that it was given. */
   readonly proxyProblems?: readonly Problem[] | undefined;
   /** What a change of the host's address has broken. */
@@ -130,7 +133,19 @@ const checks: Readonly<Record<string, (host: HostState) => readonly Problem[]>> 
           },
         ],
   firewall: ({ refusals }) => refusals,
-  encryption: ({ tunnelProblem }) => (tunnelProblem === undefined ? [] : [tunnelProblem]),
+  encryption: ({ tunnelProblem, clearTraffic }) => [
+    ...(tunnelProblem === undefined ? [] : [tunnelProblem]),
+    ...(clearTraffic === undefined
+      ? []
+      : [
+          {
+            problem: clearTraffic,
+            effect:
+              "Others on the way can read and change it, also the requests that visitors have sent by HTTPS.",
+            remedy: encryptionRemedy,
+          },
+        ]),
+  ],
   routes: ({ proxyProblems = [] }) => proxyProblems,
   addresses: ({ addressProblems = [] }) => addressProblems,
   ports: ({ heldPorts, imagePort = 0 }) => [

@@ -33,6 +33,7 @@ export interface ExamineHostDeps {
   readonly swarm: SwarmStateData;
   readonly proxyProblems: readonly HostProblem[] | undefined;
   readonly addressProblems: readonly HostProblem[];
+  readonly clearTraffic: string | undefined;
   readonly clock: Clock;
   readonly random: Random;
 }
@@ -58,6 +59,7 @@ export async function examineHost(deps: ExamineHostDeps): Promise<HostReportData
     isForwarding: readForwarding() !== "off",
     refusals: host.firewall.problems(),
     tunnelProblem: host.overlay.tunnel.problem,
+    clearTraffic: deps.clearTraffic,
     proxyProblems: deps.proxyProblems,
     addressProblems: deps.addressProblems,
     heldPorts: swarm.state === "inactive" ? await heldPorts() : [],

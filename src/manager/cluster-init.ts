@@ -15,6 +15,7 @@ import type { NodeAvailability } from "../gen/skep/NodeAvailability.ts";
 import { defaultAddressPools, defaultSubnetSize, defaultVxlanPort } from "../model/defaults.ts";
 import { durationMs } from "../model/time.ts";
 import type { TlsIdentity } from "../rpc/credentials.ts";
+import { sendersLabel } from "../syntax/network-settings.ts";
 
 const nodeCertExpiryMs = 90 * 24 * 3_600_000;
 const secondsOf = (input: string | number | { toString(): string } | undefined): number =>
@@ -77,7 +78,10 @@ export function makeCluster(
       id: clusterId,
       spec: {
         ...init.spec,
-        annotations: { ...init.spec.annotations, name: "default" },
+        annotations: {
+          name: "default",
+          labels: { [sendersLabel]: "nodes", ...init.spec.annotations?.labels },
+        },
         ...(ca ? { ca: storedConfig(ca, root.certificatePem) } : {}),
       },
       rootCa: {

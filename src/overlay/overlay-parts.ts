@@ -9,6 +9,7 @@ import type { OverlayOptions } from "./overlay-options.ts";
 import { AttachedContainers } from "./sandboxes/attached-containers.ts";
 import type { VirtualIps } from "./sandboxes/balancer-rules.ts";
 import type { IngressPorts } from "./sandboxes/ingress-wall.ts";
+import { LinkMtus } from "./sandboxes/link-mtus.ts";
 import type { Sandbox } from "./sandboxes/sandbox.ts";
 import { SandboxSet } from "./sandboxes/sandbox-set.ts";
 import { egressPorts, type Sender } from "./state/bridge-ports.ts";
@@ -26,6 +27,7 @@ export interface OverlayParts {
   readonly host: HostNetwork;
   readonly sandboxes: SandboxSet;
   readonly attached: AttachedContainers;
+  readonly mtus: LinkMtus;
 }
 
 /** What the parts ask of the whole. */
@@ -96,7 +98,11 @@ export function createParts(options: OverlayOptions, hooks: OverlayHooks): Overl
     reconcile: hooks.reconcile,
     log,
   });
-  return { folder, bridge, egressSources, tunnel, networks, host, sandboxes, attached };
+  const mtus = new LinkMtus(networks, () => [
+    ...sandboxes.linked().map(({ path, record }) => ({ ...record, namespacePath: path })),
+    ...attached.all().values(),
+  ]);
+  return { folder, bridge, egressSources, tunnel, networks, host, sandboxes, attached, mtus };
 }
 
 /** The tasks and standalone containers that have their links. */

@@ -137,6 +137,7 @@ export class Reconciler {
       const namespace = networks.namespace(id);
       if (verify) namespace.invalidate();
       await namespace.sync();
+      await this.#parts.mtus.follow(id, verify);
       if (verify) await namespace.sources.sync(true);
     });
     const ofBalancers = await Promise.all([

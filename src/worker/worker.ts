@@ -14,9 +14,9 @@ import {
   emptyAssignmentSet,
 } from "./agent/assignment-set.ts";
 import { AssignmentStore } from "./agent/assignment-store.ts";
+import { describeNetworks } from "./agent/describe-networks.ts";
 import { DispatcherClient, type SessionListener } from "./agent/dispatcher-client.ts";
 import { ExecRunner } from "./agent/exec-runner.ts";
-import { describeAddresses, describeHeldPorts } from "./agent/held-ports.ts";
 import { NodeOrders } from "./agent/node-orders.ts";
 import { Reporter } from "./agent/reporter.ts";
 import { UsageMeter } from "./agent/usage-meter.ts";
@@ -159,8 +159,7 @@ export class Worker implements SessionListener {
         ...deps.describe(),
         images: this.sharing.inventory(),
         volumes: this.#volumes.inventory(),
-        heldPorts: describeHeldPorts(deps.overlay.portHolders()),
-        addresses: describeAddresses(),
+        ...describeNetworks(deps.overlay),
         ...(this.proxy.status && { proxy: this.proxy.status }),
         ...this.floating.describe(),
       }),

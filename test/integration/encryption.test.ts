@@ -19,6 +19,7 @@ import { TestDaemon } from "../support/test-daemon.ts";
 import type { TestHost } from "../support/test-hosts.ts";
 import { until } from "../support/until.ts";
 import { webImage } from "../support/web-image.ts";
+import { inside, sendVxlan, vniOf } from "../support/wire.ts";
 
 const waitMs = 60_000;
 
@@ -99,8 +100,10 @@ describe("encrypted networks", function () {
       server,
       "nft 'table ip seen { chain c { type filter hook input priority 0; udp dport 7001 counter; udp dport 7002 counter; }; }'",
     );
-    await sendVxlan(cluster.first, server, "secure", 7001);
-    await sendVxlan(cluster.first, server, "plain", 7002);
+    for (const [network, port] of Object.entries({ secure: 7001, plain: 7002 })) {
+      const [vni, address = ""] = [await vniOf(cluster.first, network), server.addresses[network]];
+      await sendVxlan(cluster.first.host, { host: worker.host, vni, address, port });
+    }
     const seen = (): Promise<string> => inside(server, "nft list table ip seen");
     await until("the packet on the plain network", waitMs, async () =>
       /7002 counter packets 1/.test(await seen()),
@@ -210,10 +213,6 @@ describe("encrypted networks", function () {
   });
 });
 
-async function inside({ pid }: NetworkTask, command: string): Promise<string> {
-  return (await runCommand("nsenter", [`--net=/proc/${pid}/ns/net`, "sh", "-c", command])).stdout;
-}
-
 function inTunnel({ host }: TestDaemon, command: string): Promise<string> {
   return host.exec(["nsenter", `--net=${host.stateDir}/x/tunnel`, ...command.split(" ")]);
 }
@@ -241,24 +240,4 @@ async function tunnelIsGone(daemon: TestDaemon): Promise<void> {
 
 function macBytes(address: string): Buffer {
   return Buffer.from(macOf(address).replaceAll(":", ""), "hex");
-}
-
-/** Sends a UDP packet to the task in plain VXLAN, from a device of its own in place of a node's. */
-async function sendVxlan(
-  manager: TestDaemon,
-  to: NetworkTask,
-  network: string,
-  port: number,
-): Promise<void> {
-  const { Options } = await getJson<NetworkJson>(manager, `/networks/${network}`);
-  const vni = Options?.["com.docker.network.driver.overlay.vxlanid_list"];
-  const address = to.addresses[network] ?? "";
-  const script = `set -e
-    ip link add stranger up type vxlan id ${vni} dstport 4999
-    ip addr add ${address.replace(/\d+$/, "250")}/24 dev stranger
-    ip neigh add ${address} lladdr ${macOf(address)} dev stranger
-    bridge fdb add ${macOf(address)} dev stranger dst ${to.daemon.host.ip} port 4789
-    echo hello >/dev/udp/${address}/${port}
-    ip link del stranger`;
-  await manager.host.exec(["bash", "-c", script]);
 }

@@ -16,6 +16,7 @@ import type { Task } from "../../src/gen/skep/Task.ts";
 import type { Version, VersionInput } from "../../src/gen/skep/Version.ts";
 import type { WatchMessage } from "../../src/gen/skep/WatchMessage.ts";
 import { nextUpdateStatus } from "../../src/manager/control/pause-update.ts";
+import { withEncryption } from "../../src/model/networks/encrypted-network.ts";
 import { desiredReplicas } from "../../src/model/service-mode.ts";
 import { toTimestamp } from "../../src/model/time.ts";
 import type { ClusterApi } from "../../src/rest/backend/cluster-api.ts";
@@ -263,6 +264,12 @@ export class FakeCluster implements ClusterApi {
       },
     });
     return { network };
+  };
+  readonly updateNetwork: ClusterApi["updateNetwork"] = async ({ ref, encrypted }) => {
+    const network = find("network", this.networks, ref);
+    const spec = network.spec && withEncryption(network.spec, encrypted ? "" : undefined);
+    this.networks.set(network.id, { ...network, spec });
+    return {};
   };
   readonly removeNetwork: ClusterApi["removeNetwork"] = async ({ ref }) => {
     this.#remove("network", this.networks, ref);

@@ -42,9 +42,10 @@ export async function networkTasks(
   cluster: TestCluster,
   service: string,
   count = cluster.members.length,
+  daemons = cluster.members,
 ): Promise<NetworkTask[]> {
   const tasks = await cluster.converged(service, count, { timeoutMs: 60_000 });
-  return (await cluster.containersOf(service)).map((container) => {
+  return (await cluster.containersOf(service, daemons)).map((container) => {
     const task = must(
       tasks.find(({ ID }) => ID === container.taskId),
       "the container's task",

@@ -27,3 +27,13 @@ export function isInSubnets(host: string, entries: readonly string[]): boolean {
   }
   return subnets.check(host, family === 4 ? "ipv4" : "ipv6");
 }
+
+const privateSubnets = [
+  ...["10.0.0.0/8", "100.64.0.0/10", "127.0.0.0/8", "169.254.0.0/16", "172.16.0.0/12"],
+  ...["192.168.0.0/16", "::1/128", "fc00::/7", "fe80::/10"],
+];
+
+/** Whether the address is reserved for hosts and networks that the Internet does not reach. */
+export function isPrivateAddress(address: string): boolean {
+  return isInSubnets(address, privateSubnets);
+}

@@ -12,6 +12,7 @@ import type { NodeRole } from "../../gen/skep/NodeRole.ts";
 import type { RootCa } from "../../gen/skep/RootCa.ts";
 import { clusterSettingsOf, defaultVxlanPort } from "../../model/defaults.ts";
 import { describeFeatures, versionHas } from "../../model/features/features.ts";
+import { encryptsAll } from "../../model/networks/network-settings.ts";
 import type { ServiceHandlers } from "../../rpc/api.ts";
 import type { CallContext } from "../../rpc/call.ts";
 import type { NodeRoleName, PeerIdentity, RoleRule } from "../../rpc/roles.ts";
@@ -58,7 +59,11 @@ export function caHandlers(deps: CaServerDeps): ServiceHandlers<NodeCaHandlers> 
     async getRootCaCertificate() {
       const { cluster, rootCa } = rootOf(deps.state);
       const vxlanPort = cluster.networkDefaults?.vxlanPort || defaultVxlanPort;
-      return { certificate: rootCa.caCert, vxlanPort };
+      return {
+        certificate: rootCa.caCert,
+        vxlanPort,
+        ...(encryptsAll(cluster.spec) && { isEncrypted: true }),
+      };
     },
     async issueNodeCertificate(request, context) {
       await deps.state.ensureLeader();

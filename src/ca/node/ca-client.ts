@@ -27,8 +27,16 @@ async function fetchRootCa(
   address: string,
   token: JoinToken,
   clock: Pick<Clock, "now">,
-): Promise<{ readonly rootPem: string; readonly vxlanPort: number }> {
-  const { certificate, vxlanPort } = await callNodeCa<object, GetRootCaCertificateResponse>(
+): Promise<{
+  readonly rootPem: string;
+  readonly vxlanPort: number;
+  readonly isEncrypted: boolean;
+}> {
+  const {
+    certificate,
+    vxlanPort,
+    isEncrypted = false,
+  } = await callNodeCa<object, GetRootCaCertificateResponse>(
     address,
     { kind: "nobody" },
     "GetRootCaCertificate",
@@ -38,7 +46,7 @@ async function fetchRootCa(
   const rootPem = certificate.toString();
   verifyDigest(rootPem, token);
   readCertificate(rootPem, "the cluster's root"); // throws if it is not a certificate
-  return { rootPem, vxlanPort };
+  return { rootPem, vxlanPort, isEncrypted };
 }
 
 export interface JoinRequest {
@@ -57,6 +65,8 @@ export interface JoinRequest {
    * may throw to stop joining.
    */
   readonly checkVxlanPort?: (port: number) => Promise<void>;
+  /** Called before that if the cluster encrypts all its networks. It may throw too. */
+  readonly checkEncryption?: () => Promise<void>;
 }
 
 /**
@@ -68,7 +78,8 @@ export async function joinCluster(
   deps: { readonly clock: Pick<Clock, "now"> },
 ): Promise<TlsIdentity> {
   const token = parseJoinToken(request.token);
-  const { rootPem, vxlanPort } = await fetchRootCa(request.address, token, deps.clock);
+  const { rootPem, vxlanPort, isEncrypted } = await fetchRootCa(request.address, token, deps.clock);
+  if (isEncrypted) await request.checkEncryption?.();
   await request.checkVxlanPort?.(vxlanPort);
   const { privateKeyPem, csrPem } = createKeyAndCsr();
   const input = {

@@ -22,6 +22,7 @@ import { parseChoice } from "../input/values.ts";
 import { patiently } from "../patiently.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
 import { carryOut, type ReleaseFlags, timeoutOf, withReleaseFlags } from "./stack-releases.ts";
+import { checkEncrypted } from "./swarm-networks.ts";
 
 interface DeployFlags extends ReleaseFlags, BuildFlags, ProjectFlags, UpFlags {
   readonly composeFile?: readonly string[];
@@ -102,6 +103,7 @@ export async function deploy(
   if (!flags.dryRun)
     session.setUnfinished?.(`\`skep stack history ${stack}\` shows whether a release has begun`);
   const created = await createRelease(session, stack, request, { isDryRun: flags.dryRun ?? false });
+  if (plan.toEncrypt && !flags.dryRun) await checkEncrypted(session, plan.toEncrypt);
   if (!created.Unchanged) await warnOfArchitectures(session, built.images);
   if (await carryOut(session, created, flags, { plan, untouched: request.Untouched }))
     await printRoutes(session, stack);

@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import { ClusterError } from "../../base/errors.ts";
 import type { NetworkCreateResponseJson, NetworkJson } from "../../rest/wire/network.ts";
 import { ApiError } from "../connection/client.ts";
 import { ipamConfigs, type SubnetFlags } from "../input/subnets.ts";
@@ -15,6 +16,7 @@ import {
   printList,
 } from "../session.ts";
 import { addNetworkCheckCommand } from "./network-check.ts";
+import { requireNetworkFlags } from "./swarm-networks.ts";
 
 interface CreateOptions extends SubnetFlags {
   driver: string;
@@ -143,6 +145,23 @@ export function addNetworkCommands(program: Command, open: OpenSession): void {
     get: (session, name, { verbose = false }) =>
       session.client.get(`/networks/${encodeURIComponent(name)}`, { verbose }),
   }).option("-v, --verbose", "include services and tasks");
+  network
+    .command("update")
+    .description("Turn the encryption of overlay networks on or off, while their services run")
+    .argument("<network...>")
+    .option("--encrypted", "send the traffic between nodes through WireGuard")
+    .option("--no-encrypted", "send it in the clear")
+    .action(async (names: string[], { encrypted }: { encrypted?: boolean }) => {
+      const session = open();
+      if (encrypted === undefined)
+        throw new ClusterError("INVALID_ARGUMENT", "give --encrypted or --no-encrypted");
+      await requireNetworkFlags(session, { encrypted });
+      await forEachName(session, names, async (name) => {
+        const body = { Encrypted: encrypted };
+        await session.client.post(`/networks/${encodeURIComponent(name)}/update`, { body });
+        return name;
+      });
+    });
   network
     .command("rm")
     .alias("remove")

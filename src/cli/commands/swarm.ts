@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import { ClusterError } from "../../base/errors.ts";
 import type { NodeJson } from "../../rest/wire/node.ts";
 import type { SwarmJson, SwarmSpecJson } from "../../rest/wire/swarm.ts";
 import type { InfoJson } from "../../rest/wire/system.ts";
@@ -11,6 +12,15 @@ import { addAcmeCommands } from "./swarm-acme.ts";
 import { addAddressCommands } from "./swarm-address.ts";
 import { addBackupCommand } from "./swarm-backup.ts";
 import { addCaCommand, type CaFlags, readCaFlags } from "./swarm-ca.ts";
+import {
+  checkEncrypted,
+  encryptedHelp,
+  type NetworkFlags,
+  networkLabels,
+  parseEncrypted,
+  requireNetworkFlags,
+  sendersHelp,
+} from "./swarm-networks.ts";
 import { addRepositoryCommands } from "./swarm-repository.ts";
 import { addRestoreCommand } from "./swarm-restore.ts";
 import { type ProxyFlags, withProxySettings } from "./swarm-routes.ts";
@@ -21,7 +31,7 @@ import { addWebhookCommands } from "./swarm-webhook.ts";
 const availabilities = ["active", "pause", "drain"] as const;
 
 /** Flags for the swarm's settings, which `init` and `update` have in common. */
-interface SettingFlags extends ProxyFlags {
+interface SettingFlags extends ProxyFlags, NetworkFlags {
   certExpiry?: string;
   dispatcherHeartbeat?: string;
   taskHistoryLimit?: string;
@@ -70,6 +80,8 @@ export function addSwarmCommands(program: Command, open: OpenSession): void {
       "address for the traffic between containers: ip|interface",
     )
     .option("--data-path-port <port>", "UDP port for the traffic between containers (default 4789)")
+    .option("--data-path-from <senders>", `${sendersHelp} (default nodes)`)
+    .option("--encrypted [true|false]", encryptedHelp)
     .option("--default-addr-pool <cidr>", "address pool for the subnets of new networks", collect)
     .option("--default-addr-pool-mask-length <n>", "prefix length of each subnet (default 24)")
     .option("--availability <word>", "availability of the node: active, pause or drain", "active")
@@ -134,6 +146,8 @@ export function addSwarmCommands(program: Command, open: OpenSession): void {
       "--autoscale-prometheus <url>",
       "Prometheus server for the queries of autoscaling, or off",
     )
+    .option("--encrypted [true|false]", encryptedHelp)
+    .option("--data-path-from <senders>", sendersHelp)
     .option("--route-nodes <label>", "serve routes only on nodes with this KEY[=VALUE], or on all")
     .option(
       "--route-proxy-protocol <subnets>",
@@ -192,6 +206,12 @@ async function init(session: Session, options: InitOptions): Promise<void> {
     Availability: parseChoice("--availability", options.availability, availabilities),
     Spec: { ...spec, CAConfig: { ...spec.CAConfig, ...(await readCaFlags(options)) } },
   };
+  if (options.forceNewCluster && Object.keys(networkLabels(options)).length > 0) {
+    const text =
+      "--force-new-cluster keeps the swarm's settings: give --encrypted and --data-path-from to `skep swarm update` afterwards";
+    throw new ClusterError("INVALID_ARGUMENT", text);
+  }
+  await requireNetworkFlags(session, options);
   const nodeId = await withAddressHint(
     session.client.post<string>("/swarm/init", { body, onWarning: session.warn }),
   );
@@ -273,7 +293,9 @@ async function update(session: Session, options: UpdateOptions): Promise<void> {
   const spec = withSettings(swarm.Spec, options);
   const changed = options.externalCa === undefined ? {} : { externalCa: options.externalCa };
   const body = { ...spec, CAConfig: { ...spec.CAConfig, ...(await readCaFlags(changed)) } };
+  await requireNetworkFlags(session, options);
   await updateSwarm(session, swarm, body);
+  if (parseEncrypted(options.encrypted ?? false)) await checkEncrypted(session);
   session.print("Swarm updated.");
   const locked = (spec: SwarmSpecJson): boolean => spec.EncryptionConfig.AutoLockManagers;
   if (locked(body) && !locked(swarm.Spec)) await printUnlockKey(session);
@@ -296,7 +318,7 @@ function withSettings(before: SwarmSpecJson, flags: SettingFlags): SwarmSpecJson
   const prometheus = flags.autoscalePrometheus;
   if (prometheus === "off" || prometheus === "") delete spec.Labels[prometheusLabel];
   else if (prometheus !== undefined) spec.Labels[prometheusLabel] = prometheus;
-  spec.Labels = withProxySettings(spec.Labels, flags);
+  spec.Labels = { ...withProxySettings(spec.Labels, flags), ...networkLabels(flags) };
   if (flags.taskHistoryLimit !== undefined) {
     const limit = parseCount("--task-history-limit", flags.taskHistoryLimit);
     spec.Orchestration.TaskHistoryRetentionLimit = limit;

@@ -21,6 +21,7 @@ export function changesOfPlan(plan: StackPlan, prune: boolean): ObjectChange[] {
       .map(({ request, present }) => change(kind, request.Name, present ? "update" : "create"));
   return [
     ...plan.networks.map(({ Name }) => change("network", Name, "create")),
+    ...(plan.toEncrypt ?? []).map((name) => change("network", name, "update")),
     ...files("secret"),
     ...files("config"),
     ...plan.services
@@ -43,6 +44,9 @@ export function changesOfRelease(release: ReleaseJson): ObjectChange[] {
       .map(({ Name, Outcome }) => change(kind, Name, Outcome === "created" ? "create" : "update"));
   return [
     ...Networks.filter(({ IsNew }) => IsNew).map(({ Name }) => change("network", Name, "create")),
+    ...Networks.filter(({ GetsEncrypted }) => GetsEncrypted).map(({ Name }) =>
+      change("network", Name, "update"),
+    ),
     ...files("secret", Secrets),
     ...files("config", Configs),
     ...Services.flatMap(({ Name, Action, PreviousSpec, Spec }) =>

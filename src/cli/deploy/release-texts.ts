@@ -86,6 +86,9 @@ export function changesText(release: ReleaseJson, isFull: boolean): string {
   );
   return [
     ...release.Networks.filter(({ IsNew }) => IsNew).map(({ Name }) => `+ network ${Name}`),
+    ...release.Networks.filter(({ GetsEncrypted }) => GetsEncrypted).map(
+      ({ Name }) => `~ network ${Name} gets encrypted`,
+    ),
     ...fileLines,
     ...release.Services.flatMap((service) => stepLines(service, names, isFull)),
   ].join("\n");

@@ -24,6 +24,7 @@ import type { StandaloneContainers } from "../../worker/containers/standalone-co
 import { addressProblemsOf } from "../cluster/address-problems.ts";
 import { makeBackup } from "../cluster/backup.ts";
 import type { ClusterMembership } from "../cluster/cluster-membership.ts";
+import { clearTrafficOf } from "../cluster/cluster-traffic.ts";
 import type { DaemonConfig } from "../config/config.ts";
 import { StateDir } from "../config/state-dir.ts";
 import { NodeContainers } from "../containers/node-containers.ts";
@@ -148,6 +149,7 @@ function makeLocalNode(deps: BackendDeps): Omit<LocalNode, "carryOutDiskOrder"> 
         swarm: swarm.state(),
         proxyProblems: swarm.member()?.worker()?.proxy.problems,
         addressProblems: addressProblemsOf(swarm.member()),
+        clearTraffic: clearTrafficOf(swarm.member()),
         dataRoot: config.dataRoot,
         execRoot: config.execRoot,
         unappliedOptions: config.unapplied.flatMap(({ text, protects }) => (protects ? text : [])),

@@ -1,6 +1,8 @@
+import { ClusterError } from "../../base/errors.ts";
 import { KeyFile } from "../../ca/node/key-file.ts";
 import type { NewCluster } from "../../manager/cluster-init.ts";
 import type { ReadBackup } from "../../manager/recovery/backup.ts";
+import { encryptsAll } from "../../model/networks/network-settings.ts";
 import { validateAddressPools, validateClusterSpec } from "../../model/validate/cluster.ts";
 import type { InitSwarmOptions, JoinSwarmOptions } from "../../rest/backend.ts";
 import type { TlsIdentity } from "../../rpc/credentials.ts";
@@ -32,6 +34,7 @@ export async function firstManager(
   validateAddressPools(options.addressPools, options.subnetSize);
   validateClusterSpec(options.spec);
   await checkManagerPorts(addresses.listenAddress, options.dataPathPort);
+  if (encryptsAll(options.spec)) await checkCanEncrypt(deps);
   const { bootstrap, state } = newCluster(options, addresses, deps);
   const { identity } = bootstrap;
   return {
@@ -63,12 +66,13 @@ export async function joinedNode(
   options: JoinSwarmOptions,
   addresses: ChosenAddresses,
   work: JoinWork,
-  { stateDir, clock, random }: NodeRunnerDeps,
+  deps: NodeRunnerDeps,
 ): Promise<FirstStart> {
+  const { stateDir, clock, random } = deps;
   const { listenAddress } = addresses;
   const { identity, vxlanPort } = await requestMembership(
     options,
-    { clock, random, listenAddress },
+    { clock, random, listenAddress, checkEncryption: () => checkCanEncrypt(deps) },
     work,
   );
   const state: MemberState = {
@@ -81,4 +85,11 @@ export async function joinedNode(
     managers: options.remoteAddresses.map(withSwarmPort),
   };
   return { state, identity, save: () => new KeyFile(stateDir.certificates).save(identity) };
+}
+
+async function checkCanEncrypt({ host, config }: NodeRunnerDeps): Promise<void> {
+  const obstacle = await host.overlay.tunnel.findObstacle(config.wireguardPort);
+  if (obstacle === "") return;
+  const text = `the nodes of an encrypted swarm need WireGuard, but on this host ${obstacle}`;
+  throw new ClusterError("FAILED_PRECONDITION", text);
 }

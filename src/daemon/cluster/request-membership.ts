@@ -16,6 +16,8 @@ export interface MembershipDeps {
   readonly random: Random;
   /** The host:port at which this node would listen as a manager. */
   readonly listenAddress: string;
+  /** Throws if this host cannot be a node of an encrypted swarm. */
+  readonly checkEncryption: () => Promise<void>;
 }
 
 /**
@@ -46,6 +48,7 @@ export async function requestMembership(
         token,
         availability,
         managerObstacle,
+        checkEncryption: deps.checkEncryption,
         checkVxlanPort: async (port: number) => {
           await checkVxlanPort(port);
           vxlanPort = port;

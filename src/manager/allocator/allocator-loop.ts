@@ -5,8 +5,10 @@ import { newId } from "../../base/ids.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Random } from "../../base/random.ts";
 import type { NetworkInput } from "../../gen/skep/Network.ts";
+import { encryptsAll } from "../../model/networks/network-settings.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
+import { bySwarm } from "../../syntax/network-settings.ts";
 import { Allocator } from "./allocator.ts";
 import { applyGrant } from "./apply-grant.ts";
 import { isIngress } from "./pass-networks.ts";
@@ -117,9 +119,10 @@ class AllocatorLoop {
   /** Runs once per term of leadership. A user who removes the network later wants it to stay removed. */
   async #ensureIngress(): Promise<void> {
     const { store, random } = this.#deps;
-    const network = ingressNetwork(newId(random));
+    const id = newId(random);
     await store.update((tx) => {
       for (const other of tx.all("network")) if (isIngress(other)) return;
+      const network = ingressNetwork(id, encryptsAll(tx.cluster()?.spec));
       if (tx.byName("network", "ingress") === undefined) tx.create("network", network);
     });
     this.#hasIngress = true;
@@ -134,9 +137,10 @@ class AllocatorLoop {
  * The network of the routing mesh, as Docker creates it. By default its subnet is a large one from the end of the
  * address pools.
  */
-function ingressNetwork(id: string): NetworkInput {
+function ingressNetwork(id: string, isEncrypted: boolean): NetworkInput {
+  const driver = { name: "overlay", options: isEncrypted ? { encrypted: bySwarm } : {} };
   return {
     id,
-    spec: { annotations: { name: "ingress" }, driver: { name: "overlay" }, ingress: true },
+    spec: { annotations: { name: "ingress" }, driver, ingress: true },
   };
 }

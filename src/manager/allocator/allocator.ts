@@ -3,6 +3,7 @@ import type { Endpoint } from "../../gen/skep/Endpoint.ts";
 import type { Network } from "../../gen/skep/Network.ts";
 import type { NetworkAttachment } from "../../gen/skep/NetworkAttachment.ts";
 import type { Service } from "../../gen/skep/Service.ts";
+import { isEncrypted } from "../../model/networks/encrypted-network.ts";
 import { isOverlay } from "../../model/networks/network-drivers.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import type { Refusal } from "./allocate-network.ts";
@@ -131,6 +132,8 @@ export class Allocator {
       const network = view.get("network", id);
       if (network === undefined) this.#ledger.removeNetwork(id);
       else this.#ledger.addNetwork(network);
+      if (network?.spec?.ingress && isEncrypted(network) && isAllocated(network))
+        for (const node of view.all("node")) this.changed("node", node.id);
       retry = true;
     }
     if (this.#dirty.service.size > 0) {
@@ -185,7 +188,8 @@ export class Allocator {
 
   /**
    * Allocates the nodes' addresses on the ingress network, through which they forward connections to published ports.
-   * Without such ports, no node needs one.
+   * Without such ports, no node needs one. If the network is encrypted they get one nevertheless, so that a tunnel that
+   * does not work is noticed before the first service.
    */
   #allocateNodes(view: StoreView, ids: readonly string[], networks: PassNetworks): Grant[] {
     const { ingress } = networks;
@@ -196,7 +200,7 @@ export class Allocator {
       if (node === undefined || ingress === undefined) continue;
       const current = node.attachments.map(({ networkId }) => networkId);
       if (current.length === 1 && current[0] === ingress.id) continue;
-      if (this.#publishing.size === 0) {
+      if (this.#publishing.size === 0 && !isEncrypted(ingress)) {
         // Its old address belonged to a network that was removed.
         if (current.length > 0) grants.push({ kind: "node", id, attachments: [] });
         continue;

@@ -7,22 +7,24 @@ import { issuerInfo, signingRootOf } from "../../ca/x509/trust.ts";
 import type { Cluster } from "../../gen/skep/Cluster.ts";
 import type { NodeTlsInfo } from "../../gen/skep/NodeTlsInfo.ts";
 import type { UpdateClusterRequest } from "../../gen/skep/UpdateClusterRequest.ts";
+import { requireOfNodes } from "../../model/features/availability.ts";
+import { encryptsAll, sendersOf, withKeptSettings } from "../../model/networks/network-settings.ts";
 import { validateClusterSpec } from "../../model/validate/cluster.ts";
 import { updateRoot } from "../ca/ca-update.ts";
 import { withoutAcmeKeys } from "../certificates/acme/setting.ts";
 import { checkVersion, required } from "../common/resolve.ts";
+import { switchSwarm } from "../encryption/switch-encryption.ts";
+import { tryTunnel } from "../encryption/try-tunnel.ts";
 import { admitCluster } from "../features/admit.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 
 const noBytes = Buffer.alloc(0);
 
 /** Control methods for the cluster object. */
-export function clusterMethods({
-  store,
-  readBarrier,
-  random,
-  clock,
-}: ControlDeps): Pick<ControlMethods, "getCluster" | "updateCluster"> {
+export function clusterMethods(
+  deps: ControlDeps,
+): Pick<ControlMethods, "getCluster" | "updateCluster"> {
+  const { store, readBarrier, random, clock } = deps;
   return {
     async getCluster() {
       await readBarrier();
@@ -35,15 +37,21 @@ export function clusterMethods({
       };
     },
     async updateCluster(request) {
-      const spec = required(request.spec, "the cluster's spec");
-      validateClusterSpec(spec);
+      const given = required(request.spec, "the cluster's spec");
+      validateClusterSpec(given);
+      if (encryptsAll(given)) await tryTunnel(store.view().all("network"), "the swarm", deps);
       await store.update((tx) => {
         const cluster = existingCluster(tx.cluster());
         if (request.clusterId !== "" && request.clusterId !== cluster.id) {
           throw new ClusterError("NOT_FOUND", `cluster ${request.clusterId} not found`);
         }
         checkVersion(cluster, request.version);
+        const spec = withKeptSettings(given, cluster.spec);
         admitCluster(tx, { ...cluster, spec }, cluster);
+        if (sendersOf(spec) !== "any" && sendersOf(cluster.spec) === "any")
+          requireOfNodes(tx.all("node"), "private-traffic", "the swarm's settings");
+        // Networks are never switched without the trial above.
+        if (encryptsAll(given) || !encryptsAll(spec)) switchSwarm(tx, spec);
         const root = updateRoot(cluster, spec, clock.now());
         tx.update("cluster", {
           ...cluster,

@@ -4,11 +4,15 @@ import type { Network } from "../../gen/skep/Network.ts";
 import type { NetworkSpec } from "../../gen/skep/NetworkSpec.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { isAttachment } from "../../model/networks/attachment.ts";
+import { withSwarmEncryption } from "../../model/networks/encrypted-network.ts";
+import { encryptsAll } from "../../model/networks/network-settings.ts";
 import { isRouted } from "../../model/routes/service-routes.ts";
 import { atLeast, isTerminal } from "../../model/task-state.ts";
 import { validateNetworkSpec } from "../../model/validate/network.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
 import { isPendingDelete, nameConflict, required, resolve } from "../common/resolve.ts";
+import { subjectOf, switchNetwork } from "../encryption/switch-encryption.ts";
+import { tryTunnel } from "../encryption/try-tunnel.ts";
 import { admitNetwork } from "../features/admit.ts";
 import { servicesThatNeed, specToReturnTo } from "../orchestrator/needed-objects.ts";
 import { checkSubnetsFree } from "./check-subnets.ts";
@@ -18,11 +22,12 @@ import { withFreedName } from "./removed-name.ts";
 
 type NetworkMethods = Pick<
   ControlMethods,
-  "getNetwork" | "listNetworks" | "createNetwork" | "removeNetwork"
+  "getNetwork" | "listNetworks" | "createNetwork" | "updateNetwork" | "removeNetwork"
 >;
 
 /** Control methods for networks. */
-export function networkMethods({ store, readBarrier, random }: ControlDeps): NetworkMethods {
+export function networkMethods(deps: ControlDeps): NetworkMethods {
+  const { store, readBarrier, random } = deps;
   return {
     async getNetwork({ ref }) {
       await readBarrier();
@@ -44,6 +49,13 @@ export function networkMethods({ store, readBarrier, random }: ControlDeps): Net
       await store.update((tx) => writeNewNetwork(tx, id, wanted));
       return { network: store.view().get("network", id) ?? null };
     },
+    async updateNetwork({ ref, encrypted }) {
+      await readBarrier();
+      const network = resolve(store.view(), "network", ref);
+      if (encrypted) await tryTunnel([network], subjectOf(network), deps);
+      await store.update((tx) => switchNetwork(tx, resolve(tx, "network", network.id), encrypted));
+      return {};
+    },
     async removeNetwork({ ref }) {
       await store.update((tx) => {
         const network = resolve(tx, "network", ref);
@@ -61,7 +73,8 @@ export function networkMethods({ store, readBarrier, random }: ControlDeps): Net
 }
 
 /** Takes a valid spec. */
-export function writeNewNetwork(tx: Transaction, id: string, wanted: NetworkSpec): void {
+export function writeNewNetwork(tx: Transaction, id: string, given: NetworkSpec): void {
+  const wanted = withSwarmEncryption(given, encryptsAll(tx.cluster()?.spec));
   const name = wanted.annotations?.name ?? "";
   if (tx.byName("network", name) !== undefined) throw nameConflict("network", name);
   if (wanted.ingress) checkNoIngress(tx);

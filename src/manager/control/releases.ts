@@ -1,9 +1,12 @@
 import { ClusterError } from "../../base/errors.ts";
 import { newId } from "../../base/ids.ts";
+import type { CreateReleaseRequest } from "../../gen/skep/CreateReleaseRequest.ts";
 import type { Release } from "../../gen/skep/Release.ts";
 import { imageKey } from "../../model/images/image-key.ts";
+import { isEncrypted } from "../../model/networks/encrypted-network.ts";
 import { hasSucceeded, isUnderWay, releasesOf } from "../../model/releases.ts";
-import type { Transaction } from "../../store/store-view.ts";
+import type { StoreView, Transaction } from "../../store/store-view.ts";
+import { tryTunnel } from "../encryption/try-tunnel.ts";
 import { canServe, Holdings } from "../images/holdings.ts";
 import { acceptRelease } from "../releases/accept.ts";
 import { failed } from "../releases/apply-move.ts";
@@ -18,7 +21,8 @@ type ReleaseMethods = Pick<
 >;
 
 /** Control methods for the releases of stacks. */
-export function releaseMethods({ store, readBarrier, clock, random }: ControlDeps): ReleaseMethods {
+export function releaseMethods(deps: ControlDeps): ReleaseMethods {
+  const { store, readBarrier, clock, random } = deps;
   const holdings = new Holdings();
   const writes = releaseWrites();
   return {
@@ -32,6 +36,12 @@ export function releaseMethods({ store, readBarrier, clock, random }: ControlDep
           newId: () => newId(random),
           begin: () => store.begin(),
         });
+      if (mayEncrypt(store.view(), request)) {
+        const networks = (accept(store.begin()).release?.networks ?? []).flatMap(
+          ({ id, getsEncrypted }) => (getsEncrypted && store.view().get("network", id)) || [],
+        );
+        await tryTunnel(networks, `stack ${request.stack}`, deps);
+      }
       return request.isDryRun ? accept(store.begin()) : await store.update(accept);
     },
     async listReleases({ stack, number, isBrief }) {
@@ -92,6 +102,17 @@ export function releaseMethods({ store, readBarrier, clock, random }: ControlDep
       return { images };
     },
   };
+}
+
+// Spares most releases a further trial.
+function mayEncrypt(view: StoreView, request: CreateReleaseRequest): boolean {
+  const specs = request.isRollback
+    ? releasesOf(view, request.stack).flatMap(({ networks }) => networks.map(({ spec }) => spec))
+    : request.networks;
+  return specs.some((spec) => {
+    const present = view.byName("network", spec?.annotations?.name ?? "");
+    return present !== undefined && !isEncrypted(present) && isEncrypted({ spec });
+  });
 }
 
 function withoutContent(release: Release): Release {

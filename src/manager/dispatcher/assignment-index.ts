@@ -20,6 +20,7 @@ import {
   serviceItem,
 } from "./assignment-items.ts";
 import { Trials } from "./trials.ts";
+import { networkSenders, taskSources } from "./vxlan-senders.ts";
 
 /** Whom an assignment concerns: the nodes of a network, one node, those that run the proxy, or all nodes. */
 export type Scope = `network/${string}` | `node/${string}` | "proxy" | "all";
@@ -135,6 +136,9 @@ export class AssignmentIndex {
         break;
       case "cluster":
         if (this.#routes.size > 0) dirty.push({ scope: "all", key: proxyKey });
+        if (isDeepStrictEqual(networkSenders(event.object), networkSenders(event.previous))) break;
+        for (const { id } of view.all("network"))
+          dirty.push({ scope: "all", key: `network/${id}` });
         break;
       case "volume":
         break;
@@ -158,8 +162,11 @@ export class AssignmentIndex {
     const node = kind === "remove" ? undefined : object;
     const idsBefore = previous === undefined ? [] : endpointsOfNode(previous).map(({ id }) => id);
     this.#swap(idsBefore, node === undefined ? [] : endpointsOfNode(node), dirty);
-    const movedTo = node?.description?.dataPathAddress;
-    if (previous?.description?.dataPathAddress !== movedTo) {
+    const addressesOf = (one: Node | undefined) => [
+      one?.description?.dataPathAddress,
+      taskSources(one),
+    ];
+    if (!isDeepStrictEqual(addressesOf(previous), addressesOf(node))) {
       for (const task of view.tasksOfNode(object.id)) {
         this.#swap([], this.#endpointsOf(task, node), dirty);
       }

@@ -29,6 +29,7 @@ import { atLeast } from "../../model/task-state.ts";
 import { toDuration } from "../../model/time.ts";
 import { stackLabel } from "../../model/validate/annotations.ts";
 import type { StoreEvent } from "../../store/objects.ts";
+import { nodeSources, taskSources } from "./vxlan-senders.ts";
 
 /** The key of an assignment within a node's set: "task/ID", "endpoint/NETWORK/TASK" and so on. */
 export type ItemKey = `${ItemKind}/${string}`;
@@ -143,6 +144,7 @@ export function endpointsOfTask(
       serving: isServing(task),
       ports: isIngress ? ingressPorts(task.endpoint) : [],
       ...(routed.length > 0 && { routed: { ports: routed } }),
+      ...taskSources(node),
     };
   });
 }
@@ -167,6 +169,7 @@ export function endpointsOfNode(node: Node): EndpointAssignment[] {
       hostname: "",
       serving: false,
       ports: [],
+      ...nodeSources(node),
     };
   });
 }

@@ -24,6 +24,7 @@ import {
   symmetricDifference,
   taskItem,
 } from "./assignments.ts";
+import { networkSenders } from "./vxlan-senders.ts";
 
 /** The data that messages are created from. */
 export interface AssignmentSource {
@@ -206,6 +207,8 @@ export class NodeAssignments {
     const lacks = (name: string) => !hasFeature(node?.description ?? null, name);
     if (network.spec?.ingress && featuresOfNetwork(network.spec).some(lacks)) return undefined;
     const item = index.tunnels.network(networkItem(network, node, vxlanPort), this.nodeId, view);
-    return item && { network: item, item: "network" };
+    // The first keys follow the switch of a network by a moment, in which the node must not lose the network.
+    if (item === undefined) return this.#sent.get(`network/${id}`);
+    return { network: { ...item, ...networkSenders(view.cluster()) }, item: "network" };
   }
 }

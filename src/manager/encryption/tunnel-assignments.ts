@@ -59,8 +59,15 @@ export class TunnelAssignments {
   }
 }
 
-/** The ids of the encrypted networks, if the event changes keys or ports in their assignments; otherwise none. */
+/** The node's address inside the tunnel; undefined until it has keys. */
+export function tunnelAddressOf(nodeId: string, view: StoreView): string | undefined {
+  return memberOf(nodeId, view)?.address;
+}
+
+/** The ids of the networks in whose assignments the event adds, changes or removes keys or ports. */
 export function rekeyedNetworks(event: StoreEvent, view: StoreView): string[] {
+  if (event.table === "network")
+    return isEncrypted(event.object) === isEncrypted(event.previous) ? [] : [event.object.id];
   const isChanged =
     event.table === "cluster"
       ? !isDeepStrictEqual(event.object.tunnelKeys, event.previous?.tunnelKeys)

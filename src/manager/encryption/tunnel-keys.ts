@@ -16,7 +16,8 @@ export function tunnelKeysReconciler(random: Random): Reconciler {
   return {
     name: "tunnel-keys",
     keysOf(event, view) {
-      if (event.table === "network") return isEncrypted(event.object) ? ["keys"] : [];
+      if (event.table === "network")
+        return isEncrypted(event.object) || isEncrypted(event.previous) ? ["keys"] : [];
       const matters =
         event.table === "cluster" || (event.table === "node" && event.kind !== "update");
       return matters && view.cluster()?.tunnelKeys ? ["keys"] : [];

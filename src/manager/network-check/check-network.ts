@@ -4,6 +4,7 @@ import type { CheckNetworkResponse } from "../../gen/skep/CheckNetworkResponse.t
 import type { NetworkProblem } from "../../gen/skep/NetworkProblem.ts";
 import { defaultVxlanPort } from "../../model/defaults.ts";
 import { isServing } from "../../model/networks/endpoint-assignments.ts";
+import { encryptsAll } from "../../model/networks/network-settings.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { resolve } from "../common/resolve.ts";
 import { judgePaths } from "./judge-paths.ts";
@@ -38,7 +39,8 @@ export async function checkNetwork(
   const only = ref === "" ? undefined : resolve(store.view(), "network", ref);
   const groups = groupsOf(store.view(), only);
   const [hosts = []] = groups;
-  if (only === undefined)
+  // A swarm that encrypts everything needs no VXLAN port, and its ingress network connects all nodes.
+  if (only === undefined && !encryptsAll(store.view().cluster()?.spec))
     groups.splice(
       1,
       0,

@@ -4,6 +4,9 @@ import { type Outcome, type Path, summaryOf } from "./paths.ts";
 import { trialId } from "./plan-orders.ts";
 import { hostnameOf } from "./plan-probes.ts";
 
+const natHint =
+  ' If a router between the nodes changes source addresses, admit its own with "skep swarm update --data-path-from nodes,ADDRESS".';
+
 /** Round trips within a region take a few milliseconds; one of this length is a problem. */
 const slowMs = 150;
 const lossPercentMin = 1;
@@ -51,7 +54,7 @@ function reachabilityProblems(
       {
         kind: "container",
         problem: `On ${networkOf(path)}, ${first.from.name} gets no answer from ${first.to.name} (${first.to.address})${more}.`,
-        remedy: "Look for a firewall or a changed link inside these containers, or restart them.",
+        remedy: `Look for a firewall or a changed link inside these containers, or restart them.${encrypted || path.nodes[0].id === path.nodes[1].id ? "" : natHint}`,
       },
     ];
   }

@@ -6,12 +6,14 @@ import type { HeldPort } from "../../gen/skep/HeldPort.ts";
 import type { ProbeOrder } from "../../gen/skep/ProbeOrder.ts";
 import type { ProbeResult } from "../../gen/skep/ProbeResult.ts";
 import type { ReportProbesRequest } from "../../gen/skep/ReportProbesRequest.ts";
+import type { TunnelTrialResult } from "../../gen/skep/TunnelTrialResult.ts";
 import { OrderRelay } from "../common/order-relay.ts";
 
 /** How long nodes have for their reports. It must be shorter than a call of the control API may take. */
 const reportsTimeoutMs = 14_000;
 /** The creation of a service waits for a survey, so slow nodes are left out. */
 const surveyTimeoutMs = 1_000;
+const tunnelTimeoutMs = 10_000;
 /** Longer texts in a node's results are cut. */
 const textMax = 200;
 
@@ -39,6 +41,26 @@ export class ProbeOrders {
     if (this.#survey !== undefined) await this.#survey;
     const reports = await this.#collect(orders, [], reportsTimeoutMs);
     return new Map([...reports].map(([nodeId, { results }]) => [nodeId, results.map(bounded)]));
+  }
+
+  /** Takes "ip:port" of WireGuard by node id, and resolves with the results of the nodes that have reported in time. */
+  async tryTunnel(
+    byNode: ReadonlyMap<string, string>,
+    needsIpv6: boolean,
+  ): Promise<Map<string, TunnelTrialResult>> {
+    if (this.#survey !== undefined) await this.#survey;
+    const ends = [...byNode.values()];
+    const orders = new Map(
+      [...byNode.keys()].map((id, own) => [
+        id,
+        { probes: [], trial: null, tunnel: { ends, own, needsIpv6 } },
+      ]),
+    );
+    const results = new Map<string, TunnelTrialResult>();
+    for (const [id, { tunnel }] of await this.#collect(orders, [], tunnelTimeoutMs)) {
+      if (tunnel) results.set(id, { ...tunnel, obstacle: tunnel.obstacle.slice(0, textMax) });
+    }
+    return results;
   }
 
   /** The programs that use these ports, by node id. Empty while another check or survey is running. */

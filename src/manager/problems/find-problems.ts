@@ -17,6 +17,7 @@ import { problemOf, theSwarm } from "./problem.ts";
 import { releaseProblems } from "./release-problems.ts";
 import { serviceProblems } from "./service-problems.ts";
 import { siteProblems } from "./site-problems.ts";
+import { clearTrafficProblems, tunnelProblems } from "./traffic-problems.ts";
 import { verifyProblems } from "./verify-problems.ts";
 
 /** Further problems are only counted. */
@@ -32,6 +33,8 @@ export function* findProblems(view: StoreView, nowMs: number): Generator<readonl
   yield quorumProblems(view);
   for (const node of [...view.all("node")]) yield nodeProblems(node);
   yield clockProblems(view);
+  yield tunnelProblems(view);
+  yield clearTrafficProblems(view);
   yield outdatedVolumeProblems(view);
   for (const service of [...view.all("service")]) yield serviceProblems(view, service, nowMs);
   yield releaseProblems(view, nowMs);

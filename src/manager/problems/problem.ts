@@ -9,6 +9,8 @@ export type ProblemKind =
   | "node-down"
   | "node-pressure"
   | "node-clock"
+  | "encryption"
+  | "clear-traffic"
   | "replicas"
   | "crash-loop"
   | "outage"

@@ -17,7 +17,7 @@ import { contentOf, haveSameContent } from "./content.ts";
 import { assertRelease } from "./invariants.ts";
 import { dropSurplus } from "./kept.ts";
 import { otherServices, serviceSteps, trySteps } from "./plan-steps.ts";
-import { putObjects } from "./put-objects.ts";
+import { encryptionWarnings, putObjects } from "./put-objects.ts";
 import { formerFilesWarnings, withUntouched } from "./untouched.ts";
 
 /** A release must fit into one entry of the log. */
@@ -113,6 +113,7 @@ export function acceptRelease(
     ...steps
       .filter(({ action, wasStopped }) => wasStopped && action === "STEP_KEEP")
       .map(({ name }) => `service ${name} stays stopped; \`skep stack start\` starts it`),
+    ...(request.isRollback ? encryptionWarnings(tx, content) : []),
     ...formerFilesWarnings(tx, release),
     ...outsiderWarnings(tx, release, context),
   );
@@ -210,7 +211,7 @@ function changesNothing(release: Release, newest: Release): boolean {
     hasSucceeded(newest) &&
     release.steps.every(({ action }) => action === "STEP_KEEP") &&
     release.files.every(({ outcome }) => outcome === "unchanged") &&
-    !release.networks.some(({ isNew }) => isNew) &&
+    !release.networks.some(({ isNew, getsEncrypted }) => isNew || getsEncrypted) &&
     haveSameContent(release, newest)
   );
 }

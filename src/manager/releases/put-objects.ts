@@ -1,13 +1,18 @@
 import { ClusterError } from "../../base/errors.ts";
+import type { Network } from "../../gen/skep/Network.ts";
+import type { NetworkSpec } from "../../gen/skep/NetworkSpec.ts";
 import type { ReleaseFile } from "../../gen/skep/ReleaseFile.ts";
 import type { ReleaseNetwork } from "../../gen/skep/ReleaseNetwork.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
+import { isEncrypted } from "../../model/networks/encrypted-network.ts";
 import { hostNetwork } from "../../model/networks/host-network.ts";
 import { stackOfSpec } from "../../model/releases.ts";
 import { filesOfRoutes } from "../../model/routes/route-options.ts";
 import { routesOf } from "../../model/routes/service-routes.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
+import { hasOwnEncryption } from "../../syntax/network-settings.ts";
 import { tryResolve } from "../common/resolve.ts";
+import { subjectOf, switchNetwork } from "../encryption/switch-encryption.ts";
 import { filesOf, fileTables, withFileIds } from "../file-versions/references.ts";
 import { makeCurrent, putVersion } from "../file-versions/versions.ts";
 import { type Content, type FileContent, withNetworks } from "./content.ts";
@@ -36,13 +41,17 @@ export function putObjects(tx: Transaction, content: Content, context: PutContex
     const present = tx.byName("network", name);
     const id = present?.id ?? idOf(`network/${name}`);
     if (present === undefined) writes.createNetwork(tx, id, spec);
-    // As with `stack deploy`, a network that exists is used as it is.
-    const kept = present === undefined ? spec : present.spec;
+    else encryptIfAsked(tx, present, spec, stack);
+    // As with `stack deploy`, a network that exists keeps all its other settings.
+    const kept = present === undefined ? spec : (tx.get("network", id)?.spec ?? null);
     networks.set(id, {
       id,
       name,
       spec: stackOfSpec(kept) === stack ? kept : null,
       isNew: !present,
+      ...(present &&
+        !isEncrypted(present) &&
+        isEncrypted({ spec: kept }) && { getsEncrypted: true }),
     });
   }
   for (const { target } of content.services.flatMap(({ spec }) => spec?.task?.networks ?? [])) {
@@ -54,6 +63,26 @@ export function putObjects(tx: Transaction, content: Content, context: PutContex
   const files = content.files.map((file) => putFile(tx, file, context));
   files.push(...undefinedFiles(tx, content, stack));
   return { networks: [...networks.values()], files };
+}
+
+// No release turns encryption off, not even a rollback.
+function encryptIfAsked(tx: Transaction, present: Network, spec: NetworkSpec, stack: string): void {
+  if (!hasOwnEncryption(spec.driver?.options) || hasOwnEncryption(present.spec?.driver?.options))
+    return;
+  if (stackOfSpec(present.spec) === stack) switchNetwork(tx, present, true);
+  else if (!isEncrypted(present)) {
+    const message = `${subjectOf(present)} is not encrypted, and does not belong to the stack ${stack}; run \`skep network update --encrypted ${spec.annotations?.name}\` first`;
+    throw new ClusterError("FAILED_PRECONDITION", message);
+  }
+}
+
+/** Pure: names the networks that stay encrypted, although the content does not ask for that. */
+export function encryptionWarnings(view: StoreView, { networks }: Content): string[] {
+  return networks.flatMap(({ annotations, driver }) => {
+    const name = annotations?.name ?? "";
+    const stays = hasOwnEncryption(view.byName("network", name)?.spec?.driver?.options);
+    return stays && !hasOwnEncryption(driver?.options) ? `network ${name} stays encrypted` : [];
+  });
 }
 
 // The console's editor calls the stack's own secrets external, because it cannot know their data. A rollback must still

@@ -14,6 +14,7 @@ import { hasBalancerLabels, hasStopDelayLabel } from "../networks/balancer-label
 import { isEncrypted } from "../networks/encrypted-network.ts";
 import { usesHostNetwork } from "../networks/host-network.ts";
 import { isOverlay } from "../networks/network-drivers.ts";
+import { encryptsAll } from "../networks/network-settings.ts";
 import { hasBoundPorts } from "../networks/service-ports.ts";
 import { usedPrivilegeKeys } from "../privileges/task-privileges.ts";
 import { usesProjectFiles } from "../project-files.ts";
@@ -108,6 +109,11 @@ const rows = {
     since: "0.4.0",
     cluster: ({ webhook }) =>
       Boolean(webhook?.heartbeatUrl) || ["discord", "teams"].includes(webhook?.kind ?? ""),
+  },
+  "private-traffic": {
+    title: "--encrypted, --data-path-from and the encryption of existing networks",
+    since: "0.4.0",
+    cluster: ({ spec }) => encryptsAll(spec),
   },
   "stopping-drains": { title: "node drain --stop-blocked", since: "0.4.0" },
   "floating-addresses": {

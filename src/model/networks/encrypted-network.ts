@@ -1,4 +1,6 @@
 import type { NetworkSpec } from "../../gen/skep/NetworkSpec.ts";
+import { bySwarm, hasOwnEncryption } from "../../syntax/network-settings.ts";
+import { isOverlay } from "./network-drivers.ts";
 
 /** The UDP port on which a node receives the traffic of encrypted networks, unless --wireguard-port names another. */
 export const defaultWireguardPort = 51_820;
@@ -11,4 +13,18 @@ export function asksForEncryption(options: Readonly<Record<string, string>>): bo
 /** Whether the network's traffic between nodes travels through WireGuard. */
 export function isEncrypted(network: { readonly spec: NetworkSpec | null } | undefined): boolean {
   return asksForEncryption(network?.spec?.driver?.options ?? {});
+}
+
+/** Pure: the spec with this value of the option `encrypted`, or without the option. */
+export function withEncryption(spec: NetworkSpec, value: string | undefined): NetworkSpec {
+  const { encrypted, ...options } = spec.driver?.options ?? {};
+  if (encrypted === value) return spec;
+  if (value !== undefined) options["encrypted"] = value;
+  return { ...spec, driver: { name: spec.driver?.name || "overlay", options } };
+}
+
+/** Pure: the spec in a swarm that encrypts all its networks, or that does not. It is the same object if it fits. */
+export function withSwarmEncryption(spec: NetworkSpec, encryptsAll: boolean): NetworkSpec {
+  if (!isOverlay({ spec }) || hasOwnEncryption(spec.driver?.options)) return spec;
+  return withEncryption(spec, encryptsAll ? bySwarm : undefined);
 }

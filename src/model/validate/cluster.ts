@@ -4,6 +4,7 @@ import type { ClusterSpec } from "../../gen/skep/ClusterSpec.ts";
 import type { ExternalCa } from "../../gen/skep/ExternalCa.ts";
 import { checkPrometheusUrl } from "../autoscale.ts";
 import { defaultAddressPools, defaultSubnetSize } from "../defaults.ts";
+import { checkNetworkSettings } from "../networks/network-settings.ts";
 import { parseProxySettings } from "../routes/proxy-nodes.ts";
 import { durationMs } from "../time.ts";
 import { checkLabels } from "./annotations.ts";
@@ -20,6 +21,7 @@ export function validateClusterSpec(spec: ClusterSpec): void {
   checkSize("cluster", spec);
   checkPrometheusUrl(spec);
   parseProxySettings(spec);
+  checkNetworkSettings(spec);
   const heartbeatMs = durationMs(spec.dispatcher?.heartbeatPeriod, 0);
   if (heartbeatMs !== 0 && !(heartbeatMs >= heartbeatMinMs)) {
     throw invalid("dispatcher-heartbeat", "give at least 1s");

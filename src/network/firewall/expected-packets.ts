@@ -14,6 +14,8 @@ export interface ClusterTraffic {
   readonly vxlanPort: number;
   /** UDP port of encrypted networks, while this node is on one. */
   readonly wireguardPort?: number;
+  /** Whether the swarm encrypts all its networks, so that nothing arrives at `vxlanPort`. */
+  readonly isAllEncrypted?: boolean;
   /** TCP ports on which the proxy serves routes. */
   readonly sitePorts?: readonly number[];
 }
@@ -38,7 +40,7 @@ export function expectedPackets(input: ExpectedInput): readonly Packet[] {
     ...(isAlone || managerPort === 0
       ? []
       : [{ protocol: "tcp", port: managerPort, from } as const]),
-    ...[vxlanPort, wireguardPort]
+    ...[traffic.isAllEncrypted ? 0 : vxlanPort, wireguardPort]
       .filter((port) => !isAlone && port !== 0)
       .map((port) => ({ protocol: "udp", port, from }) as const),
     ...(isAlone || imagePort === 0

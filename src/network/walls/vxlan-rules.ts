@@ -8,6 +8,16 @@ export interface DataPath {
   readonly wireguardPort: number;
   /** The data path addresses of the nodes that this one knows, sorted. */
   readonly nodes: readonly string[];
+  /** Absent if every host may send into this node's networks. */
+  readonly senders?: VxlanSenders;
+}
+
+/** Who may send VXLAN packets into which networks. The lists are sorted. */
+export interface VxlanSenders {
+  /** Addresses and subnets of both families. */
+  readonly sources: readonly string[];
+  /** Docker and other programs may receive their own networks at the same port, so only these are protected. */
+  readonly vnis: readonly number[];
 }
 
 /** A VXLAN device chooses its source ports from the ephemeral ones, which lie above these. */
@@ -21,7 +31,7 @@ const containerPorts = "1-1023";
  * send to that port therefore gets a low source port, which every node refuses.
  */
 export function planVxlanRules(
-  { vxlanPort, wireguardPort, nodes }: DataPath,
+  { vxlanPort, wireguardPort, nodes, senders }: DataPath,
   links: readonly string[],
   family: IpFamily,
   isRouted: boolean,
@@ -33,7 +43,11 @@ export function planVxlanRules(
   const received = {
     name: "received",
     hook: "type filter hook input priority -10",
-    rules: [`udp dport ${vxlanPort} udp sport 0-1023 drop`, ...fromContainers("drop")],
+    rules: [
+      `udp dport ${vxlanPort} udp sport 0-1023 drop`,
+      ...fromContainers("drop"),
+      ...(senders ? strangerRules(vxlanPort, senders, family) : []),
+    ],
   };
   if (!isRouted) return [received];
   // The replies to a flow that is masqueraded with the node's own port would be its traffic from other nodes.
@@ -61,4 +75,18 @@ export function planVxlanRules(
       ],
     },
   ];
+}
+
+function strangerRules(port: number, { sources, vnis }: VxlanSenders, family: IpFamily): string[] {
+  if (vnis.length === 0) return [];
+  const own = sources.filter((source) => familyOf(source) === family);
+  const saddr = `${family === 4 ? "ip" : "ip6"} saddr`;
+  const hosts = own.filter((source) => !source.includes("/"));
+  const strangers = [
+    ...(hosts.length === 0 ? [] : [`${saddr} != { ${hosts.join(", ")} }`]),
+    // nftables refuses a set whose subnets overlap.
+    ...own.filter((source) => source.includes("/")).map((subnet) => `${saddr} != ${subnet}`),
+  ];
+  // The identifier follows the 8 bytes of UDP's header and 4 of flags (RFC 7348 §5).
+  return [[`udp dport ${port}`, ...strangers, `@th,96,24 { ${vnis.join(", ")} } drop`].join(" ")];
 }

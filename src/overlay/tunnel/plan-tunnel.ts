@@ -1,7 +1,7 @@
 import { canonicalIp, formatHostPort } from "../../base/ip.ts";
 import type { NetworkState, OverlayNetwork } from "../state/network-state.ts";
 import type { TunnelEnd } from "../state/tunnel-ends.ts";
-import type { Underlay } from "../state/underlay.ts";
+import { maxInnerMtu, type Underlay } from "../state/underlay.ts";
 
 /** WireGuard adds 80 bytes over IPv6. Over IPv4 it adds 60, and the rest leaves room for its padding. */
 const headerBytes = 80;
@@ -55,6 +55,11 @@ export function underlayOf(network: OverlayNetwork, host: Underlay): Underlay {
   if (!network.encrypted) return host;
   const address = network.tunnel?.address ?? "";
   return { local: address, source: address, mtu: host.mtu - headerBytes };
+}
+
+/** Pure: the largest MTU inside encrypted networks on this host. The addresses inside the tunnel are IPv4. */
+export function encryptedMtu(host: Underlay): number {
+  return maxInnerMtu({ local: "0.0.0.0", mtu: host.mtu - headerBytes });
 }
 
 /** Pure: the state as an encrypted network sees it, where nodes are reached by their addresses inside the tunnel. */

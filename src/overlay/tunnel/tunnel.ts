@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import { CoalescedRun } from "../../base/async/coalesced-run.ts";
 import type { Timer } from "../../base/clock.ts";
 import { errorMessage } from "../../base/errors.ts";
+import { addressOf } from "../../base/ip.ts";
 import type { Logger } from "../../base/log.ts";
 import type { HostProblem } from "../../network/firewall/describe-refusal.ts";
 import {
@@ -12,12 +13,15 @@ import {
 } from "../../network/kernel/namespace-file.ts";
 import { FirstHandshakes } from "./first-handshakes.ts";
 import type { DeviceSettings, Peers, TunnelState } from "./plan-tunnel.ts";
+import { checkHost } from "./prerequisites.ts";
 import { TunnelObstacle } from "./tunnel-obstacle.ts";
 import { WireguardDevice, type WireguardDeviceOptions } from "./wireguard-device.ts";
 
 /** The pause before wireguard-go is started again after it has ended. */
 const restartMs = 500;
 const handshakePollMs = 100;
+/** A session lasts three minutes at most, and then the next keep-alive packet begins another. */
+const silenceMs = 240_000;
 
 export interface TunnelOptions extends WireguardDeviceOptions {
   /** Whether a service or a container publishes this UDP port, and would get the packets of other nodes. */
@@ -39,6 +43,7 @@ export class Tunnel {
   #verify = false;
   #poll: Timer | undefined;
   #problem: HostProblem | undefined;
+  #silentPeers: readonly string[] = [];
 
   constructor(options: TunnelOptions) {
     this.#options = options;
@@ -53,6 +58,29 @@ export class Tunnel {
   /** Why the tunnel is needed but does not work. */
   get problem(): HostProblem | undefined {
     return this.#problem;
+  }
+
+  /** The addresses inside the tunnel of the peers without a session, as of the last repair or first handshake. */
+  get silentPeers(): readonly string[] {
+    return this.#silentPeers;
+  }
+
+  /** Whether this node is on an encrypted network. */
+  get isInUse(): boolean {
+    return this.#wanted !== undefined;
+  }
+
+  /** Why the tunnel does not or would not work with this port, and the remedy; "" if nothing is in its way. */
+  async findObstacle(port: number): Promise<string> {
+    if (this.#problem) return `${this.#problem.problem}: ${this.#problem.remedy}`;
+    if (this.isInUse) return "";
+    try {
+      this.#checkUnpublished(port);
+      await checkHost(port);
+      return "";
+    } catch (error) {
+      return errorMessage(error);
+    }
   }
 
   /** Creates the namespace if it does not exist, and returns its path. */
@@ -82,6 +110,7 @@ export class Tunnel {
     await this.#run.idle();
     this.#applied = undefined;
     this.#problem = undefined;
+    this.#silentPeers = [];
     await this.#device.remove();
     removeNamespaceFile(this.path);
   }
@@ -100,7 +129,9 @@ export class Tunnel {
       this.#device.watch(() => this.#restart());
       const before: Peers = isKept ? observed.peers : new Map();
       await this.#device.changePeers(wanted.peers, before);
+      const isReviewDue = known === undefined || this.handshakes.isBusy;
       await this.handshakes.follow(wanted, before);
+      if (isReviewDue && !this.handshakes.isBusy) await this.#findSilent(wanted.peers);
       this.#poll?.cancel();
       if (this.handshakes.isBusy) {
         this.#poll = this.#options.clock.setTimer(handshakePollMs, () => void this.#run.request());
@@ -113,13 +144,24 @@ export class Tunnel {
   }
 
   async #create(device: DeviceSettings): Promise<void> {
-    if (this.#options.isPublished(device.port)) {
-      throw new TunnelObstacle(
-        `port ${device.port}/udp is published by a service or container`,
-        "start skepd with another --wireguard-port",
-      );
-    }
+    this.#checkUnpublished(device.port);
     await this.#device.create(device);
+  }
+
+  #checkUnpublished(port: number): void {
+    if (!this.#options.isPublished(port)) return;
+    throw new TunnelObstacle(
+      `port ${port}/udp is published by a service or container`,
+      "start skepd with another --wireguard-port",
+    );
+  }
+
+  async #findSilent(peers: Peers): Promise<void> {
+    const afterMs = this.#options.clock.now() - silenceMs;
+    const connected = new Set(await this.#device.connectedPeers(afterMs));
+    this.#silentPeers = [...peers].flatMap(([key, { allowedIps }]) =>
+      connected.has(key) ? [] : addressOf(allowedIps),
+    );
   }
 
   #restart(): void {

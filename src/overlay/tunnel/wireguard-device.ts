@@ -1,11 +1,9 @@
-import { closeSync, existsSync, openSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { connect, type Socket } from "node:net";
 import { type Clock, sleep } from "../../base/clock.ts";
-import { errnoCode } from "../../base/errors.ts";
 import { ipBatch, listJson, runIn, tryIn } from "../../network/kernel/commands.ts";
 import type { AddressedLink } from "../../network/kernel/link-info.ts";
 import { namespaceExists } from "../../network/kernel/namespace-file.ts";
-import { portIsTaken } from "../../network/ports/port-check.ts";
 import {
   type DeviceSettings,
   type Peers,
@@ -13,9 +11,8 @@ import {
   planPeers,
   type TunnelState,
 } from "./plan-tunnel.ts";
-import { TunnelObstacle } from "./tunnel-obstacle.ts";
+import { checkPort, checkWg, checkWireguardGo } from "./prerequisites.ts";
 
-const tunDevice = "/dev/net/tun";
 /** wireguard-go ends when its device is deleted. This is how often and how long its end is awaited. */
 const exitPolls = { count: 100, pauseMs: 50 };
 
@@ -52,19 +49,9 @@ export class WireguardDevice {
   /** Replaces the device by one without peers. If that fails, there is no device. */
   async create({ privateKey, address, port, mtu }: DeviceSettings): Promise<void> {
     const { namespace, link } = this.#options;
-    if (!(await isInstalled("wg"))) {
-      throw new TunnelObstacle(
-        "the program wg is not installed",
-        "apt-get install wireguard-tools",
-      );
-    }
+    await checkWg();
     await this.remove();
-    if (await portIsTaken("udp", port)) {
-      throw new TunnelObstacle(
-        `port ${port}/udp is held by another program or WireGuard device`,
-        "start skepd with another --wireguard-port",
-      );
-    }
+    await checkPort(port);
     try {
       // The device's UDP socket stays in the namespace where it was created, so encrypted packets use the host's routes.
       const added = await tryIn(undefined, "ip", ["link", "add", link, "type", "wireguard"]);
@@ -91,11 +78,13 @@ export class WireguardDevice {
     }
   }
 
-  /** The public keys of the peers with which a handshake has succeeded. */
-  async connectedPeers(): Promise<string[]> {
+  /** The public keys of the peers with which a handshake has succeeded after this time. */
+  async connectedPeers(afterMs = 0): Promise<string[]> {
     const { namespace, link } = this.#options;
     const { stdout } = await runIn(namespace, "wg", ["show", link, "latest-handshakes"]);
-    return stdout.match(/^\S+(?=\t[1-9])/gm) ?? [];
+    return [...stdout.matchAll(/^(\S+)\t([1-9]\d*)/gm)].flatMap(([, key = "", seconds]) =>
+      Number(seconds) * 1000 > afterMs ? key : [],
+    );
   }
 
   /** Calls `onExit` when wireguard-go ends unasked, also one that an earlier daemon started. */
@@ -131,28 +120,8 @@ export class WireguardDevice {
 }
 
 async function startWireguardGo(link: string): Promise<void> {
-  if (!(await isInstalled("wireguard-go"))) {
-    throw new TunnelObstacle(
-      "the kernel has no WireGuard, and wireguard-go is not installed",
-      "apt-get install wireguard-go",
-    );
-  }
-  try {
-    closeSync(openSync(tunDevice, "r+"));
-  } catch (error) {
-    throw new TunnelObstacle(
-      `the kernel has no WireGuard, and wireguard-go cannot open ${tunDevice} (${errnoCode(error)})`,
-      "modprobe wireguard || modprobe tun",
-    );
-  }
+  await checkWireguardGo();
   // Like containers, it outlives the daemon in a session of its own. Either variable would keep its outputs open.
   const unset = ["-u", "LOG_LEVEL", "-u", "WG_PROCESS_FOREGROUND"];
   await runIn(undefined, "env", [...unset, "setsid", "wireguard-go", link]);
-}
-
-function isInstalled(program: string): Promise<boolean> {
-  return tryIn(undefined, program, ["--version"]).then(
-    () => true,
-    () => false,
-  );
 }

@@ -71,6 +71,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
         ...below("/services", "dry-run {id}/update {id}/rebalance {id}/pause {id}/resume"),
         ...below("/services/{id}", "stop start"),
         "/services/privileges/dry-run",
+        "/networks/{id}/update",
         "/routes/maintenance",
         ...below("/stacks/{name}", "files files/dry-run"),
         ...["/secrets/{id}/versions", "/configs/{id}/versions"],

@@ -19,6 +19,7 @@ type ControlMethod =
   | "GetNetwork"
   | "ListNetworks"
   | "CreateNetwork"
+  | "UpdateNetwork"
   | "RemoveNetwork"
   | "CheckNetwork"
   | "CheckDisks"

@@ -108,6 +108,8 @@ export interface ReleaseJson {
     readonly ID: string;
     readonly Name: string;
     readonly IsNew: boolean;
+    /** Set if the network existed, and the release turns its encryption on. */
+    readonly GetsEncrypted?: boolean;
   }[];
   readonly Secrets: readonly ReleaseFileJson[];
   readonly Configs: readonly ReleaseFileJson[];

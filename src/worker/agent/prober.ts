@@ -1,18 +1,25 @@
 import { join } from "node:path";
 import { type Clock, sleep } from "../../base/clock.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
+import { splitHostPort } from "../../base/ip.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Random } from "../../base/random.ts";
 import type { Probe } from "../../gen/skep/Probe.ts";
 import type { ProbeOrder } from "../../gen/skep/ProbeOrder.ts";
 import type { ProbeResultInput } from "../../gen/skep/ProbeResult.ts";
 import type { ReportProbesRequestInput } from "../../gen/skep/ReportProbesRequest.ts";
+import type { TunnelTrial } from "../../gen/skep/TunnelTrial.ts";
+import type { TunnelTrialResultInput } from "../../gen/skep/TunnelTrialResult.ts";
+import { ipv6MtuMin } from "../../model/networks/subnets.ts";
 import { containerIdOf } from "../../model/task-name.ts";
 import type { Namespace } from "../../network/kernel/commands.ts";
 import { removeNamespaceFile } from "../../network/kernel/namespace-file.ts";
 import type { Overlay } from "../../overlay/overlay.ts";
+import { greetPeers } from "../../overlay/probes/greet-peers.ts";
 import { probeTargets } from "../../overlay/probes/probe-targets.ts";
 import { makeTrialNetwork, type TrialSettings } from "../../overlay/probes/trial-network.ts";
+import { UnderlayFinder } from "../../overlay/state/underlay.ts";
+import { encryptedMtu } from "../../overlay/tunnel/plan-tunnel.ts";
 import { findHeldPorts } from "./held-ports.ts";
 import type { OrderKind } from "./order-runner.ts";
 
@@ -22,7 +29,10 @@ const staggerMs = 10;
 const trialTimes = { setupMs: 3_000, lifeMs: 15_000 };
 
 export interface ProberDeps {
-  readonly overlay: Pick<Overlay, "sandboxes" | "attachedContainers" | "networkPath" | "folder">;
+  readonly overlay: Pick<
+    Overlay,
+    "sandboxes" | "attachedContainers" | "networkPath" | "folder" | "tunnel" | "isConnecting"
+  >;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
@@ -37,7 +47,14 @@ export class Prober implements OrderKind<ProbeOrder> {
     this.#deps = deps;
   }
 
-  async carryOut({ probes, trial, ports }: ProbeOrder): Promise<ReportProbesRequestInput> {
+  async carryOut({
+    id,
+    probes,
+    trial,
+    ports,
+    tunnel,
+  }: ProbeOrder): Promise<ReportProbesRequestInput> {
+    if (tunnel) return { tunnel: await this.#tryTunnel(id, tunnel) };
     const sourceOf = ({ networkId, source }: Probe): string => `${networkId}/${source}`;
     const sources = new Map(probes.map((probe) => [sourceOf(probe), probe]));
     const results = new Map<Probe, ProbeResultInput | undefined>();
@@ -59,6 +76,22 @@ export class Prober implements OrderKind<ProbeOrder> {
     };
   }
 
+  async #tryTunnel(id: string, trial: TunnelTrial): Promise<TunnelTrialResultInput> {
+    const { overlay, clock } = this.#deps;
+    const { host, port } = splitHostPort(trial.ends[trial.own] ?? "", 0);
+    const mtu = encryptedMtu(await new UnderlayFinder().find(host));
+    if (trial.needsIpv6 && mtu < ipv6MtuMin) {
+      const obstacle = `encryption leaves an MTU of ${mtu}, and networks with IPv6 need ${ipv6MtuMin}: raise the MTU of its link`;
+      return { obstacle };
+    }
+    const obstacle = await overlay.tunnel.findObstacle(port);
+    if (obstacle !== "" || overlay.tunnel.isInUse) return { obstacle, isInUse: obstacle === "" };
+    return await greetPeers(id, trial, clock).then(
+      (reached) => ({ reached }),
+      (error: unknown) => ({ obstacle: errorMessage(error) }),
+    );
+  }
+
   async #measure(
     from: Probe,
     targets: readonly string[],
@@ -71,7 +104,7 @@ export class Prober implements OrderKind<ProbeOrder> {
         from.source,
         targets,
         this.#deps,
-        trial ? trialTimes.setupMs : 0,
+        trial || this.#deps.overlay.isConnecting(from.networkId) ? trialTimes.setupMs : 0,
       );
     } catch (error) {
       return targets.map(() => ({ error: errorMessage(error) }));

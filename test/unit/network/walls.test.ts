@@ -135,6 +135,19 @@ describe("planVxlanRules", () => {
     );
   });
 
+  it("drops the packets of strangers in both families, but only those for the given networks", () => {
+    const senders = { sources: [...dataPath.nodes, "10.0.0.0/8"], vnis: [5, 9] };
+    const ruleOf = (family: 4 | 6) =>
+      /^.*@th.*$/m.exec(text({ ...dataPath, senders }, ["sk*"], family, false))?.[0];
+    assert.deepEqual(
+      [ruleOf(4), ruleOf(6)],
+      [
+        "udp dport 7789 ip saddr != { 192.0.2.1 } ip saddr != 10.0.0.0/8 @th,96,24 { 5, 9 } drop",
+        "udp dport 7789 ip6 saddr != { fd00::1 } @th,96,24 { 5, 9 } drop",
+      ],
+    );
+  });
+
   it("needs no conntrack for a family that the host does not route", () => {
     assert.doesNotMatch(text(dataPath, ["sk*"], 6, false), /\bct |masquerade/);
   });

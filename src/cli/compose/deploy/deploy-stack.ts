@@ -49,6 +49,12 @@ export async function deployStack(
   );
   const ofOrphans = options.prune ? [] : checkOrphans(plan);
   for (const warning of [...plan.warnings, ...ofOrphans]) session.warn(warning);
+  // This may be refused, so it comes before all other changes.
+  for (const name of plan.toEncrypt ?? []) {
+    session.print(`Encrypting network ${name}`);
+    const body = { Encrypted: true };
+    await session.client.post(`/networks/${encodeURIComponent(name)}/update`, { body });
+  }
   if (options.prune) {
     for (const { ID, Spec } of plan.orphans) {
       session.print(`Removing service ${Spec.Name}`);

@@ -8,6 +8,7 @@ import { keepComposeLabels, withUpSteps } from "../up/present-services.ts";
 import { warnOfMissingVolumes } from "./external-volumes.ts";
 import { withFailedJobs } from "./jobs.ts";
 import { missingExternals, planStack, type StackPlan } from "./plan-stack.ts";
+import { requireSwitch } from "./require-switch.ts";
 import { type BuiltImage, type ResolveImage, resolveImages } from "./resolve-images.ts";
 import { readState, type StackState } from "./stack-state.ts";
 
@@ -38,6 +39,7 @@ export async function makePlan(
   const unchecked = new Set<string>();
   const resolved = await resolveImages(session, specs, state.services, when, built, unchecked);
   const plan = withUpSteps(stack, model, planStack(stack, model, resolved, state));
+  await requireSwitch(session.client, plan.toEncrypt ?? []);
   return await withFailedJobs(session, {
     ...plan,
     uncheckedImages: [...unchecked],

@@ -3,6 +3,7 @@ import { defined } from "../../../base/defined.ts";
 import type { NetworkJson } from "../../../rest/wire/network.ts";
 import type { ServiceJson, ServiceSpecJson } from "../../../rest/wire/service.ts";
 import { autoscaleLabel, parsePolicy, withinBounds } from "../../../syntax/autoscale/policy.ts";
+import { hasOwnEncryption } from "../../../syntax/network-settings.ts";
 import { scopedName, stackLabel } from "../names.ts";
 import type { Dependency } from "../schema/dependencies.ts";
 import {
@@ -40,6 +41,8 @@ export interface ServiceStep {
 /** All actions of a deployment. */
 export interface StackPlan {
   readonly networks: readonly NetworkRequest[];
+  /** The names of existing networks whose encryption is turned on. */
+  readonly toEncrypt?: readonly string[];
   readonly secrets: readonly FileStep[];
   readonly configs: readonly FileStep[];
   /** In the order of deployment. */
@@ -110,7 +113,13 @@ export function planStack(
   });
   const wanted = new Set(services.map(({ name }) => name));
   const requests = networkRequests(stack, model);
+  const toEncrypt = requests
+    .filter(({ Options }) => hasOwnEncryption(Options))
+    .flatMap(({ Name }) => state.networks.find((one) => one.Name === Name) ?? [])
+    .filter((network) => lacksOwnEncryption(network, stack))
+    .map(({ Name }) => Name);
   return {
+    ...(toEncrypt.length > 0 && { toEncrypt }),
     networks: requests.filter(({ Name }) => !state.networks.some((one) => one.Name === Name)),
     secrets: fileRequests(stack, model.secrets).map((request) =>
       fileStep(request, state.secrets, () => undefined),
@@ -128,6 +137,7 @@ export function planStack(
 export function hasChanges(plan: StackPlan, prune: boolean): boolean {
   return (
     plan.networks.length > 0 ||
+    plan.toEncrypt !== undefined ||
     [...plan.secrets, ...plan.configs].some(({ action }) =>
       ["create", "labels", "changed"].includes(action),
     ) ||
@@ -187,7 +197,13 @@ function fileStep<T extends PresentFile>(
   return { request, present, action: data === undefined ? "check" : "keep" };
 }
 
-// Existing networks are not changed, like in Docker. Differences become a warning.
+// A network of the stack shall stay encrypted also if the swarm's setting ends. Another one only has to be so now.
+function lacksOwnEncryption({ Labels, Options }: NetworkJson, stack: string): boolean {
+  if (Labels?.[stackLabel] === stack) return !hasOwnEncryption(Options);
+  return Options?.["encrypted"] === undefined;
+}
+
+// Apart from their encryption, existing networks are not changed, like in Docker. Differences become a warning.
 function networkWarning(request: NetworkRequest, networks: readonly NetworkJson[]): string[] {
   const existing = networks.find(({ Name }) => Name === request.Name);
   if (existing === undefined) return [];
@@ -210,11 +226,18 @@ function networkWarning(request: NetworkRequest, networks: readonly NetworkJson[
       ? []
       : ["labels"]),
     ...Object.entries(request.Options)
-      .filter(([key, value]) => existing.Options?.[key] !== value)
+      .filter(([key, value]) => key !== "encrypted" && existing.Options?.[key] !== value)
       .map(([key]) => `driver_opts.${key}`),
   ];
-  if (different.length === 0) return [];
+  const ofEncryption =
+    hasOwnEncryption(existing.Options) && request.Options["encrypted"] === undefined
+      ? [
+          `network ${request.Name} stays encrypted; \`skep network update --no-encrypted ${request.Name}\` ends that`,
+        ]
+      : [];
+  if (different.length === 0) return ofEncryption;
   return [
+    ...ofEncryption,
     `network ${request.Name} cannot be changed and stays as it is (different: ${different.join(", ")}); remove the network to create it again`,
   ];
 }

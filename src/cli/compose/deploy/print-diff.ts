@@ -8,6 +8,7 @@ import type { FileStep, ServiceStep, StackPlan } from "./plan-stack.ts";
 export function diffText(plan: StackPlan, prune: boolean): string {
   const lines: string[] = [];
   for (const { Name, Driver } of plan.networks) lines.push(`+ network ${Name} (${Driver})`);
+  for (const name of plan.toEncrypt ?? []) lines.push(`~ network ${name} gets encrypted`);
   for (const step of plan.secrets) lines.push(...fileLines("secret", step));
   for (const step of plan.configs) lines.push(...fileLines("config", step));
   for (const step of plan.services) lines.push(...serviceLines(step));

@@ -1,5 +1,5 @@
 import { isIPv6 } from "node:net";
-import { isInSubnets } from "../../../base/http/addresses.ts";
+import { isPrivateAddress } from "../../../base/http/addresses.ts";
 
 /** What one address of a name has answered on port 80. */
 export type Finding =
@@ -15,10 +15,6 @@ export interface Obstacle {
 }
 
 const skip = '"skep swarm acme set --skip-name-check"';
-const privateSubnets = [
-  ...["10.0.0.0/8", "100.64.0.0/10", "127.0.0.0/8", "169.254.0.0/16", "172.16.0.0/12"],
-  ...["192.168.0.0/16", "::1/128", "fc00::/7", "fe80::/10"],
-];
 
 /** Pure: what the addresses alone tell. `needsPublic` says that the authority reaches only public ones. */
 export function judgeAddresses(
@@ -29,8 +25,7 @@ export function judgeAddresses(
     const text = "the name has no address in DNS: give it an A record for each node that serves it";
     return { text, isDoubt: false };
   }
-  const isPrivate = (address: string) => isInSubnets(address, privateSubnets);
-  if (!needsPublic || !addresses.every(isPrivate)) return undefined;
+  if (!needsPublic || !addresses.every(isPrivateAddress)) return undefined;
   const found = `the name has only private addresses, such as ${addresses[0]}, which the authority cannot reach`;
   return { text: `${found}; if public DNS has others, run ${skip}`, isDoubt: false };
 }

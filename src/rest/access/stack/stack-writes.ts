@@ -64,6 +64,8 @@ export function stackWrites(cluster: ClusterApi, deployer: Deployer): Partial<Cl
       deployer.require(networkNeeds(request.spec ?? {}));
       return cluster.createNetwork(request);
     },
+    updateNetwork: async (request) =>
+      cluster.updateNetwork({ ...request, ref: (await network(request.ref)).id }),
     removeNetwork: async ({ ref }) => cluster.removeNetwork({ ref: (await network(ref)).id }),
     async createSecret(request) {
       await checkNew("secret", request.spec);

@@ -38,6 +38,7 @@ export const networkRoutes: readonly Route[] = [
   { method: "POST", pattern: "/networks/prune", handler: prune },
   { method: "POST", pattern: "/networks/check", handler: checkNetworks, cluster: true },
   { method: "GET", pattern: "/networks/{id}", handler: inspect },
+  { method: "POST", pattern: "/networks/{id}/update", handler: update, cluster: true },
   { method: "DELETE", pattern: "/networks/{id}", handler: remove },
 ];
 
@@ -118,6 +119,18 @@ async function create(request: RestRequest, context: RestContext): Promise<Reply
   if (refusal !== undefined) throw refusal;
   const { network } = await clusterCall(cluster.createNetwork({ spec }));
   return created({ Id: must(network, "the created network").id, Warning: "" });
+}
+
+// Not part of Docker's API, whose networks never change.
+async function update(request: RestRequest, context: RestContext): Promise<Reply> {
+  const encrypted = new JsonObject(await readJson(request)).optionalFlag("Encrypted");
+  if (encrypted === undefined) throw badRequest("Encrypted is missing: give true or false");
+  const ref = param(request, "id");
+  const found = await findNetwork(context, ref, "");
+  if (found.kind === "local")
+    throw badRequest(`network ${ref}: only an overlay network can be encrypted`);
+  await clusterCall(context.backend.cluster.updateNetwork({ ref: found.network.id, encrypted }));
+  return empty(200);
 }
 
 async function remove(request: RestRequest, context: RestContext): Promise<Reply> {

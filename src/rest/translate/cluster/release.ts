@@ -65,7 +65,12 @@ export function releaseJson(release: Release): ReleaseJson {
     ...(origin?.compose && { Compose: origin.compose }),
     ...(rollbackTo > 0 && { RollbackTo: rollbackTo }),
     Services: release.steps.map(stepJson),
-    Networks: release.networks.map(({ id, name, isNew }) => ({ ID: id, Name: name, IsNew: isNew })),
+    Networks: release.networks.map(({ id, name, isNew, getsEncrypted }) => ({
+      ID: id,
+      Name: name,
+      IsNew: isNew,
+      ...(getsEncrypted && { GetsEncrypted: true }),
+    })),
     Secrets: filesOf("secret"),
     Configs: filesOf("config"),
     ...(failure && {

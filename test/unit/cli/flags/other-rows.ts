@@ -81,6 +81,11 @@ const settings: BadFlagTable = {
   "--snapshot-interval": [bad("--snapshot-interval", "often", count)],
   "--max-snapshots": [bad("--max-snapshots", "many", count)],
   "--autolock": [bad("--autolock", "maybe", "true or false")],
+  "--encrypted": [bad("--encrypted", "maybe", "true or false")],
+  "--data-path-from": [
+    bad("--data-path-from", "members", "nodes,192.168.1.0/24"),
+    bad("--data-path-from", "nodes,10.0.0.0/33", "nodes,192.168.1.0/24"),
+  ],
   "--external-ca": [
     bad("--external-ca", "x", externalCa),
     bad("--external-ca", "protocol=acme,url=https://x", externalCa),

@@ -47,7 +47,7 @@ describe("the dispatcher", () => {
     await begun;
   }
 
-  async function connect(nodeId: string): Promise<Agent> {
+  async function connect(nodeId: string, address = "10.77.0.1"): Promise<Agent> {
     const agent: Agent = {
       sessionId: "",
       sessions: [],
@@ -61,7 +61,7 @@ describe("the dispatcher", () => {
     dispatcher
       .session(
         nodeId,
-        { description: aNode().description, address: "10.77.0.9" },
+        { description: aNode().description, address },
         async (message) => {
           agent.sessions.push(message);
         },
@@ -88,7 +88,7 @@ describe("the dispatcher", () => {
 
   it("registers a node, and sends it the managers and its node object", async () => {
     await start();
-    const agent = await connect("node1");
+    const agent = await connect("node1", "10.77.0.9");
     assert.equal(state(), "READY_NODE");
     assert.equal(memory.store.view().get("node", "node1")?.status?.addr, "10.77.0.9");
     assert.equal(agent.sessions[0]?.managers?.[0]?.peer?.address, "10.0.0.1:2377");

@@ -1,0 +1,63 @@
+import { ClusterError } from "../../base/errors.ts";
+import type { ClusterSpec } from "../../gen/skep/ClusterSpec.ts";
+import type { Network } from "../../gen/skep/Network.ts";
+import type { NetworkSpec } from "../../gen/skep/NetworkSpec.ts";
+import type { Node } from "../../gen/skep/Node.ts";
+import { requireFeature, requireOfNodes } from "../../model/features/availability.ts";
+import { mayStillRun } from "../../model/may-still-run.ts";
+import {
+  isEncrypted,
+  withEncryption,
+  withSwarmEncryption,
+} from "../../model/networks/encrypted-network.ts";
+import { isOverlay } from "../../model/networks/network-drivers.ts";
+import { encryptsAll } from "../../model/networks/network-settings.ts";
+import type { StoreView, Transaction } from "../../store/store-view.ts";
+
+/** Turns the encryption of one network on or off. Throws INVALID_ARGUMENT and FAILED_PRECONDITION. */
+export function switchNetwork(tx: Transaction, network: Network, isOn: boolean): void {
+  const { spec } = network;
+  if (spec === null || !isOverlay(network)) {
+    const text = `${subjectOf(network)}: only an overlay network can be encrypted`;
+    throw new ClusterError("INVALID_ARGUMENT", text);
+  }
+  if (!isOn && encryptsAll(tx.cluster()?.spec)) {
+    const text = `${subjectOf(network)}: the swarm encrypts all its networks; "skep swarm update --encrypted=false" ends that`;
+    throw new ClusterError("FAILED_PRECONDITION", text);
+  }
+  write(tx, network, withEncryption(spec, isOn ? "" : undefined), subjectOf(network));
+}
+
+/** Brings all networks into line with the swarm's settings. Throws FAILED_PRECONDITION. */
+export function switchSwarm(tx: Transaction, settings: ClusterSpec | null): void {
+  for (const network of [...tx.all("network")]) {
+    if (network.spec === null) continue;
+    const spec = withSwarmEncryption(network.spec, encryptsAll(settings));
+    write(tx, network, spec, "the swarm's settings");
+  }
+}
+
+/** Pure: the nodes that are on any of these networks now. */
+export function nodesOn(view: StoreView, networks: readonly Network[]): Node[] {
+  if (networks.some(({ spec }) => spec?.ingress)) return [...view.all("node")];
+  const ids = new Set(networks.map(({ id }) => id));
+  return [...view.all("node")].filter((node) =>
+    view
+      .tasksOfNode(node.id)
+      .some((task) => mayStillRun(task) && task.networks.some((one) => ids.has(one.networkId))),
+  );
+}
+
+export function subjectOf({ id, spec }: Network): string {
+  return `network ${spec?.annotations?.name ?? id}`;
+}
+
+function write(tx: Transaction, network: Network, spec: NetworkSpec, subject: string): void {
+  if (spec === network.spec) return;
+  if (isEncrypted({ spec }) !== isEncrypted(network)) {
+    requireFeature(tx, "private-traffic", subject);
+    // Earlier versions would leave running containers with an MTU that no longer fits.
+    requireOfNodes(nodesOn(tx, [network]), "private-traffic", subject);
+  }
+  tx.update("network", { ...network, spec });
+}

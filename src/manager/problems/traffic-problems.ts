@@ -1,0 +1,65 @@
+import type { Network } from "../../gen/skep/Network.ts";
+import type { Problem } from "../../gen/skep/Problem.ts";
+import { hasFeature } from "../../model/features/features.ts";
+import { mayStillRun } from "../../model/may-still-run.ts";
+import { describeClearTraffic, encryptionRemedy } from "../../model/networks/clear-traffic.ts";
+import { isEncrypted } from "../../model/networks/encrypted-network.ts";
+import { isOverlay } from "../../model/networks/network-drivers.ts";
+import { encryptsAll } from "../../model/networks/network-settings.ts";
+import { hostnameOf } from "../../model/volumes/copies.ts";
+import type { StoreView } from "../../store/store-view.ts";
+import { usesIngress } from "../allocator/allocate-service.ts";
+import { tunnelAddressOf } from "../encryption/tunnel-assignments.ts";
+import { problemOf, theSwarm } from "./problem.ts";
+
+/** Pure: the nodes on which encrypted networks do not work, or not with all others. */
+export function tunnelProblems(view: StoreView): Problem[] {
+  if (!view.cluster()?.tunnelKeys) return [];
+  const ready = [...view.all("node")].filter(({ status }) => status?.state === "READY_NODE");
+  // A node that is down or has no device is a problem itself, and not one of its peers.
+  const peers = new Map(
+    ready
+      .filter(({ description }) => !description?.tunnelFaults?.obstacle)
+      .map((node) => [tunnelAddressOf(node.id, view), node]),
+  );
+  return ready.flatMap((node) => {
+    const name = hostnameOf(node);
+    const problem = (text: string) =>
+      problemOf({ object: "node", objectId: node.id, name, stack: "" }, "encryption", text);
+    const { obstacle = "", silentPeers = [] } = node.description?.tunnelFaults ?? {};
+    if (encryptsAll(view.cluster()?.spec) && !hasFeature(node.description, "encryption"))
+      return problem(`node ${name} cannot use encrypted networks: upgrade Skep there`);
+    if (obstacle !== "") return problem(`node ${name} cannot use encrypted networks: ${obstacle}`);
+    const silent = silentPeers
+      .flatMap((address) => peers.get(address) ?? [])
+      .map((peer) => `${hostnameOf(peer)} (${peer.description?.wireguardPort}/udp)`);
+    if (silent.length === 0) return [];
+    return problem(
+      `encrypted networks carry nothing from node ${name} to ${silent.join(", ")}: open WireGuard's port in all firewalls between them`,
+    );
+  });
+}
+
+/** Pure: that networks in use send clear text over public addresses, or against the swarm's setting. */
+export function clearTrafficProblems(view: StoreView): Problem[] {
+  const plain = [...view.all("network")].filter((one) => isOverlay(one) && !isEncrypted(one));
+  if (plain.length === 0) return [];
+  const nameOf = ({ spec }: Network) => spec?.annotations?.name ?? "";
+  // A leader of an earlier version stores the setting without applying it.
+  if (encryptsAll(view.cluster()?.spec)) {
+    const text = `the swarm shall be encrypted, but some networks are not: run "skep swarm update --encrypted" again for ${plain.map(nameOf).join(", ")}`;
+    return [problemOf(theSwarm, "clear-traffic", text)];
+  }
+  const addresses = [...view.all("node")].map((node) => node.description?.dataPathAddress ?? "");
+  const used = plain.filter((network) => isInUse(view, network));
+  const text = describeClearTraffic(used.map(nameOf), new Set(addresses));
+  return text ? [problemOf(theSwarm, "clear-traffic", `${text}: ${encryptionRemedy}`)] : [];
+}
+
+function isInUse(view: StoreView, { id, spec }: Network): boolean {
+  if (spec?.ingress) return [...view.all("service")].some(usesIngress);
+  if ([...view.servicesUsingNetwork(id)].length > 0) return true;
+  return view
+    .tasksOfService("")
+    .some((task) => mayStillRun(task) && task.networks.some(({ networkId }) => networkId === id));
+}

@@ -1,0 +1,41 @@
+import { ClusterError } from "../../base/errors.ts";
+import type { ClusterSpec } from "../../gen/skep/ClusterSpec.ts";
+import { encryptedLabel, parseSenders, sendersLabel } from "../../syntax/network-settings.ts";
+
+type Spec = ClusterSpec | null | undefined;
+
+/** Whether all overlay networks of the swarm shall be encrypted. */
+export function encryptsAll(spec: Spec): boolean {
+  return spec?.annotations?.labels[encryptedLabel] === "true";
+}
+
+/** The subnets that may send VXLAN packets besides the nodes. Only an earlier version can have stored a malformed label. */
+export function sendersOf(spec: Spec): "any" | string[] {
+  try {
+    return readSenders(spec);
+  } catch {
+    return "any";
+  }
+}
+
+/** Throws INVALID_ARGUMENT. */
+export function checkNetworkSettings(spec: ClusterSpec): void {
+  readSenders(spec);
+  if (["true", "false"].includes(spec.annotations?.labels[encryptedLabel] ?? "false")) return;
+  throw new ClusterError("INVALID_ARGUMENT", `label ${encryptedLabel}: give true or false`);
+}
+
+/** Pure: some clients send a whole spec without the labels that they have read, which must not end a protection. */
+export function withKeptSettings(spec: ClusterSpec, before: Spec): ClusterSpec {
+  const kept = Object.entries(before?.annotations?.labels ?? {}).filter(
+    ([key]) => key === encryptedLabel || key === sendersLabel,
+  );
+  if (kept.length === 0) return spec;
+  const labels = { ...Object.fromEntries(kept), ...spec.annotations?.labels };
+  return { ...spec, annotations: { name: "default", ...spec.annotations, labels } };
+}
+
+function readSenders(spec: Spec): "any" | string[] {
+  const text = spec?.annotations?.labels[sendersLabel] ?? "any";
+  return parseSenders(text, `data-path-from (label ${sendersLabel})`);
+}

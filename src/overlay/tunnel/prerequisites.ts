@@ -1,0 +1,55 @@
+import { closeSync, openSync } from "node:fs";
+import { errnoCode } from "../../base/errors.ts";
+import { tryIn } from "../../network/kernel/commands.ts";
+import { portIsTaken } from "../../network/ports/port-check.ts";
+import { TunnelObstacle } from "./tunnel-obstacle.ts";
+
+// What a host needs for a WireGuard device. Each check throws a TunnelObstacle.
+
+const tunDevice = "/dev/net/tun";
+
+/** Checks everything, without creating a device on the host. */
+export async function checkHost(port: number): Promise<void> {
+  await checkWg();
+  await checkPort(port);
+  const trial = ["--net", "ip", "link", "add", "wg0", "type", "wireguard"];
+  if ((await tryIn(undefined, "unshare", trial)).exitCode !== 0) await checkWireguardGo();
+}
+
+export async function checkWg(): Promise<void> {
+  if (await isInstalled("wg")) return;
+  throw new TunnelObstacle("the program wg is not installed", "apt-get install wireguard-tools");
+}
+
+export async function checkPort(port: number): Promise<void> {
+  if (!(await portIsTaken("udp", port))) return;
+  throw new TunnelObstacle(
+    `port ${port}/udp is held by another program or WireGuard device`,
+    "start skepd with another --wireguard-port",
+  );
+}
+
+/** For a kernel without WireGuard. */
+export async function checkWireguardGo(): Promise<void> {
+  if (!(await isInstalled("wireguard-go"))) {
+    throw new TunnelObstacle(
+      "the kernel has no WireGuard, and wireguard-go is not installed",
+      "apt-get install wireguard-go",
+    );
+  }
+  try {
+    closeSync(openSync(tunDevice, "r+"));
+  } catch (error) {
+    throw new TunnelObstacle(
+      `the kernel has no WireGuard, and wireguard-go cannot open ${tunDevice} (${errnoCode(error)})`,
+      "modprobe wireguard || modprobe tun",
+    );
+  }
+}
+
+function isInstalled(program: string): Promise<boolean> {
+  return tryIn(undefined, program, ["--version"]).then(
+    () => true,
+    () => false,
+  );
+}

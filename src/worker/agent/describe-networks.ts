@@ -1,0 +1,20 @@
+import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
+import type { Overlay } from "../../overlay/overlay.ts";
+import { describeAddresses, describeHeldPorts } from "./held-ports.ts";
+
+/** The list is limited because every manager stores it. */
+const silentPeersMax = 20;
+
+/** The part of the node's description that is about its networks. */
+export function describeNetworks(
+  overlay: Pick<Overlay, "portHolders" | "tunnel">,
+): Pick<NodeDescription, "heldPorts" | "addresses" | "tunnelFaults"> {
+  const { problem } = overlay.tunnel;
+  const obstacle = problem ? `${problem.problem}: ${problem.remedy}` : "";
+  const silentPeers = overlay.tunnel.silentPeers.slice(0, silentPeersMax);
+  return {
+    heldPorts: describeHeldPorts(overlay.portHolders()),
+    addresses: describeAddresses(),
+    ...((obstacle !== "" || silentPeers.length > 0) && { tunnelFaults: { obstacle, silentPeers } }),
+  };
+}
