@@ -106,6 +106,14 @@ describe("the order of a service with a route", () => {
       assert.equal(rollbackSettings(spec, null).order, want);
     });
   }
+
+  it("is stop-first in a rollback to a writable volume, unless the user has named start-first", () => {
+    const reader = specOf("one", "", "one.test:80", 1);
+    const writer = aServiceSpec({ ...reader, task: { container: { mounts } } });
+    assert.equal(rollbackSettings(reader, writer).order, "STOP_FIRST");
+    const named = aServiceSpec({ ...reader, update: { order: "START_FIRST" } });
+    assert.equal(rollbackSettings(named, writer).order, "START_FIRST");
+  });
 });
 
 describe("the assignments for a proxy", () => {
