@@ -23,6 +23,7 @@ export const labelRows: readonly LabelRow[] = [
   ["skep.backup.timezone", ["volume"], "the time zone of the schedule"],
   ["skep.certificate", ["secret"], "marks your own certificate of a site"],
   ["skep.data-path-from", ["swarm"], "who may send VXLAN packets to the nodes"],
+  ["skep.data-path-from.default", ["swarm"], "set by Skep and not shown: the same for a new swarm"],
   ["skep.drain", ["node"], "set by node drain --stop-blocked"],
   ["skep.encrypted", ["swarm"], "whether all overlay networks are encrypted"],
   ["skep.folder", ["volume", "secret"], "set by Skep: the path in the project"],

@@ -15,7 +15,7 @@ import type { NodeAvailability } from "../gen/skep/NodeAvailability.ts";
 import { defaultAddressPools, defaultSubnetSize, defaultVxlanPort } from "../model/defaults.ts";
 import { durationMs } from "../model/time.ts";
 import type { TlsIdentity } from "../rpc/credentials.ts";
-import { sendersLabel } from "../syntax/network-settings.ts";
+import { defaultSendersLabel } from "../syntax/network-settings.ts";
 
 const nodeCertExpiryMs = 90 * 24 * 3_600_000;
 const secondsOf = (input: string | number | { toString(): string } | undefined): number =>
@@ -80,7 +80,7 @@ export function makeCluster(
         ...init.spec,
         annotations: {
           name: "default",
-          labels: { [sendersLabel]: "nodes", ...init.spec.annotations?.labels },
+          labels: { [defaultSendersLabel]: "nodes", ...init.spec.annotations?.labels },
         },
         ...(ca ? { ca: storedConfig(ca, root.certificatePem) } : {}),
       },

@@ -3,6 +3,11 @@ import { readSubnet, refusal } from "./routes/route-text.ts";
 /** Labels of the swarm. */
 export const encryptedLabel = "skep.encrypted";
 export const sendersLabel = "skep.data-path-from";
+/**
+ * What holds without `sendersLabel`. Only `swarm init` sets it. The API hides it, because tools such as Ansible expect
+ * exactly the labels that they have set.
+ */
+export const defaultSendersLabel = "skep.data-path-from.default";
 
 /** The value of the option `encrypted` on a network that has it only because of the swarm's setting. */
 export const bySwarm = "swarm";

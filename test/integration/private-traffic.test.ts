@@ -6,6 +6,7 @@ import { macOf } from "../../src/base/ip.ts";
 import type { HostReportJson } from "../../src/rest/wire/host-report.ts";
 import type { NetworkJson } from "../../src/rest/wire/network.ts";
 import type { NetworkCheckJson } from "../../src/rest/wire/network-check.ts";
+import type { SwarmJson } from "../../src/rest/wire/swarm.ts";
 import { createOverlay, type NetworkTask, networkTasks } from "../support/network-services.ts";
 import { SiteClient } from "../support/sites.ts";
 import {
@@ -135,6 +136,8 @@ describe("the traffic between nodes", function () {
   });
 
   it("comes only from nodes in a new swarm, also while a daemon restarts", async () => {
+    const { Spec, DataPathFrom } = await getJson<SwarmJson>(manager, "/swarm");
+    assert.deepEqual([Spec.Labels, DataPathFrom], [{}, ["nodes"]]);
     assert.equal(await admitsStranger(), false);
     await worker.stop("SIGKILL");
     assert.equal(await admitsStranger(), false);

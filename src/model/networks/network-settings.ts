@@ -1,6 +1,11 @@
 import { ClusterError } from "../../base/errors.ts";
 import type { ClusterSpec } from "../../gen/skep/ClusterSpec.ts";
-import { encryptedLabel, parseSenders, sendersLabel } from "../../syntax/network-settings.ts";
+import {
+  defaultSendersLabel,
+  encryptedLabel,
+  parseSenders,
+  sendersLabel,
+} from "../../syntax/network-settings.ts";
 
 type Spec = ClusterSpec | null | undefined;
 
@@ -27,8 +32,8 @@ export function checkNetworkSettings(spec: ClusterSpec): void {
 
 /** Pure: some clients send a whole spec without the labels that they have read, which must not end a protection. */
 export function withKeptSettings(spec: ClusterSpec, before: Spec): ClusterSpec {
-  const kept = Object.entries(before?.annotations?.labels ?? {}).filter(
-    ([key]) => key === encryptedLabel || key === sendersLabel,
+  const kept = Object.entries(before?.annotations?.labels ?? {}).filter(([key]) =>
+    [encryptedLabel, sendersLabel, defaultSendersLabel].includes(key),
   );
   if (kept.length === 0) return spec;
   const labels = { ...Object.fromEntries(kept), ...spec.annotations?.labels };
@@ -36,6 +41,7 @@ export function withKeptSettings(spec: ClusterSpec, before: Spec): ClusterSpec {
 }
 
 function readSenders(spec: Spec): "any" | string[] {
-  const text = spec?.annotations?.labels[sendersLabel] ?? "any";
+  const labels = spec?.annotations?.labels ?? {};
+  const text = labels[sendersLabel] ?? labels[defaultSendersLabel] ?? "any";
   return parseSenders(text, `data-path-from (label ${sendersLabel})`);
 }

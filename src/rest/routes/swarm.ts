@@ -1,4 +1,5 @@
 import { isClusterError } from "../../base/errors.ts";
+import { withKeptSettings } from "../../model/networks/network-settings.ts";
 import type { Backend } from "../backend.ts";
 import { readJson } from "../http/body.ts";
 import { badRequest, clusterCall, fromLocal, HttpError } from "../http/http-error.ts";
@@ -118,7 +119,8 @@ async function update(request: RestRequest, { backend }: RestContext): Promise<R
     backend.cluster.updateCluster({
       clusterId: cluster?.id ?? "",
       version: { index: version },
-      spec: body,
+      // A leader of an earlier version would not keep them.
+      spec: withKeptSettings(body, cluster?.spec),
       rotateWorkerToken: queryFlag(request.query, "rotateWorkerToken"),
       rotateManagerToken: queryFlag(request.query, "rotateManagerToken"),
       rotateUnlockKey: queryFlag(request.query, "rotateManagerUnlockKey"),

@@ -44,6 +44,8 @@ export interface SwarmJson extends ObjectJson {
   DefaultAddrPool: string[];
   SubnetSize: number;
   DataPathPort: number;
+  /** Not part of Docker's API: who may send VXLAN packets. Absent if everybody may. */
+  DataPathFrom?: string[];
   JoinTokens: { Worker: string; Manager: string };
 }
 

@@ -3,6 +3,8 @@ import type { Cluster } from "../../../gen/skep/Cluster.ts";
 import type { ClusterSpec } from "../../../gen/skep/ClusterSpec.ts";
 import type { ExternalCa } from "../../../gen/skep/ExternalCa.ts";
 import { clusterSettingsOf } from "../../../model/defaults.ts";
+import { sendersOf } from "../../../model/networks/network-settings.ts";
+import { defaultSendersLabel } from "../../../syntax/network-settings.ts";
 import type { TlsInfoJson } from "../../wire/node.ts";
 import type { ExternalCaJson, SwarmJson, SwarmSpecJson } from "../../wire/swarm.ts";
 import {
@@ -22,6 +24,7 @@ export function clusterInfoJson(
   tlsInfo: TlsInfoJson,
 ): Omit<SwarmJson, "JoinTokens"> {
   const { networkDefaults, rootCa } = cluster;
+  const senders = sendersOf(cluster.spec);
   return {
     ...objectJson(cluster.id, cluster.meta),
     Spec: clusterSpecJson(cluster.spec),
@@ -33,6 +36,7 @@ export function clusterInfoJson(
     DefaultAddrPool: networkDefaults?.addressPools ?? [],
     SubnetSize: networkDefaults?.subnetSize ?? 0,
     DataPathPort: networkDefaults?.vxlanPort ?? 0,
+    ...(senders !== "any" && { DataPathFrom: ["nodes", ...senders] }),
   };
 }
 
@@ -52,9 +56,10 @@ export function clusterSpecJson(spec: ClusterSpec | null): SwarmSpecJson {
   const annotations = annotationsJson(spec?.annotations ?? null);
   const settings = clusterSettingsOf({ spec });
   const raft = spec?.raft;
+  const { [defaultSendersLabel]: _hidden, ...labels } = annotations.Labels;
   return {
     Name: annotations.Name === "" ? "default" : annotations.Name,
-    Labels: annotations.Labels,
+    Labels: labels,
     Orchestration: { TaskHistoryRetentionLimit: settings.taskHistoryLimit },
     Raft: {
       SnapshotInterval: raft?.snapshotInterval || raftDefaults.snapshotInterval,
