@@ -18,6 +18,7 @@ import { hookRunner } from "./one-off/hooks.ts";
 import { startFailureLogs } from "./releases/failure-logs.ts";
 
 const retryMs = { initialMs: 100, maxMs: 1_000 };
+const startWait = { pollMs: 20, maxMs: 10_000 };
 
 export interface LeadershipDeps {
   readonly nodeId: string;
@@ -64,6 +65,7 @@ export class Leadership {
   #isPrepared = false;
   #tail: Promise<void> = Promise.resolve();
   #takeOver: ((tx: Transaction) => void) | undefined;
+  #starting: Promise<void> | undefined;
 
   constructor(deps: LeadershipDeps) {
     this.#deps = deps;
@@ -96,6 +98,14 @@ export class Leadership {
     return this.isLeading ? this.#parts?.autoscaler : undefined;
   }
 
+  /** If this member has just won an election, resolves when its loops run, or will not soon. Otherwise at once. */
+  async started(): Promise<void> {
+    this.#starting ??= this.#untilStarted().finally(() => {
+      this.#starting = undefined;
+    });
+    await this.#starting;
+  }
+
   start(): void {
     const { raft } = this.#deps;
     this.#unsubscribe = [
@@ -107,9 +117,19 @@ export class Leadership {
   }
 
   async stop(): Promise<void> {
-    for (const unsubscribe of this.#unsubscribe) unsubscribe();
+    for (const unsubscribe of this.#unsubscribe.splice(0)) unsubscribe();
     this.#want(false, 0);
     await this.#tail;
+  }
+
+  async #untilStarted(): Promise<void> {
+    const { raft, clock } = this.#deps;
+    const endMs = clock.monotonic() + startWait.maxMs;
+    while (!this.isLeading && this.#unsubscribe.length > 0 && clock.monotonic() < endMs) {
+      const { raftId, leaderId } = raft.status();
+      if (leaderId === 0 || leaderId !== raftId) return;
+      await sleep(clock, startWait.pollMs);
+    }
   }
 
   #want(isLeader: boolean, term: number): void {

@@ -23,6 +23,7 @@ export interface ServingParts {
   readonly isLeader: () => boolean;
   readonly leaderAddress: () => string | undefined;
   readonly readBarrier: () => Promise<void>;
+  readonly started: () => Promise<void>;
   readonly raft: () => RaftControl | undefined;
   readonly control: () => ControlMethods | undefined;
   readonly dispatcher: () => Dispatcher | undefined;
@@ -52,7 +53,7 @@ export function addManagerServices(
     controlRoles(),
   );
   const dispatcher = { active: parts.dispatcher, leaderAddress };
-  add("Dispatcher", dispatcherHandlers(dispatcher, news), dispatcherRoles);
+  add("Dispatcher", dispatcherHandlers(dispatcher, news, parts.started), dispatcherRoles);
   add("TaskExec", taskExecHandlers(dispatcher), taskExecRoles);
   const state = caStateOver({ store, isLeader, leaderAddress, readBarrier });
   add("NodeCa", caHandlers({ state, signer, clock, random }), caRoles);

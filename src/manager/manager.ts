@@ -313,6 +313,7 @@ export class Manager {
         readBarrier: () => this.#readBarrier(),
         raft: () => this.#raft,
         control: () => this.#localWhenLeading(),
+        started: async () => await this.#leadership?.started(),
         dispatcher: () => this.#leadership?.dispatcher,
         logBroker: () => this.#logBroker(),
       },

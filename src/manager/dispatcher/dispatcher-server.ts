@@ -35,10 +35,14 @@ export const dispatcherRoles = {
   WatchLeader: "worker",
 } as const satisfies Readonly<Record<string, RoleRule>>;
 
-/** Handles the Dispatcher service. A manager that is not the leader responds with the leader's address. */
+/**
+ * Handles the Dispatcher service. A manager that is not the leader responds with the leader's address. `started` waits
+ * for the dispatcher of a manager that has just been elected.
+ */
 export function dispatcherHandlers(
   deps: DispatcherServerDeps,
   news: LeaderNews,
+  started: () => Promise<void>,
 ): ServiceHandlers<DispatcherHandlers> {
   // Returns the running dispatcher, or throws NOT_LEADER.
   const active = (): Dispatcher => {
@@ -52,6 +56,8 @@ export function dispatcherHandlers(
       const write = (message: SessionMessageInput) =>
         stream.write({ ...message, takesStatusStream: true });
       checkDescription(nodeIdOf(context), description);
+      // Nodes hear of a new leader before it is ready. One that is refused pauses, and may then try the dead leader.
+      await started();
       await active().rollCalls.admit(nodeIdOf(context), { sessionId, address });
       if (context.signal.aborted) return;
       active().watchHost(nodeIdOf(context), context.remoteAddress);

@@ -86,8 +86,11 @@ export class DispatcherClient {
   /** The address of the manager that has the session. */
   #leader = "";
   #leaderHint: string | undefined;
-  /** The latest attempt to have a session. */
+  /** The winner of an election, until the next attempt goes there. */
+  #news: string | undefined;
+  /** The attempt to have a session; undefined in the pause between two. */
   #attempt: { readonly address: string; readonly end: (reason: unknown) => void } | undefined;
+  #pause = new AbortController();
   /** The last refusal that was logged. */
   #refusal = "";
   /** Whether the last attempt ended with a redirect to another manager. */
@@ -116,8 +119,9 @@ export class DispatcherClient {
   /** Moves the session to a new leader. A former leader whose host has died cannot end the session itself. */
   followLeader(leaderAddress: string): void {
     if (this.#attempt?.address === leaderAddress) return;
-    const details = { leaderAddress };
-    this.#attempt?.end(new ClusterError("NOT_LEADER", "another manager leads now", { details }));
+    this.#news = leaderAddress;
+    this.#attempt?.end(new ClusterError("NOT_LEADER", "another manager leads now"));
+    this.#pause.abort();
   }
 
   async stop(): Promise<void> {
@@ -168,7 +172,12 @@ export class DispatcherClient {
           if (this.#wasRedirected) continue;
         }
       }
-      await sleep(clock, backoff.nextMs(), this.#stop.signal).catch(() => {});
+      this.#attempt = undefined;
+      if (this.#news !== undefined) continue;
+      this.#pause = new AbortController();
+      const signal = anySignal(this.#stop.signal, this.#pause.signal);
+      await sleep(clock, backoff.nextMs(), signal).catch(() => {});
+      this.#pause.abort(); // removes the listener from the other signal
     }
   }
 
@@ -180,12 +189,10 @@ export class DispatcherClient {
   }
 
   #pickManager(): string | undefined {
-    if (this.#leaderHint !== undefined) {
-      const hint = this.#leaderHint;
-      this.#leaderHint = undefined;
-      return hint;
-    }
-    return this.#picker.next(this.#deps.managers());
+    const named = this.#news ?? this.#leaderHint;
+    this.#news = undefined;
+    this.#leaderHint = undefined;
+    return named ?? this.#picker.next(this.#deps.managers());
   }
 
   async #session(address: string): Promise<void> {

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { ClusterError, isClusterError } from "../../../src/base/errors.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import { systemRandom } from "../../../src/base/random.ts";
+import type { DispatcherHandlers } from "../../../src/gen/skep/Dispatcher.ts";
 import { makeCluster } from "../../../src/manager/cluster-init.ts";
 import { networkReaper } from "../../../src/manager/control/network-reaper.ts";
 import { Manager } from "../../../src/manager/manager.ts";
@@ -10,6 +11,7 @@ import {
   joinRaft,
   raftMembershipHandlers,
 } from "../../../src/manager/membership/raft-membership.ts";
+import type { ServiceHandlers } from "../../../src/rpc/api.ts";
 import { ChannelPool } from "../../../src/rpc/channel-pool.ts";
 import { aNetwork, aNode, aTask } from "../../support/builders.ts";
 import { FakeClock, settle } from "../../support/fake-clock.ts";
@@ -21,7 +23,7 @@ const address = "10.0.0.1:2377";
 
 class Setup {
   readonly clock = new FakeClock(Date.UTC(2026, 0, 15));
-  readonly services = new Set<string>();
+  readonly services = new Map<string, unknown>();
   readonly made = makeCluster(
     { address, availability: "ACTIVE", spec: {}, addressPools: [], subnetSize: 0, vxlanPort: 0 },
     { random: systemRandom, nowMs: this.clock.now() },
@@ -48,7 +50,7 @@ class Setup {
         stopping: new AbortController().signal,
         channels,
         server: {
-          add: (service) => void this.services.add(service),
+          add: (service, handlers) => void this.services.set(service, handlers),
           remove: (service) => void this.services.delete(service),
         },
         clock,
@@ -83,7 +85,7 @@ describe("a manager", () => {
     assert.equal(manager.isLeader(), true);
     assert.equal(manager.leaderAddress(), address);
     assert.deepEqual(
-      setup.services,
+      new Set(setup.services.keys()),
       new Set([
         "Control",
         "Dispatcher",
@@ -128,6 +130,29 @@ describe("a manager", () => {
     await settle();
     assert.equal(manager.isLeader(), true);
     await manager.control.getCluster({});
+  });
+
+  it("keeps a node that asks between its election and the start of its loops, and otherwise refuses at once", async () => {
+    const { raft, clock, services, made } = setup;
+    const { session } = services.get("Dispatcher") as ServiceHandlers<DispatcherHandlers>;
+    const left = new AbortController();
+    const peer = { nodeId: made.identity.nodeId, role: "manager" } as const;
+    const open = () =>
+      session(
+        { description: null, sessionId: "" },
+        { peer, signal: left.signal, remoteAddress: address },
+        { write: async () => left.abort() },
+      );
+    raft.lead(0);
+    await settle();
+    await assert.rejects(open(), (error) => isClusterError(error, "NOT_LEADER"));
+    raft.leaderId = raft.ownId;
+    const opened = open();
+    await clock.run(2_000);
+    raft.lead(raft.ownId);
+    await clock.run(100);
+    await opened;
+    assert.equal(left.signal.aborted, true, "the node has got a message");
   });
 
   it("rejects removed nodes", async () => {

@@ -213,6 +213,18 @@ describe("DispatcherClient", () => {
     assert.deepEqual(managers.calls, ["m1 Session"]);
   });
 
+  it("ends its pause when it hears of a new leader", async () => {
+    managers.hints = false;
+    await start("nobody");
+    await clock.run(5_000);
+    managers.calls.length = 0;
+    for (const leader of ["m1", "m2"]) {
+      client.followLeader(leader);
+      await settle();
+    }
+    assert.deepEqual(managers.calls, ["m1 Session", "m2 Session"]);
+  });
+
   it("asks only the other managers for a while after it has lost its session", async () => {
     await start("m2");
     await managers.openSession();
