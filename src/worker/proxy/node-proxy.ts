@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import type { ProxyStatus } from "../../gen/skep/ProxyStatus.ts";
 import type { HostProblem } from "../../network/firewall/describe-refusal.ts";
 import type { AssignmentSet } from "../agent/assignment-set.ts";
+import { isWithdrawal } from "./plans/withdrawal.ts";
 import type { ProxyDeps, RunningProxy } from "./proxy-deps.ts";
 import type { ProxyLoop } from "./proxy-loop.ts";
 
@@ -13,7 +14,7 @@ export class NodeProxy {
   #loading: Promise<ProxyLoop> | undefined;
   #loop: ProxyLoop | undefined;
   #given = 0;
-  #followed = 0;
+  #followed: { readonly number: number; readonly set: AssignmentSet } | undefined;
   #isStopped = false;
 
   constructor(deps: ProxyDeps) {
@@ -42,11 +43,16 @@ export class NodeProxy {
     if (!set.isComplete || (set.proxy.size === 0 && !this.#isUsed)) return;
     this.#given += 1;
     const number = this.#given;
+    // Visitors wait while a dead host's tasks are in rotation, and the networks change container by container.
+    if (this.#followed && this.#loop && isWithdrawal(this.#followed.set.endpoint, set.endpoint)) {
+      this.#followed = { number, set };
+      if (!this.#isStopped) void this.#loop.follow(set);
+    }
     const [loop] = await Promise.all([this.#load(), networksReady.catch(() => {})]);
     if (this.#isStopped) return;
     // The networks of a later set may have been ready first.
-    const isNewest = number > this.#followed;
-    if (isNewest) this.#followed = number;
+    const isNewest = number > (this.#followed?.number ?? 0);
+    if (isNewest) this.#followed = { number, set };
     await loop.follow(isNewest ? set : undefined);
   }
 
