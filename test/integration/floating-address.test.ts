@@ -12,7 +12,7 @@ import {
   shutDown,
   switchOn,
 } from "../app/host-faults.ts";
-import { holdersOf, setCable, soleHolder } from "../support/floating.ts";
+import { answerersOf, holdersOf, setCable, soleHolder } from "../support/floating.ts";
 import { failed, getJson, skep, TestCluster } from "../support/test-cluster.ts";
 import type { TestDaemon } from "../support/test-daemon.ts";
 import type { TestHost } from "../support/test-hosts.ts";
@@ -64,6 +64,17 @@ describe("floating addresses", function () {
     await switchOn(node);
     await addIpv6(node.host);
     await healed();
+  }
+
+  async function gatherOnLeader(): Promise<TestDaemon> {
+    const leader = await cluster.leader();
+    const others = othersThan(cluster, leader).map(hostnameOf);
+    for (const name of others) await skep(leader, "node", "drain", "--wait", name);
+    for (const ip of [ip4, ip6]) assert.equal(await soleHolder(ip, cluster.members), leader);
+    await served();
+    for (const name of others) await skep(leader, "node", "update", "--availability=active", name);
+    await cluster.converged("web", 3, { timeoutMs: 90_000 });
+    return leader;
   }
 
   before(async () => {
@@ -134,15 +145,7 @@ describe("floating addresses", function () {
     assert.doesNotMatch(readFileSync(holder.logFile, "utf8"), /gave up a floating address/);
   });
 
-  it("leaves nodes that are drained", async () => {
-    const leader = await cluster.leader();
-    const others = othersThan(cluster, leader).map(hostnameOf);
-    for (const name of others) await skep(leader, "node", "drain", "--wait", name);
-    for (const ip of [ip4, ip6]) assert.equal(await soleHolder(ip, cluster.members), leader);
-    await served();
-    for (const name of others) await skep(leader, "node", "update", "--availability=active", name);
-    await cluster.converged("web", 3, { timeoutMs: 90_000 });
-  });
+  it("leaves nodes that are drained", gatherOnLeader);
 
   it("leaves a leader that loses its link, and does not go back", async () => {
     const former = await soleHolder(ip4, cluster.members);
@@ -152,6 +155,26 @@ describe("floating addresses", function () {
     await setCable(former.host, "up");
     await healed();
     assert.equal(await soleHolder(ip4, cluster.members), holder);
+  });
+
+  it("is answered for only by its new holder while the former one's daemon stays stopped", async () => {
+    const former = await gatherOnLeader();
+    const others = othersThan(cluster, former);
+    const by = must(others[0], "another node");
+    const answerers = (ip: string) => answerersOf(ip, outside, cluster.members);
+    await former.stop();
+    for (const ip of [ip4, ip6]) assert.deepEqual(await answerers(ip), [former]);
+    await skep(by, "node", "update", "--availability=drain", hostnameOf(former));
+    for (const ip of [ip4, ip6]) {
+      const holder = await soleHolder(ip, others);
+      const isAlone = async () => (await answerers(ip)).every((one) => one === holder);
+      await eventually(`one host that answers for ${ip}`, isAlone);
+    }
+    await former.start();
+    await skep(by, "node", "update", "--availability=active", hostnameOf(former));
+    for (const ip of [ip4, ip6]) await givenUp(ip, former);
+    assert.doesNotMatch(await run(former.host, "nft list tables"), /skep_floating/);
+    await healed();
   });
 
   it("is given up by a node that reaches the clients but no leader", async () => {

@@ -8,6 +8,7 @@ import type { FloatingReport } from "../../gen/skep/FloatingReport.ts";
 import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
 import { AddressKeeper, type KeeperDeps } from "./address-keeper.ts";
 import type { LinkAddress } from "./choose-link.ts";
+import { giveWay, standFirm } from "./give-way.ts";
 import { listPlaced } from "./host-addresses.ts";
 import { roundMs } from "./next-step.ts";
 
@@ -64,18 +65,25 @@ export class NodeAddresses {
     await this.remove();
   }
 
-  /** For a daemon that stops. The addresses stay. */
+  /** For a daemon that stops. The addresses stay, and the host answers for them until another one announces them. */
   async stop(): Promise<void> {
-    this.#isStopped = true;
-    await this.#run.idle();
-    this.#timer?.cancel();
-    for (const keeper of this.#keepers.values()) keeper.stop();
+    await this.#endRounds();
+    for (const { ip, hasHook } of this.#orders ?? []) {
+      if (this.holds(ip) && !hasHook) await giveWay(ip).catch((error) => this.#warn(error));
+    }
   }
 
   /** Gives up all addresses for good. */
   async remove(): Promise<void> {
-    await this.stop();
+    await this.#endRounds();
     await this.#removeAllBut([]).catch((error: unknown) => this.#warn(error));
+  }
+
+  async #endRounds(): Promise<void> {
+    this.#isStopped = true;
+    await this.#run.idle();
+    this.#timer?.cancel();
+    for (const keeper of this.#keepers.values()) keeper.stop();
   }
 
   async #round(): Promise<void> {
@@ -106,6 +114,7 @@ export class NodeAddresses {
   async #adopt(): Promise<void> {
     const placed = await listPlaced();
     for (const one of placed) this.#keepers.set(one.ip, new AddressKeeper(one.ip, this.#deps, one));
+    for (const { ip } of placed) await standFirm(ip).catch((error) => this.#warn(error));
     const role = "FLOATING_HOLDER";
     this.#orders ??= placed.map(({ ip, hasHook }) => ({ ip, hasHook, role, checkId: "" }));
     this.#hasAdopted = true;
