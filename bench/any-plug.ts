@@ -1,13 +1,18 @@
+import { readFileSync } from "node:fs";
 import { cpus, loadavg, release } from "node:os";
 import { parseArgs } from "node:util";
 import { FailoverShop, floatingIp, plugs } from "../test/app/failover-shop.ts";
 import { hostnameOf } from "../test/app/host-faults.ts";
 import { soleHolder } from "../test/support/floating.ts";
+import type { TestDaemon } from "../test/support/test-daemon.ts";
 import { runBench } from "./run-bench.ts";
 
 // Measures how long the shop pauses when a host loses its power or its link. Usage: any-plug [--only power|link]
+// [--timeline], which adds what the daemons log until pages answer again, and the time of each page.
 
-const { only } = parseArgs({ options: { only: { type: "string" } } }).values;
+const { only, timeline } = parseArgs({
+  options: { only: { type: "string" }, timeline: { type: "boolean" } },
+}).values;
 const targetsMs = { pages: 5_000, orders: 40_000 };
 /** A slower answer belongs to the pause. */
 const slowMs = 1_000;
@@ -43,10 +48,26 @@ async function main(): Promise<void> {
         loadavg()[0]?.toFixed(1),
       ];
       print(`| ${cells.join(" | ")} |`);
+      if (timeline) {
+        printLogs(cluster.members, performance.timeOrigin + sinceMs, pagesMs);
+        const durations = shop.pages.durationsMs(sinceMs, ordersMs).map((ms) => ms ?? "-");
+        print(`    ms for each page: ${durations.join(" ")}`);
+      }
       await plug.restore(node);
     }
   }
   print(`\nAll ${await shop.assertAllRows()} acknowledged orders are stored.`);
+}
+
+function printLogs(nodes: readonly TestDaemon[], startMs: number, lengthMs: number): void {
+  const entries = nodes
+    .flatMap(({ logFile }) => readFileSync(logFile, "utf8").match(/^\{.*\}$/gm) ?? [])
+    .map((line) => JSON.parse(line) as { time: number; hostname: string; msg: string })
+    .filter(({ time }) => time >= startMs && time <= startMs + lengthMs)
+    .sort((a, b) => a.time - b.time);
+  for (const { time, hostname, msg } of entries) {
+    print(`    ${((time - startMs) / 1000).toFixed(2)} s, ${hostname}: ${msg}`);
+  }
 }
 
 function print(line: string): void {

@@ -157,7 +157,9 @@ async function requestsPerSecond(
     ...wrk,
   ]);
   if (/Non-2xx|Socket errors/.test(output)) throw new Error(`requests to ${url} failed: ${output}`);
-  return Number(/Requests\/sec: +([\d.]+)/.exec(output)?.[1]);
+  const rate = Number(/Requests\/sec: +([\d.]+)/.exec(output)?.[1]);
+  if (rate > 0) return rate;
+  throw new Error(`${url} has not answered in one round; give more --seconds: ${output}`);
 }
 
 /** `rounds` has, for each proxy, its figure of each round. */

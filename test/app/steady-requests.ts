@@ -34,6 +34,13 @@ export class SteadyRequests {
     return this.#attempts.flatMap(({ answeredMs }, number) => (answeredMs ? number : []));
   }
 
+  /** For each request of this time span, how long its answer took. That is undefined if none has come. */
+  durationsMs(sinceMs: number, lengthMs: number): (number | undefined)[] {
+    return this.#attempts
+      .filter(({ sentMs }) => sentMs >= sinceMs && sentMs < sinceMs + lengthMs)
+      .map(({ sentMs, answeredMs }) => answeredMs && Math.round(answeredMs - sentMs));
+  }
+
   /**
    * Waits until requests from `sinceMs` on succeed steadily, each within `slowMs`. Resolves with the time from then to
    * the first of these answers.
