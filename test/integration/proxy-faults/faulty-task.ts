@@ -58,6 +58,7 @@ export class FaultyTask {
     this.#used.add(socket);
     if (method !== "GET") this.runs += 1;
     if (url === "/echo") request.pipe(answer);
+    else if (url === "/unread") socket.destroy();
     else
       request.resume().on("end", () => {
         if (url === "/close") socket.destroy();
