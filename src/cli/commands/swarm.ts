@@ -43,7 +43,7 @@ interface SettingFlags extends ProxyFlags, NetworkFlags {
 
 interface InitOptions extends SettingFlags, CaFlags {
   advertiseAddr?: string;
-  listenAddr: string;
+  listenAddr?: string;
   dataPathAddr?: string;
   dataPathPort?: string;
   defaultAddrPool?: string[];
@@ -74,7 +74,10 @@ export function addSwarmCommands(program: Command, open: OpenSession): void {
       "--advertise-addr <address>",
       "address at which other nodes reach this one: ip|interface[:port]",
     )
-    .option("--listen-addr <address>", "address to listen on: ip|interface[:port]", "0.0.0.0:2377")
+    .option(
+      "--listen-addr <address>",
+      "address to listen on: ip|interface[:port] (default: 0.0.0.0:2377, or the present one of a forced swarm)",
+    )
     .option(
       "--data-path-addr <address>",
       "address for the traffic between containers: ip|interface",
@@ -190,10 +193,16 @@ export function addSwarmCommands(program: Command, open: OpenSession): void {
     });
 }
 
+// A forced swarm takes "0.0.0.0:2377" for "not given", because Docker's CLI always sends it. "0.0.0.0" means the same.
+function listenAddressOf({ listenAddr, forceNewCluster }: InitOptions): string {
+  const usual = "0.0.0.0:2377";
+  return forceNewCluster && listenAddr === usual ? "0.0.0.0" : (listenAddr ?? usual);
+}
+
 async function init(session: Session, options: InitOptions): Promise<void> {
   const spec = withSettings(defaultSpec, options);
   const body = {
-    ListenAddr: options.listenAddr,
+    ListenAddr: listenAddressOf(options),
     AdvertiseAddr: options.advertiseAddr ?? "",
     DataPathAddr: options.dataPathAddr ?? "",
     DataPathPort: parseCount("--data-path-port", options.dataPathPort ?? "0"),

@@ -10,18 +10,27 @@ const clientDefaultListenAddress = "0.0.0.0:2377";
 
 /**
  * Pure: the addresses of a manager with which a new cluster is forced. An address that is not given stays as
- * it is, except that a data path address equal to the old advertised address changes with it.
+ * it is, except that a data path address equal to the old advertised address changes with it, and so does an advertised
+ * port equal to the old listening port.
  */
 export function forcedAddresses(
   state: Pick<MemberState, "advertiseAddress" | "listenAddress" | "dataPathAddress">,
   wanted: Pick<InitSwarmOptions, "advertiseAddress" | "listenAddress" | "dataPathAddress">,
 ): WantedAddresses {
-  const { host } = splitHostPort(state.advertiseAddress, defaultSwarmPort);
+  const { host, port } = splitHostPort(state.advertiseAddress, defaultSwarmPort);
   const moves = wanted.advertiseAddress !== "" && state.dataPathAddress === host;
+  // Otherwise NAT leads from the one port to the other.
+  const hasOnePort = port === splitHostPort(state.listenAddress, defaultSwarmPort).port;
+  const movesToDefaultPort =
+    hasOnePort &&
+    port !== defaultSwarmPort &&
+    wanted.advertiseAddress.endsWith(`:${defaultSwarmPort}`);
   const namesListen =
-    wanted.listenAddress !== "" && wanted.listenAddress !== clientDefaultListenAddress;
+    wanted.listenAddress !== "" &&
+    (wanted.listenAddress !== clientDefaultListenAddress || movesToDefaultPort);
   return {
-    advertise: wanted.advertiseAddress || state.advertiseAddress,
+    advertise:
+      wanted.advertiseAddress || (namesListen && hasOnePort ? host : state.advertiseAddress),
     listen: namesListen ? wanted.listenAddress : state.listenAddress,
     dataPath: wanted.dataPathAddress || (moves ? "" : state.dataPathAddress),
   };

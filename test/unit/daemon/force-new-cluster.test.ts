@@ -24,6 +24,16 @@ describe("daemon: addresses of a forced new cluster", () => {
       want: same,
     },
     {
+      name: "that address counts if its port is to be advertised",
+      given: { ...unnamed, listenAddress: "0.0.0.0:2377", advertiseAddress: "10.0.0.1:2377" },
+      want: { advertise: "10.0.0.1:2377", listen: "0.0.0.0:2377", dataPath: "" },
+    },
+    {
+      name: "the advertised port follows a new listen address",
+      given: { ...unnamed, listenAddress: "0.0.0.0" },
+      want: { ...same, advertise: "10.0.0.1", listen: "0.0.0.0" },
+    },
+    {
       name: "the data path address follows a new advertised address",
       given: { ...unnamed, advertiseAddress: "10.9.9.9" },
       want: { ...same, advertise: "10.9.9.9", dataPath: "" },
