@@ -26,19 +26,20 @@ export function queryTail(query: URLSearchParams): number {
 
 /**
  * Parses a time of the query as milliseconds since 1970: Unix seconds with a fraction ("1700000000.5") or RFC 3339.
- * Undefined when it is missing, empty or 0. Throws status 400 for anything else.
+ * Undefined when it is missing, empty, 0 or Go's zero time. Other times before 1970 count as 1970. Throws status 400
+ * for anything else.
  */
 export function queryTimeMs(query: URLSearchParams, name: string): number | undefined {
   const value = query.get(name);
   if (value === null || value === "" || value === "0") return undefined;
-  const match = /^(\d{1,12})(?:\.(\d{1,9}))?$/.exec(value);
-  if (match !== null) {
-    const nanos = Number((match[2] ?? "").padEnd(9, "0"));
-    return Number(match[1]) * 1000 + nanos / 1e6;
-  }
-  const ms = Date.parse(value);
+  const [, seconds, fraction = ""] = /^(-?\d{1,12})(?:\.(\d{1,9}))?$/.exec(value) ?? [];
+  const ms =
+    seconds === undefined
+      ? Date.parse(value)
+      : Number(seconds) * 1000 + Number(fraction.padEnd(9, "0")) / 1e6;
   if (Number.isNaN(ms)) throw badRequest(`invalid ${name}: "${value}" is not a time`);
-  return ms;
+  // Clients also subtract a margin from the zero time.
+  return ms <= Date.parse("0001-01-01T00:00:00Z") ? undefined : Math.max(ms, 0);
 }
 
 /** Parses the required `version` of an update. Throws status 400 when it is missing or not a whole number. */
