@@ -1,22 +1,39 @@
 import { stat } from "node:fs/promises";
-import { normalize } from "node:path";
+import { resolve } from "node:path";
 import { runCommand } from "../../base/command.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { mountOf, readMountTable } from "../../base/kernel/mount-table.ts";
 import { pathAnswers, realPaths, type Waiter } from "../../base/user-paths/path-answers.ts";
+import { ifPresent, isEmptyFolder } from "./copies/files.ts";
 import type { PlannedBind } from "./plan-mounts.ts";
 
 const dockerSockets = ["/var/run/docker.sock", "/run/docker.sock"];
+const dockerVolumes = "/var/lib/docker/volumes";
 
-export function isDockerSocket(source: string): boolean {
-  return dockerSockets.includes(normalize(source));
+/** What this daemon has in place of Docker's paths. */
+export interface StandIns {
+  readonly apiSocket: string | undefined;
+  readonly volumesFolder: string;
 }
 
-/** The path to mount for this source. Stack files name Docker's socket; on a host without one they get the API's. */
-export async function bindSourceOf(source: string, apiSocket: string | undefined): Promise<string> {
-  if (apiSocket === undefined || !isDockerSocket(source)) return source;
+export function isDockerSocket(source: string): boolean {
+  return dockerSockets.includes(resolve("/", source));
+}
+
+/** Whether every node has something to mount for this source. */
+export function hasStandIn(source: string): boolean {
+  return isDockerSocket(source) || resolve("/", source) === dockerVolumes;
+}
+
+/** The path to mount for this source. Stack files name Docker's socket and volumes; a host without them gives Skep's. */
+export async function bindSourceOf(source: string, own: StandIns): Promise<string> {
+  if (!hasStandIn(source)) return source;
+  if (!isDockerSocket(source)) {
+    // An earlier version has made an empty folder there.
+    return (await ifPresent(isEmptyFolder(source))) === false ? source : own.volumesFolder;
+  }
   const file = await stat(source).catch(() => undefined);
-  return file?.isSocket() ? source : apiSocket;
+  return file?.isSocket() ? source : (own.apiSocket ?? source);
 }
 
 /**

@@ -8,7 +8,7 @@ import { isRemote } from "../../base/user-paths/remote-mounts.ts";
 import type { PathAnswers } from "../../gen/skep/PathAnswers.ts";
 import type { PathKind } from "../../gen/skep/PathKind.ts";
 import type { PathQuestion } from "../../gen/skep/PathQuestion.ts";
-import { isDockerSocket } from "./bind-source.ts";
+import { hasStandIn } from "./bind-source.ts";
 
 const lookEveryMs = 30_000;
 const looksMax = 8;
@@ -72,7 +72,7 @@ export async function kindOf(
   path: string,
   mounts: readonly MountEntry[],
 ): Promise<PathKind | undefined> {
-  if (isDockerSocket(path)) return "PATH_SYSTEM";
+  if (hasStandIn(path)) return "PATH_SYSTEM";
   const result = await tryCommand("sh", ["-c", script, path], { timeoutMs }).catch(() => undefined);
   if (result?.exitCode === 10) return "PATH_MISSING";
   if (result?.exitCode === 11) return "PATH_SYSTEM";

@@ -76,7 +76,8 @@ export class MountPreparer {
     const { target, readOnly } = mount;
     switch (mount.kind) {
       case "bind": {
-        const source = await bindSourceOf(mount.source, this.#deps.apiSocket);
+        const { apiSocket, copies } = this.#deps;
+        const source = await bindSourceOf(mount.source, { apiSocket, volumesFolder: copies.root });
         await checkBindSource({ ...mount, source }, request.waiter);
         const { options, submounts } = mount;
         return { type: "bind", source, target, readOnly, options, ...defined({ submounts }) };
