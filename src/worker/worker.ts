@@ -287,6 +287,11 @@ export class Worker implements SessionListener {
     return this.#controller.healthOf(containerId);
   }
 
+  /** See `Executor.expectRestart`. */
+  expectRestart(containerId: string): boolean {
+    return this.#executor.expectRestart(containerId);
+  }
+
   /** The latest assignments from the leader. */
   assigned(): AssignmentSet {
     return this.#set;

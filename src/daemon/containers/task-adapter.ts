@@ -2,7 +2,7 @@ import { type Clock, sleep } from "../../base/clock.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import type { ImageStore } from "../../image/image-store.ts";
-import { isKillSignal } from "../../model/containers/signal.ts";
+import { isKillSignal, signalNumber } from "../../model/containers/signal.ts";
 import type { AttachOptions, ContainerData } from "../../rest/backend/containers.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import { connectInput, openAttachOutput } from "../../worker/containers/attach-session.ts";
@@ -61,9 +61,19 @@ export class TaskAdapter implements ContainerAdapter {
     this.#emit("stop", id);
   }
 
+  /** A task runs only once, so its service gets a new one. */
   async restart(id: string, options: StopOptions): Promise<void> {
+    const worker = this.#deps.worker();
+    if (!worker?.hasSession) {
+      const message = `restart: container ${id} belongs to a task, and this node reaches no manager that could replace it; try again when it does`;
+      throw new ClusterError("FAILED_PRECONDITION", message);
+    }
+    if (options.signal !== "") signalNumber(options.signal); // It throws for an unknown signal.
+    if (this.#deps.runtime.find(id)?.state !== "running" || !worker.expectRestart(id)) {
+      const message = `restart: container ${id} is not that of a service's running task; use "skep service restart SERVICE"`;
+      throw new ClusterError("FAILED_PRECONDITION", message);
+    }
     await this.stop(id, options);
-    await this.start(id);
   }
 
   async kill(id: string, signal: string): Promise<void> {

@@ -38,15 +38,20 @@ export function mayRestart(ended: Task, tasksOfSlot: readonly Task[]): boolean {
   const succeeded = observedState(ended) === "COMPLETE";
   // A task that was stopped to go to another node has not failed, so the policy does not apply.
   if (ended.moving && !endedByItself(ended) && !shouldRun(ended)) return true;
-  if (isNodeFault(ended)) return true;
+  if (isExcused(ended)) return true;
   if (policy.condition === "RESTART_NONE") return false;
   if (succeeded && (isJob || policy.condition === "RESTART_ON_FAILURE")) return false;
   if (policy.maxAttempts === 0) return true;
   // The first task of a version does not count as a restart.
   const restarts = tasksOfSlot
-    .filter((task) => specVersionOf(task) === specVersionOf(ended) && !isNodeFault(task))
+    .filter((task) => specVersionOf(task) === specVersionOf(ended) && !isExcused(task))
     .slice(1);
   return attemptsOf(restarts, observedAtMs(ended), policy) < policy.maxAttempts;
+}
+
+// The end of such a task says nothing about its program.
+function isExcused(task: Task): boolean {
+  return isNodeFault(task) || task.status?.reason?.kind === "restarted";
 }
 
 // Counts the restarts within the window. If the delays alone would fill the window, the limit could never be reached.

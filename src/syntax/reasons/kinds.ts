@@ -23,6 +23,8 @@ export type TaskReasonKind =
   | "node-fault"
   /** The manager has rejected it because its node no longer fits, and that node has not reported its end. */
   | "evicted"
+  /** Its node has stopped it for `docker restart`, so it is replaced whatever its restart policy says. */
+  | "restarted"
   /** It runs, but there is something to know. This is not stored. */
   | "warning";
 

@@ -2,6 +2,7 @@ import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
+import { containerIdOf } from "../../model/task-name.ts";
 import type { TaskReasonFacts } from "../../syntax/reasons/kinds.ts";
 import type { Resumption } from "./resume-task.ts";
 import { type TaskController, TaskRunner } from "./task-runner.ts";
@@ -53,6 +54,16 @@ export class Executor {
   /** See `TaskRunner.waitsFor`. */
   waitsFor(taskId: string, note: string, reason?: TaskReasonFacts): void {
     this.#runners.get(taskId)?.waitsFor(note, reason);
+  }
+
+  /** See `TaskRunner.expectRestart`. Returns false unless the container is that of a service's task that should run. */
+  expectRestart(containerId: string): boolean {
+    const runner = [...this.#runners.values()].find(
+      ({ task }) => containerIdOf(task.id) === containerId,
+    );
+    if (runner === undefined || runner.task.spec?.oneOff || runner.isStopping) return false;
+    runner.expectRestart();
+    return true;
   }
 
   tasks(): readonly Task[] {

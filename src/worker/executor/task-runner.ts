@@ -1,5 +1,6 @@
 import type { Clock } from "../../base/clock.ts";
 import { sleep } from "../../base/clock.ts";
+import { defined } from "../../base/defined.ts";
 import { errorMessage, isClusterError } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import type { ContainerStatus } from "../../gen/skep/ContainerStatus.ts";
@@ -61,6 +62,7 @@ export class TaskRunner {
   #step = new AbortController();
   #wake: () => void = () => {};
   #removed = false;
+  #isRestarted = false;
   #stopped = false;
   #done: Promise<void> = Promise.resolve();
 
@@ -111,6 +113,11 @@ export class TaskRunner {
     this.#setStatus(state, message, note, {
       reason: reason ?? (note === "" ? undefined : { kind: "node-wait" }),
     });
+  }
+
+  /** Makes the coming exit of the container count as a request for a new task, and not as a failure or a result. */
+  expectRestart(): void {
+    this.#isRestarted = true;
   }
 
   /** Stops the task and removes everything that belongs to it. */
@@ -255,6 +262,11 @@ export class TaskRunner {
     err = "",
     { exitCode, reason }: { exitCode?: number; reason?: TaskReasonFacts | undefined } = {},
   ): void {
+    if (this.#isRestarted && (state === "COMPLETE" || state === "FAILED")) {
+      const exit = { ...defined({ exitCode }), reason: { kind: "restarted" } } as const;
+      this.#setStatus("SHUTDOWN", "restarted", "", exit);
+      return;
+    }
     const container = this.#deps.controller.containerStatus(this.#task);
     const timestamp = toTimestamp(this.#deps.clock.now());
     const status = {
