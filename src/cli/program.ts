@@ -29,6 +29,10 @@ const groups: readonly Group[] = [
     load: async () => (await import("./commands/stack-releases.ts")).addRollback,
   },
   {
+    words: { adopt: "Copy a Compose project or a stack from the Docker on the nodes' hosts" },
+    load: async () => (await import("./adopt/adopt-command.ts")).addAdoptCommand,
+  },
+  {
     words: { swarm: "Manage the swarm" },
     load: async () => (await import("./commands/swarm.ts")).addSwarmCommands,
   },

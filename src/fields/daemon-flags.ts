@@ -129,6 +129,16 @@ export const flags: readonly Flag[] = [
     kind: "string",
     help: "CPUs that tasks cannot reserve, such as 0.5",
   },
+  {
+    name: "docker-socket",
+    kind: "string",
+    help: "socket of a Docker Engine on this host, for skep adopt (default /var/run/docker.sock)",
+  },
+  {
+    name: "docker-data-root",
+    kind: "string",
+    help: "its data root, for warnings about volumes of the same name (default /var/lib/docker)",
+  },
   { name: "cgroup-parent", kind: "string", help: "parent cgroup of containers (default /skep)" },
   {
     name: "userns-remap",

@@ -88,6 +88,7 @@ export class Manager {
       paths: () => this.#leadership?.dispatcher?.paths,
       floating: () => this.#leadership?.dispatcher?.floating,
       diskOrders: () => this.#leadership?.dispatcher?.diskOrders,
+      adoptionOrders: () => this.#leadership?.dispatcher?.adoptionOrders,
       autoscaler: () => this.#leadership?.autoscaler,
       metrics: () => this.#leadership?.dispatcher?.metrics,
       proxies: deps.proxies,

@@ -66,6 +66,7 @@ const workerBytesMax: ReadonlyMap<string, number> = new Map([
   ["Dispatcher.Session", mebibyte], // the node's description
   ["Dispatcher.UpdateNodeDescription", mebibyte],
   ["Dispatcher.ReportProbes", mebibyte], // up to 256 results
+  ["Dispatcher.ReportAdoption", 16 * mebibyte], // secrets and configs
   ["Dispatcher.UpdateTaskStatus", 16 * mebibyte], // up to 1,000 statuses
   ["Dispatcher.StreamTaskStatus", 16 * mebibyte],
   ["ImageCatalog.FindNeededImages", mebibyte], // up to 500 images

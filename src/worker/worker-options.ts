@@ -12,6 +12,7 @@ import type { TaskLinks } from "../local-networks/task-links.ts";
 import type { Overlay } from "../overlay/overlay.ts";
 import type { ChannelPool } from "../rpc/channel-pool.ts";
 import type { ContainerRuntime } from "../runtime/container-runtime.ts";
+import type { DockerPlace } from "./adoption/docker-watch.ts";
 import type { SwarmAttachments } from "./executor/attachment-tasks.ts";
 import type { OnContainer } from "./executor/container-task.ts";
 import type { ImageSharingDeps } from "./images/image-sharing.ts";
@@ -44,6 +45,7 @@ export interface WorkerDeps extends Pick<ImageSharingDeps, "identity" | "address
   readonly overlay: Overlay;
   readonly dns: DnsServer;
   readonly volumes: Volumes;
+  readonly docker: DockerPlace;
   readonly pressure: Pick<PressureWatch, "explain" | "shortages">;
   readonly swarmAttachments: SwarmAttachments;
   readonly taskLinks: TaskLinks;

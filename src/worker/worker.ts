@@ -8,6 +8,7 @@ import type { TaskStatusUpdateInput } from "../gen/skep/TaskStatusUpdate.ts";
 import { isAttachment } from "../model/networks/attachment.ts";
 import { containerIdOf } from "../model/task-name.ts";
 import { adoptTasks } from "./adopt-tasks.ts";
+import { NodeAdoption } from "./adoption/node-adoption.ts";
 import {
   type AssignmentSet,
   applyAssignments,
@@ -61,6 +62,7 @@ export class Worker implements SessionListener {
   readonly #reporter: Reporter;
   readonly #execs: ExecRunner;
   readonly #orders: NodeOrders;
+  readonly #adoption: NodeAdoption;
   readonly #client: DispatcherClient;
   readonly #logs: LogPublisher;
   readonly #traffic: NodeTraffic;
@@ -112,12 +114,10 @@ export class Worker implements SessionListener {
     });
     const keptLogs = new KeptLogs(join(options.stateDir, "logs"), deps);
     this.#controller = new ContainerTasks({
+      ...deps,
       keptLogs,
       nodeId: options.nodeId,
-      describe: deps.describe,
-      images: deps.images,
       taskImages: this.sharing.tasks,
-      runtime: deps.runtime,
       networking: this.#networking,
       volumes: new TaskVolumes({
         ...deps,
@@ -130,19 +130,17 @@ export class Worker implements SessionListener {
         assignments: () => this.#set,
         tasks: () => this.#executor.states(),
       }),
-      onContainer: deps.onContainer,
       onWait: (...wait) => this.#executor.waitsFor(...wait),
       assignments: () => this.#set,
-      clock,
       log: deps.log.child({ module: "executor" }),
     });
     this.attachments = new AttachmentTasks({
-      swarmAttachments: deps.swarmAttachments,
+      ...deps,
       networksReady: (task, signal) => this.#networking.networksReady(task, signal),
-      clock,
     });
     this.#execs = new ExecRunner(deps);
-    this.#orders = new NodeOrders(deps);
+    this.#adoption = new NodeAdoption(deps);
+    this.#orders = new NodeOrders(deps, this.#adoption);
     this.#reporter = new Reporter({ clock, log: deps.log.child({ module: "reporter" }) });
     this.#executor = new Executor({
       controller: new Controllers(this.#controller, this.attachments),
@@ -153,13 +151,13 @@ export class Worker implements SessionListener {
       onRemoved: (taskId) => this.#logFailure(store.removeStatus(taskId)),
     });
     this.#client = new DispatcherClient({
-      channels: deps.channels,
-      managers: deps.managers,
+      ...deps,
       describe: () => ({
         ...deps.describe(),
         images: this.sharing.inventory(),
         volumes: this.#volumes.inventory(),
         ...describeNetworks(deps.overlay),
+        docker: this.#adoption.facts,
         ...(this.proxy.status && { proxy: this.proxy.status }),
         ...this.floating.describe(),
       }),
@@ -169,29 +167,24 @@ export class Worker implements SessionListener {
         readerOf: (taskId) => deps.runtime.counters(containerIdOf(taskId)),
         clock,
       }),
-      clock,
-      random,
       log: deps.log.child({ module: "agent" }),
     });
     this.#traffic = new NodeTraffic({
+      ...deps,
       stateDir: options.stateDir,
       proxy: () => this.proxy.running,
       tasks: () => this.#executor.states(),
       hasHealthCheck: (task) => this.#controller.hasHealthCheck(task),
       networkPath: (networkId) => deps.overlay.networkPath(networkId),
-      channels: deps.channels,
-      clock,
       log: deps.log.child({ module: "traffic" }),
     });
     this.#logs = new LogPublisher({
+      ...deps,
       keptLogs,
       failedCheckOf: (id) => this.#controller.failedCheckOf(id),
       accessLogs: this.#traffic.accessLogs,
       nodeId: options.nodeId,
-      channels: deps.channels,
-      runtime: deps.runtime,
       tasks: () => this.#executor.tasks(),
-      clock,
       log: deps.log.child({ module: "log-publisher" }),
     });
   }
@@ -221,6 +214,7 @@ export class Worker implements SessionListener {
       throw error;
     }
     worker.floating.start();
+    worker.#adoption.start(() => worker.describeAgain());
     worker.#client.start();
     return worker;
   }
@@ -258,11 +252,7 @@ export class Worker implements SessionListener {
   /** Stops the worker. Its containers keep running. */
   async stop(): Promise<void> {
     this.#execs.stop();
-    await this.#volumes.stop();
-    await this.sharing.stop();
-    await this.#logs.stop();
-    this.#traffic.stop();
-    await this.#client.stop();
+    await this.#stopAgents();
     await Promise.all([this.floating.stop(), this.proxy.stop()]);
     await this.#executor.stop();
     // Tells the leader not to wait for further heartbeats.
@@ -272,11 +262,7 @@ export class Worker implements SessionListener {
 
   /** Stops and removes all tasks because the node leaves the cluster. */
   async leave(): Promise<void> {
-    await this.#volumes.stop();
-    await this.sharing.stop();
-    await this.#logs.stop();
-    this.#traffic.stop();
-    await this.#client.stop();
+    await this.#stopAgents();
     await Promise.all([this.floating.remove(), this.proxy.remove()]);
     await this.#executor.clear();
     await this.#client.leave();
@@ -375,6 +361,15 @@ export class Worker implements SessionListener {
     this.#logFailure(this.#store.save(deltas, set));
     await Promise.all([applied, this.proxy.follow(set, applied)]);
     if (this.#deps.overlay.portHolders() !== holders) this.describeAgain();
+  }
+
+  async #stopAgents(): Promise<void> {
+    this.#adoption.stop();
+    await this.#volumes.stop();
+    await this.sharing.stop();
+    await this.#logs.stop();
+    this.#traffic.stop();
+    await this.#client.stop();
   }
 
   async #adopt(): Promise<void> {

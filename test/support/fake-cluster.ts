@@ -187,6 +187,10 @@ export class FakeCluster implements ClusterApi {
   readonly unsetWebhook = this.getWebhook;
   readonly testWebhook = this.getWebhook;
   readonly checkDisks: ClusterApi["checkDisks"] = async () => ({ isComplete: true, reports: [] });
+  readonly checkAdoption: ClusterApi["checkAdoption"] = async () => ({
+    isComplete: true,
+    reports: [],
+  });
   readonly checkNetwork: ClusterApi["checkNetwork"] = async () => ({
     paths: [],
     problems: [],

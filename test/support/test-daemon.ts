@@ -92,6 +92,11 @@ export class TestDaemon {
     await this.start();
   }
 
+  /** A dockerd on the same host, which is the one that this daemon knows of. It is not started yet. */
+  dockerBeside(): TestDaemon {
+    return new TestDaemon({ ...this.host, stateDir: join(this.host.stateDir, "k") }, "dockerd");
+  }
+
   /** Sends a signal, such as SIGSTOP, without waiting for an effect. */
   signal(signal: NodeJS.Signals): void {
     this.#process?.kill(signal);
@@ -156,6 +161,15 @@ export class TestDaemon {
         `unix://${this.socket}`,
         ...["--data-root", join(stateDir, "d"), "--exec-root", join(stateDir, "x")],
         ...["--pidfile", join(stateDir, "pid"), "--cgroup-parent", cgroup],
+        // Never the Docker of this machine. Released versions do not have these flags.
+        ...(this.build === projectRoot
+          ? [
+              "--docker-socket",
+              join(stateDir, "k/s.sock"),
+              "--docker-data-root",
+              join(stateDir, "k/d"),
+            ]
+          : []),
         ...this.#extraArgs,
       ],
     };

@@ -66,6 +66,7 @@ const innerLayers: Readonly<Record<string, readonly (readonly string[])[]>> = {
   manager: [
     ["common"],
     [
+      "adoption",
       "allocator",
       "ca",
       "certificates",

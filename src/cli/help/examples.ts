@@ -7,6 +7,7 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
     "skep -c production deploy -f compose.yaml -f production.yaml",
     "skep deploy --dry-run",
   ],
+  adopt: ["skep adopt shop", "skep adopt --secrets shop"],
   "swarm init": [
     "skep swarm init --advertise-addr 10.0.0.1",
     "skep swarm init --advertise-addr eth1 --default-addr-pool 10.20.0.0/16 --autolock",

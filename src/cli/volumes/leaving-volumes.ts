@@ -35,7 +35,7 @@ export function leavingVolumes(
     ({ Users, Transfer }) => Transfer || Users.some((user) => services.has(user)),
   );
   const stuck = named.filter(({ State }) =>
-    ["blocked", "unreachable", "lost", "outdated"].includes(State),
+    ["blocked", "unreachable", "lost", "outdated", "unfinished"].includes(State),
   );
   return {
     moving: named.filter((volume) => !stuck.includes(volume)),

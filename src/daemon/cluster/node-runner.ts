@@ -8,6 +8,7 @@ import type { RaftNodeStatus } from "../../raft/node/raft-node-options.ts";
 import { ChannelPool } from "../../rpc/channel-pool.ts";
 import type { TlsIdentity } from "../../rpc/credentials.ts";
 import { Worker } from "../../worker/worker.ts";
+import { socketPathsOf } from "../api/api-sockets.ts";
 import { localAddress } from "../config/addresses.ts";
 import { CurrentIdentity } from "../keys/current-identity.ts";
 import { IdentityUpdater } from "../keys/identity-updater.ts";
@@ -301,6 +302,7 @@ export class NodeRunner {
         overlay: host.overlay,
         dns: host.dns,
         volumes: host.volumes,
+        docker: { ...this.#deps.config.docker, ownSockets: socketPathsOf(this.#deps.config) },
         pressure: host.pressure,
         swarmAttachments: host.localNetworks.swarm,
         taskLinks: host.localNetworks.taskLinks,

@@ -1,5 +1,6 @@
 import { isIP } from "node:net";
 import { cpus, totalmem } from "node:os";
+import { dockerSocket } from "../../base/default-socket.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
 import { parseSubnet } from "../../base/ip.ts";
 import type { CollectorOptions } from "../../disk/free-marks.ts";
@@ -50,6 +51,8 @@ export interface DaemonConfig extends ContainerOptions {
   readonly dataRoot: string;
   readonly execRoot: string;
   readonly pidFile: string;
+  /** Where `skep adopt` and the warnings of a deploy look for a Docker Engine. */
+  readonly docker: { readonly socket: string; readonly dataRoot: string };
   readonly logLevel: "debug" | "info" | "warn" | "error" | "fatal";
   readonly labels: Readonly<Record<string, string>>;
   readonly genericResources: readonly GenericResource[];
@@ -154,6 +157,10 @@ function checkedConfig(
     dataRoot,
     execRoot: folderOf(values, "exec-root", "/var/run/skep"),
     pidFile: textOf(values, "pidfile", ""),
+    docker: {
+      socket: pathOf(values, "docker-socket", dockerSocket),
+      dataRoot: pathOf(values, "docker-data-root", "/var/lib/docker"),
+    },
     logLevel: isEnabled(values, "debug") ? "debug" : logLevel,
     labels: checkedLabels(listOf(values, "label")),
     genericResources: parseGenericResources(listOf(values, "node-generic-resource")),
@@ -249,9 +256,14 @@ function addressPoolsOf(values: ReadonlyMap<string, RawValue>): readonly Address
 }
 
 // A relative path would depend on the working directory.
-function folderOf(values: ReadonlyMap<string, RawValue>, name: string, fallback: string): string {
+function pathOf(values: ReadonlyMap<string, RawValue>, name: string, fallback: string): string {
   const path = textOf(values, name, fallback);
   if (!path.startsWith("/")) throw badOption(name, path, "an absolute path");
+  return path;
+}
+
+function folderOf(values: ReadonlyMap<string, RawValue>, name: string, fallback: string): string {
+  const path = pathOf(values, name, fallback);
   try {
     return realFolder(path);
   } catch (error) {

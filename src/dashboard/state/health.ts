@@ -40,7 +40,7 @@ export function nodeHealth({ Status, Spec, ManagerStatus }: NodeJson): Health {
 }
 
 export function volumeHealth({ State: text }: ClusterVolumeJson): Health {
-  if (["unreachable", "lost", "outdated", "undecided", "blocked"].includes(text))
+  if (["unreachable", "lost", "outdated", "unfinished", "undecided", "blocked"].includes(text))
     return { tone: "bad", text };
   if (["new", "removing"].includes(text)) return { tone: "idle", text };
   return { tone: text === "ready" ? "good" : "busy", text };

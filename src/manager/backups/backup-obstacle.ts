@@ -33,6 +33,7 @@ export function backupObstacle(view: StoreView, volume: Volume): BackupObstacle 
   if (state.kind === "lost") return fails(`its data is no longer on node ${home.hostname}`);
   if (state.kind === "outdated")
     return fails(`its data on node ${home.hostname} is older than what the cluster has seen`);
+  if (state.kind === "unfinished") return fails(`"skep adopt" has not finished copying it`);
   if (state.kind === "activating") return switching;
   const problem =
     lackOf(state.node, "restic") || lackOf(state.node, "rsync") || backupLabelProblem(labels);

@@ -1,6 +1,7 @@
 import { must } from "../../base/assert.ts";
 import { serviceDefinition } from "../../rpc/load-proto.ts";
 import { addressMethods } from "./addresses.ts";
+import { adoptionMethods } from "./adoption.ts";
 import { certificateMethods } from "./certificates.ts";
 import { clusterMethods } from "./clusters.ts";
 import { diskMethods } from "./disks.ts";
@@ -33,6 +34,7 @@ export function createControl(deps: ControlDeps): ControlMethods {
     ...networkMethods(deps),
     ...networkCheckMethods(deps),
     ...diskMethods(deps),
+    ...adoptionMethods(deps),
     ...routeMethods(deps),
     ...secretMethods(deps),
     ...configMethods(deps),

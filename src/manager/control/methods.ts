@@ -4,6 +4,7 @@ import type { Proxies } from "../../base/http/choose-proxy.ts";
 import type { Random } from "../../base/random.ts";
 import type { ControlDefinition } from "../../gen/skep/Control.ts";
 import type { Store } from "../../store/store.ts";
+import type { AdoptionOrders } from "../adoption/adoption-orders.ts";
 import type { Autoscaler } from "../autoscaler/autoscaler.ts";
 import type { DiskOrders } from "../dispatcher/disk-orders.ts";
 import type { PathQuestions } from "../dispatcher/path-questions.ts";
@@ -36,6 +37,7 @@ export interface ControlDeps {
   /** Reaches the sessions of the nodes; undefined until the dispatcher runs. */
   readonly probeOrders?: () => ProbeOrders | undefined;
   readonly diskOrders?: () => DiskOrders | undefined;
+  readonly adoptionOrders?: () => AdoptionOrders | undefined;
   readonly floating?: () => AddressLoop | undefined;
   readonly paths?: () => PathQuestions | undefined;
   /** Knows the reasons of its latest decisions; undefined until the leader's loops run. */

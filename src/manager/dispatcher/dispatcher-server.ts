@@ -31,6 +31,7 @@ export const dispatcherRoles = {
   AttachNetwork: "worker",
   ReportProbes: "worker",
   ReportDisk: "worker",
+  ReportAdoption: "worker",
   ReportTraffic: "worker",
   WatchLeader: "worker",
 } as const satisfies Readonly<Record<string, RoleRule>>;
@@ -115,6 +116,10 @@ export function dispatcherHandlers(
     },
     async reportDisk(request, context) {
       active().diskOrders.report(nodeIdOf(context), request);
+      return {};
+    },
+    async reportAdoption(request, context) {
+      active().adoptionOrders.report(nodeIdOf(context), request);
       return {};
     },
     async reportTraffic(request, context) {

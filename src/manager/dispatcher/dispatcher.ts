@@ -15,6 +15,7 @@ import type { TaskStatusUpdate } from "../../gen/skep/TaskStatusUpdate.ts";
 import type { HostWatches } from "../../rpc/host-watch.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
+import { AdoptionOrders } from "../adoption/adoption-orders.ts";
 import { changeNode, withState } from "../common/change-node.ts";
 import { servicesWithNews, upcomingImages } from "../common/upcoming-images.ts";
 import { ExecRelay } from "../exec/exec-relay.ts";
@@ -73,6 +74,7 @@ export class Dispatcher {
   readonly floating: AddressLoop;
   readonly probeOrders: ProbeOrders;
   readonly diskOrders: DiskOrders;
+  readonly adoptionOrders: AdoptionOrders;
   readonly paths: PathQuestions;
   readonly rollCalls: RollCalls;
   readonly metrics: ClusterMetrics;
@@ -105,6 +107,7 @@ export class Dispatcher {
     const wakeSession = (nodeId: string): void => this.#sessions.get(nodeId)?.wakeup.wake();
     this.probeOrders = new ProbeOrders(deps, wakeSession);
     this.diskOrders = new DiskOrders(deps, wakeSession);
+    this.adoptionOrders = new AdoptionOrders(deps, wakeSession);
     this.paths = new PathQuestions(deps, () => this.peersChanged());
     this.execRelay = new ExecRelay(deps, wakeSession);
     this.oneOffs = new OneOffs(deps, this.execRelay);
@@ -333,6 +336,7 @@ export class Dispatcher {
       formerRaftIds: formerRaftIds(cluster, session.nodeId),
       ...(upcoming.length === 0 ? {} : { upcomingImages: upcoming }),
       ...this.diskOrders.ordersFor(session.nodeId),
+      ...this.adoptionOrders.ordersFor(session.nodeId),
       ...this.paths.question(),
       ...this.floating.ordersFor(session.nodeId),
       ...this.execRelay.offersFor(session.nodeId),

@@ -7,6 +7,7 @@ import {
   lostNote,
   outdatedNote,
   undecidedNote,
+  unfinishedNote,
   unreachableNote,
   whereIs,
 } from "../../model/volumes/volume-notes.ts";
@@ -39,13 +40,16 @@ export function conditionOf(view: StoreView, volume: Volume): Condition {
       ? { state: "removing", note: `${noteOn(id)} is removed as soon as its nodes are reached` }
       : { state: "lost", note: `${noteOn(id)} was removed, and only old copies are left` };
   }
-  switch (homeStateOf(view, name, home).kind) {
+  const state = homeStateOf(view, name, home);
+  switch (state.kind) {
     case "unreachable":
       return { state: "unreachable", note: unreachableNote(view, volume) };
     case "lost":
       return { state: "lost", note: lostNote(volume) };
     case "outdated":
       return { state: "outdated", note: outdatedNote(volume) };
+    case "unfinished":
+      return { state: "unfinished", note: unfinishedNote(id, state) };
     case "activating":
       return { state: "switching", note: `${noteOn(id)} is arriving on node ${home.hostname}` };
     case "ready": {

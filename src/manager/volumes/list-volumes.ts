@@ -12,7 +12,7 @@ import {
 } from "../../model/volumes/copies.ts";
 import { namedVolumesOf, ownerOfSlot } from "../../model/volumes/task-volumes.ts";
 import { currentUsersOf } from "../../model/volumes/tracking.ts";
-import { whereIs } from "../../model/volumes/volume-notes.ts";
+import { unfinishedNote, whereIs } from "../../model/volumes/volume-notes.ts";
 import { policyOf } from "../../model/volumes/volume-policy.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { type Condition, conditionOf, transferInfoOf } from "./describe-volume.ts";
@@ -177,7 +177,9 @@ function localInfo(held: HeldCopy, services: ReadonlySet<string>): VolumeInfo {
     ? { state: "lost", note: `only an old copy of volume ${copy.name} is on node ${hostname}` }
     : isDown(node)
       ? { state: "unreachable", note: `volume ${copy.name} is on node ${hostname}, which is down` }
-      : { state: "ready", note: "" };
+      : copy.unfinishedAdoption
+        ? { state: "unfinished", note: unfinishedNote(copy.name, held) }
+        : { state: "ready", note: "" };
   return {
     id: copy.name,
     name: copy.name,

@@ -7,7 +7,12 @@ import { desiredReplicas } from "../../model/service-mode.ts";
 import { activeCopyOn, hostnameOf, inventoryOf } from "../../model/volumes/copies.ts";
 import { homeStateOf } from "../../model/volumes/home-state.ts";
 import { volumesOfTask } from "../../model/volumes/tracking.ts";
-import { lostNote, outdatedNote, unreachableNote } from "../../model/volumes/volume-notes.ts";
+import {
+  lostNote,
+  outdatedNote,
+  unfinishedNote,
+  unreachableNote,
+} from "../../model/volumes/volume-notes.ts";
 import { policyLabel, policyOf } from "../../model/volumes/volume-policy.ts";
 import { isUp, takesTasks } from "../../scheduler/filters/ready.ts";
 import { nodeInfoOf } from "../../scheduler/node-info.ts";
@@ -34,6 +39,7 @@ export function sourceObstacle(view: StoreView, volume: Volume): string {
   if (state.kind === "unreachable") return unreachableNote(view, volume);
   if (state.kind === "lost") return lostNote(volume);
   if (state.kind === "outdated") return outdatedNote(volume);
+  if (state.kind === "unfinished") return unfinishedNote(id, state);
   if (state.kind === "activating") return `volume ${id} is just arriving on node ${home.hostname}`;
   const lack = lackOf(state.node, "rsync");
   if (lack !== "") return lack;

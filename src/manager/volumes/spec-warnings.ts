@@ -6,6 +6,7 @@ import { ownerOfSlot } from "../../model/volumes/task-volumes.ts";
 import { trackedVolumesOf, volumeOfUser } from "../../model/volumes/tracking.ts";
 import { listOf } from "../../model/volumes/volume-notes.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { dockerWarnings } from "../adoption/docker-warnings.ts";
 import { backupWarnings } from "./backup-warnings.ts";
 import { optionWarnings } from "./option-warnings.ts";
 import { replicaWarnings } from "./replica-warnings.ts";
@@ -28,6 +29,7 @@ export function volumeWarnings(
     ...optionWarnings(view, service),
     ...backupWarnings(view, service),
     ...unseenCopies(view, service),
+    ...(isSame ? [] : dockerWarnings([...view.all("node")], service)),
   ];
 }
 

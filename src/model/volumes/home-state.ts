@@ -18,6 +18,8 @@ export type HomeState =
   | { readonly kind: "activating" }
   /** The node has the copy in an earlier state than it has reported before. */
   | { readonly kind: "outdated" }
+  /** The copy came from Docker while that was writing to it. */
+  | ({ readonly kind: "unfinished" } & HeldCopy)
   /** The node is up, and does not have the copy. */
   | { readonly kind: "lost" };
 
@@ -41,6 +43,9 @@ export function homeStateOf(view: VolumeView, name: string, home: VolumeHome): H
   }
   const copy = activeCopyOn(node, name);
   if (copy?.id === home.copyId && isOlder(copy, home)) return { kind: "outdated" };
+  if (copy?.unfinishedAdoption && ["", copy.id].includes(home.copyId)) {
+    return { kind: "unfinished", node, copy };
+  }
   if (home.copyId === "" || copy?.id === home.copyId) return { kind: "ready", node, copy };
   if (inventoryOf(node) === undefined) {
     return home.isNew ? { kind: "activating" } : { kind: "ready", node, copy };

@@ -1,7 +1,7 @@
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import { noteOn } from "../../syntax/volume-note.ts";
-import { hostnameOf } from "./copies.ts";
+import { type HeldCopy, hostnameOf } from "./copies.ts";
 import type { Choice } from "./home-state.ts";
 import type { VolumeView } from "./volume-view.ts";
 
@@ -25,6 +25,21 @@ export function lostNote(volume: Volume): string {
 /** For a home that has gone back in time. */
 export function outdatedNote({ id, home }: Volume): string {
   return `${noteOn(id)} on node ${home?.hostname} is older than what the cluster has seen of it, as after a restore of the host from a snapshot: bring the newer disk back, restore a backup with "skep volume restore ${id}", or go on with the older data with "skep volume use ${id} ${home?.hostname}"`;
+}
+
+/** For a copy that `skep adopt` has not finished. */
+export function unfinishedNote(id: string, { node, copy }: HeldCopy): string {
+  return `${noteOn(id)} on node ${hostnameOf(node)} ${unfinishedText(copy.unfinishedAdoption ?? "")}`;
+}
+
+/** What follows the name of such a volume. */
+export function unfinishedText(project: string): string {
+  return `is an unfinished copy of Docker's, so nothing starts with it: stop its containers in Docker, and run "skep adopt ${project}" again`;
+}
+
+/** Why `skep adopt` leaves a volume alone. */
+export function ownDataText(name: string, project: string): string {
+  return `Skep has used its volume of that name, which is never overwritten; to give up its data, remove its services, run "skep volume rm --cluster ${name}", and then "skep adopt ${project}" again`;
 }
 
 /** For a volume without a home; undefined unless the user must choose one. */

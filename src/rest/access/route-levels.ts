@@ -115,6 +115,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
         ...below("/images", "create load prune {name*}/tag {name*}/push"),
         ...below("/volumes", "create prune"),
         "/swarm/volumes/prune",
+        "/swarm/adopt",
         "/system/prune",
         ...below("/swarm", "webhook webhook/test"),
       ],

@@ -23,6 +23,7 @@ type ControlMethod =
   | "RemoveNetwork"
   | "CheckNetwork"
   | "CheckDisks"
+  | "CheckAdoption"
   | "ListRoutes"
   | "SetMaintenance"
   | "GetSecret"

@@ -1,5 +1,6 @@
 import type { Route } from "../http/request.ts";
 import { accessRoutes } from "./access.ts";
+import { adoptionRoutes } from "./adoption/adopt.ts";
 import { clusterVolumeRoutes } from "./cluster-volumes.ts";
 import { containerArchiveRoutes } from "./containers/container-archive.ts";
 import { containerRoutes } from "./containers/containers.ts";
@@ -42,6 +43,7 @@ export const allRoutes: readonly Route[] = [
   ...diskRoutes,
   ...eventRoutes,
   ...swarmRoutes,
+  ...adoptionRoutes,
   ...swarmBackupRoutes,
   ...swarmAcmeRoutes,
   ...swarmAddressRoutes,

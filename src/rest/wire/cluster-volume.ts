@@ -68,7 +68,7 @@ export interface RemovedCopiesJson {
 /** The values of `State`. */
 export const volumeStates = [
   ...["ready", "new", "moving", "restoring", "switching"],
-  ...["unreachable", "lost", "outdated", "undecided", "blocked", "removing"],
+  ...["unreachable", "lost", "outdated", "unfinished", "undecided", "blocked", "removing"],
 ];
 
 /** The values of `Policy`. */

@@ -15,6 +15,7 @@ import {
   lostNote,
   outdatedNote,
   undecidedNote,
+  unfinishedNote,
   unreachableNote,
   whereIs,
 } from "../../model/volumes/volume-notes.ts";
@@ -100,13 +101,16 @@ function anchorAt(view: VolumeView, volume: Volume, task: Task, last: Task | und
       preferred: choice.empty.length === 1 ? (choice.empty[0]?.node.id ?? "") : "",
     };
   }
-  switch (homeStateOf(view, volume.name, home).kind) {
+  const state = homeStateOf(view, volume.name, home);
+  switch (state.kind) {
     case "unreachable":
       return { kind: "wait", explanation: unreachableNote(view, volume) };
     case "lost":
       return { kind: "wait", explanation: lostNote(volume) };
     case "outdated":
       return { kind: "wait", explanation: outdatedNote(volume) };
+    case "unfinished":
+      return { kind: "wait", explanation: unfinishedNote(volume.id, state) };
     case "activating":
       return briefWait;
     case "ready": {

@@ -1,28 +1,38 @@
+import type { AdoptionOrder } from "../../gen/skep/AdoptionOrder.ts";
 import type { DiskOrder } from "../../gen/skep/DiskOrder.ts";
 import type { ProbeOrder } from "../../gen/skep/ProbeOrder.ts";
 import type { SessionMessage } from "../../gen/skep/SessionMessage.ts";
+import type { NodeAdoption } from "../adoption/node-adoption.ts";
 import type { WorkerDeps } from "../worker-options.ts";
 import { OrderRunner } from "./order-runner.ts";
 import { Prober } from "./prober.ts";
 
-/** This node's part of `skep network check`, `skep system df` and `skep system prune`. */
+/** This node's part of `skep adopt`, `skep network check`, `skep system df` and `skep system prune`. */
 export class NodeOrders {
   readonly #probes: OrderRunner<ProbeOrder>;
   readonly #disks: OrderRunner<DiskOrder>;
+  readonly #adoptions: OrderRunner<AdoptionOrder>;
 
-  constructor(deps: WorkerDeps) {
+  constructor(deps: WorkerDeps, adoption: Pick<NodeAdoption, "carryOut">) {
     const carryOut = async (order: DiskOrder) => ({ report: await deps.carryOutDiskOrder(order) });
     this.#probes = new OrderRunner(new Prober(deps), deps);
     this.#disks = new OrderRunner({ method: "ReportDisk", announces: true, carryOut }, deps);
+    const adopt = async (order: AdoptionOrder) => ({ report: await adoption.carryOut(order) });
+    this.#adoptions = new OrderRunner(
+      { method: "ReportAdoption", announces: true, carryOut: adopt },
+      deps,
+    );
   }
 
   connected(leaderAddress: string): void {
     this.#probes.connected(leaderAddress);
     this.#disks.connected(leaderAddress);
+    this.#adoptions.connected(leaderAddress);
   }
 
-  follow({ probeOrder, diskOrders }: SessionMessage): void {
+  follow({ probeOrder, diskOrders, adoptionOrders }: SessionMessage): void {
     this.#probes.follow(probeOrder ? [probeOrder] : []);
     this.#disks.follow(diskOrders);
+    this.#adoptions.follow(adoptionOrders);
   }
 }

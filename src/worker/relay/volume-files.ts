@@ -8,6 +8,7 @@ import { isWriting } from "../../model/task-exec.ts";
 import { readArchive } from "../containers/archive-read.ts";
 import { writeArchive } from "../containers/archive-write.ts";
 import { withOpened } from "../containers/container-path.ts";
+import { claimAdopted } from "../volumes/copies/adoption-mark.ts";
 import { whileUnsealed } from "../volumes/copies/while-unsealed.ts";
 import type { Volumes } from "../volumes/volumes.ts";
 import type { Pipes } from "./piped-session.ts";
@@ -22,6 +23,7 @@ export async function serveVolumeFiles(
   const { copies } = volumes;
   const [copy, release] = await copies.change(name, async () => {
     const found = copies.underName(name);
+    if (found?.id === copyId && isWriting(action)) await claimAdopted(found);
     if (found?.id === copyId) return [found, copies.hold(copyId)] as const;
     const message = `volume ${name} has just been moved or replaced; run the command again`;
     throw new ClusterError("ABORTED", message);

@@ -7,7 +7,7 @@ import { pathAnswers, realPaths, type Waiter } from "../../base/user-paths/path-
 import { ifPresent, isEmptyFolder } from "./copies/files.ts";
 import type { PlannedBind } from "./plan-mounts.ts";
 
-const dockerSockets = ["/var/run/docker.sock", "/run/docker.sock"];
+export const dockerSockets: readonly string[] = ["/var/run/docker.sock", "/run/docker.sock"];
 const dockerVolumes = "/var/lib/docker/volumes";
 
 /** What this daemon has in place of Docker's paths. */

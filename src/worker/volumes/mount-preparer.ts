@@ -7,6 +7,7 @@ import type { Mount } from "../../gen/skep/Mount.ts";
 import { checkPolicy } from "../../model/volumes/volume-policy.ts";
 import type { MountSpec } from "../../runtime/container-spec.ts";
 import { bindSourceOf, checkBindSource } from "./bind-source.ts";
+import { claimAdopted } from "./copies/adoption-mark.ts";
 import type { Copies } from "./copies/copies.ts";
 import { isMountPoint } from "./driver-mount.ts";
 import { checkStandaloneUse } from "./guards.ts";
@@ -165,6 +166,7 @@ export class MountPreparer {
       }
       const { mayFill } =
         request.admit?.(name) ?? (await this.#admitStandalone(containerId, mount));
+      await claimAdopted(this.#deps.copies.underName(name));
       const stopped = this.#deps.users.of(name).filter(({ standaloneName }) => standaloneName);
       const ensured = await this.#deps.ensure(name, {
         driver: mount.driver,

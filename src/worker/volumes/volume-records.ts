@@ -65,7 +65,8 @@ export class VolumeRecords {
     }
     // With the record of deleted data, a crash would leave an empty folder under the old copy's id.
     if ((await ifPresent(stat(folder))) !== undefined) {
-      for (const file of ["volume.json", "sealed"]) await rm(join(folder, file), { force: true });
+      for (const file of ["volume.json", "sealed", "adoption"])
+        await rm(join(folder, file), { force: true, recursive: true });
       await syncFolder(folder);
     }
     await mkdir(mountpoint, { recursive: true, mode: 0o755 });

@@ -59,6 +59,7 @@ describe("the size of requests", function () {
       watchLeader: async () => {},
       reportProbes: async () => ({}),
       reportDisk: async () => ({}),
+      reportAdoption: async () => ({}),
       reportTraffic: async () => ({}),
     };
     const membership: ServiceHandlers<RaftMembershipHandlers> = {

@@ -6,6 +6,7 @@ import { bytesToBase36 } from "../../../base/ids.ts";
 import { optionsDigestOf } from "../../../model/volumes/other-options.ts";
 import { isAnonymous, isVolumeName, needsMount, type Volume } from "../volume.ts";
 import { checkNotDockers, readRecord, writeRecord } from "../volume-records.ts";
+import { readAdoptionMark } from "./adoption-mark.ts";
 import { type Copy, isCopyId, isUnderName, type NewCopy } from "./copy.ts";
 import { ifPresent, isEmptyFolder, moveFolder, setMarker, syncFileSystemOf } from "./files.ts";
 import { readGeneration } from "./generation-file.ts";
@@ -76,7 +77,18 @@ export class CopyFolders {
     if (isEmpty === undefined) return undefined;
     const isSealed = await exists(join(folder, "sealed"));
     const generation = await readGeneration(folder);
-    return { ...common, ...generation, state: "COPY_ACTIVE", dataPath, isEmpty, isSealed };
+    const adoption = await readAdoptionMark(dataPath);
+    // Tasks must wait for an unfinished copy also before its first file has arrived.
+    const marked = adoption && { adoption, isEmpty: isEmpty && adoption.isFinished };
+    return {
+      ...common,
+      ...generation,
+      state: "COPY_ACTIVE",
+      dataPath,
+      isEmpty,
+      isSealed,
+      ...marked,
+    };
   }
 
   /** An incoming or set-aside copy. */

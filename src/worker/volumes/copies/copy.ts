@@ -1,5 +1,6 @@
 import type { CopyState } from "../../../gen/skep/CopyState.ts";
 import type { CopyStorage } from "../../../gen/skep/CopyStorage.ts";
+import type { AdoptionMark } from "./adoption-mark.ts";
 import type { Generation } from "./generation-file.ts";
 
 /** A folder on this node with the data of a named volume, as it was at the last look. An active one has a generation. */
@@ -18,6 +19,8 @@ export interface Copy extends Partial<Generation> {
   readonly sinceMs: number;
   /** Set if the volume has a device or a plugin. */
   readonly storage?: CopyStorage;
+  /** Set if it came from Docker, and nothing has used it yet. */
+  readonly adoption?: AdoptionMark;
 }
 
 /** A copy that a transfer is about to fill. */

@@ -30,6 +30,7 @@ export function describeCopy(
     since: toTimestamp(copy.sinceMs),
     ...(copy.generation !== undefined && { generation: copy.generation }),
     ...(copy.storage && { storage: copy.storage }),
+    ...(copy.adoption?.isFinished === false && { unfinishedAdoption: copy.adoption.project }),
   };
 }
 

@@ -1,0 +1,94 @@
+import { must } from "../../../base/assert.ts";
+import { errorMessage, isClusterError } from "../../../base/errors.ts";
+import type { AdoptionReport } from "../../../gen/skep/AdoptionReport.ts";
+import type { DockerFile } from "../../../gen/skep/DockerFile.ts";
+import { hostnameOf } from "../../../model/volumes/copies.ts";
+import type { ClusterApi } from "../../backend/cluster-api.ts";
+import { noFilters } from "../../translate/cluster/list-filters.ts";
+import { JsonObject } from "../../translate/fields/json-object.ts";
+import { readNetworkSpec } from "../../translate/networks/network.ts";
+import type { AdoptionItemJson } from "../../wire/adoption.ts";
+import { type AdoptionPlan, itemOf, unreadSecret } from "./plan-adoption.ts";
+
+/** A node's object also changes when the node reports something, so its update is tried this often. */
+const updateTriesMax = 5;
+
+/** Creates what the cluster lacks. What it has under the same name stays as it is. */
+export async function* createObjects(
+  cluster: ClusterApi,
+  plan: AdoptionPlan,
+  reports: readonly AdoptionReport[],
+): AsyncGenerator<AdoptionItemJson> {
+  for (const secret of plan.secrets) {
+    const { name } = secret;
+    const data = reports
+      .filter(({ nodeId }) => plan.work.get(nodeId)?.secrets.some((use) => use.name === name))
+      .flatMap(({ secrets }) => secrets)
+      .find((one) => one.name === name)?.data;
+    const create = (data: Buffer) => cluster.createSecret({ spec: specOf({ ...secret, data }) });
+    yield data ? await created("secret", name, create(data)) : unreadSecret(name);
+  }
+  for (const config of plan.configs) {
+    yield await created("config", config.name, cluster.createConfig({ spec: specOf(config) }));
+  }
+  const { networks } = await cluster.listNetworks({ filters: noFilters });
+  for (const { name, isInternal, isEncrypted } of plan.networks) {
+    const Options = isEncrypted ? { encrypted: "" } : {};
+    const json = { Name: name, Driver: "overlay", Attachable: true, Internal: isInternal, Options };
+    yield networks.some(({ spec }) => spec?.annotations?.name === name)
+      ? itemOf("network", name, "present")
+      : await created(
+          "network",
+          name,
+          cluster.createNetwork({ spec: readNetworkSpec(new JsonObject(json)) }),
+        );
+  }
+  for (const [nodeId, labels] of plan.labels) {
+    if (Object.keys(labels).length > 0) yield* await addLabels(cluster, nodeId, labels);
+  }
+}
+
+function specOf({ name, labels, data, templateDriver }: DockerFile) {
+  const templating = templateDriver === "" ? null : { name: templateDriver, options: {} };
+  return { annotations: { name, labels }, data, templating };
+}
+
+function created(
+  kind: AdoptionItemJson["Kind"],
+  name: string,
+  call: Promise<unknown>,
+): Promise<AdoptionItemJson> {
+  return call.then(
+    () => itemOf(kind, name, "copied"),
+    (error: unknown) =>
+      isClusterError(error, "ALREADY_EXISTS")
+        ? itemOf(kind, name, "present")
+        : itemOf(kind, name, "failed", errorMessage(error)),
+  );
+}
+
+async function addLabels(
+  cluster: ClusterApi,
+  nodeId: string,
+  labels: Readonly<Record<string, string>>,
+  tries = 1,
+): Promise<AdoptionItemJson[]> {
+  const node = must((await cluster.getNode({ ref: nodeId })).node, `node ${nodeId}`);
+  const { name = "", labels: own = {} } = node.spec?.annotations ?? {};
+  const host = hostnameOf(node);
+  const items = Object.entries(labels).map(([key, value]) => {
+    const text = `${key}=${value}`;
+    if (!Object.hasOwn(own, key)) return itemOf("label", text, "copied", "", host);
+    if (own[key] === value) return itemOf("label", text, "present", "", host);
+    return itemOf("label", text, "warning", `the node keeps its ${key}=${own[key]}`, host);
+  });
+  if (!items.some(({ Outcome }) => Outcome === "copied")) return items;
+  const spec = { ...node.spec, annotations: { name, labels: { ...labels, ...own } } };
+  try {
+    await cluster.updateNode({ nodeId, version: node.meta?.version ?? null, spec });
+    return items;
+  } catch (error) {
+    if (tries < updateTriesMax) return await addLabels(cluster, nodeId, labels, tries + 1);
+    return [itemOf("node", host, "failed", `its labels are not copied: ${errorMessage(error)}`)];
+  }
+}

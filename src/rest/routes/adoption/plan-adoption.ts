@@ -1,0 +1,170 @@
+import type { AdoptionReport } from "../../../gen/skep/AdoptionReport.ts";
+import type { AdoptionWork } from "../../../gen/skep/AdoptionWork.ts";
+import type { DockerFile } from "../../../gen/skep/DockerFile.ts";
+import type { DockerNetwork } from "../../../gen/skep/DockerNetwork.ts";
+import type { DockerSwarm } from "../../../gen/skep/DockerSwarm.ts";
+import type { Node } from "../../../gen/skep/Node.ts";
+import { activeCopyOn } from "../../../model/volumes/copies.ts";
+import { ownDataText } from "../../../model/volumes/volume-notes.ts";
+import type { AdoptionItemJson } from "../../wire/adoption.ts";
+
+export interface AdoptionFacts {
+  readonly project: string;
+  readonly mayReadSecrets: boolean;
+  readonly nodes: readonly Node[];
+  /** One for each node. */
+  readonly surveys: readonly AdoptionReport[];
+  /** The id of the node on which tasks get each volume. */
+  readonly homes: ReadonlyMap<string, string>;
+  readonly secretNames: ReadonlySet<string>;
+}
+
+export interface AdoptionPlan {
+  readonly kind: "compose" | "stack";
+  /** By node id. */
+  readonly work: ReadonlyMap<string, AdoptionWork>;
+  readonly labels: ReadonlyMap<string, Readonly<Record<string, string>>>;
+  /** Those that nodes are asked to read. */
+  readonly secrets: readonly DockerFile[];
+  readonly configs: readonly DockerFile[];
+  readonly networks: readonly DockerNetwork[];
+  readonly items: readonly AdoptionItemJson[];
+}
+
+type Work = Map<string, AdoptionWork>;
+
+export function itemOf(
+  Kind: AdoptionItemJson["Kind"],
+  Name: string,
+  Outcome: AdoptionItemJson["Outcome"],
+  Detail = "",
+  Node = "",
+): AdoptionItemJson {
+  return { Kind, Name, Node, Outcome, Detail };
+}
+
+/** Pure: what to do after the surveys; undefined if no Docker has the project. */
+export function planAdoption(facts: AdoptionFacts): AdoptionPlan | undefined {
+  const { nodes, surveys } = facts;
+  // Labels decide where secrets go, so a worker's word does not count.
+  const isManager = (id: string) => nodes.some((node) => node.id === id && node.role === "MANAGER");
+  const swarms = surveys.flatMap(
+    ({ nodeId, survey }) => (isManager(nodeId) && survey?.swarm) || [],
+  );
+  const hosts = surveys.filter(({ survey }) => survey?.kind || survey?.volumes.length);
+  const found = swarms.find(({ hasServices }) => hasServices) ?? swarms[0];
+  if (hosts.length === 0 && !found?.hasServices) return undefined;
+  const isCompose = !found?.hasServices && hosts.some(({ survey }) => survey?.kind === "compose");
+  const swarm = isCompose ? undefined : found;
+  const waitsForStop = swarm !== undefined && !swarm.wantsTasks;
+  const work: Work = new Map(
+    hosts.map(({ nodeId }) => [nodeId, { volumes: [], secrets: [], waitsForStop }]),
+  );
+  const names = new Set(
+    hosts.flatMap(({ survey }) => survey?.volumes.map(({ name }) => name) ?? []),
+  );
+  const items = [
+    // A Compose project lies on one host, which has answered.
+    ...surveys
+      .filter(({ error }) => error !== "")
+      .map(({ hostname, error }) =>
+        itemOf("node", hostname, isCompose ? "warning" : "failed", error),
+      ),
+    ...(isCompose ? [] : missingHosts(surveys, swarm)),
+    ...[...names].sort().flatMap((name) => planVolume(name, facts, work)),
+    ...(swarm?.secrets ?? []).flatMap((secret) => planSecret(secret, swarm, facts, work)),
+  ];
+  const asked = [...work.values()].flatMap(({ secrets }) => secrets.map(({ name }) => name));
+  const networks = hosts.flatMap(({ survey }) => survey?.networks ?? []);
+  return {
+    kind: isCompose ? "compose" : "stack",
+    work,
+    labels: new Map(
+      (swarm?.nodes ?? []).flatMap(({ id, labels }) => {
+        const [host, other] = surveys.filter(({ survey }) => survey?.dockerNodeId === id);
+        return host === undefined || other !== undefined ? [] : [[host.nodeId, labels] as const];
+      }),
+    ),
+    secrets: swarm?.secrets.filter(({ name }) => asked.includes(name)) ?? [],
+    configs: swarm?.configs ?? [],
+    networks: [...new Map(networks.map((one) => [one.name, one])).values()],
+    items,
+  };
+}
+
+function missingHosts(
+  surveys: readonly AdoptionReport[],
+  swarm: DockerSwarm | undefined,
+): AdoptionItemJson[] {
+  if (swarm === undefined) {
+    if (!surveys.some(({ survey }) => survey?.services.length)) return [];
+    const detail = `no manager of Docker's swarm is on the host of a manager of this one, so labels, secrets, configs and the tasks of other hosts are unknown: use "skep node promote"`;
+    return [itemOf("node", "", "failed", detail)];
+  }
+  const detail =
+    "Docker runs tasks of the stack there, but no node on that host has answered: let it join this swarm";
+  return swarm.nodes
+    .filter(
+      ({ id, hasTasks }) => hasTasks && !surveys.some(({ survey }) => survey?.dockerNodeId === id),
+    )
+    .map(({ hostname }) => itemOf("node", hostname, "failed", detail));
+}
+
+// A swarm leaves a volume on each node that has ever run the task. Those in use count, and later those that were begun.
+function planVolume(name: string, facts: AdoptionFacts, work: Work): AdoptionItemJson[] {
+  const holders = facts.surveys.flatMap(({ nodeId, hostname, survey }) =>
+    (survey?.volumes ?? []).flatMap((one) =>
+      one.name === name ? { ...one, nodeId, hostname } : [],
+    ),
+  );
+  const current = holders.filter(({ isMounted, isBegun }) => isMounted || isBegun);
+  const chosen = current.length > 0 ? current : holders;
+  const homeId = facts.homes.get(name);
+  const items = holders.flatMap((holder) => {
+    const { nodeId, hostname, isBegun } = holder;
+    if (!chosen.includes(holder)) {
+      const detail = "no task uses Docker's copy there, so it is left out";
+      return itemOf("volume", name, "warning", detail, hostname);
+    }
+    const home = facts.nodes.find(({ id }) => id === homeId);
+    const isUnused = Boolean(activeCopyOn(home, name)?.unfinishedAdoption);
+    if (!isBegun && homeId !== undefined && homeId !== nodeId && !isUnused) {
+      return itemOf("volume", name, "failed", ownDataText(name, facts.project), hostname);
+    }
+    work.get(nodeId)?.volumes.push(name);
+    return [];
+  });
+  // The tasks of a global service are meant to have one each.
+  if (chosen.length < 2 || chosen.every(({ isMounted }) => isMounted)) return items;
+  const hostnames = chosen.map(({ hostname }) => hostname).join(", ");
+  const detail = `it has copies on ${hostnames}: for a service with one task, choose with "skep volume use ${name} NODE"`;
+  return [...items, itemOf("volume", name, "warning", detail)];
+}
+
+function planSecret(
+  { name, templateDriver }: DockerFile,
+  swarm: DockerSwarm | undefined,
+  { secretNames, mayReadSecrets, surveys }: AdoptionFacts,
+  work: Work,
+): AdoptionItemJson[] {
+  if (secretNames.has(name)) return [itemOf("secret", name, "present")];
+  const warning = (detail: string) => [itemOf("secret", name, "warning", detail)];
+  if (templateDriver !== "") {
+    return warning('containers have only what its template gives: use "skep secret create"');
+  }
+  if (!mayReadSecrets) {
+    return warning("it is copied only with --secrets, and only while Docker runs the stack");
+  }
+  for (const use of swarm?.secretUses.filter((one) => one.name === name) ?? []) {
+    const host = surveys.find(({ survey }) => survey?.services.includes(use.service));
+    if (host === undefined) continue;
+    work.get(host.nodeId)?.secrets.push(use);
+    return [];
+  }
+  return [unreadSecret(name)];
+}
+
+export function unreadSecret(name: string): AdoptionItemJson {
+  const detail = `no running container of Docker has it: start its service there, or use "skep secret create"`;
+  return itemOf("secret", name, "failed", detail);
+}

@@ -1,0 +1,298 @@
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { chmodSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { must } from "../../src/base/assert.ts";
+import { runCommand } from "../../src/base/command.ts";
+import { composePackages } from "../support/buildx-docker.ts";
+import { condaProgram } from "../support/conda-program.ts";
+import { DeployProject } from "../support/deploy-project.ts";
+import { releasedBuild } from "../support/released-build.ts";
+import { docker, failed, httpGet, joinSwarm, skep, TestCluster } from "../support/test-cluster.ts";
+import type { TestDaemon } from "../support/test-daemon.ts";
+import { buildTestImage } from "../support/test-image.ts";
+import { until } from "../support/until.ts";
+import { failoverBase } from "./debian-base.ts";
+
+const password = "correct-horse-battery";
+
+/** Runs PostgreSQL beside a client that appends the id and time of each committed row to /shared/acks. */
+const startDatabase = `export PATH=/usr/lib/postgresql/15/bin:/usr/bin:/bin PGDATA=/var/lib/postgresql/db PGHOST=/tmp
+[ -e $PGDATA ] || initdb --no-sync --auth trust
+while :; do
+  printf '%s\\n' 'create table if not exists orders (id serial);' \\
+    'insert into orders default values returning id, extract(epoch from now()) \\watch 0.1' |
+    psql -qtA -v ON_ERROR_STOP=1 2> /dev/null >> /shared/acks
+  sleep 0.2
+done &
+exec postgres -k /tmp -h '*'`;
+
+const database = (shared: string) => `
+  db:
+    image: postgres-standin:15
+    user: postgres
+    command: [sh, /shared/start]
+    stop_signal: SIGINT
+    volumes: ["data:/var/lib/postgresql", "${shared}:/shared"]`;
+
+const composeFile = (shared: string) => `services:${database(shared)}
+    restart: always
+    ports: ["5433:5432"]
+volumes: { data: {} }`;
+
+const stackFile = (shared: string) => `version: "3.8"
+services:${database(shared)}
+    ports: [{ published: 5434, target: 5432, mode: host }]
+    secrets: [password]
+    deploy: { placement: { constraints: [node.labels.disk==fast] }, endpoint_mode: dnsrr }
+  web:
+    image: skep-test
+    command: [httpd, -f, -p, "80", -h, /www]
+    stop_signal: SIGKILL
+    ports: [{ published: 8080, target: 80, mode: host }]
+    volumes: ["uploads:/www/uploads"]
+    configs: [{ source: page, target: /www/index.html }]
+    networks: [edge]
+    deploy: { placement: { constraints: [node.role==manager] }, endpoint_mode: dnsrr }
+volumes: { data: {}, uploads: { external: true } }
+secrets: { password: { external: true } }
+configs: { page: { external: true } }
+networks: { edge: { external: true } }`;
+
+// Effect of dockerd: docker-socket, docker-data-root
+describe("skep adopt beside two Docker Engines", function () {
+  this.timeout(600_000);
+  let cluster: TestCluster;
+  let worker: TestDaemon;
+  let engines: [TestDaemon, TestDaemon];
+  let composeProgram = "";
+  let blog: DeployProject;
+  let shop: DeployProject;
+
+  before(async function () {
+    this.timeout(1_800_000);
+    composeProgram = (await condaProgram(composePackages[5], "docker-compose")) ?? "";
+    if (composeProgram === "" || spawnSync("dockerd", ["--version"]).status !== 0) {
+      process.stdout.write("skipped: this needs dockerd, and micromamba to install Compose\n");
+      this.skip();
+    }
+    const base = await failoverBase();
+    cluster = await TestCluster.create({ managers: 1, workers: 1, spares: 1 });
+    await cluster.heartbeatEvery("20s");
+    await cluster.spares[0]?.stop();
+    worker = must(cluster.workers[0], "the worker");
+    engines = [cluster.first.dockerBeside(), worker.dockerBeside()];
+    await Promise.all(engines.map((engine) => engine.start()));
+    const [first, second] = engines;
+    await first.api("POST", "/images/load", await buildTestImage());
+    const importing = ["import", join(base, "root.tar"), "postgres-standin:15"];
+    await runCommand("docker", ["-H", `unix://${second.socket}`, ...importing], {
+      timeoutMs: 600_000,
+    });
+    [blog, shop] = [projectOf("blog", composeFile), projectOf("shop", stackFile)];
+  });
+  after(async () => await cluster?.destroy());
+
+  function sharedOf(name: string): string {
+    return join(worker.host.stateDir, `${name}-shared`);
+  }
+
+  function projectOf(name: string, file: (shared: string) => string): DeployProject {
+    const shared = sharedOf(name);
+    mkdirSync(shared);
+    chmodSync(shared, 0o777);
+    writeFileSync(join(shared, "start"), startDatabase);
+    writeFileSync(join(shared, "acks"), "");
+    chmodSync(join(shared, "acks"), 0o666);
+    return new DeployProject(cluster.first, name, { "compose.yaml": file(shared) });
+  }
+
+  async function compose(...args: string[]): Promise<void> {
+    const env = { HOME: blog.folder, DOCKER_HOST: `unix://${engines[1].socket}` };
+    await runCommand(composeProgram, args, { cwd: blog.folder, env, timeoutMs: 240_000 });
+  }
+
+  function acknowledged({ stack }: DeployProject): string[] {
+    return readFileSync(join(sharedOf(stack), "acks"), "utf8").match(/^\d+(?=\|.*\n)/gm) ?? [];
+  }
+
+  async function untilMoreRows(project: DeployProject): Promise<void> {
+    const wanted = acknowledged(project).length + 5;
+    await until("more rows", 180_000, () => acknowledged(project).length >= wanted);
+  }
+
+  /** A database that had lost rows would give their ids out again. */
+  async function assertEveryRow(project: DeployProject, port: number): Promise<void> {
+    await untilMoreRows(project);
+    const ids = acknowledged(project);
+    const [container] = await cluster.containersOf(`${project.stack}_db`);
+    const query = [
+      "/usr/lib/postgresql/15/bin/psql",
+      "-h",
+      "/tmp",
+      "-qtAc",
+      "select id from orders",
+    ];
+    const rows = await docker(worker, "exec", must(container, "the database").id, ...query);
+    const stored = new Set(rows.split("\n"));
+    assert.deepEqual([new Set(ids).size, ids.filter((id) => !stored.has(id))], [ids.length, []]);
+    await cluster.first.host.exec(["bash", "-c", `exec 3<> /dev/tcp/${worker.host.ip}/${port}`]);
+  }
+
+  /** The names, sizes and times of change of all files in Docker's volumes. */
+  async function filesOf({ host }: TestDaemon): Promise<string> {
+    return await host.exec(["find", join(host.stateDir, "d/volumes"), "-printf", "%p %s %C@\n"]);
+  }
+
+  it("warns of a volume that Docker has, and of its socket", async () => {
+    await compose("up", "--detach", "--pull", "never");
+    await untilMoreRows(blog);
+    const mounts = `["data:/data", "${engines[1].socket}:/var/run/docker.sock"]`;
+    blog.write({
+      "other.yaml": `{ services: { db: { image: a, volumes: ${mounts} } }, volumes: { data: {} } }`,
+    });
+    const look = () =>
+      blog.skep("deploy -f other.yaml --dry-run --resolve-image never").catch(String);
+    await until("the warning", 60_000, async () => /begins empty/.test(await look()), 2_000).catch(
+      () => {},
+    );
+    const output = await look();
+    assert.match(
+      output,
+      /volume blog_data begins empty, though Docker has .* on h2: "skep adopt blog"/,
+    );
+    assert.match(output, /blog_db mounts \S+, which on h2 leads to Docker/);
+    assert.match(
+      await blog.skep("adopt bolg", 1),
+      /Docker on h1, h2 has no Compose project or stack bolg/,
+    );
+  });
+
+  it("takes over a Compose project with every row, in four commands", async () => {
+    const first = await blog.skep("adopt blog");
+    assert.match(first, /image postgres-standin:15 on h2: copied/);
+    assert.match(
+      first,
+      /volume blog_data on h2: copied while in use.*docker compose -p blog stop/s,
+    );
+    await untilMoreRows(blog);
+    await compose("stop");
+    const before = await filesOf(engines[1]);
+    const second = await blog.skep("adopt blog");
+    await blog.skep("deploy --resolve-image never");
+    assert.match(second, /postgres-standin:15 on h2: Skep has it already/);
+    const [all = 0, rest = 0] = [first, second].map((text) =>
+      Number(/\(([\d.]+)MB/.exec(text)?.[1] ?? 0),
+    );
+    assert.ok(rest < all, `${first}${second}`);
+    await assertEveryRow(blog, 5433);
+    assert.equal(await filesOf(engines[1]), before);
+  });
+
+  it("never overwrites a volume that it has used", async () => {
+    assert.match(await blog.skep("adopt blog", 1), /blog_data on h2: Skep has used its volume/);
+    await assertEveryRow(blog, 5433);
+  });
+
+  it("lets a user go back to Docker, and starts no task on an unfinished or overtaken copy", async () => {
+    await blog.skep("stack rm blog");
+    const removal = () => blog.run("volume rm --cluster blog_data");
+    await until(
+      "the volume's removal",
+      60_000,
+      async () => (await removal()).exitCode === 0,
+      1_000,
+    );
+    writeFileSync(join(sharedOf("blog"), "acks"), "");
+    await blog.skep("adopt blog");
+    await compose("start");
+    await untilMoreRows(blog);
+    const run = () =>
+      worker.docker("run", "--rm", "-v", "blog_data:/d", "postgres-standin:15", "true");
+    assert.match(failed("run", await run()), /has changed in Docker since it was adopted/);
+    await blog.skep("adopt blog");
+    const unfinished = /volume blog_data .*is an unfinished copy of Docker's.*skep adopt blog/;
+    assert.match(failed("run", await run()), unfinished);
+    assert.match(await blog.skep("deploy --detach --resolve-image never"), unfinished);
+    const status = async () => (await blog.run("status")).stdout;
+    await until("the problem", 60_000, async () => unfinished.test(await status()), 1_000);
+    assert.match(await blog.skep("volume move blog_data h1", 1), unfinished);
+    assert.deepEqual(await cluster.containersOf("blog_db"), []);
+    await compose("stop");
+    await blog.skep("adopt blog");
+    await assertEveryRow(blog, 5433);
+    await blog.skep("stack stop");
+  });
+
+  it("takes over a stack of two nodes with every row, in four commands", async () => {
+    const [first, second] = engines;
+    const address = ({ host }: TestDaemon) => [
+      "--listen-addr",
+      "0.0.0.0:2378",
+      "--advertise-addr",
+      `${host.ip}:2378`,
+    ];
+    await docker(first, "swarm", "init", ...address(first));
+    const token = (await docker(first, "swarm", "join-token", "-q", "worker")).trim();
+    await docker(
+      second,
+      "swarm",
+      "join",
+      "--token",
+      token,
+      ...address(second),
+      `${first.host.ip}:2378`,
+    );
+    const nodeId = (await docker(second, "info", "--format", "{{.Swarm.NodeID}}")).trim();
+    await docker(first, "node", "update", "--label-add", "disk=fast", nodeId);
+    const data = (text: string) => Buffer.from(text).toString("base64");
+    await first.api("POST", "/secrets/create", { Name: "password", Data: data(password) });
+    await first.api("POST", "/configs/create", { Name: "page", Data: data("welcome") });
+    await docker(first, "network", "create", "--driver", "overlay", "edge");
+    // The second is what an earlier task of the database has left on this host.
+    for (const Name of ["uploads", "shop_data"]) {
+      const Labels = Name === "uploads" ? {} : { "com.docker.stack.namespace": "shop" };
+      await first.api("POST", "/volumes/create", { Name, Labels });
+      writeFileSync(join(first.host.stateDir, "d/volumes", Name, "_data/cat"), "a picture");
+    }
+    const file = join(shop.folder, "compose.yaml");
+    await docker(first, "stack", "deploy", "--resolve-image", "never", "-c", file, "shop");
+    const page = (path: string) =>
+      httpGet(worker.host, `http://${first.host.ip}:8080/${path}`).catch(() => "");
+    await untilMoreRows(shop);
+    await until("Docker's page", 60_000, async () => (await page("")) === "welcome");
+    assert.match(
+      await shop.skep("adopt shop"),
+      /secret password: it is copied only with --secrets/,
+    );
+    assert.equal(await skep(cluster.first, "secret", "ls", "-q"), "");
+
+    const output = await shop.skep("adopt --secrets shop");
+    await docker(first, "stack", "rm", "shop");
+    assert.doesNotMatch(await shop.skep("adopt shop"), /unfinished/);
+    await shop.skep("stack deploy --resolve-image never -c compose.yaml shop");
+
+    assert.match(output, /volume shop_data on h1: no task uses Docker's copy there/);
+    await assertEveryRow(shop, 5434);
+    await until("Skep's page", 60_000, async () => (await page("")) === "welcome");
+    assert.equal(await page("uploads/cat"), "a picture");
+    assert.equal(await shop.skep("service exec shop_db cat /run/secrets/password"), password);
+    const logs =
+      cluster.members.map(({ logFile }) => readFileSync(logFile, "utf8")).join() + output;
+    assert.deepEqual([logs.includes(password), logs.includes(data(password))], [false, false]);
+  });
+
+  it("names a node of an older version", async () => {
+    const old = must(cluster.spares[0], "a spare host");
+    await runCommand("rm", ["-r", join(old.host.stateDir, "d")]);
+    await old.restartAs(await releasedBuild("0.3.0"));
+    await joinSwarm(old, "worker", cluster.first);
+    const named = async () =>
+      /node h3: its version of Skep cannot adopt/.test(await shop.skep("adopt shop", 1));
+    await until("the old node's name", 90_000, named, 1_000);
+    assert.match(
+      await new DeployProject(old, "old", { "compose.yaml": "" }).skep("adopt shop", 1),
+      /too old/,
+    );
+  });
+});
