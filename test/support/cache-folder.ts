@@ -36,7 +36,10 @@ export async function cachedFolder(
   const hash = createHash("sha256").update(JSON.stringify(inputs)).digest("hex").slice(0, 12);
   const name = `${kind}-${hash}`;
   const folder = join(root, name);
-  await until(`another process to make ${folder}`, makingTimeoutMs, () => !isBeingMade(name), 500);
+  // Another caller in this process may begin between the end of the wait and the next line.
+  while (isBeingMade(name)) {
+    await until(`the making of ${folder}`, makingTimeoutMs, () => !isBeingMade(name), 500);
+  }
   if (!existsSync(folder)) {
     const draft = `${folder}.${process.pid}`;
     mkdirSync(draft);
