@@ -1,36 +1,23 @@
 // Creates dist/skep/skep.cjs from the built command line, and V8's code cache for it. With both `skep` needs little
 // more time than Node itself (docs/decisions/0019-one-file-for-the-cli.md). Without them bin/skep runs the modules.
-import { spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import nodeModule, { createRequire } from "node:module";
-import { tmpdir } from "node:os";
+import { execFileSync } from "node:child_process";
+import { rmSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import vm from "node:vm";
 import { build } from "esbuild";
 import { writeLicences } from "./licences.mjs";
 
 // Usage: bundle-cli.mjs [folder of the build [file to make]]
-const [built = join(dirname(dirname(fileURLToPath(import.meta.url))), "dist"), file] =
-  process.argv.slice(2).filter((word) => word !== "--run");
+const [built = join(dirname(dirname(fileURLToPath(import.meta.url))), "dist"), file] = process.argv.slice(2);
 const bundle = resolve(file ?? join(built, "skep/skep.cjs"));
-const codeOf = `${bundle}.code`;
 // Packages that the command line must not load, because each would take longer than everything else.
 const tooHeavy = /node_modules\/(@grpc|protobufjs|pino|koffi|level|node-forge)\//;
 
-if (process.argv.includes("--run")) {
-  keepCode();
-} else {
-  rmSync(codeOf, { force: true });
-  await makeBundle();
-  // A separate process runs the bundle once, because V8's code cache contains only the functions that were used.
-  const { status } = spawnSync(
-    process.execPath,
-    [fileURLToPath(import.meta.url), built, bundle, "--run"],
-    { stdio: ["ignore", "ignore", "inherit"] },
-  );
-  if (status !== 0) throw new Error(`cannot create the code cache of ${bundle}: exit code ${status}`);
-}
+rmSync(`${bundle}.code`, { force: true });
+await makeBundle();
+execFileSync(process.execPath, [fileURLToPath(new URL("cache-cli-code.mjs", import.meta.url)), bundle], {
+  stdio: ["ignore", "ignore", "inherit"],
+});
 
 async function makeBundle() {
   const { metafile } = await build({
@@ -51,25 +38,6 @@ async function makeBundle() {
   writeLicences(metafile, `${bundle}.licences`);
   const wrong = Object.keys(metafile.inputs).filter((path) => tooHeavy.test(path));
   if (wrong.length > 0) throw new Error(`the command line must not load ${wrong[0]}`);
-}
-
-// The commands fail at their first request, by which time they have run most of the code that they need.
-function keepCode() {
-  const script = new vm.Script(nodeModule.wrap(readFileSync(bundle, "utf8")), { filename: bundle });
-  const project = mkdtempSync(join(tmpdir(), "skep-code-"));
-  const file = join(project, "compose.yaml");
-  writeFileSync(file, 'services:\n  web:\n    image: "web:1"\n    ports: [8080:80]\n    deploy: { replicas: 2 }\n');
-  process.on("exit", () => {
-    rmSync(project, { recursive: true });
-    writeFileSync(codeOf, script.createCachedData());
-    process.exitCode = 0;
-  });
-  process.stderr.write = () => true;
-  const run = script.runInThisContext();
-  for (const words of [["service", "create", "--help"], ["service", "ls"], ["deploy", "-f", file]]) {
-    process.argv.splice(2, Infinity, "-H", `unix://${project}/no.sock`, ...words);
-    run({}, createRequire(bundle), {}, bundle, dirname(bundle));
-  }
 }
 
 // commander loads node:child_process, and with it Node's network modules, to run subcommands from separate files. Skep

@@ -24,26 +24,35 @@ export const loaders = {
 
 /** Copies the files for one processor to a folder. */
 export function copyNativeParts(processor, folder) {
-  const name = `@koromix/koffi-linux-${processor}`;
-  const { version } = JSON.parse(readFileSync(join(modules, "koffi/package.json"), "utf8"));
-  const installed = join(modules, name);
-  const koffi = existsSync(installed) ? installed : fetchPackage(name, version);
+  const wanted = koffiPackage(processor);
+  const installed = join(modules, wanted.name);
+  const koffi = existsSync(installed) ? installed : fetchPackage(wanted);
+  cpSync(join(koffi, `linux_${processor}/koffi.node`), join(folder, `koffi-${processor}.node`));
+  copyLevel(processor, folder);
+}
+
+/** Copies the part that needs no download, because classic-level has the files of all processors. */
+export function copyLevel(processor, folder) {
   const level = {
     x64: "linux-x64/classic-level.node",
     arm64: "linux-arm64/classic-level.armv8.node",
   }[processor];
-  cpSync(join(koffi, `linux_${processor}/koffi.node`), join(folder, `koffi-${processor}.node`));
   cpSync(
     join(modules, "classic-level/prebuilds", level),
     join(folder, `classic-level-${processor}.node`),
   );
 }
 
-/**
- * Downloads an npm package that node_modules does not have, and returns its folder, which is cached. `integrity` is the
- * archive's SHA-512.
- */
-export function fetchPackage(name, version, integrity) {
+/** The npm package with koffi's native code for a processor, as the lock file has it. */
+export function koffiPackage(processor) {
+  const name = `@koromix/koffi-linux-${processor}`;
+  const { packages } = JSON.parse(readFileSync(join(root, "package-lock.json"), "utf8"));
+  const { version, integrity } = packages[`node_modules/${name}`];
+  return { name, version, integrity };
+}
+
+/** Downloads an npm package that node_modules does not have, and returns its folder, which is cached. */
+function fetchPackage({ name, version, integrity }) {
   const folder = join(modules, ".cache/skep", `${name.replace("/", "+")}-${version}`);
   if (existsSync(folder)) return folder;
   const temporary = `${folder}.${process.pid}`;
@@ -55,7 +64,7 @@ export function fetchPackage(name, version, integrity) {
   const hash = createHash("sha512")
     .update(readFileSync(join(temporary, archive)))
     .digest("base64");
-  if (integrity !== undefined && hash !== integrity) {
+  if (`sha512-${hash}` !== integrity) {
     throw new Error(`${archive} is not the expected file: its SHA-512 is ${hash}`);
   }
   execFileSync("tar", ["-xzf", archive, "--strip-components=1"], { cwd: temporary });

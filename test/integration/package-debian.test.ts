@@ -76,6 +76,24 @@ describe("the Debian package", function () {
     assert.deepEqual(stdout.match(/^(Inst|Remv) \S+/gm), ["Inst skep"]);
   });
 
+  it("can be made for the other architecture, with that one's Node and native code", async () => {
+    const [other, cpu, machine] =
+      process.arch === "x64" ? ["arm64", "arm64", 183] : ["amd64", "x64", 62];
+    const options = { env: npmEnvironment(), timeoutMs: 250_000 };
+    const made = await runCommand("node", [join(root, "scripts/make-package.mjs"), other], options);
+    const folder = join(host.stateDir, other);
+    await runCommand("dpkg-deb", ["-R", made.stdout.trim(), folder], options);
+    assert.match(
+      await readFile(join(folder, "DEBIAN/control"), "utf8"),
+      new RegExp(`^Architecture: ${other}$`, "m"),
+    );
+    const native = ["koffi", "classic-level"].map((name) => `dist/skep/native/${name}-${cpu}.node`);
+    for (const path of ["node", ...native]) {
+      const elf = await readFile(join(folder, "usr/lib/skep", path));
+      assert.equal(elf.readUInt16LE(18), machine, path);
+    }
+  });
+
   it("has manual pages with every command and flag", async () => {
     const page = async (name: string): Promise<string> =>
       (

@@ -1,0 +1,25 @@
+// Writes V8's code cache of the command line's bundle beside it, for the Node that runs this script. The cache contains
+// only functions that were used, so some commands run first. They fail at their first request.
+// Usage: cache-cli-code.mjs BUNDLE
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import nodeModule, { createRequire } from "node:module";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { Script } from "node:vm";
+
+const bundle = process.argv[2];
+const script = new Script(nodeModule.wrap(readFileSync(bundle, "utf8")), { filename: bundle });
+const project = mkdtempSync(join(tmpdir(), "skep-code-"));
+const file = join(project, "compose.yaml");
+writeFileSync(file, 'services:\n  web:\n    image: "web:1"\n    ports: [8080:80]\n    deploy: { replicas: 2 }\n');
+process.on("exit", () => {
+  rmSync(project, { recursive: true });
+  writeFileSync(`${bundle}.code`, script.createCachedData());
+  process.exitCode = 0;
+});
+process.stderr.write = () => true;
+const run = script.runInThisContext();
+for (const words of [["service", "create", "--help"], ["service", "ls"], ["deploy", "-f", file]]) {
+  process.argv.splice(2, Infinity, "-H", `unix://${project}/no.sock`, ...words);
+  run({}, createRequire(bundle), {}, bundle, dirname(bundle));
+}

@@ -1,0 +1,62 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { posix } from "node:path";
+import { buffer } from "node:stream/consumers";
+import { promisify } from "node:util";
+import { gzip } from "node:zlib";
+import tar from "tar-stream";
+
+/** The contents of files by their paths. A path that ends with a slash is an empty folder. */
+export type Files = ReadonlyMap<string, Buffer>;
+
+/** The bytes of a Debian package, which deb(5) describes. All files belong to root. */
+export async function debArchive(control: Files, data: Files, time: Date): Promise<Buffer> {
+  const members: readonly (readonly [string, Buffer])[] = [
+    ["debian-binary", Buffer.from("2.0\n")],
+    await compressed("control.tar", await tarArchive(control, time)),
+    await compressed("data.tar", await tarArchive(data, time)),
+  ];
+  const seconds = Math.floor(time.getTime() / 1000);
+  const parts = members.flatMap(([name, bytes]) => {
+    const fields = [name, seconds, 0, 0, 100644, bytes.length];
+    const header = [16, 12, 6, 6, 8, 10].map((width, at) => String(fields[at]).padEnd(width));
+    const padding = "\n".repeat(bytes.length % 2);
+    return [Buffer.from(`${header.join("")}\`\n`), bytes, Buffer.from(padding)];
+  });
+  return Buffer.concat([Buffer.from("!<arch>\n"), ...parts]);
+}
+
+function tarArchive(files: Files, mtime: Date): Promise<Buffer> {
+  const pack = tar.pack();
+  const folders = new Set(["."]);
+  // dpkg creates no folder that the archive does not name before its files.
+  const addFolder = (path: string): void => {
+    if (folders.has(path)) return;
+    addFolder(posix.dirname(path));
+    folders.add(path);
+    pack.entry({ name: `./${path}/`, type: "directory", mode: 0o755, mtime });
+  };
+  pack.entry({ name: "./", type: "directory", mode: 0o755, mtime });
+  for (const [path, bytes] of files) {
+    addFolder(path.slice(0, Math.max(0, path.lastIndexOf("/"))) || ".");
+    if (!path.endsWith("/")) pack.entry({ name: `./${path}`, mode: modeOf(bytes), mtime }, bytes);
+  }
+  pack.finalize();
+  return buffer(pack);
+}
+
+// The modes on this machine do not count, because a umask or a Windows disk may have changed them.
+function modeOf(bytes: Buffer): number {
+  const start = bytes.toString("latin1", 0, 4);
+  return start.startsWith("#!") || start === "\x7fELF" ? 0o755 : 0o644;
+}
+
+// Zstandard is smaller and faster, but Node 20 does not have it.
+async function compressed(name: string, bytes: Buffer): Promise<readonly [string, Buffer]> {
+  const zstd = spawn("zstd", ["-9", "-T0", "-c"], { stdio: ["pipe", "pipe", "ignore"] });
+  zstd.stdin.on("error", () => {}).end(bytes);
+  const ended = Promise.all([buffer(zstd.stdout), once(zstd, "close")]);
+  const [output, [code] = []] = await ended.catch(() => []);
+  if (output !== undefined && code === 0) return [`${name}.zst`, output];
+  return [`${name}.gz`, await promisify(gzip)(bytes)];
+}

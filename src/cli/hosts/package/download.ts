@@ -1,0 +1,87 @@
+import { execFile } from "node:child_process";
+import { createHash } from "node:crypto";
+import { mkdir, mkdtemp, readdir, readFile, rm } from "node:fs/promises";
+import { homedir, tmpdir } from "node:os";
+import { dirname, join, posix } from "node:path";
+import { buffer } from "node:stream/consumers";
+import { promisify } from "node:util";
+import { gunzip } from "node:zlib";
+import tar from "tar-stream";
+import { writeFileAtomic } from "../../../base/atomic-file.ts";
+import { ClusterError, errnoCode, errorMessage } from "../../../base/errors.ts";
+import type { Files } from "./deb-archive.ts";
+
+/** A package of npm's registry. */
+export interface Download {
+  readonly name: string;
+  readonly version: string;
+  /** The archive's hash, as in a lock file: "sha512-BASE64". */
+  readonly integrity: string;
+}
+
+const downloadMsMax = 900_000;
+
+/** The files of an npm package. Its archive is kept in the user's cache. Throws UNAVAILABLE. */
+export async function downloadFiles(wanted: Download): Promise<Files> {
+  const cache = process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache");
+  const path = join(cache, "skep", archiveName(wanted));
+  let archive: Buffer | undefined = await readFile(path).catch(() => undefined);
+  if (archive === undefined || integrityOf(archive) !== wanted.integrity) {
+    archive = await download(wanted);
+    await mkdir(dirname(path), { recursive: true });
+    await writeFileAtomic(path, archive);
+  }
+  const files = new Map<string, Buffer>();
+  const entries = tar.extract();
+  entries.end(await promisify(gunzip)(archive));
+  for await (const entry of entries) {
+    files.set(entry.header.name.replace(/^[^/]*\//, ""), await buffer(entry));
+  }
+  return files;
+}
+
+async function download(wanted: Download): Promise<Buffer> {
+  try {
+    const archive = (await byNpm(wanted)) ?? (await byHttps(wanted));
+    if (integrityOf(archive) === wanted.integrity) return archive;
+    throw new Error("the file has another hash than the expected one");
+  } catch (cause) {
+    throw new ClusterError(
+      "UNAVAILABLE",
+      `cannot download ${wanted.name} ${wanted.version} from npm's registry: ${errorMessage(cause).trim()}\nCheck this machine's connection, or run "make package" elsewhere and name its file with --package.`,
+      { cause },
+    );
+  }
+}
+
+// npm knows the user's mirror, proxy and CA. Resolves with undefined if it is not installed.
+async function byNpm({ name, version }: Download): Promise<Buffer | undefined> {
+  const cwd = await mkdtemp(join(tmpdir(), "skep-download-"));
+  try {
+    const words = ["pack", "--loglevel=error", `${name}@${version}`];
+    await promisify(execFile)("npm", words, { cwd, timeout: downloadMsMax });
+    const [file = ""] = await readdir(cwd);
+    return await readFile(join(cwd, file));
+  } catch (error) {
+    if (errnoCode(error) === "ENOENT") return undefined;
+    throw error;
+  } finally {
+    await rm(cwd, { recursive: true, force: true });
+  }
+}
+
+async function byHttps(wanted: Download): Promise<Buffer> {
+  const registry = process.env["npm_config_registry"] || "https://registry.npmjs.org";
+  const url = `${registry.replace(/\/$/, "")}/${wanted.name}/-/${archiveName(wanted)}`;
+  const answer = await fetch(url, { signal: AbortSignal.timeout(downloadMsMax) });
+  if (!answer.ok) throw new Error(`status ${answer.status}`);
+  return Buffer.from(await answer.arrayBuffer());
+}
+
+function archiveName({ name, version }: Download): string {
+  return `${posix.basename(name)}-${version}.tgz`;
+}
+
+function integrityOf(archive: Buffer): string {
+  return `sha512-${createHash("sha512").update(archive).digest("base64")}`;
+}

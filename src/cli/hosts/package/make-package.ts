@@ -1,0 +1,112 @@
+import { execFile } from "node:child_process";
+import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { must } from "../../../base/assert.ts";
+import { debArchive } from "./deb-archive.ts";
+import { type Download, downloadFiles } from "./download.ts";
+
+/** Node's names of the supported processors, by Debian's. */
+export const processors = { amd64: "x64", arm64: "arm64" } as const;
+export type Architecture = keyof typeof processors;
+
+/** dist/skep/package/downloads.json, by processor. */
+type Downloads = Readonly<Record<string, { readonly node: Download; readonly koffi: Download }>>;
+
+const program = "usr/lib/skep";
+const kit = "dist/skep/package";
+const codeCacheMsMax = 300_000;
+
+/** Makes the Debian package from the installation that runs: a checkout, the npm package or the Debian package. */
+export async function makePackage(architecture: Architecture): Promise<Buffer> {
+  const root = installationRoot();
+  const cpu = processors[architecture];
+  const data = new Map([
+    ...filesIn(join(root, kit, "root"), ""),
+    ...programFiles(root),
+    ...(await processorFiles(root, cpu)),
+    ["etc/skep/", Buffer.alloc(0)],
+  ]);
+  if (process.platform === "linux" && cpu === process.arch) await addCodeCaches(root, data);
+  const kib = [...data.values()].reduce((sum, { length }) => sum + Math.ceil(length / 1024), 0);
+  const control = new Map(filesIn(join(root, kit, "control"), ""));
+  const fields = String(control.get("control"))
+    .replace("@ARCHITECTURE@", architecture)
+    .replace("@INSTALLED_SIZE@", String(kib));
+  return await debArchive(control.set("control", Buffer.from(fields)), data, new Date());
+}
+
+// This code runs either in the bundle in dist/skep, or as a module in dist/src/cli/hosts/package.
+function installationRoot(): string {
+  const root = ["../..", "../../../../.."]
+    .map((path) => join(import.meta.dirname, path))
+    .find((path) => existsSync(join(path, kit)));
+  if (root !== undefined) return root;
+  throw new Error('the files of the package have not been built; run "npm run build"');
+}
+
+function programFiles(root: string): [string, Buffer][] {
+  return [
+    [`${program}/package.json`, readFileSync(join(root, "package.json"))],
+    ...filesIn(join(root, "bin"), `${program}/bin/`).filter(([path]) => path.endsWith(".cjs")),
+    ...filesIn(join(root, "dist/skep"), `${program}/dist/skep/`).filter(
+      ([path]) => !/\.(code|licences)$/.test(path),
+    ),
+  ];
+}
+
+/** Node, and koffi's native code. They are downloaded unless this installation has them. */
+async function processorFiles(root: string, cpu: string): Promise<[string, Buffer][]> {
+  const downloads: Downloads = JSON.parse(readFileSync(join(root, kit, "downloads.json"), "utf8"));
+  const wanted = must(downloads[cpu], `the downloads for ${cpu}`);
+  const hasNode = cpu === process.arch && existsSync(join(root, "node.licence"));
+  const node = hasNode ? undefined : await downloadFiles(wanted.node);
+  const licence = node?.get("LICENSE") ?? readFileSync(join(root, "node.licence"));
+  const files: [string, Buffer][] = [
+    [`${program}/node`, node?.get("bin/node") ?? (await readFile(join(root, "node")))],
+    // Small systems do not install /usr/share/doc, and the next package needs the text.
+    [`${program}/node.licence`, licence],
+    ["usr/share/doc/skep/licences/node", licence],
+  ];
+  const koffi = `dist/skep/native/koffi-${cpu}.node`;
+  if (existsSync(join(root, koffi))) return files;
+  const native = (await downloadFiles(wanted.koffi)).get(`linux_${cpu}/koffi.node`);
+  return [...files, [`${program}/${koffi}`, must(native, "koffi's native code")]];
+}
+
+/** Only the package's own Node can write V8's code caches. Where it cannot run, the programs only start more slowly. */
+async function addCodeCaches(root: string, data: Map<string, Buffer>): Promise<void> {
+  const folder = await mkdtemp(join(tmpdir(), "skep-package-"));
+  const put = async (path: string, name: string): Promise<string> => {
+    await writeFile(join(folder, name), must(data.get(path), path), { mode: 0o755 });
+    return join(folder, name);
+  };
+  try {
+    const node = await put(`${program}/node`, "node");
+    for (const [name, script] of [
+      ["skep.cjs", "cache-cli-code.mjs"],
+      ["skepd.cjs", "cache-daemon-code.mjs"],
+    ] as const) {
+      const path = `${program}/dist/skep/${name}`;
+      const bundle = await put(path, name);
+      const code = await promisify(execFile)(node, [join(root, kit, script), bundle], {
+        timeout: codeCacheMsMax,
+      }).then(
+        () => readFile(`${bundle}.code`),
+        () => undefined,
+      );
+      if (code !== undefined) data.set(`${path}.code`, code);
+    }
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+  }
+}
+
+function filesIn(folder: string, prefix: string): [string, Buffer][] {
+  return readdirSync(folder, { recursive: true, encoding: "utf8" })
+    .filter((path) => statSync(join(folder, path)).isFile())
+    .sort()
+    .map((path) => [`${prefix}${path}`, readFileSync(join(folder, path))]);
+}
