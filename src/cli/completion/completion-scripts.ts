@@ -13,17 +13,19 @@ export function completionScript(shell: Shell): string {
 
 const scripts: Readonly<Record<Shell, string>> = {
   // bash splits --flag=value and name:tag into several words, and replaces only the last of them.
+  // The bash 3.2 of macOS has neither negative indexes nor compopt.
   bash: `# To load: source <(skep completion bash); or as the file skep in /etc/bash_completion.d
 _skep_complete() {
-  local line=\${COMP_LINE:0:COMP_POINT} words candidate kept
+  local line=\${COMP_LINE:0:COMP_POINT} words candidate last kept
   read -ra words <<<"$line"
   [[ $line == *[[:blank:]] ]] && words+=("")
-  kept=\${words[-1]%"\${words[-1]##*[=:]}"}
+  last=\${words[\${#words[@]}-1]}
+  kept=\${last%"\${last##*[=:]}"}
   COMPREPLY=()
   while IFS=$'\\t' read -r candidate _; do
     COMPREPLY+=("\${candidate#"$kept"}")
   done < <(skep __complete "\${words[@]:1}" 2>/dev/null)
-  [ \${#COMPREPLY[@]} -gt 0 ] || compopt -o default
+  [ \${#COMPREPLY[@]} -gt 0 ] || compopt -o default 2>/dev/null
 }
 complete -F _skep_complete skep`,
   zsh: `#compdef skep
