@@ -1,7 +1,16 @@
-import { existsSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { runCommand, tryCommand } from "../../src/base/command.ts";
 import { cachedFolder } from "./cache-folder.ts";
+import { npmEnvironment } from "./npm-environment.ts";
 import { projectRoot } from "./test-daemon.ts";
 
 /** The commits of released versions. */
@@ -27,6 +36,21 @@ export async function releasedBuild(version: keyof typeof releases): Promise<str
   });
   linkPackages(built);
   return built;
+}
+
+/** The Debian package of a released version, as its own script makes it, but without manual pages. */
+export async function releasedPackage(version: keyof typeof releases): Promise<string> {
+  const build = await releasedBuild(version);
+  const name = `skep_${version}_${process.arch === "x64" ? "amd64" : process.arch}.deb`;
+  const folder = await cachedFolder("package", [releases[version], name], async (draft) => {
+    mkdirSync(join(build, "dist/scripts/manual"), { recursive: true });
+    const noPages = '(await import("node:fs")).mkdirSync(process.argv[2], { recursive: true });';
+    writeFileSync(join(build, "dist/scripts/manual/write-man-pages.js"), noPages);
+    const options = { env: npmEnvironment(), timeoutMs: 600_000 };
+    await runCommand(process.execPath, [join(build, "scripts/make-package.mjs")], options);
+    renameSync(join(build, name), join(draft, name));
+  });
+  return join(folder, name);
 }
 
 // Checking types and compiling the tests would take most of the build's time.

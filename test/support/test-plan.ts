@@ -95,6 +95,7 @@ export const slowFiles = [
   "volume-backups",
   "volume-faults",
   "package-npm",
+  "node-add",
   "recovery",
   "rolling-update",
   "released",

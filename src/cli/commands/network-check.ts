@@ -24,7 +24,8 @@ export function addNetworkCheckCommand(network: Command, open: OpenSession): voi
     });
 }
 
-function reportText({ Paths, Problems, Omitted }: NetworkCheckJson): string {
+/** Pure: the table of paths, and each problem with its remedy. */
+export function reportText({ Paths, Problems, Omitted }: NetworkCheckJson): string {
   if (Paths.length === 0 && Problems.length === 0) {
     return "There is nothing to probe: that takes two nodes, or two containers on one network.";
   }

@@ -3,6 +3,7 @@ import { defined } from "../../base/defined.ts";
 import type { NodeJson } from "../../rest/wire/node.ts";
 import type { InfoJson } from "../../rest/wire/system.ts";
 import type { TaskJson } from "../../rest/wire/task.ts";
+import { addHostCommands } from "../hosts/host-commands.ts";
 import { nodeRefOf } from "../input/node-ref.ts";
 import { invalid, parseChoice, parseLabels } from "../input/values.ts";
 import { addInspect } from "../output/inspect.ts";
@@ -48,6 +49,7 @@ const columns = [
 /** Adds `skep node …` */
 export function addNodeCommands(program: Command, open: OpenSession): void {
   const node = program.command("node").description("Manage the nodes of the swarm");
+  addHostCommands(node, open);
   node
     .command("ls")
     .alias("list")

@@ -23,7 +23,12 @@ export function addBackupCommand(swarm: Command, open: OpenSession): void {
     .action(async (file: string, options: BackupOptions) => backup(open(), file, options));
 }
 
-async function backup(session: Session, file: string, options: BackupOptions): Promise<void> {
+/** Runs `swarm backup`. */
+export async function backup(
+  session: Session,
+  file: string,
+  options: BackupOptions,
+): Promise<void> {
   await mustNotExist("<file>", file);
   if (options.keyFile !== undefined) await mustNotExist("--key-file", options.keyFile);
   const query = { stale: options.stale === true ? 1 : undefined };

@@ -35,8 +35,9 @@ export class ApiClient {
   readonly #tls: TlsSettings | undefined;
   #transport: Transport | undefined;
 
-  /** Takes the parts of an Endpoint. Throws INVALID_ARGUMENT for a malformed `host`. */
-  constructor(host: string, tls?: TlsSettings) {
+  /** Takes the parts of an Endpoint, and a transport if not the usual one. Throws INVALID_ARGUMENT for a malformed `host`. */
+  constructor(host: string, tls?: TlsSettings, transport?: Transport) {
+    this.#transport = transport;
     this.#address = parseAddress(host);
     this.#tls = tls;
     this.#host = host;

@@ -11,16 +11,26 @@ const connectionsMax = 8;
 const errorCharactersMax = 4096;
 
 /** Connects through the user's `ssh`, so that its configuration, agent and known hosts apply. */
-export function sshTransport({ host, user, port, path }: SshAddress): Transport {
-  const args = [
-    ...["-T", "-o", "ConnectTimeout=30"],
+export function sshTransport(address: SshAddress): Transport {
+  return transportBySsh([
+    ...["-T", "-o", "ConnectTimeout=30", ...sshDestination(address), "skep"],
+    ...(address.path === undefined ? [] : ["--host", `unix://${address.path}`]),
+    ...["system", "dial-stdio"],
+  ]);
+}
+
+/** The arguments of `ssh` that name the host. Only the remote command may follow them. */
+export function sshDestination({ host, user, port }: SshAddress): string[] {
+  return [
     ...(user === undefined ? [] : ["-l", user]),
     ...(port === undefined ? [] : ["-p", port]),
-    ...["--", host, "skep"],
-    ...(path === undefined ? [] : ["--host", `unix://${path}`]),
-    ...["system", "dial-stdio"],
+    ...["--", host],
   ];
-  const dial = (): Duplex => new SshConnection(args);
+}
+
+/** Each connection is an `ssh` with these arguments, whose input begins with `preface`. */
+export function transportBySsh(args: readonly string[], preface = ""): Transport {
+  const dial = (): Duplex => new SshConnection(args, preface);
   // A login is slow, so later requests reuse its connection.
   const agent = Object.assign(new Agent({ keepAlive: true, maxSockets: connectionsMax }), {
     createConnection: dial,
@@ -43,7 +53,7 @@ export function sshTransport({ host, user, port, path }: SshAddress): Transport 
 class SshConnection extends Duplex {
   readonly #child: ChildProcessWithoutNullStreams;
 
-  constructor(args: readonly string[]) {
+  constructor(args: readonly string[], preface: string) {
     // A half-open connection would stay in the pool after ssh has ended, and the next request would hang on it.
     super({ allowHalfOpen: false });
     const child = spawn("ssh", args);
@@ -56,6 +66,7 @@ class SshConnection extends Duplex {
       if (!this.push(chunk)) child.stdout.pause();
     });
     child.stdin.on("error", () => {}); // The exit of ssh tells more than a broken pipe.
+    if (preface !== "") child.stdin.write(preface);
     child.on("error", (error) => this.destroy(error));
     child.on("close", (code, signal) => {
       if (code === 0) this.push(null);

@@ -76,6 +76,11 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
     "skep top tasks --filter service=web --sort memory",
     "skep top nodes --format json",
   ],
+  "node add": [
+    "skep node add ssh://root@host1 ssh://admin@host2 ssh://host3",
+    "skep node add --name staging --advertise-addr 10.0.0.0/24 ssh://root@host4",
+  ],
+  "node upgrade": ["skep node upgrade", "skep node upgrade ssh://admin@host1 ssh://admin@host2"],
   "node ls": [
     "skep node ls --filter role=manager",
     "skep node ls --format '{{.Hostname}} {{.Status}}'",

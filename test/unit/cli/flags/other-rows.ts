@@ -99,6 +99,11 @@ const settings: BadFlagTable = {
   ],
 };
 
+const installing = {
+  "--package": [bad("--package", "skep.rpm", "a file skep_VERSION_ARCH.deb")],
+  "--apt-timeout": [bad("--apt-timeout", "soon", duration)],
+};
+
 /** Boolean flags are tested by their definition alone. */
 export const otherRows: Readonly<Record<string, OtherRows>> = {
   top: {
@@ -234,6 +239,16 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
       "--ca": [bad("--ca", "/does/not/exist", file), bad("--ca", "/dev/null", "as PEM")],
     },
   },
+  "node add": {
+    rest: ["ssh://127.0.0.1:1"],
+    rows: {
+      ...installing,
+      "--name": [bad("--name", "a/b", "a name for a context")],
+      "--managers": [bad("--managers", "0", "1 or more")],
+      "--advertise-addr": [bad("--advertise-addr", "10.0.0.0/99", "an interface, a subnet")],
+    },
+  },
+  "node upgrade": { rest: ["ssh://127.0.0.1:1"], rows: installing },
   "node ls": { rest: [], rows: list },
   "node inspect": { rest: ["self"], rows: prettyInspect },
   "node ps": { rest: [], rows: list },

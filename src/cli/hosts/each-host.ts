@@ -1,0 +1,84 @@
+import { mkdtemp, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { forEachLimited } from "../../base/async/for-each-limited.ts";
+import { errorMessage } from "../../base/errors.ts";
+import type { SshAddress } from "../connection/endpoint.ts";
+import { Interrupted } from "../exit-code.ts";
+import { pause } from "../pause.ts";
+import type { Session } from "../session.ts";
+import { RemoteHost } from "./remote-host.ts";
+
+/** More would only share the uplink of a laptop. */
+const hostsAtOnce = 8;
+const retryMs = 1_000;
+
+/** Calls `use` with the hosts, and ends their logins afterwards. */
+export async function withHosts(
+  session: Session,
+  addresses: readonly SshAddress[],
+  use: (hosts: readonly RemoteHost[]) => Promise<void>,
+): Promise<void> {
+  // The temporary folder of macOS has too long a path for a socket.
+  const folder = await mkdtemp("/tmp/skep-ssh-");
+  const hosts = addresses.map((address, at) => new RemoteHost(address, join(folder, String(at))));
+  try {
+    await use(hosts);
+  } catch (error) {
+    if (!session.interrupted.aborted) throw error;
+    throw new Interrupted("Interrupted. The same command continues where this one has stopped.");
+  } finally {
+    await forEachLimited(hosts, hostsAtOnce, (host) => host.close());
+    await rm(folder, { recursive: true, force: true });
+  }
+}
+
+/** Does a step for all hosts, and then throws their errors together, each under the name of its host. */
+export async function eachHost<T extends { readonly name: string }>(
+  session: Session,
+  hosts: readonly T[],
+  step: (host: T) => Promise<void>,
+  atOnce = hostsAtOnce,
+): Promise<void> {
+  const problems = new Map<T, string>();
+  await forEachLimited(hosts, atOnce, async (host) => {
+    if (session.interrupted.aborted) return;
+    await step(host).catch((error: unknown) => problems.set(host, errorMessage(error)));
+  });
+  session.interrupted.throwIfAborted();
+  throwProblems(hosts.map((host) => [host.name, problems.get(host)]));
+}
+
+/** Throws one error for all hosts that have a problem. */
+export function throwProblems(
+  problems: readonly (readonly [name: string, problem: string | undefined])[],
+): void {
+  const texts = problems.flatMap(([name, problem]) =>
+    problem === undefined ? [] : `${name}: ${problem.replaceAll("\n", "\n  ")}`,
+  );
+  if (texts.length > 0) throw new Error(texts.join("\n"));
+}
+
+/** Adds a last line to the error of `work`, which says how things stand. */
+export async function noting<T>(note: () => string, work: () => Promise<T>): Promise<T> {
+  try {
+    return await work();
+  } catch (cause) {
+    throw new Error(`${errorMessage(cause)}\n${note()}`, { cause });
+  }
+}
+
+/** Repeats `attempt` while it throws, and throws its last error after `timeoutMs`. */
+export async function persistently<T>(
+  session: Session,
+  timeoutMs: number,
+  attempt: () => Promise<T>,
+): Promise<T> {
+  const deadlineMs = session.now() + timeoutMs;
+  for (;;) {
+    try {
+      return await attempt();
+    } catch (error) {
+      if (session.now() >= deadlineMs || !(await pause(session.interrupted, retryMs))) throw error;
+    }
+  }
+}

@@ -1,0 +1,71 @@
+import type { InfoJson } from "../../rest/wire/system.ts";
+import type { ApiClient } from "../connection/client.ts";
+import type { Session } from "../session.ts";
+import { eachHost } from "./each-host.ts";
+import { factsScript, type HostFacts, parseFacts } from "./host-facts.ts";
+import type { RemoteHost } from "./remote-host.ts";
+import { versionOf } from "./versions.ts";
+
+/** All that decisions know of a host. */
+export interface SeenHost {
+  readonly name: string;
+  /** The host as it stands in its ssh:// address. */
+  readonly sshHost: string;
+  readonly reachedIp: string;
+  readonly facts: HostFacts;
+  /** Undefined unless a daemon answers. */
+  readonly daemon: DaemonFacts | undefined;
+}
+
+export interface DaemonFacts {
+  readonly version: string;
+  readonly state: InfoJson["Swarm"]["LocalNodeState"];
+  readonly nodeId: string;
+  readonly isManager: boolean;
+}
+
+export interface ExaminedHost extends SeenHost {
+  readonly remote: RemoteHost;
+}
+
+const answerMsMax = 90_000;
+
+/** Logs in to all hosts, and looks at them without a change. Throws the problems of all together. */
+export async function examineHosts(
+  session: Session,
+  hosts: readonly RemoteHost[],
+): Promise<ExaminedHost[]> {
+  const mayAsk = process.stdin.isTTY === true;
+  // In a terminal, ssh and sudo may have questions, which must come one after the other.
+  await eachHost(session, hosts, (host) => host.logIn(mayAsk), mayAsk ? 1 : undefined);
+  const examined: ExaminedHost[] = [];
+  await eachHost(session, hosts, async (remote) => {
+    const { name, reachedIp, address, client } = remote;
+    const facts = parseFacts(await remote.run(factsScript), session.now());
+    const daemon = facts.hasSkep ? await readDaemon(client).catch(() => undefined) : undefined;
+    examined[hosts.indexOf(remote)] = {
+      remote,
+      name,
+      sshHost: address.host,
+      reachedIp,
+      facts,
+      daemon,
+    };
+  });
+  return examined;
+}
+
+/** Throws if the daemon does not answer, or is Docker's. */
+export async function readDaemon(client: ApiClient): Promise<DaemonFacts> {
+  const { ServerVersion, Swarm } = await ask<InfoJson>(client, "/info");
+  const version = versionOf(ServerVersion);
+  if (version === undefined)
+    throw new Error(`the daemon at ${client.host} is not Skep 0.2.0 or later`);
+  const { LocalNodeState: state, NodeID: nodeId, ControlAvailable: isManager } = Swarm;
+  return { version, state, nodeId, isManager };
+}
+
+/** A GET request with a deadline. */
+export function ask<T>(client: ApiClient, path: string): Promise<T> {
+  return client.get<T>(path, {}, { signal: AbortSignal.timeout(answerMsMax) });
+}

@@ -1,0 +1,77 @@
+import { canonicalIp } from "../../base/ip.ts";
+
+/** An address of one of the host's interfaces. */
+export interface HostAddress {
+  readonly link: string;
+  readonly ip: string;
+  /** The address with its prefix length, as in "10.0.0.5/24". */
+  readonly cidr: string;
+}
+
+/** What `factsScript` finds out. */
+export interface HostFacts {
+  readonly hostname: string;
+  /** ID, VERSION_ID and PRETTY_NAME of /etc/os-release. */
+  readonly system: { readonly id: string; readonly version: string; readonly name: string };
+  /** Debian's name of it, or "" on a host without dpkg. */
+  readonly architecture: string;
+  readonly hasAptAndSystemd: boolean;
+  readonly hasSkep: boolean;
+  /** Whether the default data root has the files of a node. */
+  readonly hasSwarmFiles: boolean;
+  readonly clockAheadMs: number;
+  /** Without those of bridges for containers and virtual machines. */
+  readonly addresses: readonly HostAddress[];
+  readonly listeningPorts: readonly number[];
+  /** The text of /etc/skep/daemon.json, or "". */
+  readonly daemonConfig: string;
+}
+
+/** It changes nothing. At a first boot it waits for cloud-init, which sets the name and uses apt. */
+export const factsScript = `
+if [ -d /run/cloud-init ]; then timeout 300 cloud-init status --wait >/dev/null 2>&1; fi
+[ ! -e /etc/os-release ] || . /etc/os-release
+echo
+echo "hostname=$(uname -n)"
+echo "id=$ID"
+echo "version=$VERSION_ID"
+echo "name=\${PRETTY_NAME:-$(uname -s)}"
+echo "architecture=$(dpkg --print-architecture 2>/dev/null)"
+command -v apt-get >/dev/null && [ -d /run/systemd/system ] && echo apt=yes
+command -v skep >/dev/null && echo skep=yes
+[ -e /var/lib/skep/swarm/member.json ] && echo member=yes
+ip -o address show scope global up 2>/dev/null | sed 's/^/address=/'
+ss -Hltn 2>/dev/null | sed 's/^/listener=/'
+[ ! -e /etc/skep/daemon.json ] || echo "config=$(base64 -w 0 /etc/skep/daemon.json)"
+echo "time=$(date +%s)"`;
+
+const ownBridges = /^(docker|br-|virbr|lxcbr|lxdbr|cni|podman|veth|sk)/;
+
+/** Pure: reads the output of `factsScript`, which has arrived at `nowMs`. */
+export function parseFacts(output: string, nowMs: number): HostFacts {
+  const all = (key: string): string[] =>
+    output
+      .split("\n")
+      .flatMap((line) => (line.startsWith(`${key}=`) ? line.slice(key.length + 1) : []));
+  const one = (key: string): string => all(key).at(-1) ?? "";
+  return {
+    hostname: one("hostname"),
+    system: { id: one("id"), version: one("version"), name: one("name") },
+    architecture: one("architecture"),
+    hasAptAndSystemd: one("apt") === "yes",
+    hasSkep: one("skep") === "yes",
+    hasSwarmFiles: one("member") === "yes",
+    clockAheadMs: Number(one("time")) * 1000 - nowMs,
+    addresses: all("address").flatMap(parseAddressLine),
+    listeningPorts: all("listener").map((line) => Number(/:(\d+)\s/.exec(line)?.[1])),
+    daemonConfig: Buffer.from(one("config"), "base64").toString(),
+  };
+}
+
+function parseAddressLine(line: string): HostAddress[] {
+  const [, link = "", text = "", prefix] =
+    /^\d+: (\S+)\s+inet6? ([\da-f.:]+)(\/\d+)?/.exec(line) ?? [];
+  const ip = canonicalIp(text);
+  if (ip === undefined || ownBridges.test(link) || / temporary /.test(line)) return [];
+  return [{ link, ip, cidr: `${ip}${prefix ?? (ip.includes(":") ? "/128" : "/32")}` }];
+}

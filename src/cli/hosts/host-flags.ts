@@ -1,0 +1,87 @@
+import { parseCidr } from "../../base/cidr.ts";
+import { canonicalIp } from "../../base/ip.ts";
+import { withContext } from "../connection/contexts.ts";
+import { parseAddress, type SshAddress } from "../connection/endpoint.ts";
+import { invalid, parseCount, parseDuration } from "../input/values.ts";
+
+export interface InstallFlags {
+  readonly package?: readonly string[];
+  readonly aptTimeout: string;
+}
+
+export interface AddFlags extends InstallFlags {
+  readonly name?: string;
+  readonly managers?: string;
+  readonly advertiseAddr?: readonly string[];
+  readonly encrypted?: boolean;
+}
+
+export interface UpgradeFlags extends InstallFlags {
+  readonly reinstall?: boolean;
+}
+
+/** A value of `--advertise-addr`. */
+export interface AddressChoice {
+  /** The host as it stands in its ssh:// address, or undefined for all hosts. */
+  readonly host: string | undefined;
+  readonly kind: "interface" | "subnet" | "ip";
+  readonly value: string;
+}
+
+const hostsMax = 200;
+
+/** Pure: parses the hosts of a command line. Throws INVALID_ARGUMENT. */
+export function parseHosts(texts: readonly string[]): SshAddress[] {
+  if (texts.length > hostsMax)
+    throw invalid("<host>", `${texts.length} hosts`, `at most ${hostsMax} in one command`);
+  return texts.map((text, at) => {
+    const address = orUndefined(() => parseAddress(text));
+    if (address?.kind !== "ssh") throw invalid("<host>", text, "ssh://[user@]host[:port]");
+    if (texts.indexOf(text) < at) throw invalid("<host>", text, "named only once");
+    return address;
+  });
+}
+
+/** Pure: the inverse of `parseHosts`. */
+export function hostText({ user, host, port, path = "" }: SshAddress): string {
+  const name = host.includes(":") ? `[${host}]` : host;
+  return `ssh://${user === undefined ? "" : `${user}@`}${name}${port === undefined ? "" : `:${port}`}${path}`;
+}
+
+/** Pure: throws INVALID_ARGUMENT. */
+export function parseAddressChoice(text: string, hosts: readonly SshAddress[]): AddressChoice {
+  const [, host, value = ""] = /^(?:([^=]*)=)?(.*)$/s.exec(text) ?? [];
+  if (host !== undefined && !hosts.some((one) => one.host === host))
+    throw invalid("--advertise-addr", text, "for one of the hosts, named as after ssh://user@");
+  const ip = canonicalIp(value);
+  if (ip !== undefined) return { host, kind: "ip", value: ip };
+  if (orUndefined(() => parseCidr(value))) return { host, kind: "subnet", value };
+  if (/^[a-z][\w.-]{0,14}$/i.test(value)) return { host, kind: "interface", value };
+  throw invalid("--advertise-addr", text, "an interface, a subnet or an IP address");
+}
+
+/** Pure: throws INVALID_ARGUMENT. */
+export function parseManagers(text: string | undefined): number | undefined {
+  const count = text === undefined ? undefined : parseCount("--managers", text);
+  if (count === 0) throw invalid("--managers", "0", "1 or more");
+  return count;
+}
+
+/** Pure: throws INVALID_ARGUMENT. */
+export function aptTimeoutMs({ aptTimeout }: InstallFlags): number {
+  return parseDuration("--apt-timeout", aptTimeout) / 1e6;
+}
+
+/** Pure: whether a context may have this name. */
+export function isContextName(name: string): boolean {
+  const context = { host: "ssh://host", description: "" };
+  return orUndefined(() => withContext({ current: "", known: {} }, name, context)) !== undefined;
+}
+
+function orUndefined<T>(parse: () => T): T | undefined {
+  try {
+    return parse();
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,108 @@
+import { createHash } from "node:crypto";
+import { errorMessage } from "../../base/errors.ts";
+import { pause } from "../pause.ts";
+import type { Session } from "../session.ts";
+import { persistently } from "./each-host.ts";
+import { type DaemonFacts, readDaemon } from "./examine-hosts.ts";
+import { aptLockHolder, lastLines } from "./failures.ts";
+import type { RemoteHost } from "./remote-host.ts";
+
+const folder = "/var/cache/skep-install";
+const file = `${folder}/skep.deb`;
+const lockRetryMs = 2_000;
+const startMsMax = 180_000;
+/** needrestart would restart other services of the host. */
+const unattended = "export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1";
+
+/** Puts the package on hosts. Each step may be repeated. */
+export class Installer {
+  readonly #session: Session;
+  readonly #aptTimeoutMs: number;
+
+  constructor(session: Session, aptTimeoutMs: number) {
+    this.#session = session;
+    this.#aptTimeoutMs = aptTimeoutMs;
+  }
+
+  /** Waits until apt is free, and throws if it cannot install. */
+  async check(host: RemoteHost): Promise<void> {
+    await this.#apt(host, "apt-get check -q 2>&1");
+  }
+
+  /** Copies the package to the host, and reads its sources of packages. Nothing that runs is affected. */
+  async stage(host: RemoteHost, bytes: Buffer): Promise<void> {
+    this.#session.print(`${host.name}: copying the package (${Math.ceil(bytes.length / 1e6)} MB)`);
+    const hash = createHash("sha256").update(bytes).digest("hex");
+    const steps = [
+      `umask 022; mkdir -p ${folder}; cd ${folder}`,
+      `trap "rm -f part$$" EXIT; cat >part$$`,
+      `echo "${hash}  part$$" | sha256sum --quiet -c -`,
+      `mv part$$ ${file}`,
+    ];
+    await host.run(`set -e; ${steps.join("; ")}`, bytes);
+    // A source that fails need not be one of those that matter, so only the installation decides.
+    await this.#apt(host, "! apt-get update -q 2>&1 | grep 'Could not get lock'");
+  }
+
+  /** Installs the staged package and `more` of Debian's, and waits until the daemon answers with its version. */
+  async install(
+    host: RemoteHost,
+    version: string,
+    more: readonly string[] = [],
+  ): Promise<DaemonFacts> {
+    this.#session.print(`${host.name}: installing Skep ${version}`);
+    const options =
+      "-y -q --reinstall --no-remove --install-recommends -o Dpkg::Options::=--force-confold";
+    // The output goes to a variable, so that apt comes to its end also if the connection breaks.
+    await this.#apt(
+      host,
+      `${unattended}
+      output=$(apt-get install ${options} ${file} ${more.join(" ")} 2>&1) || { printf '%s\\n' "$output"; exit 1; }
+      rm -rf ${folder}`,
+    );
+    // A policy of the host may keep packages from starting their services.
+    const daemon = await this.#start(host, "start");
+    const running = daemon.version === version ? daemon : await this.#start(host, "restart");
+    if (running.version === version) return running;
+    throw new Error(
+      `its daemon still has version ${running.version}.\n"systemctl cat skepd" there shows which program it runs.`,
+    );
+  }
+
+  /** Restarts the daemon, and waits until it answers. */
+  restart(host: RemoteHost): Promise<DaemonFacts> {
+    return this.#start(host, "restart");
+  }
+
+  async #start(host: RemoteHost, action: "start" | "restart"): Promise<DaemonFacts> {
+    try {
+      // Looking for the socket costs a small host much less than a request does.
+      await host.run(`set -e
+        systemctl ${action} skepd
+        for second in $(seq 60); do [ -S ${host.socket} ] && break || sleep 1; done`);
+      return await persistently(this.#session, startMsMax, () => readDaemon(host.client));
+    } catch (cause) {
+      const remedy = 'Run "journalctl -u skepd" there to see why.';
+      throw new Error(`its daemon does not answer: ${errorMessage(cause)}\n${remedy}`, { cause });
+    }
+  }
+
+  async #apt(host: RemoteHost, script: string): Promise<void> {
+    const session = this.#session;
+    const deadlineMs = session.now() + this.#aptTimeoutMs;
+    for (let isFirst = true; ; isFirst = false) {
+      const { exitCode, stdout, stderr } = await host.try(script);
+      if (exitCode === 0) return;
+      const holder = aptLockHolder(stdout);
+      if (holder === undefined)
+        throw new Error(`apt has failed:\n${lastLines(stdout + stderr)}\nRepair that on the host.`);
+      if (session.now() >= deadlineMs)
+        throw new Error(
+          `apt is locked by ${holder}.\nLet that process end, or wait longer with --apt-timeout.`,
+        );
+      if (isFirst) session.print(`${host.name}: waiting for apt, which ${holder} has locked`);
+      await pause(session.interrupted, lockRetryMs);
+      session.interrupted.throwIfAborted();
+    }
+  }
+}

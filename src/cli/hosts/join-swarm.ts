@@ -1,0 +1,71 @@
+import { errorMessage } from "../../base/errors.ts";
+import { formatHostPort } from "../../base/ip.ts";
+import type { NodeJson } from "../../rest/wire/node.ts";
+import type { SwarmJson } from "../../rest/wire/swarm.ts";
+import type { ApiClient } from "../connection/client.ts";
+import type { Session } from "../session.ts";
+import { managerPorts, type NewHost } from "./check-new-hosts.ts";
+import { checkPorts } from "./closed-ports.ts";
+import { persistently } from "./each-host.ts";
+import { ask, type ExaminedHost, readDaemon } from "./examine-hosts.ts";
+import { hostText } from "./host-flags.ts";
+import { isWorking, sshLabel } from "./upgrade-order.ts";
+
+const readyMsMax = 120_000;
+
+/** Makes a swarm with the host as its first manager. */
+export async function initSwarm(host: NewHost, isEncrypted: boolean): Promise<void> {
+  const { ListenAddr, AdvertiseAddr } = addressesOf(host);
+  const flags = `--listen-addr ${ListenAddr} --advertise-addr '${AdvertiseAddr}' ${isEncrypted ? "--encrypted" : ""}`;
+  // The output has a token.
+  await host.remote.run(`skep --host unix://${host.remote.socket} swarm init ${flags} >/dev/null`);
+}
+
+/** Joins the host to the swarm. The token travels in a request's body, where other users cannot see it. */
+export async function joinSwarm(session: Session, swarm: ApiClient, host: NewHost): Promise<void> {
+  const managers = managerPorts(await ask<NodeJson[]>(swarm, "/nodes"));
+  await checkPorts(host.remote, managers);
+  const { JoinTokens } = await ask<SwarmJson>(swarm, "/swarm");
+  const body = {
+    ...addressesOf(host),
+    RemoteAddrs: managers.map(({ ip, port }) => formatHostPort(ip, port)),
+    JoinToken: host.role === "manager" ? JoinTokens.Manager : JoinTokens.Worker,
+  };
+  const { client } = host.remote;
+  const onWarning = (text: string): void => session.warn(`${host.name}: ${text}`);
+  await client.post("/swarm/join", { body, onWarning }).catch(async (cause: unknown) => {
+    // A slow attempt goes on in the background.
+    if ((await readDaemon(client)).state !== "inactive") return;
+    throw new Error(`it cannot join: ${errorMessage(cause)}\n${doctorHint}`, { cause });
+  });
+}
+
+/** Waits until the host's node works, and notes in its label how `node upgrade` reaches it. */
+export async function awaitNode(
+  session: Session,
+  swarm: ApiClient,
+  host: ExaminedHost,
+): Promise<void> {
+  const address = hostText(host.remote.address);
+  const node = await persistently(session, readyMsMax, async () => {
+    const { nodeId } = await readDaemon(host.remote.client);
+    const node = (await ask<NodeJson[]>(swarm, "/nodes")).find(({ ID }) => ID === nodeId);
+    if (node === undefined || !isWorking(node))
+      throw new Error(`its node has not become ready.\n${doctorHint}`);
+    if (node.Spec.Labels[sshLabel] === address) return node;
+    await swarm.post(`/nodes/${node.ID}/update`, {
+      query: { version: node.Version.Index },
+      body: { ...node.Spec, Labels: { ...node.Spec.Labels, [sshLabel]: address } },
+    });
+    return node;
+  });
+  session.print(`${host.name}: ${node.Description.Hostname} is ready as a ${node.Spec.Role}`);
+}
+
+const doctorHint = '"skep system doctor" on it and on a manager names closed ports.';
+
+// A node follows a change of its host's only address, unless that address was given to it.
+function addressesOf({ ip, port, facts }: NewHost): { ListenAddr: string; AdvertiseAddr: string } {
+  const isOnly = facts.addresses.length === 1 && facts.addresses[0]?.ip === ip;
+  return { ListenAddr: `0.0.0.0:${port}`, AdvertiseAddr: isOnly ? "" : formatHostPort(ip, port) };
+}

@@ -1,0 +1,45 @@
+import { statSync } from "node:fs";
+import { readFile } from "node:fs/promises";
+import { basename } from "node:path";
+import { skepVersion } from "../../base/version.ts";
+import { invalid } from "../input/values.ts";
+import type { Session } from "../session.ts";
+import type { Offer } from "./host-problems.ts";
+import { type Architecture, makePackage, processors } from "./package/make-package.ts";
+
+/** The packages that hosts get: the files of `--package`, or else this build. */
+export interface Packages extends Offer {
+  /** Reads or makes one package for each of these architectures, which must be among the offered ones. */
+  load(session: Session, architectures: readonly string[]): Promise<ReadonlyMap<string, Buffer>>;
+}
+
+const packageBytesMax = 1024 ** 3;
+
+/** Throws INVALID_ARGUMENT for a file that is no package of Skep. */
+export function choosePackages(paths: readonly string[] = []): Packages {
+  const files = new Map<string, string>();
+  let version = skepVersion;
+  for (const path of paths) {
+    const [, own, architecture] = /^skep_([^_]+)_([a-z\d]+)\.deb$/.exec(basename(path)) ?? [];
+    const stats = own === undefined ? undefined : statSync(path, { throwIfNoEntry: false });
+    if (!(own && architecture && stats?.isFile() && stats.size <= packageBytesMax))
+      throw invalid("--package", path, 'a file skep_VERSION_ARCH.deb, as "make package" writes it');
+    if (files.size > 0 && own !== version)
+      throw invalid("--package", path, `of version ${version}, like the other files`);
+    version = own;
+    files.set(architecture, path);
+  }
+  return {
+    version,
+    architectures: files.size > 0 ? [...files.keys()] : Object.keys(processors),
+    async load(session, architectures) {
+      const loaded = new Map<string, Buffer>();
+      for (const name of new Set(architectures)) {
+        const path = files.get(name);
+        if (path === undefined) session.print(`Making the package of Skep ${version} for ${name}`);
+        loaded.set(name, await (path ? readFile(path) : makePackage(name as Architecture)));
+      }
+      return loaded;
+    },
+  };
+}

@@ -1,0 +1,130 @@
+import { spawn } from "node:child_process";
+import { skepSocket } from "../../base/default-socket.ts";
+import { errnoCode } from "../../base/errors.ts";
+import { ApiClient } from "../connection/client.ts";
+import type { SshAddress } from "../connection/endpoint.ts";
+import { sshDestination, transportBySsh } from "../connection/ssh-transport.ts";
+import { readHiddenLine } from "../input/read-secret.ts";
+import { lastLines, type Outcome, sshFailure, sudoFailure, sudoWantsPassword } from "./failures.ts";
+import { hostText } from "./host-flags.ts";
+
+const commandMsMax = 1_800_000;
+/** Of each output. Only its end is kept. */
+const outputCharactersMax = 256 * 1024;
+const sshFailed = 255;
+/** With -k, sudo always takes the first line of its input, so the password never reaches the command. */
+const sudoWithPassword = "sudo -S -k -p ''";
+const environment = 'export LC_ALL=C PATH="$PATH:/usr/sbin:/sbin"';
+
+/** A host on which scripts run as root, by the user's `ssh` and the host's `sudo`. */
+export class RemoteHost {
+  readonly address: SshAddress;
+  /** The login's name, and the address of the host that it has reached. `logIn` sets both. */
+  user = "";
+  reachedIp = "";
+  readonly #options: readonly string[];
+  #sudo = "";
+  #preface = "";
+  #client: ApiClient | undefined;
+
+  /** All commands share one login through the socket `controlPath`, so a passphrase or a token is needed once. */
+  constructor(address: SshAddress, controlPath: string) {
+    this.address = address;
+    this.#options = [
+      ...["ConnectTimeout=30", "ServerAliveInterval=10", "ServerAliveCountMax=6"],
+      ...["ControlMaster=auto", `ControlPath=${controlPath}`, "ControlPersist=120"],
+    ].flatMap((option) => ["-o", option]);
+  }
+
+  /** The host as the user has named it. */
+  get name(): string {
+    const { host, port } = this.address;
+    return port === undefined ? host : `${host}:${port}`;
+  }
+
+  get socket(): string {
+    return this.address.path ?? skepSocket;
+  }
+
+  /** A client of the host's daemon, with the rights of root. */
+  get client(): ApiClient {
+    const command = `${this.#sudo} skep --host unix://${this.socket} system dial-stdio`;
+    const transport = () => transportBySsh(this.#arguments(command), this.#preface);
+    this.#client ??= new ApiClient(hostText(this.address), undefined, transport());
+    return this.#client;
+  }
+
+  /** Finds out how to become root. Asks for sudo's password if `mayAsk`. */
+  async logIn(mayAsk: boolean): Promise<void> {
+    const { stdout, stderr } = await this.try(`echo
+      echo "login $(id -u) $(id -un) $SSH_CONNECTION"
+      [ "$(id -u)" = 0 ] || { sudo -n true && echo sudo works; }`);
+    const [, uid, user, , , ip = ""] = /^login .*/m.exec(stdout)?.[0].split(" ") ?? [];
+    if (user === undefined)
+      throw new Error(
+        `the login cannot run sh: ${lastLines(stderr || stdout)}\nName another user.`,
+      );
+    this.user = user;
+    this.reachedIp = ip;
+    if (uid === "0") return;
+    this.#sudo = "sudo -n";
+    if (/^sudo works$/m.test(stdout)) return;
+    if (!mayAsk || !sudoWantsPassword(stderr)) throw new Error(sudoFailure(user, stderr));
+    this.#preface = `${await readHiddenLine(`Password of ${user} for sudo on ${this.name}: `)}\n`;
+    this.#sudo = sudoWithPassword;
+    const tried = await this.#ssh("true", "");
+    if (tried.exitCode !== 0) throw new Error(sudoFailure(user, tried.stderr));
+  }
+
+  /** Runs a shell script, and resolves with its output. Rejects if it fails. */
+  async run(script: string, input?: Buffer): Promise<string> {
+    const { exitCode, stdout, stderr } = await this.try(script, input);
+    if (exitCode !== 0) throw new Error(lastLines(stderr || stdout) || `exit code ${exitCode}`);
+    return stdout;
+  }
+
+  /**
+   * Like `run`, but rejects only if ssh fails. The script travels as input, so that the login's shell does not matter.
+   * A script that has `input` of its own must be one line without single quotes.
+   */
+  try(script: string, input?: Buffer): Promise<Outcome> {
+    if (input !== undefined) return this.#ssh(`sh -c '${script}'`, input);
+    // Because of the braces, a script that has not arrived whole does not begin.
+    return this.#ssh("sh", `{\n${environment}\n${script}\n} </dev/null\n`);
+  }
+
+  /** Ends the shared login. */
+  async close(): Promise<void> {
+    const args = [...this.#options, "-O", "exit", ...sshDestination(this.address)];
+    const ssh = spawn("ssh", args, { stdio: "ignore", timeout: 10_000 });
+    await new Promise((resolve) => ssh.on("close", resolve).on("error", resolve));
+  }
+
+  #arguments(command: string): string[] {
+    return ["-T", ...this.#options, ...sshDestination(this.address), command];
+  }
+
+  #ssh(command: string, input: string | Buffer): Promise<Outcome> {
+    const ssh = spawn("ssh", this.#arguments(`${this.#sudo} ${command}`));
+    const timer = setTimeout(() => ssh.kill(), commandMsMax);
+    const output = { stdout: "", stderr: "" };
+    for (const name of ["stdout", "stderr"] as const) {
+      ssh[name].setEncoding("utf8").on("data", (text: string) => {
+        output[name] = `${output[name]}${text}`.slice(-outputCharactersMax);
+      });
+    }
+    ssh.stdin.on("error", () => {}); // The exit of ssh tells more than a broken pipe.
+    ssh.stdin.write(this.#preface);
+    ssh.stdin.end(input);
+    return new Promise<Outcome>((resolve, reject) => {
+      ssh.on("error", (error) => {
+        const isMissing = errnoCode(error) === "ENOENT";
+        reject(isMissing ? new Error("this machine has no ssh.\nInstall OpenSSH.") : error);
+      });
+      ssh.on("close", (exitCode) => {
+        if (exitCode !== null && exitCode !== sshFailed) resolve({ exitCode, ...output });
+        else reject(new Error(sshFailure(this.address, output.stderr, this.user !== "")));
+      });
+    }).finally(() => clearTimeout(timer));
+  }
+}

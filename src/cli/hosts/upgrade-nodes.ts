@@ -1,0 +1,154 @@
+import { mkdir } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { must } from "../../base/assert.ts";
+import { errorMessage } from "../../base/errors.ts";
+import type { NodeJson } from "../../rest/wire/node.ts";
+import type { SwarmJson, UnlockKeyJson } from "../../rest/wire/swarm.ts";
+import { backup } from "../commands/swarm-backup.ts";
+import { contextsPath } from "../connection/contexts.ts";
+import { parseAddress } from "../connection/endpoint.ts";
+import { formatTable } from "../output/table.ts";
+import type { Session } from "../session.ts";
+import { eachHost, noting, persistently, throwProblems, withHosts } from "./each-host.ts";
+import { ask, type ExaminedHost, examineHosts, readDaemon } from "./examine-hosts.ts";
+import { aptTimeoutMs, parseHosts, type UpgradeFlags } from "./host-flags.ts";
+import { type Offer, packageProblem } from "./host-problems.ts";
+import { Installer } from "./installer.ts";
+import { choosePackages } from "./packages.ts";
+import {
+  isWorking,
+  nameOf,
+  nextNode,
+  orderProblem,
+  restartProblem,
+  sshAddressOf,
+  standingRows,
+} from "./upgrade-order.ts";
+import { nodeVersion } from "./versions.ts";
+
+const returnMsMax = 120_000;
+const electionMsMax = 30_000;
+
+/** Runs `node upgrade`. Like `node add` it keeps no record, so a second run takes the nodes that are still old. */
+export async function upgradeNodes(
+  session: Session,
+  texts: readonly string[],
+  flags: UpgradeFlags,
+): Promise<void> {
+  const named = parseHosts(texts);
+  const offer = choosePackages(flags.package);
+  const installer = new Installer(session, aptTimeoutMs(flags));
+  await readDaemon(session.client); // It throws for Docker's.
+  const nodes = await ask<NodeJson[]>(session.client, "/nodes");
+  const isDue = (node: NodeJson) => flags.reinstall === true || nodeVersion(node) !== offer.version;
+  const context = parseAddress(session.client.host);
+  const login = context.kind === "ssh" ? context : {};
+  const found = () => parseHosts(nodes.filter(isDue).map((node) => sshAddressOf(node, login)));
+
+  await withHosts(session, named.length > 0 ? named : found(), async (remotes) => {
+    const check = async () => {
+      if (remotes.length > 0)
+        session.print(`Checking ${remotes.map(({ name }) => name).join(", ")}`);
+      const hosts = checkHosts(await examineHosts(session, remotes), nodes, isDue, offer);
+      await eachHost(session, hosts, ({ remote }) => installer.check(remote));
+      const packages = await offer.load(
+        session,
+        hosts.map(({ facts }) => facts.architecture),
+      );
+      return { hosts, packages };
+    };
+    const unchanged =
+      'No node was changed. To leave a host out or log in differently, name the hosts: "skep node upgrade ssh://USER@HOST …".';
+    const { hosts, packages } = await noting(() => unchanged, check);
+    if (hosts.length === 0)
+      return await printStanding(session, `Nothing needs an upgrade to ${offer.version}.`);
+    try {
+      await backUp(session);
+      await eachHost(session, hosts, ({ remote, facts }) =>
+        installer.stage(remote, must(packages.get(facts.architecture), "the host's package")),
+      );
+      await replaceDaemons(session, installer, hosts, offer.version);
+    } catch (cause) {
+      await printStanding(session, "The upgrade has stopped.");
+      const note =
+        "Containers keep running. The same command continues with the nodes that are still old.";
+      throw new Error(`${errorMessage(cause)}\n${note}`, { cause });
+    }
+    await printStanding(session, `The upgrade to ${offer.version} is complete.`);
+  });
+}
+
+/** Returns the hosts that need the package. */
+function checkHosts(
+  hosts: readonly ExaminedHost[],
+  nodes: readonly NodeJson[],
+  isDue: (node: NodeJson) => boolean,
+  offer: Offer,
+): ExaminedHost[] {
+  const nodeOf = ({ daemon }: ExaminedHost) => nodes.find(({ ID }) => ID === daemon?.nodeId);
+  const chosen = hosts.map(({ daemon }) => daemon?.nodeId ?? "");
+  const problemOf = (host: ExaminedHost): string | undefined => {
+    const node = nodeOf(host);
+    if (host.daemon === undefined)
+      return 'its daemon does not answer.\nRun "systemctl start skepd" there, or see why in "journalctl -u skepd".';
+    if (host.daemon.state === "locked") return 'it is locked.\nRun "skep swarm unlock" there.';
+    if (node === undefined)
+      return "it is not a node of this swarm.\nCheck the address and the context.";
+    if (!isDue(node)) return undefined;
+    return packageProblem(host, offer) ?? orderProblem(node, nodes, chosen, offer.version);
+  };
+  throwProblems(hosts.map((host) => [host.name, problemOf(host)]));
+  return hosts.filter((host) => isDue(must(nodeOf(host), "the host's node")));
+}
+
+async function backUp(session: Session): Promise<void> {
+  const folder = join(dirname(contextsPath(process.env)), "backups");
+  await mkdir(folder, { recursive: true, mode: 0o700 });
+  const { ID } = await ask<SwarmJson>(session.client, "/swarm");
+  const time = new Date(session.now()).toISOString().replace(/[-:]|\.\d+/g, "");
+  const stem = join(folder, `${ID.replace(/\W/g, "").slice(0, 12)}-${time}`);
+  await backup(session, `${stem}.backup`, { keyFile: `${stem}.key` });
+}
+
+async function replaceDaemons(
+  session: Session,
+  installer: Installer,
+  hosts: readonly ExaminedHost[],
+  version: string,
+): Promise<void> {
+  const { UnlockKey } = await ask<UnlockKeyJson>(session.client, "/swarm/unlockkey");
+  const waiting = new Map(hosts.map((host) => [host.daemon?.nodeId ?? "", host]));
+  for (;;) {
+    // Each step chooses anew, because another manager may have become the leader.
+    const node = nextNode(await readNodes(session), [...waiting.keys()]);
+    if (node === undefined) return;
+    await eachHost(session, [must(waiting.get(node.ID), "the node's host")], async ({ remote }) => {
+      await persistently(session, electionMsMax, async () => {
+        const problem = restartProblem(node, await readNodes(session));
+        if (problem !== undefined) throw new Error(problem);
+      });
+      await installer.install(remote, version);
+      await persistently(session, returnMsMax, async () => {
+        const { state } = await readDaemon(remote.client);
+        if (state === "locked") await remote.client.post("/swarm/unlock", { body: { UnlockKey } });
+        const now = (await readNodes(session)).find(({ ID }) => ID === node.ID);
+        if (state === "active" && now && isWorking(now) && nodeVersion(now) === version) return;
+        throw new Error('it has not returned to the swarm.\n"skep info" there says why.');
+      });
+      session.print(`${remote.name}: ${nameOf(node)} is back with ${version}`);
+    });
+    waiting.delete(node.ID);
+  }
+}
+
+function readNodes(session: Session): Promise<NodeJson[]> {
+  return persistently(session, electionMsMax, () => ask<NodeJson[]>(session.client, "/nodes"));
+}
+
+async function printStanding(session: Session, summary: string): Promise<void> {
+  const standing = await readNodes(session).then(
+    (nodes) => formatTable(["NODE", "ROLE", "VERSION", "STATUS"], standingRows(nodes)),
+    (error: unknown) => `The nodes cannot be listed: ${errorMessage(error)}`,
+  );
+  session.print(`\n${standing}\n\n${summary}`);
+}
