@@ -11,13 +11,12 @@ import { until } from "../support/until.ts";
 const commandMs = 600_000;
 const waitMs = 180_000;
 /** Test hosts share this machine's files and processes, so a command such as `poweroff` must never be typed. */
-const harmless = /^(skep|curl|ssh-keyscan|head|echo|sed|cd|cp|rm web\/)/;
+const harmless = /^(skep|curl|ssh-keyscan|head|echo|sed|cd|rm web\/)/;
 /** These only look, so a reader repeats them until the swarm has got there. */
 const looking = /^(skep (status|node ls|route ls)$|curl (?!.*--data))/;
-const shownToken = "SWMTKN-1-…";
 
-/** Where the commands with one prompt are typed. The host's folder is the home. */
-export interface Machine {
+/** Where the commands are typed. The host's folder is the home. */
+interface Machine {
   readonly host: TestHost;
   readonly env: Readonly<Record<string, string>>;
 }
@@ -27,17 +26,17 @@ export class Reader {
   readonly #unread = transcriptsOf(
     readFileSync(join(projectRoot, "docs/guides/tutorial.md"), "utf8"),
   );
-  readonly #machines: Readonly<Record<string, Machine>>;
+  readonly #machine: Machine;
   readonly #names: Map<string, string>;
   readonly #chat: readonly string[];
 
   /** `names` replace the page's names and addresses, in their order. `chat` collects the webhook's messages. */
   constructor(
-    machines: Readonly<Record<string, Machine>>,
+    machine: Machine,
     names: Iterable<readonly [string, string]>,
     chat: readonly string[],
   ) {
-    this.#machines = machines;
+    this.#machine = machine;
     this.#names = new Map(names);
     this.#chat = chat;
   }
@@ -65,14 +64,14 @@ export class Reader {
     return printed;
   }
 
-  async #type({ machine, command, output }: ShownCommand): Promise<string> {
+  async #type({ command, output }: ShownCommand): Promise<string> {
     assert.match(command, harmless);
     const shown = output.map((line) => this.#withNames(line));
     const wantedCode = shown.some((line) => /PROBLEM$|release \d+ .* failed:/.test(line)) ? 1 : 0;
     let printed = "";
     let faults: string[] = [];
     const attempt = async (): Promise<boolean> => {
-      const { exitCode, stdout } = await this.#run(machine, this.#withNames(command));
+      const { exitCode, stdout } = await this.#run(this.#withNames(command));
       printed = stdout;
       faults = missingLines(shown, printed).map((line) => `it lacks the line: ${line}`);
       if (exitCode !== wantedCode) faults.push(`its exit code is ${exitCode}`);
@@ -82,13 +81,12 @@ export class Reader {
     else await attempt();
     if (process.env["SKEP_TEST_TRANSCRIPT"]) process.stdout.write(`$ ${command}\n${printed}\n`);
     assert.ok(faults.length === 0, [`$ ${command}`, printed, ...faults].join("\n"));
-    if (output.includes(shownToken)) this.#names.set(shownToken, printed.trim());
     return printed;
   }
 
   // Each command has a shell of its own, so a file remembers the folder.
-  #run(machine: string, command: string): ReturnType<typeof tryCommand> {
-    const { host, env } = must(this.#machines[machine], `the machine "${machine}"`);
+  #run(command: string): ReturnType<typeof tryCommand> {
+    const { host, env } = this.#machine;
     const script = `cd; [ ! -e .pwd ] || cd "$(cat .pwd)"; trap 'pwd >~/.pwd' EXIT; exec 2>&1\n${command}`;
     const folders = [join(host.stateDir, "bin"), dirname(binaries.skep), process.env["PATH"]];
     return tryCommand("nsenter", [`--net=/run/netns/${host.name}`, "sh", "-c", script], {

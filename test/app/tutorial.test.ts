@@ -1,20 +1,22 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { must } from "../../src/base/assert.ts";
+import { transcriptsOf } from "../support/page-transcript.ts";
 import { Pebble } from "../support/pebble.ts";
-import { startSshd } from "../support/remote-access.ts";
+import { readmeCommands } from "../support/readme-commands.ts";
 import { startSftp } from "../support/repositories.ts";
 import { SiteClient } from "../support/sites.ts";
+import { makeSshHome, startSshHost } from "../support/ssh-hosts.ts";
 import { TestCluster } from "../support/test-cluster.ts";
-import { projectRoot, type TestDaemon } from "../support/test-daemon.ts";
+import { binaries, projectRoot, type TestDaemon } from "../support/test-daemon.ts";
 import type { TestHost } from "../support/test-hosts.ts";
 import { hostnameOf, shutDown, switchOn } from "./host-faults.ts";
-import { type Machine, Reader } from "./reader.ts";
+import { Reader } from "./reader.ts";
 import { importBase } from "./shop-images.ts";
 
 const site = "shop.example.com";
@@ -39,20 +41,23 @@ describe("docs/guides/tutorial.md, typed as it stands", function () {
     outside = await cluster.network.addHost();
     const home = (name: string) => join(outside.stateDir, name);
     const nodes = hosts.map(({ host }) => host);
+    makeSshHome(outside.stateDir);
     const [pebble, sftp] = await Promise.all([
       Pebble.on(outside, nodes),
       startSftp(outside),
-      startSshd(host(1), outside.stateDir),
+      ...hosts.map(async ({ host, socket }) => {
+        const shell = await startSshHost(host, outside.stateDir);
+        await shell(`ln -s ${binaries.skep} /usr/bin/skep; ln -s ${socket} /run/skep.sock
+          [ -e /usr/bin/node ] || ln -s ${process.execPath} /usr/bin/node`);
+      }),
       // Only the first host builds. With the base, the others fetch some kilobytes from it instead of 200 MB.
       ...hosts.map(importBase),
     ]);
     await pebble.point(site, nodes);
-    symlinkSync(projectRoot, home("skep"));
+    cpSync(join(projectRoot, "examples/shop"), home("skep/examples/shop"), { recursive: true });
     writeFileSync(home(".ssh/nas"), sftp.privateKey);
     writeFileSync(home("trusted.pem"), pebble.root);
-    const machines: Record<string, Machine> = {
-      "": { host: outside, env: { CURL_CA_BUNDLE: home("trusted.pem") } },
-    };
+    const laptop = { host: outside, env: { CURL_CA_BUNDLE: home("trusted.pem") } };
     const names: [string, string][] = [
       ["acme set", `acme set ${pebble.flags.join(" ")}`],
       ["acme-v02.api.letsencrypt.org", `${outside.ip}:14000`],
@@ -62,10 +67,9 @@ describe("docs/guides/tutorial.md, typed as it stands", function () {
     ];
     for (const number of [1, 2, 3]) {
       const node = host(number);
-      machines[`host${number}`] = { host: node.host, env: { SKEP_HOST: `unix://${node.socket}` } };
       names.push([`host${number}`, hostnameOf(node)], [`192.0.2.${number}`, node.host.ip]);
     }
-    reader = new Reader(machines, names, await startChat(outside));
+    reader = new Reader(laptop, names, await startChat(outside));
   });
 
   after(() => cluster?.destroy());
@@ -108,14 +112,22 @@ describe("docs/guides/tutorial.md, typed as it stands", function () {
     acknowledged.push(item);
   }
 
-  it("makes a swarm, and sets it up by ssh", async () => {
-    await reader.follow("Make a swarm");
-    await reader.follow("Set it up");
+  it("needs at most five commands before the first deploy", () => {
+    const page = readFileSync(join(projectRoot, "docs/guides/tutorial.md"), "utf8");
+    const installing = readmeCommands("Get Skep and the shop", "docs/guides/tutorial.md").flat();
+    const typed = [...transcriptsOf(page).values()].flatMap(({ commands }) => commands);
+    const all = [...installing, ...typed.map(({ command }) => command)];
+    const before = all.slice(0, all.indexOf("skep deploy")).flatMap((line) => line.split(/&&|;/));
+    assert.ok(before.length <= 5, before.join("\n"));
   });
+
+  it("makes a swarm by ssh", () => reader.follow("Make a swarm"));
 
   it("builds and deploys the shop without a warning, serves it by HTTPS, and backs it up", async () => {
     assert.doesNotMatch(await reader.follow("Deploy the shop"), /warning/i);
+    await reader.follow("Get a certificate");
     await reader.follow("Back the database up");
+    await reader.follow("Get alerts");
   });
 
   for (const heading of ["Deploy a second version", "Make a mistake", "Roll back"]) {
