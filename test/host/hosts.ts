@@ -1,6 +1,6 @@
 import type { Machine } from "../support/machine.ts";
 
-/** Two machines with a default installation of the package. Their network is 10.0.0.0/16, as in several clouds. */
+/** Two machines, which `node add` gives the package. Their network is 10.0.0.0/16, as in several clouds. */
 export interface Hosts {
   readonly debian12: Machine;
   readonly debian13: Machine;

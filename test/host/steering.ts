@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { dockerCli, type Hosts } from "./hosts.ts";
 
-/** Needs the service "web" of README.md, and leaves it as it was. */
+/** Needs the service "web", and leaves it as it was. */
 export function checkSteering(hosts: () => Hosts): void {
   it("serves the console, and judges the service's load for autoscaling", async () => {
     const output = await hosts().debian12.run(`set -e

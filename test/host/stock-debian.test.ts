@@ -1,15 +1,17 @@
 import assert from "node:assert/strict";
-import { createInstalledMachines } from "../support/installed-machines.ts";
+import { must } from "../../src/base/assert.ts";
 import type { MachineNetwork } from "../support/machines.ts";
+import { createStockMachines } from "../support/stock-machines.ts";
 import { checkApparmor } from "./apparmor.ts";
 import { checkEncryption } from "./encryption.ts";
 import { checkEngine, checkLiftedLimits, checkUserRemap } from "./engine.ts";
 import { checkFastPath } from "./fast-path.ts";
 import { checkFirewalls } from "./firewalls.ts";
-import { checkFirstService, checkNewCluster } from "./five-minutes.ts";
+import { checkContainers, checkFirstService } from "./first-services.ts";
 import { checkFloating } from "./floating.ts";
 import type { Hosts } from "./hosts.ts";
 import { checkIpv6 } from "./ipv6.ts";
+import { checkNodeAdd } from "./node-add.ts";
 import { checkRemoval, checkUnpacking, checkUpgrade } from "./package.ts";
 import { checkProject } from "./project.ts";
 import { checkReboot } from "./reboot.ts";
@@ -31,7 +33,7 @@ describe("Skep as it is installed on stock Debian 12 and 13", function () {
 
   before(async function () {
     this.timeout(1_200_000); // The machines may have to be made first.
-    network = await createInstalledMachines(["bookworm", "trixie"]);
+    network = await createStockMachines(["bookworm", "trixie"]);
     const [debian12, debian13] = network.machines;
     assert.ok(debian12 && debian13);
     hosts = { debian12, debian13 };
@@ -51,8 +53,12 @@ describe("Skep as it is installed on stock Debian 12 and 13", function () {
     }
   });
 
+  describe("from a laptop", () => {
+    checkNodeAdd(theHosts, () => must(network, "the machines"));
+  });
+
   describe("in a new cluster", () => {
-    checkNewCluster(theHosts);
+    checkContainers(theHosts);
     checkLiftedLimits(() => theHosts().debian12);
     // Backups need the whole processor of the manager, so they come before it has tasks to watch.
     checkVolumes(theHosts);

@@ -4,8 +4,6 @@ import type { Hosts } from "./hosts.ts";
 
 const slowMs = 300_000;
 const data = "/var/lib/skep/volumes/db-data/_data";
-/** Each run of restic logs in. On an emulated processor, a systemd session and the default key exchange take seconds. */
-const cheapLogins = "UsePAM no\nKexAlgorithms curve25519-sha256";
 
 /**
  * Needs a cluster of both hosts. These have what other test hosts lack: cgroup v2 alone, the daemon's systemd unit, and two
@@ -30,8 +28,6 @@ export function checkVolumes(hosts: () => Hosts): void {
     const writer =
       "touch /v/rows; n=$(wc -l </v/rows); while :; do n=$((n + 1)); echo $n >>/v/rows; sleep 2; done";
     await onManager(`set -e
-      echo '${cheapLogins}' >/etc/ssh/sshd_config.d/cheap-logins.conf
-      systemctl start ssh
       ssh-keygen -q -t ed25519 -N '' -f /root/backup-key
       install -D -m 600 /root/backup-key.pub /root/.ssh/authorized_keys
       skep volume create db-data

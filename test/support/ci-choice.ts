@@ -14,7 +14,7 @@ const secondsBySuite: Readonly<Record<string, number>> = {
 const integrationSeconds = { usual: 10, slow: 22 };
 /** The emulated machines take most of that third, so only one commit in so many gets them by chance. */
 const commitsPerHostRun = 6;
-const hostPaths = /^(packaging\/|test\/host\/|scripts\/make-package)/;
+const hostPaths = /^(packaging\/|test\/host\/|scripts\/\w+-package|src\/cli\/hosts\/)/;
 /** Words in paths that mean the same topic. */
 const topics = new Map(
   Object.entries({

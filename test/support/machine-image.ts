@@ -11,17 +11,30 @@ export type DebianRelease = (typeof debianReleases)[number];
 const installTimeoutMs = 1_200_000;
 const bootTimeoutMs = 600_000;
 
-/** The packages of a typical server, and those that Skep's package depends on or recommends. */
+/** The packages of a typical server with ssh, and those of Skep's dependencies that would be slow to install. */
 const packages =
   `systemd systemd-sysv dbus udev kmod procps iproute2 iputils-ping curl nftables iptables
-apparmor runc conmon conntrack tini ca-certificates bash-completion qemu-guest-agent linux-image-cloud-amd64
-buildah haproxy wireguard-tools wireguard-go rsync restic openssh-client`.split(/\s+/);
+apparmor ca-certificates bash-completion qemu-guest-agent linux-image-cloud-amd64 openssh-server sudo
+buildah wireguard-go restic`.split(/\s+/);
 
 /** The programs that tests run alongside Skep. Debian 13 has a separate package for the docker CLI. */
 const furtherPackages = {
-  bookworm: ["docker.io", "ufw", "openssh-server"],
+  bookworm: ["docker.io", "ufw"],
   trixie: ["docker-cli", "firewalld"],
 } as const;
+
+/** No mirror can be reached from a machine, so it gets a source on its disk, with the other dependencies of Skep. */
+const addSource = `set -e
+mkdir -p "$1/srv/packages/partial"
+cd "$1/srv/packages"
+APT_CONFIG=$MMDEBSTRAP_APT_CONFIG apt-get install -y --download-only -o Dir::Cache::archives="$PWD" \\
+  runc conmon conntrack tini haproxy wireguard-tools rsync
+for file in *.deb; do
+  name=$(dpkg-deb -f "$file" Package).deb
+  mv "$file" "$name"
+  dpkg-deb -f "$name"
+  printf 'Filename: ./%s\\nSize: %s\\nSHA256: %s\\n\\n' "$name" "$(stat -c %s "$name")" "$(sha256sum "$name" | cut -c -64)"
+done >Packages`;
 
 /** The systemd unit that shows a login prompt on the console. */
 export const loginUnit = "serial-getty@ttyS0.service";
@@ -34,6 +47,7 @@ export const loginUnit = "serial-getty@ttyS0.service";
 const configure = `set -e
 echo localhost >/etc/hostname
 echo 'nameserver 127.0.0.1' >/etc/resolv.conf
+echo 'deb [trusted=yes] file:/srv/packages ./' >/etc/apt/sources.list
 for unit in docker.service docker.socket containerd.service firewalld.service ssh.service; do
   systemctl disable $unit || true # each machine has some of them
 done
@@ -47,8 +61,7 @@ printf '[Service]\\nLogLevelMax=notice\\n' >qemu-guest-agent.service.d/quiet.con
 
 /** Returns the cached image of a freshly booted stock machine. Creating a missing image takes minutes. */
 export async function bootedImage(release: DebianRelease): Promise<MachineImage> {
-  const recipe = [release, configure, ...packages, ...furtherPackages[release]];
-  const system = await cachedFolder(`${release}-system`, recipe, (to) => makeSystem(release, to));
+  const system = await systemFolder(release);
   const image = {
     kernel: join(system, "vmlinuz"),
     initrd: join(system, "initrd"),
@@ -63,11 +76,18 @@ export async function bootedImage(release: DebianRelease): Promise<MachineImage>
   });
 }
 
+/** The cached folder with the kernel and the disk of a release. */
+export function systemFolder(release: DebianRelease): Promise<string> {
+  const recipe = [release, configure, addSource, ...packages, ...furtherPackages[release]];
+  return cachedFolder(`${release}-system`, recipe, (to) => makeSystem(release, to));
+}
+
 async function makeSystem(release: DebianRelease, folder: string): Promise<void> {
   const root = join(folder, "root");
   const timeoutMs = installTimeoutMs;
   const options = [
     "--variant=minbase",
+    `--customize-hook=${addSource}`,
     `--include=${[...packages, ...furtherPackages[release]].join(",")}`,
   ];
   // The image does not need to survive a power failure.

@@ -32,6 +32,7 @@ export interface Hardware extends MachineImage {
   readonly cables: readonly string[];
 }
 
+export const laptopLink = "laptop";
 export const networkCards = 2;
 export const payloadBytes = 2 * 1024 ** 3;
 
@@ -70,7 +71,10 @@ export function argumentsFor(hardware: Hardware): string[] {
   ];
 }
 
-/** Starts a network switch: a QEMU without a machine. Its ports are the sockets "FOLDER/NAME-0" and so on. */
+/**
+ * Starts a network switch: a QEMU without a machine. Its ports are the sockets "FOLDER/NAME-0" and so on, and the
+ * interface `laptopLink` in a network namespace of its own, which sees all frames. "FOLDER/NAME.pid" has its process id.
+ */
 export function startSwitch(
   folder: string,
   name: string,
@@ -84,8 +88,12 @@ export function startSwitch(
     ],
     ...["-netdev", `hubport,id=p${at},hubid=0,netdev=s${at}`],
   ]);
-  const args = ["-machine", "none", "-nodefaults", "-display", "none", ...ports.flat()];
-  return startQemu(folder, args, detached);
+  const args = [
+    ...["-machine", "none", "-nodefaults", "-display", "none", ...ports.flat()],
+    ...["-netdev", `tap,id=tap,ifname=${laptopLink},script=no,downscript=no`],
+    ...["-netdev", "hubport,id=laptop,hubid=0,netdev=tap", "-pidfile", join(folder, `${name}.pid`)],
+  ];
+  return startQemu(folder, args, detached, ["unshare", "--net"]);
 }
 
 /** The socket of a switch port. */
@@ -127,9 +135,14 @@ function consoleOf(folder: string): string {
   return `socket,id=console,path=${path},server=on,wait=off,logfile=${path}.log`;
 }
 
-function startQemu(folder: string, args: readonly string[], detached: boolean): ChildProcess {
+function startQemu(
+  folder: string,
+  args: readonly string[],
+  detached: boolean,
+  prefix: readonly string[] = [],
+): ChildProcess {
   const log = openSync(join(folder, "qemu.log"), "a");
-  const program = ["qemu-system-x86_64", ...args];
+  const program = [...prefix, "qemu-system-x86_64", ...args];
   const child = detached
     ? spawn("setsid", program, { detached, stdio: ["ignore", log, log] })
     : spawn("setpriv", ["--pdeathsig", "KILL", ...program], { stdio: ["ignore", log, log] });

@@ -1,8 +1,15 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { runCommand } from "../../src/base/command.ts";
 import { Machine } from "./machine.ts";
-import { type MachineImage, plugOf, startMachine, startSwitch } from "./machine-process.ts";
+import {
+  laptopLink,
+  type MachineImage,
+  plugOf,
+  startMachine,
+  startSwitch,
+} from "./machine-process.ts";
 import { overlayDisk } from "./saved-machine.ts";
 import { until } from "./until.ts";
 
@@ -12,9 +19,14 @@ import { until } from "./until.ts";
 const runRoot = "/tmp";
 const runFolder = /^skm(\d+)$/;
 const switches = ["a", "b"];
+const laptopAddress = "10.0.0.200/16";
 
 export interface MachineNetwork {
   readonly machines: readonly Machine[];
+  /** The network namespace of a laptop, which is on the network of the machines' first cards. */
+  readonly laptopNamespace: string;
+  /** A folder for the laptop's files. */
+  readonly laptopHome: string;
   /** Stops the machines and removes their files. With KEEP=1 it keeps them and prints how to log in. */
   destroy(): Promise<void>;
 }
@@ -48,7 +60,12 @@ export async function createMachines(
       return await Machine.start(at + 1, own);
     });
     machines.push(...(await Promise.all(starting)));
-    return { machines, destroy };
+    const laptopNamespace = `/proc/${readFileSync(join(folder, "a.pid"), "utf8").trim()}/ns/net`;
+    const connect = `link set ${laptopLink} addrgenmode none\naddress add ${laptopAddress} dev ${laptopLink}\nlink set ${laptopLink} up\n`;
+    await runCommand("nsenter", [`--net=${laptopNamespace}`, "ip", "-batch", "-"], {
+      input: connect,
+    });
+    return { machines, laptopNamespace, laptopHome: join(folder, "laptop"), destroy };
   } catch (error) {
     await destroy();
     throw error;

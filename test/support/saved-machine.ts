@@ -20,8 +20,6 @@ export interface Preparation {
   readonly kind: string;
   /** What the state depends on. */
   readonly inputs: readonly string[];
-  /** A disk for the machine to read from; an empty one unless given. */
-  readonly payload?: string;
   prepare(machine: MachineAgent): Promise<void>;
 }
 
@@ -32,7 +30,7 @@ export interface Preparation {
  */
 export async function savedMachine(
   from: MachineImage,
-  { kind, inputs, payload, prepare }: Preparation,
+  { kind, inputs, prepare }: Preparation,
 ): Promise<MachineImage> {
   const { stdout: version } = await runCommand("qemu-system-x86_64", ["--version"]);
   const hardware = argumentsFor({ ...from, folder: "", payload: "", cables: [] });
@@ -44,7 +42,7 @@ export async function savedMachine(
     const empty = join(draft, "payload");
     writeFileSync(empty, "");
     truncateSync(empty, payloadBytes);
-    const hardware = { ...from, folder: draft, disk, payload: payload ?? empty, cables: [] };
+    const hardware = { ...from, folder: draft, disk, payload: empty, cables: [] };
     const machine = startMachine(hardware);
     const ended = new Promise((resolve) => machine.once("exit", resolve));
     const agent = new MachineAgent(join(draft, "agent"));

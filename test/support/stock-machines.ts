@@ -6,18 +6,17 @@ import { bootedImage, type DebianRelease } from "./machine-image.ts";
 import { type MachineImage, payloadBytes } from "./machine-process.ts";
 import { createMachines, type MachineNetwork } from "./machines.ts";
 import { npmEnvironment } from "./npm-environment.ts";
-import { savedMachine } from "./saved-machine.ts";
+import { makeSshHome } from "./ssh-hosts.ts";
 import { projectRoot } from "./test-daemon.ts";
 import { buildTestImage, type TestImageOptions } from "./test-image.ts";
 import { webImage } from "./web-image.ts";
 
 const packageTimeoutMs = 250_000;
-const installTimeoutMs = 900_000;
 
 /** What the package is made of. */
 const packageSources = [
   ...["dist/skep/skep.cjs", "dist/skep/skepd.cjs", "package.json", "package-lock.json"],
-  ...["dist/skep/layer-thread-main.cjs", "scripts/make-package.mjs", "packaging/skepd.service"],
+  ...["dist/skep/layer-thread-main.cjs", "scripts/bundle-package.mjs", "packaging/skepd.service"],
   ...["control", "postinst", "prerm", "postrm", "haproxy-is-used"].map(
     (name) => `packaging/debian/${name}`,
   ),
@@ -27,30 +26,33 @@ const packageSources = [
 export const awaitDaemon =
   "until curl -sf --unix-socket /var/run/skep.sock http://skep/_ping; do sleep 2; done";
 
-/** As a user installs it. The daemon's state that is of one machine only goes, for several will go on from here. */
-const install = `set -e
-mkdir -p /media/payload
-mount -o ro /dev/vdb /media/payload
-apt-get install -y /media/payload/skep.deb
-${awaitDaemon}
-for image in /media/payload/*.tar; do skep image load -i "$image"; done
-systemctl stop skepd
-rm /var/lib/skep/engine-id
-umount /media/payload
-blockdev --flushbufs /dev/vdb`;
+/** Each run of restic logs in. On an emulated processor, a systemd session and the default key exchange take seconds. */
+const cheapLogins = "UsePAM no\nKexAlgorithms curve25519-sha256";
 
 /**
- * Machines on which our package was installed as a user would do it, and its service runs. They have the images that
- * README.md names, with a small web server in them, because no registry can be reached from there.
+ * Machines without Skep, on which the laptop can log in as root, or as admin with sudo. Their payload has the package,
+ * and images with a small web server, because no registry can be reached from there.
  */
-export async function createInstalledMachines(
+export async function createStockMachines(
   releases: readonly DebianRelease[],
 ): Promise<MachineNetwork> {
-  const { images, payload } = await installedImages(releases);
+  const { images, payload } = await stockImages(releases);
   const network = await createMachines(images, payload);
-  const start = `systemctl start skepd; ${awaitDaemon}`;
+  const ssh = join(network.laptopHome, ".ssh");
   try {
-    await Promise.all(network.machines.map((machine) => machine.run(start)));
+    makeSshHome(network.laptopHome, ["KexAlgorithms=curve25519-sha256"]);
+    const openSsh = `set -e
+      echo '${cheapLogins}' >/etc/ssh/sshd_config.d/cheap-logins.conf
+      useradd --create-home --password '*' admin
+      echo 'admin ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/admin
+      for home in /root /home/admin; do
+        mkdir -p $home/.ssh
+        echo '${readFileSync(join(ssh, "id_ed25519.pub"), "utf8")}' >$home/.ssh/authorized_keys
+      done
+      systemctl start ssh
+      cat /etc/ssh/ssh_host_ed25519_key.pub`;
+    const keys = network.machines.map(async (one) => `${one.ip} ${await one.run(openSsh)}`);
+    writeFileSync(join(ssh, "known_hosts"), (await Promise.all(keys)).join(""));
   } catch (error) {
     await network.destroy();
     throw error;
@@ -58,33 +60,15 @@ export async function createInstalledMachines(
   return network;
 }
 
-/**
- * What such machines start from, made where it is not in the cache: an image for each of the releases, which differ.
- */
-export async function installedImages(
+/** What such machines start from, made where it is not in the cache: an image for each of the releases, which differ. */
+export async function stockImages(
   releases: readonly DebianRelease[],
 ): Promise<{ images: readonly MachineImage[]; payload: string }> {
   const images = [webImageAs("nginx:1.27", "1.27"), webImageAs("nginx:1.28", "1.28")];
   const sources = packageSources.map((path) => readFileSync(join(projectRoot, path), "utf8"));
-  const inputs = [install, JSON.stringify(images), ...sources];
+  const inputs = [JSON.stringify(images), ...sources];
   const folder = await cachedFolder("payload", inputs, (draft) => makePayload(draft, images));
-  const payload = join(folder, "disk");
-  return {
-    images: await Promise.all(releases.map((release) => installedImage(release, payload))),
-    payload,
-  };
-}
-
-async function installedImage(release: DebianRelease, payload: string): Promise<MachineImage> {
-  return await savedMachine(await bootedImage(release), {
-    kind: `${release}-installed`,
-    inputs: [payload],
-    payload,
-    async prepare(machine) {
-      const { exitCode, stdout, stderr } = await machine.exec(install, installTimeoutMs);
-      if (exitCode !== 0) throw new Error(`the package on ${release}: ${stdout}\n${stderr}`);
-    },
-  });
+  return { images: await Promise.all(releases.map(bootedImage)), payload: join(folder, "disk") };
 }
 
 async function makePayload(folder: string, images: readonly TestImageOptions[]): Promise<void> {
