@@ -11,7 +11,7 @@ import { Pebble } from "../support/pebble.ts";
 import { readmeCommands } from "../support/readme-commands.ts";
 import { startSftp } from "../support/repositories.ts";
 import { SiteClient } from "../support/sites.ts";
-import { makeSshHome, startSshHost } from "../support/ssh-hosts.ts";
+import { makeSshHome, noOwnDaemon, startSshHost } from "../support/ssh-hosts.ts";
 import { TestCluster } from "../support/test-cluster.ts";
 import { binaries, projectRoot, type TestDaemon } from "../support/test-daemon.ts";
 import type { TestHost } from "../support/test-hosts.ts";
@@ -57,7 +57,7 @@ describe("docs/guides/tutorial.md, typed as it stands", function () {
     cpSync(join(projectRoot, "examples/shop"), home("skep/examples/shop"), { recursive: true });
     writeFileSync(home(".ssh/nas"), sftp.privateKey);
     writeFileSync(home("trusted.pem"), pebble.root);
-    const laptop = { host: outside, env: { CURL_CA_BUNDLE: home("trusted.pem") } };
+    const env = { ...noOwnDaemon(outside.stateDir), CURL_CA_BUNDLE: home("trusted.pem") };
     const names: [string, string][] = [
       ["acme set", `acme set ${pebble.flags.join(" ")}`],
       ["acme-v02.api.letsencrypt.org", `${outside.ip}:14000`],
@@ -69,7 +69,7 @@ describe("docs/guides/tutorial.md, typed as it stands", function () {
       const node = host(number);
       names.push([`host${number}`, hostnameOf(node)], [`192.0.2.${number}`, node.host.ip]);
     }
-    reader = new Reader(laptop, names, await startChat(outside));
+    reader = new Reader({ host: outside, env }, names, await startChat(outside));
   });
 
   after(() => cluster?.destroy());

@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import { tryCommand } from "../../src/base/command.ts";
 import { laptopLink } from "../support/machine-process.ts";
 import type { MachineNetwork } from "../support/machines.ts";
-import { cacheNode } from "../support/ssh-hosts.ts";
+import { cacheNode, noOwnDaemon } from "../support/ssh-hosts.ts";
 import { binaries } from "../support/test-daemon.ts";
 import type { Hosts } from "./hosts.ts";
 
@@ -25,7 +25,7 @@ export function checkNodeAdd(hosts: () => Hosts, network: () => MachineNetwork):
   async function onLaptop(script: string): Promise<string> {
     const { laptopNamespace, laptopHome } = network();
     const PATH = [join(laptopHome, "bin"), dirname(binaries.skep), process.env["PATH"]].join(":");
-    const env = { ...cache, PATH, HOME: laptopHome };
+    const env = { ...cache, ...noOwnDaemon(laptopHome), PATH, HOME: laptopHome };
     const args = [`--net=${laptopNamespace}`, "sh", "-ec", `exec 2>&1\n${script}`];
     const { exitCode, stdout } = await tryCommand("nsenter", args, {
       env,

@@ -7,7 +7,13 @@ import { runCommand, tryCommand } from "../../src/base/command.ts";
 import { skepVersion } from "../../src/base/version.ts";
 import { releasedPackage } from "../support/released-build.ts";
 import { assertAllAnswered, startRequestLoad } from "../support/request-load.ts";
-import { cacheNode, type HostShell, makeSshHome, startSshHost } from "../support/ssh-hosts.ts";
+import {
+  cacheNode,
+  type HostShell,
+  makeSshHome,
+  noOwnDaemon,
+  startSshHost,
+} from "../support/ssh-hosts.ts";
 import { Terminal } from "../support/terminal.ts";
 import { httpGet, nodesOf, skep, tasksOf } from "../support/test-cluster.ts";
 import { projectRoot, TestDaemon } from "../support/test-daemon.ts";
@@ -96,7 +102,8 @@ describe("node add and node upgrade, from the npm package on a laptop without Li
     symlinkSync("/usr/bin/zstd", home("bin/zstd"));
     writeFileSync(home("mac.cjs"), asMac);
     const NODE_OPTIONS = `--require=${home("mac.cjs")}`;
-    env = { ...(await cacheNode()), HOME: laptop.stateDir, PATH: home("bin"), NODE_OPTIONS };
+    const HOME = laptop.stateDir;
+    env = { ...(await cacheNode()), ...noOwnDaemon(HOME), HOME, PATH: home("bin"), NODE_OPTIONS };
   });
 
   after(() => network?.destroy());

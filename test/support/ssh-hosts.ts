@@ -47,6 +47,11 @@ export async function startSshHost(host: TestHost, home: string): Promise<HostSh
     ).stdout;
 }
 
+/** Without a context, `node add` asks the laptop's own daemon, which must not be one of this machine. */
+export function noOwnDaemon(home: string): { DOCKER_HOST: string } {
+  return { DOCKER_HOST: `unix://${home}/none.sock` };
+}
+
 /** Downloads the package's Node, which a test host cannot. Resolves with the variable that leads a laptop to it. */
 export async function cacheNode(): Promise<{ XDG_CACHE_HOME: string }> {
   const downloads = readFileSync(join(projectRoot, "dist/skep/package/downloads.json"), "utf8");
