@@ -2,9 +2,9 @@ import { closeSync, mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { errorMessage } from "../base/errors.ts";
 import { mount, unmount } from "../base/kernel/linux.ts";
+import { openInRoot, openPathOnly } from "../base/kernel/open-in-root.ts";
 import { ipBatch, nftApply } from "../network/kernel/commands.ts";
 import { makeNamespace, removeNamespaceFile } from "../network/kernel/namespace-file.ts";
-import { openInRoot, openPathOnly } from "../runtime/rootfs/open-in-root.ts";
 import type { KernelFault } from "./diagnose.ts";
 
 type Trial = readonly [feature: string, attempt: (namespace: string) => Promise<void>];

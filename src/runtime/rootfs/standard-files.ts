@@ -1,7 +1,7 @@
 import { closeSync, constants } from "node:fs";
 import { mkdir, symlink, writeFile } from "node:fs/promises";
 import { errnoCode } from "../../base/errors.ts";
-import { openInRoot, openPathOnly } from "./open-in-root.ts";
+import { openInRoot, openPathOnly } from "../../base/kernel/open-in-root.ts";
 
 const mountedNames = ["hosts", "hostname", "resolv.conf"];
 

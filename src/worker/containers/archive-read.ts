@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { closeSync, constants, fstatSync } from "node:fs";
 import { posix } from "node:path";
 import { ClusterError } from "../../base/errors.ts";
-import { openInRoot, openPathOnly } from "../../runtime/rootfs/open-in-root.ts";
+import { openInRoot, openPathOnly } from "../../base/kernel/open-in-root.ts";
 import type { RootedPath } from "./container-path.ts";
 
 const stderrBytesMax = 4096;

@@ -4,6 +4,7 @@ import { lchown, link, lstat, mkdir, rename, rm, stat, symlink } from "node:fs/p
 import { posix } from "node:path";
 import type { Readable } from "node:stream";
 import { ClusterError, errnoCode } from "../../base/errors.ts";
+import { openInRoot, openPathOnly } from "../../base/kernel/open-in-root.ts";
 import { decompress } from "../../image/layers/decompress.ts";
 import {
   applyMetadata,
@@ -13,7 +14,6 @@ import {
 } from "../../image/layers/entry-files.ts";
 import { readTar } from "../../image/layers/read-tar.ts";
 import type { TarHeader } from "../../image/layers/tar-header.ts";
-import { openInRoot, openPathOnly } from "../../runtime/rootfs/open-in-root.ts";
 import { hostOwner, type Owner } from "../../runtime/userns/id-map.ts";
 import type { RootedPath } from "./container-path.ts";
 

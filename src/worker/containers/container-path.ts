@@ -3,9 +3,9 @@ import { readlink } from "node:fs/promises";
 import { posix } from "node:path";
 import { ClusterError } from "../../base/errors.ts";
 import { readMountTable } from "../../base/kernel/mount-table.ts";
+import { openInRoot, openPathOnly } from "../../base/kernel/open-in-root.ts";
 import { isRemote } from "../../base/user-paths/remote-mounts.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
-import { openInRoot, openPathOnly } from "../../runtime/rootfs/open-in-root.ts";
 import type { RemappedUsers } from "../../runtime/userns/id-map.ts";
 
 /** A path in a container. It must be resolved with `openInRoot`, with `root` as the root folder. */

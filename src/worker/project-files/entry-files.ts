@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { closeSync, constants, type Stats } from "node:fs";
 import { type FileHandle, lchown, lstat, mkdir, open, readlink, symlink } from "node:fs/promises";
 import { posix } from "node:path";
-import { openInRoot, openPathOnly } from "../../runtime/rootfs/open-in-root.ts";
+import { openInRoot, openPathOnly } from "../../base/kernel/open-in-root.ts";
 import type { Entry, Owner } from "../../syntax/project-files/archive.ts";
 import { ifPresent } from "../volumes/copies/files.ts";
 

@@ -1,11 +1,11 @@
 import { closeSync, createReadStream, fstatSync, readSync } from "node:fs";
 import { Readable } from "node:stream";
 import { ClusterError } from "../../base/errors.ts";
+import { openInRoot, openPathOnly } from "../../base/kernel/open-in-root.ts";
 import type { Secret } from "../../gen/skep/Secret.ts";
 import type { ImageStore } from "../../image/image-store.ts";
 import { sealedImageOf } from "../../model/project-files.ts";
 import { timestampMs } from "../../model/time.ts";
-import { openInRoot, openPathOnly } from "../../runtime/rootfs/open-in-root.ts";
 import { readArchive } from "../../syntax/project-files/archive.ts";
 import { cipherOf, saltBytes, sealedFileName } from "../../syntax/project-files/seal.ts";
 import type { TaskImages } from "../images/task-images.ts";

@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { syncFolder } from "../../base/atomic-file.ts";
 import { runCommand } from "../../base/command.ts";
 import { unmount } from "../../base/kernel/linux.ts";
+import { openInRoot, openPathOnly } from "../../base/kernel/open-in-root.ts";
 import { mountOverlay } from "../../runtime/rootfs/mount-overlay.ts";
-import { openInRoot, openPathOnly } from "../../runtime/rootfs/open-in-root.ts";
 import { syncFileSystemOf } from "./copies/files.ts";
 
 const copyTimeoutMs = 600_000;

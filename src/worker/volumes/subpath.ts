@@ -3,7 +3,7 @@ import { mkdir, readdir, rm, rmdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { ClusterError } from "../../base/errors.ts";
 import { mount, mountFlags } from "../../base/kernel/linux.ts";
-import { openInRoot, openPathOnly } from "../../runtime/rootfs/open-in-root.ts";
+import { openInRoot, openPathOnly } from "../../base/kernel/open-in-root.ts";
 import { unmountAll } from "./driver-mount.ts";
 
 /** An opened folder or file in a volume. It stays the same when a program replaces its parent folders. */

@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { constants, createReadStream, type Stats } from "node:fs";
 import { open, readdir, readlink } from "node:fs/promises";
 import { ClusterError } from "../../../base/errors.ts";
-import { openPathOnly } from "../../../runtime/rootfs/open-in-root.ts";
+import { openPathOnly } from "../../../base/kernel/open-in-root.ts";
 import { ifPresent } from "../copies/files.ts";
 
 /** A number of paths, and the first of them. */

@@ -1,6 +1,6 @@
 import { closeSync, fstatSync, readSync } from "node:fs";
 import koffi from "koffi";
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError } from "../errors.ts";
 
 // openat2(2) with RESOLVE_IN_ROOT resolves symbolic links as if the container's root were "/". So a link in a
 // container can never lead to a file of the host.
@@ -26,7 +26,7 @@ const syscall4 = libc.func(
  * Opens `path` as a process with the root folder `root` would. Returns a file descriptor that the caller must close, or
  * undefined when there is no such file. Throws INVALID_ARGUMENT when the path cannot be resolved.
  */
-export function openInRoot(root: string, path: string, flags = 0): number | undefined {
+export function openInRoot(root: string, path: string | Buffer, flags = 0): number | undefined {
   const folder: number = openFolder(root, openPathOnly | openDirectory | openCloseOnExec);
   if (folder < 0) throw new ClusterError("INTERNAL", `cannot open folder ${root}`);
   try {
@@ -35,7 +35,8 @@ export function openInRoot(root: string, path: string, flags = 0): number | unde
     const nonBlocking = (flags & openPathOnly) === 0 ? openNonBlocking : 0;
     how.writeBigUInt64LE(BigInt(flags | nonBlocking | openCloseOnExec), 0);
     how.writeBigUInt64LE(BigInt(resolveInRoot | resolveNoMagicLinks), 16);
-    const fd = Number(syscall4(sysOpenat2, folder, path, how, how.length));
+    const name = typeof path === "string" ? path : Buffer.concat([path, Buffer.alloc(1)]);
+    const fd = Number(syscall4(sysOpenat2, folder, name, how, how.length));
     if (fd >= 0) return fd;
     const errno = koffi.errno();
     if (errno === koffi.os.errno["ENOENT"] || errno === koffi.os.errno["ENOTDIR"]) return undefined;

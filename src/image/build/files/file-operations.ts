@@ -1,0 +1,51 @@
+import type { CopyAction, MkdirAction } from "../dockerfile/plan.ts";
+
+/** A folder from which a step reads. Nothing may change it meanwhile. */
+export interface SourceRoot {
+  readonly folder: string;
+  /** The files of a context count as root's, whoever owns them. */
+  readonly isContext: boolean;
+  /** A file outside the folder in which digests are kept between builds. Only for a folder that stays on the node. */
+  readonly digestsFile?: string | undefined;
+}
+
+export interface CopyRoots {
+  /** Undefined for scratch, and if no source is of the kind "path". */
+  readonly source: SourceRoot | undefined;
+  /** The root that gets the files. Nothing else may use it meanwhile. */
+  readonly target: string;
+  /** The root whose /etc/passwd and /etc/group explain --chown; by default `target`. */
+  readonly accounts?: string | undefined;
+}
+
+/** What belongs to one build. */
+export interface FileScope {
+  /** An empty folder for downloads, which the caller removes after the build. */
+  readonly folder: string;
+  /** Stops the work. A call then throws the signal's reason, and writes nothing after that. */
+  readonly signal: AbortSignal;
+  /** The socket of the client's default ssh agent, for ADD from Git. */
+  readonly sshAgent?: (() => Promise<string | undefined>) | undefined;
+  /** The client's secret of that id, for GIT_AUTH_TOKEN and GIT_AUTH_HEADER. */
+  readonly secret?: ((id: string) => Promise<Uint8Array | undefined>) | undefined;
+}
+
+/**
+ * The file operations of one build. Owners are those that a container sees, so roots must be mounted without an id
+ * mapping. Errors are a `ClusterError` that names the path, but not the line of the Dockerfile. Digests are hexadecimal.
+ */
+export interface FileOperations {
+  /**
+   * A digest of what the sources of the kind "path" select, without times. A cache key needs the action too. Throws
+   * NOT_FOUND for a missing source.
+   */
+  digestCopy(action: CopyAction, source: SourceRoot | undefined): Promise<string>;
+  /** A digest of what the action's URLs and repositories hold now; "" if it has none. It may download them. */
+  digestRemote(action: CopyAction): Promise<string>;
+  /** A digest of a file or folder that is mounted. Throws NOT_FOUND. */
+  digestPath(path: string, source: SourceRoot): Promise<string>;
+  /** Carries out COPY or ADD, and returns warnings. For --link, the caller gives an empty folder as the target. */
+  copy(action: CopyAction, roots: CopyRoots): Promise<string[]>;
+  /** Carries out WORKDIR, and returns warnings. */
+  makeFolder(action: MkdirAction, root: string): Promise<string[]>;
+}
