@@ -35,12 +35,12 @@ export class BuildKitApi {
     await serveCalls(socket, methods);
   }
 
-  acceptSession(id: string): (socket: Duplex) => Promise<void> {
+  acceptSession(id: string, sharedKey: string): (socket: Duplex) => Promise<void> {
     const { sessions, clock } = this.#deps;
     sessions.checkFree(id);
     return async (socket) => {
       if (socket.destroyed) return;
-      const session = new Session(socket, clock);
+      const session = new Session(socket, sharedKey, clock);
       sessions.add(id, session);
       await session.closed;
       sessions.remove(id);

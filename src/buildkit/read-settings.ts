@@ -57,6 +57,7 @@ export function readOrder(job: JobRequest, call: BuildCall): Order {
     networkMode: text("force-network-mode"),
     extraHosts: listOf(text("add-hosts")).map(checkedHost),
     limits: readLimits(settings),
+    contexts: {},
   };
   const inputs = {
     dockerfile: request.dockerfile || "Dockerfile",

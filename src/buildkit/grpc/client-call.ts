@@ -31,8 +31,8 @@ export class ClientCall {
     this.#messages = unframe(this.#stream.iterator({ destroyOnReturn: false }));
   }
 
-  send(message: Uint8Array): void {
-    this.#stream.write(frame(message));
+  send(message: Uint8Array, onSent?: (error?: Error | null) => void): void {
+    this.#stream.write(frame(message), onSent);
   }
 
   /** Says that no more messages will be sent. */

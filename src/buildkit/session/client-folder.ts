@@ -3,48 +3,48 @@ import type { OutgoingHttpHeaders } from "node:http2";
 import { ClusterError } from "../../base/errors.ts";
 import type { FileEntry } from "../../gen/skep/buildkit/FileEntry.ts";
 import type { FilePacket } from "../../gen/skep/buildkit/FilePacket.ts";
+import {
+  boundedList,
+  type OfferedEntry as Entry,
+  type OfferedContent,
+  type OfferedFolder,
+} from "../../model/images/offered-folder.ts";
 import type { ClientCall } from "../grpc/client-call.ts";
 import { messages } from "../messages.ts";
 import type { Session } from "./session.ts";
 
 /** Which files of a folder the client shall list. */
 export interface Selection {
-  readonly folder: "context" | "dockerfile";
+  /** "context", "dockerfile", or the name of a context. */
+  readonly folder: string;
   /** Paths, which may have wildcards. The client adds the targets of links among them. "." is everything. */
   readonly paths: readonly string[];
   /** Patterns as in .dockerignore. */
   readonly excluded: readonly string[];
 }
 
-export interface Entry {
-  /** The position in the client's list. */
-  readonly index: number;
-  /** As the client has sent it. It may lead anywhere. */
-  readonly name: string;
-  readonly type: "file" | "directory" | "symlink";
-  /** The permissions, as in `chmod`. */
-  readonly mode: number;
-  readonly size: number;
-  readonly mtimeMs: number;
-  readonly linkname: string;
-}
-
-/** The list is kept in memory. A longer one is refused. */
-const entriesMax = 1_000_000;
-const nameBytesMax = 128 * 1024 * 1024;
+/** Small files are fetched together, to save round trips. Clients queue at most 128 requests. */
+const batchFilesMax = 128;
+const batchBytesMax = 4 * 1024 * 1024;
+/** An earlier time was set by a tool such as Nix or npm, and says nothing about the content. It is that of 2001. */
+const realTimeMinMs = 1e12;
 /** A file may grow by so much between the list and its transfer, as a log does. */
 const growthBytesMax = 256 * 1024;
 
 /** Reads a folder of the client: first the list of its entries, then the content of some of them. */
-export class ClientFolder {
+export class ClientFolder implements OfferedFolder {
+  readonly key: string;
+  readonly selection: string;
   readonly #session: Session;
   readonly #call: ClientCall;
 
   /** The caller must close the folder. */
   constructor(session: Session, { folder, paths, excluded }: Selection) {
+    this.key = JSON.stringify([session.sharedKey, folder]);
+    this.selection = JSON.stringify([paths, excluded]);
     this.#session = session;
     this.#call = session.call("/moby.filesync.v1.FileSync/DiffCopy", {
-      "dir-name": folder,
+      ...listHeader("dir-name", [folder]),
       ...listHeader("followpaths", paths.includes(".") ? [] : paths),
       ...listHeader("exclude-patterns", excluded),
     });
@@ -52,18 +52,16 @@ export class ClientFolder {
 
   /** Parents come before their entries. Pipes and devices are left out. */
   async list(): Promise<Entry[]> {
-    const entries: Entry[] = [];
-    let nameBytes = 0;
-    for (let index = 0; index <= entriesMax && nameBytes <= nameBytesMax; index += 1) {
-      const { entry } = await this.#receive("ENTRY");
-      if (entry === null) return entries;
-      nameBytes += entry.path.length + entry.linkTarget.length;
-      entries.push(...readEntry(entry, index));
+    return await boundedList(this.#entries());
+  }
+
+  async *read(files: readonly Entry[]): AsyncGenerator<OfferedContent> {
+    const isLarge = ({ size }: Entry): boolean => size > batchBytesMax;
+    for (const batch of batches(files)) {
+      const small = await this.readWhole(batch.filter((file) => !isLarge(file)));
+      for (const file of batch)
+        yield small.get(file.index) ?? { size: file.size, parts: this.#readParts(file) };
     }
-    throw new ClusterError(
-      "RESOURCE_EXHAUSTED",
-      `the build context has more than ${entriesMax} files, or names of more than ${nameBytesMax} bytes; leave some out with .dockerignore`,
-    );
   }
 
   /** The content of files that fit into memory together, by their indexes. The client sends several at a time. */
@@ -90,7 +88,7 @@ export class ClientFolder {
   }
 
   /** The content of a file of any size, which must still be that of the list. */
-  async *readParts(file: Entry): AsyncGenerator<Buffer> {
+  async *#readParts(file: Entry): AsyncGenerator<Buffer> {
     this.#want(file.index);
     for (let size = 0; ; ) {
       const { index, data } = await this.#receive("CONTENT");
@@ -104,6 +102,14 @@ export class ClientFolder {
 
   close(): void {
     this.#call.close();
+  }
+
+  async *#entries(): AsyncGenerator<Entry[]> {
+    for (let index = 0; ; index += 1) {
+      const { entry } = await this.#receive("ENTRY");
+      if (entry === null) return;
+      yield readEntry(entry, index);
+    }
   }
 
   #want(index: number): void {
@@ -141,9 +147,23 @@ function readEntry(entry: FileEntry, index: number): Entry[] {
   const mode = (entry.mode & 0o777) | special;
   const size = type === "file" ? Math.max(0, entry.sizeBytes) : 0;
   const mtimeMs = Math.max(0, Math.round(entry.modifiedNanos / 1e6));
-  return [
-    { index, name, type, mode, size, mtimeMs, linkname: isLink ? `${entry.linkTarget}` : "" },
-  ];
+  const linkname = isLink ? `${entry.linkTarget}` : "";
+  const stamp = mtimeMs < realTimeMinMs ? "" : String(entry.modifiedNanos);
+  return [{ index, name, type, mode, size, mtimeMs, linkname, stamp }];
+}
+
+function* batches(files: readonly Entry[]): Generator<Entry[]> {
+  let batch: Entry[] = [];
+  let bytes = 0;
+  for (const file of files) {
+    batch.push(file);
+    bytes += file.size;
+    if (batch.length < batchFilesMax && bytes < batchBytesMax) continue;
+    yield batch;
+    batch = [];
+    bytes = 0;
+  }
+  yield batch;
 }
 
 function changed({ name }: Entry): ClusterError {

@@ -1,13 +1,14 @@
 import { posix } from "node:path";
-import { Readable } from "node:stream";
+import { Duplex, Readable } from "node:stream";
 import { decodeLeniently } from "../../base/decode-text.ts";
 import { ignorePatterns } from "../../base/dockerignore.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { type BuildSource, buildTextBytesMax } from "../../model/images/build-request.ts";
+import type { OfferedEntry as Entry, OfferedFolder } from "../../model/images/offered-folder.ts";
 import type { RegistryAuth } from "../../model/images/registry-auth.ts";
+import type { ClientCall } from "../grpc/client-call.ts";
 import { messages } from "../messages.ts";
-import { ClientFolder, type Entry, type Selection } from "./client-folder.ts";
-import { folderArchive } from "./folder-archive.ts";
+import { ClientFolder, type Selection } from "./client-folder.ts";
 import type { Session } from "./session.ts";
 
 /** Where the files of a build are. */
@@ -20,6 +21,14 @@ export interface Inputs {
 }
 
 const linksMax = 40;
+const sshService = "/moby.sshforward.v1.SSH";
+const emptyFolder: OfferedFolder = {
+  key: "",
+  selection: "",
+  list: async () => [],
+  read: () => Readable.from([]),
+  close() {},
+};
 
 /** Reads the Dockerfile of a client, and returns what the builder needs to fetch the rest. */
 export async function sessionSource(session: Session, inputs: Inputs): Promise<BuildSource> {
@@ -30,30 +39,60 @@ export async function sessionSource(session: Session, inputs: Inputs): Promise<B
   if (dockerfile === undefined && upload === "") {
     throw new ClusterError("INVALID_ARGUMENT", `Cannot locate specified Dockerfile: ${name}`);
   }
-  const archive = async (paths: readonly string[]): Promise<Readable> => {
-    if (upload !== "") return Readable.from(uploaded(session, upload), { objectMode: false });
-    if (paths.length === 0) return Readable.from([Buffer.alloc(1024)]);
-    const rules =
-      (await read("dockerfile", `${name}.dockerignore`)) ??
-      (await read("context", ".dockerignore"));
+  const folder = async (context: string, paths: readonly string[]): Promise<OfferedFolder> => {
+    if (paths.length === 0) return emptyFolder;
+    const own = context === "" ? await read("dockerfile", `${name}.dockerignore`) : undefined;
+    const folder = context || "context";
+    const rules = own ?? (await read(folder, ".dockerignore"));
     const excluded = ignorePatterns(rules ? decodeLeniently(rules) : "");
-    return folderArchive(new ClientFolder(session, { folder: "context", paths, excluded }));
+    return new ClientFolder(session, { folder, paths, excluded });
   };
+  const archive = () => Readable.from(uploaded(session, upload), { objectMode: false });
   return {
     dockerfile: dockerfile?.toString(),
-    archive,
+    ...(upload !== "" && { archive }),
+    folder,
     secret: async (id) => {
       const answer = await session.ask("/moby.buildkit.secrets.v1.Secrets/GetSecret", id);
       return answer && messages.bytes.decode(answer).data;
     },
     login: (registry) => askLogin(session, registry),
-    // A client without this agent answers with an error.
-    hasSshAgent: (id) =>
-      session.ask("/moby.sshforward.v1.SSH/CheckAgent", id).then(
-        (answer) => answer !== undefined,
-        () => false,
-      ),
+    sshAgent: (id) => sshAgent(session, id),
   };
+}
+
+async function sshAgent(session: Session, id: string): Promise<(() => Duplex) | undefined> {
+  // A client without this agent answers with an error.
+  const answer = await session.ask(`${sshService}/CheckAgent`, id).catch(() => undefined);
+  if (answer === undefined) return undefined;
+  return () => {
+    const call = session.call(`${sshService}/ForwardAgent`, { "buildkit.ssh.id": id });
+    return new Duplex({
+      read() {
+        nextBytes(call).then(
+          (bytes) => this.push(bytes),
+          (error: Error) => this.destroy(error),
+        );
+      },
+      write: (data: Buffer, _, done) => call.send(messages.bytes.encode({ data }), done),
+      final(done) {
+        call.endSending();
+        done();
+      },
+      destroy(error, done) {
+        call.close();
+        done(error);
+      },
+    });
+  };
+}
+
+async function nextBytes(call: ClientCall): Promise<Buffer | null> {
+  for (let part = await call.receive(); part; part = await call.receive()) {
+    const { data } = messages.bytes.decode(part);
+    if (data.length > 0) return data;
+  }
+  return null;
 }
 
 async function askLogin(session: Session, registry: string): Promise<RegistryAuth | undefined> {

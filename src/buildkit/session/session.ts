@@ -16,10 +16,13 @@ const headerBytesMax = 4 * 1024 * 1024;
 /** A connection on which the client is the server, and offers its files, secrets and logins. */
 export class Session {
   readonly closed: Promise<unknown>;
+  /** What the client calls the folder of its builds. Buildx makes it of the folder's name and an id of its machine. */
+  readonly sharedKey: string;
   readonly #connection: ClientHttp2Session;
   readonly #clock: Clock;
 
-  constructor(socket: Duplex, clock: Clock) {
+  constructor(socket: Duplex, sharedKey: string, clock: Clock) {
+    this.sharedKey = sharedKey;
     this.#clock = clock;
     this.#connection = connect("http://localhost", {
       createConnection: () => Object.assign(socket, { allowHalfOpen: false }),

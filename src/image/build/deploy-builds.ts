@@ -1,29 +1,40 @@
 import type { BuildRequest, DeployBuild } from "../../model/images/build-request.ts";
 import { imageKey } from "../../model/images/image-key.ts";
+import { parsePlatformText, platformText } from "../../model/images/image-platform.ts";
 import type { ImageStore } from "../image-store.ts";
+import { goArchitecture } from "../parse-image-config.ts";
 import { originOf } from "../peers/tag-origin.ts";
 import { withReleaseTag } from "../spare-images.ts";
-import type { BuildContext } from "./build-context.ts";
-import { contextPaths, mayDownload } from "./dockerfile/context-paths.ts";
-import type { Step } from "./dockerfile/plan-stages.ts";
+import { BuildContext } from "./context/build-context.ts";
+import type { BuildInputs } from "./context/build-inputs.ts";
+import type { BuildPlan, Step } from "./dockerfile/plan.ts";
 
 export type DeployImages = Pick<ImageStore, "storedImages" | "tag" | "update">;
 
 /**
- * A digest of all that decides an image: its settings, the files that its steps read, and the `sources`, which are the
- * Dockerfile and the base images. It is "" if a step downloads something.
+ * A digest of all that decides an image: its settings, the Dockerfile, the base images and the files that its steps
+ * read. It is "" if a step downloads something. If the key of the same inputs changed, an upgrade would rebuild and
+ * restart every service.
  */
 export async function buildKeyOf(
   request: BuildRequest,
-  steps: readonly Step[],
-  context: BuildContext,
-  sources: unknown,
+  { stages, keyInputs, contextPaths }: BuildPlan,
+  inputs: Pick<BuildInputs, "dockerfile" | "folder">,
 ): Promise<string> {
-  if (steps.some(mayDownload)) return "";
+  if (stages.some(({ steps }) => steps.some(downloads))) return "";
+  const digest = async (name: string, paths: readonly string[], salt: string) => {
+    const { path } = await inputs.folder(name, contextPaths.get(name) ?? []);
+    return await new BuildContext(path).digest(paths, salt);
+  };
   const { target, buildArgs, labels, networkMode, extraHosts } = request;
+  const sources: unknown[] = [inputs.dockerfile, keyInputs.imageIds, platforms(request.platform)];
+  for (const name of Object.keys(request.contexts).sort((a, b) => (a < b ? -1 : 1))) {
+    const paths = contextPaths.get(name);
+    sources.push([name, paths === undefined ? "" : await digest(name, paths, "")]);
+  }
   const maps = [buildArgs, labels].map((map) => Object.entries(map).sort());
   const salt = JSON.stringify([sources, target, maps, networkMode, extraHosts]);
-  return await context.digest(contextPaths(steps), salt);
+  return await digest("", keyInputs.paths, salt);
 }
 
 /** Returns the id of a release's image with this key, or "". If this node has the image, it gets the tags. */
@@ -56,4 +67,21 @@ export async function markReleaseTags({ known }: DeployBuild, images: DeployImag
     if (kind === "made" && !isForRelease)
       await images.update(digest, (one) => withReleaseTag(one, tag));
   }
+}
+
+function downloads({ action }: Step): boolean {
+  return action.kind === "copy" && action.sources.some(({ kind }) => ["url", "git"].includes(kind));
+}
+
+function platforms(target: string): Record<string, string> {
+  const factsOf = (prefix: string, text: string): Record<string, string> => {
+    const platform = parsePlatformText(text, goArchitecture(process.arch));
+    return {
+      [`${prefix}PLATFORM`]: platformText(platform),
+      [`${prefix}OS`]: platform.os,
+      [`${prefix}ARCH`]: platform.architecture,
+      [`${prefix}VARIANT`]: platform.variant ?? "",
+    };
+  };
+  return { ...factsOf("BUILD", ""), ...factsOf("TARGET", target) };
 }

@@ -1,4 +1,5 @@
-import type { Readable } from "node:stream";
+import type { Duplex, Readable } from "node:stream";
+import type { OfferedFolder } from "./offered-folder.ts";
 import type { RegistryAuth } from "./registry-auth.ts";
 
 /** The settings of one build of an image. An empty text or 0 means that a setting is not given. */
@@ -21,10 +22,19 @@ export interface BuildRequest {
   /** "name:address" */
   readonly extraHosts: readonly string[];
   readonly limits: BuildLimits;
+  /** What `--build-context` and `additional_contexts` give, by name. */
+  readonly contexts: Readonly<Record<string, NamedContext>>;
+  /** Who has asked for the build. The contexts of each user are kept apart. */
+  readonly user?: string;
   readonly deploy?: DeployBuild;
   /** The stack of a user who may only deploy. Its steps share no cache with others, and cannot use the host's network. */
   readonly limitedTo?: string;
 }
+
+/** An image, or a folder that the client offers under the context's name. */
+export type NamedContext =
+  | { readonly kind: "image"; readonly name: string }
+  | { readonly kind: "files" };
 
 /** An image that a deploy has built. */
 export interface KeyedImage {
@@ -58,8 +68,11 @@ export interface BuildLimits {
   readonly ulimits: readonly string[];
 }
 
-/** Receives the output of a build. The build waits for the promise, so a slow client loses nothing. */
-export type OnBuildOutput = (text: string) => Promise<void>;
+/**
+ * Receives the output of a build, with the number of the step that it belongs to. The build waits for the promise, so a
+ * slow client loses nothing.
+ */
+export type OnBuildOutput = (text: string, step?: number) => Promise<void>;
 
 /** The limit for a Dockerfile and a .dockerignore file. */
 export const buildTextBytesMax = 1024 * 1024;
@@ -68,14 +81,16 @@ export const buildTextBytesMax = 1024 * 1024;
 export interface BuildSource {
   /** The text of the Dockerfile; undefined if it is a file of the archive. */
   readonly dockerfile: string | undefined;
-  /** The context as a tar archive that has at least these paths, which may have wildcards. It is called once. */
-  archive(paths: readonly string[]): Promise<Readable>;
+  /** The build's own context, if the client sends it whole as a tar archive. It is called once. */
+  readonly archive?: () => Readable;
+  /** A context that has at least these paths, which may have wildcards. The name of the build's own is "". */
+  folder(name: string, paths: readonly string[]): Promise<OfferedFolder>;
   /** The content for `RUN --mount=type=secret`. */
   secret(id: string): Promise<Uint8Array | undefined>;
   /** The credentials for the registry of a base image, such as "docker.io". */
   login(registry: string): Promise<RegistryAuth | undefined>;
-  /** Whether the client offers an agent for `RUN --mount=type=ssh`. */
-  hasSshAgent(id: string): Promise<boolean>;
+  /** Returns what opens a connection to the client's agent for `RUN --mount=type=ssh`, if it offers this one. */
+  sshAgent(id: string): Promise<(() => Duplex) | undefined>;
 }
 
 export interface BuildCaller {

@@ -6,5 +6,5 @@ export interface LocalBuildKit {
   /** Answers the calls of a client. */
   serveControl(socket: Duplex, onAction: OnBuildAction): Promise<void>;
   /** Returns what serves the connection on which a client offers its files. Throws for an id that is wrong or taken. */
-  acceptSession(id: string): (socket: Duplex) => Promise<void>;
+  acceptSession(id: string, sharedKey: string): (socket: Duplex) => Promise<void>;
 }

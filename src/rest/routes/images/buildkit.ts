@@ -20,7 +20,8 @@ async function control(request: RestRequest, { backend }: RestContext): Promise<
 
 async function session(request: RestRequest, { backend }: RestContext): Promise<Reply> {
   const id = request.headers["x-docker-expose-session-uuid"] ?? "";
-  return upgraded(request, backend.node.buildKit.acceptSession(id));
+  const sharedKey = request.headers["x-docker-expose-session-sharedkey"] ?? "";
+  return upgraded(request, backend.node.buildKit.acceptSession(id, sharedKey));
 }
 
 function upgraded({ path, headers }: RestRequest, serve: UpgradeReply["serve"]): Reply {

@@ -28,6 +28,7 @@ export function readBuildRequest({ query }: Pick<RestRequest, "query">): BuildRe
     networkMode: query.get("networkmode") ?? "",
     extraHosts: query.getAll("extrahosts").map(checkedHost),
     limits: readLimits(query),
+    contexts: {},
   };
 }
 
@@ -37,10 +38,13 @@ export function readBuildSource(headers: RestRequest["headers"], archive: Readab
   const secrets = readSecrets(headers[buildSecretsHeader]);
   return {
     dockerfile: undefined,
-    archive: async () => archive,
+    archive: () => archive,
+    folder: async (name) => {
+      throw badRequest(`the build context ${name} needs a session`);
+    },
     secret: async (id) => secrets.get(id),
     login: async (registry) => logins.find((login) => registryOf(login) === registry),
-    hasSshAgent: async () => false,
+    sshAgent: async () => undefined,
   };
 }
 

@@ -4,42 +4,40 @@ import { lstat, mkdir, readdir, readFile, readlink, realpath, rm } from "node:fs
 import { basename, dirname, join, normalize } from "node:path";
 import type { Readable } from "node:stream";
 import { setImmediate } from "node:timers/promises";
-import { runCommand } from "../../base/command.ts";
-import { decodeLeniently } from "../../base/decode-text.ts";
-import { Dockerignore } from "../../base/dockerignore.ts";
-import { ClusterError, isClusterError } from "../../base/errors.ts";
-import { withinTime } from "../../base/time-limit.ts";
-import { buildTextBytesMax } from "../../model/images/build-request.ts";
-import { decompress } from "../layers/decompress.ts";
-import type { LayerThread } from "../layers/layer-thread.ts";
+import { decodeLeniently } from "../../../base/decode-text.ts";
+import { Dockerignore } from "../../../base/dockerignore.ts";
+import { ClusterError, isClusterError } from "../../../base/errors.ts";
+import { withinTime } from "../../../base/time-limit.ts";
+import { buildTextBytesMax } from "../../../model/images/build-request.ts";
+import { decompress } from "../../layers/decompress.ts";
+import type { LayerThread } from "../../layers/layer-thread.ts";
 
-const searchTimeoutMs = 600_000;
 const ignoreFile = ".dockerignore";
 /** Ordinary rules take a millisecond, but the machine may be busy. */
 const matchMaxMs = 500;
+
+/** Streams a tar archive into a folder, with the checks and limits of a layer. Throws INVALID_ARGUMENT. */
+export async function unpackContext(
+  archive: Readable,
+  folder: string,
+  thread: LayerThread,
+): Promise<void> {
+  await mkdir(folder, { mode: 0o755, recursive: true });
+  await thread.unpack(decompress(archive), folder).catch((cause: unknown) => {
+    archive.destroy();
+    if (!isClusterError(cause)) throw cause;
+    const message = cause.message.replaceAll("the layer", "the build context");
+    throw new ClusterError("INVALID_ARGUMENT", message, { cause });
+  });
+}
 
 /** The files that a client has sent for a build, unpacked in a folder. */
 export class BuildContext {
   readonly folder: string;
 
-  private constructor(folder: string) {
+  /** No part of `folder` may be a symbolic link. */
+  constructor(folder: string) {
     this.folder = folder;
-  }
-
-  /** Streams a tar archive into a new folder, with the checks and limits of a layer. Throws INVALID_ARGUMENT. */
-  static async unpack(
-    archive: Readable,
-    folder: string,
-    thread: LayerThread,
-  ): Promise<BuildContext> {
-    await mkdir(folder, { mode: 0o755 });
-    await thread.unpack(decompress(archive), folder).catch((cause: unknown) => {
-      archive.destroy();
-      if (!isClusterError(cause)) throw cause;
-      const message = cause.message.replaceAll("the layer", "the build context");
-      throw new ClusterError("INVALID_ARGUMENT", message, { cause });
-    });
-    return new BuildContext(await realpath(folder));
   }
 
   /** The text of the Dockerfile; "" stands for its usual names. Throws INVALID_ARGUMENT. */
@@ -99,13 +97,7 @@ export class BuildContext {
     throw new ClusterError("INVALID_ARGUMENT", `${path} is larger than ${buildTextBytesMax} bytes`);
   }
 
-  /** Whether any file or folder has the bit setuid or setgid. */
-  async hasSetId(): Promise<boolean> {
-    const args = [this.folder, "-mindepth", "1", "-perm", "/6000", "-print", "-quit"];
-    return (await runCommand("find", args, { timeoutMs: searchTimeoutMs })).stdout !== "";
-  }
-
-  /** A digest of the names, modes and content of everything at and below these paths. */
+  /** A digest of the names, modes and content of everything at and below these paths. Releases store it, so it must not change. */
   async digest(paths: readonly string[], salt: string): Promise<string> {
     const hash = createHash("sha256").update(salt);
     for (const path of paths) await this.#hash((await this.#resolve(path)) ?? this.folder, hash);

@@ -1,0 +1,44 @@
+import { once } from "node:events";
+import { chmod, chown, open } from "node:fs/promises";
+import { createServer, type Socket } from "node:net";
+import { basename, dirname } from "node:path";
+import { type Duplex, pipeline } from "node:stream";
+import type { Ownership } from "../dockerfile/plan.ts";
+
+/** Further connections are closed at once. */
+const connectionsMax = 64;
+
+/** Listens on a unix socket, and leads each connection to a client's ssh agent. Returns what ends all that. */
+export async function serveAgent(
+  path: string,
+  { uid, gid, mode }: Ownership,
+  connect: () => Duplex,
+): Promise<() => Promise<void>> {
+  const sockets = new Set<Socket>();
+  const server = createServer({ allowHalfOpen: true }, (socket) => {
+    sockets.add(socket.once("close", () => sockets.delete(socket)));
+    try {
+      pipeline(socket, connect(), socket, () => socket.destroy());
+    } catch {
+      socket.destroy(); // The client has left, which ends the build too.
+    }
+  });
+  server.maxConnections = connectionsMax;
+  // The address of a socket may have only 107 bytes.
+  const folder = await open(dirname(path));
+  const close = async (): Promise<void> => {
+    server.close();
+    for (const socket of sockets) socket.destroy();
+    await folder.close();
+  };
+  try {
+    await once(server.listen(`/proc/self/fd/${folder.fd}/${basename(path)}`), "listening");
+    server.on("error", () => {});
+    await chown(path, uid, gid);
+    await chmod(path, mode);
+  } catch (error) {
+    await close();
+    throw error;
+  }
+  return close;
+}
