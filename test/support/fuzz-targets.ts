@@ -25,6 +25,7 @@ import { readServiceSpec } from "../../src/rest/translate/services/service-spec.
 import type { FuzzTarget } from "./fuzz.ts";
 import { derTargets } from "./fuzz-der.ts";
 import { dnsTarget } from "./fuzz-dns.ts";
+import { planDockerfile } from "./plan-dockerfile.ts";
 import { buildSmallImage, packTar } from "./test-image.ts";
 
 const texts = (...list: readonly string[]): Buffer[] => list.map((text) => Buffer.from(text));
@@ -81,6 +82,36 @@ const textTargets: readonly FuzzTarget[] = [
       );
       if (problems.errors.length === 0) configText(model);
     },
+  },
+  {
+    name: "Dockerfiles",
+    samples: texts(
+      '# escape=\\\nARG V=v1.2\nFROM --platform=$BUILDPLATFORM a:${V#v} AS x\nENV A=${V//./_} B="${A:-c}"\nONBUILD COPY --from=0 --chmod=u+x a b\nFROM x\nEXPOSE 1-9/udp\n',
+      "FROM a\nRUN --mount=type=cache,dst=/c,uid=1 --mount=type=secret,id=a,env=B <<-E\n#!/x\n\tE\nCOPY <<A b /\n${PATH%%:*}\nA\n",
+      'FROM scratch\nADD --checksum=ab https://h/r.git?tag=a#:d http://h/x /\nHEALTHCHECK --timeout=1s CMD ["a"]\nVOLUME ["/a"]\nSTOPSIGNAL 9\nWORKDIR a \\\n b\n',
+    ),
+    words: [
+      "${A:-",
+      "${A//*",
+      "}",
+      "$A",
+      "'",
+      '"',
+      "\\",
+      "\\\n",
+      "<<",
+      "<< E",
+      " --",
+      ",",
+      "=",
+      "[",
+      " ",
+      "\n",
+      "ONBUILD ",
+      "\nFROM x AS x",
+      "\nENV A=$A$A",
+    ],
+    run: async (input) => void (await planDockerfile(input.toString())),
   },
   {
     name: "templates",

@@ -1,104 +1,135 @@
-import { ClusterError } from "../../../base/errors.ts";
+import { type Heredoc, Lines, takeHeredocs } from "./heredocs.ts";
+import { atLine, parseError, quoted, refusal } from "./refusals.ts";
+import { type Escape, jsonWords, splitFirst, splitPair, splitWords, unquote } from "./words.ts";
+
+export { parseError };
 
 /** An instruction of a Dockerfile, with its continuation lines joined. */
 export interface Instruction {
   /** The number of its first line, from 1. */
   readonly line: number;
-  /** In upper case. */
-  readonly keyword: string;
-  /** The leading words such as "--from=builder". */
-  readonly flags: readonly string[];
+  readonly keyword: Keyword;
+  /** All of it in one line, without here-documents. */
+  readonly title: string;
+  /** The leading words such as "--from=builder", without dashes and quotes. */
+  readonly flags: readonly (readonly [name: string, value: string | undefined])[];
   /** Everything after the flags. */
   readonly operands: string;
-  /** The lines of its here-documents, including those that end them. */
-  readonly heredocs: readonly string[];
+  readonly heredocs: readonly Heredoc[];
 }
 
 export interface Dockerfile {
-  /** The character that continues a line. */
-  readonly escapeCharacter: string;
+  readonly escapeCharacter: Escape;
+  /** The comments such as `# syntax=…` at its top, by name. */
+  readonly directives: ReadonlyMap<string, string>;
   readonly instructions: readonly Instruction[];
 }
 
-/** The longest line that buildah's parser reads, less some room for the ids that replace names of images. */
-const instructionLengthMax = 65_000;
-const quoted = String.raw`"(?:\\.|[^"\\])*"|'[^']*'`;
-const word = String.raw`(?:${quoted}|\\.|\S)+`;
+export type Keyword = (typeof keywords)[number];
 
-/** Pure: splits a Dockerfile into instructions, whose meaning is left to buildah. Throws INVALID_ARGUMENT. */
+const keywords = [
+  ...(["FROM", "RUN", "COPY", "ADD", "WORKDIR", "ARG", "ENV", "LABEL", "USER"] as const),
+  ...(["CMD", "ENTRYPOINT", "SHELL", "EXPOSE", "VOLUME", "STOPSIGNAL", "HEALTHCHECK"] as const),
+  ...(["MAINTAINER", "ONBUILD"] as const),
+];
+/** Linux passes no longer argument to a shell. */
+const instructionLengthMax = 131_000;
+const instructionsMax = 20_000;
+
+/** Pure: splits a Dockerfile into instructions. Throws INVALID_ARGUMENT. */
 export function parseDockerfile(text: string): Dockerfile {
-  const lines = text.replace(/^\ufeff/, "").split(/\r?\n/);
-  const escapeCharacter = escapeDirective(lines);
+  const all = text.replace(/^\ufeff/, "").split(/\r?\n/);
+  const directives = directivesOf(all);
+  const escapeCharacter = directives.get("escape") === "`" ? "`" : "\\";
+  const lines = new Lines(all);
   const instructions: Instruction[] = [];
-  let next = 0;
-  while (next < lines.length) {
-    const line = next + 1;
-    let joined = "";
-    do {
-      const part = (lines[next++] ?? "").trimEnd();
-      if (/^\s*(#|$)/.test(part)) continue;
-      const isContinued = part.endsWith(escapeCharacter);
-      joined += isContinued ? part.slice(0, -1) : part;
-      if (!isContinued) break;
-    } while (joined !== "" && next < lines.length);
-    if (joined.trim() === "") continue;
-    const instruction = splitInstruction(line, joined.trim());
-    const end = endOfHeredocs(instruction, lines, next);
-    instructions.push({ ...instruction, heredocs: lines.slice(next, end) });
-    next = end;
+  while (lines.peekCode() !== undefined) {
+    const line = lines.count + 1;
+    const joined = takeJoined(lines, escapeCharacter);
+    if (joined === "") continue;
+    if (instructions.length >= instructionsMax) {
+      throw parseError(line, `a Dockerfile may have at most ${instructionsMax} instructions`);
+    }
+    instructions.push({
+      line,
+      ...atLine(line, () => readInstruction(joined, escapeCharacter, lines)),
+    });
   }
-  return { escapeCharacter, instructions };
+  return { escapeCharacter, directives, instructions };
 }
 
-/** An instruction as one line, without its here-documents. */
-export function instructionText({ keyword, flags, operands }: Instruction): string {
-  return [keyword, ...flags, operands].join(" ");
+/** The value of a flag; the last one if it is repeated, and "" if it is not given. */
+export function flagValue(instruction: Instruction, name: string): string {
+  return flagValues(instruction, name).at(-1) ?? "";
 }
 
-/** Splits a text at white space outside of quotes. The quotes are kept. */
-export function splitWords(text: string): string[] {
-  return text.match(new RegExp(word, "g")) ?? [];
-}
-
-/** An error in a line of a Dockerfile, in the form that Docker has for it. */
-export function parseError(line: number, problem: string): ClusterError {
-  return new ClusterError("INVALID_ARGUMENT", `dockerfile parse error on line ${line}: ${problem}`);
+export function flagValues({ flags }: Instruction, name: string): string[] {
+  return flags.flatMap(([given, value]) => (given === name ? (value ?? "true") : []));
 }
 
 // Directives count only before the first line that is not one.
-function escapeDirective(lines: readonly string[]): string {
+function directivesOf(lines: readonly string[]): Map<string, string> {
+  const directives = new Map<string, string>();
   for (const [index, line] of lines.entries()) {
-    const [, name, value = ""] = /^#\s*(syntax|check|escape)\s*=\s*(\S+)/i.exec(line) ?? [];
+    const [, written, value = ""] = /^\s*#\s*(syntax|check|escape)\s*=\s*(\S+)/i.exec(line) ?? [];
+    const name = written?.toLowerCase();
     if (name === undefined) break;
-    if (name.toLowerCase() !== "escape") continue;
-    if (value === "`" || value === "\\") return value;
-    throw parseError(index + 1, `invalid escape token '${value}' does not match \` or \\`);
-  }
-  return "\\";
-}
-
-function splitInstruction(line: number, text: string): Instruction {
-  if (text.length > instructionLengthMax) {
-    throw parseError(line, `the instruction is longer than ${instructionLengthMax} characters`);
-  }
-  const [head = "", keyword = "", flags = ""] =
-    new RegExp(String.raw`^(\S+)((?:\s+--${word})*)\s*`).exec(text) ?? [];
-  const operands = text.slice(head.length);
-  return { line, keyword: keyword.toUpperCase(), flags: splitWords(flags), operands, heredocs: [] };
-}
-
-/** The index of the first line after the instruction's here-documents, which begin at `start`. */
-function endOfHeredocs(instruction: Instruction, lines: readonly string[], start: number): number {
-  if (!["RUN", "COPY", "ADD", "ONBUILD"].includes(instruction.keyword)) return start;
-  let next = start;
-  for (const operand of splitWords(instruction.operands)) {
-    const [, dash, , name] = /^\d*<<(-?)(["']?)([\w.-]+)\2$/.exec(operand) ?? [];
-    if (name === undefined) continue;
-    for (let isEnd = false; !isEnd; next += 1) {
-      const text = lines[next];
-      if (text === undefined) throw parseError(instruction.line, `unterminated heredoc ${name}`);
-      isEnd = (dash === "-" ? text.replace(/^\t+/, "") : text) === name;
+    if (name === "escape" && value !== "`" && value !== "\\") {
+      throw parseError(index + 1, `invalid escape token ${quoted(value)}; use \` or \\`);
     }
+    if (!directives.has(name)) directives.set(name, value);
   }
-  return next;
+  return directives;
+}
+
+function takeJoined(lines: Lines, escapeCharacter: Escape): string {
+  let joined = "";
+  while (lines.peekCode() !== undefined) {
+    const part = (lines.take() ?? "").trimEnd();
+    if (!part.endsWith(escapeCharacter)) return (joined + part).trim();
+    // For BuildKit two escape characters end the instruction, and for older builders they continue it. The next line
+    // shows which was meant.
+    if (part.endsWith(escapeCharacter.repeat(2))) {
+      const next = lines.peekCode()?.trimStart();
+      if (next === undefined || keywordOf(splitFirst(next)[0])) return (joined + part).trim();
+    }
+    joined += part.slice(0, -1);
+  }
+  return joined.trim();
+}
+
+function readInstruction(
+  text: string,
+  escapeCharacter: Escape,
+  lines: Lines,
+): Omit<Instruction, "line"> {
+  if (text.length > instructionLengthMax) {
+    throw refusal(`the instruction is longer than ${instructionLengthMax} characters`);
+  }
+  const [first, rest] = splitFirst(text);
+  const keyword = keywordOf(first);
+  if (keyword === undefined)
+    throw refusal(`unknown instruction: ${first.slice(0, 80).toUpperCase()}`);
+  const flagWords: string[] = [];
+  let operands = rest;
+  for (const word of rest.startsWith("--") ? splitWords(rest, escapeCharacter) : []) {
+    if (!word.startsWith("--")) break;
+    operands = operands.slice(word.length).trimStart();
+    if (word === "--") break;
+    flagWords.push(word);
+  }
+  const reader = keyword === "ONBUILD" ? splitFirst(operands)[0].toUpperCase() : keyword;
+  const mayHaveHeredocs = ["RUN", "COPY", "ADD"].includes(reader) && !jsonWords(operands);
+  return {
+    keyword,
+    title: [keyword, ...flagWords, operands].join(" ").trimEnd(),
+    flags: flagWords.map((word) => splitPair(unquote(word, escapeCharacter).slice(2))),
+    operands,
+    heredocs: mayHaveHeredocs ? takeHeredocs(operands, lines) : [],
+  };
+}
+
+function keywordOf(word: string): Keyword | undefined {
+  const upper = word.toUpperCase();
+  return keywords.find((keyword) => keyword === upper);
 }

@@ -1,16 +1,15 @@
-import { createHash } from "node:crypto";
 import { posix } from "node:path";
-import { type Instruction, parseError } from "./instructions.ts";
+import { defined } from "../../../base/defined.ts";
+import { readBytes } from "../../../base/size.ts";
+import { flagValues, type Instruction } from "./instructions.ts";
+import type { Mount, Ownership } from "./plan.ts";
+import { oneOf, quoted, refusal } from "./refusals.ts";
+import { absolutePath, type StepScope } from "./stage-state.ts";
+import { isOn, splitPair } from "./words.ts";
 
-/** The options of `RUN --mount`, by their usual names. One without a value is "true". */
-export type Mount = Map<string, string>;
+/** The options of one `--mount`, by their usual names. One without a value is "true". */
+type Options = ReadonlyMap<string, string>;
 
-/** A secret that becomes a variable is mounted at a path that begins so. The runtime's wrapper reads it there. */
-export const variableTarget = "/dev/.skep-variable-";
-/** Matches the end of the id of such a secret, which has the name of the variable. */
-export const variableSuffix = /\.skep-variable\.(\w+)/;
-
-const flagStart = "--mount=";
 const usualNames = new Map(
   Object.entries({
     src: "source",
@@ -18,117 +17,140 @@ const usualNames = new Map(
     destination: "target",
     readonly: "ro",
     readwrite: "rw",
+    "tmpfs-size": "size",
+    "tmpfs-mode": "mode",
   }),
 );
-
-/** Buildah has more options, some of which change the owner of a source before it has been checked. */
-const knownOptions = [
-  ..."type source target from ro rw id sharing mode uid gid size env required".split(" "),
-  ..."nosuid nodev noexec bind-nonrecursive tmpfs-size tmpfs-mode tmpcopyup".split(" "),
+const optionsOfType: Readonly<Record<Mount["type"], readonly string[]>> = {
+  bind: ["from", "source"],
+  cache: ["from", "source", "id", "sharing", "uid", "gid", "mode"],
+  tmpfs: ["size", "mode"],
+  secret: ["id", "source", "env", "required", "uid", "gid", "mode"],
+  ssh: ["id", "required", "uid", "gid", "mode"],
+};
+/** Dockerfiles that were written for Podman have these. */
+const idleOptions = [
+  ..."z relabel consistency bind-propagation bind-nonrecursive nosuid nodev noexec".split(" "),
+  ..."tmpcopyup shared rshared private rprivate slave rslave".split(" "),
 ];
-/** Options of Podman's users, which have no effect in a step. */
-const idleOptions =
-  "z relabel consistency bind-propagation shared rshared private rprivate slave rslave".split(" ");
 
-/** Pure: the mounts of an instruction. */
-export function mountsOf({ flags }: Instruction): Mount[] {
-  return flags.filter((flag) => flag.startsWith(flagStart)).map(parseMount);
+/** Pure: the `from` of each mount that has one, as it is written. */
+export function mountedNames(instruction: Instruction): string[] {
+  return flagValues(instruction, "mount").flatMap((flag) => optionsOf(flag).get("from") || []);
 }
 
-/** Pure: the paths of the context that an instruction mounts. */
-export function mountedPaths(instruction: Instruction): string[] {
-  return mountsOf(instruction)
-    .filter((mount) => mount.get("type") === "bind" && !mount.has("from"))
-    .map((mount) => mount.get("source")?.replaceAll('"', "") ?? ".");
-}
-
-/**
- * Pure: a flag without variables, in the one spelling that every buildah reads as Docker does. Other flags than --mount
- * stay as they are. Throws INVALID_ARGUMENT.
- */
-export function plainMounts(
-  flag: string,
-  expand: (word: string) => string,
-  line: number,
-): string[] {
-  if (!flag.startsWith(flagStart)) return [flag];
-  const mount = parseMount(flag);
-  for (const name of idleOptions) mount.delete(name);
-  for (const [name, written] of mount) {
-    if (!knownOptions.includes(name)) {
-      throw parseError(line, `unknown option of a mount: ${JSON.stringify(name.slice(0, 80))}`);
+/** Pure: the mounts of RUN. Throws INVALID_ARGUMENT. */
+export function mountsOf(instruction: Instruction, scope: StepScope): Mount[] {
+  let agentCount = 0;
+  return flagValues(instruction, "mount").map((flag) => {
+    const options = new Map<string, string>();
+    for (const [name, value] of optionsOf(flag)) {
+      options.set(name, name === "from" ? value : scope.expand(value));
     }
-    // The plan knows its sources by the way they are written.
-    if (name === "from") continue;
-    const value = expand(written);
-    if (/[,"'$\\\0\n]/.test(value)) {
-      throw parseError(line, `cannot use ${JSON.stringify(value)} as the ${name} of a mount`);
+    const types = ["bind", "cache", "tmpfs", "secret", "ssh"] as const;
+    const type = oneOf("the type of a mount", options.get("type") ?? "", types);
+    checkOptions(type, options, scope);
+    if (type === "ssh") {
+      if (!options.get("target")) options.set("target", `/run/buildkit/ssh_agent.${agentCount}`);
+      agentCount += 1;
     }
-    mount.set(name, name === "target" ? posix.normalize(value) : value);
-  }
-  const type = mount.get("type");
-  if (type === "secret") return plainSecret(mount, line).map(mountFlag);
-  const isWritable = mount.has("rw")
-    ? isOn(mount.get("rw"))
-    : mount.has("ro")
-      ? !isOn(mount.get("ro"))
-      : type !== "bind";
-  for (const name of ["ro", "rw"]) mount.delete(name);
-  if (type === "cache") plainCache(mount);
-  if (type === "tmpfs") rename(mount, "size", "tmpfs-size");
-  const access = type === "bind" ? (isWritable ? ",rw" : "") : isWritable ? "" : ",ro";
-  return [mountFlag(mount) + access];
+    return mountOf(type, options, scope);
+  });
 }
 
-function parseMount(flag: string): Mount {
-  const mount = new Map([["type", "bind"]]);
-  const text = flag.slice(flagStart.length).replace(/^(["'])([^"']*)\1$/, "$2");
-  for (const option of text.split(",")) {
-    const [, written = "", value = "true"] = /^([^=]*)(?:=(.*))?$/s.exec(option) ?? [];
+// As in CSV, an option in double quotes may have commas.
+function optionsOf(flag: string): Options {
+  const options = new Map<string, string>();
+  for (const [plain, inQuotes] of flag.matchAll(/"([^"]*)"(?=,|$)|[^,]+/g)) {
+    const [written, value = "true"] = splitPair(inQuotes ?? plain);
     const name = written.toLowerCase();
-    mount.set(usualNames.get(name) ?? name, value);
+    options.set(usualNames.get(name) ?? name, value);
   }
-  return mount;
+  return options;
 }
 
-// Buildah also ends a flag at some bytes of other characters than ASCII.
-function mountFlag(mount: Mount): string {
-  const options = [...mount].map(
-    ([name, value]) => `${name}=${/[^!-~]/.test(value) ? `"${value}"` : value}`,
-  );
-  return flagStart + options.join(",");
+function checkOptions(type: Mount["type"], options: Options, { warn }: StepScope): void {
+  for (const name of options.keys()) {
+    if (["type", "target", "ro", "rw", ...optionsOfType[type]].includes(name)) continue;
+    if (![...idleOptions, ...Object.values(optionsOfType).flat()].includes(name)) {
+      throw refusal(`unknown option of a mount: ${quoted(name)}`);
+    }
+    warn(`the option ${name} has no effect on a mount of the type ${type}`);
+  }
 }
 
-// Buildah uses the id as a path, which may lead out of its folder before 1.37.5. It also gives a cache to another
-// owner as it is, before 1.40, and does not know "private".
-function plainCache(mount: Mount): void {
-  const identity = [
-    mount.get("id") ?? mount.get("target"),
-    ...["uid", "gid", "mode"].map((name) => mount.get(name)),
-  ];
-  mount.set("id", createHash("sha256").update(JSON.stringify(identity)).digest("hex"));
-  if (mount.get("sharing") === "private") mount.set("sharing", "locked");
+function mountOf(type: Mount["type"], options: Options, scope: StepScope): Mount {
+  const text = (name: string) => options.get(name) ?? "";
+  const isSet = (name: string) => options.has(name) && isOn(name, text(name));
+  const place = (path: string): string => {
+    const target = absolutePath(scope.state, path);
+    if (target === "/") throw refusal('a mount needs a target other than "/"');
+    return target;
+  };
+  const source = posix.resolve("/", text("source"));
+  const isReadOnly = options.has("rw")
+    ? !isSet("rw")
+    : options.has("ro")
+      ? isSet("ro")
+      : type === "bind";
+  switch (type) {
+    case "bind":
+      return {
+        type,
+        target: place(text("target")),
+        from: scope.root(text("from")),
+        source,
+        isReadOnly,
+      };
+    case "cache":
+      return {
+        type,
+        target: place(text("target")),
+        id: text("id") || posix.normalize(text("target")).replace(/(?<=.)\/$/, ""),
+        sharing: oneOf("sharing", text("sharing"), ["shared", "private", "locked"]),
+        isReadOnly,
+        ...ownershipOf(options, 0o755),
+        ...(text("from") === "" ? {} : { seed: { from: scope.root(text("from")), source } }),
+      };
+    case "tmpfs": {
+      const sizeBytes = readBytes(text("size") || "0") ?? -1;
+      if (sizeBytes < 0 || !Number.isSafeInteger(sizeBytes)) {
+        throw refusal(`the size of a mount must be such as 64m, not ${quoted(text("size"))}`);
+      }
+      const mode = options.has("mode") ? ownershipOf(options, 0o1777).mode : undefined;
+      return { type, target: place(text("target")), sizeBytes, isReadOnly, ...defined({ mode }) };
+    }
+    case "secret": {
+      const id = text("source") || text("id") || posix.basename(text("target"));
+      if (id === "") throw refusal("a mount of a secret needs an id or a target");
+      const env = options.get("env");
+      if (env !== undefined && !/^[^=\0]+$/.test(env))
+        throw refusal(`invalid name of a variable: ${quoted(env)}`);
+      const path =
+        text("target") || (env === undefined ? `/run/secrets/${posix.basename(id)}` : "");
+      const uses = defined({ env, target: path === "" ? undefined : place(path) });
+      return { type, id, ...uses, isRequired: isSet("required"), ...ownershipOf(options, 0o400) };
+    }
+    case "ssh":
+      return {
+        type,
+        id: text("id") || "default",
+        target: place(text("target")),
+        isRequired: isSet("required"),
+        ...ownershipOf(options, 0o600),
+      };
+  }
 }
 
-// Buildah has `env` only from 1.44 on.
-function plainSecret(mount: Mount, line: number): Mount[] {
-  rename(mount, "source", "id");
-  const id = mount.get("id") ?? posix.basename(mount.get("target") ?? "");
-  const variable = mount.get("env");
-  mount.set("id", id).delete("env");
-  if (variable === undefined) return [mount];
-  if (!/^\w+$/.test(variable)) throw parseError(line, `invalid name of a variable: "${variable}"`);
-  const asVariable = new Map(mount)
-    .set("id", `${id}.skep-variable.${variable}`)
-    .set("target", variableTarget + variable);
-  return mount.has("target") ? [mount, asVariable] : [asVariable];
-}
-
-function rename(mount: Mount, old: string, name: string): void {
-  const value = mount.get(old);
-  if (value !== undefined) mount.set(name, value).delete(old);
-}
-
-function isOn(value = ""): boolean {
-  return /^(1|t|true)$/i.test(value);
+function ownershipOf(options: Options, usualMode: number): Ownership {
+  const idOf = (name: string): number => {
+    const text = options.get(name) ?? "0";
+    if (/^\d+$/.test(text) && Number(text) < 2 ** 32 - 1) return Number(text);
+    throw refusal(`the ${name} of a mount must be a number, not ${quoted(text)}`);
+  };
+  const mode = options.get("mode") ?? usualMode.toString(8);
+  if (!/^0{0,8}[0-7]{1,4}$/.test(mode)) {
+    throw refusal(`the mode of a mount must be octal, such as 0755, not ${quoted(mode)}`);
+  }
+  return { uid: idOf("uid"), gid: idOf("gid"), mode: Number.parseInt(mode, 8) };
 }

@@ -1,7 +1,95 @@
-import { ClusterError } from "../../../base/errors.ts";
-import type { BuildPlan, PlanOptions } from "./plan.ts";
+import { declareArguments, predefinedArguments, undeclaredArguments } from "./arguments.ts";
+import { contextPaths, coveringPaths } from "./context-paths.ts";
+import { type Dockerfile, parseDockerfile } from "./instructions.ts";
+import type { Action, BuildPlan, Mount, PlanOptions, Root, Stage } from "./plan.ts";
+import { atLine, Effort, quoted } from "./refusals.ts";
+import { StagePlanner } from "./stage-planner.ts";
+import { expandWord } from "./variables.ts";
+import { splitStages, targetOf } from "./written-stages.ts";
+
+/** Further warnings are dropped. */
+const warningsMax = 50;
 
 /** Plans the build of a Dockerfile. Throws INVALID_ARGUMENT with the line, and the errors of `resolveImage`. */
-export async function planBuild(_text: string, _options: PlanOptions): Promise<BuildPlan> {
-  throw new ClusterError("UNIMPLEMENTED", "Dockerfiles cannot be planned yet");
+export async function planBuild(text: string, options: PlanOptions): Promise<BuildPlan> {
+  const dockerfile = parseDockerfile(text);
+  const { escapeCharacter } = dockerfile;
+  const { globals: declarations, stages } = splitStages(dockerfile);
+  const target = targetOf(stages, options.target);
+
+  const effort = new Effort();
+  const buildArgs = new Map(Object.entries(options.buildArgs));
+  const globals = predefinedArguments(options, target.name);
+  const shared = { escapeCharacter, buildArgs, globals, effort };
+  const expand = (word: string) =>
+    expandWord(word, { ...shared, hasQuotes: true, variables: globals });
+  for (const declaration of declarations) {
+    atLine(declaration.line, () => declareArguments(declaration, globals, { ...shared, expand }));
+  }
+
+  const warnings = new Set(directiveWarnings(dockerfile));
+  const warn = (line: number, problem: string): void => {
+    if (warnings.size < warningsMax) warnings.add(`Dockerfile line ${line}: ${problem}`);
+  };
+  const planner = new StagePlanner({ ...shared, stages, warn }, options);
+  await planner.plan(target);
+  const numbers = [...planner.planned.keys()].sort((a, b) => a - b);
+  const planned = numbers.flatMap((number) => planner.planned.get(number) ?? []);
+
+  const unused = undeclaredArguments(
+    buildArgs.keys(),
+    dockerfile.instructions,
+    escapeCharacter,
+  ).filter((name) => !planned.some(({ state }) => state.argumentNames.has(name)));
+  if (unused.length > 0) {
+    warnings.add(
+      `no ARG declares these build arguments, so they have no effect: ${unused.join(", ")}`,
+    );
+  }
+  const needed = planned.map(({ stage }, index) =>
+    renumbered(index === planned.length - 1 ? withLabels(stage, options.labels) : stage, numbers),
+  );
+  return {
+    stages: needed,
+    contextPaths: contextPaths(needed),
+    keyInputs: {
+      imageIds: planned.flatMap(({ keyInputs }) => keyInputs.imageIds),
+      paths: coveringPaths(planned.flatMap(({ keyInputs }) => keyInputs.paths)),
+    },
+    warnings: [...warnings],
+  };
+}
+
+function directiveWarnings({ directives }: Dockerfile): string[] {
+  const syntax = directives.get("syntax") ?? "docker/dockerfile";
+  const isUsual = /(^|\/)docker\/dockerfile(-upstream)?($|[:@])/.test(syntax);
+  const isStrict = /(^|;)error=(1|t|true)(;|$)/i.test(directives.get("check") ?? "");
+  return [
+    ...(isUsual
+      ? []
+      : [`# syntax=${quoted(syntax)} has no effect; the file is read as a Dockerfile`]),
+    ...(isStrict ? ["# check=error=true has no effect, because Skep runs no build checks"] : []),
+  ];
+}
+
+function withLabels(stage: Stage, labels: PlanOptions["labels"]): Stage {
+  if (Object.keys(labels).length === 0) return stage;
+  return { ...stage, config: { ...stage.config, Labels: { ...stage.config.Labels, ...labels } } };
+}
+
+/** Replaces the numbers that stages have in the file by their places in `numbers`. */
+function renumbered(stage: Stage, numbers: readonly number[]): Stage {
+  const placed = (root: Root): Root =>
+    root.kind === "stage" ? { kind: "stage", index: numbers.indexOf(root.index) } : root;
+  const mountOf = (mount: Mount): Mount => {
+    if (mount.type === "bind") return { ...mount, from: placed(mount.from) };
+    if (mount.type !== "cache" || mount.seed === undefined) return mount;
+    return { ...mount, seed: { ...mount.seed, from: placed(mount.seed.from) } };
+  };
+  const actionOf = (action: Action): Action => {
+    if (action.kind === "copy") return { ...action, from: placed(action.from) };
+    return action.kind === "run" ? { ...action, mounts: action.mounts.map(mountOf) } : action;
+  };
+  const steps = stage.steps.map((step) => ({ ...step, action: actionOf(step.action) }));
+  return { ...stage, base: placed(stage.base), steps };
 }

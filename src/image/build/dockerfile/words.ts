@@ -1,0 +1,60 @@
+import { refusal } from "./refusals.ts";
+
+/** The character that continues a line, and that takes away the meaning of the next one. */
+export type Escape = "\\" | "`";
+
+const wordPatterns: Readonly<Record<Escape, RegExp>> = {
+  "\\": /(?:"(?:\\.|[^"\\])*"|'[^']*'|\\.|\S)+/gs,
+  "`": /(?:"(?:`.|[^"`])*"|'[^']*'|`.|\S)+/gs,
+};
+
+/** Splits a text at white space outside of quotes. The quotes are kept. */
+export function splitWords(text: string, escapeCharacter: Escape = "\\"): string[] {
+  return text.match(wordPatterns[escapeCharacter]) ?? [];
+}
+
+/** Removes the quotes and escape characters of a word, and leaves its variables. */
+export function unquote(word: string, escapeCharacter: Escape = "\\"): string {
+  let plain = "";
+  let openQuote = "";
+  for (let at = 0; at < word.length; at += 1) {
+    const character = word.charAt(at);
+    if (character === escapeCharacter) plain += word.charAt(++at);
+    else if (character === openQuote) openQuote = "";
+    else if (openQuote === "" && `"'`.includes(character)) openQuote = character;
+    else plain += character;
+  }
+  return plain;
+}
+
+/** The words of operands in the form `["a", "b"]`; undefined for any other form. Throws INVALID_ARGUMENT. */
+export function jsonWords(operands: string): string[] | undefined {
+  if (!operands.startsWith("[")) return undefined;
+  let list: unknown[];
+  try {
+    list = JSON.parse(operands);
+  } catch {
+    return undefined; // It is a command such as `[ -f x ]`, or a pattern.
+  }
+  if (list.every((word) => typeof word === "string")) return list;
+  throw refusal("a list in JSON may have only strings; put each word in double quotes");
+}
+
+/** The name of "NAME=VALUE", and the value if there is one. */
+export function splitPair(word: string): [name: string, value: string | undefined] {
+  const at = word.indexOf("=");
+  return at < 0 ? [word, undefined] : [word.slice(0, at), word.slice(at + 1)];
+}
+
+/** The first word of a text, and the rest. */
+export function splitFirst(text: string): [first: string, rest: string] {
+  const at = text.search(/\s/);
+  return at < 0 ? [text, ""] : [text.slice(0, at), text.slice(at).trimStart()];
+}
+
+/** Reads the value of a flag or an option that is on or off. One without a value is on. Throws INVALID_ARGUMENT. */
+export function isOn(name: string, value: string | undefined): boolean {
+  if (value === undefined || /^(1|t|true)$/i.test(value)) return true;
+  if (/^(0|f|false)$/i.test(value)) return false;
+  throw refusal(`${name} must be true or false`);
+}
