@@ -26,6 +26,8 @@ export interface BuildRequest {
   readonly contexts: Readonly<Record<string, NamedContext>>;
   /** Who has asked for the build. The contexts of each user are kept apart. */
   readonly user?: string;
+  /** Whether a manager has sent the build to this node, which may then fetch base images as a manager does. */
+  readonly isSent?: boolean;
   readonly deploy?: DeployBuild;
   /** The stack of a user who may only deploy. Its steps share no cache with others, and cannot use the host's network. */
   readonly limitedTo?: string;
@@ -97,6 +99,8 @@ export interface BuildCaller {
   readonly onOutput: OnBuildOutput;
   /** Cancels the build. */
   readonly signal: AbortSignal;
+  /** Whether `onOutput` tells steps apart by their numbers. Otherwise it gets the output of one after the other. */
+  readonly sortsSteps?: boolean;
 }
 
 export interface BuildCacheUsage {

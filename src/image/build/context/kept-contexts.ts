@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { mkdir, mkdtemp, readdir, readFile, realpath } from "node:fs/promises";
+import { mkdir, mkdtemp, readdir, readFile, realpath, rmdir } from "node:fs/promises";
 import { join } from "node:path";
 import { KeyedMutex } from "../../../base/async/keyed-mutex.ts";
 import type { Clock } from "../../../base/clock.ts";
@@ -15,8 +15,14 @@ export interface KeptContextsDeps {
   readonly folder: string;
   readonly thread: LayerThread;
   readonly clock: Pick<Clock, "now">;
-  /** Above this size, those that were used longest ago are removed. */
-  readonly bytesMax: number;
+}
+
+export interface KeptEntry {
+  readonly bytes: number;
+  readonly createdMs: number;
+  readonly usedMs: number;
+  readonly isInUse: boolean;
+  remove(): Promise<void>;
 }
 
 /** A context that stays as it is until it is released. */
@@ -30,7 +36,7 @@ export interface HeldContext {
 export class KeptContexts {
   readonly #deps: KeptContextsDeps;
   readonly #kept = new Set<KeptFolder>();
-  /** Builds of one folder fetch it in turn, so that each file is sent once. */
+  /** Builds of one folder fetch it in turn, so that each file is sent once. The key "" guards the parent folder. */
   readonly #turns = new KeyedMutex();
   #loaded: Promise<string> | undefined;
 
@@ -60,7 +66,8 @@ export class KeptContexts {
       const held = this.#use(kept);
       try {
         const old = await (free ? this.#marksOf(free) : this.#seed(kept, related[0]));
-        const state = { bootId, group, selection, digest, bytes };
+        const createdMs = free?.state?.createdMs ?? this.#deps.clock.now();
+        const state = { bootId, group, selection, digest, bytes, createdMs };
         await kept.update({ old, fresh, state }, { folder, entries }, this.#deps.thread);
         return held;
       } catch (error) {
@@ -70,37 +77,36 @@ export class KeptContexts {
     });
   }
 
-  async sizeBytes(): Promise<number> {
+  /** For the collection of the build cache. A context that is in use by then is not removed. */
+  async entries(): Promise<KeptEntry[]> {
     await this.#load();
-    return sizeOf([...this.#kept]);
-  }
-
-  /** Removes the contexts that no build has used since that time, and returns their size. */
-  async prune(unusedSinceMs = Number.POSITIVE_INFINITY): Promise<number> {
-    await this.#load();
-    return await this.#remove([...this.#kept].filter((one) => one.lastUsedMs <= unusedSinceMs));
+    return [...this.#kept].map((kept) => ({
+      bytes: kept.state?.bytes ?? 0,
+      createdMs: kept.state?.createdMs ?? kept.lastUsedMs,
+      usedMs: kept.lastUsedMs,
+      isInUse: kept.users > 0,
+      remove: () => this.#remove([kept]),
+    }));
   }
 
   #use(kept: KeptFolder): HeldContext {
     kept.users += 1;
+    kept.lastUsedMs = this.#deps.clock.now();
     const release = async (): Promise<void> => {
       await kept.noteUse(this.#deps.clock.now());
       kept.users -= 1;
-      let bytes = 0;
-      const surplus = this.#byLastUse().filter(({ state }, index) => {
-        if (state === undefined || index >= contextsMax) return true;
-        if (bytes + state.bytes > this.#deps.bytesMax) return true;
-        bytes += state.bytes;
-        return false;
-      });
+      const surplus = this.#byLastUse().filter(({ state }, index) => !state || index >= contextsMax);
       await this.#remove(surplus);
     };
     return { path: kept.path, digestsFile: kept.digestsFile, release };
   }
 
   async #create(): Promise<KeptFolder> {
-    await mkdir(this.#deps.folder, { recursive: true, mode: 0o700 });
-    return new KeptFolder(await mkdtemp(`${await realpath(this.#deps.folder)}/`));
+    const { folder } = this.#deps;
+    return await this.#turns.run("", async () => {
+      await mkdir(folder, { recursive: true, mode: 0o700 });
+      return new KeptFolder(await mkdtemp(`${await realpath(folder)}/`));
+    });
   }
 
   async #seed(kept: KeptFolder, related: KeptFolder | undefined): Promise<Marks> {
@@ -125,12 +131,10 @@ export class KeptContexts {
     });
   }
 
-  async #remove(candidates: readonly KeptFolder[]): Promise<number> {
-    const unused = candidates.filter(({ users }) => users === 0);
-    const bytes = sizeOf(unused);
-    for (const kept of unused) this.#kept.delete(kept);
+  async #remove(candidates: readonly KeptFolder[]): Promise<void> {
+    const unused = candidates.filter((kept) => kept.users === 0 && this.#kept.delete(kept));
     for (const kept of unused) await kept.remove();
-    return bytes;
+    if (unused.length > 0) await this.#turns.run("", () => rmdir(this.#deps.folder).catch(() => {}));
   }
 
   /** The latest comes first. */
@@ -156,8 +160,4 @@ export class KeptContexts {
 
 function digestOf(...texts: string[]): string {
   return createHash("sha256").update(JSON.stringify(texts)).digest("hex");
-}
-
-function sizeOf(contexts: readonly KeptFolder[]): number {
-  return contexts.reduce((sum, { state }) => sum + (state?.bytes ?? 0), 0);
 }

@@ -22,6 +22,7 @@ export interface KeptState {
   /** Of the client's list; "" after a transfer that has failed. */
   readonly digest: string;
   readonly bytes: number;
+  readonly createdMs: number;
 }
 
 const marksPerLine = 1000;
