@@ -15,10 +15,11 @@ const bundle = join(dist, "skep/skepd.cjs");
 
 rmSync(`${bundle}.code`, { force: true });
 const { metafile, outputFiles } = await build({
-  // The thread that unpacks layers starts often, so it has a small bundle of its own.
+  // The threads start often, so each has a small bundle of its own.
   entryPoints: {
     skepd: join(dist, "src/daemon/main.js"),
     "layer-thread-main": join(dist, "src/image/layers/layer-thread-main.js"),
+    "file-thread-main": join(dist, "src/image/build/files/file-thread-main.js"),
     ...packageEntryPoints,
   },
   outdir: dirname(bundle),

@@ -1,4 +1,4 @@
-import { closeSync, fstatSync, readSync } from "node:fs";
+import { fstatSync, readSync } from "node:fs";
 import koffi from "koffi";
 import { ClusterError } from "../errors.ts";
 
@@ -35,8 +35,7 @@ export function openInRoot(root: string, path: string | Buffer, flags = 0): numb
     const nonBlocking = (flags & openPathOnly) === 0 ? openNonBlocking : 0;
     how.writeBigUInt64LE(BigInt(flags | nonBlocking | openCloseOnExec), 0);
     how.writeBigUInt64LE(BigInt(resolveInRoot | resolveNoMagicLinks), 16);
-    const name = typeof path === "string" ? path : Buffer.concat([path, Buffer.alloc(1)]);
-    const fd = Number(syscall4(sysOpenat2, folder, name, how, how.length));
+    const fd = Number(syscall4(sysOpenat2, folder, cString(path), how, how.length));
     if (fd >= 0) return fd;
     const errno = koffi.errno();
     if (errno === koffi.os.errno["ENOENT"] || errno === koffi.os.errno["ENOTDIR"]) return undefined;
@@ -44,6 +43,16 @@ export function openInRoot(root: string, path: string | Buffer, flags = 0): numb
   } finally {
     closeFd(folder);
   }
+}
+
+/** Closes what `openInRoot` has opened. In a thread, `closeSync` warns of files that Node has not opened itself. */
+export function closeOpened(fd: number): void {
+  closeFd(fd);
+}
+
+/** A path as an argument of a C function. */
+export function cString(path: string | Buffer): string | Buffer {
+  return typeof path === "string" ? path : Buffer.concat([path, Buffer.alloc(1)]);
 }
 
 /** Reads at most `bytesMax` of a regular file inside `root`. Returns "" when there is no such file. */
@@ -61,6 +70,6 @@ export function readTextInRoot(root: string, path: string, bytesMax: number): st
     }
     return buffer.toString("utf8", 0, length);
   } finally {
-    closeSync(fd);
+    closeOpened(fd);
   }
 }

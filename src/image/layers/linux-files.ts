@@ -1,5 +1,6 @@
 import koffi from "koffi";
 import { ClusterError } from "../../base/errors.ts";
+import { cString } from "../../base/kernel/open-in-root.ts";
 
 // System calls for files that Node does not offer. None of them follows a symbolic link at the end of the path.
 
@@ -29,7 +30,7 @@ const typeBits = {
 
 /** Creates a device node or named pipe. Throws PERMISSION_DENIED when the kernel refuses. */
 export function makeNode(
-  path: string,
+  path: string | Buffer,
   type: keyof typeof typeBits,
   mode: number,
   major: number,
@@ -38,14 +39,14 @@ export function makeNode(
   // Encoded as by glibc's makedev(3).
   const high = (major >>> 12) * 2 ** 44 + (minor >>> 8) * 2 ** 20;
   const device = high + (major & 0xfff) * 256 + (minor & 0xff);
-  if (sysMknod(path, typeBits[type] | (mode & 0o7777), device) !== 0) {
+  if (sysMknod(cString(path), typeBits[type] | (mode & 0o7777), device) !== 0) {
     throw new ClusterError("PERMISSION_DENIED", `cannot create ${type} ${path}`);
   }
 }
 
 /** Sets an extended attribute. Returns false when the kernel or the file system refuses. */
-export function setXattr(path: string, name: string, value: Uint8Array): boolean {
-  return sysLsetxattr(path, name, value, value.length, 0) === 0;
+export function setXattr(path: string | Buffer, name: string, value: Uint8Array): boolean {
+  return sysLsetxattr(cString(path), name, value, value.length, 0) === 0;
 }
 
 /** Reads the extended attributes of an open file, which may have been opened with O_PATH. */

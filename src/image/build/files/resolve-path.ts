@@ -1,6 +1,6 @@
-import { closeSync, constants, fstatSync, readlinkSync, type Stats } from "node:fs";
+import { constants, fstatSync, readlinkSync, type Stats } from "node:fs";
 import { ClusterError } from "../../../base/errors.ts";
-import { openInRoot, openPathOnly } from "../../../base/kernel/open-in-root.ts";
+import { closeOpened, openInRoot, openPathOnly } from "../../../base/kernel/open-in-root.ts";
 
 /** The limit that Linux has for the symbolic links in one path. */
 const linksMax = 40;
@@ -65,6 +65,6 @@ export function statInRoot(root: string, path: BytePath): Stats | undefined {
   try {
     return fstatSync(fd);
   } finally {
-    closeSync(fd);
+    closeOpened(fd);
   }
 }

@@ -1,0 +1,50 @@
+import { createHash } from "node:crypto";
+import { closeSync, readlinkSync } from "node:fs";
+import type { KnownDigests } from "./known-digests.ts";
+import type { Selected } from "./select-sources.ts";
+import { type Entry, keptXattrs, openEntry, readPieces, walkSource } from "./walk-source.ts";
+
+export interface DigestOptions {
+  /** Whether the owner and mode of a selected folder count. COPY takes only what is in it. */
+  readonly withTop: boolean;
+  readonly known: KnownDigests | undefined;
+  readonly nowMs: number;
+  readonly check: () => void;
+}
+
+/** A digest of all that a copy of these sources would have, except for times. */
+export function digestSources(sources: readonly Selected[], options: DigestOptions): string {
+  const { withTop, known, nowMs, check } = options;
+  const hash = createHash("sha256");
+  for (const source of sources) {
+    const add = (entry: Entry, sameAs = ""): void => {
+      const { path, stats } = entry;
+      if (path === "" && source.isFolder && !withTop) return;
+      const compute = () => digestContent(entry, check);
+      const content = known?.get(`${source.path}/${path}`, stats, nowMs, compute) ?? compute();
+      const owner = source.root.isContext ? "0:0" : `${stats.uid}:${stats.gid}`;
+      hash.update(`${path}\0${stats.mode} ${owner} ${content} ${sameAs}\0`, "latin1");
+    };
+    hash.update(`/${source.isFolder ? "" : source.name}\0`, "latin1");
+    walkSource(source, { verb: "read", file: add, enter: (one) => add(one), leave() {} }, check);
+  }
+  known?.save();
+  return hash.digest("hex");
+}
+
+function digestContent({ at, stats }: Entry, check: () => void): string {
+  const hash = createHash("sha256");
+  if (stats.isSymbolicLink()) return hash.update(readlinkSync(at, "buffer")).digest("base64");
+  if (!stats.isFile() && !stats.isDirectory()) return String(stats.rdev);
+  const fd = openEntry(at);
+  try {
+    hash.update(JSON.stringify(keptXattrs(fd)));
+    readPieces(fd, stats.isFile() ? stats.size : 0, (piece) => {
+      check();
+      hash.update(piece);
+    });
+    return hash.digest("base64");
+  } finally {
+    closeSync(fd);
+  }
+}
