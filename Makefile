@@ -44,7 +44,7 @@ bench-orchestrate: deps-cluster deps-docker compile
 	@node dist/bench/orchestrate.js
 
 ## Compares `skep deploy` with docker build, push and stack deploy, and with Compose. Then deploys a large folder.
-bench-deploy: deps-cluster deps-docker deps-builds deps-registry compile
+bench-deploy: deps-cluster deps-docker deps-registry compile
 	@node dist/bench/deploy/main.js
 	@node dist/bench/deploy/layers.js
 	@node dist/bench/deploy/folders.js
@@ -74,7 +74,7 @@ bench-growth: deps-cluster compile
 	@node dist/bench/growth.js
 
 ## Builds and deploys the shop for 30 minutes, beside crash loops, on nodes with disks of 2 GB.
-bench-soak: deps-cluster deps-builds deps-debian-root deps-disks compile
+bench-soak: deps-cluster deps-debian-root deps-disks compile
 	@node dist/bench/soak/main.js
 
 ## Measures one manager with 1,000 and 2,000 agents, which join, idle, run tasks, fail, and reconnect after its restart.
@@ -94,7 +94,7 @@ bench-lost-requests: deps-cluster deps-docker compile
 	@node dist/bench/lost-requests.js
 
 ## Measures how long the shop with Patroni pauses when each of three hosts loses its power or its link.
-bench-any-plug: deps-cluster deps-builds deps-routes deps-volumes deps-debian-root compile
+bench-any-plug: deps-cluster deps-routes deps-volumes deps-debian-root compile
 	@node dist/bench/any-plug.js
 
 ## Compares routes with an HAProxy that is configured by hand, and with Traefik.
@@ -106,18 +106,18 @@ bench-network-change: deps-cluster compile
 	@node dist/bench/network-change.js
 
 ## Imports, loads and pulls a Debian image beside dockerd, and sends an image from one node to four.
-bench-images: deps-cluster deps-docker deps-builds deps-registry deps-debian-root compile
+bench-images: deps-cluster deps-docker deps-registry deps-debian-root compile
 	@node dist/bench/images/real-image.js
 	@node dist/bench/images/between-nodes.js
 
 ## Backs up and moves a PostgreSQL of 1 GB under load, and then a million files.
-bench-volumes: deps-cluster deps-builds deps-volumes deps-debian-root compile
+bench-volumes: deps-cluster deps-volumes deps-debian-root compile
 	@node dist/bench/volumes/database.js
 	@node dist/bench/volumes/files.js
 	@node dist/bench/volumes/fetch.js
 
 ## Builds twenty Dockerfiles beside dockerd, with Compose 2 and buildx, and with a context of 10 GB.
-bench-builds: deps-cluster deps-docker deps-builds deps-compose deps-debian-root compile
+bench-builds: deps-cluster deps-docker deps-compose deps-debian-root compile
 	@node dist/bench/builds/compare.js
 	@node dist/bench/builds/compose-v2.js
 	@node dist/bench/builds/buildx.js
@@ -136,7 +136,7 @@ bench-failover: deps-cluster compile
 	@node dist/bench/failover.js
 
 ## Compares with a real dockerd, command by command, and writes docs/reference/compatibility.md.
-compatibility: deps-cluster deps-docker deps-builds compile
+compatibility: deps-cluster deps-docker compile
 	@node dist/bench/docker-differences.js
 
 ## Prepares this host as a node: installs only the programs that skepd needs, and builds.

@@ -7,7 +7,7 @@ import type { Call, Method } from "./grpc/serve-calls.ts";
 import { control } from "./job-methods.ts";
 import { messages, timeOf } from "./messages.ts";
 
-/** The methods of `buildx du` and `buildx prune`. The whole cache is one record. */
+/** The methods of `buildx du` and `buildx prune`. They show the whole cache as one record. */
 export function cacheMethods(
   { builder, clock }: { builder: Builder; clock: Clock },
   onAction: OnBuildAction,
@@ -21,8 +21,8 @@ export function cacheMethods(
     const { keepBytes, keepNanos } = readQuery(request);
     onAction("prune", []);
     const usage = await builder.cacheUsage();
-    const isRecent = keepNanos > 0 && clock.now() - usage.lastUsedMs < keepNanos / 1e6;
-    const bytes = isRecent || usage.bytes <= keepBytes ? 0 : await builder.prune();
+    const beforeMs = keepNanos > 0 ? clock.now() - keepNanos / 1e6 : Infinity;
+    const bytes = await builder.prune({ beforeMs, keptBytes: keepBytes });
     if (bytes > 0) yield messages.cacheRecord.encode(recordOf({ ...usage, bytes }));
   }
   return [
@@ -41,9 +41,9 @@ function readQuery(request: Buffer): CacheQuery {
 
 function recordOf({ bytes, isInUse, createdMs, lastUsedMs }: BuildCacheUsage): CacheRecordInput {
   return {
-    id: "buildah",
+    id: "skep",
     type: "regular",
-    description: "the layers and cache mounts of all builds",
+    description: "the layers, cache mounts and contexts of all builds",
     sizeBytes: bytes,
     inUse: isInUse,
     created: timeOf(createdMs),

@@ -1,12 +1,12 @@
-import { mkdir, readdir, stat } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
+import { anySignal } from "../base/async/any-signal.ts";
+import { type Clock, sleep } from "../base/clock.ts";
 import { ClusterError, errnoCode, errorMessage } from "../base/errors.ts";
 import { newContainerId } from "../base/ids.ts";
 import type { Logger } from "../base/log.ts";
 import type { Random } from "../base/random.ts";
-import { buildImage } from "../image/build/build-image.ts";
-import { Buildah } from "../image/build/buildah/buildah.ts";
-import { removeFolder } from "../image/folders.ts";
+import { BuildInputs } from "../image/build/context/build-inputs.ts";
+import { BuildFiles } from "../image/build/files/build-files.ts";
 import type { ImageStore } from "../image/image-store.ts";
 import type {
   BuildCacheUsage,
@@ -14,23 +14,23 @@ import type {
   Builder,
   BuildRequest,
   BuildSource,
+  PruneFilter,
 } from "../model/images/build-request.ts";
-import { cgroupFolders, removeCgroups } from "../runtime/cgroups/cgroup-paths.ts";
 import type { ContainerRuntime } from "../runtime/container-runtime.ts";
 import { Limiter } from "../runtime/limiter.ts";
 import type { ContainerNetworks } from "../worker/containers/container-networks.ts";
 import { BuildCache } from "./build-cache.ts";
+import { buildImage } from "./build-image.ts";
 import { buildNetworkOpener } from "./build-network.ts";
-import { remapStepCommand } from "./remap-step.ts";
 import { type Member, swarmBases } from "./swarm-bases.ts";
+import { Workspace } from "./workspace.ts";
 
 /** The maximum number of concurrent builds. Additional builds wait. */
 const buildsMax = 8;
+const keepThreadEveryMs = 1000;
 
 export interface NodeBuilderDeps {
-  readonly config: Readonly<
-    Record<"dataRoot" | "execRoot" | "cgroupParent", string> & { buildCacheBytes: number }
-  >;
+  readonly config: Readonly<Record<"dataRoot" | "execRoot", string> & { buildCacheBytes: number }>;
   readonly host: {
     images: ImageStore;
     localNetworks: ContainerNetworks;
@@ -38,74 +38,67 @@ export interface NodeBuilderDeps {
   };
   readonly events: { emit(type: "image", action: "tag", id: string, of: { name: string }): void };
   readonly swarm: { member(): Member | undefined };
-  readonly env: NodeJS.ProcessEnv;
+  readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
 }
 
-/** Gives each build its folders, network and cgroup, and removes them afterwards. */
+/** Gives each build its folders and its network, and removes them afterwards. */
 export class NodeBuilder implements Builder {
   readonly #deps: NodeBuilderDeps;
   readonly #cache: BuildCache;
-  /** Contains a folder for each running build. */
-  readonly #work: string;
-  readonly #buildah: Buildah;
+  readonly #files: BuildFiles;
   readonly #limiter = new Limiter(buildsMax);
+  /** The builds that the previous daemon has left. New ones begin only when these are known. */
+  readonly #interrupted: Promise<string[]>;
 
   private constructor(deps: NodeBuilderDeps) {
+    const { config, host } = deps;
     this.#deps = deps;
-    this.#work = join(deps.config.dataRoot, "build/work");
-    this.#buildah = new Buildah(join(deps.config.dataRoot, "build/cache"), deps.env);
-    this.#cache = new BuildCache(this.#buildah, deps.config.buildCacheBytes, deps.log);
+    this.#cache = new BuildCache(config.dataRoot, config.buildCacheBytes, { ...deps, ...host });
+    this.#files = new BuildFiles(host.images.registryDeps);
+    this.#interrupted = Workspace.list(config.dataRoot);
   }
 
   /** Returns immediately, and cleans up after the previous daemon's builds in the background. */
   static start(deps: NodeBuilderDeps): NodeBuilder {
     const builder = new NodeBuilder(deps);
-    void builder.#cache.maintain(async () => {
-      const interrupted = await readdir(builder.#work).catch(() => []);
-      // Buildah does not sync its layers to the disk, so they may be incomplete if the machine has crashed.
-      if (interrupted.length > 0) await builder.#buildah.clear();
-      for (const id of interrupted) await builder.#removeWorkspace(id);
+    void builder.#interrupted.then(async (ids) => {
+      for (const id of ids)
+        await builder.#cleanUp(() => new Workspace(id, deps.config, deps.host.runtime).remove());
+      await builder.#cleanUp(() => builder.#cache.removeFormerCache());
     });
     return builder;
   }
 
   async build(request: BuildRequest, source: BuildSource, caller: BuildCaller): Promise<string> {
-    return await this.#limiter.run(async () => {
+    const { host, events, random } = this.#deps;
+    if (host.runtime.remap !== undefined && request.networkMode === "host") {
+      const message =
+        "cannot share the host's network namespace when user namespaces are enabled; build without --network host";
+      throw new ClusterError("INVALID_ARGUMENT", message);
+    }
+    await this.#interrupted;
+    const imageId = await this.#limiter.run(async () => {
       caller.signal.throwIfAborted();
-      const id = newContainerId(this.#deps.random);
-      return await this.#cache.use(async () => {
-        try {
-          await mkdir(this.#workspaceOf(id).cwd, { recursive: true, mode: 0o700 });
-          await this.#buildah.prepare();
-          return await this.#build(id, request, source, caller);
-        } catch (error) {
-          if (caller.signal.aborted) this.#cache.noteKilledBuild();
-          throw isDiskFull(error) ? this.#diskFull(error) : error;
-        } finally {
-          await this.#cleanUp(() => this.#removeWorkspace(id));
-        }
-      });
+      const id = newContainerId(random);
+      try {
+        return await this.#cache.use(() => this.#build(id, request, source, caller));
+      } catch (error) {
+        throw isDiskFull(error) ? await this.#diskFull(error) : error;
+      }
     });
+    for (const name of request.deploy?.isDryRun ? [] : request.tags)
+      events.emit("image", "tag", imageId, { name });
+    return imageId;
   }
 
   async cacheUsage(): Promise<BuildCacheUsage> {
-    const changedMs = (path: string) =>
-      stat(path).then(
-        ({ mtimeMs }) => mtimeMs,
-        () => 0,
-      );
-    // The first build adds the cache to its parent, and each build adds and removes a folder of its own.
-    const [createdMs = 0, lastUsedMs = 0] = await Promise.all(
-      [dirname(this.#work), this.#work].map(changedMs),
-    );
-    const bytes = await this.#buildah.sizeBytes();
-    return { bytes, createdMs, lastUsedMs, isInUse: this.#cache.isInUse };
+    return await this.#cache.usage();
   }
 
-  async prune(): Promise<number> {
-    return await this.#cache.prune();
+  async prune(filter?: PruneFilter): Promise<number> {
+    return await this.#cache.prune(filter);
   }
 
   async #build(
@@ -114,76 +107,65 @@ export class NodeBuilder implements Builder {
     source: BuildSource,
     caller: BuildCaller,
   ): Promise<string> {
-    const { host, events, swarm } = this.#deps;
-    const workspace = this.#workspaceOf(id);
-    await mkdir(workspace.runFolder, { recursive: true, mode: 0o700 });
-    host.images.content.thread.prepare();
-    const openNetwork = buildNetworkOpener(id, request, host.localNetworks);
-    const ended = new AbortController();
-    let closed: Promise<void> | undefined;
-    const closeNetwork = () => {
-      closed ??= this.#cleanUp(() => host.localNetworks.close(id));
-      return closed;
+    const { config, host, swarm } = this.#deps;
+    const workspace = new Workspace(id, config, host.runtime);
+    const { images, localNetworks } = host;
+    const open = buildNetworkOpener(id, request, localNetworks);
+    const [ended, failed] = [new AbortController(), new AbortController()];
+    const signal = anySignal(caller.signal, failed.signal, ended.signal);
+    let [opened, closed]: (Promise<unknown> | undefined)[] = [];
+    const closeNetwork = async () => {
+      closed ??= opened?.then(() => this.#cleanUp(() => localNetworks.close(id)));
+      await closed;
     };
+    let inputs: BuildInputs | undefined;
     try {
-      const deps = {
-        ...workspace,
+      void this.#keepThread(ended.signal);
+      await workspace.create();
+      const files = this.#files.forBuild({
+        folder: join(workspace.cwd, "downloads"),
+        signal,
+        sshAgent: async () => await inputs?.sshSocket("default"),
+        secret: async (name) => await inputs?.secret(name),
+      });
+      const { cwd, runFolder } = workspace;
+      const { thread } = images.content;
+      const kept = this.#cache.contexts;
+      inputs = await BuildInputs.open(request, source, { cwd, runFolder, thread, kept });
+      return await buildImage({
         ...caller,
-        openNetwork,
-        remapCommand: this.#remapCommand(request),
-        apparmorProfile: await host.runtime.apparmor.defaultProfile(),
-        findInSwarm: swarmBases(() => swarm.member(), host.images),
-        hold: (imageId: string) => host.images.hold(imageId, ended.signal),
-        images: host.images,
-        buildah: this.#buildah,
+        ...{ request, workspace, inputs, files, images, signal },
+        cache: this.#cache,
+        runtime: host.runtime,
+        findInSwarm: swarmBases(() => swarm.member(), images, request.isSent),
+        ended: ended.signal,
+        network: (ofStep) => {
+          const network = open(ofStep);
+          opened = Promise.allSettled([opened, network]);
+          return network;
+        },
         onStepsDone: () => void closeNetwork(),
-      };
-      const image = await buildImage(request, source, deps);
-      if (request.deploy?.isDryRun) return image.id;
-      for (const name of request.tags) events.emit("image", "tag", image.id, { name });
-      return image.id;
+        cancel: (reason) => failed.abort(reason),
+      });
     } finally {
       ended.abort();
-      await closeNetwork();
+      await Promise.all([inputs?.close(), closeNetwork()]);
+      await this.#cleanUp(() => workspace.remove());
     }
   }
 
-  #remapCommand({ networkMode }: BuildRequest): string[] {
-    const { host, config } = this.#deps;
-    if (host.runtime.remap === undefined) return [];
-    if (networkMode === "host") {
-      const message =
-        "cannot share the host's network namespace when user namespaces are enabled; build without --network host";
-      throw new ClusterError("INVALID_ARGUMENT", message);
+  // Starting the layer thread after each long step would cost a tenth of a second.
+  async #keepThread(ended: AbortSignal): Promise<void> {
+    while (!ended.aborted) {
+      this.#deps.host.images.content.thread.prepare();
+      await sleep(this.#deps.clock, keepThreadEveryMs, ended).catch(() => {});
     }
-    const { maps, namespacePath, mountMapPath } = host.runtime.remap;
-    const folder = join(config.execRoot, "build-step");
-    return remapStepCommand({
-      maps,
-      namespacePath,
-      mountMapPath,
-      folder,
-      layersFolder: this.#buildah.layersFolder,
-    });
   }
 
-  #workspaceOf(id: string): { cwd: string; runFolder: string; cgroup: string } {
-    const { execRoot, cgroupParent } = this.#deps.config;
-    const cgroup = `${cgroupParent}/build-${id}`;
-    return { cwd: join(this.#work, id), runFolder: join(execRoot, "build", id), cgroup };
-  }
-
-  async #removeWorkspace(id: string): Promise<void> {
-    const { cwd, runFolder, cgroup } = this.#workspaceOf(id);
-    await removeFolder(runFolder);
-    await removeCgroups(cgroupFolders(this.#deps.host.runtime.host.cgroupVersion, cgroup));
-    await removeFolder(cwd);
-  }
-
-  #diskFull(cause: unknown): ClusterError {
-    this.#cache.discard();
+  async #diskFull(cause: unknown): Promise<ClusterError> {
     this.#deps.host.images.upkeep.noteFullDisk();
-    const advice = `The build cache is being removed; if that is not enough, free space in ${this.#deps.config.dataRoot}`;
+    await this.#cleanUp(async () => void (await this.#cache.prune()));
+    const advice = `The build cache has been removed; if that is not enough, free space in ${this.#deps.config.dataRoot}`;
     return new ClusterError("RESOURCE_EXHAUSTED", `${errorMessage(cause)}. ${advice}`, { cause });
   }
 

@@ -20,9 +20,10 @@ const several = Symbol("several");
 
 /**
  * Finds base images that were made in the swarm. Managers fetch them from other nodes, which workers may not. A manager
- * never takes the tag of a worker without trust, not even if it has a copy of it for a task.
+ * never takes the tag of a worker without trust, not even if it has a copy of it for a task. A build that a manager
+ * has sent here follows the rules of managers.
  */
-export function swarmBases(member: () => Member | undefined, images: ImageStore): FindInSwarm {
+export function swarmBases(member: () => Member | undefined, images: ImageStore, isSent = false): FindInSwarm {
   return async (name, pull, signal) => {
     const node = member();
     if (node === undefined) return undefined;
@@ -34,7 +35,7 @@ export function swarmBases(member: () => Member | undefined, images: ImageStore)
       key.digest === "" && tagged !== undefined && originOf(tagged, key.tag).kind === "copied";
     if (local !== undefined && !isCopy && !pull) return undefined;
     const [worker, manager] = [node.worker(), node.manager()];
-    const isBase = manager !== undefined;
+    const isBase = manager !== undefined || isSent;
     const made = await askLeader(worker, name, isBase).catch((error: unknown) => {
       if (local === undefined || pull) throw error;
       const view = manager?.store.view();

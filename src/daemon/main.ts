@@ -8,7 +8,6 @@ import { limitMajorCollections, shortenMinorCollections } from "../base/heap.ts"
 import { protectFromOomKiller } from "../base/kernel/oom-protection.ts";
 import { optimizeLater } from "../base/optimizer.ts";
 import { fileStepArgument, serveFileStep } from "../base/user-paths/file-step.ts";
-import { remapStep, remapStepArgument } from "../builds/remap-step.ts";
 import { remountArgument, remountSocket } from "./api/mounted-sockets.ts";
 import { type DaemonConfig, readConfig } from "./config/config.ts";
 import { checkForeignFolders } from "./config/foreign-folders.ts";
@@ -20,7 +19,7 @@ import { isMachineShuttingDown } from "./machine-shutdown.ts";
 if (process.argv[2] === remountArgument) remountSocket();
 // The bundle is a script, which cannot await here. A rejection ends the process all the same.
 if (process.argv[2] === fileStepArgument) void serveFileStep(fileSteps);
-else void (process.argv[2] === remapStepArgument ? remapStep() : main());
+else void main();
 
 async function main(): Promise<void> {
   shortenMinorCollections();

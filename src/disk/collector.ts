@@ -23,7 +23,7 @@ const sweepMsMax = 3_600_000;
 const firstSweepMsMax = 60_000;
 
 export interface CollectorDeps extends UnneededImagesDeps {
-  readonly builder: Pick<Builder, "cacheUsage" | "prune">;
+  readonly builder: Pick<Builder, "prune">;
   /** The file systems of the images and of the build cache. */
   readonly readDisk: (of: "images" | "cache") => Promise<Disk>;
   readonly events: { emit(type: "image", action: string, id: string, of?: { name: string }): void };
@@ -135,9 +135,8 @@ export class Collector {
 
   async #removeOldCache(): Promise<void> {
     const { builder, clock, log } = this.#deps;
-    const { bytes, lastUsedMs, isInUse } = await builder.cacheUsage();
-    if (bytes === 0 || isInUse || clock.now() - lastUsedMs < this.#options.ageMs) return;
-    log.info({ bytes: await builder.prune(), reason: "age" }, "removed the build cache");
+    const bytes = await builder.prune({ beforeMs: clock.now() - this.#options.ageMs });
+    if (bytes > 0) log.info({ bytes, reason: "age" }, "removed old parts of the build cache");
   }
 
   async #remove(

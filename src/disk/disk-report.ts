@@ -11,12 +11,14 @@ import { diskBytes } from "../image/folders.ts";
 import type { StoredImage } from "../image/image-index.ts";
 import { isSpare } from "../image/spare-images.ts";
 import { emptyDiskReport, largestMax } from "../model/disk-report.ts";
+import type { Builder } from "../model/images/build-request.ts";
 import type { LocalNode } from "../rest/backend.ts";
 import { FolderLayout } from "../runtime/container/container-paths.ts";
 import type { Collector, CollectorDeps } from "./collector.ts";
 import { imagesOfContainers, unneededImages } from "./unneeded-images.ts";
 
 export interface DiskReportDeps extends CollectorDeps {
+  readonly builder: Pick<Builder, "cacheUsage" | "prune">;
   readonly collector: Collector;
   readonly state: Readonly<Record<"root" | "images" | "containers" | "volumes", string>>;
   readonly node: Pick<LocalNode, "containers" | "volumes">;
@@ -50,7 +52,9 @@ async function prune(
   order: DiskOrder,
   { images, builder, collector }: DiskReportDeps,
 ): Promise<Partial<DiskReport>> {
-  const cacheBytes = await builder.prune();
+  // Layers that images have too are counted with those.
+  const { sharedBytes = 0 } = await builder.cacheUsage();
+  const cacheBytes = Math.max(0, (await builder.prune()) - sharedBytes);
   const sizes = await images.upkeep.measure();
   const before = images.storedImages();
   const imageBytes = sizes.ofStoreWith(before);
@@ -74,7 +78,8 @@ async function measure(
   const images = await measureImages(deps);
   const containers = await measureContainers(deps);
   const volumes = await measureVolumes(deps);
-  const { bytes, isInUse } = await builder.cacheUsage();
+  const { bytes: cacheBytes, sharedBytes = 0, isInUse } = await builder.cacheUsage();
+  const bytes = cacheBytes - sharedBytes;
   const counted = [state.images, state.containers, state.volumes, join(state.root, "build")];
   const rest = (await pathsIn(state.root)).filter((path) => !counted.includes(path));
   const items = listsLargest ? [images, containers, volumes].flatMap((part) => part.items) : [];

@@ -1,18 +1,20 @@
 import type { Logger } from "../base/log.ts";
 import type { ContentStore } from "./content-store.ts";
-import { blobsOf, type StoredImage } from "./image-index.ts";
+import { blobsOf, type StoredImage, type StoredLayer } from "./image-index.ts";
 import type { LayerStore } from "./layers/layer-store.ts";
 
 export interface GarbageCollectorDeps {
   readonly content: ContentStore;
   readonly layers: LayerStore;
   readonly images: () => readonly StoredImage[];
+  /** The layers of the build cache. */
+  readonly cachedLayers: () => readonly StoredLayer[];
   /** The folders of layers that containers use. */
   readonly usedLayerPaths?: () => Iterable<string>;
   readonly log: Logger;
 }
 
-/** Removes the blobs and layers that no image and no container needs. */
+/** Removes the blobs and layers that no image, no container and no cached build step needs. */
 export class GarbageCollector {
   readonly #deps: GarbageCollectorDeps;
   readonly #held = new Set<StoredImage>();
@@ -89,11 +91,12 @@ export class GarbageCollector {
   async #removeUnused(): Promise<void> {
     const { content, layers, images, usedLayerPaths } = this.#deps;
     const kept = [...images(), ...this.#held];
-    const blobs = blobsOf(kept);
+    const cached = this.#deps.cachedLayers();
+    const blobs = new Set([...blobsOf(kept), ...cached.map(({ blob }) => blob)]);
     for (const digest of await content.digests()) {
       if (!blobs.has(digest)) await content.remove(digest);
     }
-    const diffIds = kept.flatMap((image) => image.layers.map((layer) => layer.diffId));
+    const diffIds = [...kept.flatMap((image) => image.layers), ...cached].map((one) => one.diffId);
     // An outline needs its layer, even if that is of another platform.
     const needed = new Set([...diffIds, ...content.outlined.keys()]);
     await layers.removeExcept(needed, new Set(usedLayerPaths?.() ?? []));

@@ -37,9 +37,10 @@ import {
   type ResolvedReference,
   resolveReference,
 } from "./registry/puller.ts";
-import type { RegistrySettings } from "./registry/registry-settings.ts";
+import type { RegistryDeps, RegistrySettings } from "./registry/registry-settings.ts";
 import { SharedWork } from "./shared-work.ts";
 import { isSpare } from "./spare-images.ts";
+import { StepCache } from "./step-cache.ts";
 
 export interface ImageStoreOptions extends Partial<RegistrySettings> {
   readonly root: string;
@@ -64,6 +65,7 @@ export interface PullOptions {
 /** Pulls, loads, stores and removes the images of a node. */
 export class ImageStore {
   readonly upkeep: ImageUpkeep;
+  readonly steps: StepCache;
   readonly #content: ContentStore;
   readonly #layers: LayerStore;
   readonly #list: ImageList;
@@ -80,7 +82,12 @@ export class ImageStore {
     this.#layers = new LayerStore(root, this.#content);
     const parts = { ...options, content: this.#content, layers: this.#layers };
     this.#list = new ImageList(join(root, "index.json"), parts);
-    this.#garbage = new GarbageCollector({ ...parts, images: () => this.#list.stored });
+    this.steps = new StepCache(join(root, "steps.json"), parts);
+    this.#garbage = new GarbageCollector({
+      ...parts,
+      images: () => this.#list.stored,
+      cachedLayers: () => this.steps.layers(),
+    });
     this.upkeep = new ImageUpkeep({ ...parts, list: this.#list, garbage: this.#garbage });
     this.#pullerDeps = {
       ...parts,
@@ -96,6 +103,7 @@ export class ImageStore {
     const store = new ImageStore(options);
     await store.#content.open();
     await store.#layers.open();
+    await store.steps.open();
     const { hasDropped } = await store.#list.read();
     // A killed daemon leaves unused content. That of a dropped image stays, because the next start may succeed.
     if (!hasDropped) await store.#garbage.tryCollect();
@@ -115,6 +123,16 @@ export class ImageStore {
   /** The blobs, for readers that can cope with their removal. Others use `withContent`. */
   get content(): ContentStore {
     return this.#content;
+  }
+
+  /** The proxies and certificates of this node, for the downloads of builds. */
+  get registryDeps(): RegistryDeps {
+    return this.#pullerDeps;
+  }
+
+  /** The unpacked layers, for builds. */
+  get layers(): LayerStore {
+    return this.#layers;
   }
 
   /** Each change of the index waits for `listener`, until the returned function is called. */
@@ -204,6 +222,7 @@ export class ImageStore {
     const kind = added.digests.length === 0 ? "made" : "pulled";
     const tagged: TagOrigin = origin ?? { kind, atMs: this.#options.clock.now(), isForTask };
     const layers = added.layers.map((layer) => this.#layers.measured(layer));
+    await this.#layers.flush();
     await this.#list.change((images) => {
       const existing = images.find(({ id }) => id === added.id);
       const entry = {

@@ -45,6 +45,7 @@ import { type LogOptions, readLog } from "./logs/log-reader.ts";
 import { readLines } from "./logs/whole-lines.ts";
 import { prepareHost, type RuntimeHostOptions } from "./prepare-host.ts";
 import { ReusableContainers } from "./reusable-containers.ts";
+import { StepRunner } from "./step-runner.ts";
 import type { UserRemap } from "./userns/user-remap.ts";
 
 export interface ContainerRuntimeOptions extends RuntimeHostOptions {
@@ -70,6 +71,7 @@ export class ContainerRuntime {
   readonly #stopDeps: StopDeps;
   /** Containers that can be started again and keep their writable layer. */
   readonly reusable: ReusableContainers;
+  readonly steps: StepRunner;
   readonly containerLogs: ContainerLogs;
   readonly freezer: VolumeFreezer;
   readonly apparmor: MakerDeps["apparmor"];
@@ -79,6 +81,7 @@ export class ContainerRuntime {
     this.#deps = deps;
     this.apparmor = deps.apparmor;
     this.cdi = deps.cdi;
+    this.steps = new StepRunner(deps);
     this.#log = log;
     this.#random = random;
     this.containerLogs = new ContainerLogs(deps.clock, log, logDefaults);

@@ -3,7 +3,7 @@ import type { Machine } from "../support/machine.ts";
 import { awaitDaemon } from "../support/stock-machines.ts";
 import { beginEarly, dockerCli } from "./hosts.ts";
 
-/** Checks what depends on cgroup v2 and on the release's own buildah, while earlier checks use the other machine. */
+/** Checks what depends on cgroup v2 and on AppArmor, while earlier checks use the other machine. */
 export function checkEngine(machine: () => Machine): void {
   const options = "-m 64m --ulimit memlock=-1 --security-opt apparmor=app";
   const show =

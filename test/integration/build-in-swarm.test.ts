@@ -67,6 +67,7 @@ describe("builds and tags in a swarm", function () {
     }
     assert.equal((await postBuild(worker, copyData, { files })).error, "");
     await until("an empty cache", 30_000, () => !existsSync(inData("build/cache")));
+    await until("no cached step", 30_000, () => !existsSync(inData("image/steps.json")));
   });
 
   it("refuses a name that a worker has set after a manager, until it is removed there", async () => {

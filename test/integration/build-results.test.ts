@@ -11,20 +11,13 @@ import { packTar } from "../support/test-image.ts";
 
 const from = "FROM base:1";
 
-describe("builds in which buildah alone would give a wrong result", function () {
+describe("the results of builds", function () {
   this.timeout(120_000);
   let cluster: TestCluster;
   let daemon: TestDaemon;
 
   before(async () => {
-    // Buildah does not start if it sees this variable, and the folder has no config.json.
-    const usual = process.env;
-    process.env = { ...usual, DOCKER_CONFIG: "/nonexistent" };
-    try {
-      cluster = await TestCluster.create({ managers: 0, spares: 1, images: [{ tag: "base:1" }] });
-    } finally {
-      process.env = usual;
-    }
+    cluster = await TestCluster.create({ managers: 0, spares: 1, images: [{ tag: "base:1" }] });
     daemon = must(cluster.spares[0], "the daemon");
   });
   after(async () => await cluster?.destroy());
@@ -258,7 +251,7 @@ describe("builds in which buildah alone would give a wrong result", function () 
     );
     assert.match(
       error || output,
-      /line 2: .*pages\/\[id\].js.* needs buildah 1.38|^= \/p\/\[id\].js/m,
+      /^= \/p\/\[id\].js/m,
     );
   });
 
@@ -272,6 +265,98 @@ describe("builds in which buildah alone would give a wrong result", function () 
     } finally {
       unmount(folder);
     }
+  });
+
+  it("runs Docker's recipe for apt, with locked caches in any order and in stages side by side", async () => {
+    const [a, b] = ["/var/cache/apt", "/var/lib/apt"].map(
+      (target) => `--mount=type=cache,target=${target},sharing=locked`,
+    );
+    // Making the folder fails if another step has the cache meanwhile.
+    const alone = "mkdir /var/lib/apt/lock && sleep 0.3 && rmdir /var/lib/apt/lock && echo =";
+    const lines = [
+      ...[`${from} AS one`, `RUN ${a} ${b} ${alone} 1`, `RUN ${a} ${b} ${alone} 2`],
+      ...[from, `RUN ${b} ${a} ${alone} 3`, "COPY --from=one /etc/passwd /copied"],
+    ];
+    assert.deepEqual((await printed(lines)).sort(), ["1", "2", "3"]);
+  });
+
+  it("runs independent stages side by side, and shows the output of each step in one piece", async () => {
+    const meet = (own: string, other: string) =>
+      `RUN --mount=type=cache,target=/meet echo = ${own}; touch /meet/${own}; ` +
+      `for i in $(seq 300); do [ -e /meet/${other} ] && echo = ${own} met && break; sleep 0.1; done`;
+    const lines = [from, meet("a", "b"), from, meet("b", "a"), "COPY --from=0 /etc/passwd /copied"];
+    assert.match((await printed(lines)).join(), /^(a,a met,b,b met|b,b met,a,a met)$/);
+  });
+
+  it("ends the other stages when a step fails, and shows that step last", async () => {
+    const lines = [from, "RUN sleep 1000", from, "RUN echo why; exit 3", "COPY --from=0 /etc /e"];
+    const { output, error } = await postBuild(daemon, lines);
+    assert.match(error, /^Dockerfile line 4: .* non-zero code: 3$/);
+    assert.match(output, /: RUN echo why; exit 3\nwhy\n$/);
+  });
+
+  it("runs and copies heredocs, and passes over those of a stage that is not built", async () => {
+    const lines = [
+      ...[from, "RUN <<END", "exit 1", "END"],
+      ...[from, "ARG V=value", "COPY <<END /note", "$V", "END"],
+      ...["RUN <<END", "echo = $(cat /note)", "END"],
+      ...["USER 7", "RUN <<END", "#!/bin/sh", "echo = script > /dev/stdout", "END"],
+    ];
+    assert.deepEqual(await printed(lines), ["value", "script"]);
+  });
+
+  it("takes a wildcard without a match, a symbolic mode, and a variable without its prefix", async () => {
+    const lines = [
+      ...[from, "ARG V=v1.2", "ENV PLAIN=$\u{7b}V#v}", "COPY .npmrc* ./", "COPY --chmod=+x f /f"],
+      "RUN echo = $PLAIN $(stat -c %a /f)",
+    ];
+    assert.deepEqual(await printed(lines, { files: { f: "" } }), ["1.2 755"]);
+  });
+
+  it("leaves no trace of mount points, but what a step puts beside them", async () => {
+    const pip = "--mount=type=cache,target=/home/app/.cache/pip,uid=1000";
+    const { id } = await built([
+      ...[from, "RUN mkdir -p /home/app && chown 1000 /home/app", "USER 1000"],
+      ...[`RUN ${pip} touch /home/app/.cache/pip/wheel`, "RUN mkdir /home/app/.cache", "USER 0"],
+      "RUN --mount=type=tmpfs,target=/beside/gone touch /beside/kept",
+    ]);
+    const script = "stat -c %n:%u /home/app/.cache /beside/*; ls -A /home/app/.cache";
+    assert.equal(await inImage(id, script), "/home/app/.cache:1000\n/beside/kept:0");
+  });
+
+  it("repeats no step after a stage has changed in files that are not copied", async () => {
+    const ids: string[] = [];
+    for (const word of ["one", "two"]) {
+      const first = [from, `RUN echo ${word} > /other && echo same > /wanted`];
+      const second = [from, "COPY --from=0 /wanted /", "RUN cp /proc/sys/kernel/random/uuid /"];
+      ids.push((await built([...first, ...second])).id);
+    }
+    assert.equal(ids[1], ids[0]);
+  });
+
+  it("saves a built image as an archive that gives the same files when it is loaded", async () => {
+    const long = "n".repeat(120);
+    const { id } = await built([
+      ...[from, "RUN mkdir -p /d/old /gone && touch /d/old/f"],
+      `RUN rm -r /d /gone && mkdir /d && cd /d && echo text > ${long} && ln ${long} hard && ` +
+        `ln -s ${long} größe && mkfifo pipe && chown 3000000:7 hard && chmod 4750 hard`,
+    ]);
+    const script = "cat /d/hard; stat -c '%N %F %a %u:%g %h %Y' /d/* /gone* 2>&1; true";
+    const before = await inImage(id, script);
+    assert.match(before, /^text\n.*hard.* 4750 3000000:7 2 .*gone.*No such file/s);
+    const file = join(daemon.host.stateDir, "saved.tar");
+    await docker(daemon, "save", "-o", file, id);
+    await docker(daemon, "image", "rm", id);
+    await daemon.api("POST", "/build/prune");
+    await docker(daemon, "load", "-i", file);
+    assert.equal(await inImage(id, script), before);
+  });
+
+  it("confines a step like a container, with less weight", async () => {
+    const weight = "/sys/fs/cgroup/cpu.weight /sys/fs/cgroup/cpu/cpu.shares";
+    const show = "grep -E '^(CapBnd|Seccomp):' /proc/self/status; ls /proc/self/fd";
+    const [shown] = await printed([from, `RUN echo = $(${show}; cat ${weight} 2> /dev/null)`]);
+    assert.match(shown ?? "", /^CapBnd: 00000000a80425fb Seccomp: 2 0 1 2 3 (256|\d\d)$/);
   });
 
   it("builds images without a layer, and builds on them", async () => {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { Readable } from "node:stream";
 import { must } from "../../src/base/assert.ts";
@@ -28,6 +28,15 @@ describe("builds", function () {
 
   const inData = (path: string): string => join(daemon.host.stateDir, "d", path);
   const imageCount = async () => (await getJson<unknown[]>(daemon, "/images/json")).length;
+
+  /** The mounts, unfinished layers and folders of builds. */
+  const leftovers = (): string[] => [
+    ...readFileSync(`/proc/${daemon.pid}/mounts`, "utf8")
+      .split("\n")
+      .filter((line) => line.includes(`${daemon.host.stateDir}/x/build/`)),
+    ...readdirSync(inData("image/l")).filter((name) => name.startsWith("tmp")),
+    ...readdirSync(inData("build/work")),
+  ];
 
   async function built(lines: readonly string[], call?: BuildCall) {
     const outcome = await postBuild(daemon, lines, call);
@@ -142,7 +151,7 @@ describe("builds", function () {
         "WORKDIR /end",
       ],
     ]);
-    assert.match(output, /^bin:0 home:0 last:0 new:0 home\/Dockerfile:7$/m);
+    assert.match(output, /^bin:0 home:0 last:0 home\/Dockerfile:7$/m);
     assert.match(output, /^Step 9\/9 : WORKDIR \/end\n ---> \w+\nSuccessfully/m);
     const history = await getJson<{ CreatedBy: string }[]>(daemon, `/images/${id}/history`);
     assert.match(history[0]?.CreatedBy ?? "", /WORKDIR \/end/);
@@ -306,7 +315,8 @@ describe("builds", function () {
       const sleep = `sleep 100.${process.pid}`;
       const isRunning = async () => (await tryCommand("pgrep", ["-fx", sleep])).exitCode === 0;
       const client = new AbortController();
-      const lines = [from, `RUN touch /unfinished && /bin/env ${sleep}`];
+      const run = "RUN --mount=type=cache,target=/c,sharing=locked --mount=target=/context";
+      const lines = [from, `${run} touch /unfinished && /bin/env ${sleep}`];
       const broken = assert.rejects(postBuild(daemon, lines, { signal: client.signal }));
       await until("the step", 60_000, isRunning, 100);
       if (fault === "the client goes") client.abort();
@@ -315,13 +325,47 @@ describe("builds", function () {
       await until("the end of the step", 30_000, async () => !(await isRunning()), 100);
       if (daemon.pid === undefined) await daemon.start();
       await until("the cleanup", 30_000, async () => {
-        const { stdout } = await tryCommand("find", [inData("build"), "-name", "unfinished"]);
+        const { stdout } = await tryCommand("find", [inData(""), "-name", "unfinished"]);
         return stdout === "" && readdirSync(inData("build/work")).length === 0;
       });
       assert.equal(await imageCount(), before);
-      await built([from, `RUN echo ${fault}`]);
+      assert.deepEqual(leftovers(), []);
+      await built([from, `${run} echo ${fault}`]);
     });
   }
+
+  it("leaves no mount or half layer when the daemon is killed at any step, and keeps its cache", async () => {
+    const many = "mkdir /many && cd /many && seq 1500 | xargs touch";
+    const lines = (round: number) => [
+      ...[from, `RUN ${many} && echo round ${round} is written`, "COPY f /f"],
+      ...[from, "COPY --from=0 /many /many", `RUN ls /many | wc -l > /count-${round}`],
+    ];
+    const files = { f: "" };
+    const { id } = await built(lines(0), { files });
+    for (const [index, moment] of [/^round . is written/m, /: COPY --from/, /: RUN ls/].entries()) {
+      let killed: Promise<void> | undefined;
+      const onOutput = (output: string): void => {
+        if (moment.test(output)) killed ??= daemon.stop("SIGKILL");
+      };
+      await postBuild(daemon, lines(index + 1), { files, onOutput }).catch(() => {});
+      await must(killed, "the kill");
+      await daemon.start();
+      await until("the cleanup", 30_000, () => leftovers().length === 0);
+      const again = await built(lines(index + 1), { files });
+      const count = await docker(daemon, "run", "--rm", again.id, "cat", `/count-${index + 1}`);
+      assert.equal(count.trim(), "1500");
+    }
+    assert.equal((await built(lines(0), { files })).id, id);
+  });
+
+  it("removes the cache of earlier versions at its start", async () => {
+    await daemon.stop();
+    mkdirSync(inData("build/cache/storage/overlay"), { recursive: true });
+    symlinkSync(inData("image/l"), inData("build/cache/storage/overlay/diff"));
+    await daemon.start();
+    await until("its removal", 30_000, () => !existsSync(inData("build/cache/storage")));
+    await built([from, "RUN echo the base is whole"]);
+  });
 
   it("shows and prunes the cache, and keeps the images", async () => {
     const { id } = await built([from, "RUN cp /bin/busybox /copy"]);
@@ -329,6 +373,7 @@ describe("builds", function () {
     assert.ok(usage.BuilderSize > 100_000);
     assert.match(await skep(daemon, "builder", "prune"), /Total reclaimed space: [\d.]+ ?MB/);
     assert.equal(existsSync(inData("build/cache")), false);
+    assert.equal((await getJson<typeof usage>(daemon, "/system/df")).BuilderSize, 0);
     await getJson(daemon, `/images/${id}/json`);
   });
 
@@ -337,14 +382,19 @@ describe("builds", function () {
     mkdirSync(inData("build"), { recursive: true });
     mount("tmpfs", inData("build"), "tmpfs", 0, "size=16m");
     try {
+      // The layers go into the image store, which has room for neither of the smaller files.
+      mount("tmpfs", inData("image/l"), "tmpfs", 0, "size=4m");
       for (const megabytes of [20, 10, 6]) {
         const files = { big: "x".repeat(megabytes * 2 ** 20) };
-        const { error } = await postBuild(daemon, [from, "COPY big /"], { files });
+        const { error } = await postBuild(daemon, ["FROM scratch", "COPY big /"], { files });
         assert.match(error, /no space left on device.*free space in/s);
         assert.deepEqual(readdirSync(inData("build"), { recursive: true }), ["work"]);
+        assert.deepEqual(readdirSync(inData("image/l")), []);
       }
+      unmount(inData("image/l"));
       await built([from, "RUN touch /small"]);
     } finally {
+      unmount(inData("image/l"));
       unmount(inData("build"));
     }
   });

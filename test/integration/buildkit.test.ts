@@ -229,7 +229,7 @@ const isInstalled = shells[2] !== undefined && shells[5] !== undefined;
       const folder = project("cache", { Dockerfile: `${from}\nRUN cp /bin/busybox /copy` });
       assert.match(
         await run(folder, "docker build . && docker buildx du"),
-        /^buildah\s+true\s+[\d.]+MB\s+.*seconds? ago/m,
+        /^skep\s+true\s+[\d.]+MB\s+.*seconds? ago/m,
       );
       const prune = "docker builder prune --force";
       assert.match(

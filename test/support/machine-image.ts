@@ -15,7 +15,7 @@ const bootTimeoutMs = 600_000;
 const packages =
   `systemd systemd-sysv dbus udev kmod procps iproute2 iputils-ping curl nftables iptables
 apparmor ca-certificates bash-completion qemu-guest-agent linux-image-cloud-amd64 openssh-server sudo
-buildah wireguard-go restic`.split(/\s+/);
+wireguard-go restic`.split(/\s+/);
 
 /** The programs that tests run alongside Skep. Debian 13 has a separate package for the docker CLI. */
 const furtherPackages = {

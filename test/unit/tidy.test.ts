@@ -126,7 +126,6 @@ const mayMatchMessages = [
   "cli/compose/files/parse.ts",
   "cli/connection/open-transport.ts",
   "daemon/cluster/request-membership.ts",
-  "image/build/buildah/build-output.ts",
   "local-networks/endpoint-links.ts",
   "network/firewall/other-firewalls.ts",
   "raft/transport/peer.ts",

@@ -260,6 +260,6 @@ function localNetworks(
 }
 
 function builders(deps: BackendDeps): Pick<LocalNode, "builder" | "buildKit"> {
-  const builder = NodeBuilder.start({ ...deps, env: process.env });
+  const builder = NodeBuilder.start(deps);
   return { builder, buildKit: new BuildKitApi(builder, goArchitecture(process.arch), deps.clock) };
 }

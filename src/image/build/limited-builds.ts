@@ -1,37 +1,40 @@
-import { createHash } from "node:crypto";
 import { ClusterError } from "../../base/errors.ts";
-import { mayDownload } from "./dockerfile/context-paths.ts";
-import type { BuildPlan, Step } from "./dockerfile/plan-stages.ts";
+import type { BuildPlan, Step } from "./dockerfile/plan.ts";
+
+export interface BuildBounds {
+  /** Whether the user may only deploy a stack. */
+  readonly isLimited: boolean;
+  /** Whether the daemon has --userns-remap. */
+  readonly isRemapped: boolean;
+}
 
 /**
- * Pure: the plan for a user who may only deploy `stack`, with cache mounts that belong to that stack. Throws
- * PERMISSION_DENIED for a step that would use the host's network, as buildah does for its own downloads.
+ * Pure: refuses a plan with a step that may not run. Throws PERMISSION_DENIED if a limited user would reach the host's
+ * network, from which the daemon also downloads for ADD, and INVALID_ARGUMENT for what nobody may do on this node.
  */
-export function withLimits(plan: BuildPlan, stack: string): BuildPlan {
-  const limited = (step: Step): Step => {
-    const network = step.flags.find((flag) => /^--network(?!=(none|default)$)/.test(flag));
-    if (network !== undefined) throw refusal(step, `RUN ${network}`, "leave the flag out");
-    if (mayDownload(step)) {
-      throw refusal(
-        step,
-        "ADD of what may be a URL",
-        "download it with RUN, and use COPY for files",
-      );
-    }
-    return { ...step, flags: step.flags.map((flag) => withOwnCache(flag, stack)) };
-  };
-  const stages = plan.stages.map((stage) => ({ ...stage, steps: stage.steps.map(limited) }));
-  return { ...plan, stages };
+export function checkSteps({ stages }: Pick<BuildPlan, "stages">, bounds: BuildBounds): void {
+  for (const step of stages.flatMap(({ steps }) => steps)) {
+    const { action } = step;
+    const isDownload =
+      action.kind === "copy" && action.sources.some(({ kind }) => kind === "url" || kind === "git");
+    if (isDownload && bounds.isLimited)
+      throw denial(step, "ADD of a URL", "download it with RUN, and use COPY for files");
+    if (action.kind !== "run") continue;
+    if (action.security === "insecure")
+      throw refusal(step, "Skep's builder does not support RUN --security=insecure");
+    if (action.network !== "host") continue;
+    if (bounds.isLimited) throw denial(step, "RUN --network=host", "leave the flag out");
+    if (bounds.isRemapped)
+      throw refusal(step, "RUN --network=host is not possible when user namespaces are enabled");
+  }
 }
 
-// By now a mount begins with its type, and a cache has an id.
-function withOwnCache(flag: string, stack: string): string {
-  if (!flag.startsWith("--mount=type=cache,")) return flag;
-  const own = (id: string) => createHash("sha256").update(`${stack}/${id}`).digest("hex");
-  return flag.replace(/(?<=,id=)[^,]*/, own);
-}
-
-function refusal({ line }: Step, what: string, way: string): ClusterError {
+function denial({ line }: Step, what: string, way: string): ClusterError {
   const message = `access denied: Dockerfile line ${line}: ${what} needs the right "admin"; ${way}`;
   return new ClusterError("PERMISSION_DENIED", message);
+}
+
+function refusal({ line }: Step, problem: string): ClusterError {
+  const message = `Dockerfile line ${line}: ${problem}; leave the flag out`;
+  return new ClusterError("INVALID_ARGUMENT", message);
 }

@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { access, mkdir, readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { CoalescedRun } from "../../base/async/coalesced-run.ts";
 import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
 import { defined } from "../../base/defined.ts";
 import { ClusterError } from "../../base/errors.ts";
@@ -10,6 +11,7 @@ import type { StoredLayer } from "../image-index.ts";
 import { decompress } from "./decompress.ts";
 import { LayerSync, type SyncTurn } from "./layer-sync.ts";
 import { layerPath } from "./outlines.ts";
+import type { SealedLayer } from "./seal.ts";
 
 /** The highest accepted compression ratio. gzip reaches at most 1,032. */
 const expansionMax = 1100;
@@ -28,6 +30,9 @@ export class LayerStore {
   /** The total size of each layer's files, by diff id. */
   readonly #fileBytes = new Map<string, number>();
   readonly #syncTurn: SyncTurn = { isTaken: false };
+  readonly #flushing = new CoalescedRun(() => this.#syncAdopted());
+  /** How many layers `adopt` has added, and how many of them are known to be on the disk. */
+  readonly #adopted = { count: 0, synced: 0 };
   #sequence = 0;
 
   constructor(root: string, content: ContentStore) {
@@ -67,6 +72,36 @@ export class LayerStore {
     if (blob === diffId) await this.add(chunks, diffId);
     else await this.#unpack(expand(chunks, size), diffId, undefined);
     this.#diffIds.set(blob, diffId);
+  }
+
+  /** Makes a folder in which a layer can be written in place. The caller removes it; after a crash, `open` does. */
+  async draftFolder(): Promise<string> {
+    const folder = this.#temporaryPath();
+    await mkdir(folder, { mode: 0o700 });
+    return folder;
+  }
+
+  /**
+   * Moves the sealed files of a draft into the store, unless it has that layer. They may not be on the disk yet, so
+   * `flush` must come before any file names the layer.
+   */
+  async adopt(files: string, outline: string, sealed: SealedLayer): Promise<StoredLayer> {
+    const { digest, size, fileBytes } = sealed;
+    await this.#mutex.run("rename", async () => {
+      if (!(await this.has(digest))) await rename(files, this.path(digest));
+      if (!(await this.#content.has(digest))) await this.#content.useOutline(outline, digest, size);
+      this.#adopted.count += 1;
+    });
+    this.#fileBytes.set(digest, fileBytes);
+    const mediaType = "application/vnd.oci.image.layer.v1.tar";
+    return { diffId: digest, blob: digest, size, mediaType, fileBytes };
+  }
+
+  /** Resolves when all adopted layers are on the disk. */
+  async flush(): Promise<void> {
+    // A layer can be seen a moment before it is counted.
+    const count = await this.#mutex.run("rename", async () => this.#adopted.count);
+    if (this.#adopted.synced < count) await this.#flushing.request();
   }
 
   /** Unpacks a stored blob unless the layer exists. Throws DATA_LOSS when its content does not match the diff id. */
@@ -163,6 +198,14 @@ export class LayerStore {
       if (!isRenamed) await removeFolder(temporary);
       if (outline !== undefined) await rm(outline, { force: true });
     }
+  }
+
+  async #syncAdopted(): Promise<void> {
+    const { count, synced } = this.#adopted;
+    if (synced === count) return;
+    const sync = await LayerSync.open(this.#folder, this.#syncTurn);
+    await sync.finish().finally(() => sync.close());
+    this.#adopted.synced = count;
   }
 
   #temporaryPath(): string {

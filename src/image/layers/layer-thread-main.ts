@@ -2,6 +2,7 @@ import { on } from "node:events";
 import type { MessagePort } from "node:worker_threads";
 import { serveCalls } from "../../base/async/call-thread.ts";
 import { type OutlineCursor, type OutlinePaths, readOutline } from "./outline-file.ts";
+import { sealLayer } from "./seal.ts";
 import { type UnpackOptions, unpackLayer } from "./unpack.ts";
 
 // The program of the layer thread. Only its types may be imported.
@@ -18,6 +19,7 @@ export type ArchiveMessage = { readonly start: number; readonly length: number }
 const methods = {
   unpack: (call: SharedArchive & { root: string; options: UnpackOptions }) =>
     unpackLayer(chunksOf(call), call.root, call.options),
+  seal: sealLayer,
   assemble: (call: { paths: OutlinePaths; cursor: OutlineCursor; shared: SharedArrayBuffer }) =>
     readOutline(call.paths, call.cursor, Buffer.from(call.shared)),
 };

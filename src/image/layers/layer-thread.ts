@@ -3,6 +3,7 @@ import { MessageChannel } from "node:worker_threads";
 import { CallThread } from "../../base/async/call-thread.ts";
 import type { ArchiveMessage, LayerThreadMethods } from "./layer-thread-main.ts";
 import { type OutlinePaths, sizeBytes } from "./outline-file.ts";
+import type { SealedLayer } from "./seal.ts";
 import type { UnpackOptions } from "./unpack.ts";
 
 const slotBytes = 256 * 1024;
@@ -79,6 +80,11 @@ export class LayerThread {
       port1.close();
       this.#unused.push(new WeakRef(shared));
     }
+  }
+
+  /** Runs `sealLayer`. */
+  async seal(paths: OutlinePaths): Promise<SealedLayer> {
+    return await this.#thread.call("seal", paths);
   }
 
   /** Puts an archive together again, from byte `start` on. */

@@ -105,9 +105,19 @@ export interface BuildCaller {
 
 export interface BuildCacheUsage {
   readonly bytes: number;
+  /** The part of `bytes` that images have too. */
+  readonly sharedBytes?: number;
   readonly createdMs: number;
   readonly lastUsedMs: number;
   readonly isInUse: boolean;
+}
+
+/** Which parts of the build cache are removed; by default all. */
+export interface PruneFilter {
+  /** Only those that were last used at or before this time. */
+  readonly beforeMs?: number;
+  /** Only as many of the oldest as bring the cache down to this size. */
+  readonly keptBytes?: number;
 }
 
 /** Builds images on this node. */
@@ -115,8 +125,8 @@ export interface Builder {
   /** Returns the id of the image. Throws INVALID_ARGUMENT for a wrong request or Dockerfile, and ABORTED when a step fails. */
   build(request: BuildRequest, source: BuildSource, caller: BuildCaller): Promise<string>;
   cacheUsage(): Promise<BuildCacheUsage>;
-  /** Removes the build cache unless a build is using it, and returns the number of freed bytes. */
-  prune(): Promise<number>;
+  /** Removes parts of the build cache that no build is using, and returns their size. */
+  prune(filter?: PruneFilter): Promise<number>;
 }
 
 /** Tells the audit log what a client of BuildKit starts on its connection. */

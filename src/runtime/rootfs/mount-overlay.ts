@@ -9,6 +9,8 @@ const mountDataBytesMax = 4095;
 export interface WritableLayer {
   readonly upper: string;
   readonly work: string;
+  /** Further options of the mount. */
+  readonly options?: readonly string[];
 }
 
 /**
@@ -55,5 +57,10 @@ export function overlayOptions(layerPaths: readonly string[], writable?: Writabl
   const lower = `lowerdir=${[...new Set(layerPaths)].join(":")}`;
   return writable === undefined
     ? lower
-    : `${lower},upperdir=${writable.upper},workdir=${writable.work}`;
+    : [
+        lower,
+        `upperdir=${writable.upper}`,
+        `workdir=${writable.work}`,
+        ...(writable.options ?? []),
+      ].join();
 }

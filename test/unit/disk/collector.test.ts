@@ -78,9 +78,9 @@ describe("the collector", function () {
     return new Collector(collectorOptions(age, minFree), {
       images,
       builder: {
-        cacheUsage: async () => node.cache,
-        async prune() {
-          const { bytes } = node.cache;
+        async prune(filter = {}) {
+          const { bytes, lastUsedMs } = node.cache;
+          if (lastUsedMs > (filter.beforeMs ?? Infinity)) return 0;
           node.cache.bytes = 0;
           return bytes;
         },

@@ -1,38 +1,41 @@
 import assert from "node:assert/strict";
-import { parseDockerfile } from "../../../src/image/build/dockerfile/instructions.ts";
-import { withPlainSteps } from "../../../src/image/build/dockerfile/plain-steps.ts";
-import { planStages } from "../../../src/image/build/dockerfile/plan-stages.ts";
-import { withLimits } from "../../../src/image/build/limited-builds.ts";
+import { checkSteps } from "../../../src/image/build/limited-builds.ts";
 import { isSpare, withReleaseTag } from "../../../src/image/spare-images.ts";
+import { planDockerfile } from "../../support/plan-dockerfile.ts";
 
-function limited(line: string, stack = "shop"): readonly string[] | undefined {
-  const options = { target: "", buildArgs: {}, predefined: {} };
-  const { instructions } = parseDockerfile(`FROM scratch\n${line}`);
-  const plan = withPlainSteps(planStages(instructions, options), options, new Map());
-  return withLimits(plan, stack).stages[0]?.steps.at(-1)?.flags;
+async function check(line: string, bounds = { isLimited: true, isRemapped: false }): Promise<void> {
+  const args = "ARG URL=http://a.test/x REST=ttp://a.test/x VERSION=1 TARGET=/t FILE=f";
+  checkSteps(await planDockerfile(`FROM scratch\n${args}\n${line}`), bounds);
 }
 
 describe("a deployer's build", () => {
   for (const line of [
     "ADD http://a.test/x /",
     'ADD ["https://a.test/x", "/"]',
+    "ADD git@a.test:x/y.git /",
     "ADD a $URL /",
     "ADD h$REST /",
     "RUN --network=host true",
   ]) {
-    it(`may not have ${line}`, () =>
-      assert.throws(() => limited(line), /line 2: .* needs the right "admin"/));
+    it(`may not have ${line}, unlike an administrator's`, async () => {
+      await assert.rejects(check(line), /line 3: .* needs the right "admin"/);
+      await assert.doesNotReject(check(line, { isLimited: false, isRemapped: false }));
+    });
   }
 
   for (const line of ["ADD app-$VERSION.tar /", "ADD html $TARGET", "COPY $FILE /"]) {
-    it(`may have ${line}`, () => assert.deepEqual(limited(line), []));
+    it(`may have ${line}`, () => assert.doesNotReject(check(line)));
   }
+});
 
-  it("has the cache mounts of its stack", () => {
-    const line = "RUN --mount=target=/c,type=cache true";
-    assert.deepEqual(limited(line), limited(line));
-    assert.notDeepEqual(limited(line), limited(line, "blog"));
-  });
+describe("any build", () => {
+  for (const flag of ["--network=host", "--security=insecure"]) {
+    it(`may not have RUN ${flag} with remapped users`, () =>
+      assert.rejects(
+        check(`RUN ${flag} true`, { isLimited: false, isRemapped: true }),
+        /line 3: .*leave the flag out/,
+      ));
+  }
 });
 
 describe("the image of an earlier deploy", () => {

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { staleEntries } from "../../../src/image/build/cache/stale-entries.ts";
 import { decodeWarnings } from "../../../src/rest/wire/warning-header.ts";
 import { restBench } from "./support.ts";
 
@@ -32,11 +33,8 @@ describe("parameters of the query", () => {
   for (const [query, isRemoved] of prunes) {
     it(`${isRemoved ? "remove" : "keep"} a build cache of 1000 bytes and an hour: ${query}`, async () => {
       const { request, backend, clock } = restBench();
-      const lastUsedMs = clock.now() - 3_600_000;
-      Object.assign(backend.node.builder, {
-        cacheUsage: async () => ({ bytes: 1000, createdMs: 0, lastUsedMs, isInUse: false }),
-        prune: async () => 1000,
-      });
+      const entry = { bytes: 1000, createdMs: 0, usedMs: clock.now() - 3_600_000, isInUse: false };
+      backend.node.builder.prune = async (given = {}) => staleEntries([entry], given).length * 1000;
       const { json } = await request("POST", `/build/prune?${query}`);
       assert.deepEqual(json(), { CachesDeleted: null, SpaceReclaimed: isRemoved ? 1000 : 0 });
     });

@@ -98,7 +98,7 @@ function errorLines(error: unknown): BuildLineJson[] {
   return [{ errorDetail: { ...code, message }, error: message }];
 }
 
-// The whole cache is one record, without labels.
+// Nothing in the cache has labels.
 async function prune({ query }: RestRequest, { backend, clock }: RestContext): Promise<Reply> {
   const filters = parseFilters(query, ["until", "unused-for", "label", "label!"]);
   const until = [...filterList(filters, "until"), ...filterList(filters, "unused-for")];
@@ -106,8 +106,6 @@ async function prune({ query }: RestRequest, { backend, clock }: RestContext): P
   const sizeNames = ["keep-storage", "reserved-space", "max-used-space"];
   const keptBytes = Math.max(...sizeNames.map((name) => queryInteger(query, name, 0)));
   const { builder } = backend.node;
-  const { bytes, lastUsedMs } = await builder.cacheUsage();
-  const isKept =
-    lastUsedMs > beforeMs || (keptBytes > 0 && bytes <= keptBytes) || !labelsAllow(filters, {});
-  return ok({ CachesDeleted: null, SpaceReclaimed: isKept ? 0 : await builder.prune() });
+  const bytes = labelsAllow(filters, {}) ? await builder.prune({ beforeMs, keptBytes }) : 0;
+  return ok({ CachesDeleted: null, SpaceReclaimed: bytes });
 }

@@ -3,7 +3,7 @@ import type { BuildCacheUsage } from "../../../model/images/build-request.ts";
 /** The whole build cache as one record of /system/df. */
 export function buildCacheJson({ bytes, createdMs, lastUsedMs, isInUse }: BuildCacheUsage): object {
   return {
-    ID: "buildah",
+    ID: "skep",
     Type: "regular",
     Size: bytes,
     InUse: isInUse,

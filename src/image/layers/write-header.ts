@@ -1,0 +1,88 @@
+import { blockBytes } from "./tar-header.ts";
+
+const typeFlags = {
+  file: "0",
+  link: "1",
+  symlink: "2",
+  "character-device": "3",
+  "block-device": "4",
+  directory: "5",
+  fifo: "6",
+  pax: "x",
+} as const;
+
+/** An entry of a tar archive. Texts have one character for each byte, since names need not be UTF-8. */
+export interface NewEntry {
+  readonly type: keyof typeof typeFlags;
+  readonly name: string;
+  readonly linkname?: string;
+  readonly size?: number;
+  readonly mode?: number;
+  readonly uid?: number;
+  readonly gid?: number;
+  readonly mtimeSeconds?: number;
+  readonly devmajor?: number;
+  readonly devminor?: number;
+  readonly xattrs?: readonly (readonly [name: string, value: string])[];
+}
+
+const nameBytesMax = 100;
+
+/** The number of zeros that follow content of this size. */
+export function paddingOf(size: number): number {
+  return (blockBytes - (size % blockBytes)) % blockBytes;
+}
+
+/** Pure: the header of an entry, after PAX records for all that does not fit into it. */
+export function encodeHeader(entry: NewEntry): Buffer {
+  const block = Buffer.allocUnsafe(blockBytes).fill(0);
+  let records = "";
+  const text = (key: string, value: string, at: number): void => {
+    if (value.length > nameBytesMax) records += paxRecord(key, value);
+    block.write(value, at, nameBytesMax, "latin1");
+  };
+  const number = (key: string, value: number, at: number, digits: number): void => {
+    const fits = value >= 0 && value < 8 ** digits;
+    if (!fits) records += paxRecord(key, String(value));
+    writeOctal(block, fits ? value : 0, at, digits);
+  };
+  text("path", entry.name, 0);
+  writeOctal(block, (entry.mode ?? 0) & 0o7777, 100, 7);
+  number("uid", entry.uid ?? 0, 108, 7);
+  number("gid", entry.gid ?? 0, 116, 7);
+  number("size", entry.size ?? 0, 124, 11);
+  number("mtime", entry.mtimeSeconds ?? 0, 136, 11);
+  // The checksum counts its own field as spaces.
+  block.write(`        ${typeFlags[entry.type]}`, 148, "latin1");
+  if (entry.linkname !== undefined) text("linkpath", entry.linkname, 157);
+  block.write("ustar\x0000", 257, "latin1");
+  writeOctal(block, entry.devmajor ?? 0, 329, 7);
+  writeOctal(block, entry.devminor ?? 0, 337, 7);
+  let sum = 0;
+  for (let at = 0; at < 345; at += 1) sum += block[at] ?? 0;
+  writeOctal(block, sum, 148, 6);
+  block[154] = 0;
+  for (const [name, value] of entry.xattrs ?? [])
+    records += paxRecord(`SCHILY.xattr.${name}`, value);
+  if (records === "") return block;
+  return Buffer.concat([
+    encodeHeader({ type: "pax", name: "PaxHeader", size: records.length }),
+    Buffer.from(records, "latin1"),
+    Buffer.alloc(paddingOf(records.length)),
+    block,
+  ]);
+}
+
+function writeOctal(block: Buffer, value: number, at: number, digits: number): void {
+  for (let index = digits - 1, rest = value; index >= 0; index -= 1) {
+    block[at + index] = 0x30 + (rest % 8);
+    rest = Math.floor(rest / 8);
+  }
+}
+
+// The length at the beginning of a record counts its own digits too.
+function paxRecord(key: string, value: string): string {
+  const rest = ` ${key}=${value}\n`;
+  const digits = String(rest.length + String(rest.length).length).length;
+  return `${rest.length + digits}${rest}`;
+}

@@ -1,0 +1,131 @@
+import { chmodSync, chownSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { sleep } from "../base/clock.ts";
+import { ClusterError } from "../base/errors.ts";
+import { posixSpawn } from "../base/kernel/posix-spawn.ts";
+import { cgroupFolders, removeCgroups } from "./cgroups/cgroup-paths.ts";
+import { type MakerDeps, resolveUser } from "./container/make-container.ts";
+import type { ContainerSpec } from "./container-spec.ts";
+import { withDefaults } from "./oci/container-defaults.ts";
+import { ociJson } from "./oci/limits.ts";
+import { buildOciSpec } from "./oci/oci-spec.ts";
+import type { OciSpec } from "./oci/oci-types.ts";
+import { checkRootfs } from "./rootfs/mount-rootfs.ts";
+import { hostOwner } from "./userns/id-map.ts";
+import { withLockedFlags } from "./userns/locked-flags.ts";
+import { remapOciSpec } from "./userns/remap-spec.ts";
+
+// runc is the first process of a PID namespace of its own, and is killed with the daemon. However it ends, the kernel
+// then ends all processes of the step. They get the disk after everybody else.
+const contained = [
+  ...["--pdeathsig", "KILL", "ionice", "--ignore", "--class", "2", "--classdata", "7"],
+  ...["unshare", "--pid", "--kill-child", "--mount-proc", "--propagation", "slave"],
+];
+const cgroupPollMs = 20;
+const cgroupPollsMax = 500;
+
+/** Where a step runs. */
+export interface StepPlace {
+  /** A folder on a tmpfs, because it gets the step's secrets. The caller removes it. */
+  readonly bundle: string;
+  /** The mounted root file system. With `--userns-remap`, it and the sources of mounts must be idmapped. */
+  readonly rootfs: string;
+  /** The step waits for the promise. */
+  readonly onOutput: (output: AsyncIterable<string>) => Promise<void>;
+  /** Kills the step. */
+  readonly signal: AbortSignal;
+}
+
+/** Runs the steps of builds: containers that have no log and no record, and do not outlive the daemon. */
+export class StepRunner {
+  readonly #deps: MakerDeps;
+
+  constructor(deps: MakerDeps) {
+    this.#deps = deps;
+  }
+
+  /** Returns the exit code, when no process of the step is left. Throws ABORTED if runc cannot start the program. */
+  async run(spec: ContainerSpec, place: StepPlace): Promise<number> {
+    const { bundle, signal, onOutput } = place;
+    writeFileSync(join(bundle, "config.json"), ociJson(await this.#config(spec, place)), {
+      mode: 0o600,
+    });
+    const log = join(bundle, "runc.log");
+    writeFileSync(log, "");
+    const runc = [this.#deps.runcPath, "--root", join(bundle, "runc"), "--log", log];
+    const command = [...runc, "--log-format", "json", "run", "--bundle", bundle, spec.id];
+    signal.throwIfAborted();
+    const child = posixSpawn("setpriv", [...contained, ...command], {
+      input: "",
+      newSession: true,
+    });
+    const kill = (): void => void process.kill(child.pid, "SIGKILL");
+    signal.addEventListener("abort", kill);
+    const outputs = [child.stdout, child.stderr].map((stream) =>
+      onOutput(stream.setEncoding("utf8")).catch((error: unknown) => {
+        kill();
+        throw error;
+      }),
+    );
+    await Promise.allSettled(outputs);
+    signal.removeEventListener("abort", kill);
+    const exitCode = await child.reap();
+    if (exitCode !== 0) await this.removeLeftovers(spec.id);
+    signal.throwIfAborted();
+    await Promise.all(outputs);
+    const problem = exitCode === 0 ? undefined : lastError(readFileSync(log, "utf8"));
+    if (problem !== undefined) throw new ClusterError("ABORTED", problem);
+    return exitCode;
+  }
+
+  /** Waits until the processes of a killed step have ended, and removes its cgroups. */
+  async removeLeftovers(id: string): Promise<void> {
+    const { host, cgroupParent, clock } = this.#deps;
+    const folders = cgroupFolders(host.cgroupVersion, `${cgroupParent}/${id}`);
+    for (let polls = 0; polls < cgroupPollsMax && !(await removeCgroups(folders)); polls += 1)
+      await sleep(clock, cgroupPollMs);
+  }
+
+  async #config(spec: ContainerSpec, { bundle, rootfs }: StepPlace): Promise<OciSpec> {
+    const { host, cgroupParent, defaults, apparmor, remap } = this.#deps;
+    await checkRootfs(rootfs);
+    const write = (
+      name: string,
+      content: string | Uint8Array,
+      of = { uid: 0, gid: 0, mode: 0o644 },
+    ) => {
+      const path = join(bundle, name);
+      const { uid, gid } = remap === undefined ? of : hostOwner(remap.maps, of);
+      writeFileSync(path, content, { mode: 0o600 });
+      chownSync(path, uid, gid);
+      chmodSync(path, of.mode & 0o7777);
+      return path;
+    };
+    const built = buildOciSpec({
+      spec: withDefaults(spec, defaults),
+      rootfsPath: rootfs,
+      cgroupsPath: `${cgroupParent}/${spec.id}`,
+      user: resolveUser(rootfs, spec.user, spec.groups),
+      host,
+      etcPaths: {
+        hosts: write("hosts", spec.etcFiles.hosts),
+        resolvConf: write("resolv.conf", spec.etcFiles.resolvConf),
+        hostname: "",
+      },
+      filePaths: spec.files.map((file, index) => write(`file-${index}`, file.content, file)),
+    });
+    // As with Docker, a step may change the image's own /etc/hostname.
+    const mounts = built.mounts.filter(({ source }) => source !== "");
+    const config = await apparmor.confine(spec, { ...built, mounts });
+    if (remap === undefined) return config;
+    const locked = { ...config, mounts: await withLockedFlags(mounts) };
+    return remapOciSpec(locked, remap.maps, remap.namespacePath, new Map());
+  }
+}
+
+// runc logs an error only if the failure is its own, and not the program's.
+function lastError(log: string): string | undefined {
+  const entries = log.match(/^\{.*\}$/gm) ?? [];
+  const parsed = entries.map((line) => JSON.parse(line) as { level?: string; msg?: string });
+  return parsed.findLast(({ level }) => level === "error")?.msg?.replace(/^runc run failed: /, "");
+}
