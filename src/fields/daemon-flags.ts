@@ -107,7 +107,7 @@ export const flags: readonly Flag[] = [
   {
     name: "build-cache-size",
     kind: "string",
-    help: "size above which the build cache is emptied (default 10GB)",
+    help: "size above which the oldest build cache is removed (default 10GB)",
   },
   {
     name: "gc-age",
