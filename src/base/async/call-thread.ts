@@ -18,6 +18,7 @@ interface Failure {
   readonly code: string | undefined;
   readonly isClusterError: boolean;
   readonly syscall: string | undefined;
+  readonly cause?: Failure | undefined;
 }
 
 interface Answer {
@@ -115,10 +116,12 @@ function failureOf(error: unknown): Failure {
     code: errnoCode(error),
     isClusterError: error instanceof ClusterError,
     syscall: error instanceof Error && "syscall" in error ? String(error.syscall) : undefined,
+    cause: error instanceof ClusterError && error.cause ? failureOf(error.cause) : undefined,
   };
 }
 
-function errorOf({ message, code, isClusterError, syscall }: Failure): Error {
-  if (isClusterError) return new ClusterError(code as ErrorCode, message);
+function errorOf({ message, code, isClusterError, syscall, cause }: Failure): Error {
+  if (isClusterError)
+    return new ClusterError(code as ErrorCode, message, { cause: cause && errorOf(cause) });
   return Object.assign(new Error(message), { code }, syscall === undefined ? {} : { syscall });
 }

@@ -1,4 +1,4 @@
-import { fstatSync, readSync } from "node:fs";
+import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 import koffi from "koffi";
 import { ClusterError } from "../errors.ts";
 
@@ -57,10 +57,13 @@ export function cString(path: string | Buffer): string | Buffer {
 
 /** Reads at most `bytesMax` of a regular file inside `root`. Returns "" when there is no such file. */
 export function readTextInRoot(root: string, path: string, bytesMax: number): string {
-  const fd = openInRoot(root, path);
-  if (fd === undefined) return "";
+  // The path could be a device of the host, on which even opening has an effect.
+  const found = openInRoot(root, path, openPathOnly);
+  if (found === undefined) return "";
+  let fd: number | undefined;
   try {
-    if (!fstatSync(fd).isFile()) return "";
+    if (!fstatSync(found).isFile()) return "";
+    fd = openSync(`/proc/self/fd/${found}`, "r");
     const buffer = Buffer.alloc(Math.min(bytesMax, fstatSync(fd).size));
     let length = 0;
     while (length < buffer.length) {
@@ -70,6 +73,7 @@ export function readTextInRoot(root: string, path: string, bytesMax: number): st
     }
     return buffer.toString("utf8", 0, length);
   } finally {
-    closeOpened(fd);
+    if (fd !== undefined) closeSync(fd);
+    closeOpened(found);
   }
 }

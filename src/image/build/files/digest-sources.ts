@@ -5,8 +5,8 @@ import type { Selected } from "./select-sources.ts";
 import { type Entry, keptXattrs, openEntry, readPieces, walkSource } from "./walk-source.ts";
 
 export interface DigestOptions {
-  /** Whether the owner and mode of a selected folder count. COPY takes only what is in it. */
-  readonly withTop: boolean;
+  /** A mount shows what a copy does not take over: the selected folder itself, and the owners in a context. */
+  readonly isMounted: boolean;
   readonly known: KnownDigests | undefined;
   readonly nowMs: number;
   readonly check: () => void;
@@ -14,15 +14,15 @@ export interface DigestOptions {
 
 /** A digest of all that a copy of these sources would have, except for times. */
 export function digestSources(sources: readonly Selected[], options: DigestOptions): string {
-  const { withTop, known, nowMs, check } = options;
+  const { isMounted, known, nowMs, check } = options;
   const hash = createHash("sha256");
   for (const source of sources) {
     const add = (entry: Entry, sameAs = ""): void => {
       const { path, stats } = entry;
-      if (path === "" && source.isFolder && !withTop) return;
+      if (path === "" && source.isFolder && !isMounted) return;
       const compute = () => digestContent(entry, check);
       const content = known?.get(`${source.path}/${path}`, stats, nowMs, compute) ?? compute();
-      const owner = source.root.isContext ? "0:0" : `${stats.uid}:${stats.gid}`;
+      const owner = source.root.isContext && !isMounted ? "0:0" : `${stats.uid}:${stats.gid}`;
       hash.update(`${path}\0${stats.mode} ${owner} ${content} ${sameAs}\0`, "latin1");
     };
     hash.update(`/${source.isFolder ? "" : source.name}\0`, "latin1");

@@ -42,7 +42,7 @@ export class FileJobs {
     const file = job.sources[0]?.root.digestsFile;
     if (file !== undefined && this.#known?.file !== file) this.#known = new KnownDigests(file);
     const known = file === undefined ? undefined : this.#known;
-    const options = { withTop: job.isMounted, known, nowMs: job.nowMs, check: checkOf(job) };
+    const options = { isMounted: job.isMounted, known, nowMs: job.nowMs, check: checkOf(job) };
     return digestSources(
       job.sources.flatMap((source) => select(source, job, () => {})),
       options,

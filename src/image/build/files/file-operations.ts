@@ -3,7 +3,7 @@ import type { CopyAction, MkdirAction } from "../dockerfile/plan.ts";
 /** A folder from which a step reads. Nothing may change it meanwhile. */
 export interface SourceRoot {
   readonly folder: string;
-  /** The files of a context count as root's, whoever owns them. */
+  /** Copies of a context's files belong to root, whoever owns them there. */
   readonly isContext: boolean;
   /** A file outside the folder in which digests are kept between builds. Only for a folder that stays on the node. */
   readonly digestsFile?: string | undefined;
@@ -44,7 +44,7 @@ export interface FileOperations {
   digestRemote(action: CopyAction): Promise<string>;
   /** A digest of a file or folder that is mounted. Throws NOT_FOUND. */
   digestPath(path: string, source: SourceRoot): Promise<string>;
-  /** Carries out COPY or ADD, and returns warnings. For --link, the caller gives an empty folder as the target. */
+  /** Carries out COPY or ADD, and returns warnings. For --link, the caller gives an empty folder that is no overlay. */
   copy(action: CopyAction, roots: CopyRoots): Promise<string[]>;
   /** Carries out WORKDIR, and returns warnings. */
   makeFolder(action: MkdirAction, root: string): Promise<string[]>;

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
+import { mount, unmount } from "../../../../src/base/kernel/linux.ts";
 import { resolveInRoot } from "../../../../src/image/build/files/resolve-path.ts";
 import { copyRows } from "./copy-rows.ts";
 import { copyOf, Roots } from "./roots.ts";
@@ -97,6 +98,18 @@ for name in 'd', 'h': os.setxattr(name, 'user.k', b'v')"
     await assert.rejects(done, /the client has left/);
     assert.ok(statSync(join(roots.target, "d/big")).size < 4 * 2 ** 30);
     assert.equal(roots.sh("/", `ls -l /proc/${process.pid}/fd | grep ${roots.top} || true`), "");
+  });
+
+  it("names the file that does not fit on the disk, and keeps the cause", async () => {
+    roots.sh(roots.source, "head -c 99999 /dev/zero >big");
+    mount("tmpfs", roots.target, "tmpfs", 0, "size=8k");
+    try {
+      const error = await copy().catch((thrown) => thrown);
+      assert.equal(error.message, "cannot copy /big: no space left on device");
+      assert.equal(error.cause.code, "ENOSPC");
+    } finally {
+      unmount(roots.target);
+    }
   });
 
   it("runs more jobs than it has threads", async () => {

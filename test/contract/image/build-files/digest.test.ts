@@ -39,7 +39,7 @@ describe("the digest of a step's sources", () => {
     });
   }
 
-  it("has the mode of a mounted folder, but not the owners of a context", async () => {
+  it("has the mode of a mounted folder, and the owners in a mounted context", async () => {
     const digestAfter = (script: string) => {
       roots.sh(roots.source, script);
       return roots.build().digestPath("/[d]", { folder: roots.source, isContext: true });
@@ -49,8 +49,9 @@ describe("the digest of a step's sources", () => {
       /"\/\[d\]": no such file or directory in the build context/,
     );
     const before = await digestAfter("f '[d]/a'");
-    assert.equal(await digestAfter("chown -R 5 ."), before);
-    assert.notEqual(await digestAfter("chmod 700 '[d]'"), before);
+    const owned = await digestAfter("chown 5 */a");
+    assert.notEqual(owned, before);
+    assert.notEqual(await digestAfter("chmod 700 '[d]'"), owned);
   });
 
   it("is remembered on the disk while the file is the same, unless that has just changed", () => {
