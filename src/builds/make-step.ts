@@ -1,4 +1,4 @@
-import { rm } from "node:fs/promises";
+import { chmod, mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { CopyAction, MkdirAction } from "../image/build/dockerfile/plan.ts";
 import type { SourceRoot } from "../image/build/files/file-operations.ts";
@@ -72,10 +72,12 @@ async function carryOut(
   const draft = await images.layers.draftFolder();
   const paths = { root: join(draft, "upper"), outline: images.content.temporaryPath() };
   try {
+    await mkdir(paths.root);
+    await chmod(paths.root, 0o755);
     if (action.kind === "run") await runInContainer(action, draft, place, deps);
     else await changeFiles(action, draft, place, deps);
     await place.folder.close();
-    const sealed = await images.content.thread.seal(paths);
+    const sealed = await images.content.thread.seal(paths, deps.signal);
     return await images.lease(async () => {
       const { root, outline } = paths;
       const layer =
@@ -94,7 +96,10 @@ async function changeFiles(
   { folder, section, parent, sourceOf }: StepPlace,
   { files }: BuildDeps,
 ): Promise<void> {
-  const target = await folder.overlay(isLinked(action) ? [] : parent.folders, { draft });
+  // In an overlay, new folders may become opaque, and would then hide those of the layers below.
+  const target = isLinked(action)
+    ? join(draft, "upper")
+    : await folder.overlay(parent.folders, { draft });
   const copy = async (one: CopyAction): Promise<string[]> => {
     const source = readsOf(one).length > 0 ? await rootOf(sourceOf(one.from), folder) : undefined;
     const accounts = isLinked(one) ? await folder.overlay(parent.folders) : target;

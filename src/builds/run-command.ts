@@ -76,7 +76,7 @@ async function mountRoot(action: RunAction, draft: string, place: MountPlace, de
 async function wantedCache(
   mount: CacheMount,
   { folder, sourceOf }: StepPlace,
-  { request, files }: BuildDeps,
+  { request, files, signal }: BuildDeps,
 ): Promise<WantedCache> {
   const stack = request.limitedTo ?? "";
   if (mount.seed === undefined) return { mount, scope: stack };
@@ -87,7 +87,7 @@ async function wantedCache(
   const seed = async (target: string): Promise<void> => {
     const { source, isFolder } = folder.bind(root, path);
     if (!isFolder) throw new ClusterError("INVALID_ARGUMENT", `the cache ${path} is not a folder`);
-    await runCommand("cp", ["-a", "--", `${source}/.`, target], { timeoutMs: seedTimeoutMs });
+    await runCommand("cp", ["-a", "--", `${source}/.`, target], { timeoutMs: seedTimeoutMs, signal });
   };
   return { mount, scope: JSON.stringify([stack, digest, path]), seed };
 }

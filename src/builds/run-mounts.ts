@@ -54,7 +54,7 @@ async function addMount(
   };
   switch (mount.type) {
     case "bind": {
-      const draft = mount.isReadOnly ? undefined : await folder.scratch();
+      const draft = mount.isReadOnly ? undefined : await folder.scratchDraft();
       const root = await folder.overlay(sourceOf(mount.from).folders, { draft, map });
       return bind(mount.target, mount.isReadOnly, folder.bind(root, mount.source));
     }

@@ -1,8 +1,8 @@
 import { closeSync, existsSync, fstatSync, mkdirSync, rmdirSync, writeFileSync } from "node:fs";
-import { mkdir } from "node:fs/promises";
+import { chmod, mkdir, rename } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { ClusterError } from "../base/errors.ts";
-import { mount, mountFlags, unmount } from "../base/kernel/linux.ts";
+import { mount, mountFlags, unmountInPool } from "../base/kernel/linux.ts";
 import { openInRoot, openPathOnly } from "../base/kernel/open-in-root.ts";
 import { removeFolder } from "../image/folders.ts";
 import { mountOverlay } from "../runtime/rootfs/mount-overlay.ts";
@@ -41,7 +41,15 @@ export class StepFolder {
   async scratch(): Promise<string> {
     const path = join(this.#onDisk, this.#next());
     await mkdir(path, { recursive: true });
+    await chmod(path, 0o755);
     return path;
+  }
+
+  /** A draft for `overlay` whose changes are dropped. */
+  async scratchDraft(): Promise<string> {
+    const draft = await this.scratch();
+    await rename(await this.scratch(), join(draft, "upper"));
+    return draft;
   }
 
   /**
@@ -68,8 +76,7 @@ export class StepFolder {
       return target;
     }
     // The work folder of a volatile mount cannot be used again.
-    for (const one of ["upper", name])
-      await mkdir(join(draft, one), { recursive: true, mode: 0o755 });
+    await mkdir(join(draft, name));
     const parent = await map(draft);
     const writable = { upper: join(parent, "upper"), work: join(parent, name) };
     try {
@@ -102,7 +109,7 @@ export class StepFolder {
   async close(): Promise<void> {
     if (this.#isMounted) {
       this.#isMounted = false;
-      unmount(this.#path);
+      await unmountInPool(this.#path);
       rmdirSync(this.#path);
     }
     if (existsSync(this.#onDisk)) await removeFolder(this.#onDisk);

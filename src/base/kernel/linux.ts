@@ -2,7 +2,7 @@ import { closeSync, openSync } from "node:fs";
 import koffi from "koffi";
 import { ClusterError } from "../errors.ts";
 
-// System calls that Node does not offer. All are synchronous and take less than a millisecond. When they return, the
+// System calls that Node does not offer. Unless it says otherwise, each is synchronous and takes less than a millisecond. When they return, the
 // thread is back in its original namespace.
 
 const cloneNewNet = 0x40000000;
@@ -54,6 +54,15 @@ export function unmount(target: string): void {
       throw systemError(`unmount ${target}`, errno);
     }
   }
+}
+
+/** Like `unmount`, in Node's thread pool. Releasing a file system with many cached files takes long. */
+export async function unmountInPool(target: string): Promise<void> {
+  const result = await new Promise((resolve) => {
+    sysUmount2.async(target, mntDetach, (_: unknown, code: number) => resolve(code));
+  });
+  // The errno of another thread is not known here.
+  if (result !== 0) unmount(target);
 }
 
 /** Locks a file or folder until this process exits (flock(2)). Returns false when another process has locked it. */

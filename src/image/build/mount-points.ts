@@ -1,4 +1,4 @@
-import { lstat, mkdir, readdir, rmdir, unlink, writeFile } from "node:fs/promises";
+import { chmod, lstat, mkdir, readdir, rmdir, unlink, writeFile } from "node:fs/promises";
 import { ClusterError } from "../../base/errors.ts";
 import { resolveInRoot } from "./files/resolve-path.ts";
 
@@ -37,8 +37,8 @@ export async function makeMountPoints(
       if (found?.isDirectory()) continue;
       if (found !== undefined)
         throw new ClusterError("INVALID_ARGUMENT", `cannot mount at ${target}: ${part} is a file`);
-      if (isFolder || length < parts.length) await mkdir(root + part, 0o755);
-      else await writeFile(root + part, "", { flag: "wx", mode: 0o644 });
+      if (isFolder || length < parts.length) await makeFolder(root + part);
+      else await writeFile(root + part, "", { flag: "wx" });
       made.add(part);
     }
   }
@@ -53,6 +53,11 @@ export async function makeMountPoints(
     );
   const traces = await tracesBelow("");
   return () => removeTraces(upper, traces);
+}
+
+async function makeFolder(path: string): Promise<void> {
+  await mkdir(path);
+  await chmod(path, 0o755);
 }
 
 // The step may have replaced any of these folders by a link, which is never followed.

@@ -19,7 +19,8 @@ export type ArchiveMessage = { readonly start: number; readonly length: number }
 const methods = {
   unpack: (call: SharedArchive & { root: string; options: UnpackOptions }) =>
     unpackLayer(chunksOf(call), call.root, call.options),
-  seal: sealLayer,
+  seal: (call: { paths: OutlinePaths; stop: Int32Array }) =>
+    sealLayer(call.paths, () => Atomics.load(call.stop, 0) !== 0),
   assemble: (call: { paths: OutlinePaths; cursor: OutlineCursor; shared: SharedArrayBuffer }) =>
     readOutline(call.paths, call.cursor, Buffer.from(call.shared)),
 };

@@ -83,8 +83,16 @@ export class LayerThread {
   }
 
   /** Runs `sealLayer`. */
-  async seal(paths: OutlinePaths): Promise<SealedLayer> {
-    return await this.#thread.call("seal", paths);
+  async seal(paths: OutlinePaths, signal: AbortSignal): Promise<SealedLayer> {
+    const stop = new Int32Array(new SharedArrayBuffer(4));
+    const onAbort = (): void => void Atomics.store(stop, 0, 1);
+    signal.throwIfAborted();
+    signal.addEventListener("abort", onAbort);
+    try {
+      return await this.#thread.call("seal", { paths, stop });
+    } finally {
+      signal.removeEventListener("abort", onAbort);
+    }
   }
 
   /** Puts an archive together again, from byte `start` on. */

@@ -41,12 +41,15 @@ export interface SealedLayer {
  * removes what an archive cannot hold. No process may write to the folder any more. The calls block, so the daemon
  * runs this in its `LayerThread`.
  */
-export async function sealLayer(paths: OutlinePaths): Promise<SealedLayer> {
+export async function sealLayer(paths: OutlinePaths, isStopped: () => boolean): Promise<SealedLayer> {
   const outline = new OutlineWriter(paths);
   try {
     const sealer = new Sealer(paths.root, outline);
-    // Other layers get their turn in this thread after each full buffer.
-    for (const _ of sealer.addBelow("", 1)) await setImmediate();
+    // Other layers get their turn in this thread after each buffer.
+    for (const _ of sealer.addBelow("", 1)) {
+      if (isStopped()) throw new ClusterError("CANCELLED", "the build has ended");
+      await setImmediate();
+    }
     return sealer.finish();
   } finally {
     outline.close();
@@ -74,6 +77,7 @@ class Sealer {
     if (depth > limits.depth && found.length > 0)
       throw refusal(`it is more than ${limits.depth} folders deep`);
     for (const base of found) {
+      if (this.#isHalfFull) yield this.#flush();
       const name = prefix + base;
       const path = this.#path(name);
       const fd = openSync(path, openPathOnly | constants.O_NOFOLLOW);
@@ -103,6 +107,10 @@ class Sealer {
     this.#flush();
     this.#outline.finish();
     return { ...this.#totals, digest: `sha256:${this.#hash.digest("hex")}` };
+  }
+
+  get #isHalfFull(): boolean {
+    return this.#length > bufferBytes / 2;
   }
 
   *#addFile(name: string, stats: Stats, xattrs: Map<string, Buffer>): Generator<void, void, void> {
@@ -135,7 +143,7 @@ class Sealer {
     const fd = openSync(this.#path(name), constants.O_RDONLY | constants.O_NOFOLLOW);
     try {
       for (let rest = size; rest > 0; ) {
-        if (this.#length > bufferBytes / 2) yield this.#flush();
+        if (this.#isHalfFull) yield this.#flush();
         const room = Math.min(rest, bufferBytes - this.#length);
         const count = readSync(fd, this.#buffer, this.#length, room, null);
         if (count === 0) throw refusal("a file shrank while it was read");
