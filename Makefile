@@ -119,6 +119,7 @@ bench-volumes: deps-cluster deps-volumes deps-debian-root compile
 ## Builds twenty Dockerfiles beside dockerd, with Compose 2 and buildx, and with a context of 10 GB.
 bench-builds: deps-cluster deps-docker deps-compose deps-debian-root compile
 	@node dist/bench/builds/compare.js
+	@node dist/bench/builds/random.js
 	@node dist/bench/builds/compose-v2.js
 	@node dist/bench/builds/buildx.js
 	@node dist/bench/builds/large-context.js

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { runCommand } from "../../src/base/command.ts";
 import { errorMessage } from "../../src/base/errors.ts";
+import { differences, type ImageFacts, imageFacts } from "../../test/support/image-facts.ts";
 import { docker } from "../../test/support/test-cluster.ts";
 import { binaries, TestDaemon } from "../../test/support/test-daemon.ts";
 import { createHosts } from "../../test/support/test-hosts.ts";
@@ -10,17 +11,16 @@ import { buildTestImage } from "../../test/support/test-image.ts";
 import { installPeer, said } from "../install-peer.ts";
 import { clientEnv } from "./clients.ts";
 import { toolchainArchive, toolchains } from "./debian-parts.ts";
-import { differences, type ImageFacts, imageFacts } from "./image-facts.ts";
 import { changed, type Project, readProjects, writeProject } from "./projects.ts";
 
-// Builds each project with dockerd, and with skepd through five clients, and compares the images. It does so again
+// Builds each project with dockerd's BuildKit, and with skepd through five clients, and compares the images. It does so again
 // after one input has changed, with the caches of the first builds. An argument is a regular expression that selects
 // projects by name.
 
 const projects = readProjects().filter(([name]) => new RegExp(process.argv[2] ?? "").test(name));
 const missing = await installPeer();
 if (missing !== undefined) throw new Error(`there is no dockerd to compare with: ${missing}`);
-console.log(`${await said("buildah", "--version")}\n${await said("dockerd", "--version")}`);
+console.log(await said("dockerd", "--version"));
 const network = await createHosts(2);
 const ours = new TestDaemon(must(network.hosts[0], "a host"), "skepd");
 const theirs = new TestDaemon(must(network.hosts[1], "a host"), "dockerd");
@@ -28,21 +28,14 @@ try {
   await Promise.all([ours.start(), theirs.start()]);
   await loadBaseImages();
   let sameCount = 0;
-  let refusedCount = 0;
   for (const [name, project] of projects) {
     const problems = await compareTwice(name, project).catch((error: unknown) => [
       errorMessage(error),
     ]);
-    const refusal = /line \d+: .* needs buildah .*/.exec(problems[0] ?? "")?.[0];
-    if (refusal !== undefined && project.forDockerd !== undefined) {
-      refusedCount += 1;
-      console.log(`${name}: not compared, because it is refused at ${refusal}`);
-      continue;
-    }
     if (problems.length === 0) sameCount += 1;
     console.log(`${name}: ${problems.length === 0 ? "same" : ["", ...problems].join("\n  ")}`);
   }
-  const count = projects.length - refusedCount;
+  const count = projects.length;
   console.log(
     `${sameCount} of ${count} projects give the same image with every client; target: all`,
   );
@@ -77,7 +70,7 @@ async function compare(
   name: string,
   project: Project,
 ): Promise<{ wanted: ImageFacts; problems: string[] }> {
-  const { args = {}, target = "", forDockerd, needsBuildKit = false } = project;
+  const { args = {}, target = "", forDockerd } = project;
   const cwd = join(ours.host.stateDir, name);
   await writeProject(project, cwd);
   const build = [
@@ -102,7 +95,7 @@ async function compare(
   const wanted = await run(
     theirs,
     ["docker", ...build, ...(forDockerd ? ["--file=-"] : [])],
-    !needsBuildKit,
+    false,
   );
   const found: string[] = [];
   for (const [command, isClassic] of [

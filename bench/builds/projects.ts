@@ -10,8 +10,6 @@ export interface Project {
   readonly dockerfile: string;
   /** A Dockerfile with the same result, for syntax that Debian 12's dockerd lacks. */
   readonly forDockerd?: string;
-  /** Whether dockerd needs BuildKit for it. */
-  readonly needsBuildKit?: boolean;
   readonly files?: Readonly<Record<string, string>>;
   /** A shell command that creates further files of the context. */
   readonly prepare?: string;

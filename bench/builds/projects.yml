@@ -30,7 +30,6 @@ node-site:
   files: *node
 node-mounts:
   change: { files: { package.json: '{"name":"app","version":"2.0.0"}' } }
-  needsBuildKit: true
   dockerfile: |
     FROM bench-node AS deps
     WORKDIR /app
@@ -85,7 +84,6 @@ go-scratch:
     main.go: "package main\nfunc main() { println(\"hello\") }\n"
 go-mounts:
   change: { files: { main.go: "package main\nfunc main() {}\n" } }
-  needsBuildKit: true
   dockerfile: |
     FROM --platform=$BUILDPLATFORM bench-go AS build
     ARG TARGETOS TARGETARCH
@@ -217,7 +215,6 @@ tool-from-image:
     CMD ["/bin/sh"]
 other-mounts:
   change: { text: [echo text, echo other] }
-  needsBuildKit: true
   dockerfile: |
     FROM bench-busybox AS assets
     RUN echo text > /www/page
@@ -227,7 +224,6 @@ other-mounts:
         cp /assets/page /scratch/ && cp /scratch/page /page
 package-caches:
   change: { files: { settings: other } }
-  needsBuildKit: true
   dockerfile: |
     FROM bench-busybox
     RUN mkdir -p /var/lib/apt/lists /var/cache && touch /var/lib/apt/lists/lock
@@ -268,3 +264,38 @@ heredocs:
   forDockerd: |
     FROM bench-busybox
     RUN mkdir /app && echo one > /app/one && echo two > /app/two
+locked-caches:
+  change: { text: [echo second, echo other] }
+  dockerfile: |
+    FROM bench-busybox
+    RUN --mount=type=cache,target=/var/cache/apt,sharing=locked \
+        --mount=type=cache,target=/var/lib/apt,sharing=locked echo first > /first
+    RUN --mount=type=cache,target=/var/cache/apt,sharing=locked \
+        --mount=type=cache,target=/var/lib/apt,sharing=locked echo second > /second
+user-cache:
+  change: { text: [echo text, echo other] }
+  dockerfile: |
+    FROM bench-busybox
+    RUN chown web /home/web
+    USER web
+    RUN --mount=type=cache,target=/home/web/.cache/pip,uid=1000 touch ~/.cache/pip/wheel && echo text > ~/done
+newer-flags:
+  change: { files: { run.sh: other } }
+  dockerfile: |
+    FROM bench-busybox
+    ARG VERSION=v1.2
+    ENV RELEASE=${VERSION#v}
+    WORKDIR /app
+    COPY .npmrc* ./
+    COPY --chmod=+x run.sh ./
+    COPY --link --exclude=*.md lib /opt/lib
+    COPY --parents lib/a.js /parents/
+  forDockerd: |
+    FROM bench-busybox
+    ENV RELEASE=1.2
+    WORKDIR /app
+    COPY .npmrc* ./
+    COPY --chmod=755 run.sh ./
+    COPY lib/a.js /opt/lib/
+    COPY lib/a.js /parents/lib/
+  files: { run.sh: text, lib/a.js: code, lib/notes.md: notes }
