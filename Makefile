@@ -116,8 +116,9 @@ bench-volumes: deps-cluster deps-volumes deps-debian-root compile
 	@node dist/bench/volumes/files.js
 	@node dist/bench/volumes/fetch.js
 
-## Builds twenty Dockerfiles beside dockerd, with Compose 2 and buildx, and with a context of 10 GB.
+## Compares the time and the images of builds with dockerd's, and builds with buildx and from a context of 10 GB.
 bench-builds: deps-cluster deps-docker deps-compose deps-debian-root compile
+	@node dist/bench/builds/speed.js
 	@node dist/bench/builds/compare.js
 	@node dist/bench/builds/random.js
 	@node dist/bench/builds/compose-v2.js

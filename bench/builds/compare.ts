@@ -14,8 +14,8 @@ import { toolchainArchive, toolchains } from "./debian-parts.ts";
 import { changed, type Project, readProjects, writeProject } from "./projects.ts";
 
 // Builds each project with dockerd's BuildKit, and with skepd through five clients, and compares the images. It does so again
-// after one input has changed, with the caches of the first builds. An argument is a regular expression that selects
-// projects by name.
+// after one input has changed, with the caches of the first builds. The arguments are regular expressions that select
+// projects by name, and clients by their command.
 
 const projects = readProjects().filter(([name]) => new RegExp(process.argv[2] ?? "").test(name));
 const missing = await installPeer();
@@ -105,6 +105,7 @@ async function compare(
     [["docker-compose", "build"], true],
     [[binaries.skep, ...build], true],
   ] as const) {
+    if (!new RegExp(process.argv[3] ?? "").test(command.join(" "))) continue;
     found.push(...differences(await run(ours, command, isClassic), wanted));
   }
   return { wanted, problems: [...new Set(found)] };

@@ -22,7 +22,7 @@ const documentBytesMax = 1024 * 1024;
 /** Saves an image, and reads its configuration and the file tree that its layers make. */
 export async function imageFacts(daemon: TestDaemon, image: string): Promise<ImageFacts> {
   const answer = await new Promise<IncomingMessage>((resolve, reject) => {
-    get({ socketPath: daemon.socket, path: `/images/${image}/get` }, resolve).on("error", reject);
+    get({ socketPath: daemon.socket, path: `/images/${image}/get`, agent: false }, resolve).on("error", reject);
   });
   if (answer.statusCode !== 200) throw new Error(`cannot save ${image}: ${await text(answer)}`);
   const small = new Map<string, Buffer>();

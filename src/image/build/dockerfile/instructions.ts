@@ -2,8 +2,6 @@ import { type Heredoc, Lines, takeHeredocs } from "./heredocs.ts";
 import { atLine, parseError, quoted, refusal } from "./refusals.ts";
 import { type Escape, jsonWords, splitFirst, splitPair, splitWords, unquote } from "./words.ts";
 
-export { parseError };
-
 /** An instruction of a Dockerfile, with its continuation lines joined. */
 export interface Instruction {
   /** The number of its first line, from 1. */
