@@ -11,6 +11,7 @@ import { buildTestImage } from "../../test/support/test-image.ts";
 import { installPeer, said } from "../install-peer.ts";
 import { clientEnv } from "./clients.ts";
 import { toolchainArchive, toolchains } from "./debian-parts.ts";
+import { withoutMountPoints } from "./mount-points.ts";
 import { changed, type Project, readProjects, writeProject } from "./projects.ts";
 
 // Builds each project with dockerd's BuildKit, and with skepd through five clients, and compares the images. It does so again
@@ -106,7 +107,8 @@ async function compare(
     [[binaries.skep, ...build], true],
   ] as const) {
     if (!new RegExp(process.argv[3] ?? "").test(command.join(" "))) continue;
-    found.push(...differences(await run(ours, command, isClassic), wanted));
+    const given = await run(ours, command, isClassic);
+    found.push(...differences(given, await withoutMountPoints(wanted, given, project.dockerfile)));
   }
   return { wanted, problems: [...new Set(found)] };
 }

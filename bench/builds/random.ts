@@ -1,11 +1,18 @@
 import { must } from "../../src/base/assert.ts";
 import { differences } from "../../test/support/image-facts.ts";
-import { builtFacts, described, edited, randomBase, randomBuild } from "../../test/support/random-builds.ts";
+import {
+  builtFacts,
+  described,
+  edited,
+  randomBase,
+  randomBuild,
+} from "../../test/support/random-builds.ts";
 import { seededRandom } from "../../test/support/seeded-random.ts";
 import { TestDaemon } from "../../test/support/test-daemon.ts";
 import { createHosts } from "../../test/support/test-hosts.ts";
 import { buildTestImage } from "../../test/support/test-image.ts";
 import { installPeer, said } from "../install-peer.ts";
+import { withoutMountPoints } from "./mount-points.ts";
 
 // `random.js [COUNT] [FIRST_SEED]` builds a random Dockerfile for each seed, edits it, and builds it again with the
 // cache. That image must be the one which dockerd's BuildKit makes without its cache.
@@ -25,7 +32,9 @@ try {
   }
   const counts = { same: 0, "fails in both": 0, differs: 0 };
   for (let seed = firstSeed; seed < firstSeed + count; seed += 1) counts[await compare(seed)] += 1;
-  console.log(`${counts.same} of ${count} Dockerfiles give dockerd's image, and ${counts["fails in both"]} fail in both`);
+  console.log(
+    `${counts.same} of ${count} Dockerfiles give dockerd's image, and ${counts["fails in both"]} fail in both`,
+  );
   console.log(`${counts.differs} differ; target: none`);
   if (counts.differs > 0) process.exitCode = 1;
 } finally {
@@ -42,10 +51,15 @@ async function compare(seed: number): Promise<"same" | "fails in both" | "differ
     builtFacts(ours, first, query).then(() => builtFacts(ours, second, query)),
     builtFacts(theirs, second, { ...query, version: "2", nocache: "1" }),
   ]);
-  const problems = differences(given.facts, wanted.facts);
+  const dockerfile = second.stages.flat().join("\n");
+  const facts = await withoutMountPoints(wanted.facts, given.facts, dockerfile);
+  const problems = differences(given.facts, facts);
   const result = problems.length > 0 ? "differs" : given.error === "" ? "same" : "fails in both";
   console.log(`seed ${seed}: ${result}`);
-  const errors = [given.error && `skepd: ${given.error}`, wanted.error && `dockerd: ${wanted.error}`].filter(Boolean);
+  const errors = [
+    given.error && `skepd: ${given.error}`,
+    wanted.error && `dockerd: ${wanted.error}`,
+  ].filter(Boolean);
   for (const line of errors.length > 0 ? errors : problems) console.log(`  ${line}`);
   if (result === "differs") console.log(described(second));
   return result;

@@ -26,7 +26,10 @@ USER 1000
 EXPOSE 3000
 CMD ["cat", "bundle.js"]
 `;
-const sources = Array.from({ length: 200 }, (_, index) => [`src/${index}.js`, `// ${index}\n`.repeat(100)]);
+const sources = Array.from({ length: 200 }, (_, index) => [
+  `src/${index}.js`,
+  `// ${index}\n`.repeat(100),
+]);
 
 const rounds = Number(process.argv[2] ?? 5);
 const missing = await installPeer();

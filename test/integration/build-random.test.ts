@@ -1,7 +1,13 @@
 import assert from "node:assert/strict";
 import { must } from "../../src/base/assert.ts";
 import { differences } from "../support/image-facts.ts";
-import { builtFacts, described, edited, randomBase, randomBuild } from "../support/random-builds.ts";
+import {
+  builtFacts,
+  described,
+  edited,
+  randomBase,
+  randomBuild,
+} from "../support/random-builds.ts";
 import { seededRandom } from "../support/seeded-random.ts";
 import { TestCluster } from "../support/test-cluster.ts";
 import type { TestDaemon } from "../support/test-daemon.ts";
@@ -30,7 +36,11 @@ describe("a random Dockerfile", function () {
         build = edited(build, random);
         const cached = await builtFacts(daemon, build);
         const fresh = await builtFacts(daemon, build, { nocache: "1" });
-        assert.deepEqual(differences(cached.facts, fresh.facts), [], described(build) + cached.error + fresh.error);
+        assert.deepEqual(
+          differences(cached.facts, fresh.facts),
+          [],
+          described(build) + cached.error + fresh.error,
+        );
       }
       const undone = await builtFacts(daemon, first);
       assert.match(undone.output, /Using cache/);

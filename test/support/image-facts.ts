@@ -22,7 +22,10 @@ const documentBytesMax = 1024 * 1024;
 /** Saves an image, and reads its configuration and the file tree that its layers make. */
 export async function imageFacts(daemon: TestDaemon, image: string): Promise<ImageFacts> {
   const answer = await new Promise<IncomingMessage>((resolve, reject) => {
-    get({ socketPath: daemon.socket, path: `/images/${image}/get`, agent: false }, resolve).on("error", reject);
+    get({ socketPath: daemon.socket, path: `/images/${image}/get`, agent: false }, resolve).on(
+      "error",
+      reject,
+    );
   });
   if (answer.statusCode !== 200) throw new Error(`cannot save ${image}: ${await text(answer)}`);
   const small = new Map<string, Buffer>();
@@ -34,7 +37,9 @@ export async function imageFacts(daemon: TestDaemon, image: string): Promise<Ima
     else small.set(name, Buffer.concat(await body.toArray()));
   });
   const read = (name: string) => must(small.get(name), `the file ${name} of an image`);
-  const [{ Config, Layers }]: [{ Config: string; Layers: string[] | null }] = JSON.parse(`${read("manifest.json")}`);
+  const [{ Config, Layers }]: [{ Config: string; Layers: string[] | null }] = JSON.parse(
+    `${read("manifest.json")}`,
+  );
   const facts = settingsOf(JSON.parse(`${read(Config)}`).config);
   for (const name of (Layers ?? []).map((one) => links.get(one) ?? one)) {
     applyLayer(large.get(name) ?? (await layerFacts(Readable.from([read(name)]))), facts);
@@ -67,17 +72,20 @@ function settingsOf(config: Readonly<Record<string, unknown>>): ImageFacts {
 
 async function layerFacts(layer: Readable): Promise<ImageFacts> {
   const facts: ImageFacts = new Map();
-  await eachEntry(decompress(layer), async ({ name, type, mode = 0, uid, gid, linkname, ...rest }, body) => {
-    const hash = createHash("sha256");
-    for await (const chunk of body) hash.update(chunk);
-    const large = (rest as { pax?: { uid?: string; gid?: string } }).pax;
-    const owner = `${large?.uid ?? uid}:${large?.gid ?? gid}`;
-    const content = type === "file" ? hash.digest("hex").slice(0, 12) : (linkname ?? "");
-    // Which of the names of one file comes first has no meaning.
-    const linked = type === "link" ? facts.get(posix.resolve("/", content)) : undefined;
-    const own = `${type} ${(mode & 0o7777).toString(8)} ${owner} ${content}`.trim();
-    facts.set(posix.resolve("/", name), linked ?? own);
-  });
+  await eachEntry(
+    decompress(layer),
+    async ({ name, type, mode = 0, uid, gid, linkname, ...rest }, body) => {
+      const hash = createHash("sha256");
+      for await (const chunk of body) hash.update(chunk);
+      const large = (rest as { pax?: { uid?: string; gid?: string } }).pax;
+      const owner = `${large?.uid ?? uid}:${large?.gid ?? gid}`;
+      const content = type === "file" ? hash.digest("hex").slice(0, 12) : (linkname ?? "");
+      // Which of the names of one file comes first has no meaning.
+      const linked = type === "link" ? facts.get(posix.resolve("/", content)) : undefined;
+      const own = `${type} ${(mode & 0o7777).toString(8)} ${owner} ${content}`.trim();
+      facts.set(posix.resolve("/", name), linked ?? own);
+    },
+  );
   return facts;
 }
 
@@ -103,7 +111,8 @@ function applyLayer(layer: ImageFacts, facts: ImageFacts): void {
   }
   for (const [path, fact] of layer) {
     if (path.includes("/.wh.") || mountPoints.test(path)) continue;
-    if (facts.get(path)?.startsWith("directory") && !fact.startsWith("directory")) removeBelow(path);
+    if (facts.get(path)?.startsWith("directory") && !fact.startsWith("directory"))
+      removeBelow(path);
     facts.set(path, fact);
   }
 }

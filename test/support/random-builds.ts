@@ -42,7 +42,10 @@ export function edited(build: RandomBuild, random: Random): RandomBuild {
   const at = 1 + Math.floor(random.float() * (lines.length - 1));
   const line = randomInstruction(random, readableBy(index), build.hasNewSyntax);
   const withLines = (next: string[]) => ({ ...build, stages: stages.with(index, next) });
-  const file = pick(random, files.filter(({ type }) => type === undefined));
+  const file = pick(
+    random,
+    files.filter(({ type }) => type === undefined),
+  );
   const withFile = (fields: Partial<TarEntry>) => ({
     ...build,
     files: files.map((one) => (one === file ? { ...one, ...fields } : one)),
@@ -56,8 +59,14 @@ export function edited(build: RandomBuild, random: Random): RandomBuild {
     withFile({ content: [...`${file.content}`].map(() => pick(random, [..."xyz"])).join("") }),
     withFile({ content: `${file.content}+` }),
     withFile({ mode: file.mode === 0o755 ? 0o604 : 0o755 }),
-    { ...build, files: others.length < files.length ? others : [...files, { name: extra, content: "new" }] },
-    { ...build, args: { ...args, [pick(random, ["A", "B", "C"])]: pick(random, ["", "two", "other"]) } },
+    {
+      ...build,
+      files: others.length < files.length ? others : [...files, { name: extra, content: "new" }],
+    },
+    {
+      ...build,
+      args: { ...args, [pick(random, ["A", "B", "C"])]: pick(random, ["", "two", "other"]) },
+    },
   ]);
 }
 

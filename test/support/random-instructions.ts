@@ -5,7 +5,18 @@ import type { Random } from "../../src/base/random.ts";
 // that they meet each other. Their results never depend on the time or on the content of a cache mount.
 
 const choices: Readonly<Record<string, readonly string[]>> = {
-  folder: ["/d", "/d/a", "/d/a/b", "/e", "/www", "/tmp", "/home/web", "/link", "/v/${A:-none}", "sub"],
+  folder: [
+    "/d",
+    "/d/a",
+    "/d/a/b",
+    "/e",
+    "/www",
+    "/tmp",
+    "/home/web",
+    "/link",
+    "/v/${A:-none}",
+    "sub",
+  ],
   file: ["f", "g", "h"],
   name: ["A", "B", "C"],
   value: ["1", "two", '"$A"', "${B:-unset}", "${C:+set}x", "'$A'", "$A$B"],
@@ -28,7 +39,7 @@ const choices: Readonly<Record<string, readonly string[]>> = {
     "mkdir -p /e && ln -s /e /link",
     "mv {folder}/{file} /tmp/moved",
     "echo {value} > /tmp/one && ln -f /tmp/one /tmp/same",
-    'echo "$A|$B|$C|$HOME|$PATH" $(pwd) $(id) > /tmp/seen-{file}',
+    'echo "$A|$B|$C|$HOME|$PATH" $(pwd) $(id -u) $(id -G) > /tmp/seen-{file}',
     "cat {folder}/* > /tmp/read-{file}",
     "stat -c '%n %a %u %g' {folder} {folder}/* > /tmp/stat-{file}",
   ],
@@ -47,7 +58,7 @@ const templates = [
   "RUN --mount=target=/www,rw cp /www/f /tmp/{file}; touch /www/dropped; true",
   "RUN --mount=from={stage},source=/tmp,target=/m cat /m/* > /tmp/other; true",
   "RUN --mount=type=cache,target=/var/cache/{file} touch /var/cache/f/x; {command}; true",
-  "RUN --mount=type=tmpfs,target=/e {command}; true",
+  "RUN --mount=type=tmpfs,target=/www {command}; true",
   'RUN ["sh", "-c", "echo $A > /tmp/json; true"]',
   ...["WORKDIR {folder}", "WORKDIR {folder}", "USER {user}"],
   ...["ARG {name}", "ARG {name}={value}", "ENV {name}={value}", "ENV {name}={value} C={value}"],
@@ -70,12 +81,20 @@ export function pick<T>(random: Random, list: readonly T[]): T {
 }
 
 /** An instruction that may read one of `stages`, which are names of stages or images. */
-export function randomInstruction(random: Random, stages: readonly string[], hasNewSyntax: boolean): string {
+export function randomInstruction(
+  random: Random,
+  stages: readonly string[],
+  hasNewSyntax: boolean,
+): string {
   const fill = (template: string): string =>
-    template.replace(/(?<!\$)\{(\w+)\}/g, (_, name: string) => fill(pick(random, choices[name] ?? stages)));
+    template.replace(/(?<!\$)\{(\w+)\}/g, (_, name: string) =>
+      fill(pick(random, choices[name] ?? stages)),
+    );
   // One command means the same folder and file wherever it names them.
-  const whole = pick(random, [...templates, ...(hasNewSyntax ? newerTemplates : [])])
-    .replace("{command}", () => pick(random, choices["command"] ?? []));
+  const whole = pick(random, [...templates, ...(hasNewSyntax ? newerTemplates : [])]).replace(
+    "{command}",
+    () => pick(random, choices["command"] ?? []),
+  );
   const [folder, file] = [fill("{folder}"), fill("{file}")];
   return fill(whole.replaceAll("{folder}", () => folder).replaceAll("{file}", file));
 }
