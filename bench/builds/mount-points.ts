@@ -1,0 +1,21 @@
+import type { ImageFacts } from "../../test/support/image-facts.ts";
+import { planDockerfile } from "../../test/support/plan-dockerfile.ts";
+
+/**
+ * The facts of dockerd's image without the mount points, and their parents, that Skep's image lacks. The BuildKit of
+ * dockerd 20.10 leaves them in the image. Later ones remove them, as Skep does.
+ */
+export async function withoutMountPoints(
+  wanted: ImageFacts,
+  given: ImageFacts,
+  dockerfile: string,
+): Promise<ImageFacts> {
+  if (!dockerfile.includes("--mount")) return wanted;
+  const targets = (await planDockerfile(dockerfile)).stages
+    .flatMap(({ steps }) => steps)
+    .flatMap(({ action }) => (action.kind === "run" ? action.mounts : []))
+    .map(({ target }) => `${target}/`);
+  const isLeft = (path: string) =>
+    !given.has(path) && targets.some((target) => target.startsWith(`${path}/`));
+  return new Map([...wanted].filter(([path]) => !isLeft(path)));
+}
