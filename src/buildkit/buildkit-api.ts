@@ -1,18 +1,20 @@
 import type { Duplex } from "node:stream";
 import type { Clock } from "../base/clock.ts";
-import type { Builder, OnBuildAction } from "../model/images/build-request.ts";
+import type { Builder, BuildSource, OnBuildAction } from "../model/images/build-request.ts";
 import { cacheMethods } from "./cache-methods.ts";
 import { serveCalls } from "./grpc/serve-calls.ts";
 import type { JobDeps } from "./job.ts";
 import { control, jobMethods } from "./job-methods.ts";
 import { MeetingPoint } from "./meeting-point.ts";
 import { emptyMessage, messages } from "./messages.ts";
+import { Progress } from "./progress.ts";
+import { sessionCredentials, sessionSource } from "./session/session-source.ts";
 import { hostGatewayStandIn } from "./read-settings.ts";
 import { Session } from "./session/session.ts";
 
 /** Serves the two kinds of connections that BuildKit's clients open to a Docker daemon. */
 export class BuildKitApi {
-  readonly #deps: JobDeps;
+  readonly #deps: Omit<JobDeps, "user">;
   readonly #workers: Buffer;
 
   /** `architecture` is that of this node, as Go names it. */
@@ -23,13 +25,13 @@ export class BuildKitApi {
     this.#workers = messages.workers.encode({ workers: [{ id: "skep", labels, platforms }] });
   }
 
-  async serveControl(socket: Duplex, onAction: OnBuildAction): Promise<void> {
+  async serveControl(socket: Duplex, user: string, onAction: OnBuildAction): Promise<void> {
     const methods = new Map([
       [`${control}/ListWorkers`, async () => this.#workers],
       [`${control}/Info`, async () => emptyMessage],
       // Clients offer the traces of their own work, and may try again if they are refused.
       ["/opentelemetry.proto.collector.trace.v1.TraceService/Export", async () => emptyMessage],
-      ...jobMethods(this.#deps, onAction),
+      ...jobMethods({ ...this.#deps, user }, onAction),
       ...cacheMethods(this.#deps, onAction),
     ]);
     await serveCalls(socket, methods);
@@ -45,5 +47,34 @@ export class BuildKitApi {
       await session.closed;
       sessions.remove(id);
     };
+  }
+
+  async withSession(
+    sent: BuildSource,
+    { sessionId, dockerfile }: { sessionId: string; dockerfile: string | undefined },
+    signal: AbortSignal,
+  ): Promise<BuildSource> {
+    const session = await this.#deps.sessions.find(sessionId, signal);
+    const { secret, login, sshAgent } = sessionCredentials(session);
+    const files =
+      dockerfile === undefined
+        ? sent
+        : await sessionSource(session, { dockerfile, isDockerfileApart: false, upload: "" });
+    return {
+      ...files,
+      secret: async (id) => (await sent.secret(id)) ?? (await secret(id)),
+      login: async (registry) => (await sent.login(registry)) ?? (await login(registry)),
+      sshAgent,
+    };
+  }
+
+  startTrace() {
+    const progress = new Progress("", this.#deps.clock);
+    progress.begin("[internal] load Dockerfile, build context and base images");
+    const taken = <A extends unknown[]>(note: (...args: A) => void) => (...args: A) => {
+        note.apply(progress, args);
+        return progress.take();
+      };
+    return { add: taken(progress.read), succeed: taken(progress.succeed), fail: taken(progress.fail) };
   }
 }

@@ -6,6 +6,7 @@ import type { Call, Method } from "./grpc/serve-calls.ts";
 import { Job, type JobDeps } from "./job.ts";
 import { MeetingPoint } from "./meeting-point.ts";
 import { emptyMessage, messages } from "./messages.ts";
+import { resultOf } from "./named-contexts.ts";
 import { lacks, lacksText, remoteInputs, tagsOf } from "./read-settings.ts";
 
 export const control = "/moby.buildkit.v1.Control";
@@ -31,9 +32,9 @@ export function jobMethods(deps: JobDeps, onAction: OnBuildAction): [string, Met
   const jobs = new MeetingPoint<Job>("job", deps.clock);
   const jobOf = ({ headers, signal }: Call): Promise<Job> =>
     jobs.find(String(headers["buildkit-controlapi-buildid"]), signal);
-  const build = async (job: Job, call: BuildCall, signal: AbortSignal): Promise<void> => {
+  const build = async (job: Job, call: BuildCall, signal: AbortSignal): Promise<string> => {
     onAction("build", tagsOf(job.request));
-    await job.build(call, signal);
+    return await job.build(call, signal);
   };
   const open = async ({ request: bytes, signal }: Call): Promise<Buffer> => {
     const request = messages.jobRequest.decode(bytes);
@@ -59,8 +60,8 @@ export function jobMethods(deps: JobDeps, onAction: OnBuildAction): [string, Met
     );
   }
   const start = async (call: Call): Promise<Buffer> => {
-    await build(await jobOf(call), messages.buildCall.decode(call.request), call.signal);
-    return emptyMessage;
+    const settings = messages.buildCall.decode(call.request);
+    return resultOf(await build(await jobOf(call), settings, call.signal));
   };
   const end = async (call: Call): Promise<Buffer> => {
     (await jobOf(call)).end(messages.jobEnd.decode(call.request).failure?.message);

@@ -7,7 +7,6 @@ import type { BuildCall } from "../gen/skep/buildkit/BuildCall.ts";
 import type { JobRequest } from "../gen/skep/buildkit/JobRequest.ts";
 import type { Builder } from "../model/images/build-request.ts";
 import type { MeetingPoint } from "./meeting-point.ts";
-import { messages } from "./messages.ts";
 import { Progress } from "./progress.ts";
 import { readOrder, tagsOf } from "./read-settings.ts";
 import type { Session } from "./session/session.ts";
@@ -17,6 +16,7 @@ export interface JobDeps {
   readonly builder: Builder;
   readonly sessions: MeetingPoint<Session>;
   readonly clock: Clock;
+  readonly user: string;
 }
 
 /** One build of a client, which opens the job, follows its progress, starts the build and ends the job in four calls. */
@@ -40,9 +40,9 @@ export class Job {
     });
   }
 
-  /** Builds the image and tags it. */
-  async build(call: BuildCall, signal: AbortSignal): Promise<void> {
-    const { builder, sessions } = this.#deps;
+  /** Builds the image, tags it, and returns its id. */
+  async build(call: BuildCall, signal: AbortSignal): Promise<string> {
+    const { builder, sessions, user } = this.#deps;
     const progress = this.#progress;
     const { request, inputs, warnings } = readOrder(this.request, call);
     if (this.#isStarted) throw new ClusterError("ALREADY_EXISTS", "a job can only build once");
@@ -55,18 +55,17 @@ export class Job {
         await sessions.find(this.request.sessionId, signal),
         inputs,
       );
-      const onOutput = async (text: string): Promise<void> => {
-        progress.read(text);
+      const onOutput = async (text: string, step?: number): Promise<void> => {
+        progress.read(text, step);
         // The builder stops by the same signal.
         await this.#report(signal).catch(() => {});
       };
-      this.#imageId = await builder.build(request, source, { onOutput, signal });
-      progress.begin("exporting to image");
-      progress.detail(`writing image ${this.#imageId}`);
-      for (const tag of request.tags) progress.detail(`naming to ${tag}`);
-      progress.end();
+      const caller = { onOutput, signal, sortsSteps: true };
+      this.#imageId = await builder.build({ ...request, user }, source, caller);
+      progress.succeed(this.#imageId, request.tags);
+      return this.#imageId;
     } catch (error) {
-      progress.end(errorMessage(error));
+      progress.fail(errorMessage(error));
       throw error;
     } finally {
       await this.#report(signal);
@@ -89,7 +88,7 @@ export class Job {
   }
 
   async #report(signal: AbortSignal): Promise<void> {
-    const message = messages.progress.encode(this.#progress.take());
+    const message = this.#progress.take();
     if (message.length === 0 || !this.reports.writable || this.reports.write(message)) return;
     await once(this.reports, "drain", { signal });
   }

@@ -1,4 +1,6 @@
 import type { BuildCall, BuildCallInput } from "../gen/skep/buildkit/BuildCall.ts";
+import type { BuildResult, BuildResultInput } from "../gen/skep/buildkit/BuildResult.ts";
+import type { Operation, OperationInput } from "../gen/skep/buildkit/Operation.ts";
 import type { Bytes, BytesInput } from "../gen/skep/buildkit/Bytes.ts";
 import type { CacheQuery, CacheQueryInput } from "../gen/skep/buildkit/CacheQuery.ts";
 import type { CacheRecord, CacheRecordInput } from "../gen/skep/buildkit/CacheRecord.ts";
@@ -18,6 +20,7 @@ import { messageCodec } from "../rpc/load-proto.ts";
 /** The codecs of proto/buildkit.proto. */
 export const messages = {
   buildCall: messageCodec<BuildCallInput, BuildCall>("buildkit.BuildCall"),
+  buildResult: messageCodec<BuildResultInput, BuildResult>("buildkit.BuildResult"),
   bytes: messageCodec<BytesInput, Bytes>("buildkit.Bytes"),
   cacheQuery: messageCodec<CacheQueryInput, CacheQuery>("buildkit.CacheQuery"),
   cacheRecord: messageCodec<CacheRecordInput, CacheRecord>("buildkit.CacheRecord"),
@@ -29,6 +32,7 @@ export const messages = {
   jobResult: messageCodec<JobResultInput, JobResult>("buildkit.JobResult"),
   login: messageCodec<LoginInput, Login>("buildkit.Login"),
   name: messageCodec<NameInput, Name>("buildkit.Name"),
+  operation: messageCodec<OperationInput, Operation>("buildkit.Operation"),
   progress: messageCodec<ProgressInput, Progress>("buildkit.Progress"),
   workers: messageCodec<WorkersInput, Workers>("buildkit.Workers"),
 };

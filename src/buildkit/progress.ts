@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import type { Clock } from "../base/clock.ts";
 import type { ProgressInput } from "../gen/skep/buildkit/Progress.ts";
-import { timeOf } from "./messages.ts";
+import { messages, timeOf } from "./messages.ts";
 
 interface Step {
   readonly digest: string;
@@ -10,12 +10,16 @@ interface Step {
   cached: boolean;
 }
 
-/** Describes a build as BuildKit's clients show it: as steps with their output, of which one runs at a time. */
+/** The number of the step that stands for all work outside the Dockerfile's steps. */
+const internal = 0;
+
+/** Describes a build as BuildKit's clients show it: as steps with their output, which may run side by side. */
 export class Progress {
   readonly #jobId: string;
   readonly #clock: Pick<Clock, "now">;
+  readonly #running = new Map<number, Step>();
   #pending = nothing();
-  #step: Step | undefined;
+  #latest: Step | undefined;
   #count = 0;
 
   constructor(jobId: string, clock: Pick<Clock, "now">) {
@@ -23,46 +27,33 @@ export class Progress {
     this.#clock = clock;
   }
 
-  /** Ends the current step, and begins the next. */
-  begin(name: string): void {
-    this.end();
+  /** Begins a step, and ends the earlier one of that number. */
+  begin(name: string, number = internal): void {
+    this.#end(internal);
+    this.#end(number);
     this.#count += 1;
     // Compose shows several jobs together, so the digests must differ between them.
     const hash = createHash("sha256").update(`${this.#jobId} ${this.#count}`).digest("hex");
     const step = { digest: `sha256:${hash}`, name, startedMs: this.#clock.now(), cached: false };
-    this.#step = step;
+    this.#running.set(number, step);
+    this.#latest = step;
     this.#pending.steps.push({ digest: step.digest, name, started: timeOf(step.startedMs) });
-  }
-
-  /** Ends the current step, if there is one. */
-  end(error = ""): void {
-    if (this.#step === undefined) return;
-    const { startedMs, ...step } = this.#step;
-    const completed = timeOf(this.#clock.now());
-    this.#pending.steps.push({ ...step, started: timeOf(startedMs), completed, error });
-    this.#step = undefined;
-  }
-
-  /** Adds a finished part to the current step. */
-  detail(text: string): void {
-    const time = timeOf(this.#clock.now());
-    const step = this.#step?.digest ?? "";
-    this.#pending.details.push({ text, step, time, started: time, completed: time });
   }
 
   /** Clients show warnings at the end of a build. */
   warn(text: string): void {
-    const step = this.#step?.digest ?? "";
+    const step = this.#latest?.digest ?? "";
     this.#pending.warnings.push({ step, level: 1, text: Buffer.from(text) });
   }
 
   /** Takes output of the builder, which has the form of Docker's classic builder. */
-  read(output: string): void {
+  read(output: string, number = internal): void {
     for (const line of output.match(/[^\n]*\n|[^\n]+/g) ?? []) {
       const [, position, instruction] = /^Step (\d+\/\d+) : (.*)\n/s.exec(line) ?? [];
-      const step = this.#step;
-      if (position !== undefined) this.begin(`[${position}] ${instruction}`);
-      else if (step === undefined || /^ ---> [0-9a-f]+\n/.test(line)) continue;
+      const step = this.#running.get(number) ?? this.#latest;
+      if (position !== undefined) this.begin(`[${position}] ${instruction}`, number);
+      else if (step === undefined) continue;
+      else if (/^ ---> [0-9a-f]*\n/.test(line)) this.#end(number);
       else if (line === " ---> Using cache\n") step.cached = true;
       else {
         const time = timeOf(this.#clock.now());
@@ -71,11 +62,34 @@ export class Progress {
     }
   }
 
-  /** What has happened since the last call. */
-  take(): ProgressInput {
+  succeed(imageId: string, tags: readonly string[]): void {
+    for (const number of this.#running.keys()) this.#end(number);
+    this.begin("exporting to image");
+    const [step, time] = [this.#latest?.digest ?? "", timeOf(this.#clock.now())];
+    for (const text of [`writing image ${imageId}`, ...tags.map((tag) => `naming to ${tag}`)])
+      this.#pending.details.push({ text, step, time, started: time, completed: time });
+    this.#end(internal);
+  }
+
+  /** Ends the steps that still run. Clients show the last output of each with the error. */
+  fail(error: string): void {
+    for (const number of this.#running.keys()) this.#end(number, error);
+  }
+
+  /** The message about what has happened since the last call. It is empty if nothing has. */
+  take(): Buffer {
     const taken = this.#pending;
     this.#pending = nothing();
-    return taken;
+    return messages.progress.encode(taken);
+  }
+
+  #end(number: number, error = ""): void {
+    const running = this.#running.get(number);
+    if (running === undefined) return;
+    this.#running.delete(number);
+    const { startedMs, ...step } = running;
+    const completed = timeOf(this.#clock.now());
+    this.#pending.steps.push({ ...step, started: timeOf(startedMs), completed, error });
   }
 }
 

@@ -3,6 +3,7 @@ import { ClusterError } from "../base/errors.ts";
 import type { BuildCall } from "../gen/skep/buildkit/BuildCall.ts";
 import type { JobRequest } from "../gen/skep/buildkit/JobRequest.ts";
 import type { BuildLimits, BuildRequest } from "../model/images/build-request.ts";
+import { readContext } from "./named-contexts.ts";
 import type { Inputs } from "./session/session-source.ts";
 
 /** A build as a client of BuildKit has described it. */
@@ -22,7 +23,6 @@ export const remoteInputs = "a context or a Dockerfile from Git or from a URL";
 
 /** The settings that Skep lacks, with what the user has typed to get them. */
 const lacking: readonly (readonly [RegExp, string])[] = [
-  [/^context:/, "--build-context and additional_contexts"],
   [/^requestid$/, "--check and --call"],
   [/^cgroup-parent$/, "--cgroup-parent"],
   [/^attest:/, "attestations"],
@@ -30,7 +30,7 @@ const lacking: readonly (readonly [RegExp, string])[] = [
   [/^build-arg:BUILDKIT_SANDBOX_HOSTNAME$/, "BUILDKIT_SANDBOX_HOSTNAME"],
 ];
 const understood = new RegExp(
-  "^(build-arg:.*|label:.*|filename|dockerfilekey|context|target|platform|no-cache|image-resolve-mode|" +
+  "^(build-arg:.*|label:.*|context:.*|filename|dockerfilekey|context|target|platform|no-cache|image-resolve-mode|" +
     "force-network-mode|add-hosts|shm-size|ulimit|memory|memswap|cpu(shares|period|quota|setcpus|setmems))$",
   "s",
 );
@@ -43,6 +43,11 @@ export function readOrder(job: JobRequest, call: BuildCall): Order {
   const { settings } = call;
   refuseLacking(job, call);
   const text = (name: string): string => settings[name] ?? "";
+  const contexts = Object.entries(withPrefix(settings, "context:")).map(([name, value]) => {
+    const context = readContext(value, call.inputs);
+    if (context !== undefined && name !== "") return [name, context] as const;
+    throw lacks(`a named context from Git, a URL or an OCI layout, such as "${name}"`);
+  });
   const request: BuildRequest = {
     dockerfile: text("filename"),
     isDockerfileAdded: false,
@@ -57,11 +62,13 @@ export function readOrder(job: JobRequest, call: BuildCall): Order {
     networkMode: text("force-network-mode"),
     extraHosts: listOf(text("add-hosts")).map(checkedHost),
     limits: readLimits(settings),
-    contexts: {},
+    contexts: Object.fromEntries(contexts),
   };
   const inputs = {
     dockerfile: request.dockerfile || "Dockerfile",
     isDockerfileApart: "dockerfilekey" in settings,
+    folders: new Map(contexts.map(([name, { folder = "" }]) => [name, folder])),
+    sharedKeys: new Map(Object.entries(withPrefix(settings, "sharedkey:localdir:"))),
     upload: text("context").slice(uploadPrefix.length),
   };
   const unused = [

@@ -100,6 +100,7 @@ export class Daemon {
         process.exit(1);
       },
       carryOutDiskOrder: (order) => backend.node.carryOutDiskOrder(order),
+      serveBuild: (build, pipes) => backend.node.buildSessions.serveSent(build, pipes),
       meter: metrics ?? noMeter,
       clock,
       random,

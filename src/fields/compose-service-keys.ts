@@ -116,8 +116,8 @@ export const buildKeys = table({
   ...each("cache_from cache_to", warned("builds use only the node's own cache")),
   ...each("provenance sbom", warned("images get no attestations", { except: [false] })),
   ulimits: warned("steps have the limits of the daemon"),
-  additional_contexts: refused("move the files into the context, or use COPY --from=IMAGE"),
-  ssh: refused("pass a key under secrets"),
+  additional_contexts: applied("folders, docker-image:// and service:"),
+  ssh: applied(),
   ...each("entitlements privileged", refused("steps get no privileges", { except: [false] })),
   isolation: refused("it is for Windows", { except: ["", "default"] }),
 });

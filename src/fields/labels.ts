@@ -21,6 +21,7 @@ export const labelRows: readonly LabelRow[] = [
   ["skep.backup.keep", ["volume"], "which backups are kept"],
   ["skep.backup.max-pause", ["volume"], "how long a backup may pause the tasks"],
   ["skep.backup.timezone", ["volume"], "the time zone of the schedule"],
+  ["skep.builder", ["node"], "true sends the builds of skep build and skep deploy there"],
   ["skep.certificate", ["secret"], "marks your own certificate of a site"],
   ["skep.data-path-from", ["swarm"], "who may send VXLAN packets to the nodes"],
   ["skep.data-path-from.default", ["swarm"], "set by Skep and not shown: the same for a new swarm"],

@@ -13,10 +13,12 @@ const buildParameters: Fields = {
   stack: applied("skips the build if a release of this stack has an image of the same inputs"),
   dryRun: applied("with stack, only says whether that is so"),
   cachefrom: warned("builds use only the node's own cache", { except: ["[]", "null"] }),
-  version: refused("BuildKit is served only to buildx; install it, or set DOCKER_BUILDKIT=0", {
-    except: ["1"],
+  version: applied("with 2, the output is BuildKit's progress"),
+  session: applied("with version 2, gives secrets, logins and ssh agents"),
+  buildid: applied("a build ends when its client disconnects"),
+  remote: refused("it does not fetch build contexts; build from a directory", {
+    except: ["client-session"],
   }),
-  remote: refused("it does not fetch build contexts; build from a directory"),
   squash: refused("copy the files into a new stage instead", off),
   outputs: refused("a build makes an image", { except: ["[]", "null"] }),
   cgroupparent: refused("the daemon's option of that name holds for all builds"),

@@ -8,6 +8,7 @@ import type { PortConfig } from "../gen/skep/PortConfig.ts";
 import type { Service } from "../gen/skep/Service.ts";
 import type { StackSelector } from "../gen/skep/StackSelector.ts";
 import type { Builder } from "../model/images/build-request.ts";
+import type { BuildSessions } from "./backend/build-sessions.ts";
 import type { LocalBuildKit } from "./backend/buildkit.ts";
 import type { ClusterApi } from "./backend/cluster-api.ts";
 import type { ExecOptions, LocalContainers, StdioSession } from "./backend/containers.ts";
@@ -132,6 +133,7 @@ export interface LocalNode {
   readonly swarmImages: SwarmImages;
   readonly projectArchives: ProjectArchives;
   readonly builder: Builder;
+  readonly buildSessions: BuildSessions;
   readonly buildKit: LocalBuildKit;
   readonly imageWriter: ImageWriter;
   readonly containers: LocalContainers;

@@ -3,6 +3,7 @@ import type { Proxies } from "../base/http/choose-proxy.ts";
 import type { Logger } from "../base/log.ts";
 import type { Random } from "../base/random.ts";
 import type { DnsServer } from "../dns/server.ts";
+import type { ExecRunnerDeps } from "./agent/exec-runner.ts";
 import type { DiskOrder } from "../gen/skep/DiskOrder.ts";
 import type { DiskReport } from "../gen/skep/DiskReport.ts";
 import type { NodeDescription } from "../gen/skep/NodeDescription.ts";
@@ -40,6 +41,8 @@ export interface WorkerDeps extends Pick<ImageSharingDeps, "identity" | "address
   /** Called when a manager refuses this node, for example because it was removed from the cluster. */
   readonly carryOutDiskOrder: (order: DiskOrder) => Promise<DiskReport>;
   readonly onRefused: (reason: string, isFinal: boolean) => void;
+  /** Runs a build that a manager has sent. */
+  readonly serveBuild: ExecRunnerDeps["serveBuild"];
   readonly images: ImageStore;
   readonly runtime: ContainerRuntime;
   readonly overlay: Overlay;

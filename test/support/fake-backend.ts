@@ -103,7 +103,13 @@ export class FakeBackend implements Backend {
         cacheUsage: async () => ({ bytes: 0, createdMs: 0, lastUsedMs: 0, isInUse: false }),
         prune: async () => 0,
       },
-      buildKit: { serveControl: async () => {}, acceptSession: () => async () => {} },
+      buildKit: {
+        serveControl: async () => {},
+        acceptSession: () => async () => {},
+        withSession: async (sent) => sent,
+        startTrace: () => ({ add: nothing, succeed: nothing, fail: nothing }),
+      },
+      buildSessions: { prepare: async () => async () => {}, serveSent: async () => {} },
       imageWriter: {
         push: async () => [],
         commit: async () => anImage(),
@@ -276,4 +282,8 @@ const fakeInfo = {
 
 async function* chunksOf(...texts: readonly string[]): AsyncGenerator<Uint8Array, void, void> {
   for (const text of texts) yield Buffer.from(text);
+}
+
+function nothing(): Uint8Array {
+  return new Uint8Array();
 }

@@ -39,8 +39,8 @@ export class ClientFolder implements OfferedFolder {
   readonly #call: ClientCall;
 
   /** The caller must close the folder. */
-  constructor(session: Session, { folder, paths, excluded }: Selection) {
-    this.key = JSON.stringify([session.sharedKey, folder]);
+  constructor(session: Session, { folder, paths, excluded }: Selection, sharedKey = session.sharedKey) {
+    this.key = JSON.stringify([sharedKey, folder]);
     this.selection = JSON.stringify([paths, excluded]);
     this.#session = session;
     this.#call = session.call("/moby.filesync.v1.FileSync/DiffCopy", {

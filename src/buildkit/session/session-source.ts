@@ -18,6 +18,9 @@ export interface Inputs {
   readonly isDockerfileApart: boolean;
   /** The path under which the client offers an archive from its standard input; "" if the context is a folder. */
   readonly upload: string;
+  /** For each named context, the client's name for its folder, and its hint at which folder that is. */
+  readonly folders?: ReadonlyMap<string, string>;
+  readonly sharedKeys?: ReadonlyMap<string, string>;
 }
 
 const linksMax = 40;
@@ -42,16 +45,25 @@ export async function sessionSource(session: Session, inputs: Inputs): Promise<B
   const folder = async (context: string, paths: readonly string[]): Promise<OfferedFolder> => {
     if (paths.length === 0) return emptyFolder;
     const own = context === "" ? await read("dockerfile", `${name}.dockerignore`) : undefined;
-    const folder = context || "context";
+    const folder = inputs.folders?.get(context) ?? "context";
     const rules = own ?? (await read(folder, ".dockerignore"));
     const excluded = ignorePatterns(rules ? decodeLeniently(rules) : "");
-    return new ClientFolder(session, { folder, paths, excluded });
+    return new ClientFolder(session, { folder, paths, excluded }, inputs.sharedKeys?.get(context));
   };
   const archive = () => Readable.from(uploaded(session, upload), { objectMode: false });
   return {
     dockerfile: dockerfile?.toString(),
     ...(upload !== "" && { archive }),
     folder,
+    ...sessionCredentials(session),
+  };
+}
+
+/** The secrets, logins and ssh agents of a client. */
+export function sessionCredentials(
+  session: Session,
+): Pick<BuildSource, "secret" | "login" | "sshAgent"> {
+  return {
     secret: async (id) => {
       const answer = await session.ask("/moby.buildkit.secrets.v1.Secrets/GetSecret", id);
       return answer && messages.bytes.decode(answer).data;

@@ -10,6 +10,9 @@ export interface BuildOptions {
   buildArg?: string[];
   label?: string[];
   secret?: string[];
+  buildContext?: string[];
+  ssh?: string[];
+  local?: boolean;
   addHost?: string[];
   target?: string;
   platform?: string;
@@ -65,6 +68,16 @@ export async function secretsHeaders(
     [buildSecretsHeader]: JSON.stringify(Object.fromEntries(encoded)),
     ...(await allCredentialsHeaders()),
   };
+}
+
+/** The values of --build-context, by name. Throws INVALID_ARGUMENT. */
+export function namedContexts({ buildContext = [] }: BuildOptions): Map<string, string> {
+  const entries = buildContext.map((text) => {
+    const [, name, value] = /^([^=]+)=(.+)$/s.exec(text) ?? [];
+    if (name !== undefined && value !== undefined) return [name, value] as const;
+    throw invalid("--build-context", text, "NAME=FOLDER or NAME=docker-image://IMAGE");
+  });
+  return new Map(entries);
 }
 
 async function readSecret(text: string): Promise<[id: string, content: Buffer]> {

@@ -1,33 +1,106 @@
+import { stat } from "node:fs/promises";
+import type { Readable } from "node:stream";
+import { ClusterError } from "../../base/errors.ts";
 import type { BuildLineJson } from "../../rest/wire/build.ts";
+import { buildSessionPath, folderContext, imageContextPrefix } from "../../rest/wire/build-session.ts";
+import { ApiError } from "../connection/client.ts";
 import { linesOf } from "../connection/lines-of.ts";
 import type { Session } from "../session.ts";
-import type { ContextFiles } from "./pack-context.ts";
+import { type LocalContext, openContext } from "./context-files.ts";
 
-export interface BuildCall extends ContextFiles {
+export interface BuildCall {
   readonly query: URLSearchParams;
   readonly headers: Readonly<Record<string, string>>;
+  readonly directory: string;
+  readonly dockerfile: Buffer;
+  /** Undefined if the Dockerfile is not a file. */
+  readonly dockerfilePath: string | undefined;
+  /** For each name, a folder or "docker-image://NAME". */
+  readonly contexts: ReadonlyMap<string, string>;
+  /** "ID" or "ID=PATH" for each ssh agent. */
+  readonly ssh: readonly string[];
+  /** Keeps a manager from sending the build to another node. */
+  readonly isLocal?: boolean;
 }
 
-/** Sends a build with its context, passes its output on, and resolves with what the daemon says of the image. */
+/** The answers of a daemon that lacks sessions, and of one behind a proxy that passes on no upgrade. */
+const withoutSession = [404, 426];
+
+/** Has the daemon build an image, passes the output on, and resolves with what the daemon says of the image. */
 export async function sendBuild(
-  session: Session,
-  { query, headers, ...files }: BuildCall,
+  session: Pick<Session, "client" | "interrupted">,
+  call: BuildCall,
   onOutput: (text: string) => void,
 ): Promise<BuildLineJson["aux"]> {
-  // Loading this module late keeps `--help` and completion fast.
+  const ended = new AbortController();
+  try {
+    const context = await openContext(call.directory, call.dockerfilePath);
+    const body =
+      (await inSession(session, call, context, ended.signal)) ??
+      (await asArchive(session, call, context));
+    let result: BuildLineJson["aux"];
+    let isComplete = false;
+    for await (const line of linesOf(body)) {
+      const { error, stream, aux } = JSON.parse(line) as BuildLineJson;
+      if (error !== undefined) throw new Error(error);
+      if (stream !== undefined) onOutput(stream);
+      result = aux ?? result;
+      // A quiet build has only one line.
+      isComplete ||= aux !== undefined || call.query.get("q") === "true";
+    }
+    if (isComplete) return result;
+    throw new ClusterError("UNAVAILABLE", "the connection ended before the build did");
+  } finally {
+    ended.abort();
+  }
+}
+
+async function inSession(
+  { client, interrupted }: Pick<Session, "client" | "interrupted">,
+  call: BuildCall,
+  own: LocalContext,
+  ended: AbortSignal,
+): Promise<Readable | undefined> {
+  // Loading these modules late keeps `--help` and completion fast.
+  const { serveBuild } = await import("./serve-build.ts");
+  const { openAgents } = await import("./ssh-agents.ts");
+  const contexts = new Map([["", own]]);
+  const named = new Map(call.contexts);
+  for (const [name, value] of call.contexts) {
+    if (value.startsWith(imageContextPrefix)) continue;
+    if ((await stat(value).catch(() => undefined))?.isDirectory() !== true) {
+      const message = `the context ${name} must be a folder or ${imageContextPrefix}IMAGE, which ${value} is not`;
+      throw new ClusterError("INVALID_ARGUMENT", message);
+    }
+    contexts.set(name, await openContext(value));
+    named.set(name, folderContext);
+  }
+  const agents = await openAgents(call.ssh, ended);
+  const query = new URLSearchParams(call.query);
+  query.set("contexts", JSON.stringify(Object.fromEntries(named)));
+  if (call.isLocal) query.set("local", "true");
+  const socket = await client.upgradeToHttp2(`${buildSessionPath}?${query}`, interrupted).catch((error) => {
+    if (error instanceof ApiError && withoutSession.includes(error.status)) return undefined;
+    throw error;
+  });
+  return socket && serveBuild(socket, { ...call, contexts, agents }, interrupted);
+}
+
+async function asArchive(
+  { client, interrupted }: Pick<Session, "client" | "interrupted">,
+  { query, headers, dockerfile, contexts, ssh }: BuildCall,
+  context: LocalContext,
+): Promise<Readable> {
+  if (contexts.size > 0 || ssh.length > 0) {
+    const message =
+      "named contexts and ssh need skepd 0.4.0 or later, and any proxy before it must pass on upgrades of connections";
+    throw new ClusterError("UNIMPLEMENTED", message);
+  }
   const { packContext } = await import("./pack-context.ts");
-  const upload = await packContext(files);
-  const body = await session.client
-    .stream("POST", `/build?${query}`, { headers, upload }, session.interrupted)
+  const upload = packContext(context, dockerfile);
+  return await client
+    .stream("POST", `/build?${query}`, { headers, upload }, interrupted)
     .catch((error: unknown) => {
       throw upload.errored ?? error;
     });
-  let result: BuildLineJson["aux"];
-  for await (const line of linesOf(body)) {
-    const { error, stream, aux } = JSON.parse(line) as BuildLineJson;
-    if (error !== undefined) throw new Error(error);
-    if (stream !== undefined) onOutput(stream);
-    result = aux ?? result;
-  }
-  return result;
 }

@@ -2,7 +2,7 @@ import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import type { Command } from "commander";
 import { formatBytes } from "../../base/size.ts";
-import { type BuildOptions, buildHeaders, buildQuery } from "../build/build-call.ts";
+import { type BuildOptions, buildHeaders, buildQuery, namedContexts } from "../build/build-call.ts";
 import { sendBuild } from "../build/send-build.ts";
 import { readBounded, readFlagBytes } from "../input/flag-file.ts";
 import { invalid } from "../input/values.ts";
@@ -23,6 +23,12 @@ export function addBuildCommands(program: Command, open: OpenSession): void {
       "id=NAME,src=FILE or id=NAME,env=VARIABLE for RUN --mount",
       collect,
     )
+    .option("--ssh <id[=path]>", "ssh agent or key for RUN --mount, such as default", collect)
+    .option(
+      "--build-context <name=source>",
+      "a further context: a folder, or docker-image://IMAGE",
+      collect,
+    )
     .option("--target <stage>", "stage to build (default: the last)")
     .option("--platform <os/arch>", "platform of the image (default: this node's)")
     .option("--network <network>", "network of RUN instructions (default: bridge)")
@@ -30,6 +36,7 @@ export function addBuildCommands(program: Command, open: OpenSession): void {
     .option("-m, --memory <bytes>", "memory limit of RUN instructions")
     .option("--no-cache", "run all steps again")
     .option("--pull", "pull base images even if this node has them")
+    .option("--local", "build on this node, even if others have the label skep.builder")
     .option("-q, --quiet", "print only the ID of the image")
     .action((directory: string, options: BuildOptions) => build(open(), directory, options));
   program
@@ -46,6 +53,7 @@ export function addBuildCommands(program: Command, open: OpenSession): void {
 
 async function build(session: Session, directory: string, options: BuildOptions): Promise<void> {
   const query = buildQuery(options);
+  const contexts = namedContexts(options);
   const headers = await buildHeaders(options);
   if ((await stat(directory).catch(() => undefined))?.isDirectory() !== true) {
     throw invalid("<directory>", directory, "a directory");
@@ -57,5 +65,7 @@ async function build(session: Session, directory: string, options: BuildOptions)
   // Like a log, this is the output of programs, with their colours and progress bars.
   const print = (text: string): void => session.print(text.replace(/\n$/, ""), true);
   const dockerfilePath = file === "-" ? undefined : file;
-  await sendBuild(session, { query, headers, directory, dockerfile, dockerfilePath }, print);
+  const { ssh = [], local: isLocal = false } = options;
+  const files = { directory, dockerfile, dockerfilePath, contexts };
+  await sendBuild(session, { query, headers, ...files, ssh, isLocal }, print);
 }

@@ -86,25 +86,16 @@ export class ApiClient {
     path: string,
     body: unknown,
   ): Promise<{ readonly input: NodeJS.WritableStream; readonly output: Readable }> {
-    const request = await this.#requester();
-    return await new Promise((resolve, reject) => {
-      const text = JSON.stringify(body);
-      const call = request("POST", path, {
-        Connection: "Upgrade",
-        Upgrade: "tcp",
-        "Content-Type": "application/json",
-        "Content-Length": String(Buffer.byteLength(text)),
-      });
-      call.on("error", (error) => reject(this.#unreachable(error)));
-      call.on("upgrade", (_answer, socket, head) => {
-        if (head.length > 0) socket.unshift(head);
-        resolve({ input: socket, output: socket });
-      });
-      call.on("response", (answer) => {
-        readAll(answer).then((bytes) => reject(apiError(answer, bytes)), reject);
-      });
-      call.end(text);
-    });
+    const socket = await this.#upgrade(path, "tcp", JSON.stringify(body));
+    return { input: socket, output: socket };
+  }
+
+  /** Upgrades a request to a connection for HTTP/2. Aborting `signal` ends the wait for it. */
+  async upgradeToHttp2(path: string, signal: AbortSignal): Promise<Duplex> {
+    const socket = await this.#upgrade(path, "h2c", "", signal);
+    // Node aborts the process if HTTP/2 takes over a socket whose last write is not yet complete.
+    await new Promise((resolve) => socket.on("error", resolve).write("", resolve));
+    return socket;
   }
 
   /** After `prepare`, connects two streams to the daemon until it closes the connection or `signal` is aborted. */
@@ -125,6 +116,32 @@ export class ApiClient {
       input.destroy();
       connection.destroy();
     }
+  }
+
+  async #upgrade(path: string, protocol: string, text: string, signal?: AbortSignal): Promise<Duplex> {
+    const request = await this.#requester();
+    return await new Promise((resolve, reject) => {
+      const call = request("POST", path, {
+        Connection: "Upgrade",
+        Upgrade: protocol,
+        "Content-Type": "application/json",
+        "Content-Length": String(Buffer.byteLength(text)),
+      });
+      const onAbort = (): void => void call.destroy();
+      signal?.addEventListener("abort", onAbort, { once: true });
+      call.on("error", (error) =>
+        reject(signal?.aborted ? new Error("interrupted") : this.#unreachable(error)),
+      );
+      call.on("upgrade", (_answer, socket, head) => {
+        signal?.removeEventListener("abort", onAbort);
+        if (head.length > 0) socket.unshift(head);
+        resolve(socket);
+      });
+      call.on("response", (answer) => {
+        readAll(answer).then((bytes) => reject(apiError(answer, bytes)), reject);
+      });
+      call.end(text);
+    });
   }
 
   async #json(

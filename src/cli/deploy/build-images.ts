@@ -1,20 +1,18 @@
 import { stat } from "node:fs/promises";
 import { resolve } from "node:path";
-import { stripVTControlCharacters } from "node:util";
 import { forEachLimited } from "../../base/async/for-each-limited.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
 import { sentDockerfile } from "../../rest/wire/build.ts";
 import { secretsHeaders } from "../build/build-call.ts";
-import { sendBuild } from "../build/send-build.ts";
+import { imageContextPrefix } from "../../rest/wire/build-session.ts";
+import { type BuildCall, sendBuild } from "../build/send-build.ts";
 import type { BuiltImage } from "../compose/deploy/resolve-images.ts";
 import type { StackModel } from "../compose/stack-model.ts";
 import { readFlagBytes } from "../input/flag-file.ts";
 import type { Session } from "../session.ts";
 import { baseNames, buildsImage, inRounds } from "./build-order.ts";
-import { type PlannedBuild, planBuilds, withImageNames } from "./plan-builds.ts";
-
-/** Of a build whose output is not shown, so many lines are kept for its error. */
-const keptLines = 20;
+import { OutputLines } from "./output-lines.ts";
+import { baseServiceOf, type PlannedBuild, planBuilds, withImageNames } from "./plan-builds.ts";
 
 export interface BuildFlags {
   /** False runs all steps again. */
@@ -31,16 +29,16 @@ export interface BuiltStack {
   readonly images: ReadonlyMap<string, BuiltImage>;
 }
 
-/** Builds the images of a stack on the daemon, each after its base images. If one build fails, the others are ended. */
+/** Builds the images of a stack on the daemon, each after its base images. If one build fails, the others are ended. `whole` is the project, if only a part of it is deployed. */
 export async function buildImages(
   session: Session,
   stack: string,
   written: StackModel,
   flags: BuildFlags,
-  parallelMax = 0,
+  { parallelMax = 0, whole = written }: { parallelMax?: number; whole?: StackModel } = {},
 ): Promise<BuiltStack> {
-  const builds = planBuilds(stack, written);
-  const bases = await basesOf(builds);
+  const builds = planBuilds(stack, written, whole);
+  const bases = await basesOf(stack, builds);
   const results = new Map<PlannedBuild | undefined, BuiltImage | undefined>();
   const failed = new AbortController();
   const interrupted = AbortSignal.any([session.interrupted, failed.signal]);
@@ -51,7 +49,8 @@ export async function buildImages(
       return { id: "", key: "", architecture: "" };
     }
     try {
-      return await buildOne({ ...session, interrupted }, stack, planned, written, flags);
+      const contexts = contextsOf(stack, planned, results);
+      return await buildOne({ ...session, interrupted }, stack, { ...planned, contexts }, whole, flags);
     } catch (cause) {
       const why = session.interrupted.aborted ? "it was interrupted" : errorMessage(cause);
       const message = `the build of ${planned.services.join(" and ")} failed, so nothing was deployed: ${why}`;
@@ -77,19 +76,40 @@ export async function buildImages(
 
 /** For each build, those that make its base images. */
 async function basesOf(
+  stack: string,
   builds: readonly PlannedBuild[],
 ): Promise<Map<PlannedBuild, PlannedBuild[]>> {
   const bases = new Map<PlannedBuild, PlannedBuild[]>();
   for (const planned of builds) {
     // The build itself reports a missing Dockerfile.
     const text = await dockerfileOf(planned).then(String, () => "");
-    const names = baseNames(text, planned.settings.args);
+    const { args, additional_contexts: contexts = {} } = planned.settings;
+    const values = Object.values(contexts);
+    const names = [
+      ...baseNames(text, args).filter((name) => !Object.hasOwn(contexts, name)),
+      ...values.flatMap((value) => value.split(imageContextPrefix)[1] ?? []),
+    ];
+    const services = values.flatMap((value) => baseServiceOf(stack, value) ?? []);
     bases.set(
       planned,
-      builds.filter((other) => names.some((name) => buildsImage(other, name))),
+      builds.filter((other) => names.some((name) => buildsImage(other, name)) || services.some((name) => other.services.includes(name))),
     );
   }
   return bases;
+}
+
+// The image of another service is named with its id, because another deploy may move its tag meanwhile.
+function contextsOf(
+  stack: string,
+  { settings }: PlannedBuild,
+  results: ReadonlyMap<PlannedBuild | undefined, BuiltImage | undefined>,
+): Map<string, string> {
+  const entries = Object.entries(settings.additional_contexts ?? {}).map(([name, value]) => {
+    const service = baseServiceOf(stack, value) ?? "";
+    const [base, image] = [...results].find(([one]) => one?.services.includes(service)) ?? [];
+    return [name, base ? `${imageContextPrefix}${base.images[0]}@${image?.id}` : value] as const;
+  });
+  return new Map(entries);
 }
 
 async function dockerfileOf({ settings }: PlannedBuild): Promise<Buffer> {
@@ -102,7 +122,7 @@ async function dockerfileOf({ settings }: PlannedBuild): Promise<Buffer> {
 async function buildOne(
   session: Session,
   stack: string,
-  planned: PlannedBuild,
+  planned: PlannedBuild & Pick<BuildCall, "contexts">,
   { secrets }: StackModel,
   flags: BuildFlags,
 ): Promise<BuiltImage> {
@@ -120,6 +140,8 @@ async function buildOne(
     directory: context,
     dockerfilePath: inline ? undefined : resolve(context, dockerfile),
     dockerfile: await dockerfileOf(planned),
+    contexts: planned.contexts,
+    ssh: Object.entries(planned.settings.ssh ?? {}).map(([id, path]) => (path ? `${id}=${path}` : id)),
   };
   const output = new OutputLines(
     flags.quiet
@@ -158,25 +180,3 @@ function queryOf(
   return query;
 }
 
-/** Splits the output of a build into lines, which are shown or else kept. */
-class OutputLines {
-  readonly #show: ((line: string) => void) | undefined;
-  #kept: string[] = [];
-
-  constructor(show: ((line: string) => void) | undefined) {
-    this.#show = show;
-  }
-
-  add(text: string): void {
-    // Several builds share the terminal, so none may move its cursor.
-    const lines = stripVTControlCharacters(text)
-      .split(/[\r\n]+/)
-      .filter((line) => line.trim() !== "");
-    if (this.#show === undefined) this.#kept = [...this.#kept, ...lines].slice(-keptLines);
-    else for (const line of lines) this.#show(line);
-  }
-
-  unshown(): string {
-    return this.#kept.length === 0 ? "" : `\nits last lines:\n${this.#kept.join("\n")}`;
-  }
-}

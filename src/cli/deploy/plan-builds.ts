@@ -1,5 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { ClusterError } from "../../base/errors.ts";
+import { fittedKey } from "../compose/names.ts";
+import { serviceOfContext } from "../compose/schema/check-build.ts";
 import type { BuildFields } from "../compose/schema/decode-service.ts";
 import type { StackModel, StackService } from "../compose/stack-model.ts";
 import { isSameReference } from "../input/image-names.ts";
@@ -28,8 +30,24 @@ export function withImageNames(stack: string, model: StackModel): StackModel {
   return { ...model, services, secrets: Object.fromEntries(secrets) };
 }
 
-/** Pure: throws INVALID_ARGUMENT if different builds would make the same image. */
-export function planBuilds(stack: string, { services }: StackModel): PlannedBuild[] {
+/** Pure: the name of the service whose image an additional context stands for, as the model has it. */
+export function baseServiceOf(stack: string, context: string): string | undefined {
+  const key = serviceOfContext(context);
+  return key === undefined ? undefined : fittedKey(stack, key);
+}
+
+/**
+ * Pure: the builds of the model's services, and of those in the `whole` project whose images they have as contexts.
+ * Throws INVALID_ARGUMENT if different builds would make the same image.
+ */
+export function planBuilds(stack: string, model: StackModel, whole = model): PlannedBuild[] {
+  const services = [...model.services];
+  for (const { build } of services) {
+    for (const context of Object.values(build?.additional_contexts ?? {})) {
+      const isBase = ({ name }: StackService) => name === baseServiceOf(stack, context);
+      if (!services.some(isBase)) services.push(...whole.services.filter(isBase));
+    }
+  }
   const builds: PlannedBuild[] = [];
   for (const service of services) {
     const { name, build: settings } = service;

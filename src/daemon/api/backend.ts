@@ -33,6 +33,7 @@ import { assignedNetwork } from "../networks/assigned-networks.ts";
 import { nodeInfo, versionData } from "../node-info.ts";
 import { openDisk } from "../open-disk.ts";
 import { NodeRepository } from "../repository/node-repository.ts";
+import { buildSessions } from "./build-sessions.ts";
 import { NodeImageWriter } from "./image-writer.ts";
 import type { LocalEvents } from "./local-events.ts";
 import { NodeImages } from "./local-images.ts";
@@ -259,7 +260,7 @@ function localNetworks(
   };
 }
 
-function builders(deps: BackendDeps): Pick<LocalNode, "builder" | "buildKit"> {
+function builders(deps: BackendDeps): Pick<LocalNode, "builder" | "buildKit" | "buildSessions"> {
   const builder = NodeBuilder.start(deps);
-  return { builder, buildKit: new BuildKitApi(builder, goArchitecture(process.arch), deps.clock) };
+  return { builder, buildSessions: buildSessions(builder, deps), buildKit: new BuildKitApi(builder, goArchitecture(process.arch), deps.clock) };
 }

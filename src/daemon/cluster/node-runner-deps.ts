@@ -19,6 +19,7 @@ export interface NodeRunnerDeps {
   /** Called when the Raft log can no longer be written, after which the daemon must exit. */
   readonly onRaftFailed: (error: unknown) => void;
   readonly carryOutDiskOrder: WorkerDeps["carryOutDiskOrder"];
+  readonly serveBuild: WorkerDeps["serveBuild"];
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;

@@ -289,6 +289,7 @@ export class NodeRunner {
         onSession: (message) => this.#onSession(message),
         onAssignments: () => this.#followFeatures(),
         carryOutDiskOrder: this.#deps.carryOutDiskOrder,
+        serveBuild: this.#deps.serveBuild,
         proxies: this.#deps.config.registries.proxies,
         onRefused: (reason, isFinal) => {
           this.#onRefused(reason);

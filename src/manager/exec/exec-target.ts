@@ -17,6 +17,11 @@ export function targetOf(
     const volumeFiles = withCopy(view, command.volumeFiles);
     return { nodeId: volumeFiles.node, command: { ...command, volumeFiles } };
   }
+  if (command.build) {
+    const node = resolve(view, "node", command.build.nodeId);
+    requireOfNodes([node], "build-nodes", "the build");
+    return { nodeId: node.id, command };
+  }
   const task = resolve(view, "task", command.taskId);
   if (!command.oneOff) checkTakesCommands(task);
   if (command.forwardPort)

@@ -3,6 +3,7 @@ import { ClusterError } from "../../base/errors.ts";
 import type { HeldImage } from "../../gen/skep/HeldImage.ts";
 import type { LocateImageRequest } from "../../gen/skep/LocateImageRequest.ts";
 import type { LocateImageResponse } from "../../gen/skep/LocateImageResponse.ts";
+import { isBuildNode } from "../../model/images/build-nodes.ts";
 import { imageKey } from "../../model/images/image-key.ts";
 import { sealedImageOf, sealedImagesOfTask } from "../../model/project-files.ts";
 import { imagesOfRelease, stackOfSpec } from "../../model/releases.ts";
@@ -114,12 +115,14 @@ export class ImageCatalog {
 
 /**
  * Throws PERMISSION_DENIED unless the node is to run a task with this image, now or later in an update, receives the
- * volume of such a task, is to keep a copy of it, or is a manager and so could make one.
+ * volume of such a task, is to keep a copy of it, may need it as the base of a build, or is a manager and
+ * so could make one.
  */
 export function checkReader(view: StoreView, nodeId: string, reference: string): void {
   const node = view.get("node", nodeId);
   if (node?.role === "MANAGER" || node?.imageOrders.some((order) => order.reference === reference))
     return;
+  if (isBuildNode(node)) return;
   const hasTask = view
     .tasksOfNode(nodeId)
     .some(

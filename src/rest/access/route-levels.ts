@@ -66,7 +66,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
     {
       GET: ["/distribution/{name*}/json", "/runs/{id}/json"],
       POST: [
-        ...["/auth", "/build", "/secrets/{id}/update", "/configs/{id}/update"],
+        ...["/auth", "/build", "/build/session", "/secrets/{id}/update", "/configs/{id}/update"],
         ...stackObjects.map((list) => `${list}/create`),
         ...below("/services", "dry-run {id}/update {id}/rebalance {id}/pause {id}/resume"),
         ...below("/services/{id}", "stop start"),

@@ -4,12 +4,13 @@ import type { Logger } from "../../base/log.ts";
 import type { ExecCommand } from "../../gen/skep/ExecCommand.ts";
 import type { ExecInput } from "../../gen/skep/ExecInput.ts";
 import type { ExecOutputInput } from "../../gen/skep/ExecOutput.ts";
+import type { SentBuild } from "../../gen/skep/SentBuild.ts";
 import { containerIdOf } from "../../model/task-name.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import type { ExecSession } from "../../runtime/exec/exec.ts";
 import { forwardPort } from "../relay/forward-port.ts";
-import { pipedSession } from "../relay/piped-session.ts";
+import { type Pipes, pipedSession } from "../relay/piped-session.ts";
 import { serveVolumeFiles } from "../relay/volume-files.ts";
 import type { Volumes } from "../volumes/volumes.ts";
 
@@ -20,6 +21,7 @@ export interface ExecRunnerDeps {
   readonly channels: Pick<ChannelPool, "serverStream" | "upload">;
   readonly runtime: Pick<ContainerRuntime, "exec" | "spec" | "info">;
   readonly volumes: Volumes;
+  readonly serveBuild: (build: SentBuild, pipes: Pipes) => Promise<void>;
   readonly log: Logger;
 }
 
@@ -89,8 +91,12 @@ export class ExecRunner {
 
   // The container's id is derived from the task's, so no request can reach a standalone container.
   async #start(command: ExecCommand, execId: string): Promise<ExecSession> {
-    const { taskId, workingDir, consoleSize, forwardPort: port, volumeFiles, ...spec } = command;
+    const { taskId, workingDir, consoleSize, forwardPort: port, volumeFiles, build, ...spec } = command;
     const [{ runtime, volumes, log }, id] = [this.#deps, containerIdOf(taskId)];
+    if (build) {
+      log.info({ user: build.user }, "a manager sends a build");
+      return pipedSession((pipes) => this.#deps.serveBuild(build, pipes));
+    }
     if (volumeFiles) {
       const { volume, action } = volumeFiles;
       log.info({ volume, action }, "a manager accesses the files of a volume");

@@ -68,6 +68,9 @@ class LongForms {
         changed(this.#build(toMap(value, "context")), {
           args: (args) => this.#buildPairs(args, noValue),
           labels: (labels) => this.#buildPairs(labels, emptyValue),
+          additional_contexts: (contexts) =>
+            this.#paths(this.#buildPairs(contexts, emptyValue), isRemoteContext),
+          ssh: (agents) => this.#paths(this.#buildPairs(toList(agents), emptyValue), () => false),
           extra_hosts: hosts,
           secrets: (secrets) => eachItem(secrets, (item) => [toMap(item, "source")]),
         }),
@@ -189,7 +192,15 @@ class LongForms {
   // A build context may be a URL instead of a path.
   #build(tree: Tree): Tree {
     const context = textOf(child(tree, "context")) ?? "";
-    return /^[\w.+-]+:|^github\.com\//.test(context) ? tree : this.#pathOf(tree, "context");
+    return isRemoteContext(context) ? tree : this.#pathOf(tree, "context");
+  }
+
+  #paths(tree: Tree, isNoPath: (text: string) => boolean): Tree {
+    if (tree.kind !== "map") return tree;
+    return eachValue(tree, (value) => {
+      const text = textOf(value);
+      return !text || isNoPath(text) ? value : scalar(absolute(this.#folder, text), value.location);
+    });
   }
 
   #pathOf(tree: Tree, key: string): Tree {
@@ -206,6 +217,10 @@ class LongForms {
 export function absolute(folder: string, path: string): string {
   const expanded = /^~(\/|$)/.test(path) ? `${homedir()}${path.slice(1)}` : path;
   return resolve(folder, expanded);
+}
+
+function isRemoteContext(text: string): boolean {
+  return /^[\w.+-]+:|^github\.com\/|^git@/.test(text);
 }
 
 function eachValue(tree: MapTree, change: Change): MapTree {

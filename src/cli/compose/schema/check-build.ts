@@ -20,6 +20,10 @@ export function checkBuild(service: ProjectService, project: Project, problems: 
   if ((build.platforms?.length ?? 0) > 1) {
     error("platforms", "can have only one platform; push an image for several to a registry");
   }
+  for (const [name, value] of Object.entries(build.additional_contexts ?? {})) {
+    const problem = contextProblem(value, service, project);
+    if (problem !== undefined) error("additional_contexts", `has "${name}", which ${problem}`);
+  }
   for (const { source = "" } of build.secrets ?? []) {
     const secret = Object.hasOwn(project.secrets, source) ? project.secrets[source] : undefined;
     if (secret !== undefined && secret.external !== true) continue;
@@ -32,4 +36,25 @@ export function checkBuild(service: ProjectService, project: Project, problems: 
     const message = `services.${service.name}.image cannot have a digest, because the image is built`;
     problems.error(locationOf(service, "image"), message);
   }
+}
+
+/** Pure: the service whose image an additional context stands for, if it does. */
+export function serviceOfContext(value: string): string | undefined {
+  return /^service:(.*)/s.exec(value)?.[1];
+}
+
+function contextProblem(value: string, user: ProjectService, { services }: Project) {
+  const name = serviceOfContext(value);
+  if (name === undefined) {
+    if (isAbsolute(value) || /^docker-image:\/\/./.test(value)) return undefined;
+    return "is no folder, docker-image:// or service:; fetch it, and name the folder";
+  }
+  const buildOf = (key: string) => services.find((one) => one.name === key)?.fields.build;
+  if (buildOf(name) === undefined) return `names ${name}, but no active service of that name has a build`;
+  const needed = new Set([name]);
+  for (const one of needed) {
+    for (const other of Object.values(buildOf(one)?.additional_contexts ?? {}))
+      needed.add(serviceOfContext(other) ?? name);
+  }
+  return needed.has(user.name) ? `needs the image of ${user.name} itself` : undefined;
 }

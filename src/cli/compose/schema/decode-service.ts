@@ -157,6 +157,8 @@ const build = record(
     extra_hosts: list(extraHost),
     shm_size: bytes,
     platforms: list(nonEmptyText),
+    additional_contexts: mapOf(nonEmptyText),
+    ssh: mapOf(anyText, ""),
     secrets: list(record({ source: nonEmptyText, target: optionalText }, buildSecretKeys)),
   },
   buildKeys,

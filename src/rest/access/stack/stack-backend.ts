@@ -69,6 +69,19 @@ export function stackBackend({ cluster, node }: Backend, deployer: Deployer): Ba
       },
       manageNode,
     ),
+    buildSessions: only(
+      node.buildSessions,
+      {
+        prepare: async (request, ...rest) =>
+          node.buildSessions.prepare(await judgeBuild(cluster, deployer, request), ...rest),
+      },
+      manageNode,
+    ),
+    buildKit: only(
+      node.buildKit,
+      { startTrace: () => node.buildKit.startTrace() },
+      "use a session of BuildKit",
+    ),
     projectArchives: {
       find: async (stack, keys) => node.projectArchives.find(own(stack), keys),
       store: async (stack, ...rest) => node.projectArchives.store(own(stack), ...rest),

@@ -1,9 +1,9 @@
 import { PassThrough } from "node:stream";
-import { errorMessage, isClusterError } from "../../../base/errors.ts";
-import type { DeployBuild } from "../../../model/images/build-request.ts";
+import { isClusterError } from "../../../base/errors.ts";
+import type { BuildRequest, DeployBuild } from "../../../model/images/build-request.ts";
 import { detachedBody } from "../../http/body.ts";
 import { filterList, labelsAllow, parseFilters } from "../../http/filters.ts";
-import { badRequest, fromCluster, notManagerError } from "../../http/http-error.ts";
+import { badRequest, fromCluster, HttpError, notManagerError } from "../../http/http-error.ts";
 import { queryFlag, queryInteger } from "../../http/query.ts";
 import { ok, type Reply, stream } from "../../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../../http/request.ts";
@@ -11,64 +11,78 @@ import { untilFilterMs } from "../../http/until-filter.ts";
 import { writeChunk } from "../../http/write-reply.ts";
 import { jsonLine } from "../../streams.ts";
 import { admitQuery } from "../../translate/fields/admit-query.ts";
-import { readBuildRequest, readBuildSource } from "../../translate/images/build-request.ts";
-import { withTag } from "../../translate/images/image-name.ts";
-import type { BuildLineJson } from "../../wire/build.ts";
+import { readBuildRequest, readBuildSource, readSessionRequest } from "../../translate/images/build-request.ts";
+import { buildToLines, errorLines } from "../../build-session/build-lines.ts";
+import { buildSessionPath } from "../../wire/build-session.ts";
+import { tracedBuild } from "./build-trace.ts";
+import { asksForHttp2, upgraded } from "./buildkit.ts";
 
 /** /build and the paths below it */
 export const buildRoutes: readonly Route[] = [
   { method: "POST", pattern: "/build", handler: build },
+  { method: "POST", pattern: buildSessionPath, handler: session },
   { method: "POST", pattern: "/build/prune", handler: prune },
 ];
 
 // An error before the first output sets the HTTP status. A later one becomes the last line.
-async function build(request: RestRequest, { backend }: RestContext): Promise<Reply> {
-  const { signal } = request;
-  const facts: Omit<NonNullable<BuildLineJson["aux"]>, "ID"> = {};
-  const deploy = await readDeploy(request, backend, ({ key, architecture }) => {
-    Object.assign(facts, { BuildKey: key, Architecture: architecture });
-  });
-  const settings = { ...readBuildRequest(request), ...(deploy && { deploy }) };
-  const isQuiet = queryFlag(request.query, "q");
+async function build(request: RestRequest, context: RestContext): Promise<Reply> {
+  const { signal, query } = request;
+  const { node } = context.backend;
+  const settings = { ...readBuildRequest(request), ...(await readCaller(request, context)) };
+  const [isQuiet, isTraced] = [queryFlag(query, "q"), query.get("version") === "2"];
+  if (!isTraced && query.get("remote")) throw badRequest("remote=client-session needs version=2");
   // Each line stays a chunk of its own, which docker-py expects.
   const lines = new PassThrough({ objectMode: true });
   signal.addEventListener("abort", () => lines.destroy(), { once: true });
   // The client may disconnect before the builder reads the archive. The builder's first read then fails.
   const archive = detachedBody(request).on("error", () => {});
-  const source = readBuildSource(request.headers, archive);
+  const sent = readBuildSource(request.headers, archive);
   let begin = (): void => {};
   const begun = new Promise<void>((resolve) => {
     begin = resolve;
   });
-  const onOutput = async (text: string): Promise<void> => {
+  const send = async (line: object | undefined): Promise<void> => {
     begin();
-    if (!isQuiet && text !== "") await writeChunk(lines, jsonLine({ stream: text }));
+    if (line !== undefined) await writeChunk(lines, jsonLine(line));
   };
+  const onOutput = (text: string) => send(isQuiet || text === "" ? undefined : { stream: text });
   // Clients show no header of a build.
-  const cacheFrom = request.query.get("cachefrom") ?? "";
+  const cacheFrom = query.get("cachefrom") ?? "";
   for (const text of isQuiet ? [] : admitQuery("POST /build", [["cachefrom", cacheFrom]])) {
     lines.write(jsonLine({ stream: `WARNING: ${text}\n` }));
   }
-  const built = backend.node.builder
-    .build(settings, source, { onOutput, signal })
-    .finally(() => archive.destroy());
+  const built: Promise<object[]> = (
+    isTraced
+      ? tracedBuild(node, request, { settings, sent }, send)
+      : buildToLines(node.builder, { request: settings, isQuiet }, sent, { onOutput, signal })
+  ).finally(() => archive.destroy());
   await Promise.race([begun, built]);
-  void built
-    .then((id): BuildLineJson[] => {
-      if (deploy) return [{ aux: { ID: id, ...facts } }];
-      return isQuiet ? [{ stream: `${id}\n` }] : successLines(id, settings.tags);
-    }, errorLines)
-    .then(async (last) => {
-      for (const line of last) await writeChunk(lines, jsonLine(line));
-      lines.end();
-    });
+  void built.catch(errorLines).then(async (last) => {
+    for (const line of last) await send(line);
+    lines.end();
+  });
   return stream("application/json", lines);
+}
+
+async function session(request: RestRequest, context: RestContext): Promise<Reply> {
+  // A proxy may have dropped the headers. By this status, the client knows that it has to send an archive.
+  if (!asksForHttp2(request)) throw new HttpError(426, `${request.path} needs an upgrade to h2c`);
+  const settings = { ...readSessionRequest(request), ...(await readCaller(request, context)) };
+  const { buildSessions } = context.backend.node;
+  return upgraded(request, await buildSessions.prepare(settings, request.query, request.signal));
+}
+
+async function readCaller(
+  request: RestRequest,
+  { backend, identity }: RestContext,
+): Promise<Pick<BuildRequest, "user" | "deploy">> {
+  const deploy = await readDeploy(request, backend);
+  return { user: identity?.User ?? "", ...(deploy && { deploy }) };
 }
 
 async function readDeploy(
   { query }: RestRequest,
   { cluster, node }: RestContext["backend"],
-  onResult: DeployBuild["onResult"],
 ): Promise<DeployBuild | undefined> {
   const [stack, isDryRun] = [query.get("stack"), queryFlag(query, "dryRun")];
   if (!stack && isDryRun) throw badRequest("dryRun needs the parameter stack");
@@ -80,22 +94,7 @@ async function readDeploy(
     if (isClusterError(error, "UNIMPLEMENTED")) return { images: [] };
     throw fromCluster(error);
   });
-  return { known, isDryRun, onResult };
-}
-
-function successLines(id: string, tags: readonly string[]): BuildLineJson[] {
-  return [
-    { aux: { ID: id } },
-    { stream: `Successfully built ${id.replace("sha256:", "").slice(0, 12)}\n` },
-    ...tags.map((tag) => ({ stream: `Successfully tagged ${withTag(tag)}\n` })),
-  ];
-}
-
-function errorLines(error: unknown): BuildLineJson[] {
-  const message = errorMessage(error);
-  const exitCode = isClusterError(error) ? error.details["exitCode"] : undefined;
-  const code = exitCode === undefined ? {} : { code: Number(exitCode) };
-  return [{ errorDetail: { ...code, message }, error: message }];
+  return { known, isDryRun, onResult() {} };
 }
 
 // Nothing in the cache has labels.

@@ -2,15 +2,17 @@ import { badRequest } from "../../http/http-error.ts";
 import type { Reply, UpgradeReply } from "../../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../../http/request.ts";
 
+const protocol = "h2c";
+
 /** The connections of BuildKit's clients, such as buildx and Compose. Both are upgraded to HTTP/2. */
 export const buildKitRoutes: readonly Route[] = [
   { method: "POST", pattern: "/grpc", handler: control },
   { method: "POST", pattern: "/session", handler: session },
 ];
 
-async function control(request: RestRequest, { backend }: RestContext): Promise<Reply> {
+async function control(request: RestRequest, { backend, identity }: RestContext): Promise<Reply> {
   return upgraded(request, (socket) =>
-    backend.node.buildKit.serveControl(socket, (call, tags) => {
+    backend.node.buildKit.serveControl(socket, identity?.User ?? "", (call, tags) => {
       request.onAction?.(
         new URLSearchParams([["call", call], ...tags.map((tag): [string, string] => ["t", tag])]),
       );
@@ -24,9 +26,15 @@ async function session(request: RestRequest, { backend }: RestContext): Promise<
   return upgraded(request, backend.node.buildKit.acceptSession(id, sharedKey));
 }
 
-function upgraded({ path, headers }: RestRequest, serve: UpgradeReply["serve"]): Reply {
-  const protocol = "h2c";
-  if (headers["upgrade"] !== protocol || !/upgrade/i.test(headers["connection"] ?? "")) {
+/** Whether the request asks for an upgrade to HTTP/2. */
+export function asksForHttp2({ headers }: RestRequest): boolean {
+  return headers["upgrade"] === protocol && /upgrade/i.test(headers["connection"] ?? "");
+}
+
+/** The reply that gives the connection to HTTP/2. Throws status 400 unless the request asks for that. */
+export function upgraded(request: RestRequest, serve: UpgradeReply["serve"]): Reply {
+  const { path } = request;
+  if (!asksForHttp2(request)) {
     throw badRequest(`${path} needs the headers "Connection: Upgrade" and "Upgrade: ${protocol}"`);
   }
   return {

@@ -4,12 +4,14 @@ import type {
   BuildLimits,
   BuildRequest,
   BuildSource,
+  NamedContext,
 } from "../../../model/images/build-request.ts";
 import type { RegistryAuth } from "../../../model/images/registry-auth.ts";
 import { badRequest } from "../../http/http-error.ts";
 import { queryFlag, queryInteger } from "../../http/query.ts";
 import type { RestRequest } from "../../http/request.ts";
 import { buildSecretsHeader, secretIdPattern, sentDockerfile } from "../../wire/build.ts";
+import { folderContext, imageContextPrefix } from "../../wire/build-session.ts";
 import { JsonObject } from "../fields/json-object.ts";
 
 /** Reads the settings of POST /build. Throws status 400 for invalid ones. */
@@ -32,19 +34,41 @@ export function readBuildRequest({ query }: Pick<RestRequest, "query">): BuildRe
   };
 }
 
+/** Like `readBuildRequest`, for a build whose client can offer several contexts. */
+export function readSessionRequest({ query }: Pick<RestRequest, "query">): BuildRequest {
+  const contexts = Object.entries(readTexts("contexts", query.get("contexts"))).map(
+    ([name, value]): [string, NamedContext] => {
+      const image = value.startsWith(imageContextPrefix) && value.slice(imageContextPrefix.length);
+      if (name !== "" && image) return [name, { kind: "image", name: image }];
+      if (name !== "" && value === folderContext) return [name, { kind: "files" }];
+      throw badRequest(`invalid contexts: "${name}" is neither a folder nor an image`);
+    },
+  );
+  return { ...readBuildRequest({ query }), contexts: Object.fromEntries(contexts) };
+}
+
 /** The context, logins and secrets of POST /build, which are all in the request. Throws status 400. */
 export function readBuildSource(headers: RestRequest["headers"], archive: Readable): BuildSource {
-  const logins = readLogins(headers["x-registry-config"] ?? "");
-  const secrets = readSecrets(headers[buildSecretsHeader]);
   return {
+    ...readCredentials(headers),
     dockerfile: undefined,
     archive: () => archive,
     folder: async (name) => {
       throw badRequest(`the build context ${name} needs a session`);
     },
+    sshAgent: async () => undefined,
+  };
+}
+
+/** The logins and secrets in the headers of POST /build. Throws status 400. */
+export function readCredentials(
+  headers: RestRequest["headers"],
+): Pick<BuildSource, "secret" | "login"> {
+  const logins = readLogins(headers["x-registry-config"] ?? "");
+  const secrets = readSecrets(headers[buildSecretsHeader]);
+  return {
     secret: async (id) => secrets.get(id),
     login: async (registry) => logins.find((login) => registryOf(login) === registry),
-    sshAgent: async () => undefined,
   };
 }
 

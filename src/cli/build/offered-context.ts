@@ -1,0 +1,63 @@
+import { createHash } from "node:crypto";
+import { closeSync, constants, openSync, readSync } from "node:fs";
+import { hostname } from "node:os";
+import { join, resolve } from "node:path";
+import { streamChunkBytes } from "../../base/young-garbage.ts";
+import type { EntryJson } from "../../rest/wire/build-session.ts";
+import { contextEntries, type LocalContext } from "./context-files.ts";
+
+const entriesPerLine = 200;
+
+/** A context of which the daemon first gets the list, and then the files that it lacks. */
+export class OfferedContext {
+  readonly #context: LocalContext;
+  readonly #listed: (readonly [name: string, size: number])[] = [];
+
+  constructor(context: LocalContext) {
+    this.#context = context;
+  }
+
+  get identity(): { key: string; selection: string } {
+    const digest = (text: string) => createHash("sha256").update(text).digest("hex");
+    const { directory, rules } = this.#context;
+    return { key: digest(`${hostname()}:${resolve(directory)}`), selection: digest(rules) };
+  }
+
+  *listLines(): Generator<string> {
+    let line: EntryJson[] = [];
+    for (const entry of contextEntries(this.#context)) {
+      this.#listed.push([entry[0], entry[3]]);
+      if (line.push(entry) < entriesPerLine) continue;
+      yield `${JSON.stringify(line)}\n`;
+      line = [];
+    }
+    yield `${JSON.stringify(line)}\n`;
+  }
+
+  /** The contents of the files at these positions of the list. One that has grown since, as a log does, is cut. */
+  *contents(positions: readonly number[]): Generator<Buffer> {
+    let chunk = Buffer.allocUnsafe(streamChunkBytes);
+    let filled = 0;
+    for (const position of positions) {
+      const [name, size] = this.#listed[position] ?? [];
+      if (name === undefined || !size) throw new Error("the daemon wants a file that is not listed");
+      const file = openSync(
+        join(this.#context.directory, name),
+        constants.O_NOFOLLOW | constants.O_NONBLOCK,
+      );
+      try {
+        for (let missing = size; missing > 0; ) {
+          const count = readSync(file, chunk, filled, Math.min(missing, chunk.length - filled), null);
+          if (count === 0) throw new Error(`${name} has changed while it was sent`);
+          [missing, filled] = [missing - count, filled + count];
+          if (filled < chunk.length) continue;
+          yield chunk;
+          [chunk, filled] = [Buffer.allocUnsafe(streamChunkBytes), 0];
+        }
+      } finally {
+        closeSync(file);
+      }
+    }
+    yield chunk.subarray(0, filled);
+  }
+}

@@ -1,0 +1,101 @@
+import { Duplex, PassThrough } from "node:stream";
+import { pipeline } from "node:stream/promises";
+import { type Clock, sleep } from "../../base/clock.ts";
+import { goArchitecture } from "../../image/parse-image-config.ts";
+import { architectureOf } from "../../manager/images/holdings.ts";
+import { requireFeature } from "../../model/features/availability.ts";
+import { builderLabel, chooseBuildNode } from "../../model/images/build-nodes.ts";
+import type { Builder } from "../../model/images/build-request.ts";
+import { parsePlatformText } from "../../model/images/image-platform.ts";
+import type { BuildSessions } from "../../rest/backend/build-sessions.ts";
+import { serveBuildSession } from "../../rest/build-session/serve-session.ts";
+import { queryFlag } from "../../rest/http/query.ts";
+import { readSessionRequest } from "../../rest/translate/images/build-request.ts";
+import type { ClusterMembership } from "../cluster/cluster-membership.ts";
+
+/** How often, and how long at most, a node asks whether the leader knows the tag that it has built. */
+const tagPollMs = 50;
+const tagWaitMs = 5000;
+
+interface Deps {
+  readonly swarm: Pick<ClusterMembership, "member" | "state">;
+  readonly hostname: string;
+  readonly clock: Clock;
+}
+
+/** Runs the builds of `skep` on this node, or leads their connection to the node that has the label for builds. */
+export function buildSessions(builder: Builder, deps: Deps): BuildSessions {
+  const { swarm, hostname, clock } = deps;
+  return {
+    async prepare(request, query, signal) {
+      const manager = queryFlag(query, "local") ? undefined : swarm.member()?.manager();
+      const { architecture } = parsePlatformText(request.platform, goArchitecture(process.arch));
+      const node = chooseBuildNode([...(manager?.store.view().all("node") ?? [])], {
+        ownId: swarm.state().nodeId,
+        affinity: query.get("stack") ?? request.limitedTo ?? "",
+        fits: (one) => architectureOf(one) === architecture,
+      });
+      if (manager === undefined || node === undefined) {
+        const build = { request, isQuiet: queryFlag(query, "q") };
+        return (socket) => serveBuildSession(build, socket, { builder, clock, signal });
+      }
+      requireFeature(manager.store.view(), "build-nodes", `the label ${builderLabel}`);
+      const { user = "", limitedTo = "", deploy } = request;
+      const known = [...(deploy?.known ?? [])];
+      const build = { nodeId: node.id, query: String(query), user, limitedTo, known };
+      const stdin = new PassThrough();
+      const remote = await manager.exec({ build, stdin, signal });
+      return async (socket) => {
+        socket.once("end", remote.close).pipe(stdin);
+        remote.stderr.resume();
+        await pipeline(remote.stdout, socket).catch(() => {});
+        remote.close();
+      };
+    },
+    async serveSent({ query: text, user, limitedTo, known }, { input, output, signal }) {
+      const query = new URLSearchParams(text);
+      const deploy = { known, isDryRun: queryFlag(query, "dryRun"), onResult() {} };
+      const request = {
+        ...readSessionRequest({ query }),
+        ...(query.get("stack") && { deploy }),
+        ...(limitedTo && { limitedTo }),
+        user,
+        isSent: true,
+      };
+      const build: Builder["build"] = async (...args) => {
+        const id = await builder.build(...args);
+        if (!request.deploy) await untilTagIsKnown(request.tags.at(-1), id, deps);
+        return id;
+      };
+      // The first line says which node has the image afterwards.
+      const greeting = `Building on node ${hostname}\n`;
+      await serveBuildSession(
+        { request, isQuiet: queryFlag(query, "q"), greeting },
+        connectionOf(input, output),
+        { builder: { build }, clock, signal },
+      );
+    },
+  };
+}
+
+// The relay ends the streams itself, after it has sent all that was written.
+function connectionOf(input: NodeJS.ReadableStream, output: NodeJS.WritableStream): Duplex {
+  const connection = new Duplex({
+    read: () => input.resume(),
+    write: (chunk, _, done) => output.write(chunk, () => done()),
+  });
+  input.on("data", (chunk) => connection.push(chunk) || input.pause());
+  input.on("end", () => connection.destroy()).on("close", () => connection.destroy());
+  return connection;
+}
+
+// The user's next command may give the tag to a service, which would otherwise get the previous image.
+async function untilTagIsKnown(reference: string | undefined, id: string, { swarm, clock }: Deps) {
+  const catalog = swarm.member()?.worker()?.sharing.catalog;
+  const endMs = clock.monotonic() + tagWaitMs;
+  while (reference !== undefined && clock.monotonic() < endMs) {
+    const known = await catalog?.resolveTag({ reference }).catch(() => undefined);
+    if (known === undefined || known.digest === id) return;
+    await sleep(clock, tagPollMs);
+  }
+}

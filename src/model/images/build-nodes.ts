@@ -1,0 +1,45 @@
+import { createHash } from "node:crypto";
+import { ClusterError } from "../../base/errors.ts";
+import type { Node } from "../../gen/skep/Node.ts";
+import { hasFeature } from "../features/features.ts";
+
+/** With the value "true", managers send the builds of `skep build` and `skep deploy` to this node. */
+export const builderLabel = "skep.builder";
+
+export function isBuildNode(node: Node | undefined): boolean {
+  return node?.spec?.annotations?.labels[builderLabel] === "true";
+}
+
+export interface BuildWish {
+  /** The manager that has got the request. */
+  readonly ownId: string;
+  /** Builds with the same text go to the same node, which has their cache. */
+  readonly affinity: string;
+  /** Whether the node has the architecture of the image. Others are chosen only if no such node has the label. */
+  fits(node: Node): boolean;
+}
+
+/** Pure: the node that builds; undefined for the manager itself. Throws UNAVAILABLE if no node with the label can. */
+export function chooseBuildNode(nodes: readonly Node[], wish: BuildWish): Node | undefined {
+  const labelled = nodes.filter(isBuildNode);
+  if (labelled.length === 0) return undefined;
+  const candidates = labelled.some(wish.fits) ? labelled.filter(wish.fits) : labelled;
+  const rank = ({ id }: Node) => createHash("sha256").update(`${wish.affinity} ${id}`).digest("hex");
+  const [chosen] = candidates
+    .filter((node) => obstacleOf(node) === undefined)
+    .sort((a, b) => (rank(a) < rank(b) ? -1 : 1));
+  if (chosen !== undefined) return chosen.id === wish.ownId ? undefined : chosen;
+  const reasons = candidates.map(
+    (node) => `${node.description?.hostname || node.id} ${obstacleOf(node)}`,
+  );
+  throw new ClusterError(
+    "UNAVAILABLE",
+    `no node with the label ${builderLabel}=true can build: ${reasons.join(", ")}. Mend that or label another node; after "skep node update --label-rm ${builderLabel} NODE", managers build themselves`,
+  );
+}
+
+function obstacleOf({ status, spec, description }: Node): string | undefined {
+  if (status?.state !== "READY_NODE") return "is not ready";
+  if (spec?.availability === "DRAIN") return "is drained";
+  return hasFeature(description, "build-nodes") ? undefined : "needs a newer version of Skep";
+}

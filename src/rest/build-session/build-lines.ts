@@ -1,0 +1,42 @@
+import { errorMessage, isClusterError } from "../../base/errors.ts";
+import type {
+  BuildCaller,
+  Builder,
+  BuildRequest,
+  BuildSource,
+  KeyedImage,
+} from "../../model/images/build-request.ts";
+import { withTag } from "../translate/images/image-name.ts";
+import type { BuildLineJson } from "../wire/build.ts";
+
+/** Runs a build, and returns the lines that follow its output. It throws the error of the build. */
+export async function buildToLines(
+  builder: Pick<Builder, "build">,
+  { request, isQuiet }: { request: BuildRequest; isQuiet: boolean },
+  source: BuildSource,
+  caller: BuildCaller,
+): Promise<BuildLineJson[]> {
+  const { deploy, tags } = request;
+  if (deploy !== undefined) {
+    const facts = {};
+    const onResult = ({ key, architecture }: Omit<KeyedImage, "reference">): void => {
+      Object.assign(facts, { BuildKey: key, Architecture: architecture });
+    };
+    const id = await builder.build({ ...request, deploy: { ...deploy, onResult } }, source, caller);
+    return [{ aux: { ID: id, ...facts } }];
+  }
+  const id = await builder.build(request, source, caller);
+  if (isQuiet) return [{ stream: `${id}\n` }];
+  return [
+    { aux: { ID: id } },
+    { stream: `Successfully built ${id.replace("sha256:", "").slice(0, 12)}\n` },
+    ...tags.map((tag) => ({ stream: `Successfully tagged ${withTag(tag)}\n` })),
+  ];
+}
+
+export function errorLines(error: unknown): BuildLineJson[] {
+  const message = errorMessage(error);
+  const exitCode = isClusterError(error) ? error.details["exitCode"] : undefined;
+  const code = exitCode === undefined ? {} : { code: Number(exitCode) };
+  return [{ errorDetail: { ...code, message }, error: message }];
+}
