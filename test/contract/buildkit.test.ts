@@ -1,73 +1,36 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { connect, type Socket } from "node:net";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { Readable } from "node:stream";
+import { text } from "node:stream/consumers";
 import { connect as connectTls } from "node:tls";
-import { systemClock } from "../../src/base/clock.ts";
-import { silentLogger } from "../../src/base/log.ts";
-import { systemRandom } from "../../src/base/random.ts";
-import { BuildKitApi } from "../../src/buildkit/buildkit-api.ts";
+import Docker from "dockerode";
+import tar from "tar-stream";
 import { frame, unframe } from "../../src/buildkit/grpc/frames.ts";
-import { BuildContext } from "../../src/image/build/build-context.ts";
-import { LayerThread } from "../../src/image/layers/layer-thread.ts";
-import type { Builder, BuildRequest } from "../../src/model/images/build-request.ts";
-import type { AuditEntry } from "../../src/rest/access/audit.ts";
-import { RestApp } from "../../src/rest/app.ts";
-import { RestServer } from "../../src/rest/server.ts";
+import { messages } from "../../src/buildkit/messages.ts";
 import { buildKitBuild, type OfferedFile, upgrade } from "../support/buildkit-client.ts";
-import { FakeBackend } from "../support/fake-backend.ts";
+import { ContextBench } from "../support/context-bench.ts";
 import { TestCa } from "../support/test-certificates.ts";
 
 const linkMode = 2 ** 27 + 0o777;
 
 describe("BuildKit's API", function () {
   this.timeout(30_000);
-  let folder: string;
+  let bench: ContextBench;
   let dial: () => Socket;
-  let server: RestServer;
-  let audited: AuditEntry[];
-  let requests: BuildRequest[];
+  /** Where the last build has found its context. */
+  let folder: string;
 
   beforeEach(async () => {
-    folder = mkdtempSync(join(tmpdir(), "skep-buildkit-"));
-    const socket = join(folder, "api");
-    dial = () => connect(socket);
-    [audited, requests] = [[], []];
-    const { cluster, node } = new FakeBackend({ clock: systemClock, random: systemRandom });
-    const builder: Builder = {
-      ...node.builder,
-      build: async (request, source) => {
-        requests.push(request);
-        await BuildContext.unpack(
-          await source.archive(["."]),
-          join(folder, "context"),
-          new LayerThread(0),
-        );
-        return "sha256:built";
-      },
+    bench = await ContextBench.start();
+    dial = () => connect(bench.socket);
+    bench.work = async (inputs) => {
+      folder = (await inputs.folder("", ["."])).path;
     };
-    const backend = {
-      cluster,
-      node: { ...node, buildKit: new BuildKitApi(builder, "amd64", systemClock) },
-    };
-    const deps = {
-      clock: systemClock,
-      log: silentLogger,
-      audit: (entry: AuditEntry) => void audited.push(entry),
-    };
-    server = new RestServer({
-      ...deps,
-      app: new RestApp({ ...deps, backend, random: systemRandom }),
-    });
-    await server.listen({ kind: "unix", path: socket });
   });
-  afterEach(async () => {
-    await server.stop(0);
-    rmSync(folder, { recursive: true });
-  });
+  afterEach(() => bench.stop());
 
   const build = (context: readonly OfferedFile[], settings: Record<string, string> = {}) =>
     buildKitBuild(
@@ -85,9 +48,9 @@ describe("BuildKit's API", function () {
     };
     const facts = await build([{ path: "log", sizeBytes: 2, content: "has grown" }], settings);
     assert.equal(facts["containerimage.digest"], "sha256:built");
-    assert.equal(readFileSync(join(folder, "context/log"), "utf8"), "has grown");
+    assert.equal(readFileSync(join(folder, "log"), "utf8"), "has grown");
     assert.deepEqual(
-      requests.map((one) => [
+      bench.requests.map((one) => [
         one.tags,
         one.buildArgs,
         one.noCache,
@@ -98,20 +61,65 @@ describe("BuildKit's API", function () {
       [[["a", "b:1"], { KEY: "secret" }, false, ["one", "two"], ["db:::1"], 9]],
     );
     assert.deepEqual(
-      audited.map(({ action, outcome }) => `${outcome} ${action}`),
+      bench.audited.map(({ action, outcome }) => `${outcome} ${action}`),
       ["started POST /session", "started POST /grpc", "started POST /grpc?call=build&t=a&t=b:1"],
     );
   });
+
+  it("asks only for files whose size or time has changed, or whose time a tool has fixed", async () => {
+    const file = (path: string, content: string, seconds: number) => ({ path, content, modifiedNanos: seconds * 1e9 });
+    const same = file("same", "1", 1.7e9);
+    await build([same, file("time", "1", 1.7e9), file("fixed", "1", 1), file("gone", "1", 1.7e9)]);
+    bench.sent.length = 0;
+    await build([same, file("time", "2", 1.8e9), file("fixed", "2", 1)]);
+    assert.deepEqual(bench.sent, ["time", "fixed"]);
+    assert.deepEqual(
+      readdirSync(folder).map((name) => name + readFileSync(join(folder, name))),
+      ["fixed2", "same1", "time2"],
+    );
+  });
+
+  // Dockerode opens a session only if the version is a text.
+  for (const version of ["2", 2]) {
+    it(`answers POST /build?version=2 ${version === 2 ? "without" : "with"} a session`, async () => {
+      const post = async (dockerfile: string) => {
+        const pack = tar.pack();
+        pack.entry({ name: "Dockerfile" }, "FROM scratch");
+        pack.finalize();
+        const authconfig = { username: "ann", password: "word", serveraddress: "host" };
+        const options = { t: "app", version: version as "2", dockerfile, authconfig };
+        const docker = new Docker({ socketPath: bench.socket });
+        const body = await text(await docker.buildImage(Readable.from(pack), options));
+        return body.trim().split("\n").map((line) => JSON.parse(line));
+      };
+      bench.work = async (inputs, _, { onOutput }) => {
+        await onOutput("Step 1/2 : RUN a\n", 1);
+        await onOutput("Step 2/2 : RUN b\n", 2);
+        await onOutput(`${(await inputs.login("host"))?.password}\n`, 1);
+      };
+      const lines = await post("Dockerfile");
+      assert.deepEqual(lines.pop(), { id: "moby.image.id", aux: { ID: "sha256:built" } });
+      assert.ok(lines.every(({ id }) => id === "moby.buildkit.trace"));
+      const { steps, outputs } = messages.progress.decode(
+        Buffer.concat(lines.map(({ aux }) => Buffer.from(aux, "base64"))),
+      );
+      assert.deepEqual(
+        outputs.map(({ step, data }) => [steps.find(({ digest }) => digest === step)?.name, `${data}`]),
+        [["[1/2] RUN a", version === 2 ? "undefined\n" : "word\n"]],
+      );
+      assert.match((await post("missing")).pop().error, /Cannot locate specified Dockerfile/);
+    });
+  }
 
   it("serves clients over TLS", async () => {
     const authority = new TestCa("cluster");
     const own = authority.identity("node", "manager", "cluster", ["127.0.0.1"]);
     authority.remove();
     const tls = { ca: own.rootCaPem, cert: own.certificatePem, key: own.privateKeyPem };
-    const port = await server.listen({ kind: "tcp", host: "127.0.0.1", port: 0, tls });
+    const port = await bench.server.listen({ kind: "tcp", host: "127.0.0.1", port: 0, tls });
     dial = () => connectTls({ ...tls, host: "127.0.0.1", port });
     await build([{ path: "file", content: "text" }]);
-    assert.equal(readFileSync(join(folder, "context/file"), "utf8"), "text");
+    assert.equal(readFileSync(join(folder, "file"), "utf8"), "text");
   });
 
   it("writes a file below a link into the context, wherever the link leads", async () => {
@@ -119,8 +127,8 @@ describe("BuildKit's API", function () {
       { path: "up", mode: linkMode, linkTarget: Buffer.from("..") },
       { path: "up/file" },
     ]);
-    assert.deepEqual(readdirSync(folder), ["api", "context"]);
-    assert.deepEqual(readdirSync(join(folder, "context")), ["file", "up"]);
+    assert.deepEqual(readdirSync(dirname(folder)), ["context-0"]);
+    assert.deepEqual(readdirSync(folder), ["file", "up"]);
   });
 
   for (const [name, file, want] of [
@@ -146,20 +154,21 @@ describe("BuildKit's API", function () {
   ] as const) {
     it(`refuses a file that ${name}`, async () => {
       await assert.rejects(build([file]), want);
-      assert.ok(!readdirSync(folder).includes("outside"));
+      assert.doesNotMatch(String(readdirSync(bench.folder, { recursive: true })), /outside/);
     });
   }
 
   for (const [settings, want] of [
     [{ "cgroup-parent": "a" }, /does not support --cgroup-parent/],
     [{ context: "https://example.com/r.git" }, /does not support a context .* from Git/],
+    [{ "context:more": "oci-layout://store" }, /does not support a named context .* "more"/],
     [{ "add-hosts": "db=here" }, /invalid add-host/],
     [{ "shm-size": "much" }, /invalid shm-size/],
     [{ "build-arg:A": "\0" }, /NUL/],
   ] as const) {
     it(`refuses ${JSON.stringify(settings)}`, async () => {
       await assert.rejects(build([], settings), want);
-      assert.deepEqual(requests, []);
+      assert.deepEqual(bench.requests, []);
     });
   }
 
