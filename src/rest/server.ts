@@ -236,7 +236,9 @@ async function readUpgradeBody(
   socket: Duplex,
   head: Buffer,
 ): Promise<Buffer> {
-  const length = Number(request.headers["content-length"] ?? 0);
+  const { upgrade, "transfer-encoding": encoding, "content-length": given = 0 } = request.headers;
+  // Dockerode opens a session of BuildKit with an empty body in chunks, whose end is no part of HTTP/2.
+  const length = upgrade === "h2c" && encoding === "chunked" ? "0\r\n\r\n".length : Number(given);
   if (!Number.isSafeInteger(length) || length < 0 || length > upgradeBodyMax) {
     throw new ClusterError(
       "INVALID_ARGUMENT",

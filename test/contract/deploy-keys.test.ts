@@ -40,7 +40,8 @@ describe("the key of a deploy's build", function () {
         targetPlatform: request.platform ? parsePlatformText(request.platform, "amd64") : undefined,
         resolveImage: async (name) => {
           const config = { OnBuild: name === "onbuild:1" ? ["COPY docs /docs"] : [] };
-          return { id: `id of ${name}`, rawConfig: { os: "linux", architecture: "amd64", config } };
+          const rootfs = { type: "layers", diff_ids: [] };
+          return { id: `id of ${name}`, rawConfig: { os: "linux", architecture: "amd64", config, rootfs } };
         },
       });
       key = await buildKeyOf(request, plan, inputs);

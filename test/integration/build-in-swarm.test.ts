@@ -1,13 +1,15 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { existsSync, readdirSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { must } from "../../src/base/assert.ts";
+import { runCommand } from "../../src/base/command.ts";
 import { mount, unmount } from "../../src/base/kernel/linux.ts";
 import { postBuild } from "../support/build-client.ts";
 import { loadRandomImage, registryArgs, serveRandomImage } from "../support/image-hosts.ts";
 import { getJson, nodeIdOf, serviceOf, skep, TestCluster } from "../support/test-cluster.ts";
 import type { TestDaemon } from "../support/test-daemon.ts";
+import { buildTestImage } from "../support/test-image.ts";
 import { until } from "../support/until.ts";
 
 const copyData = ["FROM scratch", "COPY data /"];
@@ -136,5 +138,71 @@ describe("builds and tags in a swarm", function () {
     const { error } = await postBuild(worker, ["FROM 127.0.0.1:1/own:1"]);
     assert.match(error, /^Dockerfile line 1: .* was made on another node.*on a manager/);
     assert.match((await postBuild(worker, ["FROM 127.0.0.1:1/other"])).output, /^Pulling/);
+  });
+
+  describe("with the label for builds on the worker", () => {
+    const base = "127.0.0.1:1/shell:1";
+    const has = async (daemon: TestDaemon, name: string) =>
+      (await daemon.api("GET", `/images/${name}/json`)).status === 200;
+    function project(name: string, files: Readonly<Record<string, string>>): string {
+      const folder = join(manager.host.stateDir, name);
+      for (const [path, text] of Object.entries(files)) {
+        mkdirSync(dirname(join(folder, path)), { recursive: true });
+        writeFileSync(join(folder, path), text);
+      }
+      return folder;
+    }
+
+    before(async () => {
+      await label("--label-rm=skep.image-tags");
+      await label("--label-add=skep.builder=true");
+      await manager.api("POST", "/images/load?quiet=1", await buildTestImage({ tag: base }), 60_000);
+      await until("the leader to know the base", 30_000, async () =>
+        (await manager.api("GET", `/distribution/${base}/json`)).status === 200,
+      );
+    });
+
+    // Effect of compose: build.{additional_contexts,ssh}
+    it("deploys images that the worker has built, on a base of the manager, and only once", async () => {
+      const contexts = { parent: "service:parent", more: "./more" };
+      const services = {
+        parent: { build: { dockerfile_inline: `FROM ${base}\nENV WORD=inherited` }, scale: 0 },
+        app: {
+          build: { context: "app", additional_contexts: contexts, ssh: ["default=key"] },
+          command: ["sh", "-c", "echo $$WORD $$(cat /more/word /agent); exec sleep 1000"],
+          stop_signal: "SIGKILL",
+          deploy: { placement: { constraints: ["node.role==manager"] }, update_config: { monitor: "1s" } },
+        },
+      };
+      const folder = project("sent", {
+        "compose.yaml": JSON.stringify({ services }),
+        "more/word": "more",
+        "app/Dockerfile": `FROM parent
+        COPY --from=more . /more
+        RUN --mount=type=ssh,required test -S "$SSH_AUTH_SOCK" && echo agent > /agent`,
+      });
+      await runCommand("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-f", join(folder, "key")]);
+      const deploy = (...names: string[]) => skep(manager, "deploy", "-f", join(folder, "compose.yaml"), ...names);
+      assert.match(await deploy(), /sent-app \| Building on node /);
+      assert.equal(await has(worker, "sent-parent"), true);
+      await until("the output", 30_000, async () =>
+        (await skep(manager, "service", "logs", "sent_app")).includes("inherited more agent"),
+      );
+      const { Spec } = await serviceOf(manager, "sent_app");
+      assert.doesNotMatch(await deploy("app"), /Step \d/);
+      assert.deepEqual((await serviceOf(manager, "sent_app")).Spec, Spec);
+    });
+
+    it("sends skep build there unless it is local, and says why if the worker cannot build", async () => {
+      const data = randomBytes(1_000_000).toString("hex");
+      const folder = project("plain", { Dockerfile: copyData.join("\n"), data });
+      const id = (await skep(manager, "build", "-q", "-t", "there", folder)).trim();
+      assert.deepEqual([await idOf(worker, "there"), await has(manager, "there")], [id, false]);
+      assert.ok(JSON.stringify(await manager.api("GET", "/distribution/there/json")).includes(id));
+      await label("--availability=drain");
+      assert.match((await manager.skep("build", folder)).stderr, /skep.builder=true can build: \S+ is drained/);
+      await skep(manager, "build", "--local", "-t", "here", folder);
+      assert.equal(await has(manager, "here"), true);
+    });
   });
 });

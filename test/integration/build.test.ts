@@ -285,7 +285,7 @@ describe("builds", function () {
       [{ networkmode: "missing" }, /network missing not found/],
       [{ extrahosts: "db:here" }, /invalid IP address in add-host/],
       [{ buildargs: "[1]" }, /invalid buildargs/],
-      [{ version: "2" }, /DOCKER_BUILDKIT=0/],
+      [{ version: "2", remote: "http://127.0.0.1:1/r.git" }, /does not fetch build contexts/],
     ] as const) {
       const { status, error } = await postBuild(daemon, [from], { query });
       assert.match(error, want);

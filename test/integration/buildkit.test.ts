@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { generateKeyPairSync } from "node:crypto";
 import {
   chmodSync,
   linkSync,
@@ -176,14 +175,49 @@ const isInstalled = shells[2] !== undefined && shells[5] !== undefined;
       });
     }
 
+    const withInputs = {
+      Dockerfile: `FROM parent
+      COPY --from=more . /more
+      COPY . /own
+      RUN --mount=type=ssh,required test -S "$SSH_AUTH_SOCK"`,
+      ".dockerignore": "*\n!a\n!b",
+      a: "a",
+      b: "b",
+      "more/.dockerignore": "d*\n.d*",
+      "more/dropped": "",
+      "more/kept": "kept",
+    };
+    const makeKey = "ssh-keygen -q -t ed25519 -N '' -f key";
+
+    it("takes named contexts and an ssh key, and follows changes of the files", async () => {
+      const folder = project("named", withInputs);
+      const build =
+        "docker build -t named --build-context more=more --build-context parent=docker-image://base:1 --ssh default=key .";
+      await run(folder, `${makeKey} && ${build}`);
+      const show = "echo /more/* /own/* $(cat /more/* /own/*)";
+      assert.equal(await inImage("named", show), "/more/kept /own/a /own/b keptab");
+      await run(folder, `rm b && printf A > a && printf KEPT > more/kept && ${build}`);
+      assert.equal(await inImage("named", show), "/more/kept /own/a KEPTA");
+    });
+
+    it("gives one service of Compose the image of another", async () => {
+      const contexts = { parent: "service:base", more: "./more" };
+      const services = {
+        base: { build: { dockerfile_inline: `${from}\nENV WORD=inherited` } },
+        app: { build: { context: ".", additional_contexts: contexts, ssh: ["default=key"] } },
+      };
+      const files = { ...withInputs, "compose.yaml": JSON.stringify({ services }) };
+      await run(project("linked", files), `${makeKey} && docker compose build app`);
+      assert.equal(await inImage("linked-app", "echo $WORD $(cat /more/*)"), "inherited kept");
+    });
+
     for (const [words, want] of [
       ["-f failing .", /Dockerfile line 2: The command .* non-zero code: 7/],
       ["-f missing .", /Cannot locate specified Dockerfile: missing/],
       ["-f secret .", /secret required but no secret with id key found/],
-      ["-f ssh --ssh default=key .", /does not support --ssh/],
       ["-o out .", /does not support --output type=local/],
       ["--check .", /does not support --check/],
-      ["--build-context more=. .", /does not support --build-context/],
+      ["--build-context more=http://127.0.0.1:1/a.tar .", /does not support a named context/],
       [
         "http://127.0.0.1:1/context.tar",
         /does not support a context or a Dockerfile from Git or from a URL/,
@@ -194,10 +228,6 @@ const isInstalled = shells[2] !== undefined && shells[5] !== undefined;
           Dockerfile: from,
           failing: `${from}\nRUN exit 7`,
           secret: `${from}\nRUN --mount=type=secret,id=key,required,env=KEY true`,
-          ssh: `${from}\nRUN --mount=type=ssh true`,
-          key: String(
-            generateKeyPairSync("ed25519").privateKey.export({ type: "pkcs8", format: "pem" }),
-          ),
         });
         const { exitCode, stderr } = await attempt(folder, `docker build -t wrong ${words}`);
         assert.match(stderr, want);
