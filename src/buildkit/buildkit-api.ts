@@ -8,9 +8,9 @@ import { control, jobMethods } from "./job-methods.ts";
 import { MeetingPoint } from "./meeting-point.ts";
 import { emptyMessage, messages } from "./messages.ts";
 import { Progress } from "./progress.ts";
-import { sessionCredentials, sessionSource } from "./session/session-source.ts";
 import { hostGatewayStandIn } from "./read-settings.ts";
 import { Session } from "./session/session.ts";
+import { sessionCredentials, sessionSource } from "./session/session-source.ts";
 
 /** Serves the two kinds of connections that BuildKit's clients open to a Docker daemon. */
 export class BuildKitApi {
@@ -71,10 +71,16 @@ export class BuildKitApi {
   startTrace() {
     const progress = new Progress("", this.#deps.clock);
     progress.begin("[internal] load Dockerfile, build context and base images");
-    const taken = <A extends unknown[]>(note: (...args: A) => void) => (...args: A) => {
+    const taken =
+      <A extends unknown[]>(note: (...args: A) => void) =>
+      (...args: A) => {
         note.apply(progress, args);
         return progress.take();
       };
-    return { add: taken(progress.read), succeed: taken(progress.succeed), fail: taken(progress.fail) };
+    return {
+      add: taken(progress.read),
+      succeed: taken(progress.succeed),
+      fail: taken(progress.fail),
+    };
   }
 }

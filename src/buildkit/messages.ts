@@ -1,6 +1,5 @@
 import type { BuildCall, BuildCallInput } from "../gen/skep/buildkit/BuildCall.ts";
 import type { BuildResult, BuildResultInput } from "../gen/skep/buildkit/BuildResult.ts";
-import type { Operation, OperationInput } from "../gen/skep/buildkit/Operation.ts";
 import type { Bytes, BytesInput } from "../gen/skep/buildkit/Bytes.ts";
 import type { CacheQuery, CacheQueryInput } from "../gen/skep/buildkit/CacheQuery.ts";
 import type { CacheRecord, CacheRecordInput } from "../gen/skep/buildkit/CacheRecord.ts";
@@ -12,6 +11,7 @@ import type { JobRequest, JobRequestInput } from "../gen/skep/buildkit/JobReques
 import type { JobResult, JobResultInput } from "../gen/skep/buildkit/JobResult.ts";
 import type { Login, LoginInput } from "../gen/skep/buildkit/Login.ts";
 import type { Name, NameInput } from "../gen/skep/buildkit/Name.ts";
+import type { Operation, OperationInput } from "../gen/skep/buildkit/Operation.ts";
 import type { Progress, ProgressInput } from "../gen/skep/buildkit/Progress.ts";
 import type { TimeInput } from "../gen/skep/buildkit/Time.ts";
 import type { Workers, WorkersInput } from "../gen/skep/buildkit/Workers.ts";

@@ -15,7 +15,9 @@ export function readContext(
   inputs: BuildCall["inputs"],
 ): (NamedContext & { folder?: string }) | undefined {
   if (value.startsWith("local:")) return { kind: "files", folder: value.slice("local:".length) };
-  const source = value.startsWith("input:") ? sourceOf(inputs[value.slice("input:".length)]) : value;
+  const source = value.startsWith("input:")
+    ? sourceOf(inputs[value.slice("input:".length)])
+    : value;
   if (!source.startsWith(imagePrefix)) return undefined;
   return { kind: "image", name: source.slice(imagePrefix.length) };
 }

@@ -1,7 +1,16 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
-import { chmodSync, existsSync, readdirSync, renameSync, rmSync, statSync, truncateSync, utimesSync } from "node:fs";
+import {
+  chmodSync,
+  existsSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  utimesSync,
+} from "node:fs";
 import { createServer } from "node:http";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
@@ -47,7 +56,10 @@ describe("the session of a build by skep", function () {
     const edits: [edit: () => unknown, want: string[]][] = [
       [() => {}, ["a", "dir/b", "dir/sub/c"]],
       [() => {}, []],
-      [() => bench.write("project", { "dir/b": "B", large: "x".repeat(700_000) }), ["dir/b", "large"]],
+      [
+        () => bench.write("project", { "dir/b": "B", large: "x".repeat(700_000) }),
+        ["dir/b", "large"],
+      ],
       [() => utimesSync(join(bench.write("project", { a: "A" }), "a"), atime, mtime), ["a"]],
       [() => chmodSync(join(project, "dir/sub"), 0o700), []],
       [() => remove("dir/b"), []],
@@ -133,10 +145,16 @@ describe("the session of a build by skep", function () {
     const more = bench.write("more", { kept: "", dropped: "", ".dockerignore": "d*\n.d*" });
     bench.work = async (inputs) => {
       assert.deepEqual(readdirSync((await inputs.folder("more")).path), ["kept"]);
-      assert.deepEqual([String(await inputs.secret("s")), await inputs.secret("t")], ["x", undefined]);
+      assert.deepEqual(
+        [String(await inputs.secret("s")), await inputs.secret("t")],
+        ["x", undefined],
+      );
     };
     const contexts = new Map(Object.entries({ more, base: "docker-image://base:1" }));
-    await bench.build(project, { contexts, headers: await secretsHeaders([["s", Buffer.from("x")]]) });
+    await bench.build(project, {
+      contexts,
+      headers: await secretsHeaders([["s", Buffer.from("x")]]),
+    });
     assert.deepEqual(bench.requests[0]?.contexts, {
       more: { kind: "files" },
       base: { kind: "image", name: "base:1" },
@@ -155,10 +173,14 @@ describe("the session of a build by skep", function () {
       assert.equal(await inputs.sshSocket("other"), undefined);
       const socket = must(await inputs.sshSocket("default"), "the socket");
       const env = { PATH: process.env["PATH"], SSH_AUTH_SOCK: socket };
-      for (const _ of [1, 2]) assert.match((await tryCommand("ssh-add", ["-l"], { env })).stdout, /the-key/);
+      for (const _ of [1, 2])
+        assert.match((await tryCommand("ssh-add", ["-l"], { env })).stdout, /the-key/);
     };
     await bench.build(project, { ssh: [`default=${key}`] });
-    await assert.rejects(bench.build(project, { ssh: [`default=${key}.pub`] }), /cannot load the keys/);
+    await assert.rejects(
+      bench.build(project, { ssh: [`default=${key}.pub`] }),
+      /cannot load the keys/,
+    );
     await assert.rejects(bench.build(project, { ssh: ["default=/none"] }), /\/none does not exist/);
   });
 
@@ -179,7 +201,8 @@ describe("the session of a build by skep", function () {
   it("sends an archive to a daemon without sessions, unless the build needs one", async () => {
     await bench.server.stop(0);
     const old = createServer(async (request, response) => {
-      if (!request.url?.startsWith("/build?")) return void response.writeHead(404).end("page not found");
+      if (!request.url?.startsWith("/build?"))
+        return void response.writeHead(404).end("page not found");
       const ID = execFileSync("tar", ["-t"], { input: await buffer(request), encoding: "utf8" });
       response.end(JSON.stringify({ aux: { ID } }));
     });
@@ -198,10 +221,34 @@ describe("the list of a context", () => {
   const entry = { index: 0, mode: 0, size: 0, mtimeMs: 0, linkname: "", stamp: "" };
   const types = { d: "directory", l: "symlink", f: "file" } as const;
   const rows: [entries: [keyof typeof types, string][], isKept: boolean][] = [
-    [[["d", "a"], ["f", "a/..b"]], true],
-    [[["l", "a"], ["f", "a/b"]], false],
-    [[["d", "a"], ["l", "a"]], false],
-    [[["d", "a"], ["d", "a/.."]], false],
+    [
+      [
+        ["d", "a"],
+        ["f", "a/..b"],
+      ],
+      true,
+    ],
+    [
+      [
+        ["l", "a"],
+        ["f", "a/b"],
+      ],
+      false,
+    ],
+    [
+      [
+        ["d", "a"],
+        ["l", "a"],
+      ],
+      false,
+    ],
+    [
+      [
+        ["d", "a"],
+        ["d", "a/.."],
+      ],
+      false,
+    ],
     [[["f", "a/b"]], false],
     [[["f", "/a"]], false],
     [[["d", ""]], false],

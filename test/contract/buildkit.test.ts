@@ -67,7 +67,11 @@ describe("BuildKit's API", function () {
   });
 
   it("asks only for files whose size or time has changed, or whose time a tool has fixed", async () => {
-    const file = (path: string, content: string, seconds: number) => ({ path, content, modifiedNanos: seconds * 1e9 });
+    const file = (path: string, content: string, seconds: number) => ({
+      path,
+      content,
+      modifiedNanos: seconds * 1e9,
+    });
     const same = file("same", "1", 1.7e9);
     await build([same, file("time", "1", 1.7e9), file("fixed", "1", 1), file("gone", "1", 1.7e9)]);
     bench.sent.length = 0;
@@ -90,7 +94,10 @@ describe("BuildKit's API", function () {
         const options = { t: "app", version: version as "2", dockerfile, authconfig };
         const docker = new Docker({ socketPath: bench.socket });
         const body = await text(await docker.buildImage(Readable.from(pack), options));
-        return body.trim().split("\n").map((line) => JSON.parse(line));
+        return body
+          .trim()
+          .split("\n")
+          .map((line) => JSON.parse(line));
       };
       bench.work = async (inputs, _, { onOutput }) => {
         await onOutput("Step 1/2 : RUN a\n", 1);
@@ -104,7 +111,10 @@ describe("BuildKit's API", function () {
         Buffer.concat(lines.map(({ aux }) => Buffer.from(aux, "base64"))),
       );
       assert.deepEqual(
-        outputs.map(({ step, data }) => [steps.find(({ digest }) => digest === step)?.name, `${data}`]),
+        outputs.map(({ step, data }) => [
+          steps.find(({ digest }) => digest === step)?.name,
+          `${data}`,
+        ]),
         [["[1/2] RUN a", version === 2 ? "undefined\n" : "word\n"]],
       );
       assert.match((await post("missing")).pop().error, /Cannot locate specified Dockerfile/);

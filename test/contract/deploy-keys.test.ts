@@ -41,12 +41,19 @@ describe("the key of a deploy's build", function () {
         resolveImage: async (name) => {
           const config = { OnBuild: name === "onbuild:1" ? ["COPY docs /docs"] : [] };
           const rootfs = { type: "layers", diff_ids: [] };
-          return { id: `id of ${name}`, rawConfig: { os: "linux", architecture: "amd64", config, rootfs } };
+          return {
+            id: `id of ${name}`,
+            rawConfig: { os: "linux", architecture: "amd64", config, rootfs },
+          };
         },
       });
       key = await buildKeyOf(request, plan, inputs);
     };
-    const call = { dockerfile: Buffer.from(dockerfile), query: new URLSearchParams(query), contexts };
+    const call = {
+      dockerfile: Buffer.from(dockerfile),
+      query: new URLSearchParams(query),
+      contexts,
+    };
     await bench.build(project, call);
     return key;
   }

@@ -156,9 +156,16 @@ describe("builds and tags in a swarm", function () {
     before(async () => {
       await label("--label-rm=skep.image-tags");
       await label("--label-add=skep.builder=true");
-      await manager.api("POST", "/images/load?quiet=1", await buildTestImage({ tag: base }), 60_000);
-      await until("the leader to know the base", 30_000, async () =>
-        (await manager.api("GET", `/distribution/${base}/json`)).status === 200,
+      await manager.api(
+        "POST",
+        "/images/load?quiet=1",
+        await buildTestImage({ tag: base }),
+        60_000,
+      );
+      await until(
+        "the leader to know the base",
+        30_000,
+        async () => (await manager.api("GET", `/distribution/${base}/json`)).status === 200,
       );
     });
 
@@ -171,7 +178,10 @@ describe("builds and tags in a swarm", function () {
           build: { context: "app", additional_contexts: contexts, ssh: ["default=key"] },
           command: ["sh", "-c", "echo $$WORD $$(cat /more/word /agent); exec sleep 1000"],
           stop_signal: "SIGKILL",
-          deploy: { placement: { constraints: ["node.role==manager"] }, update_config: { monitor: "1s" } },
+          deploy: {
+            placement: { constraints: ["node.role==manager"] },
+            update_config: { monitor: "1s" },
+          },
         },
       };
       const folder = project("sent", {
@@ -182,7 +192,8 @@ describe("builds and tags in a swarm", function () {
         RUN --mount=type=ssh,required test -S "$SSH_AUTH_SOCK" && echo agent > /agent`,
       });
       await runCommand("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-f", join(folder, "key")]);
-      const deploy = (...names: string[]) => skep(manager, "deploy", "-f", join(folder, "compose.yaml"), ...names);
+      const deploy = (...names: string[]) =>
+        skep(manager, "deploy", "-f", join(folder, "compose.yaml"), ...names);
       assert.match(await deploy(), /sent-app \| Building on node /);
       assert.equal(await has(worker, "sent-parent"), true);
       await until("the output", 30_000, async () =>
@@ -200,7 +211,10 @@ describe("builds and tags in a swarm", function () {
       assert.deepEqual([await idOf(worker, "there"), await has(manager, "there")], [id, false]);
       assert.ok(JSON.stringify(await manager.api("GET", "/distribution/there/json")).includes(id));
       await label("--availability=drain");
-      assert.match((await manager.skep("build", folder)).stderr, /skep.builder=true can build: \S+ is drained/);
+      assert.match(
+        (await manager.skep("build", folder)).stderr,
+        /skep.builder=true can build: \S+ is drained/,
+      );
       await skep(manager, "build", "--local", "-t", "here", folder);
       assert.equal(await has(manager, "here"), true);
     });

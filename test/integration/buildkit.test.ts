@@ -200,6 +200,19 @@ const isInstalled = shells[2] !== undefined && shells[5] !== undefined;
       assert.equal(await inImage("named", show), "/more/kept /own/a KEPTA");
     });
 
+    it("serves Docker 20, which asks POST /build for BuildKit and sends its files in a session", async () => {
+      const folder = project("old", {
+        Dockerfile: `${from}\nCOPY word /\nRUN --mount=type=secret,id=s cat /run/secrets/s >> /word`,
+        word: "a",
+      });
+      const build = "DOCKER_BUILDKIT=1 /usr/bin/docker build -t old --secret id=s,src=word .";
+      assert.match(
+        await run(folder, `DOCKER_CONFIG=$PWD/none ${build}`),
+        /#\d+ \[2\/3\] COPY word/,
+      );
+      assert.equal(await inImage("old", "cat /word"), "aa");
+    });
+
     it("gives one service of Compose the image of another", async () => {
       const contexts = { parent: "service:base", more: "./more" };
       const services = {

@@ -11,7 +11,12 @@ import { buildSessions } from "../../src/daemon/api/build-sessions.ts";
 import { BuildInputs } from "../../src/image/build/context/build-inputs.ts";
 import { KeptContexts } from "../../src/image/build/context/kept-contexts.ts";
 import { LayerThread } from "../../src/image/layers/layer-thread.ts";
-import type { BuildCaller, Builder, BuildRequest, BuildSource } from "../../src/model/images/build-request.ts";
+import type {
+  BuildCaller,
+  Builder,
+  BuildRequest,
+  BuildSource,
+} from "../../src/model/images/build-request.ts";
 import type { AuditEntry } from "../../src/rest/access/audit.ts";
 import { RestApp } from "../../src/rest/app.ts";
 import { RestServer } from "../../src/rest/server.ts";
@@ -68,7 +73,11 @@ export class ContextBench {
 
   /** The contexts as the next daemon finds them. */
   reopened(): KeptContexts {
-    return new KeptContexts({ folder: join(this.folder, "kept"), thread: this.#thread, clock: systemClock });
+    return new KeptContexts({
+      folder: join(this.folder, "kept"),
+      thread: this.#thread,
+      clock: systemClock,
+    });
   }
 
   /** Writes files into a folder, and returns its path. A text such as "-> target" makes a link. */
@@ -87,7 +96,11 @@ export class ContextBench {
   }
 
   /** Builds as `skep` does. */
-  async build(directory: string, call: Partial<BuildCall> = {}, interrupted = new AbortController().signal) {
+  async build(
+    directory: string,
+    call: Partial<BuildCall> = {},
+    interrupted = new AbortController().signal,
+  ) {
     const usual = {
       query: new URLSearchParams({ dockerfile: ".skep.Dockerfile" }),
       headers: {},
@@ -113,7 +126,11 @@ export class ContextBench {
       return offered;
     };
     const deps = { cwd, runFolder: cwd, thread: this.#thread, kept: this.kept };
-    const inputs = await BuildInputs.open({ ...request, user: this.user }, { ...source, folder }, deps);
+    const inputs = await BuildInputs.open(
+      { ...request, user: this.user },
+      { ...source, folder },
+      deps,
+    );
     try {
       await this.work(inputs, request, caller);
       return "sha256:built";

@@ -39,7 +39,11 @@ export class ClientFolder implements OfferedFolder {
   readonly #call: ClientCall;
 
   /** The caller must close the folder. */
-  constructor(session: Session, { folder, paths, excluded }: Selection, sharedKey = session.sharedKey) {
+  constructor(
+    session: Session,
+    { folder, paths, excluded }: Selection,
+    sharedKey = session.sharedKey,
+  ) {
     this.key = JSON.stringify([sharedKey, folder]);
     this.selection = JSON.stringify([paths, excluded]);
     this.#session = session;

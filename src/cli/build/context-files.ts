@@ -14,7 +14,10 @@ export interface LocalContext {
 }
 
 /** As with BuildKit, the rules beside a Dockerfile replace those of the context. Throws INVALID_ARGUMENT. */
-export async function openContext(directory: string, dockerfilePath?: string): Promise<LocalContext> {
+export async function openContext(
+  directory: string,
+  dockerfilePath?: string,
+): Promise<LocalContext> {
   const own = dockerfilePath && (await readRules(`${dockerfilePath}.dockerignore`));
   const rules = own ?? (await readRules(join(directory, ".dockerignore"))) ?? "";
   return { directory, rules, ignore: new Dockerignore(rules) };

@@ -40,14 +40,21 @@ export class OfferedContext {
     let filled = 0;
     for (const position of positions) {
       const [name, size] = this.#listed[position] ?? [];
-      if (name === undefined || !size) throw new Error("the daemon wants a file that is not listed");
+      if (name === undefined || !size)
+        throw new Error("the daemon wants a file that is not listed");
       const file = openSync(
         join(this.#context.directory, name),
         constants.O_NOFOLLOW | constants.O_NONBLOCK,
       );
       try {
         for (let missing = size; missing > 0; ) {
-          const count = readSync(file, chunk, filled, Math.min(missing, chunk.length - filled), null);
+          const count = readSync(
+            file,
+            chunk,
+            filled,
+            Math.min(missing, chunk.length - filled),
+            null,
+          );
           if (count === 0) throw new Error(`${name} has changed while it was sent`);
           [missing, filled] = [missing - count, filled + count];
           if (filled < chunk.length) continue;

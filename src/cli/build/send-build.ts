@@ -2,7 +2,11 @@ import { stat } from "node:fs/promises";
 import type { Readable } from "node:stream";
 import { ClusterError } from "../../base/errors.ts";
 import type { BuildLineJson } from "../../rest/wire/build.ts";
-import { buildSessionPath, folderContext, imageContextPrefix } from "../../rest/wire/build-session.ts";
+import {
+  buildSessionPath,
+  folderContext,
+  imageContextPrefix,
+} from "../../rest/wire/build-session.ts";
 import { ApiError } from "../connection/client.ts";
 import { linesOf } from "../connection/lines-of.ts";
 import type { Session } from "../session.ts";
@@ -79,10 +83,12 @@ async function inSession(
   const query = new URLSearchParams(call.query);
   query.set("contexts", JSON.stringify(Object.fromEntries(named)));
   if (call.isLocal) query.set("local", "true");
-  const socket = await client.upgradeToHttp2(`${buildSessionPath}?${query}`, interrupted).catch((error) => {
-    if (error instanceof ApiError && withoutSession.includes(error.status)) return undefined;
-    throw error;
-  });
+  const socket = await client
+    .upgradeToHttp2(`${buildSessionPath}?${query}`, interrupted)
+    .catch((error) => {
+      if (error instanceof ApiError && withoutSession.includes(error.status)) return undefined;
+      throw error;
+    });
   return socket && serveBuild(socket, { ...call, contexts, agents }, interrupted);
 }
 

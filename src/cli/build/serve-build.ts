@@ -21,7 +21,9 @@ export interface Offer {
 /** Answers the daemon's calls on an upgraded connection, and returns the lines of the build. Closing them ends it. */
 export function serveBuild(socket: Duplex, offer: Offer, signal: AbortSignal): Readable {
   const lines = new PassThrough();
-  const contexts = new Map([...offer.contexts].map(([name, one]) => [name, new OfferedContext(one)]));
+  const contexts = new Map(
+    [...offer.contexts].map(([name, one]) => [name, new OfferedContext(one)]),
+  );
   let lost: Error | undefined;
   const fail = (error: Error): void => {
     if (!lines.writableEnded) lines.destroy(error);
@@ -42,18 +44,23 @@ export function serveBuild(socket: Duplex, offer: Offer, signal: AbortSignal): R
       throw cause;
     }
   };
-  const answer = async (call: ServerHttp2Stream, { pathname, searchParams }: URL): Promise<void> => {
+  const answer = async (
+    call: ServerHttp2Stream,
+    { pathname, searchParams }: URL,
+  ): Promise<void> => {
     const name = searchParams.get("name") ?? "";
     const [context, agent] = [contexts.get(name), offer.agents.get(name)];
     const send = (parts: AsyncIterable<Buffer | string>) =>
       pipeline(Readable.from(parts, { objectMode: false }), call, () => {});
     call.respond();
-    if (pathname === sessionCalls.offer) call.end(`${JSON.stringify(offerJson(offer, contexts))}\n`);
+    if (pathname === sessionCalls.offer)
+      call.end(`${JSON.stringify(offerJson(offer, contexts))}\n`);
     else if (pathname === sessionCalls.list && context) send(orFail(context.listLines()));
     else if (pathname === sessionCalls.files && context) {
       const positions = (await json(call.iterator({ destroyOnReturn: false }))) as number[];
       send(collectingBehind(orFail(context.contents(positions))));
-    } else if (pathname === sessionCalls.agent && agent) pipeline(call, connect(agent), call, () => {});
+    } else if (pathname === sessionCalls.agent && agent)
+      pipeline(call, connect(agent), call, () => {});
     else if (pathname === sessionCalls.output) {
       // Node also ends a request in the usual way when its connection breaks.
       call.on("end", () => call.aborted || call.destroyed || lines.end());

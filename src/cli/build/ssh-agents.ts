@@ -23,7 +23,8 @@ export async function openAgents(
     const paths = (written || process.env["SSH_AUTH_SOCK"] || "").split(",");
     const [first = ""] = paths;
     if (id === "") throw refusal("it must be ID or ID=PATH, as in default=$HOME/.ssh/id_ed25519");
-    if (first === "") throw refusal(`SSH_AUTH_SOCK is not set; start ssh-agent, or write ${id}=KEY`);
+    if (first === "")
+      throw refusal(`SSH_AUTH_SOCK is not set; start ssh-agent, or write ${id}=KEY`);
     const found = await Promise.all(paths.map((path) => stat(path).catch(() => undefined)));
     const missing = paths.find((_, index) => found[index] === undefined);
     if (missing !== undefined) throw refusal(`${missing} does not exist`);
@@ -47,6 +48,8 @@ function agentWith(keys: readonly string[], ended: AbortSignal): Promise<string>
   });
   return new Promise((resolve, reject) => {
     child.stdout.once("data", (line) => resolve(String(line).trim()));
-    child.on("error", reject).on("close", () => reject(new Error(message.trim() || "it has failed")));
+    child
+      .on("error", reject)
+      .on("close", () => reject(new Error(message.trim() || "it has failed")));
   });
 }

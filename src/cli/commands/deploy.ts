@@ -85,7 +85,10 @@ export async function deploy(
   const placed = await placeFolders(session, stack, model, flags);
   const Prune = pruneOf(flags, project.setting);
   const chosen = chooseServices(running, placed, named, Prune === "all");
-  const built = await buildImages(session, stack, chosen.model, flags, { parallelMax, whole: placed });
+  const built = await buildImages(session, stack, chosen.model, flags, {
+    parallelMax,
+    whole: placed,
+  });
   const plan = await patiently(session, () =>
     makePlan(session, stack, built.model, when, built.images),
   );

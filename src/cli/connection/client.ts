@@ -118,7 +118,12 @@ export class ApiClient {
     }
   }
 
-  async #upgrade(path: string, protocol: string, text: string, signal?: AbortSignal): Promise<Duplex> {
+  async #upgrade(
+    path: string,
+    protocol: string,
+    text: string,
+    signal?: AbortSignal,
+  ): Promise<Duplex> {
     const request = await this.#requester();
     return await new Promise((resolve, reject) => {
       const call = request("POST", path, {

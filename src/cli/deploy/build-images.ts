@@ -3,8 +3,8 @@ import { resolve } from "node:path";
 import { forEachLimited } from "../../base/async/for-each-limited.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
 import { sentDockerfile } from "../../rest/wire/build.ts";
-import { secretsHeaders } from "../build/build-call.ts";
 import { imageContextPrefix } from "../../rest/wire/build-session.ts";
+import { secretsHeaders } from "../build/build-call.ts";
 import { type BuildCall, sendBuild } from "../build/send-build.ts";
 import type { BuiltImage } from "../compose/deploy/resolve-images.ts";
 import type { StackModel } from "../compose/stack-model.ts";
@@ -50,7 +50,13 @@ export async function buildImages(
     }
     try {
       const contexts = contextsOf(stack, planned, results);
-      return await buildOne({ ...session, interrupted }, stack, { ...planned, contexts }, whole, flags);
+      return await buildOne(
+        { ...session, interrupted },
+        stack,
+        { ...planned, contexts },
+        whole,
+        flags,
+      );
     } catch (cause) {
       const why = session.interrupted.aborted ? "it was interrupted" : errorMessage(cause);
       const message = `the build of ${planned.services.join(" and ")} failed, so nothing was deployed: ${why}`;
@@ -92,7 +98,11 @@ async function basesOf(
     const services = values.flatMap((value) => baseServiceOf(stack, value) ?? []);
     bases.set(
       planned,
-      builds.filter((other) => names.some((name) => buildsImage(other, name)) || services.some((name) => other.services.includes(name))),
+      builds.filter(
+        (other) =>
+          names.some((name) => buildsImage(other, name)) ||
+          services.some((name) => other.services.includes(name)),
+      ),
     );
   }
   return bases;
@@ -141,7 +151,9 @@ async function buildOne(
     dockerfilePath: inline ? undefined : resolve(context, dockerfile),
     dockerfile: await dockerfileOf(planned),
     contexts: planned.contexts,
-    ssh: Object.entries(planned.settings.ssh ?? {}).map(([id, path]) => (path ? `${id}=${path}` : id)),
+    ssh: Object.entries(planned.settings.ssh ?? {}).map(([id, path]) =>
+      path ? `${id}=${path}` : id,
+    ),
   };
   const output = new OutputLines(
     flags.quiet
@@ -179,4 +191,3 @@ function queryOf(
     query.append("extrahosts", host.replace(/: +/, ":"));
   return query;
 }
-

@@ -82,7 +82,13 @@ async function planTool(session: Session, project: Project, key: string): Promis
   const services = withImageNames(stack, placed).services.filter(
     (one) => isTool(one) || one.fields.image === fields.image,
   );
-  const built = await buildImages(session, stack, { ...placed, services }, { quiet: true }, { whole: placed });
+  const built = await buildImages(
+    session,
+    stack,
+    { ...placed, services },
+    { quiet: true },
+    { whole: placed },
+  );
   const present = {
     secrets: state.secrets.map(({ Spec }) => Spec.Name),
     configs: state.configs.map(({ Spec }) => Spec.Name),

@@ -262,5 +262,9 @@ function localNetworks(
 
 function builders(deps: BackendDeps): Pick<LocalNode, "builder" | "buildKit" | "buildSessions"> {
   const builder = NodeBuilder.start(deps);
-  return { builder, buildSessions: buildSessions(builder, deps), buildKit: new BuildKitApi(builder, goArchitecture(process.arch), deps.clock) };
+  return {
+    builder,
+    buildSessions: buildSessions(builder, deps),
+    buildKit: new BuildKitApi(builder, goArchitecture(process.arch), deps.clock),
+  };
 }

@@ -24,7 +24,8 @@ export function chooseBuildNode(nodes: readonly Node[], wish: BuildWish): Node |
   const labelled = nodes.filter(isBuildNode);
   if (labelled.length === 0) return undefined;
   const candidates = labelled.some(wish.fits) ? labelled.filter(wish.fits) : labelled;
-  const rank = ({ id }: Node) => createHash("sha256").update(`${wish.affinity} ${id}`).digest("hex");
+  const rank = ({ id }: Node) =>
+    createHash("sha256").update(`${wish.affinity} ${id}`).digest("hex");
   const [chosen] = candidates
     .filter((node) => obstacleOf(node) === undefined)
     .sort((a, b) => (rank(a) < rank(b) ? -1 : 1));

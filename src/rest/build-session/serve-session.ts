@@ -29,7 +29,11 @@ export interface SessionBuild {
 export async function serveBuildSession(
   build: SessionBuild,
   socket: Duplex,
-  { builder, clock, signal }: { builder: Pick<Builder, "build">; clock: Clock; signal: AbortSignal },
+  {
+    builder,
+    clock,
+    signal,
+  }: { builder: Pick<Builder, "build">; clock: Clock; signal: AbortSignal },
 ): Promise<void> {
   if (socket.destroyed) return;
   const client = new ClientCalls(socket, clock);

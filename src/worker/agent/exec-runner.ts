@@ -91,7 +91,15 @@ export class ExecRunner {
 
   // The container's id is derived from the task's, so no request can reach a standalone container.
   async #start(command: ExecCommand, execId: string): Promise<ExecSession> {
-    const { taskId, workingDir, consoleSize, forwardPort: port, volumeFiles, build, ...spec } = command;
+    const {
+      taskId,
+      workingDir,
+      consoleSize,
+      forwardPort: port,
+      volumeFiles,
+      build,
+      ...spec
+    } = command;
     const [{ runtime, volumes, log }, id] = [this.#deps, containerIdOf(taskId)];
     if (build) {
       log.info({ user: build.user }, "a manager sends a build");

@@ -5,7 +5,12 @@ import { aNode } from "../../support/builders.ts";
 
 const annotations = { labels: { "skep.builder": "true" } };
 const builder = (id: string, more: NodeInput = {}) =>
-  aNode({ id, spec: { annotations }, description: { hostname: id, features: ["build-nodes"] }, ...more });
+  aNode({
+    id,
+    spec: { annotations },
+    description: { hostname: id, features: ["build-nodes"] },
+    ...more,
+  });
 const down = { status: { state: "DOWN" } } as const;
 const wish = { ownId: "own", affinity: "shop", fits: ({ id }: { id: string }) => id !== "arm" };
 

@@ -50,7 +50,8 @@ function contextProblem(value: string, user: ProjectService, { services }: Proje
     return "is no folder, docker-image:// or service:; fetch it, and name the folder";
   }
   const buildOf = (key: string) => services.find((one) => one.name === key)?.fields.build;
-  if (buildOf(name) === undefined) return `names ${name}, but no active service of that name has a build`;
+  if (buildOf(name) === undefined)
+    return `names ${name}, but no active service of that name has a build`;
   const needed = new Set([name]);
   for (const one of needed) {
     for (const other of Object.values(buildOf(one)?.additional_contexts ?? {}))

@@ -1,6 +1,7 @@
 import { PassThrough } from "node:stream";
 import { isClusterError } from "../../../base/errors.ts";
 import type { BuildRequest, DeployBuild } from "../../../model/images/build-request.ts";
+import { buildToLines, errorLines } from "../../build-session/build-lines.ts";
 import { detachedBody } from "../../http/body.ts";
 import { filterList, labelsAllow, parseFilters } from "../../http/filters.ts";
 import { badRequest, fromCluster, HttpError, notManagerError } from "../../http/http-error.ts";
@@ -11,8 +12,11 @@ import { untilFilterMs } from "../../http/until-filter.ts";
 import { writeChunk } from "../../http/write-reply.ts";
 import { jsonLine } from "../../streams.ts";
 import { admitQuery } from "../../translate/fields/admit-query.ts";
-import { readBuildRequest, readBuildSource, readSessionRequest } from "../../translate/images/build-request.ts";
-import { buildToLines, errorLines } from "../../build-session/build-lines.ts";
+import {
+  readBuildRequest,
+  readBuildSource,
+  readSessionRequest,
+} from "../../translate/images/build-request.ts";
 import { buildSessionPath } from "../../wire/build-session.ts";
 import { tracedBuild } from "./build-trace.ts";
 import { asksForHttp2, upgraded } from "./buildkit.ts";
