@@ -38,7 +38,6 @@ export const labelRows: readonly LabelRow[] = [
   ["skep.job-timeout", ["service"], "the time limit of each run of a job"],
   ["skep.keep-source", ["service"], "keeps the addresses of clients"],
   ["skep.rebalance", ["service"], "whether tasks move to even out the nodes"],
-  ["skep.renewal", ["image"], "set by Skep during builds"],
   ["skep.routes", ["service"], "its routes"],
   [
     "skep.routes.max-header-size",

@@ -466,6 +466,8 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
       ),
       "--file": [bad("--file", "/does/not/exist", file)],
       "--build-arg": [bad("--build-arg", "=x", "key=value")],
+      "--ssh": { none: "its paths are checked: see test/contract/build-session.test.ts" },
+      "--build-context": [bad("--build-context", "more", "NAME=FOLDER")],
       "--label": label,
       "--secret": [
         bad("--secret", "src=a", "id=NAME"),
