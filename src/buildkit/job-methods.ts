@@ -45,7 +45,7 @@ export function jobMethods(deps: JobDeps, onAction: OnBuildAction): [string, Met
     job.reports.once("close", () => jobs.remove(request.id));
     // A client that names the frontend here makes no calls to the gateway.
     if (request.frontend !== "") {
-      void build(job, request, signal).then(
+      void build(job, { ...request, inputs: {} }, signal).then(
         () => job.end(undefined),
         (error: unknown) => job.end(errorMessage(error)),
       );

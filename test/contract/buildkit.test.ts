@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { readdirSync, readFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { connect, type Socket } from "node:net";
 import { dirname, join } from "node:path";
 import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { connect as connectTls } from "node:tls";
-import Docker from "dockerode";
 import tar from "tar-stream";
 import { frame, unframe } from "../../src/buildkit/grpc/frames.ts";
 import { messages } from "../../src/buildkit/messages.ts";
@@ -14,6 +14,9 @@ import { buildKitBuild, type OfferedFile, upgrade } from "../support/buildkit-cl
 import { ContextBench } from "../support/context-bench.ts";
 import { TestCa } from "../support/test-certificates.ts";
 
+const Docker: new (options: object) => {
+  buildImage(context: Readable, options: object): Promise<Readable>;
+} = createRequire(import.meta.url)("dockerode");
 const linkMode = 2 ** 27 + 0o777;
 
 describe("BuildKit's API", function () {
@@ -91,7 +94,7 @@ describe("BuildKit's API", function () {
         pack.entry({ name: "Dockerfile" }, "FROM scratch");
         pack.finalize();
         const authconfig = { username: "ann", password: "word", serveraddress: "host" };
-        const options = { t: "app", version: version as "2", dockerfile, authconfig };
+        const options = { t: "app", version, dockerfile, authconfig };
         const docker = new Docker({ socketPath: bench.socket });
         const body = await text(await docker.buildImage(Readable.from(pack), options));
         return body

@@ -154,6 +154,8 @@ describe("builds and tags in a swarm", function () {
     }
 
     before(async () => {
+      // An earlier test may have made the worker trusted.
+      await label("--label-add=skep.image-tags=trust");
       await label("--label-rm=skep.image-tags");
       await label("--label-add=skep.builder=true");
       await manager.api(
