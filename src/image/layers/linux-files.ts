@@ -10,6 +10,7 @@ const sysLsetxattr = libc.func(
   "int lsetxattr(const char *path, const char *name, const void *value, size_t size, int flags)",
 );
 const sysListxattr = libc.func("long listxattr(const char *path, void *list, size_t size)");
+const sysFlistxattr = libc.func("long flistxattr(int fd, void *list, size_t size)");
 const sysGetxattr = libc.func(
   "long getxattr(const char *path, const char *name, void *value, size_t size)",
 );
@@ -47,6 +48,11 @@ export function makeNode(
 /** Sets an extended attribute. Returns false when the kernel or the file system refuses. */
 export function setXattr(path: string | Buffer, name: string, value: Uint8Array): boolean {
   return sysLsetxattr(cString(path), name, value, value.length, 0) === 0;
+}
+
+/** Much quicker than `readXattrs`, but the file must be open for reading. */
+export function hasXattrs(fd: number): boolean {
+  return sysFlistxattr(fd, null, 0) > 0;
 }
 
 /** Reads the extended attributes of an open file, which may have been opened with O_PATH. */

@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import {
   closeSync,
   constants,
-  fstatSync,
+  lstatSync,
   openSync,
   readdirSync,
   readlinkSync,
@@ -13,13 +13,14 @@ import {
 } from "node:fs";
 import { setImmediate } from "node:timers/promises";
 import { ClusterError } from "../../base/errors.ts";
-import { opaqueXattr, readXattrs } from "./linux-files.ts";
+import { hasXattrs, opaqueXattr, readXattrs } from "./linux-files.ts";
 import { type OutlinePaths, OutlineWriter } from "./outline-file.ts";
 import { blockBytes } from "./tar-header.ts";
 import { encodeHeader, type NewEntry, paddingOf } from "./write-header.ts";
 
-/** O_PATH of open(2), which opens neither a device nor the target of a link. */
-const openPathOnly = 0o10000000;
+/** Noting the time of the access would be a write for each file. */
+const readFlags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NOATIME;
+const noXattrs: ReadonlyMap<string, Buffer> = new Map();
 /** No other node would unpack a layer beyond these. */
 const limits = { depth: 255, entries: 1_000_000, bytes: 64 * 2 ** 30 };
 const bufferBytes = 1024 * 1024;
@@ -80,25 +81,20 @@ class Sealer {
       if (this.#isHalfFull) yield this.#flush();
       const name = prefix + base;
       const path = this.#path(name);
-      const fd = openSync(path, openPathOnly | constants.O_NOFOLLOW);
-      let stats: Stats;
-      let xattrs: Map<string, Buffer>;
-      try {
-        stats = fstatSync(fd);
-        xattrs = stats.isFile() || stats.isDirectory() ? readXattrs(fd) : new Map();
-      } finally {
-        closeSync(fd);
-      }
+      const stats = lstatSync(path);
       // In an archive, such a name would mark another file as removed.
       if (stats.isSocket() || base.startsWith(".wh.")) rmSync(path, { recursive: true });
       else if (stats.isCharacterDevice() && stats.rdev === 0)
         this.#addEntry({ type: "file", name: `${prefix}.wh.${base}` });
       else if (stats.isDirectory()) {
+        const fd = openSync(path, readFlags);
+        const xattrs = xattrsOf(fd);
+        closeSync(fd);
         this.#addEntry(entryOf("directory", `${name}/`, stats, xattrs), stats);
         if (xattrs.get(opaqueXattr)?.toString() === "y")
           this.#addEntry({ type: "file", name: `${name}/.wh..wh..opq` });
         yield* this.addBelow(`${name}/`, depth + 1);
-      } else yield* this.#addFile(name, stats, xattrs);
+      } else yield* this.#addFile(name, stats);
     }
   }
 
@@ -113,46 +109,43 @@ class Sealer {
     return this.#length > bufferBytes / 2;
   }
 
-  *#addFile(name: string, stats: Stats, xattrs: Map<string, Buffer>): Generator<void, void, void> {
+  *#addFile(name: string, stats: Stats): Generator<void, void, void> {
     const first = stats.nlink > 1 ? this.#linked.get(stats.ino) : undefined;
-    if (first !== undefined) {
-      this.#addEntry({ ...entryOf("link", name, stats, xattrs), linkname: first });
-      return;
-    }
-    if (stats.nlink > 1) this.#linked.set(stats.ino, name);
-    if (stats.isFile()) {
-      this.#addEntry(entryOf("file", name, stats, xattrs), stats);
-      if (stats.size > 0) yield* this.#addContent(name, stats.size);
+    if (stats.nlink > 1 && first === undefined) this.#linked.set(stats.ino, name);
+    if (first !== undefined) this.#addEntry({ ...entryOf("link", name, stats), linkname: first });
+    else if (stats.isFile()) {
+      const fd = openSync(this.#path(name), readFlags);
+      try {
+        this.#addEntry(entryOf("file", name, stats, xattrsOf(fd)), stats);
+        if (stats.size > 0) yield* this.#addContent(fd, name, stats.size);
+      } finally {
+        closeSync(fd);
+      }
     } else if (stats.isSymbolicLink()) {
       const linkname = readlinkSync(this.#path(name), "latin1");
-      this.#addEntry({ ...entryOf("symlink", name, stats, xattrs), linkname }, stats);
+      this.#addEntry({ ...entryOf("symlink", name, stats), linkname }, stats);
     } else {
       const device = stats.isBlockDevice() ? "block-device" : "character-device";
       // Decoded as by major(3) and minor(3).
       const devmajor = (stats.rdev >>> 8) & 0xfff;
       const devminor = (stats.rdev & 0xff) | ((stats.rdev >>> 12) & 0xfff00);
-      const entry = entryOf(stats.isFIFO() ? "fifo" : device, name, stats, xattrs);
+      const entry = entryOf(stats.isFIFO() ? "fifo" : device, name, stats);
       this.#addEntry({ ...entry, devmajor, devminor });
     }
   }
 
-  *#addContent(name: string, size: number): Generator<void, void, void> {
+  *#addContent(fd: number, name: string, size: number): Generator<void, void, void> {
     const bytes = notAscii.test(name) ? Buffer.from(name, "latin1") : undefined;
     // An outline names files by text, so it holds the content of others itself.
     if (bytes === undefined || isUtf8(bytes)) this.#outline.refer(bytes?.toString() ?? name, size);
-    const fd = openSync(this.#path(name), constants.O_RDONLY | constants.O_NOFOLLOW);
-    try {
-      for (let rest = size; rest > 0; ) {
-        if (this.#isHalfFull) yield this.#flush();
-        const room = Math.min(rest, bufferBytes - this.#length);
-        const count = readSync(fd, this.#buffer, this.#length, room, null);
-        if (count === 0) throw refusal("a file shrank while it was read");
-        this.#outline.add(this.#buffer.subarray(this.#length, this.#length + count));
-        this.#length += count;
-        rest -= count;
-      }
-    } finally {
-      closeSync(fd);
+    for (let rest = size; rest > 0; ) {
+      if (this.#isHalfFull) yield this.#flush();
+      const room = Math.min(rest, bufferBytes - this.#length);
+      const count = readSync(fd, this.#buffer, this.#length, room, null);
+      if (count === 0) throw refusal("a file shrank while it was read");
+      this.#outline.add(this.#buffer.subarray(this.#length, this.#length + count));
+      this.#length += count;
+      rest -= count;
     }
     if (paddingOf(size) > 0) this.#add(zeros.subarray(0, paddingOf(size)));
   }
@@ -194,7 +187,7 @@ function entryOf(
   type: NewEntry["type"],
   name: string,
   { mode, uid, gid, mtimeMs, size }: Stats,
-  found: ReadonlyMap<string, Buffer>,
+  found = noXattrs,
 ): NewEntry {
   const xattrs: [string, string][] = [];
   for (const [key, value] of found) {
@@ -203,6 +196,10 @@ function entryOf(
   }
   const mtimeSeconds = Math.floor(mtimeMs / 1000);
   return { type, name, size: type === "file" ? size : 0, mode, uid, gid, mtimeSeconds, xattrs };
+}
+
+function xattrsOf(fd: number): ReadonlyMap<string, Buffer> {
+  return hasXattrs(fd) ? readXattrs(fd) : noXattrs;
 }
 
 function refusal(reason: string): ClusterError {
