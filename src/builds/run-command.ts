@@ -87,7 +87,10 @@ async function wantedCache(
   const seed = async (target: string): Promise<void> => {
     const { source, isFolder } = folder.bind(root, path);
     if (!isFolder) throw new ClusterError("INVALID_ARGUMENT", `the cache ${path} is not a folder`);
-    await runCommand("cp", ["-a", "--", `${source}/.`, target], { timeoutMs: seedTimeoutMs, signal });
+    await runCommand("cp", ["-a", "--", `${source}/.`, target], {
+      timeoutMs: seedTimeoutMs,
+      signal,
+    });
   };
   return { mount, scope: JSON.stringify([stack, digest, path]), seed };
 }

@@ -23,7 +23,11 @@ const several = Symbol("several");
  * never takes the tag of a worker without trust, not even if it has a copy of it for a task. A build that a manager
  * has sent here follows the rules of managers.
  */
-export function swarmBases(member: () => Member | undefined, images: ImageStore, isSent = false): FindInSwarm {
+export function swarmBases(
+  member: () => Member | undefined,
+  images: ImageStore,
+  isSent = false,
+): FindInSwarm {
   return async (name, pull, signal) => {
     const node = member();
     if (node === undefined) return undefined;

@@ -47,7 +47,7 @@ describe("the session of a build by skep", function () {
   async function sent(): Promise<string[]> {
     await setTimeout(30); // A file that has only just changed is sent for each build.
     await bench.build(project);
-    return bench.sent.splice(0).sort();
+    return bench.sent.splice(0).sort((a, b) => (a < b ? -1 : 1));
   }
   const remove = (name: string) => rmSync(join(project, name), { recursive: true });
 

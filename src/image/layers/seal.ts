@@ -42,7 +42,10 @@ export interface SealedLayer {
  * removes what an archive cannot hold. No process may write to the folder any more. The calls block, so the daemon
  * runs this in its `LayerThread`.
  */
-export async function sealLayer(paths: OutlinePaths, isStopped: () => boolean): Promise<SealedLayer> {
+export async function sealLayer(
+  paths: OutlinePaths,
+  isStopped: () => boolean,
+): Promise<SealedLayer> {
   const outline = new OutlineWriter(paths);
   try {
     const sealer = new Sealer(paths.root, outline);

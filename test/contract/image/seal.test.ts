@@ -12,7 +12,8 @@ import { ImageStore } from "../../../src/image/image-store.ts";
 describe("the layer of a build step", () => {
   let root: string;
   let store: ImageStore;
-  const open = () => ImageStore.open({ root: join(root, "s"), log: silentLogger, clock: systemClock });
+  const open = () =>
+    ImageStore.open({ root: join(root, "s"), log: silentLogger, clock: systemClock });
   beforeEach(async () => {
     root = mkdtempSync(join(tmpdir(), "skep-seal-"));
     store = await open();

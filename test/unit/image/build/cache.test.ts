@@ -70,7 +70,14 @@ describe("cache mounts", () => {
   /** Runs `work` with the folder of a cache. Rejects with "waits" instead of waiting for it. */
   function using<T>(sharing: CacheMount["sharing"], scope: string, work: (path?: string) => T) {
     const owner = { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0, mode: 0o755 };
-    const mount = { type: "cache", id: "c", target: "/c", isReadOnly: false, sharing, ...owner } as const;
+    const mount = {
+      type: "cache",
+      id: "c",
+      target: "/c",
+      isReadOnly: false,
+      sharing,
+      ...owner,
+    } as const;
     const waiting = { signal: AbortSignal.abort("waits") };
     return mounts.with([{ mount, scope }], waiting, async (paths) => await work(paths.get(mount)));
   }
