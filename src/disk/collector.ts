@@ -23,7 +23,7 @@ const sweepMsMax = 3_600_000;
 const firstSweepMsMax = 60_000;
 
 export interface CollectorDeps extends UnneededImagesDeps {
-  readonly builder: Pick<Builder, "prune">;
+  readonly builder: Pick<Builder, "cacheUsage" | "prune">;
   /** The file systems of the images and of the build cache. */
   readonly readDisk: (of: "images" | "cache") => Promise<Disk>;
   readonly events: { emit(type: "image", action: string, id: string, of?: { name: string }): void };

@@ -11,14 +11,12 @@ import { diskBytes } from "../image/folders.ts";
 import type { StoredImage } from "../image/image-index.ts";
 import { isSpare } from "../image/spare-images.ts";
 import { emptyDiskReport, largestMax } from "../model/disk-report.ts";
-import type { Builder } from "../model/images/build-request.ts";
 import type { LocalNode } from "../rest/backend.ts";
 import { FolderLayout } from "../runtime/container/container-paths.ts";
 import type { Collector, CollectorDeps } from "./collector.ts";
 import { imagesOfContainers, unneededImages } from "./unneeded-images.ts";
 
 export interface DiskReportDeps extends CollectorDeps {
-  readonly builder: Pick<Builder, "cacheUsage" | "prune">;
   readonly collector: Collector;
   readonly state: Readonly<Record<"root" | "images" | "containers" | "volumes", string>>;
   readonly node: Pick<LocalNode, "containers" | "volumes">;

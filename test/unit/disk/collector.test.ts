@@ -78,6 +78,7 @@ describe("the collector", function () {
     return new Collector(collectorOptions(age, minFree), {
       images,
       builder: {
+        cacheUsage: async () => node.cache,
         async prune(filter = {}) {
           const { bytes, lastUsedMs } = node.cache;
           if (lastUsedMs > (filter.beforeMs ?? Infinity)) return 0;
