@@ -1,7 +1,7 @@
 import { closeSync, fstatSync, readFileSync } from "node:fs";
+import { openInRoot } from "../../base/kernel/open-in-root.ts";
 import type { DockerFile } from "../../gen/skep/DockerFile.ts";
 import type { DockerSecretUse } from "../../gen/skep/DockerSecretUse.ts";
-import { openInRoot } from "../../runtime/rootfs/open-in-root.ts";
 import type { DockerContainer, DockerEngine } from "./docker-engine.ts";
 import { swarmServiceLabel } from "./project.ts";
 
