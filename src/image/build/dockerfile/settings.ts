@@ -106,10 +106,11 @@ function change({ state }: StepScope, fields: RunConfig): void {
 function pairsOf({ keyword, operands }: Instruction, scope: StepScope): [string, string][] {
   const words = splitWords(operands, scope.escapeCharacter);
   const pairs = words[0]?.includes("=") ? words.map(splitPair) : [splitFirst(operands)];
-  return pairs.map(([written, value = ""]) => {
+  return pairs.flatMap(([written, value = ""]): [string, string][] => {
     const name = scope.expand(written);
-    if (written === "") throw refusal(`${keyword} names can not be blank`);
-    return [name, scope.expand(value)];
+    if (name !== "") return [[name, scope.expand(value)]];
+    scope.warn(`${keyword} leaves out a value that has no name`);
+    return [];
   });
 }
 

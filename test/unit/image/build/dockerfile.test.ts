@@ -218,12 +218,13 @@ describe("a broken Dockerfile", () => {
 describe("the warnings of a plan", () => {
   it("name what has no effect", async () => {
     const text =
-      "# syntax=example.test/own\nFROM a\nARG USED\nEXPOSE 80, 443\nRUN --mount=dst=/c,z ls";
+      "# syntax=example.test/own\nFROM a\nARG USED\nEXPOSE 80, 443\nRUN --mount=dst=/c,z ls\nLABEL =b";
     const buildArgs = { USED: "", TYPO: "", http_proxy: "", BUILDKIT_INLINE_CACHE: "1" };
     assert.deepEqual((await planDockerfile(text, { buildArgs })).warnings, [
       '# syntax="example.test/own" has no effect; the file is read as a Dockerfile',
       'Dockerfile line 4: EXPOSE leaves out "80,", which is no port such as 80 or 53/udp',
       "Dockerfile line 5: the option z has no effect on a mount of the type bind",
+      "Dockerfile line 6: LABEL leaves out a value that has no name",
       "no ARG declares these build arguments, so they have no effect: TYPO",
     ]);
   });
