@@ -10,11 +10,11 @@ export async function withoutMountPoints(
   given: ImageFacts,
   dockerfile: string,
 ): Promise<ImageFacts> {
-  if (!dockerfile.includes("--mount")) return wanted;
   const targets = (await planDockerfile(dockerfile)).stages
     .flatMap(({ steps }) => steps)
     .flatMap(({ action }) => (action.kind === "run" ? action.mounts : []))
-    .map(({ target }) => `${target}/`);
+    .map(({ target }) => `${target}/`)
+    .concat("/etc/hosts/");
   const isLeft = (path: string) =>
     !given.has(path) && targets.some((target) => target.startsWith(`${path}/`));
   return new Map([...wanted].filter(([path]) => !isLeft(path)));
