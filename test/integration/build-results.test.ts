@@ -313,6 +313,33 @@ describe("the results of builds", function () {
     assert.deepEqual(await printed(lines, { files: { f: "" } }), ["1.2 755"]);
   });
 
+  it("keeps the files below the folders of COPY --link, and its layer when they change", async () => {
+    for (const word of ["one", "two"]) {
+      const lines = [from, `RUN mkdir -p /opt/bin && touch /opt/${word} /opt/bin/old`];
+      const { id, output } = await built([...lines, "COPY --link f /opt/bin/"], { files: { f: "" } });
+      const want = `/opt/bin /opt/${word} /opt/bin/f /opt/bin/old`;
+      assert.equal(await inImage(id, "echo /opt/* /opt/bin/*"), want);
+      assert.equal(output.includes("Using cache"), word === "two");
+    }
+  });
+
+  it("adds an archive from a URL, and again only when it has changed", async () => {
+    const serve = ["httpd", "-f", "-p", "127.0.0.1:8099", "-h", "/www"];
+    await docker(daemon, "run", "-d", "--name=server", "--network=host", "base:1", ...serve);
+    const inServer = (script: string) => docker(daemon, "exec", "server", "sh", "-c", script);
+    const add = "ADD --unpack=true --chown=7 http://127.0.0.1:8099/a.tar /a";
+    const lines = [from, add, "RUN echo = $(cat /a/f) $(stat -c %u /a/f)"];
+    try {
+      for (const word of ["one", "three"]) {
+        await inServer(`cd /www && echo ${word} > f && busybox tar -cf a.tar f && touch -d @${word.length} a.tar`);
+        assert.deepEqual(await printed(lines), [`${word} 7`]);
+        assert.deepEqual(await printed(lines), []);
+      }
+    } finally {
+      await docker(daemon, "rm", "-f", "server");
+    }
+  });
+
   it("leaves no trace of mount points, but what a step puts beside them", async () => {
     const pip = "--mount=type=cache,target=/home/app/.cache/pip,uid=1000";
     const { id } = await built([
