@@ -6,7 +6,7 @@ import { type FileAction, isLinked, readsOf, stepKey } from "../image/build/step
 import { removeFolder } from "../image/folders.ts";
 import type { StepResult } from "../image/step-cache.ts";
 import type { BuildDeps } from "./build-deps.ts";
-import { runInContainer } from "./run-command.ts";
+import { runWithVolumes } from "./missing-volumes.ts";
 import type { StepFolder } from "./step-folder.ts";
 import type { Source, StepPlace } from "./step-place.ts";
 
@@ -74,7 +74,7 @@ async function carryOut(
   try {
     await mkdir(paths.root);
     await chmod(paths.root, 0o755);
-    if (action.kind === "run") await runInContainer(action, draft, place, deps);
+    if (action.kind === "run") await runWithVolumes(action, draft, place, deps);
     else await changeFiles(action, draft, place, deps);
     await place.folder.close();
     const sealed = await images.content.thread.seal(paths, deps.signal);

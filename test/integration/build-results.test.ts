@@ -102,6 +102,18 @@ describe("the results of builds", function () {
     assert.deepEqual(await printed(lines, { files: { f: "old" } }), ["new old"]);
   });
 
+  it("lets a step make the folder of a VOLUME, and does not repeat one that fails with it", async () => {
+    const lines = [
+      from,
+      "VOLUME /made",
+      "RUN mkdir /made && echo = made",
+      "RUN echo = once; false",
+    ];
+    const { output, error } = await postBuild(daemon, lines);
+    assert.deepEqual(output.match(/^= .*/gm), ["= made", "= once"]);
+    assert.match(error, /^Dockerfile line 4: /);
+  });
+
   it("keeps caches apart by their owners, and in its own folder", async () => {
     const cache = "--mount=type=cache,id=$ID,target=/c,sharing=locked";
     const second = "--mount=type=cache,target=/second,sharing=private";
@@ -249,10 +261,7 @@ describe("the results of builds", function () {
       [from, "COPY p*/*.js /p/", "RUN echo = /p/*"],
       { files },
     );
-    assert.match(
-      error || output,
-      /^= \/p\/\[id\].js/m,
-    );
+    assert.match(error || output, /^= \/p\/\[id\].js/m);
   });
 
   it("runs steps although /run forbids programs", async () => {
@@ -316,7 +325,9 @@ describe("the results of builds", function () {
   it("keeps the files below the folders of COPY --link, and its layer when they change", async () => {
     for (const word of ["one", "two"]) {
       const lines = [from, `RUN mkdir -p /opt/bin && touch /opt/${word} /opt/bin/old`];
-      const { id, output } = await built([...lines, "COPY --link f /opt/bin/"], { files: { f: "" } });
+      const { id, output } = await built([...lines, "COPY --link f /opt/bin/"], {
+        files: { f: "" },
+      });
       const want = `/opt/bin /opt/${word} /opt/bin/f /opt/bin/old`;
       assert.equal(await inImage(id, "echo /opt/* /opt/bin/*"), want);
       assert.equal(output.includes("Using cache"), word === "two");
@@ -331,7 +342,9 @@ describe("the results of builds", function () {
     const lines = [from, add, "RUN echo = $(cat /a/f) $(stat -c %u /a/f)"];
     try {
       for (const word of ["one", "three"]) {
-        await inServer(`cd /www && echo ${word} > f && busybox tar -cf a.tar f && touch -d @${word.length} a.tar`);
+        await inServer(
+          `cd /www && echo ${word} > f && busybox tar -cf a.tar f && touch -d @${word.length} a.tar`,
+        );
         assert.deepEqual(await printed(lines), [`${word} 7`]);
         assert.deepEqual(await printed(lines), []);
       }

@@ -131,6 +131,8 @@ export interface RunAction {
   readonly network: "default" | "none" | "host";
   readonly security: "sandbox" | "insecure";
   readonly mounts: readonly Mount[];
+  /** The paths that VOLUME has declared so far, if any. */
+  readonly volumes?: readonly string[];
   /** A heredoc that begins with "#!". It must be at `path`, below /dev/pipes, with mode 0755; `argv` runs it. */
   readonly script?: { readonly path: string; readonly content: string };
 }

@@ -30,6 +30,7 @@ export function planRun(instruction: Instruction, scope: StepScope): PlannedActi
     network: oneOf("--network", flag("network"), ["default", "none", "host"]),
     security: oneOf("--security", flag("security"), ["sandbox", "insecure"]),
     mounts: mountsOf(instruction, scope),
+    ...(state.volumes.size > 0 && { volumes: [...state.volumes] }),
   };
   const args = [...state.argumentNames].map((name) => `${name}=${state.variables.get(name) ?? ""}`);
   const words = [...(args.length === 0 ? [] : [`|${args.length}`]), ...args, ...action.argv];
