@@ -13,12 +13,18 @@ import {
 } from "node:fs";
 import { createServer } from "node:http";
 import { join } from "node:path";
+import type { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { setTimeout } from "node:timers/promises";
 import { must } from "../../src/base/assert.ts";
+import { systemClock } from "../../src/base/clock.ts";
 import { runCommand, tryCommand } from "../../src/base/command.ts";
 import { secretsHeaders } from "../../src/cli/build/build-call.ts";
+import { buildSessions } from "../../src/daemon/api/build-sessions.ts";
+import type { SentBuild } from "../../src/gen/skep/SentBuild.ts";
 import { describeList } from "../../src/image/build/context/folder-changes.ts";
+import { pipedSession } from "../../src/worker/relay/piped-session.ts";
+import { aNode } from "../support/builders.ts";
 import { ContextBench } from "../support/context-bench.ts";
 import { until } from "../support/until.ts";
 
@@ -196,6 +202,35 @@ describe("the session of a build by skep", function () {
     await until("the end of the build", 10_000, () => hasEnded);
     bench.work = () => bench.server.stop(0);
     await assert.rejects(bench.build(project), /ended before the build did/);
+  });
+
+  it("ends the client when the relay to another node breaks during a transfer", async () => {
+    const { node } = bench.backend;
+    const far = node.buildSessions;
+    const builder = aNode({
+      spec: { annotations: { labels: { "skep.builder": "true" } } },
+      description: { features: ["build-nodes"] },
+    });
+    const manager = {
+      store: { view: () => ({ all: () => [builder], cluster: () => undefined }) },
+      async exec({ build, stdin }: { build: SentBuild; stdin: Readable }) {
+        const relay = pipedSession((pipes) => far.serveSent(build, pipes));
+        let bytes = 0;
+        stdin.on("data", (chunk: Buffer) => {
+          bytes += chunk.length;
+          if (bytes > 1_000_000) void relay.kill("SIGKILL");
+        });
+        stdin.pipe(relay.stdin);
+        return { ...relay, close: () => relay.kill("SIGKILL") };
+      },
+    };
+    const member = () => ({ manager: () => manager }) as never;
+    const deps = { swarm: { member, state: node.swarmState }, hostname: "", clock: systemClock };
+    node.buildSessions = buildSessions(node.builder, deps);
+    await sent();
+    assert.deepEqual([bench.requests[0]?.isSent, seen], [true, contentOf(project)]);
+    bench.write("project", { large: "x".repeat(20_000_000) });
+    await assert.rejects(sent(), /ended before the build did/);
   });
 
   it("sends an archive to a daemon without sessions, unless the build needs one", async () => {

@@ -14,7 +14,9 @@ import { buildKitBuild, type OfferedFile, upgrade } from "../support/buildkit-cl
 import { ContextBench } from "../support/context-bench.ts";
 import { TestCa } from "../support/test-certificates.ts";
 
-const Docker: new (options: object) => {
+const Docker: new (
+  options: object,
+) => {
   buildImage(context: Readable, options: object): Promise<Readable>;
 } = createRequire(import.meta.url)("dockerode");
 const linkMode = 2 ** 27 + 0o777;

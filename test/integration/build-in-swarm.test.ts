@@ -188,7 +188,7 @@ describe("builds and tags in a swarm", function () {
       };
       const folder = project("sent", {
         "compose.yaml": JSON.stringify({ services }),
-        "more/word": "more",
+        "more/word": "more\n",
         "app/Dockerfile": `FROM parent
         COPY --from=more . /more
         RUN --mount=type=ssh,required test -S "$SSH_AUTH_SOCK" && echo agent > /agent`,

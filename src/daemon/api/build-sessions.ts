@@ -48,6 +48,8 @@ export function buildSessions(builder: Builder, deps: Deps): BuildSessions {
       return async (socket) => {
         socket.once("end", remote.close).pipe(stdin);
         remote.stderr.resume();
+        // A client whose writes are stuck reads nothing, and so would never notice the end.
+        void remote.wait().then(() => socket.unpipe(stdin).resume());
         await pipeline(remote.stdout, socket).catch(() => {});
         remote.close();
       };
@@ -82,7 +84,7 @@ export function buildSessions(builder: Builder, deps: Deps): BuildSessions {
 function connectionOf(input: NodeJS.ReadableStream, output: NodeJS.WritableStream): Duplex {
   const connection = new Duplex({
     read: () => input.resume(),
-    write: (chunk, _, done) => output.write(chunk, () => done()),
+    write: (chunk, _, done) => (output.writable ? output.write(chunk, () => done()) : done()),
   });
   input.on("data", (chunk) => connection.push(chunk) || input.pause());
   input.on("end", () => connection.destroy()).on("close", () => connection.destroy());

@@ -1,4 +1,5 @@
 import type { ClientHttp2Stream } from "node:http2";
+import { collectingBehind } from "../../base/young-garbage.ts";
 import {
   boundedList,
   type OfferedContent,
@@ -42,7 +43,7 @@ export class SessionFolder implements OfferedFolder {
 
   async *read(files: readonly OfferedEntry[]): AsyncGenerator<OfferedContent> {
     const wanted = JSON.stringify(files.map(({ index }) => index));
-    const chunks = this.#client.chunks(this.#open(sessionCalls.files, wanted));
+    const chunks = collectingBehind(this.#client.chunks(this.#open(sessionCalls.files, wanted)));
     let rest: Buffer = Buffer.alloc(0);
     async function* parts(size: number): AsyncGenerator<Buffer> {
       for (let missing = size; missing > 0; ) {

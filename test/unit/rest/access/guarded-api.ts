@@ -32,11 +32,12 @@ export class GuardedApi {
     line: string,
     body?: unknown,
     more: Partial<Caller> = {},
+    headers: Record<string, string> = {},
   ): Promise<InjectResponse> {
     const [method = "", path = ""] = line.split(" ");
     const disconnect = () => this.disconnected.push(user);
     const caller: Caller = { user, via: "tls", from: "192.0.2.1", disconnect, ...more };
-    return inject(this.#app, { method, path, body, caller });
+    return inject(this.#app, { method, path, body, caller, headers });
   }
 
   async allowed<T>(user: string, line: string, body?: unknown): Promise<T> {

@@ -197,4 +197,21 @@ describe("the releases of a deployer", () => {
     );
     assert.deepEqual(limits, ["shop"]);
   });
+
+  it("have the same limits in the session of a build, and no session of BuildKit", async () => {
+    const admitted: unknown[] = [];
+    daemon.backend.node.buildSessions.prepare = async ({ user, limitedTo }) => {
+      admitted.push([user, limitedTo]);
+      throw new Error("no node builds here");
+    };
+    const upgrade = { connection: "Upgrade", upgrade: "h2c" };
+    const open = (query: string) =>
+      api.call("ci", `POST /build/session?${query}`, undefined, {}, upgrade);
+    for (const query of ["t=nginx", "t=shop-web&networkmode=host", "t=shop-web&stack=bank"])
+      assert.equal((await open(query)).status, 403, query);
+    await open("t=shop-web&stack=shop");
+    assert.deepEqual(admitted, [["ci", "shop"]]);
+    for (const query of ["t=nginx", "t=shop-web&session=theirs"])
+      assert.equal(await api.missingRight("ci", `POST /build?version=2&${query}`), "admin", query);
+  });
 });
