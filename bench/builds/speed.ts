@@ -67,7 +67,7 @@ try {
   await network.destroy();
 }
 
-// Debian 12's CLI has no buildx. It has to be told to use dockerd's BuildKit, and sends skepd the whole context.
+// Debian 12's CLI reaches dockerd's BuildKit without buildx, unlike later ones. It sends skepd the whole context.
 async function buildSeconds({ kind, host, socket }: TestDaemon, tag: string): Promise<number> {
   const env = {
     PATH: process.env["PATH"],
@@ -76,6 +76,6 @@ async function buildSeconds({ kind, host, socket }: TestDaemon, tag: string): Pr
   };
   const args = ["-H", `unix://${socket}`, "build", "-t", tag, join(host.stateDir, "context")];
   const began = performance.now();
-  await runCommand("docker", args, { env, timeoutMs: 600_000 });
+  await runCommand("/usr/bin/docker", args, { env, timeoutMs: 600_000 });
   return (performance.now() - began) / 1000;
 }
