@@ -286,7 +286,10 @@ describe("the results of builds", function () {
       ...[`${from} AS one`, `RUN ${a} ${b} ${alone} 1`, `RUN ${a} ${b} ${alone} 2`],
       ...[from, `RUN ${b} ${a} ${alone} 3`, "COPY --from=one /etc/passwd /copied"],
     ];
-    assert.deepEqual((await printed(lines)).sort(), ["1", "2", "3"]);
+    assert.deepEqual(
+      (await printed(lines)).sort((a, b) => a.localeCompare(b)),
+      ["1", "2", "3"],
+    );
   });
 
   it("runs independent stages side by side, and shows the output of each step in one piece", async () => {

@@ -95,7 +95,9 @@ export class KeptContexts {
     const release = async (): Promise<void> => {
       await kept.noteUse(this.#deps.clock.now());
       kept.users -= 1;
-      const surplus = this.#byLastUse().filter(({ state }, index) => !state || index >= contextsMax);
+      const surplus = this.#byLastUse().filter(
+        ({ state }, index) => !state || index >= contextsMax,
+      );
       await this.#remove(surplus);
     };
     return { path: kept.path, digestsFile: kept.digestsFile, release };
@@ -134,7 +136,8 @@ export class KeptContexts {
   async #remove(candidates: readonly KeptFolder[]): Promise<void> {
     const unused = candidates.filter((kept) => kept.users === 0 && this.#kept.delete(kept));
     for (const kept of unused) await kept.remove();
-    if (unused.length > 0) await this.#turns.run("", () => rmdir(this.#deps.folder).catch(() => {}));
+    if (unused.length > 0)
+      await this.#turns.run("", () => rmdir(this.#deps.folder).catch(() => {}));
   }
 
   /** The latest comes first. */

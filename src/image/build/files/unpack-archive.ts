@@ -60,7 +60,9 @@ export async function unpackArchive(
     const { code, message } = fileError("it cannot be read", error);
     const reason = message.replace("the layer is refused: ", "");
     const text = `cannot unpack ${textOf(source.name)}: ${reason}`;
-    throw new ClusterError(code === "DATA_LOSS" ? "INVALID_ARGUMENT" : code, text, { cause: error });
+    throw new ClusterError(code === "DATA_LOSS" ? "INVALID_ARGUMENT" : code, text, {
+      cause: error,
+    });
   } finally {
     isOpen = false;
     closeSync(fd);

@@ -71,7 +71,9 @@ export function planAdoption(facts: AdoptionFacts): AdoptionPlan | undefined {
         itemOf("node", hostname, isCompose ? "warning" : "failed", error),
       ),
     ...(isCompose ? [] : missingHosts(surveys, swarm)),
-    ...[...names].sort().flatMap((name) => planVolume(name, facts, work)),
+    ...[...names]
+      .sort((a, b) => a.localeCompare(b))
+      .flatMap((name) => planVolume(name, facts, work)),
     ...(swarm?.secrets ?? []).flatMap((secret) => planSecret(secret, swarm, facts, work)),
   ];
   const asked = [...work.values()].flatMap(({ secrets }) => secrets.map(({ name }) => name));
