@@ -52,8 +52,6 @@ export function runSpec(
     etcFiles: { hosts, resolvConf, hostname: "" },
     labels: {},
     stopSignal: "SIGKILL",
-    // As in Docker, the daemon's option for containers does not keep a step from using sudo.
-    noNewPrivileges: false,
     ...defined({ networkNamespacePath: namespacePath, shmBytes: limits.shmBytes || undefined }),
   };
 }

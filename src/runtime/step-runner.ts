@@ -6,7 +6,6 @@ import { posixSpawn } from "../base/kernel/posix-spawn.ts";
 import { cgroupFolders, removeCgroups } from "./cgroups/cgroup-paths.ts";
 import { type MakerDeps, resolveUser } from "./container/make-container.ts";
 import type { ContainerSpec } from "./container-spec.ts";
-import { withDefaults } from "./oci/container-defaults.ts";
 import { ociJson } from "./oci/limits.ts";
 import { buildOciSpec } from "./oci/oci-spec.ts";
 import type { OciSpec } from "./oci/oci-types.ts";
@@ -87,7 +86,7 @@ export class StepRunner {
   }
 
   async #config(spec: ContainerSpec, { bundle, rootfs }: StepPlace): Promise<OciSpec> {
-    const { host, cgroupParent, defaults, apparmor, remap } = this.#deps;
+    const { host, cgroupParent, apparmor, remap } = this.#deps;
     await checkRootfs(rootfs);
     const write = (
       name: string,
@@ -102,7 +101,8 @@ export class StepRunner {
       return path;
     };
     const built = buildOciSpec({
-      spec: withDefaults(spec, defaults),
+      // The daemon's defaults for containers, such as its ulimits, do not apply to builds.
+      spec,
       rootfsPath: rootfs,
       cgroupsPath: `${cgroupParent}/${spec.id}`,
       user: resolveUser(rootfs, spec.user, spec.groups),
