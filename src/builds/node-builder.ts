@@ -134,7 +134,12 @@ export class NodeBuilder implements Builder {
       inputs = await BuildInputs.open(request, source, { cwd, runFolder, thread, kept });
       return await buildImage({
         ...caller,
-        ...{ request, workspace, inputs, files, images, signal },
+        request,
+        workspace,
+        inputs,
+        files,
+        images,
+        signal,
         cache: this.#cache,
         runtime: host.runtime,
         findInSwarm: swarmBases(() => swarm.member(), images, request.isSent),

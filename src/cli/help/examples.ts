@@ -164,6 +164,7 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   "network ls": ["skep network ls --filter driver=overlay"],
   "network inspect": ["skep network inspect --verbose back"],
   "network rm": ["skep network rm back"],
+  "network update": ["skep network update --encrypted back"],
   "secret create": [
     "skep secret create password password.txt",
     "printf hush | skep secret create password -",

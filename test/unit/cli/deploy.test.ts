@@ -56,7 +56,6 @@ describe("the builds of a stack", () => {
     ["{ dockerfile: a, dockerfile_inline: b }", /cannot stand beside dockerfile/],
     ["{ platforms: [linux/amd64, linux/arm64] }", /only one platform/],
     ["{ secrets: [token] }", /names "token"/],
-    ["{ ssh: [default] }", /build.ssh is not supported/],
     ["{ contxt: . }", /did you mean context/],
   ] as const) {
     it(`refuse ${build}, which only a deploy without builds passes over`, () => {

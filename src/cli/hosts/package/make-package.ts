@@ -86,11 +86,11 @@ async function addCodeCaches(root: string, data: Map<string, Buffer>): Promise<v
   try {
     const node = await put(`${program}/node`, "node");
     for (const [name, script] of [
-      ["skep.cjs", "cache-cli-code.mjs"],
-      ["skepd.cjs", "cache-daemon-code.mjs"],
+      ["skep", "cache-cli-code.mjs"],
+      ["skepd", "cache-daemon-code.mjs"],
     ] as const) {
-      const path = `${program}/dist/skep/${name}`;
-      const bundle = await put(path, name);
+      const path = `${program}/dist/skep/${name}.cjs`;
+      const bundle = await put(path, `${name}.cjs`);
       const code = await promisify(execFile)(node, [join(root, kit, script), bundle], {
         timeout: codeCacheMsMax,
       }).then(

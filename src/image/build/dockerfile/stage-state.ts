@@ -54,8 +54,11 @@ export function stateOfImage(rawConfig: unknown): StageState {
   return {
     config: {
       ...Object.fromEntries(fields.filter(([, value]) => value !== null)),
-      ...{ User: known.user, WorkingDir: known.workingDir, Shell: known.shell ?? [] },
-      ...{ Cmd: known.cmd, Entrypoint: known.entrypoint },
+      User: known.user,
+      WorkingDir: known.workingDir,
+      Shell: known.shell ?? [],
+      Cmd: known.cmd,
+      Entrypoint: known.entrypoint,
     },
     author,
     env,
@@ -83,8 +86,12 @@ export function configOf({ config, env, labels, ports, volumes, triggers }: Stag
   const filled = <T extends { length: number }>(value?: T) => (value?.length ? value : undefined);
   return defined({
     ...config,
-    ...{ User: filled(User), WorkingDir: filled(WorkingDir), Shell: filled(Shell) },
-    ...{ Cmd: filled(Cmd), Entrypoint: filled(Entrypoint), OnBuild: filled(triggers) },
+    User: filled(User),
+    WorkingDir: filled(WorkingDir),
+    Shell: filled(Shell),
+    Cmd: filled(Cmd),
+    Entrypoint: filled(Entrypoint),
+    OnBuild: filled(triggers),
     Env: pairTexts(env),
     Labels: labels.size === 0 ? undefined : Object.fromEntries(labels),
     ExposedPorts: keysOf(ports),
