@@ -5,7 +5,7 @@ import type { HostProblemData, HostReportData } from "../rest/backend/host-repor
 
 type Problem = Omit<HostProblemData, "check">;
 
-/** A program that the daemon runs. `version` is undefined when it is not installed. */
+/** A program that the daemon runs. `version` is undefined when it is not installed, and "" when it is not known. */
 export interface ProgramFact {
   readonly name: string;
   readonly version: string | undefined;
@@ -243,7 +243,7 @@ function programProblem({ name, version }: ProgramFact): readonly Problem[] {
   if (version === undefined) {
     return [{ problem: `the program ${name} is not installed`, effect, remedy }];
   }
-  if (versionMin === "" || !isOlder(version, versionMin)) return [];
+  if (version === "" || versionMin === "" || !isOlder(version, versionMin)) return [];
   return [{ problem: `${name} ${version} is older than ${versionMin}`, effect, remedy }];
 }
 

@@ -2,7 +2,6 @@ import { X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Clock } from "../base/clock.ts";
-import { tryCommand } from "../base/command.ts";
 import { newId } from "../base/ids.ts";
 import type { Random } from "../base/random.ts";
 import type { HostProblem } from "../network/firewall/describe-refusal.ts";
@@ -15,7 +14,8 @@ import type { HostReportData } from "../rest/backend/host-report.ts";
 import type { SwarmStateData } from "../rest/backend/node-info.ts";
 import type { ContainerRuntime } from "../runtime/container-runtime.ts";
 import type { PressureWatch } from "../worker/pressure/pressure-watch.ts";
-import { diagnose, type NarrowPath, neededPrograms, type ProgramFact } from "./diagnose.ts";
+import { diagnose, type NarrowPath, neededPrograms } from "./diagnose.ts";
+import { programFact } from "./program-fact.ts";
 import { tryKernel } from "./try-kernel.ts";
 
 export interface ExamineHostDeps {
@@ -38,7 +38,6 @@ export interface ExamineHostDeps {
   readonly random: Random;
 }
 
-const timeoutMs = 5000;
 /** The ports that the first manager of a cluster uses by default. */
 const defaultPorts = [
   ["tcp", 2377],
@@ -73,16 +72,6 @@ export async function examineHost(deps: ExamineHostDeps): Promise<HostReportData
     cdiFaults: host.runtime.cdi.faults(),
     narrowPaths: await narrowPaths(swarm.remoteManagers.map(({ address }) => address)),
   });
-}
-
-async function programFact(name: string): Promise<ProgramFact> {
-  const option = name === "ip" || name === "bridge" ? "-V" : "--version";
-  try {
-    const { stdout, stderr } = await tryCommand(name, [option], { timeoutMs });
-    return { name, version: /\d+(\.\d+)+/.exec(stdout + stderr)?.[0] ?? "" };
-  } catch {
-    return { name, version: undefined };
-  }
 }
 
 async function heldPorts(): Promise<string[]> {

@@ -1,5 +1,8 @@
 import assert from "node:assert/strict";
+import { tryCommand } from "../../../src/base/command.ts";
+import { ClusterError } from "../../../src/base/errors.ts";
 import { diagnose, type HostState } from "../../../src/doctor/diagnose.ts";
+import { programFact } from "../../../src/doctor/program-fact.ts";
 
 const nowMs = Date.UTC(2026, 0, 10);
 const healthy: HostState = {
@@ -18,6 +21,28 @@ const healthy: HostState = {
   lackingControllers: [],
   narrowPaths: [],
 };
+
+describe("a program whose version is asked for", () => {
+  const timeout = new ClusterError("DEADLINE_EXCEEDED", "runc did not finish");
+  const cases: [string, typeof tryCommand, string[]][] = [
+    ["answers too late", () => Promise.reject(timeout), []],
+    ["names none", async () => ({ exitCode: 0, stdout: "", stderr: "" }), []],
+    [
+      "does not exist",
+      (_name, args) => tryCommand("/no/such/runc", args),
+      ["the program runc is not installed"],
+    ],
+  ];
+  for (const [name, run, want] of cases) {
+    it(`is ${want.length > 0 ? "a" : "no"} problem if it ${name}`, async () => {
+      const { problems } = diagnose({ ...healthy, programs: [await programFact("runc", run)] });
+      assert.deepEqual(
+        problems.map(({ problem }) => problem),
+        want,
+      );
+    });
+  }
+});
 
 describe("diagnose", () => {
   const cases: { name: string; given: Partial<HostState>; problem: RegExp; remedy: RegExp }[] = [

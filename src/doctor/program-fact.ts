@@ -1,0 +1,16 @@
+import { tryCommand } from "../base/command.ts";
+import { isClusterError } from "../base/errors.ts";
+import type { ProgramFact } from "./diagnose.ts";
+
+const timeoutMs = 5000;
+
+/** Asks a program for its version. One that answers too late, as on a busy host, is installed all the same. */
+export async function programFact(name: string, run = tryCommand): Promise<ProgramFact> {
+  const option = name === "ip" || name === "bridge" ? "-V" : "--version";
+  try {
+    const { stdout, stderr } = await run(name, [option], { timeoutMs });
+    return { name, version: /\d+(\.\d+)+/.exec(stdout + stderr)?.[0] ?? "" };
+  } catch (error) {
+    return { name, version: isClusterError(error, "DEADLINE_EXCEEDED") ? "" : undefined };
+  }
+}
