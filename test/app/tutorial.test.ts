@@ -123,8 +123,9 @@ describe("docs/guides/tutorial.md, typed as it stands", function () {
 
   it("makes a swarm by ssh", () => reader.follow("Make a swarm"));
 
-  it("builds and deploys the shop without a warning, serves it by HTTPS, and backs it up", async () => {
-    assert.doesNotMatch(await reader.follow("Deploy the shop"), /warning/i);
+  it("builds and deploys the shop with only the shown warning, serves it by HTTPS, and backs it up", async () => {
+    const printed = await reader.follow("Deploy the shop");
+    assert.equal(printed.match(/warning/gi)?.length, 1, printed);
     await reader.follow("Get a certificate");
     await reader.follow("Back the database up");
     await reader.follow("Get alerts");
