@@ -14,6 +14,8 @@ const waitMs = 180_000;
 const harmless = /^(skep|curl|ssh-keyscan|head|echo|sed|cd|rm web\/)/;
 /** These only look, so a reader repeats them until the swarm has got there. */
 const looking = /^(skep (status|node ls|route ls)$|curl (?!.*--data))/;
+/** Problems of backups only name this command, which has their cause. */
+const explaining = "skep swarm repository show";
 
 /** Where the commands are typed. The host's folder is the home. */
 interface Machine {
@@ -80,6 +82,8 @@ export class Reader {
     if (looking.test(command)) await until(command, waitMs, attempt, 2_000).catch(() => {});
     else await attempt();
     if (process.env["SKEP_TEST_TRANSCRIPT"]) process.stdout.write(`$ ${command}\n${printed}\n`);
+    if (faults.length > 0 && printed.includes(explaining))
+      faults.push(`$ ${explaining}`, (await this.#run(explaining)).stdout);
     assert.ok(faults.length === 0, [`$ ${command}`, printed, ...faults].join("\n"));
     return printed;
   }
