@@ -1,5 +1,5 @@
 import { closeSync, openSync } from "node:fs";
-import { errnoCode } from "../../base/errors.ts";
+import { errnoCode, isClusterError } from "../../base/errors.ts";
 import { tryIn } from "../../network/kernel/commands.ts";
 import { portIsTaken } from "../../network/ports/port-check.ts";
 import { TunnelObstacle } from "./tunnel-obstacle.ts";
@@ -47,9 +47,10 @@ export async function checkWireguardGo(): Promise<void> {
   }
 }
 
+// On a busy host, a program that is there may answer too late.
 function isInstalled(program: string): Promise<boolean> {
   return tryIn(undefined, program, ["--version"]).then(
     () => true,
-    () => false,
+    (error: unknown) => isClusterError(error, "DEADLINE_EXCEEDED"),
   );
 }
