@@ -14,7 +14,8 @@ const cluster = await TestCluster.create({ managers: 0, spares: 1 });
 try {
   const { host, socket, pid } = must(cluster.spares[0], "the daemon");
   const peakMegabytes = (): number => Math.round(memoryMegabytes(pid, "VmHWM"));
-  await writeProject({ dockerfile: "FROM scratch\nCOPY Dockerfile /" }, host.stateDir);
+  // A client sends only the files that a step reads.
+  await writeProject({ dockerfile: "FROM scratch\nCOPY large /" }, host.stateDir);
   const context = join(host.stateDir, "context");
   writeFileSync(join(context, "large"), "");
   truncateSync(join(context, "large"), gigabytes * 1e9);
