@@ -221,6 +221,7 @@ describe("skep adopt beside two Docker Engines", function () {
     await compose("stop");
     await blog.skep("adopt blog");
     await assertEveryRow(blog, 5433);
+    await blog.skep("stack history blog 1 --wait");
     await blog.skep("stack stop");
   });
 
