@@ -7,9 +7,10 @@ const seeds = Number(process.env["RAFT_SIM_SEEDS"] ?? 150);
 const firstSeed = Number(process.env["RAFT_SIM_FIRST"] ?? 1);
 const steps = 2_000;
 
-describe("a simulated raft group", () => {
-  it(`keeps its guarantees with ${seeds} seeds of ${steps} steps`, function () {
-    this.timeout(0);
+describe("a simulated raft group", function () {
+  this.timeout(0); // The number of steps limits a run, which may have to wait long for a processor.
+
+  it(`keeps its guarantees with ${seeds} seeds of ${steps} steps`, () => {
     const totals = { elections: 0, committed: 0, reads: 0 };
     for (let seed = firstSeed; seed < firstSeed + seeds; seed += 1) {
       const world = run(seed);

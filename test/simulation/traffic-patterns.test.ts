@@ -51,7 +51,7 @@ function addTroubles(cluster: RoutedCluster): void {
 }
 
 describe("updates under seeded traffic", function () {
-  this.timeout(600_000);
+  this.timeout(0); // Simulated time limits a run, which may have to wait long for a processor.
 
   it("never fail a good version, in 1,000 patterns", () => {
     const failed: string[] = [];

@@ -56,8 +56,12 @@ export interface RunsResult {
 
 /** No more seeds are started after this number of failures. */
 const failuresMax = 3;
-/** A thread without an event for so long is in an endless loop, even on a very busy machine. */
-const stuckMs = 120_000;
+const watchEveryMs = 30_000;
+/**
+ * A thread is in an endless loop if it has no event while the process computes for so long. The wall clock cannot tell:
+ * at the lowest priority on a busy machine, a thread may need minutes just to load its modules.
+ */
+const stuckCpuMs = 60_000;
 
 /** Runs the seeds on all cores, each in its own thread. */
 export async function runSeeds(options: RunsOptions): Promise<RunsResult> {
@@ -124,11 +128,13 @@ function runThread(
     worker.on("error", (error) => {
       take({ seed: seed ?? 0, failure: `seed ${seed}: the thread broke: ${errorMessage(error)}` });
     });
+    let cpuAtEvent = process.cpuUsage();
     const watchdog = setInterval(() => {
-      if (Atomics.exchange(events, 0, 0) > 0) return;
+      if (Atomics.exchange(events, 0, 0) > 0) cpuAtEvent = process.cpuUsage();
+      if (process.cpuUsage(cpuAtEvent).user / 1000 < stuckCpuMs) return;
       take({ seed: seed ?? 0, failure: `seed ${seed}: an event does not end` });
       void worker.terminate();
-    }, stuckMs);
+    }, watchEveryMs);
     worker.on("exit", () => {
       clearInterval(watchdog);
       resolve();
