@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import { anySignal } from "../../base/async/any-signal.ts";
 import type { Clock } from "../../base/clock.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { newId } from "../../base/ids.ts";
@@ -191,7 +192,7 @@ export class Dispatcher {
     signal: AbortSignal,
   ): Promise<void> {
     const session = await this.#open(nodeId, request.description, request.address);
-    const either = AbortSignal.any([signal, session.ended.signal]);
+    const either = anySignal(signal, session.ended.signal);
     this.rollCalls.hold(nodeId, { sessionId: session.id, address: request.address }, either);
     this.floating.changed();
     let last: SessionMessageInput | undefined;
@@ -254,7 +255,7 @@ export class Dispatcher {
     signal: AbortSignal,
   ): Promise<void> {
     const { ended } = this.#check(nodeId, sessionId);
-    await this.#feed.run(nodeId, takesParts, write, AbortSignal.any([signal, ended.signal]));
+    await this.#feed.run(nodeId, takesParts, write, anySignal(signal, ended.signal));
     if (ended.signal.aborted) throw ended.signal.reason;
   }
 
