@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
-import { connect as connectHttp2 } from "node:http2";
+import { connect as connectHttp2, constants } from "node:http2";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
@@ -91,6 +91,7 @@ describe("the proxy's configuration", function () {
       for (const protocol of protocols)
         describe(`for curl ${protocol}`, () => checkRequests(protocol));
       checkConnections(version);
+      describe("for gRPC", () => checkGrpc(version));
       describe("behind nginx", checkOuterProxy);
     });
   }
@@ -251,6 +252,33 @@ function checkConnections(version: string): void {
     });
     const [headers] = await once(session.request({ ":authority": "a.test" }), "response");
     assert.equal(headers[":status"], 200);
+    session.destroy();
+  });
+}
+
+function checkGrpc(version: string): void {
+  const call = { ":method": "POST", ":authority": "h2.test", "content-type": "application/grpc" };
+
+  it("passes on the status of a stream that its task ends early, as the last frame", async () => {
+    const session = await openHttp2();
+    const stream = session.request({ ...call, ":path": "/refuse" }).on("error", () => {});
+    stream.write("first");
+    const [headers, flags] = await once(stream, "response");
+    assert.deepEqual([headers["grpc-status"], flags & constants.NGHTTP2_FLAG_END_STREAM], ["5", 1]);
+    session.destroy();
+  });
+
+  if (version === "2.6") return;
+  it("answers 502 if the task closes, since clients repeat a call whose stream is refused", async () => {
+    const session = await openHttp2();
+    const send = (path: string) =>
+      session
+        .request({ ...call, ":path": path })
+        .end("a")
+        .resume();
+    await once(send("/echo"), "close");
+    const [headers] = await once(send("/close"), "response");
+    assert.deepEqual([headers[":status"], task.runs], [502, 2]);
     session.destroy();
   });
 }

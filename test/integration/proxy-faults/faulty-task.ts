@@ -28,6 +28,8 @@ export class FaultyTask {
     const http2 = createHttp2Server((request, answer) => {
       if (request.method === "GET") return void answer.end();
       this.runs += 1;
+      if (request.url === "/refuse")
+        return void request.stream.respond({ "grpc-status": "5" }, { endStream: true });
       if (request.url !== "/close") return void request.pipe(answer);
       for (const socket of this.connections) socket.destroy();
     });

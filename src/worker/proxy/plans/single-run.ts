@@ -2,9 +2,10 @@
 // client to repeat the request. These lines make it answer 502 to every request that must not run twice. Each gets a new
 // connection to its task, which therefore cannot meet that end (decision 0103).
 
-/** Calls of gRPC share their connections, and their trailers and streams need HTTP/2 all the way. */
-const mustRunOnce =
-  "!{ method GET HEAD OPTIONS } !{ req.fhdr(content-type) -m reg -i '^application/grpc($|[+;])' }";
+const mustRunOnce = "!{ method GET HEAD OPTIONS }";
+
+/** A call of gRPC needs HTTP/2 all the way. The hop would lose the status of a stream that its task ends early. */
+const mayHop = "!{ req.fhdr(content-type) -m reg -i '^application/grpc($|[+;])' }";
 
 /** From this version on, HAProxy answers 502 on a new connection to the task, and a request can ask for one. */
 const poolsSince = 3;
@@ -42,7 +43,7 @@ export const singleRunLines = [
   `http-request set-var(txn.pool) uuid if ${mustRunOnce}`,
   ".else",
   // Earlier versions do both only for the first request of a client's HTTP/1.1 connection.
-  `http-request set-var(txn.hop) bool(1) if ${mustRunOnce} !{ http_first_req }`,
+  `http-request set-var(txn.hop) bool(1) if ${mustRunOnce} ${mayHop} !{ http_first_req }`,
   `http-request allow if ${takesHop}`,
   ".endif",
   // Otherwise each of these requests would leave an idle connection for a second.
