@@ -102,8 +102,7 @@ async function changeFiles(
     : await folder.overlay(parent.folders, { draft });
   const copy = async (one: CopyAction): Promise<string[]> => {
     const source = readsOf(one).length > 0 ? await rootOf(sourceOf(one.from), folder) : undefined;
-    const accounts = isLinked(one) ? await folder.overlay(parent.folders) : target;
-    return await files.copy(one, { source, target, accounts });
+    return await files.copy(one, { source, target });
   };
   const warnings = await (action.kind === "copy" ? copy(action) : files.makeFolder(action, target));
   for (const warning of warnings) await section.write(`[Warning] ${warning}\n`);

@@ -1,12 +1,13 @@
 import { must } from "../base/assert.ts";
 import { ClusterError, errorMessage, isClusterError } from "../base/errors.ts";
 import type { BuildPlan, Root, Stage, Step } from "../image/build/dockerfile/plan.ts";
-import { type FileAction, readsOf } from "../image/build/step-keys.ts";
+import { type FileAction, isLinked, readsOf } from "../image/build/step-keys.ts";
 import { type Section, Transcript } from "../image/build/transcript.ts";
 import { scratch, type Tree, withStep } from "../image/build/tree.ts";
 import type { StepResult } from "../image/step-cache.ts";
 import { Limiter } from "../runtime/limiter.ts";
 import type { BuildDeps } from "./build-deps.ts";
+import { makeLinkedCopy } from "./linked-copy.ts";
 import { makeStep } from "./make-step.ts";
 import type { Source } from "./step-place.ts";
 
@@ -102,7 +103,11 @@ class StageRun {
     };
     return await this.#limiter.run(async () => {
       deps.signal.throwIfAborted();
-      return await makeStep(action, place, deps).finally(() => place.folder.close());
+      const made =
+        action.kind === "copy" && isLinked(action)
+          ? makeLinkedCopy(action, place, deps)
+          : makeStep(action, place, deps);
+      return await made.finally(() => place.folder.close());
     });
   }
 

@@ -14,7 +14,7 @@ export interface Source {
 /** Where one step runs, and what it reads. */
 export interface StepPlace {
   readonly folder: StepFolder;
-  readonly section: Section;
+  readonly section: Pick<Section, "write">;
   /** The stage before the step. */
   readonly parent: Source;
   /** Knows the roots that the step's action names. */

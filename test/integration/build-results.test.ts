@@ -337,6 +337,30 @@ describe("the results of builds", function () {
     }
   });
 
+  it("keeps the symlinks, modes and owners that COPY --link meets", async () => {
+    const copies = [
+      "f /alias/a",
+      "f /alias",
+      "tree /",
+      "f /tmp/",
+      "f /own/",
+      "f /real/sub",
+      "--chown=7 f /www/",
+    ];
+    const lines = [
+      ...[from, "RUN mkdir -p /real/sub /own && ln -s real /alias && chown 5 /own"],
+      ...copies.map((words) => `COPY --link ${words}`),
+    ];
+    const { id } = await built(lines, { files: { f: "", "tree/alias/b": "" } });
+    assert.equal(
+      await inImage(
+        id,
+        "cd /real; echo * sub/* $(readlink /alias) $(stat -c %a:%u /tmp /own /www)",
+      ),
+      "a b f sub sub/f real 1777:0 755:5 755:0",
+    );
+  });
+
   it("adds an archive from a URL, and again only when it has changed", async () => {
     const serve = ["httpd", "-f", "-p", "127.0.0.1:8099", "-h", "/www"];
     await docker(daemon, "run", "-d", "--name=server", "--network=host", "base:1", ...serve);

@@ -22,9 +22,12 @@ export function readsOf(action: FileAction): Read[] {
   });
 }
 
-/** Pure: whether the files of COPY or ADD go into an empty layer, whatever lies below it. As in Docker, --chmod prevents that. */
+/**
+ * Pure: whether the files of COPY or ADD go into an empty layer, whatever lies below it. --chmod and --chown prevent
+ * that, since they would also apply to folders of the destination that exist already.
+ */
 export function isLinked(action: FileAction): boolean {
-  return action.kind === "copy" && action.link && action.chmod === "";
+  return action.kind === "copy" && action.link && action.chmod === "" && action.chown === "";
 }
 
 /**
@@ -40,8 +43,7 @@ export function stepKey(
   const text = JSON.stringify(action, (key, value: unknown) =>
     key === "from" || key === "proxyEnv" ? undefined : value,
   );
-  const isAlone = action.kind === "copy" && isLinked(action) && /^[\d:]*$/.test(action.chown);
   const mode = request.networkMode === "default" ? "" : request.networkMode;
   const network = action.kind === "run" ? [mode, request.extraHosts] : [];
-  return digestOf(request.limitedTo ?? "", isAlone ? "" : parentId, text, inputs, network);
+  return digestOf(request.limitedTo ?? "", isLinked(action) ? "" : parentId, text, inputs, network);
 }

@@ -52,13 +52,13 @@ export class BuildFiles {
           : createHash("sha256").update(digests.join()).digest("hex");
       },
       digestPath: (path, root) => digest([{ root, path, name: "", unpack: false }]),
-      async copy(action, { source, target, accounts = target }) {
+      async copy(action, { source, target }) {
         const sources: LocalSource[] = [];
         for (const one of action.sources) {
           if (one.kind !== "path") sources.push(await outside.fetch(one));
           else sources.push({ ...one, root: source ?? (await emptyRoot(scope)) });
         }
-        return await threads.run("copy", { ...action, sources, target, accounts }, signal);
+        return await threads.run("copy", { ...action, sources, target }, signal);
       },
       makeFolder: (action, root) => threads.run("makeFolder", { ...action, root }, signal),
     };

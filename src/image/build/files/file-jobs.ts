@@ -54,11 +54,10 @@ export class FileJobs {
       Sources &
       Pick<CopyAction, "destination" | "chown" | "chmod"> & {
         readonly target: string;
-        readonly accounts: string;
       },
   ): Promise<string[]> {
     const check = checkOf(job);
-    const { owner, warnings } = ownerIn(job.accounts, job.chown);
+    const { owner, warnings } = ownerIn(job.target, job.chown);
     const to: Destination = {
       root: job.target,
       path: toBytePath(job.destination),

@@ -14,8 +14,6 @@ export interface CopyRoots {
   readonly source: SourceRoot | undefined;
   /** The root that gets the files. Nothing else may use it meanwhile. */
   readonly target: string;
-  /** The root whose /etc/passwd and /etc/group explain --chown; by default `target`. */
-  readonly accounts?: string | undefined;
 }
 
 /** What belongs to one build. */

@@ -1,0 +1,44 @@
+import { lstat, readdir } from "node:fs/promises";
+import type { CopyAction } from "../image/build/dockerfile/plan.ts";
+import type { StepResult } from "../image/step-cache.ts";
+import type { BuildDeps } from "./build-deps.ts";
+import { makeStep } from "./make-step.ts";
+
+/**
+ * COPY --link makes a layer that does not depend on those below. That layer would replace a symlink such as Debian's
+ * /bin, or reset the mode of /tmp. In such a case the step is a plain COPY, as with dockerd's overlay2 and Skep 0.3.
+ */
+export async function makeLinkedCopy(
+  action: CopyAction,
+  place: Parameters<typeof makeStep>[1],
+  deps: BuildDeps,
+): Promise<StepResult> {
+  const { folder, parent, section } = place;
+  const output: string[] = [];
+  const write = async (text: string) => void output.push(text);
+  const result = await makeStep(action, { ...place, section: { write } }, deps);
+  if (result.layer !== undefined) {
+    const layer = Buffer.from(deps.images.layers.path(result.layer.diffId));
+    const below = Buffer.from(await folder.overlay(parent.folders));
+    if (!(await liesCleanlyOn(layer, below)))
+      return await makeStep({ ...action, link: false }, place, deps);
+  }
+  for (const text of output) await section.write(text);
+  return result;
+}
+
+/** Whether the layer only adds names and replaces files. It enters real folders only, so no symlink leads it out. */
+async function liesCleanlyOn(layer: Buffer, below: Buffer): Promise<boolean> {
+  // Names need not be UTF-8.
+  const existing = new Set(await readdir(below, "latin1"));
+  for (const name of await readdir(layer, "latin1")) {
+    if (!existing.has(name)) continue;
+    const within = (path: Buffer) => Buffer.concat([path, Buffer.from(`/${name}`, "latin1")]);
+    const [upper, lower] = [await lstat(within(layer)), await lstat(within(below))];
+    if (lower.isFile() && !upper.isDirectory()) continue;
+    const isAlike = upper.mode === lower.mode && upper.uid === lower.uid && upper.gid === lower.gid;
+    if (!isAlike || !upper.isDirectory()) return false;
+    if (!(await liesCleanlyOn(within(layer), within(below)))) return false;
+  }
+  return true;
+}
