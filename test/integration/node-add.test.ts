@@ -217,6 +217,13 @@ describe("node add and node upgrade, from the npm package on a laptop without Li
     assert.doesNotMatch(readFileSync(home("ssh.log"), "utf8"), /SWMTKN|open-sesame/);
   });
 
+  it("warns of flags that would have to change present nodes", async () => {
+    const flags = ["--managers=1", "--advertise-addr=192.0.2.0/24"];
+    const output = await run(0, ...addWords(urls.slice(3)), ...flags);
+    assert.match(output, /will have 3 managers, not 1/);
+    assert.match(output, /is a node already, and keeps its address 10\.77\.0\.4/);
+  });
+
   it("adds no host of another version than the swarm's", async () => {
     const spare = await network.addHost();
     await startSshHost(spare, laptop.stateDir);

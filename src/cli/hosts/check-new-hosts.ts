@@ -8,7 +8,14 @@ import { ask, type ExaminedHost } from "./examine-hosts.ts";
 import type { AddressChoice } from "./host-flags.ts";
 import { needsPackage, newHostProblem, type Offer } from "./host-problems.ts";
 import type { Installer } from "./installer.ts";
-import { chooseAddress, choosePort, newManagers, type Place } from "./plan-nodes.ts";
+import {
+  addressWarning,
+  chooseAddress,
+  choosePort,
+  managersWarning,
+  newManagers,
+  type Place,
+} from "./plan-nodes.ts";
 import { planSocketGroup, type SocketGroup } from "./socket-group.ts";
 import { nodeVersion } from "./versions.ts";
 
@@ -59,6 +66,11 @@ export async function checkNewHosts(
     await checkPorts(host.remote, [...present, ...future]);
     if (needsPackage(host, offer)) await installer.check(host.remote);
   });
+  const warnings = [
+    managersWarning(nodes, fresh.length, wanted),
+    ...hosts.map((host) => addressWarning(host, addresses)),
+  ];
+  for (const warning of warnings) if (warning !== undefined) session.warn(warning);
   return planned;
 }
 

@@ -21,6 +21,8 @@ export interface DaemonFacts {
   readonly version: string;
   readonly state: InfoJson["Swarm"]["LocalNodeState"];
   readonly nodeId: string;
+  /** The address that its node advertises. */
+  readonly nodeIp?: string;
   readonly isManager: boolean;
 }
 
@@ -62,7 +64,7 @@ export async function readDaemon(client: ApiClient): Promise<DaemonFacts> {
   if (version === undefined)
     throw new Error(`the daemon at ${client.host} is not Skep 0.2.0 or later`);
   const { LocalNodeState: state, NodeID: nodeId, ControlAvailable: isManager } = Swarm;
-  return { version, state, nodeId, isManager };
+  return { version, state, nodeId, nodeIp: Swarm.NodeAddr, isManager };
 }
 
 /** A GET request with a deadline. */

@@ -17,9 +17,33 @@ const usualPort = 2377;
  * two managers, because it would then stop when either of them fails.
  */
 export function newManagers(nodes: readonly NodeJson[], newHosts: number, wanted?: number): number {
-  const present = nodes.filter(({ Spec }) => Spec.Role === "manager").length;
+  const present = managerCount(nodes);
   const total = wanted ?? (present + newHosts >= 3 ? 3 : 1);
   return Math.min(newHosts, Math.max(0, total - present));
+}
+
+/** A warning if the swarm does not get the `wanted` number of managers, since present nodes keep their roles. */
+export function managersWarning(
+  nodes: readonly NodeJson[],
+  newHosts: number,
+  wanted?: number,
+): string | undefined {
+  const total = managerCount(nodes) + newManagers(nodes, newHosts, wanted);
+  if (wanted === undefined || total === wanted) return undefined;
+  const command = `run "skep node ${total > wanted ? "demote" : "promote"} NODE"`;
+  const remedy = wanted > nodes.length + newHosts ? "add more hosts" : command;
+  return `the swarm will have ${total} ${total === 1 ? "manager" : "managers"}, not ${wanted}; ${remedy}`;
+}
+
+/** A warning if the host is a node already, at another address than the chosen one. */
+export function addressWarning(
+  host: SeenHost,
+  choices: readonly AddressChoice[],
+): string | undefined {
+  const choice = choiceFor(host, choices);
+  const ip = host.daemon?.nodeIp;
+  if (choice === undefined || !ip || isChosen(choice, host, ip)) return undefined;
+  return `${host.name} is a node already, and keeps its address ${ip}; for ${choice.value}, remove the node and add it again`;
 }
 
 /** The next free port, because Docker's swarm may have the usual one. */
@@ -38,9 +62,7 @@ export function chooseAddress(
 ): string {
   const { addresses } = host.facts;
   const listed = addresses.map(({ link, ip }) => `${ip} (${link})`).join(", ") || "none";
-  const choice =
-    choices.findLast((one) => one.host === host.sshHost) ??
-    choices.findLast((one) => one.host === undefined);
+  const choice = choiceFor(host, choices);
   if (choice?.kind === "ip") {
     if (choice.host !== undefined || hosts.length === 1) return choice.value;
     throw new Error(
@@ -48,9 +70,7 @@ export function chooseAddress(
     );
   }
   if (choice !== undefined) {
-    const chosen = addresses.find(({ link, ip }) =>
-      choice.kind === "subnet" ? cidrContains(parseCidr(choice.value), ip) : link === choice.value,
-    );
+    const chosen = addresses.find(({ ip }) => isChosen(choice, host, ip));
     if (chosen !== undefined) return chosen.ip;
     throw new Error(
       `it has no address for ${choice.value}.\nChoose among its addresses: ${listed}.`,
@@ -72,4 +92,21 @@ export function chooseAddress(
   throw new Error(
     `it has no IPv${family} address of its own; its addresses are: ${listed}.\nName one with --advertise-addr ${host.sshHost}=IP.`,
   );
+}
+
+function managerCount(nodes: readonly NodeJson[]): number {
+  return nodes.filter(({ Spec }) => Spec.Role === "manager").length;
+}
+
+function choiceFor(host: SeenHost, choices: readonly AddressChoice[]): AddressChoice | undefined {
+  return (
+    choices.findLast((one) => one.host === host.sshHost) ??
+    choices.findLast((one) => one.host === undefined)
+  );
+}
+
+function isChosen({ kind, value }: AddressChoice, { facts }: SeenHost, ip: string): boolean {
+  if (kind === "interface")
+    return facts.addresses.some((one) => one.ip === ip && one.link === value);
+  return kind === "subnet" ? cidrContains(parseCidr(value), ip) : ip === value;
 }

@@ -6,7 +6,13 @@ import { aptLockHolder, sshFailure, sudoFailure } from "../../../src/cli/hosts/f
 import { type HostFacts, parseFacts } from "../../../src/cli/hosts/host-facts.ts";
 import { hostText, parseAddressChoice, parseHosts } from "../../../src/cli/hosts/host-flags.ts";
 import { newHostProblem } from "../../../src/cli/hosts/host-problems.ts";
-import { chooseAddress, choosePort, newManagers } from "../../../src/cli/hosts/plan-nodes.ts";
+import {
+  addressWarning,
+  chooseAddress,
+  choosePort,
+  managersWarning,
+  newManagers,
+} from "../../../src/cli/hosts/plan-nodes.ts";
 import { planSocketGroup } from "../../../src/cli/hosts/socket-group.ts";
 import { nextNode, orderProblem, sshAddressOf } from "../../../src/cli/hosts/upgrade-order.ts";
 import type { NodeJson } from "../../../src/rest/wire/node.ts";
@@ -111,6 +117,35 @@ listener=LISTEN 0 128 [::1]:2378 [::]:*`,
     it(`${want ? "may not" : "may"} have ${name}`, () => {
       const problem = newHostProblem(given, [host("a"), given], [node("n", "leader")], offer);
       assert.match(problem ?? "", want ?? /^$/);
+    });
+  }
+});
+
+describe("the warnings of node add", () => {
+  const nodes = [node("a", "leader"), node("b", "manager"), node("c", "worker")];
+  for (const [hosts, wanted, want] of [
+    [0, undefined, /^$/],
+    [1, 3, /^$/],
+    [0, 1, /2 managers, not 1; run "skep node demote/],
+    [0, 3, /2 managers, not 3; run "skep node promote/],
+    [1, 5, /3 managers, not 5; add more hosts/],
+  ] as const) {
+    it(`for ${hosts} new hosts and --managers ${wanted} match ${want}`, () =>
+      assert.match(managersWarning(nodes, hosts, wanted) ?? "", want));
+  }
+
+  const addresses = [{ link: "eth0", ip: "10.0.0.1", cidr: "10.0.0.1/24" }];
+  const member = host("a", { addresses }, { daemon: { ...idle, nodeIp: "10.0.0.1" } });
+  for (const [same, other] of [
+    ["eth0", "eth1"],
+    ["10.0.0.0/8", "fd00::/8"],
+    ["a=10.0.0.1", "a=10.0.0.2"],
+  ] as const) {
+    it(`say that a node at ${same} does not move to ${other}`, () => {
+      const warning = (of: SeenHost, text: string) =>
+        addressWarning(of, [parseAddressChoice(text, parseHosts(["ssh://a"]))]);
+      assert.match(warning(member, other) ?? "", /keeps its address 10\.0\.0\.1/);
+      assert.deepEqual([warning(member, same), warning(host("a"), other)], [undefined, undefined]);
     });
   }
 });
