@@ -14,11 +14,13 @@ import { rollbackSettings } from "../../model/rollback-settings.ts";
 import { timestampMs } from "../../model/time.ts";
 import { volumesOfTask } from "../../model/volumes/tracking.ts";
 import { handoverWaitOf } from "../../scheduler/handover-wait.ts";
+import { anchorOf, stoppingWriters } from "../../scheduler/volumes/anchor.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { keepGettingRejected, lastNodeFaults } from "../orchestrator/node-faults.ts";
 import { nodesOf } from "../orchestrator/service-reconciler.ts";
 import type { Slot } from "../orchestrator/slots.ts";
 import {
+  createdAtMs,
   endedByItself,
   hasEnded,
   isOnDownNode,
@@ -29,6 +31,7 @@ import {
   shouldRun,
   specVersionOf,
 } from "../orchestrator/task-facts.ts";
+import { dirtyTest } from "../orchestrator/updates/dirty.ts";
 import { isUpdating } from "../orchestrator/updates/update.ts";
 import { isPaused, isRollback } from "../orchestrator/updates/update-status.ts";
 import { attemptsMax, failuresOf, latest } from "./rollout.ts";
@@ -71,7 +74,32 @@ export function quietSinceMs(
     clean.some((task) => observedState(task) !== "RUNNING"),
   );
   const restsFromMs = isStarting ? upAtMs : Math.max(lastMs, changedMs);
-  return Math.max(lastMs, changedMs, restsFromMs + Math.max(monitorMs, delayMs + 1_000));
+  const besideMs = isStarting ? besideCrashesMs(view, service, trying) : undefined;
+  return Math.max(
+    besideMs ?? Math.max(lastMs, changedMs),
+    restsFromMs + Math.max(monitorMs, delayMs + 1_000),
+  );
+}
+
+/**
+ * For an update during which the former version crashes; undefined for others. Its restarts are no progress, and neither
+ * is what they change: the service's failures, and the scheduler's explanation of why a new task waits.
+ */
+function besideCrashesMs(
+  view: StoreView,
+  service: Service,
+  slots: readonly Slot[],
+): number | undefined {
+  const isDirty = dirtyTest(service, nodesOf(view));
+  const startedMs = timestampMs(service.updateStatus?.startedAt);
+  const hasCrashed = (task: Task) =>
+    endedByItself(task) && observedAtMs(task) > startedMs && isDirty(task);
+  if (!slots.some(({ tasks }) => tasks.some(hasCrashed))) return undefined;
+  const counts = (task: Task) => !isDirty(task) || !(shouldRun(task) || endedByItself(task));
+  const changeOf = (task: Task) => (isUnassigned(task) ? createdAtMs(task) : changedAtMs(task));
+  return latest(slots, (slot) =>
+    slotQuietSinceMs(view, service, { ...slot, tasks: slot.tasks.filter(counts) }, changeOf),
+  );
 }
 
 /** Pure: for one slot. */
@@ -79,9 +107,10 @@ export function slotQuietSinceMs(
   view: StoreView,
   service: Service,
   { tasks, clean }: Slot,
+  changeOf = changedAtMs,
 ): number {
   return latest(tasks, (task) => {
-    const changedMs = changedAtMs(task);
+    const changedMs = changeOf(task);
     if (hasEnded(task)) {
       const isRestarted = endedByItself(task) && specVersionOf(task) === specVersionOf(service);
       const waits = isRestarted && clean.every(({ desiredState }) => desiredState === "READY");
@@ -127,10 +156,20 @@ function dataReadyMs(view: StoreView, service: Service, task: Task): number {
     const givers = service.handover?.awaitedServiceIds.flatMap((id) => view.tasksOfService(id));
     return latest(givers ?? [], stoppedByMs);
   }
+  // The last writer has ended, which the scheduler has yet to see.
+  if (
+    reason === undefined &&
+    observedState(task) === "PENDING" &&
+    anchorOf(view, task).kind === "home"
+  )
+    return never;
   return latest(volumesOfTask(view, task), ({ transfer, failure, home, replaced, meta }) => {
     if (!transfer?.isRequested && (failure?.count ?? 0) >= transfersMax) return 0;
     if (transfer !== null) return never;
-    if (home?.isNew || reason === undefined) return timestampMs(meta?.updatedAt);
+    if (home?.isNew || reason === undefined) {
+      const writers = home === null ? [] : stoppingWriters(view, home.nodeId, task);
+      return Math.max(timestampMs(meta?.updatedAt), latest(writers, stoppedByMs));
+    }
     return Math.max(timestampMs(failure?.at), timestampMs(replaced.at(-1)?.at));
   });
 }

@@ -143,7 +143,8 @@ export function lastPlaced(view: VolumeView, task: Task): Task | undefined {
     .at(-1);
 }
 
-function stoppingWriters(view: VolumeView, nodeId: string, task: Task): Task[] {
+/** The tasks of a node that are being stopped, and may still write to a volume of `task`. */
+export function stoppingWriters(view: VolumeView, nodeId: string, task: Task): Task[] {
   const written = (one: Task): string[] =>
     namedVolumesOf(one).flatMap(({ name, isWritable }) => (isWritable ? name : []));
   const names = written(task);

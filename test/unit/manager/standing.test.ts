@@ -13,6 +13,7 @@ import type { TaskReasonKind } from "../../../src/syntax/reasons/kinds.ts";
 import { aCluster, aNode, aService, aServiceSpec, aTaskSpec } from "../../support/builders.ts";
 import { FakeClock } from "../../support/fake-clock.ts";
 import { createMemoryStore } from "../../support/memory-proposer.ts";
+import { VolumeCluster, withVolumes } from "../../support/volume-cluster.ts";
 import { exit1, nowMs, task } from "./problems/tasks.ts";
 
 const sinceMs = nowMs - 900_000;
@@ -55,6 +56,11 @@ describe("a release with a timeout of one minute, after ten minutes without a ch
   const canary = (watchedTaskId: string): ServiceInput => ({
     updateStatus: { state: "UPDATING", traffic: { watchedTaskId } },
   });
+  const former = {
+    specVersion: { index: 999 },
+    spec: aTaskSpec({ container: { image: "former" } }),
+  };
+  const crashing = [task("FAILED", 9, exit1, former), task("RUNNING", 3, "", former)];
 
   const waits: Record<string, [Task[], ServiceInput?]> = {
     "a start period": [[task("STARTING", 600, "", check(hour))]],
@@ -63,6 +69,10 @@ describe("a release with a timeout of one minute, after ten minutes without a ch
     ],
     "a pull that advances": [[task("PREPARING", 600, "x", because("pulling"))]],
     "that of an older node": [[task("PREPARING", 600, "pulling 1GB/9GB, 2h left")]],
+    "a pull beside a former version that crashes": [
+      [...crashing, task("PREPARING", 600, "x", because("pulling"))],
+      updating({}),
+    ],
     "a grace period": [stopping(hour)],
     "a drain period": [stopping({}, { "skep.stop-drain-period": "1h" })],
     "a stop delay": [stopping({}, { "skep.stop-delay": "1h" })],
@@ -98,6 +108,14 @@ describe("a release with a timeout of one minute, after ten minutes without a ch
       [placeless],
       updating({ monitor: hour }),
     ],
+    "a task without a node, whose explanation changes with each crash of the former version": [
+      [...crashing, task("PENDING", 2, "x", because("no-node"))],
+      updating({}),
+    ],
+    "a stalled pull beside those crashes": [
+      [...crashing, task("PREPARING", 600, "x", because("pull-stalled"))],
+      updating({}),
+    ],
     "tasks that their node keeps rejecting": [
       [9, 8, 7, 6, 5].map((age) => task("REJECTED", age, "x", because("node-fault"))),
     ],
@@ -116,6 +134,22 @@ describe("a release with a timeout of one minute, after ten minutes without a ch
       });
     }
   }
+});
+
+describe("a release that brings back a replica whose last task still writes", () => {
+  it("waits for that task's grace period, and no longer", async () => {
+    const cluster = new VolumeCluster().start();
+    await cluster.deploy("db", withVolumes());
+    cluster.stopsTasks = false;
+    await cluster.deploy("db", withVolumes({ replicas: 0 }));
+    const wait = { sinceMs: cluster.memory.clock.now(), timeoutMs: 1_000 };
+    await cluster.deploy("db", withVolumes());
+    await cluster.stop();
+    const service = must(cluster.view.byName("service", "db"), "the service");
+    const kindAfter = (ms: number) =>
+      judgeGoal(cluster.view, service, "stable", { ...wait, nowMs: wait.sinceMs + ms }).kind;
+    assert.deepEqual([kindAfter(15_000), kindAfter(120_000)], ["working", "failed"]);
+  });
 });
 
 describe("a service without a task", () => {
