@@ -125,6 +125,10 @@ bench-builds: deps-cluster deps-docker deps-compose deps-debian-root compile
 	@node dist/bench/builds/buildx.js
 	@node dist/bench/builds/large-context.js
 
+## Compares the pause of an adoption with that of a restart by Docker.
+bench-adopt: deps-cluster deps-docker deps-volumes deps-debian-root compile
+	@node dist/bench/adopt/main.js
+
 ## Raises the load of an autoscaled service for ten minutes, and lowers it again. It takes 17 minutes.
 bench-autoscale: deps-cluster compile
 	@node dist/bench/autoscale.js

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { chmodSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { runCommand } from "../../src/base/command.ts";
@@ -12,28 +12,17 @@ import { docker, failed, httpGet, joinSwarm, skep, TestCluster } from "../suppor
 import type { TestDaemon } from "../support/test-daemon.ts";
 import { buildTestImage } from "../support/test-image.ts";
 import { until } from "../support/until.ts";
-import { failoverBase } from "./debian-base.ts";
+import {
+  acknowledged,
+  acksFile,
+  database,
+  databaseProject,
+  importDatabase,
+  makeDockerSwarm,
+  untilMoreRows,
+} from "./docker-database.ts";
 
 const password = "correct-horse-battery";
-
-/** Runs PostgreSQL beside a client that appends the id and time of each committed row to /shared/acks. */
-const startDatabase = `export PATH=/usr/lib/postgresql/15/bin:/usr/bin:/bin PGDATA=/var/lib/postgresql/db PGHOST=/tmp
-[ -e $PGDATA ] || initdb --no-sync --auth trust
-while :; do
-  printf '%s\\n' 'create table if not exists orders (id serial);' \\
-    'insert into orders default values returning id, extract(epoch from now()) \\watch 0.1' |
-    psql -qtA -v ON_ERROR_STOP=1 2> /dev/null >> /shared/acks
-  sleep 0.2
-done &
-exec postgres -k /tmp -h '*'`;
-
-const database = (shared: string) => `
-  db:
-    image: postgres-standin:15
-    user: postgres
-    command: [sh, /shared/start]
-    stop_signal: SIGINT
-    volumes: ["data:/var/lib/postgresql", "${shared}:/shared"]`;
 
 const composeFile = (shared: string) => `services:${database(shared)}
     restart: always
@@ -76,7 +65,6 @@ describe("skep adopt beside two Docker Engines", function () {
       process.stdout.write("skipped: this needs dockerd, and micromamba to install Compose\n");
       this.skip();
     }
-    const base = await failoverBase();
     cluster = await TestCluster.create({ managers: 1, workers: 1, spares: 1 });
     await cluster.heartbeatEvery("20s");
     await cluster.spares[0]?.stop();
@@ -85,40 +73,15 @@ describe("skep adopt beside two Docker Engines", function () {
     await Promise.all(engines.map((engine) => engine.start()));
     const [first, second] = engines;
     await first.api("POST", "/images/load", await buildTestImage());
-    const importing = ["import", join(base, "root.tar"), "postgres-standin:15"];
-    await runCommand("docker", ["-H", `unix://${second.socket}`, ...importing], {
-      timeoutMs: 600_000,
-    });
-    [blog, shop] = [projectOf("blog", composeFile), projectOf("shop", stackFile)];
+    await importDatabase(second);
+    blog = databaseProject(cluster.first, "blog", composeFile);
+    shop = databaseProject(cluster.first, "shop", stackFile);
   });
   after(async () => await cluster?.destroy());
-
-  function sharedOf(name: string): string {
-    return join(worker.host.stateDir, `${name}-shared`);
-  }
-
-  function projectOf(name: string, file: (shared: string) => string): DeployProject {
-    const shared = sharedOf(name);
-    mkdirSync(shared);
-    chmodSync(shared, 0o777);
-    writeFileSync(join(shared, "start"), startDatabase);
-    writeFileSync(join(shared, "acks"), "");
-    chmodSync(join(shared, "acks"), 0o666);
-    return new DeployProject(cluster.first, name, { "compose.yaml": file(shared) });
-  }
 
   async function compose(...args: string[]): Promise<void> {
     const env = { HOME: blog.folder, DOCKER_HOST: `unix://${engines[1].socket}` };
     await runCommand(composeProgram, args, { cwd: blog.folder, env, timeoutMs: 240_000 });
-  }
-
-  function acknowledged({ stack }: DeployProject): string[] {
-    return readFileSync(join(sharedOf(stack), "acks"), "utf8").match(/^\d+(?=\|.*\n)/gm) ?? [];
-  }
-
-  async function untilMoreRows(project: DeployProject): Promise<void> {
-    const wanted = acknowledged(project).length + 5;
-    await until("more rows", 180_000, () => acknowledged(project).length >= wanted);
   }
 
   /** A database that had lost rows would give their ids out again. */
@@ -203,7 +166,7 @@ describe("skep adopt beside two Docker Engines", function () {
       async () => (await removal()).exitCode === 0,
       1_000,
     );
-    writeFileSync(join(sharedOf("blog"), "acks"), "");
+    writeFileSync(acksFile(blog), "");
     await blog.skep("adopt blog");
     await compose("start");
     await untilMoreRows(blog);
@@ -227,23 +190,7 @@ describe("skep adopt beside two Docker Engines", function () {
 
   it("takes over a stack of two nodes with every row, in four commands", async () => {
     const [first, second] = engines;
-    const address = ({ host }: TestDaemon) => [
-      "--listen-addr",
-      "0.0.0.0:2378",
-      "--advertise-addr",
-      `${host.ip}:2378`,
-    ];
-    await docker(first, "swarm", "init", ...address(first));
-    const token = (await docker(first, "swarm", "join-token", "-q", "worker")).trim();
-    await docker(
-      second,
-      "swarm",
-      "join",
-      "--token",
-      token,
-      ...address(second),
-      `${first.host.ip}:2378`,
-    );
+    await makeDockerSwarm(first, second);
     const nodeId = (await docker(second, "info", "--format", "{{.Swarm.NodeID}}")).trim();
     await docker(first, "node", "update", "--label-add", "disk=fast", nodeId);
     const data = (text: string) => Buffer.from(text).toString("base64");
