@@ -69,7 +69,7 @@ export class ServingOracle {
   }
 
   /** Takes a release that has just ended. With `isHindered`, the user has given it a reason to fail. */
-  ended({ number, steps, failure }: Release, isHindered: boolean): void {
+  ended({ number, steps, failure, rollbackTo }: Release, isHindered: boolean): void {
     const { count, report } = this.#world;
     if (this.#judged.has(number)) return;
     this.#judged.add(number);
@@ -81,7 +81,7 @@ export class ServingOracle {
     }
     for (const step of wanted.filter(({ action }) => action !== "STEP_KEEP")) {
       const untruth = `release ${number} has succeeded, but ${step.name}`;
-      if (this.#mustFail(step)) {
+      if (this.#mustFail(step, rollbackTo > 0)) {
         if (failure) count(`undone: ${step.image}`);
         else report(`${untruth} has ${step.image}`);
       } else if (this.isCalm && !failure && !isHindered && this.#lacksTasks(step))
@@ -89,9 +89,10 @@ export class ServingOracle {
     }
   }
 
-  #mustFail({ image, serviceId }: ReleaseStep): boolean {
-    // Answers are judged only beside those of a predecessor. Without one, they must become a problem instead.
-    if (failsRequests(programOf(image)) && !this.#workedBefore.has(serviceId)) return false;
+  #mustFail({ image, serviceId }: ReleaseStep, isRollback: boolean): boolean {
+    // Answers are judged only beside those of a predecessor, and in no rollback. Otherwise they must become a problem instead.
+    const isJudged = !isRollback && this.#workedBefore.has(serviceId);
+    if (failsRequests(programOf(image)) && !isJudged) return false;
     const { failsStartMs, afterMs = Number.POSITIVE_INFINITY } = programOf(image);
     return (
       failsStartMs !== undefined || image === hugeImage || (this.isCalm && afterMs < monitorMs)
