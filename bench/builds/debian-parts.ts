@@ -26,17 +26,28 @@ export async function toolchainArchive(name: string, packages: string): Promise<
 
 /** The folder with the programs docker-compose (version 2) and docker-buildx of Debian 13. */
 export async function cliPlugins(): Promise<string> {
+  return join(
+    await unpacked("cli-plugins", "docker-compose docker-buildx"),
+    "usr/libexec/docker/cli-plugins",
+  );
+}
+
+/** The folder with the dockerd of Debian 13. It runs with the libraries and the containerd of Debian 12. */
+export async function newerDockerd(): Promise<string> {
+  return join(await unpacked("dockerd", "docker.io"), "usr/sbin");
+}
+
+async function unpacked(name: string, packages: string): Promise<string> {
   const apt = [
     "apt-get -qq -o Dir::Etc::sourcelist=$PWD/sources.list -o Dir::Etc::sourceparts=-",
     "-o Dir::State::Lists=$PWD/lists -o Dir::Cache=$PWD/lists",
   ].join(" ");
-  const script = `${apt} update; ${apt} download docker-compose docker-buildx
+  const script = `${apt} update; ${apt} download ${packages}
     for file in *.deb; do dpkg -x $file .; done; rm -r lists *.deb`;
-  const folder = await cachedFolder("cli-plugins", [script], async (cwd) => {
+  return await cachedFolder(name, [script], async (cwd) => {
     const key = "signed-by=/usr/share/keyrings/debian-archive-keyring.gpg";
     writeFileSync(join(cwd, "sources.list"), `deb [${key}] ${await debianMirror()} trixie main\n`);
     mkdirSync(join(cwd, "lists/partial"), { recursive: true });
     await runCommand("sh", ["-ec", script], { cwd, timeoutMs });
   });
-  return join(folder, "usr/libexec/docker/cli-plugins");
 }

@@ -12,7 +12,7 @@ import { TestDaemon } from "../../test/support/test-daemon.ts";
 import { createHosts } from "../../test/support/test-hosts.ts";
 import { buildTestImage } from "../../test/support/test-image.ts";
 import { installPeer, said } from "../install-peer.ts";
-import { withoutMountPoints } from "./mount-points.ts";
+import { newerDockerd } from "./debian-parts.ts";
 
 // `random.js [COUNT] [FIRST_SEED]` builds a random Dockerfile for each seed, edits it, and builds it again with the
 // cache. That image must be the one which dockerd's BuildKit makes without its cache.
@@ -20,6 +20,8 @@ import { withoutMountPoints } from "./mount-points.ts";
 const [count = 300, firstSeed = 1] = process.argv.slice(2).map(Number);
 const missing = await installPeer();
 if (missing !== undefined) throw new Error(`there is no dockerd to compare with: ${missing}`);
+// The BuildKit of Debian 12's dockerd leaves mount points in the image, which later steps can see.
+process.env["PATH"] = `${await newerDockerd()}:${process.env["PATH"]}`;
 console.log(await said("dockerd", "--version"));
 const network = await createHosts(2);
 const ours = new TestDaemon(must(network.hosts[0], "a host"), "skepd");
@@ -51,9 +53,7 @@ async function compare(seed: number): Promise<"same" | "fails in both" | "differ
     builtFacts(ours, first, query).then(() => builtFacts(ours, second, query)),
     builtFacts(theirs, second, { ...query, version: "2", nocache: "1" }),
   ]);
-  const dockerfile = second.stages.flat().join("\n");
-  const facts = await withoutMountPoints(wanted.facts, given.facts, dockerfile);
-  const problems = differences(given.facts, facts);
+  const problems = differences(given.facts, wanted.facts);
   const result = problems.length > 0 ? "differs" : given.error === "" ? "same" : "fails in both";
   console.log(`seed ${seed}: ${result}`);
   const errors = [
