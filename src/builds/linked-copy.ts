@@ -1,8 +1,11 @@
+import { constants, type Stats } from "node:fs";
 import { lstat, readdir } from "node:fs/promises";
 import type { CopyAction } from "../image/build/dockerfile/plan.ts";
 import type { StepResult } from "../image/step-cache.ts";
 import type { BuildDeps } from "./build-deps.ts";
 import { makeStep } from "./make-step.ts";
+
+type Entry = Pick<Stats, "mode" | "uid" | "gid">;
 
 /**
  * COPY --link makes a layer that does not depend on those below. That layer would replace a symlink such as Debian's
@@ -14,6 +17,7 @@ export async function makeLinkedCopy(
   deps: BuildDeps,
 ): Promise<StepResult> {
   const { folder, parent, section } = place;
+  // "Using cache" must not be shown for a layer that is then not used.
   const output: string[] = [];
   const write = async (text: string) => void output.push(text);
   const result = await makeStep(action, { ...place, section: { write } }, deps);
@@ -27,6 +31,15 @@ export async function makeLinkedCopy(
   return result;
 }
 
+/** Pure: what an entry of a layer does to the one of its name below. In a conflict, a plain COPY may give other files. */
+export function overlapOf(upper: Entry, lower: Entry): "replace" | "merge" | "conflict" {
+  const { S_IFMT, S_IFDIR, S_IFREG } = constants;
+  if ((upper.mode & S_IFMT) !== S_IFDIR)
+    return (lower.mode & S_IFMT) === S_IFREG ? "replace" : "conflict";
+  const isAlike = upper.mode === lower.mode && upper.uid === lower.uid && upper.gid === lower.gid;
+  return isAlike ? "merge" : "conflict";
+}
+
 /** Whether the layer only adds names and replaces files. It enters real folders only, so no symlink leads it out. */
 async function liesCleanlyOn(layer: Buffer, below: Buffer): Promise<boolean> {
   // Names need not be UTF-8.
@@ -34,11 +47,9 @@ async function liesCleanlyOn(layer: Buffer, below: Buffer): Promise<boolean> {
   for (const name of await readdir(layer, "latin1")) {
     if (!existing.has(name)) continue;
     const within = (path: Buffer) => Buffer.concat([path, Buffer.from(`/${name}`, "latin1")]);
-    const [upper, lower] = [await lstat(within(layer)), await lstat(within(below))];
-    if (lower.isFile() && !upper.isDirectory()) continue;
-    const isAlike = upper.mode === lower.mode && upper.uid === lower.uid && upper.gid === lower.gid;
-    if (!isAlike || !upper.isDirectory()) return false;
-    if (!(await liesCleanlyOn(within(layer), within(below)))) return false;
+    const overlap = overlapOf(await lstat(within(layer)), await lstat(within(below)));
+    if (overlap === "conflict") return false;
+    if (overlap === "merge" && !(await liesCleanlyOn(within(layer), within(below)))) return false;
   }
   return true;
 }

@@ -74,9 +74,9 @@ export function quietSinceMs(
     clean.some((task) => observedState(task) !== "RUNNING"),
   );
   const restsFromMs = isStarting ? upAtMs : Math.max(lastMs, changedMs);
-  const besideMs = isStarting ? besideCrashesMs(view, service, trying) : undefined;
+  const newVersionMs = isStarting ? newVersionQuietSinceMs(view, service, trying) : undefined;
   return Math.max(
-    besideMs ?? Math.max(lastMs, changedMs),
+    newVersionMs ?? Math.max(lastMs, changedMs),
     restsFromMs + Math.max(monitorMs, delayMs + 1_000),
   );
 }
@@ -85,7 +85,7 @@ export function quietSinceMs(
  * For an update during which the former version crashes; undefined for others. Its restarts are no progress, and neither
  * is what they change: the service's failures, and the scheduler's explanation of why a new task waits.
  */
-function besideCrashesMs(
+function newVersionQuietSinceMs(
   view: StoreView,
   service: Service,
   slots: readonly Slot[],
