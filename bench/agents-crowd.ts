@@ -1,6 +1,6 @@
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import type { TestHost } from "../test/support/test-hosts.ts";
+import type { TestHost } from "../test/support/cluster/test-hosts.ts";
 import type { AgentsReport, AgentsRequest } from "./agents-process.ts";
 import { programPath } from "./member-process.ts";
 

@@ -4,9 +4,13 @@ import { setTimeout as pause } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
 import { must } from "../src/base/assert.ts";
-import { nodesOf, skep, tasksOf } from "../test/support/test-cluster.ts";
-import { TestDaemon } from "../test/support/test-daemon.ts";
-import { createHosts, type TestHost, type TestNetwork } from "../test/support/test-hosts.ts";
+import { nodesOf, skep, tasksOf } from "../test/support/cluster/test-cluster.ts";
+import { TestDaemon } from "../test/support/cluster/test-daemon.ts";
+import {
+  createHosts,
+  type TestHost,
+  type TestNetwork,
+} from "../test/support/cluster/test-hosts.ts";
 import { until } from "../test/support/until.ts";
 import { Crowd } from "./agents-crowd.ts";
 import { type Cost, type Figures, formatCosts, formatTargets } from "./agents-tables.ts";

@@ -3,8 +3,8 @@ import { cpus, loadavg, release } from "node:os";
 import { parseArgs } from "node:util";
 import { FailoverShop, floatingIp, plugs } from "../test/app/failover-shop.ts";
 import { hostnameOf } from "../test/app/host-faults.ts";
-import { soleHolder } from "../test/support/floating.ts";
-import type { TestDaemon } from "../test/support/test-daemon.ts";
+import type { TestDaemon } from "../test/support/cluster/test-daemon.ts";
+import { soleHolder } from "../test/support/networks/floating.ts";
 import { runBench } from "./run-bench.ts";
 
 // Measures how long the shop pauses when a host loses its power or its link. Usage: any-plug [--only power|link]

@@ -3,10 +3,10 @@ import { cpus, loadavg, release } from "node:os";
 import { parseArgs } from "node:util";
 import { errorMessage } from "../src/base/errors.ts";
 import type { ClusterMetricsJson } from "../src/rest/wire/metrics.ts";
-import { pause } from "../test/support/consensus-scenario.ts";
-import { type LoadResult, startRequestLoad } from "../test/support/request-load.ts";
-import { getJson, serviceOf, skep, TestCluster } from "../test/support/test-cluster.ts";
-import { webImage } from "../test/support/web-image.ts";
+import { getJson, serviceOf, skep, TestCluster } from "../test/support/cluster/test-cluster.ts";
+import { webImage } from "../test/support/images/web-image.ts";
+import { pause } from "../test/support/raft/consensus-scenario.ts";
+import { type LoadResult, startRequestLoad } from "../test/support/routes/request-load.ts";
 
 // Raises the load of an autoscaled web service from 10% to 100% of two replicas' capacity, holds it, and lowers it
 // again. The policy has its defaults, so scaling down takes five more minutes unless --down-after is given.

@@ -1,10 +1,10 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../src/base/assert.ts";
-import { docker, nodeIdOf, nodesOf, tasksOf } from "../test/support/test-cluster.ts";
-import { type DaemonKind, TestDaemon } from "../test/support/test-daemon.ts";
-import type { TestHost } from "../test/support/test-hosts.ts";
-import { buildTestImage } from "../test/support/test-image.ts";
+import { docker, nodeIdOf, nodesOf, tasksOf } from "../test/support/cluster/test-cluster.ts";
+import { type DaemonKind, TestDaemon } from "../test/support/cluster/test-daemon.ts";
+import type { TestHost } from "../test/support/cluster/test-hosts.ts";
+import { buildTestImage } from "../test/support/images/test-image.ts";
 import { until } from "../test/support/until.ts";
 import { processesOf, residentMegabytes } from "./memory.ts";
 import type { Figures } from "./targets.ts";

@@ -1,8 +1,8 @@
 import { randomBytes } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { docker, skep, TestCluster } from "../test/support/test-cluster.ts";
-import { webImage } from "../test/support/web-image.ts";
+import { docker, skep, TestCluster } from "../test/support/cluster/test-cluster.ts";
+import { webImage } from "../test/support/images/web-image.ts";
 import { memoryMegabytes } from "./memory.ts";
 import { runBench } from "./run-bench.ts";
 

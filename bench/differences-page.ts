@@ -1,5 +1,5 @@
 import type { CommandResult } from "../src/base/command.ts";
-import type { Step, StepGroup } from "../test/support/command-steps.ts";
+import type { Step, StepGroup } from "../test/support/programs/command-steps.ts";
 import { reasons } from "./difference-reasons.ts";
 
 /** The result of a command, and the way in which it differs from the step's expectation. */
@@ -42,7 +42,7 @@ export function differencesPage(
   const text = [
     heading,
     "",
-    "`make compatibility` writes this section. It sends the commands of `test/integration/docker-cli` by the docker CLI 28",
+    "`make compatibility` writes this section. It sends the commands of `test/integration/clients/docker-cli` by the docker CLI 28",
     "to a real dockerd (Debian's 20.10) and to `skepd`, each with two nodes. It compares exit codes and error messages,",
     "without ids, addresses and times.",
     "",

@@ -1,19 +1,24 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../src/base/assert.ts";
-import { containerSteps } from "../test/integration/docker-cli/container-steps.ts";
-import { listSteps } from "../test/integration/docker-cli/list-steps.ts";
-import { objectSteps } from "../test/integration/docker-cli/object-steps.ts";
-import { runSteps } from "../test/integration/docker-cli/run-steps.ts";
-import { serviceSteps } from "../test/integration/docker-cli/service-steps.ts";
-import { stackSteps } from "../test/integration/docker-cli/stack-steps.ts";
-import { leaveSteps, swarmSteps } from "../test/integration/docker-cli/swarm-steps.ts";
-import { dockerRunner, problemOf, type Step, StepRunner } from "../test/support/command-steps.ts";
-import { type DaemonKind, TestDaemon } from "../test/support/test-daemon.ts";
-import { createHosts } from "../test/support/test-hosts.ts";
-import { buildTestImage } from "../test/support/test-image.ts";
+import { containerSteps } from "../test/integration/clients/docker-cli/container-steps.ts";
+import { listSteps } from "../test/integration/clients/docker-cli/list-steps.ts";
+import { objectSteps } from "../test/integration/clients/docker-cli/object-steps.ts";
+import { runSteps } from "../test/integration/clients/docker-cli/run-steps.ts";
+import { serviceSteps } from "../test/integration/clients/docker-cli/service-steps.ts";
+import { stackSteps } from "../test/integration/clients/docker-cli/stack-steps.ts";
+import { leaveSteps, swarmSteps } from "../test/integration/clients/docker-cli/swarm-steps.ts";
+import { type DaemonKind, TestDaemon } from "../test/support/cluster/test-daemon.ts";
+import { createHosts } from "../test/support/cluster/test-hosts.ts";
+import { buildTestImage } from "../test/support/images/test-image.ts";
+import { webImage } from "../test/support/images/web-image.ts";
+import {
+  dockerRunner,
+  problemOf,
+  type Step,
+  StepRunner,
+} from "../test/support/programs/command-steps.ts";
 import { testdataFolder } from "../test/support/testdata.ts";
-import { webImage } from "../test/support/web-image.ts";
 import { differencesPage, type Outcome, withSection } from "./differences-page.ts";
 import { installPeer } from "./install-peer.ts";
 

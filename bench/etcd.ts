@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { must } from "../src/base/assert.ts";
 import { tryCommand } from "../src/base/command.ts";
 import type { TlsIdentity } from "../src/rpc/credentials.ts";
-import type { TestHost } from "../test/support/test-hosts.ts";
+import type { TestHost } from "../test/support/cluster/test-hosts.ts";
 import { until } from "../test/support/until.ts";
 import { installProgram } from "./install-peer.ts";
 

@@ -3,7 +3,7 @@ import { cpus, loadavg, release } from "node:os";
 import { parseArgs } from "node:util";
 import { must } from "../src/base/assert.ts";
 import { errorMessage } from "../src/base/errors.ts";
-import { nodesOf, TestCluster } from "../test/support/test-cluster.ts";
+import { nodesOf, TestCluster } from "../test/support/cluster/test-cluster.ts";
 import { until } from "../test/support/until.ts";
 
 // Kills the leader of three managers repeatedly, and measures how long no write succeeds.

@@ -7,10 +7,10 @@ import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
 import { must } from "../src/base/assert.ts";
 import { errorMessage } from "../src/base/errors.ts";
-import { skep, TestCluster, tasksOf } from "../test/support/test-cluster.ts";
-import type { TestDaemon } from "../test/support/test-daemon.ts";
+import { skep, TestCluster, tasksOf } from "../test/support/cluster/test-cluster.ts";
+import type { TestDaemon } from "../test/support/cluster/test-daemon.ts";
+import { webImage } from "../test/support/images/web-image.ts";
 import { until } from "../test/support/until.ts";
-import { webImage } from "../test/support/web-image.ts";
 import { programPath } from "./member-process.ts";
 import type { MemorySample } from "./memory-probe.ts";
 

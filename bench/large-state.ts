@@ -4,8 +4,12 @@ import { join as joinPath } from "node:path";
 import { parseArgs } from "node:util";
 import { must } from "../src/base/assert.ts";
 import { errorMessage } from "../src/base/errors.ts";
-import { TestCa } from "../test/support/test-certificates.ts";
-import { createHosts, type TestHost, type TestNetwork } from "../test/support/test-hosts.ts";
+import { TestCa } from "../test/support/certificates/test-certificates.ts";
+import {
+  createHosts,
+  type TestHost,
+  type TestNetwork,
+} from "../test/support/cluster/test-hosts.ts";
 import { until } from "../test/support/until.ts";
 import { runLoad } from "./load.ts";
 import type { MemberLoopBlocking } from "./member.ts";

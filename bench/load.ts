@@ -1,6 +1,6 @@
 import { text } from "node:stream/consumers";
 import { must } from "../src/base/assert.ts";
-import type { TestHost } from "../test/support/test-hosts.ts";
+import type { TestHost } from "../test/support/cluster/test-hosts.ts";
 import { programPath } from "./member-process.ts";
 import type { LoadOptions, LoadResult } from "./raft-client.ts";
 

@@ -1,11 +1,11 @@
 import { cpus, loadavg, release } from "node:os";
 import { parseArgs } from "node:util";
 import { errorMessage } from "../src/base/errors.ts";
-import { pause } from "../test/support/consensus-scenario.ts";
-import { LoadedStack, loadedCluster, ways } from "../test/support/loaded-stack.ts";
-import type { LoadResult } from "../test/support/request-load.ts";
-import { TestCluster } from "../test/support/test-cluster.ts";
-import type { TestDaemon } from "../test/support/test-daemon.ts";
+import { TestCluster } from "../test/support/cluster/test-cluster.ts";
+import type { TestDaemon } from "../test/support/cluster/test-daemon.ts";
+import { LoadedStack, loadedCluster, ways } from "../test/support/projects/loaded-stack.ts";
+import { pause } from "../test/support/raft/consensus-scenario.ts";
+import type { LoadResult } from "../test/support/routes/request-load.ts";
 
 // Counts the requests that are lost, of 500 a second, while a stack and its cluster change.
 // Usage: lost-requests [--seconds 60] [--only TEXT]

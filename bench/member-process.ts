@@ -4,7 +4,7 @@ import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { RaftMember } from "../src/raft/storage/snapshot-store.ts";
 import type { TlsIdentity } from "../src/rpc/credentials.ts";
-import type { TestHost } from "../test/support/test-hosts.ts";
+import type { TestHost } from "../test/support/cluster/test-hosts.ts";
 import { until } from "../test/support/until.ts";
 import { end } from "./etcd.ts";
 import type { MemberOptions, MemberReply, MemberRequest } from "./member.ts";

@@ -16,7 +16,7 @@ import { serveRaft } from "../src/raft/transport/raft-service.ts";
 import { ChannelPool } from "../src/rpc/channel-pool.ts";
 import type { TlsIdentity } from "../src/rpc/credentials.ts";
 import { RpcServer } from "../src/rpc/server/rpc-server.ts";
-import { fixedIdentity } from "../test/support/fixed-identity.ts";
+import { fixedIdentity } from "../test/support/fakes/fixed-identity.ts";
 import { kvDefinition, type PutRequest } from "./kv.ts";
 
 export interface MemberOptions {

@@ -7,7 +7,7 @@ import { silentLogger } from "../src/base/log.ts";
 import { nftApply, runIn } from "../src/network/kernel/commands.ts";
 import { Overlay } from "../src/overlay/overlay.ts";
 import type { NetworkState, OverlayEndpoint } from "../src/overlay/state/network-state.ts";
-import { createHosts } from "../test/support/test-hosts.ts";
+import { createHosts } from "../test/support/cluster/test-hosts.ts";
 import { median } from "./median.ts";
 import { programPath } from "./member-process.ts";
 

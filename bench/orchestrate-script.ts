@@ -2,10 +2,10 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../src/base/assert.ts";
 import type { TaskJson } from "../src/rest/wire/task.ts";
-import { docker, getJson, serviceOf } from "../test/support/test-cluster.ts";
-import { type DaemonKind, TestDaemon } from "../test/support/test-daemon.ts";
-import type { TestHost } from "../test/support/test-hosts.ts";
-import { buildTestImage } from "../test/support/test-image.ts";
+import { docker, getJson, serviceOf } from "../test/support/cluster/test-cluster.ts";
+import { type DaemonKind, TestDaemon } from "../test/support/cluster/test-daemon.ts";
+import type { TestHost } from "../test/support/cluster/test-hosts.ts";
+import { buildTestImage } from "../test/support/images/test-image.ts";
 import { until } from "../test/support/until.ts";
 import { makeCluster, timed } from "./client-script.ts";
 

@@ -1,8 +1,8 @@
 import { cpus, loadavg, release } from "node:os";
 import { parseArgs } from "node:util";
 import { must } from "../src/base/assert.ts";
-import type { DaemonKind } from "../test/support/test-daemon.ts";
-import { createHosts, type TestNetwork } from "../test/support/test-hosts.ts";
+import type { DaemonKind } from "../test/support/cluster/test-daemon.ts";
+import { createHosts, type TestNetwork } from "../test/support/cluster/test-hosts.ts";
 import { installPeer, said } from "./install-peer.ts";
 import { type OrchestrationFigures, runOrchestration } from "./orchestrate-script.ts";
 import { runBench } from "./run-bench.ts";

@@ -1,6 +1,6 @@
 import { must } from "../src/base/assert.ts";
 import type { TlsIdentity } from "../src/rpc/credentials.ts";
-import type { TestHost } from "../test/support/test-hosts.ts";
+import type { TestHost } from "../test/support/cluster/test-hosts.ts";
 import { until } from "../test/support/until.ts";
 import type { RunningGroup } from "./etcd.ts";
 import { MemberProcess, type MemberProgram, memberOf } from "./member-process.ts";

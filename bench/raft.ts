@@ -5,8 +5,12 @@ import { parseArgs } from "node:util";
 import { must } from "../src/base/assert.ts";
 import { errorMessage } from "../src/base/errors.ts";
 import type { TlsIdentity } from "../src/rpc/credentials.ts";
-import { TestCa } from "../test/support/test-certificates.ts";
-import { createHosts, type TestHost, type TestNetwork } from "../test/support/test-hosts.ts";
+import { TestCa } from "../test/support/certificates/test-certificates.ts";
+import {
+  createHosts,
+  type TestHost,
+  type TestNetwork,
+} from "../test/support/cluster/test-hosts.ts";
 import { etcdVersion, installEtcd, type RunningGroup, startEtcd } from "./etcd.ts";
 import { runLoad } from "./load.ts";
 import { nodeFlags } from "./member-process.ts";

@@ -4,7 +4,7 @@ import type { PlacementStore } from "../src/scheduler/placement-store.ts";
 import type { ObjectOf, StoreEvent, TableName } from "../src/store/objects.ts";
 import type { StoreListener } from "../src/store/store.ts";
 
-import { MemoryProposer } from "../test/support/memory-proposer.ts";
+import { MemoryProposer } from "../test/support/fakes/memory-proposer.ts";
 
 const batchTasks = 50;
 

@@ -12,7 +12,7 @@ import type { PlacementStore } from "../src/scheduler/placement-store.ts";
 import { SchedulerLoop } from "../src/scheduler/scheduler-loop.ts";
 import { SharingCodec } from "../src/store/sharing-codec.ts";
 import { Store } from "../src/store/store.ts";
-import { aNode, aTask, aTaskSpec } from "../test/support/builders.ts";
+import { aNode, aTask, aTaskSpec } from "../test/support/fakes/builders.ts";
 import { type LoopBlocking, measureLoopBlocking, threadCpuMs } from "./event-loop-blocking.ts";
 import { LaterProposer, PlainStore } from "./scheduler-store.ts";
 

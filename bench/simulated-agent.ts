@@ -20,7 +20,7 @@ import {
 import { DispatcherClient } from "../src/worker/agent/dispatcher-client.ts";
 import { Reporter } from "../src/worker/agent/reporter.ts";
 import { UsageMeter } from "../src/worker/agent/usage-meter.ts";
-import { fixedIdentity } from "../test/support/fixed-identity.ts";
+import { fixedIdentity } from "../test/support/fakes/fixed-identity.ts";
 import { madeUpCounters } from "./metrics/made-up-counters.ts";
 
 /** Simulated time to start or stop a container, in milliseconds. */

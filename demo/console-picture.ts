@@ -1,9 +1,9 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { must } from "../src/base/assert.ts";
+import { skep, type TestCluster } from "../test/support/cluster/test-cluster.ts";
 import { ConsoleProcess } from "../test/support/console/console-process.ts";
 import { TestBrowser } from "../test/support/console/test-browser.ts";
-import { startRequestLoad } from "../test/support/request-load.ts";
-import { skep, type TestCluster } from "../test/support/test-cluster.ts";
+import { startRequestLoad } from "../test/support/routes/request-load.ts";
 
 const replicas = 18;
 /** Time for the agents to measure a whole interval of the load, and for the page to ask for it. */

@@ -2,7 +2,6 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../src/base/assert.ts";
 import type { ServiceJson } from "../src/rest/wire/service.ts";
-import { type LoadResult, startRequestLoad } from "../test/support/request-load.ts";
 import {
   httpGet,
   joinSwarm,
@@ -12,11 +11,12 @@ import {
   type TaskContainer,
   TestCluster,
   tasksOf,
-} from "../test/support/test-cluster.ts";
-import type { TestDaemon } from "../test/support/test-daemon.ts";
-import { buildTestImage } from "../test/support/test-image.ts";
+} from "../test/support/cluster/test-cluster.ts";
+import type { TestDaemon } from "../test/support/cluster/test-daemon.ts";
+import { buildTestImage } from "../test/support/images/test-image.ts";
+import { webImage } from "../test/support/images/web-image.ts";
+import { type LoadResult, startRequestLoad } from "../test/support/routes/request-load.ts";
 import { until } from "../test/support/until.ts";
-import { webImage } from "../test/support/web-image.ts";
 import { narrator } from "./narrator.ts";
 import { showRoute } from "./route.ts";
 import { showVolume } from "./volume.ts";

@@ -1,5 +1,5 @@
-import { skep } from "../test/support/test-cluster.ts";
-import type { TestDaemon } from "../test/support/test-daemon.ts";
+import { skep } from "../test/support/cluster/test-cluster.ts";
+import type { TestDaemon } from "../test/support/cluster/test-daemon.ts";
 import { until } from "../test/support/until.ts";
 import type { Narrator } from "./narrator.ts";
 

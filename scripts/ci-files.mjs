@@ -1,9 +1,9 @@
-// Gives test/support/ci-choice.ts what git and the sources say.
+// Gives test/support/runner/ci-choice.ts what git and the sources say.
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { chooseForCi } from "../dist/test/support/ci-choice.js";
-import { targetOf } from "../dist/test/support/test-plan.js";
+import { chooseForCi } from "../dist/test/support/runner/ci-choice.js";
+import { targetOf } from "../dist/test/support/runner/test-plan.js";
 
 const latestCommits = 20;
 

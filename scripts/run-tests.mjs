@@ -1,4 +1,4 @@
-// Runs tests in separate processes, as test/support/test-plan.ts plans them. At the end it prints the time of each
+// Runs tests in separate processes, as test/support/runner/test-plan.ts plans them. At the end it prints the time of each
 // phase, the failed and flaky tests, and the number of all tests.
 // Usage: run-tests.mjs [test|test-full|ci|quick|SUITE …]; without arguments it runs everything.
 import { spawn, spawnSync } from "node:child_process";
@@ -7,9 +7,9 @@ import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { stripVTControlCharacters } from "node:util";
-import { provideNewDocker } from "../dist/test/support/docker-on-path.js";
-import * as plan from "../dist/test/support/test-plan.js";
-import { concludeRuns, hasFailed } from "../dist/test/support/test-runs.js";
+import { provideNewDocker } from "../dist/test/support/programs/docker-on-path.js";
+import * as plan from "../dist/test/support/runner/test-plan.js";
+import { concludeRuns, hasFailed } from "../dist/test/support/runner/test-runs.js";
 import { ciFiles } from "./ci-files.mjs";
 
 const built = "dist/test";
@@ -24,7 +24,7 @@ const atLowestPriority = [
   '{ echo 19 >/proc/self/autogroup; } 2>/dev/null; exec nice -n 19 "$0" "$@"',
 ];
 // Node would read these certificates at the start of hundreds of processes, which takes 60 to 90 ms of CPU each. Only
-// npm needs them (test/support/npm-environment.ts).
+// npm needs them (test/support/programs/npm-environment.ts).
 process.env.SKEP_TEST_EXTRA_CA_CERTS = process.env.NODE_EXTRA_CA_CERTS ?? "";
 delete process.env.NODE_EXTRA_CA_CERTS;
 
@@ -96,7 +96,7 @@ function missingPrograms() {
 function prepareMachines() {
   // A session of their own gives the machines a fair share of the processors (sched(7)). If they shared one with all
   // test files, they could miss their deadlines.
-  const args = ["setpriv", "--pdeathsig", "KILL", process.execPath, `${built}/support/prepare-machines.js`];
+  const args = ["setpriv", "--pdeathsig", "KILL", process.execPath, `${built}/support/machines/prepare-machines.js`];
   return timed("images of machines", () => once(spawn("setsid", args, { stdio: "ignore" }), "exit"));
 }
 

@@ -9,9 +9,9 @@ import {
   makeDockerSwarm,
   untilMoreRows,
 } from "../../test/app/docker-database.ts";
-import { buildxDocker, withoutBuildx } from "../../test/support/buildx-docker.ts";
-import type { DeployProject } from "../../test/support/deploy-project.ts";
-import { docker, TestCluster } from "../../test/support/test-cluster.ts";
+import { buildxDocker, withoutBuildx } from "../../test/support/builds/buildx-docker.ts";
+import { docker, TestCluster } from "../../test/support/cluster/test-cluster.ts";
+import type { DeployProject } from "../../test/support/projects/deploy-project.ts";
 import { until } from "../../test/support/until.ts";
 import { timed } from "../client-script.ts";
 import { runBench } from "../run-bench.ts";

@@ -1,6 +1,6 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { TestDaemon } from "../../test/support/test-daemon.ts";
+import type { TestDaemon } from "../../test/support/cluster/test-daemon.ts";
 import { cliPlugins } from "./debian-parts.ts";
 
 /** An environment in which docker, with the plugins compose and buildx, and docker-compose use this daemon. */

@@ -1,8 +1,8 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { runCommand } from "../../src/base/command.ts";
-import { cachedFolder } from "../../test/support/cache-folder.ts";
-import { debianMirror } from "../../test/support/machine-image.ts";
+import { debianMirror } from "../../test/support/machines/machine-image.ts";
+import { cachedFolder } from "../../test/support/programs/cache-folder.ts";
 
 const timeoutMs = 900_000;
 

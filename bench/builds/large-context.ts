@@ -2,8 +2,8 @@ import { truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { runCommand } from "../../src/base/command.ts";
-import { TestCluster } from "../../test/support/test-cluster.ts";
-import { binaries } from "../../test/support/test-daemon.ts";
+import { TestCluster } from "../../test/support/cluster/test-cluster.ts";
+import { binaries } from "../../test/support/cluster/test-daemon.ts";
 import { memoryMegabytes } from "../memory.ts";
 import { writeProject } from "./projects.ts";
 

@@ -1,5 +1,5 @@
-import type { ImageFacts } from "../../test/support/image-facts.ts";
-import { planDockerfile } from "../../test/support/plan-dockerfile.ts";
+import { planDockerfile } from "../../test/support/builds/plan-dockerfile.ts";
+import type { ImageFacts } from "../../test/support/images/image-facts.ts";
 
 /**
  * The facts of dockerd's image without the mount points, and their parents, that Skep's image lacks. The BuildKit of

@@ -4,7 +4,7 @@ import { parse } from "yaml";
 import { must } from "../../src/base/assert.ts";
 import { runCommand } from "../../src/base/command.ts";
 import { defined } from "../../src/base/defined.ts";
-import { projectRoot } from "../../test/support/test-daemon.ts";
+import { projectRoot } from "../../test/support/cluster/test-daemon.ts";
 
 export interface Project {
   readonly dockerfile: string;

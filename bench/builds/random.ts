@@ -1,16 +1,16 @@
 import { must } from "../../src/base/assert.ts";
-import { differences } from "../../test/support/image-facts.ts";
 import {
   builtFacts,
   described,
   edited,
   randomBase,
   randomBuild,
-} from "../../test/support/random-builds.ts";
+} from "../../test/support/builds/random-builds.ts";
+import { TestDaemon } from "../../test/support/cluster/test-daemon.ts";
+import { createHosts } from "../../test/support/cluster/test-hosts.ts";
+import { differences } from "../../test/support/images/image-facts.ts";
+import { buildTestImage } from "../../test/support/images/test-image.ts";
 import { seededRandom } from "../../test/support/seeded-random.ts";
-import { TestDaemon } from "../../test/support/test-daemon.ts";
-import { createHosts } from "../../test/support/test-hosts.ts";
-import { buildTestImage } from "../../test/support/test-image.ts";
 import { installPeer, said } from "../install-peer.ts";
 import { newerDockerd } from "./debian-parts.ts";
 

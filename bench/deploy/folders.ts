@@ -1,9 +1,9 @@
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { runCommand } from "../../src/base/command.ts";
-import { DeployProject } from "../../test/support/deploy-project.ts";
-import { TestCluster } from "../../test/support/test-cluster.ts";
-import { binaries } from "../../test/support/test-daemon.ts";
+import { TestCluster } from "../../test/support/cluster/test-cluster.ts";
+import { binaries } from "../../test/support/cluster/test-daemon.ts";
+import { DeployProject } from "../../test/support/projects/deploy-project.ts";
 
 // Deploys a folder of 100 MB and 10,000 files to a worker, and prints the time and the peak memory of each program.
 

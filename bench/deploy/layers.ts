@@ -1,12 +1,12 @@
 import { loadavg } from "node:os";
 import { parseArgs } from "node:util";
 import { must } from "../../src/base/assert.ts";
-import { buildxDocker, withoutBuildx } from "../../test/support/buildx-docker.ts";
-import { DeployProject } from "../../test/support/deploy-project.ts";
-import { docker } from "../../test/support/test-cluster.ts";
-import { type DaemonKind, TestDaemon } from "../../test/support/test-daemon.ts";
-import { createHosts, type TestNetwork } from "../../test/support/test-hosts.ts";
-import { buildTestImage } from "../../test/support/test-image.ts";
+import { buildxDocker, withoutBuildx } from "../../test/support/builds/buildx-docker.ts";
+import { docker } from "../../test/support/cluster/test-cluster.ts";
+import { type DaemonKind, TestDaemon } from "../../test/support/cluster/test-daemon.ts";
+import { createHosts, type TestNetwork } from "../../test/support/cluster/test-hosts.ts";
+import { buildTestImage } from "../../test/support/images/test-image.ts";
+import { DeployProject } from "../../test/support/projects/deploy-project.ts";
 import { makeCluster, timed } from "../client-script.ts";
 import { installPeer } from "../install-peer.ts";
 import { runBench } from "../run-bench.ts";

@@ -1,7 +1,7 @@
 import { cpus, loadavg, release } from "node:os";
 import { parseArgs } from "node:util";
-import type { DaemonKind } from "../../test/support/test-daemon.ts";
-import { createHosts, type TestNetwork } from "../../test/support/test-hosts.ts";
+import type { DaemonKind } from "../../test/support/cluster/test-daemon.ts";
+import { createHosts, type TestNetwork } from "../../test/support/cluster/test-hosts.ts";
 import { installPeer, said } from "../install-peer.ts";
 import { median } from "../median.ts";
 import { runBench } from "../run-bench.ts";

@@ -1,12 +1,12 @@
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import type { ServiceJson } from "../../src/rest/wire/service.ts";
-import { DeployProject } from "../../test/support/deploy-project.ts";
-import { startRegistry } from "../../test/support/image-hosts.ts";
-import { docker, getJson, sorted } from "../../test/support/test-cluster.ts";
-import { type DaemonKind, TestDaemon } from "../../test/support/test-daemon.ts";
-import type { TestHost } from "../../test/support/test-hosts.ts";
-import { buildTestImage } from "../../test/support/test-image.ts";
+import { docker, getJson, sorted } from "../../test/support/cluster/test-cluster.ts";
+import { type DaemonKind, TestDaemon } from "../../test/support/cluster/test-daemon.ts";
+import type { TestHost } from "../../test/support/cluster/test-hosts.ts";
+import { startRegistry } from "../../test/support/images/image-hosts.ts";
+import { buildTestImage } from "../../test/support/images/test-image.ts";
+import { DeployProject } from "../../test/support/projects/deploy-project.ts";
 import { until } from "../../test/support/until.ts";
 import { makeCluster, timed } from "../client-script.ts";
 import { startVisitor } from "./visitor.ts";

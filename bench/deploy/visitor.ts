@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { must } from "../../src/base/assert.ts";
-import type { TestHost } from "../../test/support/test-hosts.ts";
+import type { TestHost } from "../../test/support/cluster/test-hosts.ts";
 import { until } from "../../test/support/until.ts";
 
 /** Requests for a page whose text is "LINE REPLICA", from another host. */

@@ -1,13 +1,13 @@
 import { loadavg } from "node:os";
 import { must } from "../../src/base/assert.ts";
+import { skep, TestCluster, tasksOf } from "../../test/support/cluster/test-cluster.ts";
 import {
   limitRate,
   loadRandomImage,
   registryArgs,
   sentBytes,
   serveRandomImage,
-} from "../../test/support/image-hosts.ts";
-import { skep, TestCluster, tasksOf } from "../../test/support/test-cluster.ts";
+} from "../../test/support/images/image-hosts.ts";
 import { until } from "../../test/support/until.ts";
 
 // Compares a service whose image is on one of five nodes with five pulls from a registry on a sixth host. Nearly all

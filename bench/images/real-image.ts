@@ -4,10 +4,10 @@ import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { runCommand, tryCommand } from "../../src/base/command.ts";
 import { debianRoot } from "../../test/app/debian-base.ts";
-import { registryArgs, startRegistry } from "../../test/support/image-hosts.ts";
-import { docker } from "../../test/support/test-cluster.ts";
-import { TestDaemon } from "../../test/support/test-daemon.ts";
-import { createHosts } from "../../test/support/test-hosts.ts";
+import { docker } from "../../test/support/cluster/test-cluster.ts";
+import { TestDaemon } from "../../test/support/cluster/test-daemon.ts";
+import { createHosts } from "../../test/support/cluster/test-hosts.ts";
+import { registryArgs, startRegistry } from "../../test/support/images/image-hosts.ts";
 import { installPeer, said } from "../install-peer.ts";
 import { median } from "../median.ts";
 

@@ -3,8 +3,13 @@ import { readdirSync, readFileSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
 import { must } from "../../src/base/assert.ts";
 import type { ClusterMetricsJson } from "../../src/rest/wire/metrics.ts";
-import { getJson, nodeIdOf, skep, type TestCluster } from "../../test/support/test-cluster.ts";
-import type { TestDaemon } from "../../test/support/test-daemon.ts";
+import {
+  getJson,
+  nodeIdOf,
+  skep,
+  type TestCluster,
+} from "../../test/support/cluster/test-cluster.ts";
+import type { TestDaemon } from "../../test/support/cluster/test-daemon.ts";
 import { until } from "../../test/support/until.ts";
 import { Crowd } from "../agents-crowd.ts";
 import { median } from "../median.ts";

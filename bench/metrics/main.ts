@@ -1,5 +1,5 @@
 import { parseArgs } from "node:util";
-import { TestCluster } from "../../test/support/test-cluster.ts";
+import { TestCluster } from "../../test/support/cluster/test-cluster.ts";
 import { type Cost, idleImage, measureCpu } from "./cpu.ts";
 import { type Load, measureMemory } from "./memory.ts";
 

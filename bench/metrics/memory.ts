@@ -3,11 +3,11 @@ import { newId } from "../../src/base/ids.ts";
 import type { Task } from "../../src/gen/skep/Task.ts";
 import { ClusterMetrics } from "../../src/manager/metrics/cluster-metrics.ts";
 import { usageIntervalMs } from "../../src/model/usage.ts";
-import { aNode, aService, aTask } from "../../test/support/builders.ts";
-import { settle } from "../../test/support/fake-clock.ts";
-import { createMemoryStore, type MemoryStore } from "../../test/support/memory-proposer.ts";
+import { aNode, aService, aTask } from "../../test/support/fakes/builders.ts";
+import { settle } from "../../test/support/fakes/fake-clock.ts";
+import { createMemoryStore, type MemoryStore } from "../../test/support/fakes/memory-proposer.ts";
+import { aUsage } from "../../test/support/fakes/usage.ts";
 import { seededRandom } from "../../test/support/seeded-random.ts";
-import { aUsage } from "../../test/support/usage.ts";
 
 export interface Load {
   readonly tasks: number;

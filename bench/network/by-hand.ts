@@ -1,4 +1,4 @@
-import type { TestHost } from "../../test/support/test-hosts.ts";
+import type { TestHost } from "../../test/support/cluster/test-hosts.ts";
 
 // The links that Skep's networks are compared with. They connect the hosts themselves, without containers or bridges.
 

@@ -1,15 +1,15 @@
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { addressOf } from "../../src/base/ip.ts";
-import { createOverlay, networkTasks } from "../../test/support/network-services.ts";
 import {
   docker,
   getJson,
   serviceOf,
   skep,
   type TestCluster,
-} from "../../test/support/test-cluster.ts";
-import { TestDaemon } from "../../test/support/test-daemon.ts";
+} from "../../test/support/cluster/test-cluster.ts";
+import { TestDaemon } from "../../test/support/cluster/test-daemon.ts";
+import { createOverlay, networkTasks } from "../../test/support/networks/network-services.ts";
 import { streamPort } from "./traffic.ts";
 
 export const image = { tag: "idle:1", cmd: ["/bin/sleep", "3600"] };

@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { runCommand } from "../../src/base/command.ts";
-import type { TestHost } from "../../test/support/test-hosts.ts";
+import type { TestHost } from "../../test/support/cluster/test-hosts.ts";
 import { until } from "../../test/support/until.ts";
 
 // The programs run in the network namespace of a host or a container, which is given by its path.

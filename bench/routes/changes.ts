@@ -1,7 +1,7 @@
 import { once } from "node:events";
-import { SiteClient } from "../../test/support/sites.ts";
-import type { TestDaemon } from "../../test/support/test-daemon.ts";
-import type { TestHost } from "../../test/support/test-hosts.ts";
+import type { TestDaemon } from "../../test/support/cluster/test-daemon.ts";
+import type { TestHost } from "../../test/support/cluster/test-hosts.ts";
+import { SiteClient } from "../../test/support/routes/sites.ts";
 import { until } from "../../test/support/until.ts";
 
 const routesCount = 1000;

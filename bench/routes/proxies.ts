@@ -4,10 +4,10 @@ import { closeSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { listenOn, socketInNamespace } from "../../src/base/kernel/namespace-socket.ts";
-import { condaProgram } from "../../test/support/conda-program.ts";
-import { OutsideCa } from "../../test/support/site-certificates.ts";
-import { proxyPids } from "../../test/support/sites.ts";
-import type { TestDaemon } from "../../test/support/test-daemon.ts";
+import { OutsideCa } from "../../test/support/certificates/site-certificates.ts";
+import type { TestDaemon } from "../../test/support/cluster/test-daemon.ts";
+import { condaProgram } from "../../test/support/programs/conda-program.ts";
+import { proxyPids } from "../../test/support/routes/sites.ts";
 import { until } from "../../test/support/until.ts";
 import { site, staging } from "./site.ts";
 

@@ -1,11 +1,11 @@
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
-import { SiteClient } from "../../test/support/sites.ts";
-import { skep, tasksOf } from "../../test/support/test-cluster.ts";
-import type { TestDaemon } from "../../test/support/test-daemon.ts";
-import type { TestHost } from "../../test/support/test-hosts.ts";
-import type { TestImageOptions } from "../../test/support/test-image.ts";
+import { skep, tasksOf } from "../../test/support/cluster/test-cluster.ts";
+import type { TestDaemon } from "../../test/support/cluster/test-daemon.ts";
+import type { TestHost } from "../../test/support/cluster/test-hosts.ts";
+import type { TestImageOptions } from "../../test/support/images/test-image.ts";
+import { SiteClient } from "../../test/support/routes/sites.ts";
 
 export const site = "shop.test";
 /** Its path /api is stripped, and has HSTS and a login. */

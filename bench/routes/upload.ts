@@ -3,11 +3,11 @@ import { writeFileSync } from "node:fs";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import { runCommand } from "../../src/base/command.ts";
-import { connectFrom } from "../../test/support/connect-from.ts";
-import { SiteClient, siteMounts } from "../../test/support/sites.ts";
-import { skep } from "../../test/support/test-cluster.ts";
-import type { TestDaemon } from "../../test/support/test-daemon.ts";
-import type { TestHost } from "../../test/support/test-hosts.ts";
+import { skep } from "../../test/support/cluster/test-cluster.ts";
+import type { TestDaemon } from "../../test/support/cluster/test-daemon.ts";
+import type { TestHost } from "../../test/support/cluster/test-hosts.ts";
+import { connectFrom } from "../../test/support/networks/connect-from.ts";
+import { SiteClient, siteMounts } from "../../test/support/routes/sites.ts";
 import { median } from "../median.ts";
 
 const uploadBytes = 50_000_000;

@@ -8,8 +8,8 @@ import { runCommand, tryCommand } from "../../src/base/command.ts";
 import { shopParts } from "../../test/app/debian-base.ts";
 import { Shop } from "../../test/app/shop.ts";
 import { importBase } from "../../test/app/shop-images.ts";
-import { skep, TestCluster } from "../../test/support/test-cluster.ts";
-import { binaries, type TestDaemon } from "../../test/support/test-daemon.ts";
+import { skep, TestCluster } from "../../test/support/cluster/test-cluster.ts";
+import { binaries, type TestDaemon } from "../../test/support/cluster/test-daemon.ts";
 import { runBench } from "../run-bench.ts";
 import { growthMax, type Levels, levelsOf } from "./levels.ts";
 

@@ -5,8 +5,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { must } from "../../src/base/assert.ts";
 import { runCommand } from "../../src/base/command.ts";
 import { loadShopImages } from "../../test/app/shop-images.ts";
-import { limitRate } from "../../test/support/image-hosts.ts";
-import { nodeIdOf } from "../../test/support/test-cluster.ts";
+import { nodeIdOf } from "../../test/support/cluster/test-cluster.ts";
+import { limitRate } from "../../test/support/images/image-hosts.ts";
 import { until } from "../../test/support/until.ts";
 import { type BenchHosts, createVolume, secondsOf, withHosts } from "./hosts.ts";
 

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { skep, TestCluster } from "../../test/support/test-cluster.ts";
+import { skep, TestCluster } from "../../test/support/cluster/test-cluster.ts";
 
 const wanted = randomBytes(500_000).toString("hex");
 const cluster = await TestCluster.create({ managers: 1, images: [{}] });

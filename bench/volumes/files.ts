@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { runCommand } from "../../src/base/command.ts";
 import { errorMessage } from "../../src/base/errors.ts";
 import { backupLabels } from "../../src/model/backups/backup-labels.ts";
-import { nodeIdOf } from "../../test/support/test-cluster.ts";
+import { nodeIdOf } from "../../test/support/cluster/test-cluster.ts";
 import { type BenchHosts, createVolume, secondsOf, withHosts } from "./hosts.ts";
 
 // Moves and backs up a volume of many empty files, in folders of a thousand, and samples the memory of the programs that

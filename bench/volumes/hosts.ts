@@ -2,8 +2,8 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { runCommand } from "../../src/base/command.ts";
-import { nodeIdOf, TestCluster } from "../../test/support/test-cluster.ts";
-import { binaries, type TestDaemon } from "../../test/support/test-daemon.ts";
+import { nodeIdOf, TestCluster } from "../../test/support/cluster/test-cluster.ts";
+import { binaries, type TestDaemon } from "../../test/support/cluster/test-daemon.ts";
 
 const commandTimeoutMs = 1_800_000;
 

@@ -4,13 +4,20 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { runCommand } from "../../src/base/command.ts";
-import { composePackages } from "../support/buildx-docker.ts";
-import { condaProgram } from "../support/conda-program.ts";
-import { DeployProject } from "../support/deploy-project.ts";
-import { releasedBuild } from "../support/released-build.ts";
-import { docker, failed, httpGet, joinSwarm, skep, TestCluster } from "../support/test-cluster.ts";
-import type { TestDaemon } from "../support/test-daemon.ts";
-import { buildTestImage } from "../support/test-image.ts";
+import { composePackages } from "../support/builds/buildx-docker.ts";
+import {
+  docker,
+  failed,
+  httpGet,
+  joinSwarm,
+  skep,
+  TestCluster,
+} from "../support/cluster/test-cluster.ts";
+import type { TestDaemon } from "../support/cluster/test-daemon.ts";
+import { buildTestImage } from "../support/images/test-image.ts";
+import { condaProgram } from "../support/programs/conda-program.ts";
+import { DeployProject } from "../support/projects/deploy-project.ts";
+import { releasedBuild } from "../support/released/released-build.ts";
 import { until } from "../support/until.ts";
 import {
   acknowledged,

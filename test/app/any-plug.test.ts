@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { must } from "../../src/base/assert.ts";
-import { failed, skep } from "../support/test-cluster.ts";
+import { failed, skep } from "../support/cluster/test-cluster.ts";
 import { FailoverShop, plugs } from "./failover-shop.ts";
 import { hostnameOf } from "./host-faults.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
-import type { TestHost } from "../support/test-hosts.ts";
+import type { TestHost } from "../support/cluster/test-hosts.ts";
 import { debianRoot } from "./debian-base.ts";
 
 const trim = `cd "$1"

@@ -3,12 +3,12 @@ import { X509Certificate } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { RouteListJson } from "../../src/rest/wire/route.ts";
-import { Pebble } from "../support/pebble.ts";
-import { OutsideCa } from "../support/site-certificates.ts";
-import { failed, getJson, serviceOf, skep, TestCluster } from "../support/test-cluster.ts";
-import type { TestHost } from "../support/test-hosts.ts";
+import { Pebble } from "../support/certificates/pebble.ts";
+import { OutsideCa } from "../support/certificates/site-certificates.ts";
+import { failed, getJson, serviceOf, skep, TestCluster } from "../support/cluster/test-cluster.ts";
+import type { TestHost } from "../support/cluster/test-hosts.ts";
+import { webImage } from "../support/images/web-image.ts";
 import { until } from "../support/until.ts";
-import { webImage } from "../support/web-image.ts";
 import { type Site, TlsVisitor, underLoad } from "./tls-visitors.ts";
 
 const waitMs = 120_000;

@@ -2,7 +2,7 @@ import type { ChildProcess } from "node:child_process";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { must } from "../../src/base/assert.ts";
-import type { TestHost } from "../support/test-hosts.ts";
+import type { TestHost } from "../support/cluster/test-hosts.ts";
 import { until } from "../support/until.ts";
 
 /** What a customer at one address of the shop has seen. Rows are numbered in the order in which they are sent. */

@@ -1,7 +1,7 @@
 import { must } from "../../src/base/assert.ts";
 import type { ClusterVolumeJson } from "../../src/rest/wire/cluster-volume.ts";
-import { getJson, skep } from "../support/test-cluster.ts";
-import type { TestDaemon } from "../support/test-daemon.ts";
+import { getJson, skep } from "../support/cluster/test-cluster.ts";
+import type { TestDaemon } from "../support/cluster/test-daemon.ts";
 import { until } from "../support/until.ts";
 
 /** The volume shop_data, as a manager shows it. */

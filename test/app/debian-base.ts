@@ -1,9 +1,9 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { runCommand } from "../../src/base/command.ts";
-import { cachedFolder } from "../support/cache-folder.ts";
-import { debianMirror } from "../support/machine-image.ts";
-import { projectRoot } from "../support/test-daemon.ts";
+import { projectRoot } from "../support/cluster/test-daemon.ts";
+import { debianMirror } from "../support/machines/machine-image.ts";
+import { cachedFolder } from "../support/programs/cache-folder.ts";
 
 /** The example that a reader copies. */
 export const shopFolder = join(projectRoot, "examples/shop");

@@ -1,9 +1,9 @@
 import { chmodSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { runCommand } from "../../src/base/command.ts";
-import { DeployProject } from "../support/deploy-project.ts";
-import { docker } from "../support/test-cluster.ts";
-import type { TestDaemon } from "../support/test-daemon.ts";
+import { docker } from "../support/cluster/test-cluster.ts";
+import type { TestDaemon } from "../support/cluster/test-daemon.ts";
+import { DeployProject } from "../support/projects/deploy-project.ts";
 import { until } from "../support/until.ts";
 import { failoverBase } from "./debian-base.ts";
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
-import { DeployProject } from "../support/deploy-project.ts";
+import { DeployProject } from "../support/projects/deploy-project.ts";
 import { hostnameOf, othersThan } from "./host-faults.ts";
 import { Shop } from "./shop.ts";
 

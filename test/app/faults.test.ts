@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { must } from "../../src/base/assert.ts";
-import type { TestDaemon } from "../support/test-daemon.ts";
+import type { TestDaemon } from "../support/cluster/test-daemon.ts";
 import { untilDatabaseShows } from "./database-volume.ts";
 import { cutOff, cutPower, hostnameOf, othersThan, shutDown, switchOn } from "./host-faults.ts";
 import { Shop } from "./shop.ts";

@@ -1,5 +1,5 @@
-import type { TestCluster } from "../support/test-cluster.ts";
-import type { TestDaemon } from "../support/test-daemon.ts";
+import type { TestCluster } from "../support/cluster/test-cluster.ts";
+import type { TestDaemon } from "../support/cluster/test-daemon.ts";
 
 /** The node's host name, as commands take it. */
 export function hostnameOf({ host }: TestDaemon): string {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { must } from "../../src/base/assert.ts";
-import { skep } from "../support/test-cluster.ts";
+import { skep } from "../support/cluster/test-cluster.ts";
 import { databaseVolume } from "./database-volume.ts";
 import { hostnameOf, othersThan, shutDown, switchOn } from "./host-faults.ts";
 import { Shop } from "./shop.ts";

@@ -3,9 +3,13 @@ import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { tryCommand } from "../../src/base/command.ts";
-import { missingLines, type ShownCommand, transcriptsOf } from "../support/page-transcript.ts";
-import { binaries, projectRoot } from "../support/test-daemon.ts";
-import type { TestHost } from "../support/test-hosts.ts";
+import { binaries, projectRoot } from "../support/cluster/test-daemon.ts";
+import type { TestHost } from "../support/cluster/test-hosts.ts";
+import {
+  missingLines,
+  type ShownCommand,
+  transcriptsOf,
+} from "../support/manual/page-transcript.ts";
 import { until } from "../support/until.ts";
 
 const commandMs = 600_000;

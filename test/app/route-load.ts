@@ -1,5 +1,5 @@
 import { Agent, request } from "node:http";
-import type { SiteClient } from "../support/sites.ts";
+import type { SiteClient } from "../support/routes/sites.ts";
 
 const answerMs = 60_000;
 const burstMax = 20;

@@ -1,9 +1,9 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { runCommand } from "../../src/base/command.ts";
-import { cachedFolder, idOfCached } from "../support/cache-folder.ts";
-import { TestCluster } from "../support/test-cluster.ts";
-import { binaries, type TestDaemon } from "../support/test-daemon.ts";
+import { TestCluster } from "../support/cluster/test-cluster.ts";
+import { binaries, type TestDaemon } from "../support/cluster/test-daemon.ts";
+import { cachedFolder, idOfCached } from "../support/programs/cache-folder.ts";
 import { baseTag, debianBase, shopFolder, shopParts } from "./debian-base.ts";
 
 const timeoutMs = 600_000;

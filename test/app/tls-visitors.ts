@@ -1,7 +1,7 @@
 import { Agent, get } from "node:https";
 import { connect, createSecureContext, type TLSSocket } from "node:tls";
-import { connectFrom } from "../support/connect-from.ts";
-import type { TestHost } from "../support/test-hosts.ts";
+import type { TestHost } from "../support/cluster/test-hosts.ts";
+import { connectFrom } from "../support/networks/connect-from.ts";
 
 /** A site, and the only root that its visitors trust. */
 export interface Site {

@@ -6,15 +6,15 @@ import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { must } from "../../src/base/assert.ts";
-import { transcriptsOf } from "../support/page-transcript.ts";
-import { Pebble } from "../support/pebble.ts";
-import { readmeCommands } from "../support/readme-commands.ts";
-import { startSftp } from "../support/repositories.ts";
-import { SiteClient } from "../support/sites.ts";
-import { makeSshHome, noOwnDaemon, startSshHost } from "../support/ssh-hosts.ts";
-import { TestCluster } from "../support/test-cluster.ts";
-import { binaries, projectRoot, type TestDaemon } from "../support/test-daemon.ts";
-import type { TestHost } from "../support/test-hosts.ts";
+import { Pebble } from "../support/certificates/pebble.ts";
+import { makeSshHome, noOwnDaemon, startSshHost } from "../support/cluster/ssh-hosts.ts";
+import { TestCluster } from "../support/cluster/test-cluster.ts";
+import { binaries, projectRoot, type TestDaemon } from "../support/cluster/test-daemon.ts";
+import type { TestHost } from "../support/cluster/test-hosts.ts";
+import { transcriptsOf } from "../support/manual/page-transcript.ts";
+import { readmeCommands } from "../support/manual/readme-commands.ts";
+import { SiteClient } from "../support/routes/sites.ts";
+import { startSftp } from "../support/volumes/repositories.ts";
 import { hostnameOf, shutDown, switchOn } from "./host-faults.ts";
 import { Reader } from "./reader.ts";
 import { importBase } from "./shop-images.ts";
@@ -154,7 +154,9 @@ describe("docs/guides/tutorial.md, typed as it stands", function () {
 
 /** Starts a webhook, which ends with its host. Its messages are added to the result. */
 async function startChat(host: TestHost): Promise<string[]> {
-  const main = fileURLToPath(new URL("../support/webhook-receiver-main.js", import.meta.url));
+  const main = fileURLToPath(
+    new URL("../support/programs/webhook-receiver-main.js", import.meta.url),
+  );
   const { stdout } = host.spawn(process.execPath, [main, host.ip, "8099", "/hooks/TOKEN"], {
     stdio: ["ignore", "pipe", "inherit"],
   });

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
-import { currentDocker, withoutCurrentDocker } from "../support/current-docker.ts";
-import { skep } from "../support/test-cluster.ts";
-import type { TestDaemon } from "../support/test-daemon.ts";
+import { skep } from "../support/cluster/test-cluster.ts";
+import type { TestDaemon } from "../support/cluster/test-daemon.ts";
+import { currentDocker, withoutCurrentDocker } from "../support/programs/current-docker.ts";
 import { hostnameOf } from "./host-faults.ts";
 import { Shop } from "./shop.ts";
 

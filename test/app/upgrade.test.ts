@@ -2,9 +2,16 @@ import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
-import { releasedBuild } from "../support/released-build.ts";
-import { docker, failed, getJson, nodesOf, skep, TestCluster } from "../support/test-cluster.ts";
-import { projectRoot, type TestDaemon } from "../support/test-daemon.ts";
+import {
+  docker,
+  failed,
+  getJson,
+  nodesOf,
+  skep,
+  TestCluster,
+} from "../support/cluster/test-cluster.ts";
+import { projectRoot, type TestDaemon } from "../support/cluster/test-daemon.ts";
+import { releasedBuild } from "../support/released/released-build.ts";
 import { until } from "../support/until.ts";
 import { Shop } from "./shop.ts";
 import { loadShopImages, shopArchive } from "./shop-images.ts";

@@ -1,6 +1,6 @@
 import { Agent, get } from "node:http";
-import { connectFrom } from "../support/connect-from.ts";
-import type { TestHost } from "../support/test-hosts.ts";
+import type { TestHost } from "../support/cluster/test-hosts.ts";
+import { connectFrom } from "../support/networks/connect-from.ts";
 
 const answerMs = 30_000;
 const burstMax = 20;

@@ -3,9 +3,9 @@ import { randomUUID } from "node:crypto";
 import { cpSync, existsSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../src/base/assert.ts";
-import { DeployProject } from "../support/deploy-project.ts";
-import { TestCluster } from "../support/test-cluster.ts";
-import { projectRoot } from "../support/test-daemon.ts";
+import { TestCluster } from "../support/cluster/test-cluster.ts";
+import { projectRoot } from "../support/cluster/test-daemon.ts";
+import { DeployProject } from "../support/projects/deploy-project.ts";
 import { until } from "../support/until.ts";
 import { Blog, wordpressRoot } from "./blog.ts";
 

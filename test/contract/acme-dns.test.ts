@@ -8,10 +8,10 @@ import type { DnsSpecInput } from "../../src/gen/skep/DnsSpec.ts";
 import { askServer } from "../../src/manager/certificates/dns/ask-server.ts";
 import type { RunHook } from "../../src/manager/common/hook.ts";
 import { siteProblems } from "../../src/manager/problems/site-problems.ts";
-import { aService, aServiceSpec } from "../support/builders.ts";
-import { CertificateLeader } from "../support/certificate-leader.ts";
-import { MockAuthority } from "../support/mock-authority.ts";
-import { NameServers } from "../support/name-servers.ts";
+import { CertificateLeader } from "../support/certificates/certificate-leader.ts";
+import { MockAuthority } from "../support/certificates/mock-authority.ts";
+import { aService, aServiceSpec } from "../support/fakes/builders.ts";
+import { NameServers } from "../support/networks/name-servers.ts";
 import { until } from "../support/until.ts";
 
 const [resolver, primary, secondary] = ["192.0.2.53", "192.0.2.1", "192.0.2.2"];

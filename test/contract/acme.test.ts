@@ -5,9 +5,9 @@ import { type Clock, systemClock } from "../../src/base/clock.ts";
 import type { AcmeSpecInput } from "../../src/gen/skep/AcmeSpec.ts";
 import { renewalIdOf } from "../../src/manager/certificates/acme/renewal.ts";
 import { timestampMs } from "../../src/model/time.ts";
-import { CertificateLeader } from "../support/certificate-leader.ts";
-import { MockAuthority, problem, type Step } from "../support/mock-authority.ts";
-import { dayMs, OutsideCa } from "../support/site-certificates.ts";
+import { CertificateLeader } from "../support/certificates/certificate-leader.ts";
+import { MockAuthority, problem, type Step } from "../support/certificates/mock-authority.ts";
+import { dayMs, OutsideCa } from "../support/certificates/site-certificates.ts";
 import { until } from "../support/until.ts";
 
 const shop = "shop.example.com";

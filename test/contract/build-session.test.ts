@@ -24,8 +24,8 @@ import { buildSessions } from "../../src/daemon/api/build-sessions.ts";
 import type { SentBuild } from "../../src/gen/skep/SentBuild.ts";
 import { describeList } from "../../src/image/build/context/folder-changes.ts";
 import { pipedSession } from "../../src/worker/relay/piped-session.ts";
-import { aNode } from "../support/builders.ts";
-import { ContextBench } from "../support/context-bench.ts";
+import { ContextBench } from "../support/builds/context-bench.ts";
+import { aNode } from "../support/fakes/builders.ts";
 import { until } from "../support/until.ts";
 
 /** Names, types, modes, times in seconds, targets of links and contents. */

@@ -10,9 +10,9 @@ import { connect as connectTls } from "node:tls";
 import tar from "tar-stream";
 import { frame, unframe } from "../../src/buildkit/grpc/frames.ts";
 import { messages } from "../../src/buildkit/messages.ts";
-import { buildKitBuild, type OfferedFile, upgrade } from "../support/buildkit-client.ts";
-import { ContextBench } from "../support/context-bench.ts";
-import { TestCa } from "../support/test-certificates.ts";
+import { buildKitBuild, type OfferedFile, upgrade } from "../support/builds/buildkit-client.ts";
+import { ContextBench } from "../support/builds/context-bench.ts";
+import { TestCa } from "../support/certificates/test-certificates.ts";
 
 const Docker: new (
   options: object,

@@ -15,13 +15,13 @@ import { tmpdir } from "node:os";
 import { basename, join, relative } from "node:path";
 import { must } from "../../src/base/assert.ts";
 import { isClusterError } from "../../src/base/errors.ts";
-import { type StateFile, swarmFiles } from "../support/state-files.ts";
+import { type StateFile, swarmFiles } from "../support/released/state-files.ts";
 import {
   buildStateFolder,
   openStateFolder,
   unlockKeyOfFolder,
   wanted,
-} from "../support/state-folder.ts";
+} from "../support/released/state-folder.ts";
 
 /** Every reported damage must suggest one of these solutions. */
 const advice =

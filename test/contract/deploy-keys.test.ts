@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { buildKeyOf } from "../../src/image/build/deploy-builds.ts";
 import { planBuild } from "../../src/image/build/dockerfile/plan-build.ts";
 import { parsePlatformText } from "../../src/model/images/image-platform.ts";
-import { ContextBench } from "../support/context-bench.ts";
-import { projectRoot } from "../support/test-daemon.ts";
+import { ContextBench } from "../support/builds/context-bench.ts";
+import { projectRoot } from "../support/cluster/test-daemon.ts";
 
 /** The keys come from the code of 0.3.0's builder, on amd64. Releases store such keys, so they must never be renewed. */
 const recorded: {

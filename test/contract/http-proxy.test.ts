@@ -9,7 +9,7 @@ import { postMessage } from "../../src/manager/alerts/post-message.ts";
 import { nextWebhook } from "../../src/manager/alerts/webhook-setting.ts";
 import { createKey } from "../../src/manager/certificates/acme/account-key.ts";
 import { AcmeClient } from "../../src/manager/certificates/acme/acme-client.ts";
-import { OutsideCa } from "../support/site-certificates.ts";
+import { OutsideCa } from "../support/certificates/site-certificates.ts";
 
 describe("a manager behind an HTTP proxy", () => {
   let ca: OutsideCa;

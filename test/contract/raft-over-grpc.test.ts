@@ -14,9 +14,9 @@ import { GrpcTransport } from "../../src/raft/transport/grpc-transport.ts";
 import { serveRaft } from "../../src/raft/transport/raft-service.ts";
 import { ChannelPool } from "../../src/rpc/channel-pool.ts";
 import { RpcServer } from "../../src/rpc/server/rpc-server.ts";
-import { fixedIdentity } from "../support/fixed-identity.ts";
-import { ListMachine } from "../support/raft-group.ts";
-import { TestCa } from "../support/test-certificates.ts";
+import { TestCa } from "../support/certificates/test-certificates.ts";
+import { fixedIdentity } from "../support/fakes/fixed-identity.ts";
+import { ListMachine } from "../support/raft/raft-group.ts";
 
 interface Host {
   readonly member: RaftMember;

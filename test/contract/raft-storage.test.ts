@@ -7,7 +7,7 @@ import type { Entry } from "../../src/raft/core/types.ts";
 import { DataKeys } from "../../src/raft/storage/data-keys.ts";
 import { LevelLog } from "../../src/raft/storage/level-log.ts";
 import type { RaftStorage } from "../../src/raft/storage/raft-storage.ts";
-import { MemoryDisk } from "../support/raft-memory-disk.ts";
+import { MemoryDisk } from "../support/raft/raft-memory-disk.ts";
 
 interface Subject {
   open(): Promise<RaftStorage>;

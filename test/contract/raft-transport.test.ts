@@ -10,11 +10,11 @@ import { raftProtocol, serveRaft } from "../../src/raft/transport/raft-service.t
 import type { TransportHandler } from "../../src/raft/transport/raft-transport.ts";
 import { ChannelPool } from "../../src/rpc/channel-pool.ts";
 import { RpcServer } from "../../src/rpc/server/rpc-server.ts";
-import { CuttingProxy } from "../support/cutting-proxy.ts";
-import { fixedIdentity } from "../support/fixed-identity.ts";
-import { aConfState } from "../support/raft-memory-storage.ts";
+import { TestCa } from "../support/certificates/test-certificates.ts";
+import { fixedIdentity } from "../support/fakes/fixed-identity.ts";
+import { CuttingProxy } from "../support/networks/cutting-proxy.ts";
+import { aConfState } from "../support/raft/raft-memory-storage.ts";
 import { seededRandom } from "../support/seeded-random.ts";
-import { TestCa } from "../support/test-certificates.ts";
 import { until } from "../support/until.ts";
 
 const log = silentLogger;

@@ -12,9 +12,9 @@ import { type Clock, systemClock } from "../../src/base/clock.ts";
 import { systemRandom } from "../../src/base/random.ts";
 import type { ResticAccess } from "../../src/base/restic/access.ts";
 import { Restic } from "../../src/base/restic/restic.ts";
-import { condaProgram } from "../support/conda-program.ts";
-import { changeByte, packsOf } from "../support/repository-damage.ts";
+import { condaProgram } from "../support/programs/conda-program.ts";
 import { until } from "../support/until.ts";
+import { changeByte, packsOf } from "../support/volumes/repository-damage.ts";
 
 const programs = {
   "of this host": async () => "restic",

@@ -19,8 +19,8 @@ import { systemRandom } from "../../src/base/random.ts";
 import type { ResticAccess } from "../../src/base/restic/access.ts";
 import { failedFor, type Reason } from "../../src/base/restic/failure.ts";
 import { Restic } from "../../src/base/restic/restic.ts";
-import { plainRestic } from "../support/repositories.ts";
 import { until } from "../support/until.ts";
+import { plainRestic } from "../support/volumes/repositories.ts";
 
 const bigBytes = 1024 * 1024;
 

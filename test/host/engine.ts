@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import type { Machine } from "../support/machine.ts";
-import { awaitDaemon } from "../support/stock-machines.ts";
+import type { Machine } from "../support/machines/machine.ts";
+import { awaitDaemon } from "../support/machines/stock-machines.ts";
 import { beginEarly, dockerCli } from "./hosts.ts";
 
 /** Checks what depends on cgroup v2 and on AppArmor, while earlier checks use the other machine. */

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { Machine } from "../support/machine.ts";
+import type { Machine } from "../support/machines/machine.ts";
 import { dockerCli, fetchFrom, type Hosts } from "./hosts.ts";
 
 /** The commands that an administrator runs on each of the two hosts. */

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { Machine } from "../support/machine.ts";
+import type { Machine } from "../support/machines/machine.ts";
 
 type Shell = Pick<Machine, "run">;
 

@@ -1,4 +1,4 @@
-import type { Machine } from "../support/machine.ts";
+import type { Machine } from "../support/machines/machine.ts";
 
 /** Two machines, which `node add` gives the package. Their network is 10.0.0.0/16, as in several clouds. */
 export interface Hosts {

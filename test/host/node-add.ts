@@ -4,10 +4,10 @@ import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { tryCommand } from "../../src/base/command.ts";
-import { laptopLink } from "../support/machine-process.ts";
-import type { MachineNetwork } from "../support/machines.ts";
-import { cacheNode, noOwnDaemon } from "../support/ssh-hosts.ts";
-import { binaries } from "../support/test-daemon.ts";
+import { cacheNode, noOwnDaemon } from "../support/cluster/ssh-hosts.ts";
+import { binaries } from "../support/cluster/test-daemon.ts";
+import { laptopLink } from "../support/machines/machine-process.ts";
+import type { MachineNetwork } from "../support/machines/machines.ts";
 import type { Hosts } from "./hosts.ts";
 
 const slowMs = 900_000;

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { awaitDaemon } from "../support/stock-machines.ts";
+import { awaitDaemon } from "../support/machines/stock-machines.ts";
 import { beginEarly, dockerCli, type Hosts } from "./hosts.ts";
 
 /** Begins an upgrade of the first host, while earlier checks use the other one. */

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { Machine } from "../support/machine.ts";
+import type { Machine } from "../support/machines/machine.ts";
 import { fetchFrom, type Hosts } from "./hosts.ts";
 
 const master = "cat /run/skep-proxy/*/master";

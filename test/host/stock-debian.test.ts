@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { must } from "../../src/base/assert.ts";
-import type { MachineNetwork } from "../support/machines.ts";
-import { createStockMachines } from "../support/stock-machines.ts";
+import type { MachineNetwork } from "../support/machines/machines.ts";
+import { createStockMachines } from "../support/machines/stock-machines.ts";
 import { checkApparmor } from "./apparmor.ts";
 import { checkEncryption } from "./encryption.ts";
 import { checkEngine, checkLiftedLimits, checkUserRemap } from "./engine.ts";

@@ -1,5 +1,5 @@
 import { errorMessage } from "../../src/base/errors.ts";
-import { RaftSimWorld } from "../support/raft-sim-world.ts";
+import { RaftSimWorld } from "../simulator/raft/raft-sim-world.ts";
 
 // Runs the given number of seeds, starting at 1. If one violates a guarantee, it prints "seed N, step M: why" and exits
 // with code 1.

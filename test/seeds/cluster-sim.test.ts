@@ -1,5 +1,5 @@
 import { strict as assert } from "node:assert";
-import { runSeeds } from "../support/cluster-sim-runs.ts";
+import { runSeeds } from "../simulator/cluster/runs.ts";
 
 /** test/simulation runs the seeds before these. */
 const from = 101;

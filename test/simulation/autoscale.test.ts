@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import type { ServiceSpec } from "../../src/gen/skep/ServiceSpec.ts";
 import { timestampMs } from "../../src/model/time.ts";
-import { AutoscaleSim } from "../support/autoscale-sim.ts";
-import { aServiceSpec, aTaskSpec } from "../support/builders.ts";
+import { AutoscaleSim } from "../simulator/autoscale/autoscale-sim.ts";
+import { aServiceSpec, aTaskSpec } from "../support/fakes/builders.ts";
 
 const seeds = 5;
 

@@ -1,7 +1,7 @@
 import { strict as assert } from "node:assert";
-import { runClusterSim } from "../support/cluster-sim.ts";
-import type { Mistake } from "../support/cluster-sim-manager.ts";
-import { runSeeds } from "../support/cluster-sim-runs.ts";
+import { runClusterSim } from "../simulator/cluster/cluster-sim.ts";
+import type { Mistake } from "../simulator/cluster/manager.ts";
+import { runSeeds } from "../simulator/cluster/runs.ts";
 
 /** test/seeds runs the following ones. */
 const seeds = 100;

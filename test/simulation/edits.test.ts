@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { runClusterSim } from "../support/cluster-sim.ts";
-import { runSeeds } from "../support/cluster-sim-runs.ts";
-import { editNames } from "../support/editing/project.ts";
-import { Timeline } from "../support/sim-timeline.ts";
+import { runClusterSim } from "../simulator/cluster/cluster-sim.ts";
+import { runSeeds } from "../simulator/cluster/runs.ts";
+import { editNames } from "../simulator/editing/project.ts";
+import { Timeline } from "../simulator/world/sim-timeline.ts";
 
 const seeds = 60;
 

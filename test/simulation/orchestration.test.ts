@@ -5,7 +5,7 @@ import type { ServiceSpecInput } from "../../src/gen/skep/ServiceSpec.ts";
 import type { Task } from "../../src/gen/skep/Task.ts";
 import { observedState, shouldRun } from "../../src/manager/orchestrator/task-facts.ts";
 import { taskStateOrder } from "../../src/model/task-state.ts";
-import { specWith, ToyCluster } from "../support/toy-cluster.ts";
+import { specWith, ToyCluster } from "../support/raft/toy-cluster.ts";
 
 // Runs random faults, then ends them, and checks that the service reaches the state of its specification.
 

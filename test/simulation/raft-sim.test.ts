@@ -1,6 +1,6 @@
 import { strict as assert } from "node:assert";
 import { errorMessage } from "../../src/base/errors.ts";
-import { RaftSimWorld } from "../support/raft-sim-world.ts";
+import { RaftSimWorld } from "../simulator/raft/raft-sim-world.ts";
 
 // For a longer run: RAFT_SIM_SEEDS=5000 RAFT_SIM_FIRST=1000 npm run test:sim
 const seeds = Number(process.env["RAFT_SIM_SEEDS"] ?? 150);

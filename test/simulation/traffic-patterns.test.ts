@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { Task } from "../../src/gen/skep/Task.ts";
 import { runningAtMs } from "../../src/manager/orchestrator/task-facts.ts";
-import { imageOf, RoutedCluster } from "../support/routed-cluster.ts";
+import { imageOf, RoutedCluster } from "../support/routes/routed-cluster.ts";
 import { seededRandom } from "../support/seeded-random.ts";
 
 /** A service with settings that the seed chooses. */

@@ -1,9 +1,9 @@
 import { strict as assert } from "node:assert";
-import { runClusterSim } from "../support/cluster-sim.ts";
-import { backupSteps } from "../support/cluster-sim-backups.ts";
-import { repositoryHost } from "../support/cluster-sim-repository.ts";
-import { runSeeds } from "../support/cluster-sim-runs.ts";
-import { faultsFor } from "../support/cluster-sim-volumes.ts";
+import { backupSteps } from "../simulator/cluster/backups.ts";
+import { runClusterSim } from "../simulator/cluster/cluster-sim.ts";
+import { repositoryHost } from "../simulator/cluster/repository.ts";
+import { runSeeds } from "../simulator/cluster/runs.ts";
+import { faultsFor } from "../simulator/cluster/volumes.ts";
 
 const seeds = 18;
 const seedsMax = 120;

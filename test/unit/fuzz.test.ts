@@ -1,8 +1,8 @@
-import { fuzzOnce } from "../support/fuzz.ts";
-import { fuzzTargets } from "../support/fuzz-targets.ts";
+import { fuzzOnce } from "../support/fuzz/fuzz.ts";
+import { fuzzTargets } from "../support/fuzz/fuzz-targets.ts";
 import { seededRandom } from "../support/seeded-random.ts";
 
-// The first inputs of seed 1; `test/support/fuzz-main.ts` goes on for as long as one likes.
+// The first inputs of seed 1; `test/support/fuzz/fuzz-main.ts` goes on for as long as one likes.
 describe("wrong inputs end no parser", function () {
   this.timeout(60_000);
 

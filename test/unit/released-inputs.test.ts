@@ -5,7 +5,7 @@ import { readStack } from "../../src/cli/compose/read-stack.ts";
 import { serviceSpecOf } from "../../src/cli/compose/specs/stack-service.ts";
 import { validateServiceSpec } from "../../src/model/validate/service.ts";
 import { readServiceSpec } from "../../src/rest/translate/services/service-spec.ts";
-import { releases } from "../support/released-build.ts";
+import { releases } from "../support/released/released-build.ts";
 import { releasedFolder } from "../support/testdata.ts";
 import { fieldsOf, read } from "./cli/compose/helpers.ts";
 

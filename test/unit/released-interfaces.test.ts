@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { type Interfaces, interfacesOfThisVersion } from "../support/interfaces.ts";
+import { type Interfaces, interfacesOfThisVersion } from "../support/released/interfaces.ts";
 import { releasedFolder } from "../support/testdata.ts";
 
 /** A flag that a released version refused may work by now. */

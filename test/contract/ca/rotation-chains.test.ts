@@ -6,7 +6,11 @@ import { issueCertificate } from "../../../src/ca/issuing/issue-certificate.ts";
 import { createRootCa, type RootCaPem } from "../../../src/ca/issuing/root-ca.ts";
 import { createKeyAndCsr } from "../../../src/ca/x509/csr.ts";
 import { issuerOf, isTrusted, trustBundleOf } from "../../../src/ca/x509/trust.ts";
-import { type OpensslRootOptions, opensslRoot, opensslVerify } from "../../support/openssl-root.ts";
+import {
+  type OpensslRootOptions,
+  opensslRoot,
+  opensslVerify,
+} from "../../support/certificates/openssl-root.ts";
 
 // Certificates that openssl creates during the test must be valid already.
 const nowMs = Date.now() + 60_000;

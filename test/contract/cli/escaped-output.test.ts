@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
-import { ControlDaemon } from "../../support/control-daemon.ts";
-import { binaries } from "../../support/test-daemon.ts";
+import { ControlDaemon } from "../../support/cluster/control-daemon.ts";
+import { binaries } from "../../support/cluster/test-daemon.ts";
 
 describe("the program skep", () => {
   it("escapes the texts of users, and keeps the colours of a --format", async function () {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { ControlDaemon } from "../../support/control-daemon.ts";
-import { binaries } from "../../support/test-daemon.ts";
+import { ControlDaemon } from "../../support/cluster/control-daemon.ts";
+import { binaries } from "../../support/cluster/test-daemon.ts";
 
 // This daemon accepts releases, and never carries them out.
 describe("a command that waits for a release", function () {

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Script } from "node:vm";
-import { binaries } from "../../support/test-daemon.ts";
+import { binaries } from "../../support/cluster/test-daemon.ts";
 
 const root = dirname(dirname(binaries.skep));
 /** The directory of this build, with src/ and test/. */

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import { mount, unmount } from "../../../src/base/kernel/linux.ts";
 import { AssignmentStore } from "../../../src/worker/agent/assignment-store.ts";
-import { aTask } from "../../support/builders.ts";
+import { aTask } from "../../support/fakes/builders.ts";
 
 describe("the task store of a node whose disk was full", () => {
   let disk = "";

@@ -10,7 +10,7 @@ import { newUnlockKey } from "../../../src/ca/unlock-key.ts";
 import { openRaftDisk, type RaftDisk } from "../../../src/daemon/cluster/raft-disk.ts";
 import { StateDir } from "../../../src/daemon/config/state-dir.ts";
 import { KeyVault } from "../../../src/daemon/keys/key-vault.ts";
-import { CaFixture } from "../../support/ca-fixtures.ts";
+import { CaFixture } from "../../support/certificates/ca-fixtures.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
 
 const owner = { nodeId: "node1", clusterId: "cluster1" };

@@ -7,14 +7,14 @@ import type { Timer } from "../../../src/base/clock.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import { ImageStore } from "../../../src/image/image-store.ts";
 import { pushImages } from "../../../src/image/push/push-image.ts";
-import { FakeClock } from "../../support/fake-clock.ts";
+import { FakeClock } from "../../support/fakes/fake-clock.ts";
 import {
   type Interception,
   type MockImage,
   MockRegistry,
   mockImage,
-} from "../../support/mock-registry.ts";
-import { sha256 } from "../../support/test-image.ts";
+} from "../../support/images/mock-registry.ts";
+import { sha256 } from "../../support/images/test-image.ts";
 
 const headersTimeoutMs = 30_000;
 const ann = { username: "ann", password: "right", identityToken: "", serverAddress: "" };

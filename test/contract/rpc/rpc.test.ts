@@ -17,8 +17,8 @@ import { ChannelPool } from "../../../src/rpc/channel-pool.ts";
 import type { IdentitySource, TlsIdentity } from "../../../src/rpc/credentials.ts";
 import { createLeaderApi, maySendAgain } from "../../../src/rpc/leader-forward.ts";
 import { RpcServer } from "../../../src/rpc/server/rpc-server.ts";
-import { fixedIdentity } from "../../support/fixed-identity.ts";
-import { TestCa } from "../../support/test-certificates.ts";
+import { TestCa } from "../../support/certificates/test-certificates.ts";
+import { fixedIdentity } from "../../support/fakes/fixed-identity.ts";
 
 describe("rpc over mutual TLS", () => {
   const log = silentLogger;

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "node:
 import { join } from "node:path";
 import { errorMessage } from "../../../src/base/errors.ts";
 import { until } from "../../support/until.ts";
-import { anOrder, aVolumeTask, VolumeNode } from "../../support/volume-node.ts";
+import { anOrder, aVolumeTask, VolumeNode } from "../../support/volumes/volume-node.ts";
 
 describe("the guards of a node's volumes", function () {
   this.timeout(120_000);

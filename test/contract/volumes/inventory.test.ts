@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { optionsDigestOf } from "../../../src/model/volumes/other-options.ts";
 import { anonymousLabel } from "../../../src/worker/volumes/volume.ts";
 import { until } from "../../support/until.ts";
-import { anOrder, VolumeNode } from "../../support/volume-node.ts";
+import { anOrder, VolumeNode } from "../../support/volumes/volume-node.ts";
 
 describe("a node's inventory of volumes", function () {
   this.timeout(120_000);

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { mount, unmount } from "../../../src/base/kernel/linux.ts";
 import { whileUnsealed } from "../../../src/worker/volumes/copies/while-unsealed.ts";
 import { until } from "../../support/until.ts";
-import { anOrder, aVolumeTask, VolumeNode } from "../../support/volume-node.ts";
+import { anOrder, aVolumeTask, VolumeNode } from "../../support/volumes/volume-node.ts";
 
 describe("a node that follows orders for volumes", function () {
   this.timeout(120_000);

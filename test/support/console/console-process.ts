@@ -1,6 +1,6 @@
 import { type ChildProcess, type SpawnOptions, spawn } from "node:child_process";
 import { once } from "node:events";
-import { binaries } from "../test-daemon.ts";
+import { binaries } from "../cluster/test-daemon.ts";
 import { until } from "../until.ts";
 
 type Spawn = (file: string, args: string[], options: SpawnOptions) => ChildProcess;

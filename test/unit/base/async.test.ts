@@ -9,7 +9,7 @@ import { writeFileAtomic } from "../../../src/base/atomic-file.ts";
 import { sleep, systemClock } from "../../../src/base/clock.ts";
 import { runCommand, tryCommand } from "../../../src/base/command.ts";
 import { inNetworkNamespace, unmount } from "../../../src/base/kernel/linux.ts";
-import { FakeClock, settle } from "../../support/fake-clock.ts";
+import { FakeClock, settle } from "../../support/fakes/fake-clock.ts";
 
 describe("bounded queue", () => {
   const cases = [

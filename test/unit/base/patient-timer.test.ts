@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { setPatientTimer } from "../../../src/base/async/patient-timer.ts";
-import { FakeClock } from "../../support/fake-clock.ts";
+import { FakeClock } from "../../support/fakes/fake-clock.ts";
 
 /** A clock whose process can stand still: what falls due meanwhile is called late, as Node does. */
 class HeldClock extends FakeClock {

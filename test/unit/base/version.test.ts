@@ -6,7 +6,7 @@ import { engineVersion, skepVersion } from "../../../src/base/version.ts";
 import { versionData } from "../../../src/daemon/node-info.ts";
 import { versionJson } from "../../../src/rest/translate/node/system.ts";
 import { describeNode } from "../../../src/worker/node-description.ts";
-import { binaries } from "../../support/test-daemon.ts";
+import { binaries } from "../../support/cluster/test-daemon.ts";
 
 const root = dirname(dirname(binaries.skep));
 

@@ -14,9 +14,9 @@ import type { Node } from "../../../src/gen/skep/Node.ts";
 import { ChannelPool } from "../../../src/rpc/channel-pool.ts";
 import type { TlsIdentity } from "../../../src/rpc/credentials.ts";
 import { RpcServer } from "../../../src/rpc/server/rpc-server.ts";
-import { aNode } from "../../support/builders.ts";
-import { CaFixture } from "../../support/ca-fixtures.ts";
-import { fixedIdentity } from "../../support/fixed-identity.ts";
+import { CaFixture } from "../../support/certificates/ca-fixtures.ts";
+import { aNode } from "../../support/fakes/builders.ts";
+import { fixedIdentity } from "../../support/fakes/fixed-identity.ts";
 
 class FakeState implements CaState {
   nodes = new Map<string, Node>();

@@ -20,7 +20,7 @@ import {
   sequence,
 } from "../../../src/ca/x509/der-writer.ts";
 import { decodePem, encodePem } from "../../../src/ca/x509/pem.ts";
-import { CaFixture } from "../../support/ca-fixtures.ts";
+import { CaFixture } from "../../support/certificates/ca-fixtures.ts";
 
 const nowMs = Date.UTC(2026, 0, 15, 12);
 const dayMs = 86_400_000;

@@ -6,8 +6,8 @@ import { silentLogger } from "../../../src/base/log.ts";
 import { KeyFile } from "../../../src/ca/node/key-file.ts";
 import { CertificateRenewer, renewalTimeMs, renewalWaitMs } from "../../../src/ca/node/renewer.ts";
 import type { TlsIdentity } from "../../../src/rpc/credentials.ts";
-import { CaFixture } from "../../support/ca-fixtures.ts";
-import { FakeClock } from "../../support/fake-clock.ts";
+import { CaFixture } from "../../support/certificates/ca-fixtures.ts";
+import { FakeClock } from "../../support/fakes/fake-clock.ts";
 
 const nowMs = Date.UTC(2026, 0, 15, 12);
 const hourMs = 3_600_000;

@@ -8,9 +8,9 @@ import { Signer } from "../../../src/ca/issuing/signer.ts";
 import { createKeyAndCsr } from "../../../src/ca/x509/csr.ts";
 import type { Cluster } from "../../../src/gen/skep/Cluster.ts";
 import type { NodeRoleName } from "../../../src/rpc/roles.ts";
-import { aCluster } from "../../support/builders.ts";
-import { CaFixture } from "../../support/ca-fixtures.ts";
-import { TestCa } from "../../support/test-certificates.ts";
+import { CaFixture } from "../../support/certificates/ca-fixtures.ts";
+import { TestCa } from "../../support/certificates/test-certificates.ts";
+import { aCluster } from "../../support/fakes/builders.ts";
 
 const nowMs = Date.now();
 const ca = new CaFixture(nowMs);

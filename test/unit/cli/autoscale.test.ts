@@ -10,7 +10,7 @@ import { scaled } from "../../../src/manager/autoscaler/scale-service.ts";
 import { applyAction } from "../../../src/manager/orchestrator/apply-action.ts";
 import { failUpdate } from "../../../src/manager/orchestrator/updates/update-status.ts";
 import { desiredReplicas } from "../../../src/model/service-mode.ts";
-import { ControlDaemon } from "../../support/control-daemon.ts";
+import { ControlDaemon } from "../../support/cluster/control-daemon.ts";
 
 describe("commands for autoscaled services", () => {
   let daemon: ControlDaemon;

@@ -11,8 +11,8 @@ import { pinImage } from "../../../src/cli/service/pin-image.ts";
 import { problemText, type Session } from "../../../src/cli/session.ts";
 import { RestApp } from "../../../src/rest/app.ts";
 import { RestServer } from "../../../src/rest/server.ts";
-import { FakeBackend } from "../../support/fake-backend.ts";
-import { FakeClock } from "../../support/fake-clock.ts";
+import { FakeBackend } from "../../support/fakes/fake-backend.ts";
+import { FakeClock } from "../../support/fakes/fake-clock.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
 
 describe("the commands of skep", () => {

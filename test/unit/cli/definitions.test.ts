@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { examples } from "../../../src/cli/help/examples.ts";
 import { makeProgram } from "../../../src/cli/program.ts";
-import { allCommands, flagNames, type LeafCommand } from "../../support/cli-commands.ts";
-import { wordsOf } from "../../support/command-steps.ts";
-import { ControlDaemon } from "../../support/control-daemon.ts";
-import { sorted } from "../../support/test-cluster.ts";
+import { ControlDaemon } from "../../support/cluster/control-daemon.ts";
+import { sorted } from "../../support/cluster/test-cluster.ts";
+import { allCommands, flagNames, type LeafCommand } from "../../support/manual/cli-commands.ts";
+import { wordsOf } from "../../support/programs/command-steps.ts";
 
 /** Lists that lack one of the usual flags. */
 const withoutFlag: Readonly<Record<string, readonly string[]>> = {

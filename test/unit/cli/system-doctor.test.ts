@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { ControlDaemon } from "../../support/control-daemon.ts";
+import { ControlDaemon } from "../../support/cluster/control-daemon.ts";
 
 describe("skep system doctor", () => {
   const problem = {

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { stripVTControlCharacters } from "node:util";
 import { firstState, nextState, type TopState } from "../../../src/cli/top/keys.ts";
 import { screenLines } from "../../../src/cli/top/screen.ts";
-import { aNode, aService, aTask } from "../../support/builders.ts";
-import { ControlDaemon } from "../../support/control-daemon.ts";
-import { aUsage, unknownRates } from "../../support/usage.ts";
+import { ControlDaemon } from "../../support/cluster/control-daemon.ts";
+import { aNode, aService, aTask } from "../../support/fakes/builders.ts";
+import { aUsage, unknownRates } from "../../support/fakes/usage.ts";
 
 const first = firstState({
   view: "services",

@@ -14,7 +14,7 @@ import { silentLogger } from "../../../src/base/log.ts";
 import { followAccessFile } from "../../../src/daemon/access/access-file.ts";
 import { accessWarnings, readAccessOptions } from "../../../src/daemon/access/access-options.ts";
 import { auditLog } from "../../../src/daemon/access/audit-log.ts";
-import { FakeClock } from "../../support/fake-clock.ts";
+import { FakeClock } from "../../support/fakes/fake-clock.ts";
 
 describe("the access file and the audit log", () => {
   let folder: string;

@@ -16,10 +16,10 @@ import { CurrentIdentity } from "../../../src/daemon/keys/current-identity.ts";
 import { IdentityUpdater } from "../../../src/daemon/keys/identity-updater.ts";
 import { caStateOver, issueForSelf } from "../../../src/manager/ca/ca-state.ts";
 import type { TlsIdentity } from "../../../src/rpc/credentials.ts";
-import { aNode } from "../../support/builders.ts";
-import { CaFixture } from "../../support/ca-fixtures.ts";
-import { FakeClock } from "../../support/fake-clock.ts";
-import { createMemoryStore } from "../../support/memory-proposer.ts";
+import { CaFixture } from "../../support/certificates/ca-fixtures.ts";
+import { aNode } from "../../support/fakes/builders.ts";
+import { FakeClock } from "../../support/fakes/fake-clock.ts";
+import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";
 
 const dayMs = 86_400_000;
 const nowMs = Date.UTC(2026, 0, 15, 12);

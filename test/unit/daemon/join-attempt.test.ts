@@ -3,7 +3,7 @@ import { sleep } from "../../../src/base/clock.ts";
 import { ClusterError, isClusterError } from "../../../src/base/errors.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import { JoinAttempt, type JoinWork } from "../../../src/daemon/cluster/join-attempt.ts";
-import { FakeClock, settle } from "../../support/fake-clock.ts";
+import { FakeClock, settle } from "../../support/fakes/fake-clock.ts";
 
 describe("an attempt to join a cluster", () => {
   const clock = new FakeClock();

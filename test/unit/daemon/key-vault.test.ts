@@ -10,7 +10,7 @@ import { KeyFile } from "../../../src/ca/node/key-file.ts";
 import { newUnlockKey } from "../../../src/ca/unlock-key.ts";
 import { KeyVault } from "../../../src/daemon/keys/key-vault.ts";
 import { writeLogFormat } from "../../../src/raft/storage/log-format.ts";
-import { CaFixture } from "../../support/ca-fixtures.ts";
+import { CaFixture } from "../../support/certificates/ca-fixtures.ts";
 
 const owner = { nodeId: "node1", clusterId: "cluster1" };
 const ca = new CaFixture(Date.now());

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { ClusterError, type ErrorCode } from "../../../src/base/errors.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import { isTemporary, MemberStarter } from "../../../src/daemon/cluster/member-starter.ts";
-import { FakeClock } from "../../support/fake-clock.ts";
+import { FakeClock } from "../../support/fakes/fake-clock.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
 
 const of = (code: ErrorCode, cause?: unknown): ClusterError =>

@@ -2,8 +2,8 @@ import { strict as assert } from "node:assert";
 import { DaemonMetrics } from "../../../src/daemon/metrics.ts";
 import { serveMetrics } from "../../../src/daemon/metrics-server.ts";
 import { problemOf, theSwarm } from "../../../src/manager/problems/problem.ts";
-import { aNode, aService, aServiceSpec, aTask } from "../../support/builders.ts";
-import { createMemoryStore } from "../../support/memory-proposer.ts";
+import { aNode, aService, aServiceSpec, aTask } from "../../support/fakes/builders.ts";
+import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";
 
 async function someMetrics(manager = true): Promise<DaemonMetrics> {
   const { store, seed } = createMemoryStore();

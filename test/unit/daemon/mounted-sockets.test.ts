@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { silentLogger } from "../../../src/base/log.ts";
 import { awaitRenewal } from "../../../src/daemon/api/mounted-sockets.ts";
-import { FakeClock, settle } from "../../support/fake-clock.ts";
+import { FakeClock, settle } from "../../support/fakes/fake-clock.ts";
 
 describe("the API's wait for mounted sockets", () => {
   const hanging = new Promise<void>(() => {});

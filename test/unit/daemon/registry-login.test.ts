@@ -4,7 +4,7 @@ import type { AddressInfo } from "node:net";
 import { isClusterError } from "../../../src/base/errors.ts";
 import { loginToRegistry } from "../../../src/daemon/api/registry-login.ts";
 import { isInsecureRegistry } from "../../../src/image/registry/registry-endpoint.ts";
-import { FakeClock } from "../../support/fake-clock.ts";
+import { FakeClock } from "../../support/fakes/fake-clock.ts";
 
 const good = `Basic ${Buffer.from("ann:right").toString("base64")}`;
 

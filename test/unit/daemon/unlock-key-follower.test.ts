@@ -3,9 +3,9 @@ import { must } from "../../../src/base/assert.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import { UnlockKeyFollower } from "../../../src/daemon/keys/unlock-key-follower.ts";
 import { currentUnlockKey } from "../../../src/manager/control/unlock-key.ts";
-import { aCluster } from "../../support/builders.ts";
-import { settle } from "../../support/fake-clock.ts";
-import { createMemoryStore, type MemoryStore } from "../../support/memory-proposer.ts";
+import { aCluster } from "../../support/fakes/builders.ts";
+import { settle } from "../../support/fakes/fake-clock.ts";
+import { createMemoryStore, type MemoryStore } from "../../support/fakes/memory-proposer.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
 
 describe("the unlock key follower", () => {

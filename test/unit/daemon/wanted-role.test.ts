@@ -7,7 +7,7 @@ import {
   type OwnRole,
 } from "../../../src/daemon/cluster/wanted-role.ts";
 import type { NodeRole } from "../../../src/gen/skep/NodeRole.ts";
-import { aNode } from "../../support/builders.ts";
+import { aNode } from "../../support/fakes/builders.ts";
 
 interface Told {
   readonly role: NodeRole;

@@ -11,8 +11,8 @@ import { ImageStore } from "../../../src/image/image-store.ts";
 import { isSpare } from "../../../src/image/spare-images.ts";
 import type { ImageSharing } from "../../../src/worker/images/image-sharing.ts";
 import { heldImage } from "../../../src/worker/images/inventory.ts";
-import { FakeClock } from "../../support/fake-clock.ts";
-import { testImageConfig } from "../../support/test-image.ts";
+import { FakeClock } from "../../support/fakes/fake-clock.ts";
+import { testImageConfig } from "../../support/images/test-image.ts";
 
 const hourMs = 3_600_000;
 

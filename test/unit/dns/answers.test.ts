@@ -16,7 +16,7 @@ import {
   writeFormatError,
 } from "../../../src/dns/wire.ts";
 import type { Zone } from "../../../src/dns/zone.ts";
-import { buildZone, type ZoneInput } from "../../support/build-zone.ts";
+import { buildZone, type ZoneInput } from "../../support/builds/build-zone.ts";
 
 const types = { A: 1, PTR: 12, MX: 15, AAAA: 28, DS: 43 } as const;
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { must } from "../../../src/base/assert.ts";
 import { resolveLocally } from "../../../src/dns/handlers/resolve.ts";
 import { readQuery, writeForwardQuery } from "../../../src/dns/wire.ts";
-import { buildZone } from "../../support/build-zone.ts";
+import { buildZone } from "../../support/builds/build-zone.ts";
 
 const bytes = (hex: string) => Buffer.from(hex.replaceAll(" ", ""), "hex");
 /** Asks for the A records of "me". */

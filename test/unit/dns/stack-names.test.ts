@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { NamedEndpoint, NamedService } from "../../../src/dns/name-index.ts";
 import { containerIdOf } from "../../../src/model/task-name.ts";
-import { buildZone, type ZoneInput } from "../../support/build-zone.ts";
+import { buildZone, type ZoneInput } from "../../support/builds/build-zone.ts";
 
 // Network "1" is 10.0.1.0/24, and so on. Every service has the alias "db".
 function service(stack: string, host: number, ...networks: string[]): NamedService {

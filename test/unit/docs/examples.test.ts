@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { blocksOf, missingLines, transcriptsOf } from "../../support/page-transcript.ts";
+import { blocksOf, missingLines, transcriptsOf } from "../../support/manual/page-transcript.ts";
 import { releasedFolder } from "../../support/testdata.ts";
 
 const read = (path: string): string => readFileSync(join(releasedFolder, "../..", path), "utf8");

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { brokenReferences, type Repository } from "../../support/page-references.ts";
+import { brokenReferences, type Repository } from "../../support/manual/page-references.ts";
 import { releasedFolder } from "../../support/testdata.ts";
 
 const root = join(releasedFolder, "../..");

@@ -5,7 +5,7 @@ import { readCommands } from "../../../scripts/manual/commands.ts";
 import { manPages } from "../../../scripts/manual/man-pages.ts";
 import { literal, table } from "../../../scripts/manual/markdown.ts";
 import { referencePages } from "../../../scripts/manual/reference.ts";
-import { allCommands } from "../../support/cli-commands.ts";
+import { allCommands } from "../../support/manual/cli-commands.ts";
 import { releasedFolder } from "../../support/testdata.ts";
 
 const root = join(releasedFolder, "../..");

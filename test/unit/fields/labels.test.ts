@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { labelRows } from "../../../src/fields/labels.ts";
-import { ControlDaemon } from "../../support/control-daemon.ts";
+import { ControlDaemon } from "../../support/cluster/control-daemon.ts";
 
 describe("labels that look like Skep's", () => {
   it("are in the table if and only if the code names them", function () {

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import type { FileVersionJson } from "../../../src/rest/wire/file-version.ts";
 import type { SecretJson } from "../../../src/rest/wire/secret.ts";
 import type { ServiceJson } from "../../../src/rest/wire/service.ts";
-import { ControlDaemon } from "../../support/control-daemon.ts";
+import { ControlDaemon } from "../../support/cluster/control-daemon.ts";
 import { GuardedApi } from "../rest/access/guarded-api.ts";
 
 const compose = `

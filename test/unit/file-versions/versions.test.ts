@@ -8,8 +8,8 @@ import { fileTables } from "../../../src/manager/file-versions/references.ts";
 import { makeCurrent, putVersion } from "../../../src/manager/file-versions/versions.ts";
 import { readBackup, writeBackup } from "../../../src/manager/recovery/backup.ts";
 import { newBackupKey } from "../../../src/manager/recovery/backup-key.ts";
-import { aCluster, aNode, aService, aServiceSpec, aTask } from "../../support/builders.ts";
-import { createMemoryStore, type MemoryStore } from "../../support/memory-proposer.ts";
+import { aCluster, aNode, aService, aServiceSpec, aTask } from "../../support/fakes/builders.ts";
+import { createMemoryStore, type MemoryStore } from "../../support/fakes/memory-proposer.ts";
 
 for (const table of fileTables) {
   describe(`versions of a ${table}`, () => {

@@ -7,8 +7,8 @@ import { writeAddresses } from "../../../src/manager/floating/write-addresses.ts
 import { addressProblems } from "../../../src/manager/problems/address-problems.ts";
 import { takeOver } from "../../../src/manager/recovery/take-over.ts";
 import { featureNames } from "../../../src/model/features/features.ts";
-import { aCluster, aNode } from "../../support/builders.ts";
-import { createMemoryStore } from "../../support/memory-proposer.ts";
+import { aCluster, aNode } from "../../support/fakes/builders.ts";
+import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";
 
 type Given = NodeInput & { readonly contact?: Contact };
 

@@ -8,8 +8,8 @@ import { Readable } from "node:stream";
 import { isClusterError } from "../../../src/base/errors.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import { ImageStore } from "../../../src/image/image-store.ts";
-import { FakeClock } from "../../support/fake-clock.ts";
-import { buildSmallImage, packTar } from "../../support/test-image.ts";
+import { FakeClock } from "../../support/fakes/fake-clock.ts";
+import { buildSmallImage, packTar } from "../../support/images/test-image.ts";
 
 describe("ImageStore", () => {
   let folder = "";

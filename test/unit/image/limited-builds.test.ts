@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { checkSteps } from "../../../src/image/build/limited-builds.ts";
 import { isSpare, withReleaseTag } from "../../../src/image/spare-images.ts";
-import { planDockerfile } from "../../support/plan-dockerfile.ts";
+import { planDockerfile } from "../../support/builds/plan-dockerfile.ts";
 
 async function check(line: string, bounds = { isLimited: true, isRemapped: false }): Promise<void> {
   const args = "ARG URL=http://a.test/x REST=ttp://a.test/x VERSION=1 TARGET=/t FILE=f";

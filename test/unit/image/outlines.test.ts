@@ -7,7 +7,7 @@ import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { ContentStore } from "../../../src/image/content-store.ts";
 import { LayerStore } from "../../../src/image/layers/layer-store.ts";
-import { packTar, sha256, type TarEntry } from "../../support/test-image.ts";
+import { packTar, sha256, type TarEntry } from "../../support/images/test-image.ts";
 
 describe("uncompressed layers", function () {
   this.timeout(60_000); // Unpacking waits for the disk.

@@ -11,7 +11,7 @@ import { type VerifiedOffer, verifyOffer } from "../../../src/image/peers/image-
 import { IncomingImage, type ReadBlob } from "../../../src/image/peers/incoming-image.ts";
 import { originOf } from "../../../src/image/peers/tag-origin.ts";
 import { heldImage, limitInventory } from "../../../src/worker/images/inventory.ts";
-import { packTar, sha256, testImageConfig } from "../../support/test-image.ts";
+import { packTar, sha256, testImageConfig } from "../../support/images/test-image.ts";
 
 const json = (value: object): Buffer => Buffer.from(JSON.stringify(value));
 const descriptor = (bytes: Buffer) => ({ digest: sha256(bytes), size: bytes.length });

@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { readTar } from "../../../src/image/layers/read-tar.ts";
-import { packTar } from "../../support/test-image.ts";
+import { packTar } from "../../support/images/test-image.ts";
 
 describe("readTar", () => {
   /** Reads the archive from one buffer, which each chunk overwrites. */

@@ -6,8 +6,8 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { silentLogger } from "../../../src/base/log.ts";
 import { ImageStore } from "../../../src/image/image-store.ts";
-import { FakeClock } from "../../support/fake-clock.ts";
-import { packTar, sha256, testImageConfig } from "../../support/test-image.ts";
+import { FakeClock } from "../../support/fakes/fake-clock.ts";
+import { packTar, sha256, testImageConfig } from "../../support/images/test-image.ts";
 
 const oci = "application/vnd.oci.image";
 const json = (value: unknown) => Buffer.from(JSON.stringify(value));

@@ -20,7 +20,7 @@ import { classifyEntry, parseEntryPath } from "../../../src/image/layers/entry-p
 import { LayerStore } from "../../../src/image/layers/layer-store.ts";
 import { unpackLayer } from "../../../src/image/layers/unpack.ts";
 import { SharedWork } from "../../../src/image/shared-work.ts";
-import { packTar, sha256, type TarEntry } from "../../support/test-image.ts";
+import { packTar, sha256, type TarEntry } from "../../support/images/test-image.ts";
 
 const isRoot = process.getuid?.() === 0;
 

@@ -15,7 +15,7 @@ import {
   wantedAddress,
 } from "../../../src/local-networks/subnet-pool.ts";
 import { overlappingRoute, routeSubnets } from "../../../src/network/kernel/host-routes.ts";
-import { aLocalNetwork, aLocalSandbox } from "../../support/local-network-builders.ts";
+import { aLocalNetwork, aLocalSandbox } from "../../support/networks/local-network-builders.ts";
 
 const subnets = (...texts: string[]) => texts.map(parseSubnet);
 

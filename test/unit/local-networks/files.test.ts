@@ -10,7 +10,7 @@ import {
   readResolvConf,
   resolvConfText,
 } from "../../../src/local-networks/resolver-files.ts";
-import { aLocalNetwork, aLocalSandbox } from "../../support/local-network-builders.ts";
+import { aLocalNetwork, aLocalSandbox } from "../../support/networks/local-network-builders.ts";
 
 const host = readResolvConf(
   "# c\nnameserver 10.0.0.53\nnameserver  10.0.0.54\ndomain a.example\nsearch b.example c.example\noptions ndots:2 rotate\n",

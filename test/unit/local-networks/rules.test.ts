@@ -12,7 +12,7 @@ import {
 import { PortBinder } from "../../../src/local-networks/port-binder.ts";
 import type { Chain } from "../../../src/network/kernel/plan-table.ts";
 import { hostNames } from "../../../src/network/names.ts";
-import { aLocalNetwork, aLocalSandbox } from "../../support/local-network-builders.ts";
+import { aLocalNetwork, aLocalSandbox } from "../../support/networks/local-network-builders.ts";
 
 const names = hostNames("a1b2c3d4");
 const tcp = (hostPort: number, hostIp = "0.0.0.0"): BoundPort => ({

@@ -5,9 +5,9 @@ import type { MountInput } from "../../../src/gen/skep/Mount.ts";
 import { backupReconciler } from "../../../src/manager/backups/backup-reconciler.ts";
 import { takeOver } from "../../../src/manager/recovery/take-over.ts";
 import { ReconcileLoop } from "../../../src/store/reconcile-loop.ts";
-import { aCluster } from "../../support/builders.ts";
+import { aCluster } from "../../support/fakes/builders.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
-import { VolumeCluster, withVolumes } from "../../support/volume-cluster.ts";
+import { VolumeCluster, withVolumes } from "../../support/volumes/volume-cluster.ts";
 
 describe("the leader's loops with backups", () => {
   let cluster: VolumeCluster;

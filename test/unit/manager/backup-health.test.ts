@@ -18,8 +18,8 @@ import { repositoryAccess } from "../../../src/manager/repository/access.ts";
 import { dataTags } from "../../../src/model/backups/backup-series.ts";
 import { timestampMs, toTimestamp } from "../../../src/model/time.ts";
 import { completeObject } from "../../../src/store/object-codecs.ts";
-import { aCluster } from "../../support/builders.ts";
-import { createMemoryStore } from "../../support/memory-proposer.ts";
+import { aCluster } from "../../support/fakes/builders.ts";
+import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";
 
 const dayMs = 86_400_000;
 const nowMs = Date.UTC(2026, 2, 1);

@@ -10,8 +10,8 @@ import { backupOrderFor } from "../../../src/manager/volumes/backup-order.ts";
 import { featureNames } from "../../../src/model/features/features.ts";
 import { toTimestamp } from "../../../src/model/time.ts";
 import { completeObject } from "../../../src/store/object-codecs.ts";
-import { aCluster, aNode } from "../../support/builders.ts";
-import { createMemoryStore } from "../../support/memory-proposer.ts";
+import { aCluster, aNode } from "../../support/fakes/builders.ts";
+import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";
 
 interface Given {
   readonly volume?: VolumeInput;

@@ -4,9 +4,9 @@ import { ClusterClock, clusterTimeMs, markAfter } from "../../../src/manager/clu
 import { startOrchestration } from "../../../src/manager/orchestrator/orchestration.ts";
 import { toTimestamp } from "../../../src/model/time.ts";
 import { Store } from "../../../src/store/store.ts";
-import { aNode, aService, aServiceSpec, aTask, aTaskSpec } from "../../support/builders.ts";
-import { FakeClock } from "../../support/fake-clock.ts";
-import { MemoryProposer } from "../../support/memory-proposer.ts";
+import { aNode, aService, aServiceSpec, aTask, aTaskSpec } from "../../support/fakes/builders.ts";
+import { FakeClock } from "../../support/fakes/fake-clock.ts";
+import { MemoryProposer } from "../../support/fakes/memory-proposer.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
 
 const minuteMs = 60_000;

@@ -3,9 +3,9 @@ import { DiskOrders } from "../../../src/manager/dispatcher/disk-orders.ts";
 import { neededImages } from "../../../src/manager/images/needed-images.ts";
 import { emptyDiskReport } from "../../../src/model/disk-report.ts";
 import { heldImage } from "../../../src/worker/images/inventory.ts";
-import { aNode, aService, aServiceSpec, aTask } from "../../support/builders.ts";
-import { FakeClock } from "../../support/fake-clock.ts";
-import { createMemoryStore } from "../../support/memory-proposer.ts";
+import { aNode, aService, aServiceSpec, aTask } from "../../support/fakes/builders.ts";
+import { FakeClock } from "../../support/fakes/fake-clock.ts";
+import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";
 
 describe("DiskOrders", () => {
   const order = { id: "o", prune: "PRUNE_SPARE", listsLargest: false } as const;

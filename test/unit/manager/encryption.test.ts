@@ -13,8 +13,8 @@ import {
 import { featureNames } from "../../../src/model/features/features.ts";
 import { describeClearTraffic } from "../../../src/model/networks/clear-traffic.ts";
 import type { ClusterApi } from "../../../src/rest/backend/cluster-api.ts";
-import { aCluster, aNetwork, aNode, aTask } from "../../support/builders.ts";
-import { createMemoryStore } from "../../support/memory-proposer.ts";
+import { aCluster, aNetwork, aNode, aTask } from "../../support/fakes/builders.ts";
+import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
 import { named, ReleaseCluster, step } from "./releases/release-cluster.ts";
 

@@ -5,9 +5,9 @@ import type { ExecOutput } from "../../../src/gen/skep/ExecOutput.ts";
 import { ExecRelay } from "../../../src/manager/exec/exec-relay.ts";
 import { Handoff } from "../../../src/manager/logs/handoff.ts";
 import { messageCodec } from "../../../src/rpc/load-proto.ts";
-import { aTask } from "../../support/builders.ts";
-import { settle } from "../../support/fake-clock.ts";
-import { createMemoryStore } from "../../support/memory-proposer.ts";
+import { aTask } from "../../support/fakes/builders.ts";
+import { settle } from "../../support/fakes/fake-clock.ts";
+import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
 
 const codec = messageCodec<ExecCommandInput, ExecCommand>("ExecCommand");

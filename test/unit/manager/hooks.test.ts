@@ -4,8 +4,8 @@ import type { ExecOutput } from "../../../src/gen/skep/ExecOutput.ts";
 import { type HookOutcome, hookName } from "../../../src/manager/common/hook.ts";
 import { hookRunner } from "../../../src/manager/one-off/hooks.ts";
 import { OneOffs } from "../../../src/manager/one-off/one-offs.ts";
-import { aCluster, aService, aServiceSpec, aTask } from "../../support/builders.ts";
-import { createMemoryStore } from "../../support/memory-proposer.ts";
+import { aCluster, aService, aServiceSpec, aTask } from "../../support/fakes/builders.ts";
+import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
 
 const silent = { execId: "", pid: 0, error: "", stdout: Buffer.of(), stderr: Buffer.of() };

@@ -13,11 +13,11 @@ import {
 } from "../../../src/manager/membership/raft-membership.ts";
 import type { ServiceHandlers } from "../../../src/rpc/api.ts";
 import { ChannelPool } from "../../../src/rpc/channel-pool.ts";
-import { aNetwork, aNode, aTask } from "../../support/builders.ts";
-import { FakeClock, settle } from "../../support/fake-clock.ts";
-import { FakeRaft } from "../../support/fake-raft.ts";
-import { fixedIdentity } from "../../support/fixed-identity.ts";
-import { createMemoryStore } from "../../support/memory-proposer.ts";
+import { aNetwork, aNode, aTask } from "../../support/fakes/builders.ts";
+import { FakeClock, settle } from "../../support/fakes/fake-clock.ts";
+import { FakeRaft } from "../../support/fakes/fake-raft.ts";
+import { fixedIdentity } from "../../support/fakes/fixed-identity.ts";
+import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";
 
 const address = "10.0.0.1:2377";
 

@@ -4,8 +4,8 @@ import { judgePaths } from "../../../src/manager/network-check/judge-paths.ts";
 import { pathsByNodes } from "../../../src/manager/network-check/paths.ts";
 import { type Member, planProbes } from "../../../src/manager/network-check/plan-probes.ts";
 import { ProbeOrders } from "../../../src/manager/network-check/probe-orders.ts";
-import { aNetwork, aNode } from "../../support/builders.ts";
-import { FakeClock } from "../../support/fake-clock.ts";
+import { aNetwork, aNode } from "../../support/fakes/builders.ts";
+import { FakeClock } from "../../support/fakes/fake-clock.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
 
 const sound: ProbeResult = {

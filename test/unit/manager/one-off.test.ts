@@ -4,8 +4,8 @@ import { planOneOff } from "../../../src/manager/one-off/plan-task.ts";
 import { isServing } from "../../../src/model/networks/endpoint-assignments.ts";
 import { taskName } from "../../../src/model/task-name.ts";
 import { messageCodec } from "../../../src/rpc/load-proto.ts";
-import { aCluster, aNode, aService, aServiceSpec, aTask } from "../../support/builders.ts";
-import { createMemoryStore } from "../../support/memory-proposer.ts";
+import { aCluster, aNode, aService, aServiceSpec, aTask } from "../../support/fakes/builders.ts";
+import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";
 
 const codec = messageCodec<ExecCommandInput, ExecCommand>("ExecCommand");
 

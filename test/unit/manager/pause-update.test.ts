@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { nextUpdateStatus } from "../../../src/manager/control/pause-update.ts";
 import { toTimestamp } from "../../../src/model/time.ts";
-import { aService } from "../../support/builders.ts";
+import { aService } from "../../support/fakes/builders.ts";
 
 describe("pausing and resuming an update", () => {
   const rows = [

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { ReconnectTracker } from "../../../src/manager/dispatcher/reconnect-tracker.ts";
-import { FakeClock } from "../../support/fake-clock.ts";
+import { FakeClock } from "../../support/fakes/fake-clock.ts";
 
 const cases = [
   { nodes: 50, connected: 9, afterMs: 0, missing: "a new node", want: false },

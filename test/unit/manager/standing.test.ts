@@ -10,10 +10,16 @@ import { hasClaim } from "../../../src/model/claim.ts";
 import { onRequest, reasonOf, updateState, waitOf } from "../../../src/model/reasons.ts";
 import { updateReasonFromText } from "../../../src/syntax/reasons/from-texts.ts";
 import type { TaskReasonKind } from "../../../src/syntax/reasons/kinds.ts";
-import { aCluster, aNode, aService, aServiceSpec, aTaskSpec } from "../../support/builders.ts";
-import { FakeClock } from "../../support/fake-clock.ts";
-import { createMemoryStore } from "../../support/memory-proposer.ts";
-import { VolumeCluster, withVolumes } from "../../support/volume-cluster.ts";
+import {
+  aCluster,
+  aNode,
+  aService,
+  aServiceSpec,
+  aTaskSpec,
+} from "../../support/fakes/builders.ts";
+import { FakeClock } from "../../support/fakes/fake-clock.ts";
+import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";
+import { VolumeCluster, withVolumes } from "../../support/volumes/volume-cluster.ts";
 import { exit1, nowMs, task } from "./problems/tasks.ts";
 
 const sinceMs = nowMs - 900_000;

@@ -4,9 +4,9 @@ import { silentLogger } from "../../../src/base/log.ts";
 import { Stopwatch } from "../../../src/base/meter.ts";
 import { timedStateMachine } from "../../../src/manager/timed-state-machine.ts";
 import { Store } from "../../../src/store/store.ts";
-import { aNode } from "../../support/builders.ts";
-import { FakeClock } from "../../support/fake-clock.ts";
-import { createMemoryStore } from "../../support/memory-proposer.ts";
+import { aNode } from "../../support/fakes/builders.ts";
+import { FakeClock } from "../../support/fakes/fake-clock.ts";
+import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";
 
 function aMeter() {
   const seen: [name: string, seconds: number][] = [];

@@ -6,8 +6,8 @@ import {
   renewalMs,
   tunnelKeysReconciler,
 } from "../../../src/manager/encryption/tunnel-keys.ts";
-import { aCluster } from "../../support/builders.ts";
-import { createMemoryStore } from "../../support/memory-proposer.ts";
+import { aCluster } from "../../support/fakes/builders.ts";
+import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
 
 describe("the keys of encrypted networks", () => {

@@ -6,8 +6,8 @@ import {
   withUnmountedVolumeNote,
 } from "../../../src/manager/images/unmounted-volumes.ts";
 import { toTimestamp } from "../../../src/model/time.ts";
-import { aNode, aTask, aTaskSpec } from "../../support/builders.ts";
-import { createMemoryStore } from "../../support/memory-proposer.ts";
+import { aNode, aTask, aTaskSpec } from "../../support/fakes/builders.ts";
+import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";
 
 const named = (target: string): MountInput => ({ type: "VOLUME", source: "data", target });
 const anonymous: MountInput = { type: "VOLUME", target: "/db/data" };

@@ -4,8 +4,8 @@ import type { TaskState } from "../../../src/gen/skep/TaskState.ts";
 import type { UpdateState } from "../../../src/gen/skep/UpdateState.ts";
 import { upcomingImages } from "../../../src/manager/common/upcoming-images.ts";
 import { checkReader } from "../../../src/manager/images/image-catalog.ts";
-import { aNode, aService, aServiceSpec, aTask } from "../../support/builders.ts";
-import { createMemoryStore } from "../../support/memory-proposer.ts";
+import { aNode, aService, aServiceSpec, aTask } from "../../support/fakes/builders.ts";
+import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";
 
 interface Given {
   readonly state?: UpdateState;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { matchesConstraints, parseConstraint } from "../../../src/model/constraint.ts";
-import { aNode } from "../../support/builders.ts";
+import { aNode } from "../../support/fakes/builders.ts";
 
 const node = aNode({
   id: "abc",

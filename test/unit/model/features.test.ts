@@ -4,7 +4,7 @@ import type { NodeDescriptionInput } from "../../../src/gen/skep/NodeDescription
 import { isFeatureAvailable } from "../../../src/model/features/availability.ts";
 import { SharingCodec } from "../../../src/store/sharing-codec.ts";
 import { readSnapshot, writeSnapshot } from "../../../src/store/snapshot.ts";
-import { aCluster, aNode } from "../../support/builders.ts";
+import { aCluster, aNode } from "../../support/fakes/builders.ts";
 
 describe("features", () => {
   const cases: [name: string, given: NodeDescriptionInput | null, want: string[]][] = [

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { ServiceSpecInput } from "../../../src/gen/skep/ServiceSpec.ts";
 import { proxyGapWarnings } from "../../../src/model/networks/proxy-gap.ts";
-import { aServiceSpec } from "../../support/builders.ts";
+import { aServiceSpec } from "../../support/fakes/builders.ts";
 
 const labelled = (labels: Record<string, string>) => ({ annotations: { name: "web", labels } });
 const behindTraefik = (given: ServiceSpecInput) =>

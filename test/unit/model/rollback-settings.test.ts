@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { ServiceSpecInput } from "../../../src/gen/skep/ServiceSpec.ts";
 import { rollbackSettings, rollbackWarnings } from "../../../src/model/rollback-settings.ts";
-import { aServiceSpec } from "../../support/builders.ts";
+import { aServiceSpec } from "../../support/fakes/builders.ts";
 
 const startFirst = { order: "START_FIRST", parallelism: 9 } as const;
 const stopFirst = { order: "STOP_FIRST", parallelism: 2 } as const;

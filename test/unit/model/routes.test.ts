@@ -6,7 +6,7 @@ import { featuresOfService } from "../../../src/model/features/uses.ts";
 import { checkRoutes, formerPortsOf, routesOf } from "../../../src/model/routes/service-routes.ts";
 import { Deployer } from "../../../src/rest/access/stack/deployer.ts";
 import { parseRoute, parseRoutes, routeOptions } from "../../../src/syntax/routes/route-text.ts";
-import { aService, aServiceSpec, aTask, aTaskSpec } from "../../support/builders.ts";
+import { aService, aServiceSpec, aTask, aTaskSpec } from "../../support/fakes/builders.ts";
 
 const annotations = (label: string) => ({ name: "web", labels: { "skep.routes": label } });
 const specOf = (label: string, more: ServiceSpecInput = {}) =>

@@ -21,7 +21,7 @@ import {
 import { taskName } from "../../../src/model/task-name.ts";
 import { isLegalTransition, isTerminal, taskStateOrder } from "../../../src/model/task-state.ts";
 import { durationMs, timestampMs, toDuration, toTimestamp } from "../../../src/model/time.ts";
-import { aService, aServiceSpec, aTask, aTaskSpec } from "../../support/builders.ts";
+import { aService, aServiceSpec, aTask, aTaskSpec } from "../../support/fakes/builders.ts";
 
 describe("task states", () => {
   const cases: { from: TaskState; to: TaskState; want: boolean }[] = [

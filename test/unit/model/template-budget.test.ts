@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { ContainerSpecInput } from "../../../src/gen/skep/ContainerSpec.ts";
 import { logTag } from "../../../src/model/containers/log-config.ts";
 import { validateServiceSpec } from "../../../src/model/validate/service.ts";
-import { aServiceSpec, aTaskSpec } from "../../support/builders.ts";
+import { aServiceSpec, aTaskSpec } from "../../support/fakes/builders.ts";
 
 const overBudget = /(within \d+ steps|more than \d+ characters of text)/;
 const labels = Object.fromEntries(Array.from({ length: 100 }, (_, at) => [`key${at}`, "value"]));

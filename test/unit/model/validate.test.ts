@@ -14,7 +14,7 @@ import { validateNetworkSpec } from "../../../src/model/validate/network.ts";
 import { validateSecretSpec } from "../../../src/model/validate/secret.ts";
 import { validateServiceSpec } from "../../../src/model/validate/service.ts";
 import { messageCodec } from "../../../src/rpc/load-proto.ts";
-import { aServiceSpec, aTaskSpec } from "../../support/builders.ts";
+import { aServiceSpec, aTaskSpec } from "../../support/fakes/builders.ts";
 
 function full<I extends object, O>(name: string, input: I): O {
   const codec = messageCodec<I, O>(name);

@@ -8,8 +8,8 @@ import {
 import { serviceItem } from "../../../src/manager/dispatcher/assignment-items.ts";
 import { nodeInfoOf } from "../../../src/scheduler/node-info.ts";
 import { Pipeline } from "../../../src/scheduler/pipeline.ts";
-import { aNode, aService, aServiceSpec, aTask } from "../../support/builders.ts";
-import { createMemoryStore } from "../../support/memory-proposer.ts";
+import { aNode, aService, aServiceSpec, aTask } from "../../support/fakes/builders.ts";
+import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";
 
 const port = (hostIp: string, publishMode: "HOST" | "INGRESS" = "HOST"): PortConfigInput => ({
   publishedPort: 80,

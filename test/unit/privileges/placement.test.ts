@@ -14,7 +14,7 @@ import { type Deployment, withheldKeys } from "../../../src/model/privileges/wit
 import { nodeInfoOf } from "../../../src/scheduler/node-info.ts";
 import { schedule } from "../../../src/scheduler/schedule.ts";
 import { planPrivileges } from "../../../src/worker/executor/plan-privileges.ts";
-import { aNode, aServiceSpec, aTask, aTaskSpec } from "../../support/builders.ts";
+import { aNode, aServiceSpec, aTask, aTaskSpec } from "../../support/fakes/builders.ts";
 
 const node = (id: string, offers: NodeOffersInput = {}, more: NodeInput = {}) =>
   aNode({ id, description: { hostname: id, features: [...featureNames], offers }, ...more });

@@ -5,8 +5,8 @@ import { featureNames } from "../../../src/model/features/features.ts";
 import { stackLabel } from "../../../src/model/validate/annotations.ts";
 import { volumeCall } from "../../../src/rest/routes/volume-call.ts";
 import type { ClusterVolumeJson } from "../../../src/rest/wire/cluster-volume.ts";
-import { aNode } from "../../support/builders.ts";
-import { ControlDaemon } from "../../support/control-daemon.ts";
+import { ControlDaemon } from "../../support/cluster/control-daemon.ts";
+import { aNode } from "../../support/fakes/builders.ts";
 import { GuardedApi } from "./access/guarded-api.ts";
 
 /** The volumes on host1, with the services that name them and the stack in their label. */

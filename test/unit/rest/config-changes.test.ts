@@ -6,7 +6,7 @@ import {
   emptyImageConfig,
 } from "../../../src/rest/translate/images/commit-config.ts";
 import { applyChanges } from "../../../src/rest/translate/images/config-changes.ts";
-import { aContainer } from "../../support/fake-containers.ts";
+import { aContainer } from "../../support/fakes/fake-containers.ts";
 
 describe("the changes of commit and import", () => {
   const base = { ...emptyImageConfig, env: ["A=1"], cmd: ["old"], workingDir: "/srv" };

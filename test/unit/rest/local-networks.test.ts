@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { NetworkJson } from "../../../src/rest/wire/network.ts";
-import { aNetwork } from "../../support/builders.ts";
+import { aNetwork } from "../../support/fakes/builders.ts";
 import { restBench } from "./support.ts";
 
 const create = "/networks/create";

@@ -4,7 +4,7 @@ import { ClusterError } from "../../../src/base/errors.ts";
 import type { LocalEvent } from "../../../src/rest/backend.ts";
 import { frame } from "../../../src/rest/streams.ts";
 import type { EventJson } from "../../../src/rest/wire/event.ts";
-import { settle } from "../../support/fake-clock.ts";
+import { settle } from "../../support/fakes/fake-clock.ts";
 import { restBench } from "./support.ts";
 
 const multiplexed = "application/vnd.docker.multiplexed-stream";

@@ -5,7 +5,7 @@ import { levelOf } from "../../../src/rest/access/route-levels.ts";
 import { adoptionRoutes } from "../../../src/rest/routes/adoption/adopt.ts";
 import { planAdoption } from "../../../src/rest/routes/adoption/plan-adoption.ts";
 import { messageCodec } from "../../../src/rpc/load-proto.ts";
-import { aNode } from "../../support/builders.ts";
+import { aNode } from "../../support/fakes/builders.ts";
 
 const codec = messageCodec<AdoptionReportInput, AdoptionReport>("AdoptionReport");
 const nodes = [aNode({ id: "m", role: "MANAGER" }), aNode({ id: "w", role: "WORKER" })];

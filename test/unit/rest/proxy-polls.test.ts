@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { EventEmitter } from "node:events";
 import { ProxyPolls } from "../../../src/rest/proxy-polls.ts";
-import { FakeClock } from "../../support/fake-clock.ts";
+import { FakeClock } from "../../support/fakes/fake-clock.ts";
 
 interface Given {
   /** When each request arrives, and when it is answered. The daemon is told to stop at 0. */

@@ -1,8 +1,8 @@
 import { silentLogger } from "../../../src/base/log.ts";
 import { RestApp } from "../../../src/rest/app.ts";
-import { FakeBackend } from "../../support/fake-backend.ts";
-import { FakeClock } from "../../support/fake-clock.ts";
-import { type InjectRequest, type InjectResponse, inject } from "../../support/inject.ts";
+import { FakeBackend } from "../../support/fakes/fake-backend.ts";
+import { FakeClock } from "../../support/fakes/fake-clock.ts";
+import { type InjectRequest, type InjectResponse, inject } from "../../support/fakes/inject.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
 
 export interface RestBench {

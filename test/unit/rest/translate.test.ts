@@ -15,7 +15,7 @@ import {
   serviceSpecJson,
 } from "../../../src/rest/translate/services/service-spec.ts";
 import { taskJson } from "../../../src/rest/translate/services/task.ts";
-import { aNetwork, aServiceSpec, aTask } from "../../support/builders.ts";
+import { aNetwork, aServiceSpec, aTask } from "../../support/fakes/builders.ts";
 
 const text = fc.string({ maxLength: 6 });
 const texts = fc.array(text, { maxLength: 3 });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { sleep } from "../../../src/base/clock.ts";
 import { errorMessage } from "../../../src/base/errors.ts";
 import { awaitLeader } from "../../../src/rpc/await-leader.ts";
-import { FakeClock } from "../../support/fake-clock.ts";
+import { FakeClock } from "../../support/fakes/fake-clock.ts";
 
 const limits = { name: "Get", timeoutMs: 1_000, extendedMs: 3_000 };
 const cases = [

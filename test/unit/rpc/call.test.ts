@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { EventEmitter } from "node:events";
 import { isClusterError } from "../../../src/base/errors.ts";
 import { bulkSink, messageSink, type WritableCall } from "../../../src/rpc/call.ts";
-import { settle } from "../../support/fake-clock.ts";
+import { settle } from "../../support/fakes/fake-clock.ts";
 
 /** Takes `ahead` messages before it is full; each has left when `leave` is called for it. */
 class FakeCall extends EventEmitter implements WritableCall<string> {

@@ -7,8 +7,8 @@ import type { ServiceHandlers } from "../../../src/rpc/api.ts";
 import { ChannelPool } from "../../../src/rpc/channel-pool.ts";
 import { serviceDefinition } from "../../../src/rpc/load-proto.ts";
 import { RpcServer } from "../../../src/rpc/server/rpc-server.ts";
-import { fixedIdentity } from "../../support/fixed-identity.ts";
-import { TestCa } from "../../support/test-certificates.ts";
+import { TestCa } from "../../support/certificates/test-certificates.ts";
+import { fixedIdentity } from "../../support/fakes/fixed-identity.ts";
 
 describe("an exchange of requests and responses", () => {
   const log = silentLogger;

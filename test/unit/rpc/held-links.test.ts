@@ -3,8 +3,8 @@ import { silentLogger } from "../../../src/base/log.ts";
 import { ChannelPool } from "../../../src/rpc/channel-pool.ts";
 import type { NodeRoleName } from "../../../src/rpc/roles.ts";
 import { RpcServer } from "../../../src/rpc/server/rpc-server.ts";
-import { fixedIdentity } from "../../support/fixed-identity.ts";
-import { TestCa } from "../../support/test-certificates.ts";
+import { TestCa } from "../../support/certificates/test-certificates.ts";
+import { fixedIdentity } from "../../support/fakes/fixed-identity.ts";
 
 describe("links that are held", () => {
   const log = silentLogger;

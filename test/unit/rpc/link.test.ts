@@ -3,7 +3,7 @@ import { Duplex } from "node:stream";
 import { ClusterError } from "../../../src/base/errors.ts";
 import { encodeFrame, FrameReader } from "../../../src/rpc/link/frames.ts";
 import { Link } from "../../../src/rpc/link/link.ts";
-import { FakeClock, settle } from "../../support/fake-clock.ts";
+import { FakeClock, settle } from "../../support/fakes/fake-clock.ts";
 
 /** The part of a TLS connection that a link uses; keeps what was written. */
 class FakeSocket extends Duplex {

@@ -8,8 +8,8 @@ import { ChannelPool } from "../../../src/rpc/channel-pool.ts";
 import type { TlsIdentity } from "../../../src/rpc/credentials.ts";
 import type { NodeRoleName } from "../../../src/rpc/roles.ts";
 import { RpcServer } from "../../../src/rpc/server/rpc-server.ts";
-import { fixedIdentity } from "../../support/fixed-identity.ts";
-import { TestCa } from "../../support/test-certificates.ts";
+import { TestCa } from "../../support/certificates/test-certificates.ts";
+import { fixedIdentity } from "../../support/fakes/fixed-identity.ts";
 
 describe("open streams and links", () => {
   const log = silentLogger;

@@ -10,8 +10,8 @@ import { ChannelPool } from "../../../src/rpc/channel-pool.ts";
 import type { TlsIdentity } from "../../../src/rpc/credentials.ts";
 import { anonymousBytesMax, messageBytesMax, requestBytesMax } from "../../../src/rpc/limits.ts";
 import { RpcServer } from "../../../src/rpc/server/rpc-server.ts";
-import { fixedIdentity } from "../../support/fixed-identity.ts";
-import { TestCa } from "../../support/test-certificates.ts";
+import { TestCa } from "../../support/certificates/test-certificates.ts";
+import { fixedIdentity } from "../../support/fakes/fixed-identity.ts";
 import { until } from "../../support/until.ts";
 
 const mebibyte = 1024 * 1024;

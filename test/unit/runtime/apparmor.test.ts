@@ -3,7 +3,7 @@ import { capabilityNames } from "../../../src/base/kernel/capability-names.ts";
 import { parseSeccompProfile } from "../../../src/model/containers/seccomp-profile.ts";
 import { Apparmor, type ApparmorKernel } from "../../../src/runtime/apparmor/apparmor.ts";
 import type { ContainerSpec, MountSpec } from "../../../src/runtime/container-spec.ts";
-import { buildTestConfig, plainSpec } from "../../support/oci-fixtures.ts";
+import { buildTestConfig, plainSpec } from "../../support/images/oci-fixtures.ts";
 
 class FakeKernel implements ApparmorKernel {
   loaded = ["web"];

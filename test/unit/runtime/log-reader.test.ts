@@ -14,7 +14,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { LogEntry } from "../../../src/runtime/logs/log-parser.ts";
 import { type LogOptions, readLog } from "../../../src/runtime/logs/log-reader.ts";
-import { FakeClock, settle } from "../../support/fake-clock.ts";
+import { FakeClock, settle } from "../../support/fakes/fake-clock.ts";
 
 describe("reading a log that is replaced when it is full", () => {
   const root = mkdtempSync(join(tmpdir(), "skep-log-"));

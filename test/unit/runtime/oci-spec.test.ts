@@ -8,7 +8,7 @@ import { deviceNumbers } from "../../../src/runtime/oci/devices.ts";
 import { ociJson } from "../../../src/runtime/oci/limits.ts";
 import { validateCwd } from "../../../src/runtime/oci/oci-spec.ts";
 import type { OciSpec } from "../../../src/runtime/oci/oci-types.ts";
-import { buildTestConfig as build, testHost as host } from "../../support/oci-fixtures.ts";
+import { buildTestConfig as build, testHost as host } from "../../support/images/oci-fixtures.ts";
 
 describe("OCI spec", () => {
   it("has the requested devices with a rule for each", () => {

@@ -3,7 +3,7 @@ import type { NodeInput } from "../../../src/gen/skep/Node.ts";
 import type { TaskInput } from "../../../src/gen/skep/Task.ts";
 import { nodeInfoOf } from "../../../src/scheduler/node-info.ts";
 import { Pipeline } from "../../../src/scheduler/pipeline.ts";
-import { aNode, aTask, aTaskSpec } from "../../support/builders.ts";
+import { aNode, aTask, aTaskSpec } from "../../support/fakes/builders.ts";
 
 const gib = 2 ** 30;
 

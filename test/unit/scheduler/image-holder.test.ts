@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { nodeInfoOf } from "../../../src/scheduler/node-info.ts";
 import { schedule } from "../../../src/scheduler/schedule.ts";
-import { aNode, aTask, aTaskSpec } from "../../support/builders.ts";
+import { aNode, aTask, aTaskSpec } from "../../support/fakes/builders.ts";
 
 const digest = `sha256:${"a".repeat(64)}`;
 

@@ -3,7 +3,7 @@ import fc from "fast-check";
 import type { TaskInput } from "../../../src/gen/skep/Task.ts";
 import { nodeInfoOf } from "../../../src/scheduler/node-info.ts";
 import { schedule } from "../../../src/scheduler/schedule.ts";
-import { aNode, aTask, aTaskSpec } from "../../support/builders.ts";
+import { aNode, aTask, aTaskSpec } from "../../support/fakes/builders.ts";
 
 const nowMs = 1_700_000_100_000;
 

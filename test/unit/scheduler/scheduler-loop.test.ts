@@ -3,8 +3,8 @@ import { ClusterError } from "../../../src/base/errors.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import type { TaskInput } from "../../../src/gen/skep/Task.ts";
 import { SchedulerLoop } from "../../../src/scheduler/scheduler-loop.ts";
-import { aNode, aTask, aTaskSpec } from "../../support/builders.ts";
-import { createMemoryStore, type MemoryStore } from "../../support/memory-proposer.ts";
+import { aNode, aTask, aTaskSpec } from "../../support/fakes/builders.ts";
+import { createMemoryStore, type MemoryStore } from "../../support/fakes/memory-proposer.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
 
 function startLoop(made: MemoryStore): SchedulerLoop {

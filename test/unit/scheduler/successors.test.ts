@@ -3,7 +3,7 @@ import type { PinnedTask } from "../../../src/scheduler/filters/pin.ts";
 import { nodeInfoOf } from "../../../src/scheduler/node-info.ts";
 import { SchedulingPass } from "../../../src/scheduler/scheduling-pass.ts";
 import { Successors } from "../../../src/scheduler/successors.ts";
-import { aNode, aTask } from "../../support/builders.ts";
+import { aNode, aTask } from "../../support/fakes/builders.ts";
 
 describe("a successor that its preferred node refuses", () => {
   it("is placed elsewhere, and its predecessor is discounted only once", () => {

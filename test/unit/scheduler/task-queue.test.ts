@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { IdSet } from "../../../src/scheduler/id-set.ts";
 import { TaskQueue } from "../../../src/scheduler/task-queue.ts";
-import { aTask } from "../../support/builders.ts";
+import { aTask } from "../../support/fakes/builders.ts";
 
 const waiting = (id: string, serviceId: string, nodeId = "") =>
   aTask({ id, serviceId, nodeId, status: { state: "PENDING" } });

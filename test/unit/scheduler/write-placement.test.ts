@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { writeAssignment } from "../../../src/scheduler/write-placement.ts";
-import { aNode, aTask } from "../../support/builders.ts";
-import { createMemoryStore } from "../../support/memory-proposer.ts";
+import { aNode, aTask } from "../../support/fakes/builders.ts";
+import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";
 
 const now = { seconds: 5, nanos: 0 };
 

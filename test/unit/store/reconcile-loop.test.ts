@@ -3,8 +3,8 @@ import { ClusterError } from "../../../src/base/errors.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import type { TaskSpecInput } from "../../../src/gen/skep/TaskSpec.ts";
 import { ReconcileLoop, type Reconciler, restAfter } from "../../../src/store/reconcile-loop.ts";
-import { aServiceSpec, aTask, aTaskSpec } from "../../support/builders.ts";
-import { createMemoryStore, type MemoryStore } from "../../support/memory-proposer.ts";
+import { aServiceSpec, aTask, aTaskSpec } from "../../support/fakes/builders.ts";
+import { createMemoryStore, type MemoryStore } from "../../support/fakes/memory-proposer.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
 
 /** Keeps as many tasks as the service has replicas. */

@@ -4,7 +4,7 @@ import type { TaskInput } from "../../../src/gen/skep/Task.ts";
 import { deepFreeze } from "../../../src/store/deep-freeze.ts";
 import { completeObject, objectCodecs } from "../../../src/store/object-codecs.ts";
 import { SharingCodec } from "../../../src/store/sharing-codec.ts";
-import { aCluster, aNode, aService, type aTask } from "../../support/builders.ts";
+import { aCluster, aNode, aService, type aTask } from "../../support/fakes/builders.ts";
 
 const plain = objectCodecs.task;
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { tableNames } from "../../../src/store/objects.ts";
 import type { Store } from "../../../src/store/store.ts";
-import { aCluster, aNetwork, aNode, aService, aTask } from "../../support/builders.ts";
-import { createMemoryStore } from "../../support/memory-proposer.ts";
+import { aCluster, aNetwork, aNode, aService, aTask } from "../../support/fakes/builders.ts";
+import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";
 
 async function collect(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {
   const parts: Uint8Array[] = [];

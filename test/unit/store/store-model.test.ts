@@ -4,8 +4,8 @@ import { isClusterError } from "../../../src/base/errors.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import { Store } from "../../../src/store/store.ts";
 import type { StoreView, Transaction } from "../../../src/store/store-view.ts";
-import { aServiceSpec } from "../../support/builders.ts";
-import { createMemoryStore } from "../../support/memory-proposer.ts";
+import { aServiceSpec } from "../../support/fakes/builders.ts";
+import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";
 
 // Random transactions must have the same result in the store and in a simple model, a map that is copied and scanned.
 

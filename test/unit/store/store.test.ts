@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { must } from "../../../src/base/assert.ts";
 import { isClusterError } from "../../../src/base/errors.ts";
 import { type StoreEvent, versionOf } from "../../../src/store/objects.ts";
-import { aNode, aServiceSpec, aTask } from "../../support/builders.ts";
-import { settle } from "../../support/fake-clock.ts";
-import { createMemoryStore } from "../../support/memory-proposer.ts";
+import { aNode, aServiceSpec, aTask } from "../../support/fakes/builders.ts";
+import { settle } from "../../support/fakes/fake-clock.ts";
+import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";
 
 const hasCode = (code: string) => (error: unknown) => isClusterError(error) && error.code === code;
 

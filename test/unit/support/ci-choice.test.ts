@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { chooseForCi, secondsOf } from "../../support/ci-choice.ts";
+import { chooseForCi, secondsOf } from "../../support/runner/ci-choice.ts";
 
 const names = [
   ...["app/tutorial", "app/moves", "host/stock-debian", "mutation/mutation", "seeds/cluster-sim"],

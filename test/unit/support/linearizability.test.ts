@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { type Random, randomInteger } from "../../../src/base/random.ts";
-import { checkLinearizable } from "../../support/linearizability.ts";
+import { checkLinearizable } from "../../support/raft/linearizability.ts";
 import {
   type RegisterInput,
   type RegisterOperation,
   type RegisterOutput,
   RegisterRecorder,
   registerModel,
-} from "../../support/linearizability-register.ts";
+} from "../../support/raft/linearizability-register.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
 
 describe("checkLinearizable", () => {

@@ -1,7 +1,7 @@
 import { strict as assert } from "node:assert";
 import { type Entry, type Message, makeMessage } from "../../../src/raft/core/types.ts";
-import { aConfChange } from "../../support/raft-conf-change-codec.ts";
-import { CoreNode, entry } from "../../support/raft-core.ts";
+import { aConfChange } from "../../support/raft/raft-conf-change-codec.ts";
+import { CoreNode, entry } from "../../support/raft/raft-core.ts";
 import {
   describeConfChange,
   describeConfState,
@@ -13,8 +13,8 @@ import {
   describeReady,
   describeSnapshot,
   describeStatus,
-} from "../../support/raft-describe.ts";
-import { aConfState } from "../../support/raft-memory-storage.ts";
+} from "../../support/raft/raft-describe.ts";
+import { aConfState } from "../../support/raft/raft-memory-storage.ts";
 
 const message = (type: Message["type"], fields: Partial<Message> = {}): Message => ({
   ...makeMessage(type, 2, fields),

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { sorted } from "../../support/test-cluster.ts";
-import { projectRoot } from "../../support/test-daemon.ts";
+import { sorted } from "../../support/cluster/test-cluster.ts";
+import { projectRoot } from "../../support/cluster/test-daemon.ts";
 import {
   backgroundOf,
   chooseFiles,
@@ -17,7 +17,7 @@ import {
   suiteOf,
   type TestFile,
   targetOf,
-} from "../../support/test-plan.ts";
+} from "../../support/runner/test-plan.ts";
 
 const folder = join(projectRoot, "test");
 
@@ -58,7 +58,7 @@ describe("the plan of the tests", () => {
     { given: "unit/raft/new.test.js", want: "test" },
     { given: "contract/new.test.js", want: "test" },
     { given: "simulation/new.test.js", want: "test" },
-    { given: "integration/cluster.test.js", want: "test" },
+    { given: "integration/membership/cluster.test.js", want: "test" },
     { given: "integration/new.test.js", want: "test-full" },
     { given: "app/cluster.test.js", want: "test-full" },
   ];

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { concludeRuns, hasFailed, type TestRun } from "../../support/test-runs.ts";
+import { concludeRuns, hasFailed, type TestRun } from "../../support/runner/test-runs.ts";
 
 const run = (title: string, exitCode: number, output: string): TestRun => ({
   title,

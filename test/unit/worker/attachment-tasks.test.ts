@@ -6,8 +6,8 @@ import type { Task } from "../../../src/gen/skep/Task.ts";
 import type { TaskState } from "../../../src/gen/skep/TaskState.ts";
 import { AttachmentTasks } from "../../../src/worker/executor/attachment-tasks.ts";
 import { TaskRunner } from "../../../src/worker/executor/task-runner.ts";
-import { aTask } from "../../support/builders.ts";
-import { FakeClock, settle } from "../../support/fake-clock.ts";
+import { aTask } from "../../support/fakes/builders.ts";
+import { FakeClock, settle } from "../../support/fakes/fake-clock.ts";
 
 const containerId = "c".repeat(64);
 const request = { containerId, containerName: "box", network: "net", aliases: [], address: "" };

@@ -14,7 +14,7 @@ import {
   DispatcherClient,
   type SessionListener,
 } from "../../../src/worker/agent/dispatcher-client.ts";
-import { FakeClock, settle } from "../../support/fake-clock.ts";
+import { FakeClock, settle } from "../../support/fakes/fake-clock.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
 
 const assignmentsCodec = messageCodec<AssignmentsMessageInput, AssignmentsMessage>(

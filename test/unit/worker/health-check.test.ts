@@ -8,7 +8,7 @@ import {
   planHealthCheck,
 } from "../../../src/worker/executor/health-check.ts";
 import { probeExitCode } from "../../../src/worker/executor/probe-exit.ts";
-import { FakeClock } from "../../support/fake-clock.ts";
+import { FakeClock } from "../../support/fakes/fake-clock.ts";
 
 const check = {
   args: ["true"],

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { ClusterError } from "../../../src/base/errors.ts";
 import { ContentStore } from "../../../src/image/content-store.ts";
 import { type ImageSourceDeps, sourceHandlers } from "../../../src/worker/images/image-source.ts";
-import { sha256 } from "../../support/test-image.ts";
+import { sha256 } from "../../support/images/test-image.ts";
 
 describe("a node that serves images", function () {
   this.timeout(30_000); // Storing a blob waits for the disk.

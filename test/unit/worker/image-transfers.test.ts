@@ -9,8 +9,8 @@ import { isPull } from "../../../src/syntax/reasons/kinds.ts";
 import { EarlyFetches } from "../../../src/worker/images/early-fetches.ts";
 import { OrderedImages } from "../../../src/worker/images/ordered-images.ts";
 import { PullNotes } from "../../../src/worker/images/pull-notes.ts";
-import { aTask } from "../../support/builders.ts";
-import { FakeClock } from "../../support/fake-clock.ts";
+import { aTask } from "../../support/fakes/builders.ts";
+import { FakeClock } from "../../support/fakes/fake-clock.ts";
 
 const transfer = {
   doneBytes: 120e6,

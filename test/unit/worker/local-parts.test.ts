@@ -17,7 +17,7 @@ import { messageCodec } from "../../../src/rpc/load-proto.ts";
 import { applyAssignments, emptyAssignmentSet } from "../../../src/worker/agent/assignment-set.ts";
 import { AssignmentStore } from "../../../src/worker/agent/assignment-store.ts";
 import { planHostPorts, planNetworkState } from "../../../src/worker/executor/network-state.ts";
-import { aTask } from "../../support/builders.ts";
+import { aTask } from "../../support/fakes/builders.ts";
 
 const descriptions = messageCodec<NodeDescriptionInput, NodeDescription>("NodeDescription");
 const messages = messageCodec<AssignmentsMessageInput, AssignmentsMessage>("AssignmentsMessage");

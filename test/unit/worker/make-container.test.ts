@@ -12,10 +12,10 @@ import type { ContainerSpec } from "../../../src/runtime/container-spec.ts";
 import { emptyAssignmentSet } from "../../../src/worker/agent/assignment-set.ts";
 import { StandaloneContainers } from "../../../src/worker/containers/standalone-containers.ts";
 import { ContainerTasks } from "../../../src/worker/executor/container-task.ts";
-import { aTask } from "../../support/builders.ts";
-import { FakeClock } from "../../support/fake-clock.ts";
-import { aConfig } from "../../support/standalone-fixtures.ts";
-import { buildSmallImage } from "../../support/test-image.ts";
+import { aTask } from "../../support/fakes/builders.ts";
+import { FakeClock } from "../../support/fakes/fake-clock.ts";
+import { aConfig } from "../../support/fakes/standalone-fixtures.ts";
+import { buildSmallImage } from "../../support/images/test-image.ts";
 
 describe("the creation of a container", () => {
   let folder = "";

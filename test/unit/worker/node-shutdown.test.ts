@@ -9,8 +9,8 @@ import {
   type StoppingTask,
 } from "../../../src/worker/executor/next-shutdown-step.ts";
 import { shutDownTasks } from "../../../src/worker/executor/shut-down-tasks.ts";
-import { aTask } from "../../support/builders.ts";
-import { FakeClock } from "../../support/fake-clock.ts";
+import { aTask } from "../../support/fakes/builders.ts";
+import { FakeClock } from "../../support/fakes/fake-clock.ts";
 
 const serving: StoppingTask = { id: "a", isToldToStop: false, isStopped: false, graceMs: 10_000 };
 const stopping = { ...serving, id: "b", isToldToStop: true };

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { setImmediate } from "node:timers/promises";
 import { silentLogger as log } from "../../../src/base/log.ts";
 import { OrderRunner } from "../../../src/worker/agent/order-runner.ts";
-import { FakeClock } from "../../support/fake-clock.ts";
+import { FakeClock } from "../../support/fakes/fake-clock.ts";
 
 describe("OrderRunner", () => {
   it("carries out an order once, and repeats its report after a failure and to a new leader", async () => {

@@ -5,7 +5,7 @@ import type { Secret, SecretInput } from "../../../src/gen/skep/Secret.ts";
 import { probeContext } from "../../../src/model/placeholder.ts";
 import { messageCodec } from "../../../src/rpc/load-proto.ts";
 import { planFiles } from "../../../src/worker/executor/plan-files.ts";
-import { aTaskSpec } from "../../support/builders.ts";
+import { aTaskSpec } from "../../support/fakes/builders.ts";
 
 const secretCodec = messageCodec<SecretInput, Secret>("Secret");
 const configCodec = messageCodec<ConfigInput, Config>("Config");

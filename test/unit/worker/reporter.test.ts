@@ -3,8 +3,8 @@ import { silentLogger } from "../../../src/base/log.ts";
 import type { TaskState } from "../../../src/gen/skep/TaskState.ts";
 import type { TaskStatus } from "../../../src/gen/skep/TaskStatus.ts";
 import { isPassing, Reporter } from "../../../src/worker/agent/reporter.ts";
-import { aTask } from "../../support/builders.ts";
-import { FakeClock, settle } from "../../support/fake-clock.ts";
+import { aTask } from "../../support/fakes/builders.ts";
+import { FakeClock, settle } from "../../support/fakes/fake-clock.ts";
 
 function status(state: TaskState): TaskStatus {
   const made = aTask({ status: { state } }).status;

@@ -5,9 +5,9 @@ import { fitsPeriod, nextBeatMs } from "../../../src/manager/dispatcher/heartbea
 import { anonymousBytesMax } from "../../../src/rpc/limits.ts";
 import { messageCodec } from "../../../src/rpc/load-proto.ts";
 import { type HeartbeatDeps, sendHeartbeats } from "../../../src/worker/agent/send-heartbeats.ts";
-import { FakeClock, settle } from "../../support/fake-clock.ts";
+import { FakeClock, settle } from "../../support/fakes/fake-clock.ts";
+import { aUsage } from "../../support/fakes/usage.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
-import { aUsage } from "../../support/usage.ts";
 
 describe("heartbeats in a stream", () => {
   it("follow a new period, and end when the leader refuses one", async () => {

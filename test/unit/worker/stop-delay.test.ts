@@ -9,7 +9,7 @@ import type {
 } from "../../../src/gen/skep/ServiceAssignment.ts";
 import { messageCodec } from "../../../src/rpc/load-proto.ts";
 import { stopDelayMs } from "../../../src/worker/executor/stop-delay.ts";
-import { aTask } from "../../support/builders.ts";
+import { aTask } from "../../support/fakes/builders.ts";
 
 const endpoints = messageCodec<EndpointAssignmentInput, EndpointAssignment>("EndpointAssignment");
 const services = messageCodec<ServiceAssignmentInput, ServiceAssignment>("ServiceAssignment");

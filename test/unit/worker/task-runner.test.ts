@@ -8,8 +8,8 @@ import { Executor } from "../../../src/worker/executor/executor.ts";
 import { planResumption } from "../../../src/worker/executor/resume-task.ts";
 import type { TaskController, TaskExit } from "../../../src/worker/executor/task-runner.ts";
 import { TaskRunner } from "../../../src/worker/executor/task-runner.ts";
-import { aTask } from "../../support/builders.ts";
-import { FakeClock, settle } from "../../support/fake-clock.ts";
+import { aTask } from "../../support/fakes/builders.ts";
+import { FakeClock, settle } from "../../support/fakes/fake-clock.ts";
 
 type Step = "prepare" | "start" | "wait" | "shutdown" | "remove";
 const ended: TaskExit = { exitCode: 0, error: "" };

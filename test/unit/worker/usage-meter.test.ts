@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { UsageMeter } from "../../../src/worker/agent/usage-meter.ts";
-import { FakeClock } from "../../support/fake-clock.ts";
-import { aUsage } from "../../support/usage.ts";
+import { FakeClock } from "../../support/fakes/fake-clock.ts";
+import { aUsage } from "../../support/fakes/usage.ts";
 
 describe("the usage meter", () => {
   // Each reading has its time, and for how many seconds the counters have grown at the rates of `aUsage`.

@@ -10,7 +10,7 @@ import { DataKeys } from "../../../../src/raft/storage/data-keys.ts";
 import { FileSnapshotStore } from "../../../../src/raft/storage/file-snapshot-store.ts";
 import { LevelLog } from "../../../../src/raft/storage/level-log.ts";
 import { openLog } from "../../../../src/raft/storage/log-opener.ts";
-import { RaftGroup } from "../../../support/raft-group.ts";
+import { RaftGroup } from "../../../support/raft/raft-group.ts";
 
 const seal = DataKeys.create(systemRandom);
 

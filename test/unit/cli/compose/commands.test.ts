@@ -10,9 +10,9 @@ import { makeProgram } from "../../../../src/cli/program.ts";
 import { problemText, type Session } from "../../../../src/cli/session.ts";
 import { RestApp } from "../../../../src/rest/app.ts";
 import { RestServer } from "../../../../src/rest/server.ts";
-import { composeFolder } from "../../../support/compose-files.ts";
-import { FakeBackend } from "../../../support/fake-backend.ts";
-import { FakeClock } from "../../../support/fake-clock.ts";
+import { FakeBackend } from "../../../support/fakes/fake-backend.ts";
+import { FakeClock } from "../../../support/fakes/fake-clock.ts";
+import { composeFolder } from "../../../support/projects/compose-files.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
 
 const compose = `

@@ -6,7 +6,7 @@ import fc from "fast-check";
 import { parseFile } from "../../../../src/cli/compose/files/parse.ts";
 import { Problems } from "../../../../src/cli/compose/problems.ts";
 import { readStack } from "../../../../src/cli/compose/read-stack.ts";
-import { composeFolder } from "../../../support/compose-files.ts";
+import { composeFolder } from "../../../support/projects/compose-files.ts";
 import { fieldsOf, read } from "./helpers.ts";
 
 describe("reading YAML", () => {

@@ -11,7 +11,7 @@ import {
   placeDraft,
   readDraft,
 } from "../../../../src/cli/dashboard/stacks/read-draft.ts";
-import { composeFolder } from "../../../support/compose-files.ts";
+import { composeFolder } from "../../../support/projects/compose-files.ts";
 
 const read = (text: string, more = {}) =>
   readDraft(parseDraft({ name: "shop", text, variables: "", ...more }));

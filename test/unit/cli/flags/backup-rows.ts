@@ -1,8 +1,14 @@
 import { type BadFlagTable, bad } from "./bad-flag-row.ts";
 
-const seenByServer = { none: "only the server knows it: see test/integration/repository.test.ts" };
-const secretName = { none: "the leader looks it up: see test/integration/repository.test.ts" };
-const seenByLeader = { none: "the leader checks it: see test/integration/volume-backups.test.ts" };
+const seenByServer = {
+  none: "only the server knows it: see test/integration/backups/repository.test.ts",
+};
+const secretName = {
+  none: "the leader looks it up: see test/integration/backups/repository.test.ts",
+};
+const seenByLeader = {
+  none: "the leader checks it: see test/integration/backups/volume-backups.test.ts",
+};
 const badTime: BadFlagTable = { "--at": [{ args: ["--at=soon"], want: /a backup's ID, a time/ }] };
 const server: BadFlagTable = { "--s3-region": seenByServer, "--sftp-host-key": seenByServer };
 

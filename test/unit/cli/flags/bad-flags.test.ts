@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import type { Command } from "commander";
 import { jsonOption } from "../../../../src/cli/output/json-option.ts";
-import { allCommands, flagNames } from "../../../support/cli-commands.ts";
-import { ControlDaemon } from "../../../support/control-daemon.ts";
-import { sorted } from "../../../support/test-cluster.ts";
+import { ControlDaemon } from "../../../support/cluster/control-daemon.ts";
+import { sorted } from "../../../support/cluster/test-cluster.ts";
+import { allCommands, flagNames } from "../../../support/manual/cli-commands.ts";
 import type { BadFlagTable } from "./bad-flag-row.ts";
 import { otherRows } from "./other-rows.ts";
 import { changeRows, createRows } from "./service-rows.ts";

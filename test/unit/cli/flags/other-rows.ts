@@ -21,7 +21,9 @@ const duration = "a duration such as 10s or 1m30s";
 const availability = "active, pause, drain";
 const file = "a file that can be read";
 const time = "an RFC 3339 time or a duration such as 10m";
-const address = { none: "the daemon looks addresses up: see test/integration/bad-values.test.ts" };
+const address = {
+  none: "the daemon looks addresses up: see test/integration/clients/bad-values.test.ts",
+};
 const byLeader = { none: "the leader checks it: see test/contract/acme-dns.test.ts" };
 const externalCa = "protocol=cfssl,url=https://…";
 
@@ -391,7 +393,9 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
   "volume create": {
     rest: ["v1"],
     rows: {
-      "--driver": { none: "nodes know their drivers: see test/integration/bad-values.test.ts" },
+      "--driver": {
+        none: "nodes know their drivers: see test/integration/clients/bad-values.test.ts",
+      },
       "--label": label,
       "--opt": [bad("--opt", "=x", "key=value")],
     },
@@ -461,7 +465,7 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
       ...Object.fromEntries(
         ["--tag", "--target", "--platform", "--network", "--add-host"].map((flag) => [
           flag,
-          { none: "the builder checks it: see test/integration/build.test.ts" },
+          { none: "the builder checks it: see test/integration/builds/build.test.ts" },
         ]),
       ),
       "--file": [bad("--file", "/does/not/exist", file)],

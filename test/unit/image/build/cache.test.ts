@@ -8,7 +8,7 @@ import { CacheMounts } from "../../../../src/image/build/cache/cache-mounts.ts";
 import { staleEntries } from "../../../../src/image/build/cache/stale-entries.ts";
 import type { CacheMount } from "../../../../src/image/build/dockerfile/plan.ts";
 import { stepKey } from "../../../../src/image/build/step-keys.ts";
-import { planDockerfile } from "../../../support/plan-dockerfile.ts";
+import { planDockerfile } from "../../../support/builds/plan-dockerfile.ts";
 
 describe("a prune of the build cache", () => {
   const entries = [

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { must } from "../../../../src/base/assert.ts";
 import type { PlanOptions } from "../../../../src/image/build/dockerfile/plan.ts";
-import { planDockerfile } from "../../../support/plan-dockerfile.ts";
+import { planDockerfile } from "../../../support/builds/plan-dockerfile.ts";
 
 const context = { kind: "context", name: "" };
 const images = {

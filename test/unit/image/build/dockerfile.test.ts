@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { ClusterError } from "../../../../src/base/errors.ts";
 import type { NamedContext, PlanOptions } from "../../../../src/image/build/dockerfile/plan.ts";
-import { planDockerfile } from "../../../support/plan-dockerfile.ts";
+import { planDockerfile } from "../../../support/builds/plan-dockerfile.ts";
 
 const image = (name: string) => ({ kind: "image", name, id: `<${name}>` });
 const stage = (index: number) => ({ kind: "stage", index });

@@ -16,14 +16,14 @@ import {
   aServiceSpec,
   aTask,
   aTaskSpec,
-} from "../../../support/builders.ts";
-import { findDuplicateAllocation } from "../../../support/duplicate-allocation.ts";
-import { FakeClock, settle } from "../../../support/fake-clock.ts";
+} from "../../../support/fakes/builders.ts";
+import { findDuplicateAllocation } from "../../../support/fakes/duplicate-allocation.ts";
+import { FakeClock, settle } from "../../../support/fakes/fake-clock.ts";
 import {
   createMemoryStore,
   type MemoryProposer,
   type MemoryStore,
-} from "../../../support/memory-proposer.ts";
+} from "../../../support/fakes/memory-proposer.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
 
 const overlay = { driver: { name: "overlay" } };

@@ -11,9 +11,9 @@ import {
   aServiceSpec,
   aTask,
   aTaskSpec,
-} from "../../../support/builders.ts";
-import { FakeClock, settle } from "../../../support/fake-clock.ts";
-import { createMemoryStore, type MemoryStore } from "../../../support/memory-proposer.ts";
+} from "../../../support/fakes/builders.ts";
+import { FakeClock, settle } from "../../../support/fakes/fake-clock.ts";
+import { createMemoryStore, type MemoryStore } from "../../../support/fakes/memory-proposer.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
 
 // Creates and removes random networks, services and tasks. One network is so small that it runs out of addresses.

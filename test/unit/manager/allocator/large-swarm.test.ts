@@ -9,9 +9,9 @@ import {
   aService,
   aServiceSpec,
   aTask,
-} from "../../../support/builders.ts";
-import { findDuplicateAllocation } from "../../../support/duplicate-allocation.ts";
-import { createMemoryStore } from "../../../support/memory-proposer.ts";
+} from "../../../support/fakes/builders.ts";
+import { findDuplicateAllocation } from "../../../support/fakes/duplicate-allocation.ts";
+import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 
 const nodes = 2_000;
 const tasks = 2_000;

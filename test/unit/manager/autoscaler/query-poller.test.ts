@@ -4,7 +4,7 @@ import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import { setImmediate } from "node:timers/promises";
 import { QueryPoller } from "../../../../src/manager/autoscaler/query-poller.ts";
-import { FakeClock } from "../../../support/fake-clock.ts";
+import { FakeClock } from "../../../support/fakes/fake-clock.ts";
 
 // The integration test covers the responses of a real Prometheus.
 describe("the query of an autoscaling policy", () => {

@@ -7,8 +7,8 @@ import { planScale } from "../../../../src/manager/autoscaler/scale-service.ts";
 import type { RequestRate, TaskSample } from "../../../../src/manager/metrics/task-samples.ts";
 import { toTimestamp } from "../../../../src/model/time.ts";
 import { parsePolicy } from "../../../../src/syntax/autoscale/policy.ts";
-import { aService, aServiceSpec, aTask, aTaskSpec } from "../../../support/builders.ts";
-import { createMemoryStore } from "../../../support/memory-proposer.ts";
+import { aService, aServiceSpec, aTask, aTaskSpec } from "../../../support/fakes/builders.ts";
+import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 
 /** The cores that a task uses, or why that is unknown. */
 type Load = number | "pending" | "new" | "silent";

@@ -16,9 +16,9 @@ import {
 } from "../../../../src/manager/ca/ca-rotation.ts";
 import { updateRoot } from "../../../../src/manager/ca/ca-update.ts";
 import { ReconcileLoop } from "../../../../src/store/reconcile-loop.ts";
-import { aCluster } from "../../../support/builders.ts";
-import { FakeClock } from "../../../support/fake-clock.ts";
-import { createMemoryStore } from "../../../support/memory-proposer.ts";
+import { aCluster } from "../../../support/fakes/builders.ts";
+import { FakeClock } from "../../../support/fakes/fake-clock.ts";
+import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
 
 const nowMs = Date.UTC(2026, 0, 15, 12);

@@ -4,9 +4,9 @@ import { caStateOver } from "../../../../src/manager/ca/ca-state.ts";
 import { createControl } from "../../../../src/manager/control/local-control.ts";
 import { timestampMs } from "../../../../src/model/time.ts";
 import type { Store } from "../../../../src/store/store.ts";
-import { aNode } from "../../../support/builders.ts";
-import { CaFixture } from "../../../support/ca-fixtures.ts";
-import { createMemoryStore } from "../../../support/memory-proposer.ts";
+import { CaFixture } from "../../../support/certificates/ca-fixtures.ts";
+import { aNode } from "../../../support/fakes/builders.ts";
+import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
 
 describe("the CA on a manager that is not the leader", () => {

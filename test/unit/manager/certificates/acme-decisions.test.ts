@@ -18,7 +18,7 @@ import {
 } from "../../../../src/manager/certificates/acme/renewal.ts";
 import { nextSetting } from "../../../../src/manager/certificates/acme/setting.ts";
 import { timestampMs } from "../../../../src/model/time.ts";
-import { aPair, dayMs, OutsideCa } from "../../../support/site-certificates.ts";
+import { aPair, dayMs, OutsideCa } from "../../../support/certificates/site-certificates.ts";
 
 describe("the back-off of orders", () => {
   /** The times of attempts that all fail like this, in seconds. */

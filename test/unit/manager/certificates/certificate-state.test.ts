@@ -4,7 +4,7 @@ import type { SiteCertificateInput } from "../../../../src/gen/skep/SiteCertific
 import { certificateState } from "../../../../src/model/certificates/certificate-state.ts";
 import { toTimestamp } from "../../../../src/model/time.ts";
 import { completeObject } from "../../../../src/store/object-codecs.ts";
-import { aPair, dayMs } from "../../../support/site-certificates.ts";
+import { aPair, dayMs } from "../../../support/certificates/site-certificates.ts";
 
 const directory = "https://ca.test/dir";
 const on = { spec: { directory } };

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { CertificateLeader } from "../../../support/certificate-leader.ts";
-import { dayMs, OutsideCa } from "../../../support/site-certificates.ts";
+import { CertificateLeader } from "../../../support/certificates/certificate-leader.ts";
+import { dayMs, OutsideCa } from "../../../support/certificates/site-certificates.ts";
 
 const marked = { "skep.certificate": "true" };
 const shop = "shop.example.com";

@@ -4,7 +4,7 @@ import type { OwnCertificate } from "../../../../src/manager/certificates/own-ce
 import { planCertificate } from "../../../../src/manager/certificates/plan-certificate.ts";
 import { covers, isOrderable } from "../../../../src/model/certificates/site-names.ts";
 import { completeObject } from "../../../../src/store/object-codecs.ts";
-import { aPair, dayMs } from "../../../support/site-certificates.ts";
+import { aPair, dayMs } from "../../../support/certificates/site-certificates.ts";
 
 const host = "shop.example.com";
 const acme = { directory: "https://ca.test/", email: "", ca: "", skipsNameCheck: false };

@@ -4,8 +4,8 @@ import { must } from "../../../../src/base/assert.ts";
 import { isTrusted } from "../../../../src/ca/x509/trust.ts";
 import { readPair } from "../../../../src/manager/certificates/read-pair.ts";
 import { digestOf } from "../../../../src/manager/repository/schedule.ts";
-import { CertificateLeader } from "../../../support/certificate-leader.ts";
-import { dayMs } from "../../../support/site-certificates.ts";
+import { CertificateLeader } from "../../../support/certificates/certificate-leader.ts";
+import { dayMs } from "../../../support/certificates/site-certificates.ts";
 
 describe("the cluster's CA for sites", () => {
   let leader: CertificateLeader;

@@ -3,8 +3,8 @@ import { ClusterError } from "../../../../src/base/errors.ts";
 import { type ControlApi, createControlApi } from "../../../../src/manager/control/control-api.ts";
 import { createControl } from "../../../../src/manager/control/local-control.ts";
 import type { ControlMethods } from "../../../../src/manager/control/methods.ts";
-import { FakeClock } from "../../../support/fake-clock.ts";
-import { createMemoryStore } from "../../../support/memory-proposer.ts";
+import { FakeClock } from "../../../support/fakes/fake-clock.ts";
+import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
 
 const noLeader = /^The swarm does not have a leader\..*managers are online\.$/;

@@ -5,6 +5,7 @@ import type { ServiceSpec, ServiceSpecInput } from "../../../../src/gen/skep/Ser
 import type { TaskState } from "../../../../src/gen/skep/TaskState.ts";
 import { createControl } from "../../../../src/manager/control/local-control.ts";
 import type { ControlMethods } from "../../../../src/manager/control/methods.ts";
+import { CaFixture } from "../../../support/certificates/ca-fixtures.ts";
 import {
   aCluster,
   aNetwork,
@@ -13,9 +14,8 @@ import {
   aServiceSpec,
   aTask,
   aTaskSpec,
-} from "../../../support/builders.ts";
-import { CaFixture } from "../../../support/ca-fixtures.ts";
-import { createMemoryStore, type MemoryStore } from "../../../support/memory-proposer.ts";
+} from "../../../support/fakes/builders.ts";
+import { createMemoryStore, type MemoryStore } from "../../../support/fakes/memory-proposer.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
 
 const network = (given = {}) =>

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { DryRunResponseJson } from "../../../../src/rest/wire/dry-run.ts";
-import { ControlDaemon } from "../../../support/control-daemon.ts";
+import { ControlDaemon } from "../../../support/cluster/control-daemon.ts";
 import { GuardedApi } from "../../rest/access/guarded-api.ts";
 
 describe("the templates of a dry run", () => {

@@ -3,8 +3,14 @@ import type { EndpointSpecInput } from "../../../../src/gen/skep/EndpointSpec.ts
 import type { NodeInput } from "../../../../src/gen/skep/Node.ts";
 import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
 import { dryRun } from "../../../../src/manager/control/dry-run.ts";
-import { aNode, aService, aServiceSpec, aTask, aTaskSpec } from "../../../support/builders.ts";
-import { createMemoryStore } from "../../../support/memory-proposer.ts";
+import {
+  aNode,
+  aService,
+  aServiceSpec,
+  aTask,
+  aTaskSpec,
+} from "../../../support/fakes/builders.ts";
+import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 
 const nodes: NodeInput[] = [1, 2].map((number) => ({
   id: `node${number}`,

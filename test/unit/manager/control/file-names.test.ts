@@ -3,8 +3,8 @@ import { exportStack } from "../../../../src/cli/compose/export/export-stack.ts"
 import type { DryRunResponseJson } from "../../../../src/rest/wire/dry-run.ts";
 import type { SecretJson } from "../../../../src/rest/wire/secret.ts";
 import type { ServiceJson } from "../../../../src/rest/wire/service.ts";
-import { aService, aServiceSpec, aTaskSpec } from "../../../support/builders.ts";
-import { ControlDaemon } from "../../../support/control-daemon.ts";
+import { ControlDaemon } from "../../../support/cluster/control-daemon.ts";
+import { aService, aServiceSpec, aTaskSpec } from "../../../support/fakes/builders.ts";
 import { GuardedApi } from "../../rest/access/guarded-api.ts";
 
 describe("the name and the id in a reference to a secret or config", () => {

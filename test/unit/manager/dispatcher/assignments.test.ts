@@ -5,7 +5,7 @@ import type { TaskInput } from "../../../../src/gen/skep/Task.ts";
 import { AssignmentIndex } from "../../../../src/manager/dispatcher/assignment-index.ts";
 import { type ItemKey, sameItem } from "../../../../src/manager/dispatcher/assignment-items.ts";
 import { NodeAssignments } from "../../../../src/manager/dispatcher/node-assignments.ts";
-import { assignmentSet, diffAssignments } from "../../../support/assignment-set.ts";
+import { assignmentSet, diffAssignments } from "../../../support/fakes/assignment-set.ts";
 import {
   aNetwork,
   aNode,
@@ -13,8 +13,8 @@ import {
   aServiceSpec,
   aTask,
   aTaskSpec,
-} from "../../../support/builders.ts";
-import { createMemoryStore, type MemoryStore } from "../../../support/memory-proposer.ts";
+} from "../../../support/fakes/builders.ts";
+import { createMemoryStore, type MemoryStore } from "../../../support/fakes/memory-proposer.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
 
 const onNetwork = (network: string, address: string) => ({

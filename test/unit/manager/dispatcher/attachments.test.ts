@@ -12,9 +12,9 @@ import type { AttachmentRequest } from "../../../../src/manager/dispatcher/plan-
 import { planAttachmentReap } from "../../../../src/manager/orchestrator/attachments.ts";
 import { nodeInfoOf } from "../../../../src/scheduler/node-info.ts";
 import { schedule } from "../../../../src/scheduler/schedule.ts";
-import { aCluster, aNetwork, aNode, aService, aTask } from "../../../support/builders.ts";
-import { settle } from "../../../support/fake-clock.ts";
-import { createMemoryStore, type MemoryStore } from "../../../support/memory-proposer.ts";
+import { aCluster, aNetwork, aNode, aService, aTask } from "../../../support/fakes/builders.ts";
+import { settle } from "../../../support/fakes/fake-clock.ts";
+import { createMemoryStore, type MemoryStore } from "../../../support/fakes/memory-proposer.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
 
 const containerId = "c".repeat(64);

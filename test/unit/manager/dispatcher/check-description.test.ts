@@ -6,7 +6,7 @@ import {
   boundedStatus,
   checkDescription,
 } from "../../../../src/manager/dispatcher/check-description.ts";
-import { aNode, aTask } from "../../../support/builders.ts";
+import { aNode, aTask } from "../../../support/fakes/builders.ts";
 
 const usual = must(aNode().description, "a description");
 const engine = must(usual.engine, "an engine");

@@ -9,9 +9,9 @@ import type { TaskInput } from "../../../../src/gen/skep/Task.ts";
 import { Dispatcher } from "../../../../src/manager/dispatcher/dispatcher.ts";
 import { recordRemoved } from "../../../../src/manager/membership/removed-members.ts";
 import { noLongerFits } from "../../../../src/model/may-still-run.ts";
-import { aNetwork, aNode, aTask } from "../../../support/builders.ts";
-import { settle } from "../../../support/fake-clock.ts";
-import { createMemoryStore, type MemoryStore } from "../../../support/memory-proposer.ts";
+import { aNetwork, aNode, aTask } from "../../../support/fakes/builders.ts";
+import { settle } from "../../../support/fakes/fake-clock.ts";
+import { createMemoryStore, type MemoryStore } from "../../../support/fakes/memory-proposer.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
 
 interface Agent {

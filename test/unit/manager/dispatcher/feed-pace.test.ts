@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { FeedPace, moreMsFor } from "../../../../src/manager/dispatcher/feed-pace.ts";
-import { FakeClock } from "../../../support/fake-clock.ts";
+import { FakeClock } from "../../../support/fakes/fake-clock.ts";
 
 describe("the further wait of a round that collects changes", () => {
   for (const [name, nodes, waitedMs, quietMs, want] of [

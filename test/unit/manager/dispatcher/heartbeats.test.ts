@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Heartbeats, nextBeatMs } from "../../../../src/manager/dispatcher/heartbeats.ts";
-import { FakeClock } from "../../../support/fake-clock.ts";
+import { FakeClock } from "../../../support/fakes/fake-clock.ts";
 
 describe("heartbeats", () => {
   it("report an overdue node once", () => {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { silentLogger } from "../../../../src/base/log.ts";
 import { NodeLiveness } from "../../../../src/manager/dispatcher/node-liveness.ts";
-import { aNode } from "../../../support/builders.ts";
-import { createMemoryStore } from "../../../support/memory-proposer.ts";
+import { aNode } from "../../../support/fakes/builders.ts";
+import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 
 describe("a new leader to which no node has connected yet", () => {
   for (const [count, seconds] of [

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { Task } from "../../../../src/gen/skep/Task.ts";
 import type { TaskState } from "../../../../src/gen/skep/TaskState.ts";
 import { isOnlyProgress } from "../../../../src/manager/dispatcher/assignment-items.ts";
-import { aTask } from "../../../support/builders.ts";
+import { aTask } from "../../../support/fakes/builders.ts";
 
 describe("a change of a task that its node need not hear of", () => {
   const table: { from: TaskState; to: TaskState; also?: Partial<Task>; want: boolean }[] = [

@@ -3,8 +3,8 @@ import { must } from "../../../../src/base/assert.ts";
 import { silentLogger } from "../../../../src/base/log.ts";
 import type { AssignmentsMessageInput } from "../../../../src/gen/skep/AssignmentsMessage.ts";
 import { AssignmentFeed } from "../../../../src/manager/dispatcher/assignment-feed.ts";
-import { aNetwork, aNode, aService, aServiceSpec, aTask } from "../../../support/builders.ts";
-import { createMemoryStore } from "../../../support/memory-proposer.ts";
+import { aNetwork, aNode, aService, aServiceSpec, aTask } from "../../../support/fakes/builders.ts";
+import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 
 const traefik = { "traefik.enable": "true" };
 

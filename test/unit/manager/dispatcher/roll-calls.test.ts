@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { silentLogger } from "../../../../src/base/log.ts";
 import { RollCalls } from "../../../../src/manager/dispatcher/roll-calls.ts";
-import { settle } from "../../../support/fake-clock.ts";
-import { createMemoryStore } from "../../../support/memory-proposer.ts";
+import { settle } from "../../../support/fakes/fake-clock.ts";
+import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
 
 const holder = { sessionId: "s1", address: "10.0.0.1" };

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { silentLogger } from "../../../../src/base/log.ts";
 import { SilentNodes } from "../../../../src/manager/dispatcher/silent-nodes.ts";
 import { type HostState, hostStateOf } from "../../../../src/rpc/host-watch.ts";
-import { aNode, aTask } from "../../../support/builders.ts";
-import { createMemoryStore } from "../../../support/memory-proposer.ts";
+import { aNode, aTask } from "../../../support/fakes/builders.ts";
+import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 
 type Kinds = Record<string, HostState["kind"]>;
 

@@ -4,9 +4,9 @@ import { silentLogger } from "../../../../src/base/log.ts";
 import type { TaskStatus, TaskStatusInput } from "../../../../src/gen/skep/TaskStatus.ts";
 import { nextStatus, StatusIntake } from "../../../../src/manager/dispatcher/status-intake.ts";
 import { noLongerFits } from "../../../../src/model/may-still-run.ts";
-import { aTask } from "../../../support/builders.ts";
-import { settle } from "../../../support/fake-clock.ts";
-import { createMemoryStore } from "../../../support/memory-proposer.ts";
+import { aTask } from "../../../support/fakes/builders.ts";
+import { settle } from "../../../support/fakes/fake-clock.ts";
+import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 
 const status = (given: TaskStatusInput): TaskStatus =>
   aTask({ status: given }).status as TaskStatus;

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { AssignmentIndex } from "../../../../src/manager/dispatcher/assignment-index.ts";
 import { NodeAssignments } from "../../../../src/manager/dispatcher/node-assignments.ts";
 import { admitNetwork } from "../../../../src/manager/features/admit.ts";
-import { aCluster, aNetwork, aNode, aTask } from "../../../support/builders.ts";
-import { createMemoryStore } from "../../../support/memory-proposer.ts";
+import { aCluster, aNetwork, aNode, aTask } from "../../../support/fakes/builders.ts";
+import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 
 describe("the assignments of an encrypted network", () => {
   const network = aNetwork({

@@ -3,9 +3,9 @@ import { must } from "../../../../src/base/assert.ts";
 import type { WatchMessage } from "../../../../src/gen/skep/WatchMessage.ts";
 import { EventHistory, keptEventsMax } from "../../../../src/manager/events/event-history.ts";
 import { watchStore } from "../../../../src/manager/events/watch.ts";
-import { aNode, aService, aServiceSpec } from "../../../support/builders.ts";
-import { FakeClock } from "../../../support/fake-clock.ts";
-import { createMemoryStore } from "../../../support/memory-proposer.ts";
+import { aNode, aService, aServiceSpec } from "../../../support/fakes/builders.ts";
+import { FakeClock } from "../../../support/fakes/fake-clock.ts";
+import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 
 describe("the event history", () => {
   const add = (memory: ReturnType<typeof createMemoryStore>, ...ids: readonly string[]) => {

@@ -8,8 +8,8 @@ import {
 import { describeEvent } from "../../../../src/manager/events/watch.ts";
 import { messageCodec } from "../../../../src/rpc/load-proto.ts";
 import type { StoreEvent } from "../../../../src/store/objects.ts";
-import { aNode, aService, aServiceSpec, aTask } from "../../../support/builders.ts";
-import { createMemoryStore } from "../../../support/memory-proposer.ts";
+import { aNode, aService, aServiceSpec, aTask } from "../../../support/fakes/builders.ts";
+import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 
 describe("cluster events", () => {
   const service = aService();

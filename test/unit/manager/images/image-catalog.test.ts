@@ -6,8 +6,8 @@ import { checkReader, ImageCatalog } from "../../../../src/manager/images/image-
 import { resolveTag } from "../../../../src/manager/images/resolve-tag.ts";
 import { tagWarnings } from "../../../../src/manager/images/tag-warnings.ts";
 import { imageKey } from "../../../../src/model/images/image-key.ts";
-import { aNode, aService, aServiceSpec, aTask } from "../../../support/builders.ts";
-import { createMemoryStore } from "../../../support/memory-proposer.ts";
+import { aNode, aService, aServiceSpec, aTask } from "../../../support/fakes/builders.ts";
+import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 import { copied, down, labelled, made, node, pulled } from "./nodes.ts";
 
 /** A cluster of these nodes, with one service that runs `image`. */

@@ -1,7 +1,7 @@
 import type { HeldImageInput } from "../../../../src/gen/skep/HeldImage.ts";
 import type { Node, NodeInput } from "../../../../src/gen/skep/Node.ts";
 import type { TagKind } from "../../../../src/gen/skep/TagKind.ts";
-import { aNode } from "../../../support/builders.ts";
+import { aNode } from "../../../support/fakes/builders.ts";
 
 /** A node whose id begins with "m" is a manager, and one with "t" a trusted worker. */
 export function node(id: string, images: HeldImageInput[] = [], more: NodeInput = {}): Node {

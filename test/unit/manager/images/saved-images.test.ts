@@ -12,8 +12,8 @@ import {
   imageTags,
   needTags,
 } from "../../../../src/manager/repository/image-snapshots.ts";
-import { aCluster, aService, aServiceSpec } from "../../../support/builders.ts";
-import { createMemoryStore } from "../../../support/memory-proposer.ts";
+import { aCluster, aService, aServiceSpec } from "../../../support/fakes/builders.ts";
+import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 import { down, made, node, pulled } from "./nodes.ts";
 
 function clusterOf(image: string, nodes: Node[], images: SavedImageInput[]) {

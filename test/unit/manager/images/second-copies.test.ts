@@ -4,8 +4,8 @@ import type { Node } from "../../../../src/gen/skep/Node.ts";
 import type { TaskSpecInput } from "../../../../src/gen/skep/TaskSpec.ts";
 import { copyReconciler } from "../../../../src/manager/images/copy-reconciler.ts";
 import { checkReader, ImageCatalog } from "../../../../src/manager/images/image-catalog.ts";
-import { aNode, aService, aServiceSpec, aTask } from "../../../support/builders.ts";
-import { createMemoryStore } from "../../../support/memory-proposer.ts";
+import { aNode, aService, aServiceSpec, aTask } from "../../../support/fakes/builders.ts";
+import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 import { copied, down, made, node } from "./nodes.ts";
 
 const minuteMs = 60_000;

@@ -6,8 +6,8 @@ import { Holdings } from "../../../../src/manager/images/holdings.ts";
 import { resolveTag } from "../../../../src/manager/images/resolve-tag.ts";
 import { described, upgraded } from "../../../../src/manager/images/tag-records.ts";
 import { tagsLabelOf } from "../../../../src/manager/images/tag-rights.ts";
-import { aService, aServiceSpec } from "../../../support/builders.ts";
-import { createMemoryStore } from "../../../support/memory-proposer.ts";
+import { aService, aServiceSpec } from "../../../support/fakes/builders.ts";
+import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 import { copied, labelled, made, node, pulled } from "./nodes.ts";
 
 type Report = readonly [nodeId: string, ...images: HeldImageInput[]];

@@ -4,8 +4,12 @@ import { nextUpdateStatus } from "../../../../src/manager/control/pause-update.t
 import { canaryWarnings, checkCanary } from "../../../../src/model/canary.ts";
 import { taskFilters } from "../../../../src/rest/translate/cluster/list-filters.ts";
 import type { StoreView } from "../../../../src/store/store-view.ts";
-import { aServiceSpec } from "../../../support/builders.ts";
-import { imageOf, RoutedCluster, type RoutedService } from "../../../support/routed-cluster.ts";
+import { aServiceSpec } from "../../../support/fakes/builders.ts";
+import {
+  imageOf,
+  RoutedCluster,
+  type RoutedService,
+} from "../../../support/routes/routed-cluster.ts";
 
 const pause = { failureAction: "PAUSE_UPDATE" } as const;
 const volume = [{ type: "VOLUME", source: "data", target: "/data" }] as const;

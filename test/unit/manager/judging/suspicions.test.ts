@@ -1,7 +1,11 @@
 import assert from "node:assert/strict";
 import type { Task } from "../../../../src/gen/skep/Task.ts";
 import { runningAtMs } from "../../../../src/manager/orchestrator/task-facts.ts";
-import { imageOf, RoutedCluster, type RoutedService } from "../../../support/routed-cluster.ts";
+import {
+  imageOf,
+  RoutedCluster,
+  type RoutedService,
+} from "../../../support/routes/routed-cluster.ts";
 
 /** What a task does in the second of its age. Without `get`, it has a health check. */
 type Version = (age: number) => ReturnType<RoutedCluster["further"]> & { get?: number };

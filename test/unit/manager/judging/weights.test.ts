@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { routeWeights } from "../../../../src/manager/orchestrator/judging/weights.ts";
 import { defaultWeight } from "../../../../src/model/routes/service-routes.ts";
-import { aService, aServiceSpec, aTask, aTaskSpec } from "../../../support/builders.ts";
+import { aService, aServiceSpec, aTask, aTaskSpec } from "../../../support/fakes/builders.ts";
 
 function weightsOf(percent: number, oldCount: number, freshCount: number): number[] {
   const labels = { "skep.routes": "shop.test:80", "skep.update-canary": `${percent}%` };

@@ -9,9 +9,9 @@ import type { SubscriptionMessageInput } from "../../../../src/gen/skep/Subscrip
 import { Handoff } from "../../../../src/manager/logs/handoff.ts";
 import { LogBroker } from "../../../../src/manager/logs/log-broker.ts";
 import { messageCodec } from "../../../../src/rpc/load-proto.ts";
-import { aTask } from "../../../support/builders.ts";
-import { settle } from "../../../support/fake-clock.ts";
-import { createMemoryStore, type MemoryStore } from "../../../support/memory-proposer.ts";
+import { aTask } from "../../../support/fakes/builders.ts";
+import { settle } from "../../../support/fakes/fake-clock.ts";
+import { createMemoryStore, type MemoryStore } from "../../../support/fakes/memory-proposer.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
 
 const codec = messageCodec<SubscribeLogsRequestInput, SubscribeLogsRequest>("SubscribeLogsRequest");

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { nodesThatLostPermissions } from "../../../../src/manager/membership/lost-permissions.ts";
 import type { StoreEvent } from "../../../../src/store/objects.ts";
-import { aCluster, aNode, aTask } from "../../../support/builders.ts";
+import { aCluster, aNode, aTask } from "../../../support/fakes/builders.ts";
 
 describe("the set of nodes that lost permissions", () => {
   const worker = aNode({ id: "w1", role: "WORKER" });

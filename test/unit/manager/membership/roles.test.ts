@@ -3,9 +3,9 @@ import { silentLogger } from "../../../../src/base/log.ts";
 import type { NodeInput } from "../../../../src/gen/skep/Node.ts";
 import { planRoles, type RoleAction } from "../../../../src/manager/membership/plan-roles.ts";
 import { RoleManager } from "../../../../src/manager/membership/role-manager.ts";
-import { aNode } from "../../../support/builders.ts";
-import { FakeRaft } from "../../../support/fake-raft.ts";
-import { createMemoryStore } from "../../../support/memory-proposer.ts";
+import { aNode } from "../../../support/fakes/builders.ts";
+import { FakeRaft } from "../../../support/fakes/fake-raft.ts";
+import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 
 const member = (raftId: number, nodeId = `m${raftId}`) => ({
   raftId,

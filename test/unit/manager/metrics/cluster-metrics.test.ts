@@ -7,9 +7,9 @@ import { ClusterMetrics } from "../../../../src/manager/metrics/cluster-metrics.
 import { currentRows } from "../../../../src/manager/metrics/current-rows.ts";
 import { toTimestamp } from "../../../../src/model/time.ts";
 import { historyJson } from "../../../../src/rest/translate/cluster/metrics.ts";
-import { aNode, aService, aTask } from "../../../support/builders.ts";
-import { createMemoryStore, type MemoryStore } from "../../../support/memory-proposer.ts";
-import { aUsage, unknownRates } from "../../../support/usage.ts";
+import { aNode, aService, aTask } from "../../../support/fakes/builders.ts";
+import { createMemoryStore, type MemoryStore } from "../../../support/fakes/memory-proposer.ts";
+import { aUsage, unknownRates } from "../../../support/fakes/usage.ts";
 
 describe("the leader's metrics", () => {
   let memory: MemoryStore;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { History, historyBytes } from "../../../../src/manager/metrics/history.ts";
 import { HistoryTable, nextStepMs } from "../../../../src/manager/metrics/history-table.ts";
-import { aUsage } from "../../../support/usage.ts";
+import { aUsage } from "../../../support/fakes/usage.ts";
 
 describe("a history of metrics", () => {
   const curve = (history: History) => history.since(0).map(({ values }) => values[0]);

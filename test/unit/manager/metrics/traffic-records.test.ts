@@ -3,9 +3,9 @@ import type { TrafficCount } from "../../../../src/gen/skep/TrafficCount.ts";
 import { ClusterMetrics } from "../../../../src/manager/metrics/cluster-metrics.ts";
 import { currentRows } from "../../../../src/manager/metrics/current-rows.ts";
 import { clusterMetricsJson, historyJson } from "../../../../src/rest/translate/cluster/metrics.ts";
-import { aNode, aService, aServiceSpec, aTask } from "../../../support/builders.ts";
-import { createMemoryStore, type MemoryStore } from "../../../support/memory-proposer.ts";
-import { aUsage } from "../../../support/usage.ts";
+import { aNode, aService, aServiceSpec, aTask } from "../../../support/fakes/builders.ts";
+import { createMemoryStore, type MemoryStore } from "../../../support/fakes/memory-proposer.ts";
+import { aUsage } from "../../../support/fakes/usage.ts";
 
 describe("the leader's records of traffic", () => {
   let memory: MemoryStore;

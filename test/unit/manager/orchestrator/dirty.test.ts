@@ -2,7 +2,13 @@ import assert from "node:assert/strict";
 import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
 import type { TaskInput } from "../../../../src/gen/skep/Task.ts";
 import { isTaskDirty } from "../../../../src/manager/orchestrator/updates/dirty.ts";
-import { aNode, aService, aServiceSpec, aTask, aTaskSpec } from "../../../support/builders.ts";
+import {
+  aNode,
+  aService,
+  aServiceSpec,
+  aTask,
+  aTaskSpec,
+} from "../../../support/fakes/builders.ts";
 
 const nodes = new Map([["node1", aNode()]]);
 const ports = [{ targetPort: 80, publishedPort: 80 }];

@@ -4,7 +4,7 @@ import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
 import type { TaskInput } from "../../../../src/gen/skep/Task.ts";
 import { reconcileService } from "../../../../src/manager/orchestrator/reconcile-service.ts";
 import { nodeFaultMessage } from "../../../../src/syntax/node-fault-message.ts";
-import { aNode, aService, aServiceSpec, aTask } from "../../../support/builders.ts";
+import { aNode, aService, aServiceSpec, aTask } from "../../../support/fakes/builders.ts";
 
 interface Given {
   readonly spec?: ServiceSpecInput;

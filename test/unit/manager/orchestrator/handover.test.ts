@@ -6,9 +6,9 @@ import { isServing } from "../../../../src/model/networks/endpoint-assignments.t
 import { toTimestamp } from "../../../../src/model/time.ts";
 import { nodeInfoOf } from "../../../../src/scheduler/node-info.ts";
 import { Pipeline } from "../../../../src/scheduler/pipeline.ts";
-import { aNetwork, aNode } from "../../../support/builders.ts";
-import { LeaderLoops } from "../../../support/leader-loops.ts";
-import { specWith } from "../../../support/toy-cluster.ts";
+import { aNetwork, aNode } from "../../../support/fakes/builders.ts";
+import { LeaderLoops } from "../../../support/fakes/leader-loops.ts";
+import { specWith } from "../../../support/raft/toy-cluster.ts";
 
 const replicas = (count: number) => ({ replicated: { replicas: count } });
 const cpus = (count: number) => ({

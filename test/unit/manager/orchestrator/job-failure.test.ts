@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { RestartPolicyInput } from "../../../../src/gen/skep/RestartPolicy.ts";
 import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
 import { failedForGood } from "../../../../src/manager/orchestrator/modes/job-failure.ts";
-import { specWith, ToyCluster } from "../../../support/toy-cluster.ts";
+import { specWith, ToyCluster } from "../../../support/raft/toy-cluster.ts";
 
 const once = { condition: "RESTART_NONE" } as const;
 const modes: Record<string, ServiceSpecInput> = {

@@ -7,8 +7,8 @@ import { shouldRun } from "../../../../src/manager/orchestrator/task-facts.ts";
 import { serviceProblems } from "../../../../src/manager/problems/service-problems.ts";
 import { checkJobTimeout } from "../../../../src/model/job-timeout.ts";
 import { toTimestamp } from "../../../../src/model/time.ts";
-import { aNode, aService, aServiceSpec, aTaskSpec } from "../../../support/builders.ts";
-import { createMemoryStore, type MemoryStore } from "../../../support/memory-proposer.ts";
+import { aNode, aService, aServiceSpec, aTaskSpec } from "../../../support/fakes/builders.ts";
+import { createMemoryStore, type MemoryStore } from "../../../support/fakes/memory-proposer.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
 
 const replicatedJob = { maxConcurrent: 1, totalCompletions: 1 };

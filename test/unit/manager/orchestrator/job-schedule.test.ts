@@ -14,8 +14,14 @@ import { hasEnded, observedState } from "../../../../src/manager/orchestrator/ta
 import { checkSchedule, nextRunMs } from "../../../../src/model/job-schedule.ts";
 import { toTimestamp } from "../../../../src/model/time.ts";
 import type { Reconciler } from "../../../../src/store/reconcile-loop.ts";
-import { aNode, aService, aServiceSpec, aTask, aTaskSpec } from "../../../support/builders.ts";
-import { createMemoryStore } from "../../../support/memory-proposer.ts";
+import {
+  aNode,
+  aService,
+  aServiceSpec,
+  aTask,
+  aTaskSpec,
+} from "../../../support/fakes/builders.ts";
+import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
 
 const noon = Date.parse("2026-03-01T12:00:00Z");

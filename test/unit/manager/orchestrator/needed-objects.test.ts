@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import type { ServiceInput } from "../../../../src/gen/skep/Service.ts";
 import type { TaskInput } from "../../../../src/gen/skep/Task.ts";
 import { servicesThatNeed } from "../../../../src/manager/orchestrator/needed-objects.ts";
-import { aNode, aService, aServiceSpec, aTask } from "../../../support/builders.ts";
-import { createMemoryStore } from "../../../support/memory-proposer.ts";
-import { specWith } from "../../../support/toy-cluster.ts";
+import { aNode, aService, aServiceSpec, aTask } from "../../../support/fakes/builders.ts";
+import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
+import { specWith } from "../../../support/raft/toy-cluster.ts";
 
 const old = aServiceSpec(specWith("old"));
 const ran = { runningAt: { seconds: 1 } };

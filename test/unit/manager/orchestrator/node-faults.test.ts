@@ -3,9 +3,9 @@ import { must } from "../../../../src/base/assert.ts";
 import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
 import { observedState } from "../../../../src/manager/orchestrator/task-facts.ts";
 import { isServing } from "../../../../src/model/networks/endpoint-assignments.ts";
-import { aCluster } from "../../../support/builders.ts";
-import { LeaderLoops } from "../../../support/leader-loops.ts";
-import { specWith } from "../../../support/toy-cluster.ts";
+import { aCluster } from "../../../support/fakes/builders.ts";
+import { LeaderLoops } from "../../../support/fakes/leader-loops.ts";
+import { specWith } from "../../../support/raft/toy-cluster.ts";
 
 const three = { replicated: { replicas: 3 } };
 

@@ -3,9 +3,9 @@ import { silentLogger } from "../../../../src/base/log.ts";
 import { startAllocator } from "../../../../src/manager/allocator/allocator-loop.ts";
 import { startOrchestration } from "../../../../src/manager/orchestrator/orchestration.ts";
 import { observedState } from "../../../../src/manager/orchestrator/task-facts.ts";
-import { aCluster, aNode, aService, aServiceSpec } from "../../../support/builders.ts";
-import { FakeClock, settle } from "../../../support/fake-clock.ts";
-import { createMemoryStore } from "../../../support/memory-proposer.ts";
+import { aCluster, aNode, aService, aServiceSpec } from "../../../support/fakes/builders.ts";
+import { FakeClock, settle } from "../../../support/fakes/fake-clock.ts";
+import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
 
 function start(clock = new FakeClock()) {

@@ -6,9 +6,9 @@ import { nextUpdateStatus } from "../../../../src/manager/control/pause-update.t
 import { observedState } from "../../../../src/manager/orchestrator/task-facts.ts";
 import { isServing } from "../../../../src/model/networks/endpoint-assignments.ts";
 import { toTimestamp } from "../../../../src/model/time.ts";
-import { aNetwork } from "../../../support/builders.ts";
-import { LeaderLoops } from "../../../support/leader-loops.ts";
-import { specWith } from "../../../support/toy-cluster.ts";
+import { aNetwork } from "../../../support/fakes/builders.ts";
+import { LeaderLoops } from "../../../support/fakes/leader-loops.ts";
+import { specWith } from "../../../support/raft/toy-cluster.ts";
 
 const one = { replicated: { replicas: 1 } };
 const port: ServiceSpecInput = {

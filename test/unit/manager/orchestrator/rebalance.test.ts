@@ -8,8 +8,8 @@ import {
   wantsRebalancing,
 } from "../../../../src/manager/orchestrator/rebalance.ts";
 import { observedState, shouldRun } from "../../../../src/manager/orchestrator/task-facts.ts";
-import { aNode, aService, aServiceSpec, aTask } from "../../../support/builders.ts";
-import { specWith, ToyCluster } from "../../../support/toy-cluster.ts";
+import { aNode, aService, aServiceSpec, aTask } from "../../../support/fakes/builders.ts";
+import { specWith, ToyCluster } from "../../../support/raft/toy-cluster.ts";
 
 /** The number of the service's tasks on node1, node2 and so on, and the zone of each node. */
 interface Layout {

@@ -3,7 +3,7 @@ import fc from "fast-check";
 import type { Task } from "../../../../src/gen/skep/Task.ts";
 import type { Action } from "../../../../src/manager/orchestrator/actions.ts";
 import { reconcileSlot } from "../../../../src/manager/orchestrator/reconcile-slot.ts";
-import { specWith, ToyCluster } from "../../../support/toy-cluster.ts";
+import { specWith, ToyCluster } from "../../../support/raft/toy-cluster.ts";
 
 /** Groups the tasks of a service by slot, as the store does. */
 function tasksBySlot(tasks: readonly Task[]): Map<number, Task[]> {

@@ -13,8 +13,14 @@ import { nodeInfoOf } from "../../../../src/scheduler/node-info.ts";
 import { schedule } from "../../../../src/scheduler/schedule.ts";
 import type { Reconciler } from "../../../../src/store/reconcile-loop.ts";
 import { encodeEntry } from "../../../../src/store/store-entry.ts";
-import { aNode, aService, aServiceSpec, aTask, aTaskSpec } from "../../../support/builders.ts";
-import { createMemoryStore, type MemoryStore } from "../../../support/memory-proposer.ts";
+import {
+  aNode,
+  aService,
+  aServiceSpec,
+  aTask,
+  aTaskSpec,
+} from "../../../support/fakes/builders.ts";
+import { createMemoryStore, type MemoryStore } from "../../../support/fakes/memory-proposer.ts";
 
 // For any content of the store, even content that a real cluster never has, each reconciler has nothing left to do
 // after its changes were made.

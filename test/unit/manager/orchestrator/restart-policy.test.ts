@@ -9,7 +9,7 @@ import {
 import { noLongerFits } from "../../../../src/model/may-still-run.ts";
 import { toTimestamp } from "../../../../src/model/time.ts";
 import { nodeFaultMessage } from "../../../../src/syntax/node-fault-message.ts";
-import { aNode, aTask, aTaskSpec } from "../../../support/builders.ts";
+import { aNode, aTask, aTaskSpec } from "../../../support/fakes/builders.ts";
 
 const t0 = 1_700_000_000_000;
 

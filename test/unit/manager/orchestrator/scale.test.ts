@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { TaskState } from "../../../../src/gen/skep/TaskState.ts";
 import { lowestFree, scaleDownVictims } from "../../../../src/manager/orchestrator/modes/scale.ts";
 import { numberedSlot, slotsOf } from "../../../../src/manager/orchestrator/slots.ts";
-import { aNode, aService, aTask } from "../../../support/builders.ts";
+import { aNode, aService, aTask } from "../../../support/fakes/builders.ts";
 
 const nodes = new Map(["a", "b", "c"].map((id) => [id, aNode({ id })]));
 

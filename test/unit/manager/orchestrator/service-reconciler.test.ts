@@ -3,8 +3,8 @@ import type { NodeInput } from "../../../../src/gen/skep/Node.ts";
 import type { ServiceInput } from "../../../../src/gen/skep/Service.ts";
 import { serviceReconciler } from "../../../../src/manager/orchestrator/service-reconciler.ts";
 import type { StoreEvent } from "../../../../src/store/objects.ts";
-import { aNode, aService, aServiceSpec, aTask } from "../../../support/builders.ts";
-import { createMemoryStore } from "../../../support/memory-proposer.ts";
+import { aNode, aService, aServiceSpec, aTask } from "../../../support/fakes/builders.ts";
+import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 
 describe("the keys to reconcile after a change", () => {
   const task = aTask({ id: "t1", slot: 3, nodeId: "node1" });

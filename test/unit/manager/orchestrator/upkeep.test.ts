@@ -8,8 +8,14 @@ import { removeServiceStep } from "../../../../src/manager/orchestrator/removal.
 import { observedState } from "../../../../src/manager/orchestrator/task-facts.ts";
 import { noLongerFits } from "../../../../src/model/may-still-run.ts";
 import { toTimestamp } from "../../../../src/model/time.ts";
-import { aNode, aService, aServiceSpec, aTask, aTaskSpec } from "../../../support/builders.ts";
-import { specWith, ToyCluster } from "../../../support/toy-cluster.ts";
+import {
+  aNode,
+  aService,
+  aServiceSpec,
+  aTask,
+  aTaskSpec,
+} from "../../../support/fakes/builders.ts";
+import { specWith, ToyCluster } from "../../../support/raft/toy-cluster.ts";
 
 const nodes = new Map([
   ["node1", aNode()],

@@ -6,8 +6,8 @@ import { EventHistory } from "../../../../src/manager/events/event-history.ts";
 import { FailureRecorder } from "../../../../src/manager/failures/failure-recorder.ts";
 import { failureOf, withFailure } from "../../../../src/manager/failures/failure-records.ts";
 import { toTimestamp } from "../../../../src/model/time.ts";
-import { aNode, aService, aServiceSpec, aTask } from "../../../support/builders.ts";
-import { createMemoryStore, type MemoryStore } from "../../../support/memory-proposer.ts";
+import { aNode, aService, aServiceSpec, aTask } from "../../../support/fakes/builders.ts";
+import { createMemoryStore, type MemoryStore } from "../../../support/fakes/memory-proposer.ts";
 import { exit1, task } from "./tasks.ts";
 
 describe("the records of failures", () => {

@@ -10,9 +10,15 @@ import type { VolumeInput } from "../../../../src/gen/skep/Volume.ts";
 import { findProblems, listProblems } from "../../../../src/manager/problems/find-problems.ts";
 import { judgeService } from "../../../../src/manager/standing/judge-service.ts";
 import { stackLabel } from "../../../../src/model/validate/annotations.ts";
-import { aCluster, aNode, aService, aServiceSpec, aTaskSpec } from "../../../support/builders.ts";
-import { FakeClock } from "../../../support/fake-clock.ts";
-import { createMemoryStore, type MemoryStore } from "../../../support/memory-proposer.ts";
+import {
+  aCluster,
+  aNode,
+  aService,
+  aServiceSpec,
+  aTaskSpec,
+} from "../../../support/fakes/builders.ts";
+import { FakeClock } from "../../../support/fakes/fake-clock.ts";
+import { createMemoryStore, type MemoryStore } from "../../../support/fakes/memory-proposer.ts";
 import { ago, exit1, nowMs, task } from "./tasks.ts";
 
 interface Given {

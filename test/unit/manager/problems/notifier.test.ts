@@ -4,8 +4,8 @@ import { sleep } from "../../../../src/base/clock.ts";
 import { ClusterError } from "../../../../src/base/errors.ts";
 import { silentLogger } from "../../../../src/base/log.ts";
 import { Notifier } from "../../../../src/manager/alerts/notifier.ts";
-import { aCluster, aNode } from "../../../support/builders.ts";
-import { createMemoryStore, type MemoryStore } from "../../../support/memory-proposer.ts";
+import { aCluster, aNode } from "../../../support/fakes/builders.ts";
+import { createMemoryStore, type MemoryStore } from "../../../support/fakes/memory-proposer.ts";
 
 describe("the notifier", () => {
   let memory: MemoryStore;

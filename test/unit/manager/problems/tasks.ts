@@ -1,7 +1,7 @@
 import type { Task, TaskInput } from "../../../../src/gen/skep/Task.ts";
 import type { TaskState } from "../../../../src/gen/skep/TaskState.ts";
 import { toTimestamp } from "../../../../src/model/time.ts";
-import { aTask } from "../../../support/builders.ts";
+import { aTask } from "../../../support/fakes/builders.ts";
 
 /** The start of the fake clock. */
 export const nowMs = 1_700_000_000_000;

@@ -8,8 +8,8 @@ import { createControlApi } from "../../../../src/manager/control/control-api.ts
 import { problemOf, theSwarm } from "../../../../src/manager/problems/problem.ts";
 import { stackLabel } from "../../../../src/model/validate/annotations.ts";
 import type { ProblemsJson } from "../../../../src/rest/wire/problem.ts";
-import { aNode, aService, aServiceSpec } from "../../../support/builders.ts";
-import { ControlDaemon } from "../../../support/control-daemon.ts";
+import { ControlDaemon } from "../../../support/cluster/control-daemon.ts";
+import { aNode, aService, aServiceSpec } from "../../../support/fakes/builders.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
 import { GuardedApi } from "../../rest/access/guarded-api.ts";
 import { ago, task } from "./tasks.ts";

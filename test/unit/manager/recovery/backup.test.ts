@@ -7,8 +7,8 @@ import {
 } from "../../../../src/manager/recovery/backup.ts";
 import { sealBackup } from "../../../../src/manager/recovery/backup-file.ts";
 import { newBackupKey } from "../../../../src/manager/recovery/backup-key.ts";
-import { aNode, aService, aTask } from "../../../support/builders.ts";
-import { createMemoryStore } from "../../../support/memory-proposer.ts";
+import { aNode, aService, aTask } from "../../../support/fakes/builders.ts";
+import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 
 const key = newBackupKey(systemRandom);
 const metadata: BackupMetadata = {

@@ -6,9 +6,9 @@ import {
   refusalOf,
 } from "../../../../src/manager/membership/removed-members.ts";
 import { takeOver } from "../../../../src/manager/recovery/take-over.ts";
-import { aNode } from "../../../support/builders.ts";
-import { CaFixture } from "../../../support/ca-fixtures.ts";
-import { createMemoryStore } from "../../../support/memory-proposer.ts";
+import { CaFixture } from "../../../support/certificates/ca-fixtures.ts";
+import { aNode } from "../../../support/fakes/builders.ts";
+import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 
 const managerStatus = (raftId: number) => ({
   raftId,

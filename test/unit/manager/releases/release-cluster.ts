@@ -25,7 +25,7 @@ import { toTimestamp } from "../../../../src/model/time.ts";
 import { stackLabel } from "../../../../src/model/validate/annotations.ts";
 import type { ClusterApi } from "../../../../src/rest/backend/cluster-api.ts";
 import { ReconcileLoop } from "../../../../src/store/reconcile-loop.ts";
-import { LeaderLoops } from "../../../support/leader-loops.ts";
+import { LeaderLoops } from "../../../support/fakes/leader-loops.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
 
 const tickMs = 1_000;

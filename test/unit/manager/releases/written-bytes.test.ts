@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { must } from "../../../../src/base/assert.ts";
-import { aNode } from "../../../support/builders.ts";
-import { createMemoryStore } from "../../../support/memory-proposer.ts";
+import { aNode } from "../../../support/fakes/builders.ts";
+import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 import { ReleaseCluster, step } from "./release-cluster.ts";
 
 /** Each service waits for the one before it, so no two steps share an entry of the log. */

@@ -9,8 +9,8 @@ import { stackWrites } from "../../../../src/rest/access/stack/stack-writes.ts";
 import { readLogins } from "../../../../src/syntax/routes/route-files.ts";
 import { parseRoutes } from "../../../../src/syntax/routes/route-text.ts";
 import { withExtras } from "../../../../src/worker/proxy/plans/route-options.ts";
-import { aNode, aService, aServiceSpec } from "../../../support/builders.ts";
-import { CertificateLeader } from "../../../support/certificate-leader.ts";
+import { CertificateLeader } from "../../../support/certificates/certificate-leader.ts";
+import { aNode, aService, aServiceSpec } from "../../../support/fakes/builders.ts";
 
 describe("redirects", () => {
   const rows = [

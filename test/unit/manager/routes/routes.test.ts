@@ -10,8 +10,8 @@ import { routeWarnings } from "../../../../src/manager/routes/route-warnings.ts"
 import { updateConfigOf } from "../../../../src/model/defaults.ts";
 import { rollbackSettings } from "../../../../src/model/rollback-settings.ts";
 import { stackLabel } from "../../../../src/model/validate/annotations.ts";
-import { aCluster, aNode, aService, aServiceSpec } from "../../../support/builders.ts";
-import { createMemoryStore } from "../../../support/memory-proposer.ts";
+import { aCluster, aNode, aService, aServiceSpec } from "../../../support/fakes/builders.ts";
+import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 
 function specOf(name: string, stack: string, routes: string, replicas = 2) {
   const labels = { "skep.routes": routes, ...(stack && { [stackLabel]: stack }) };

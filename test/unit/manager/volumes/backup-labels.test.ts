@@ -4,7 +4,7 @@ import type { MountInput } from "../../../../src/gen/skep/Mount.ts";
 import { companionsOf } from "../../../../src/manager/backups/companions.ts";
 import { findProblems } from "../../../../src/manager/problems/find-problems.ts";
 import { stackLabel } from "../../../../src/model/validate/annotations.ts";
-import { VolumeCluster } from "../../../support/volume-cluster.ts";
+import { VolumeCluster } from "../../../support/volumes/volume-cluster.ts";
 
 describe("the labels of backups on mounts", () => {
   let cluster: VolumeCluster;

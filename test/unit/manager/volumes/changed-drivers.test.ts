@@ -7,8 +7,8 @@ import { createTask } from "../../../../src/manager/orchestrator/new-task.ts";
 import { checkChangedDrivers } from "../../../../src/manager/volumes/changed-drivers.ts";
 import { volumeWarnings } from "../../../../src/manager/volumes/spec-warnings.ts";
 import { optionsDigestOf } from "../../../../src/model/volumes/other-options.ts";
-import { aService, aServiceSpec } from "../../../support/builders.ts";
-import { VolumeCluster } from "../../../support/volume-cluster.ts";
+import { aService, aServiceSpec } from "../../../support/fakes/builders.ts";
+import { VolumeCluster } from "../../../support/volumes/volume-cluster.ts";
 
 const plain = { labels: { "com.docker.stack.namespace": "shop" } };
 const share = (device: string) => ({ ...plain, driverOptions: { type: "nfs", device } });

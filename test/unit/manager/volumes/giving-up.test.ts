@@ -8,8 +8,8 @@ import { isGivingUp } from "../../../../src/model/volumes/giving-up.ts";
 import { splitReasonOf } from "../../../../src/model/volumes/sharing.ts";
 import { anchorOf } from "../../../../src/scheduler/volumes/anchor.ts";
 import { completeObject } from "../../../../src/store/object-codecs.ts";
-import { aServiceSpec } from "../../../support/builders.ts";
-import { VolumeCluster, withVolumes } from "../../../support/volume-cluster.ts";
+import { aServiceSpec } from "../../../support/fakes/builders.ts";
+import { VolumeCluster, withVolumes } from "../../../support/volumes/volume-cluster.ts";
 
 const specWith = (volume: string) => aServiceSpec(withVolumes({ volumes: [volume] }));
 const releaseOf = (state: ReleaseState, step: ReleaseStepInput) =>

@@ -3,7 +3,7 @@ import { must } from "../../../../src/base/assert.ts";
 import { companionsOf } from "../../../../src/manager/backups/companions.ts";
 import { orderFor } from "../../../../src/manager/volumes/orders.ts";
 import { stackLabel } from "../../../../src/model/validate/annotations.ts";
-import { VolumeCluster, withSpec, withVolumes } from "../../../support/volume-cluster.ts";
+import { VolumeCluster, withSpec, withVolumes } from "../../../support/volumes/volume-cluster.ts";
 
 describe("the place of a volume that another stack mounts", () => {
   let cluster: VolumeCluster;

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { must } from "../../../../src/base/assert.ts";
 import { inventoryOf } from "../../../../src/model/volumes/copies.ts";
-import { aNode, aService, aServiceSpec, aTask } from "../../../support/builders.ts";
+import { aNode, aService, aServiceSpec, aTask } from "../../../support/fakes/builders.ts";
 import {
   VolumeCluster,
   withSpec,
   withState,
   withVolumes,
-} from "../../../support/volume-cluster.ts";
+} from "../../../support/volumes/volume-cluster.ts";
 
 describe("a volume stays with its task", () => {
   let cluster: VolumeCluster;

@@ -6,7 +6,7 @@ import {
   withSpec,
   withState,
   withVolumes,
-} from "../../../support/volume-cluster.ts";
+} from "../../../support/volumes/volume-cluster.ts";
 
 function binding({
   source = "/srv/a",

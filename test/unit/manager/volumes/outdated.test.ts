@@ -6,7 +6,7 @@ import { orderFor } from "../../../../src/manager/volumes/orders.ts";
 import { completeObject } from "../../../../src/store/object-codecs.ts";
 import { mayAdvance } from "../../../../src/worker/volumes/orders/generations.ts";
 import { judgeUse } from "../../../../src/worker/volumes/orders/judge-use.ts";
-import { VolumeCluster, withVolumes } from "../../../support/volume-cluster.ts";
+import { VolumeCluster, withVolumes } from "../../../support/volumes/volume-cluster.ts";
 
 describe("a copy that is older than what the cluster has seen", () => {
   let cluster: VolumeCluster;

@@ -9,7 +9,7 @@ import {
   withSpec,
   withState,
   withVolumes,
-} from "../../../support/volume-cluster.ts";
+} from "../../../support/volumes/volume-cluster.ts";
 
 describe("replicas with one volume", () => {
   let cluster: VolumeCluster;

@@ -3,13 +3,13 @@ import { must } from "../../../../src/base/assert.ts";
 import { oldCopyKeptMs } from "../../../../src/manager/volumes/settle-volume.ts";
 import { toTimestamp } from "../../../../src/model/time.ts";
 import { copiesOf } from "../../../../src/model/volumes/copies.ts";
-import { aServiceSpec } from "../../../support/builders.ts";
+import { aServiceSpec } from "../../../support/fakes/builders.ts";
 import {
   VolumeCluster,
   withSpec,
   withState,
   withVolumes,
-} from "../../../support/volume-cluster.ts";
+} from "../../../support/volumes/volume-cluster.ts";
 
 describe("a volume follows its task", () => {
   let cluster: VolumeCluster;

@@ -16,7 +16,7 @@ import {
 } from "../../../../src/raft/core/confchange/member-config.ts";
 import { jointVoteResult } from "../../../../src/raft/core/quorum/joint.ts";
 import type { ConfChange, ConfChangeType, ConfState } from "../../../../src/raft/core/types.ts";
-import { aConfState } from "../../../support/raft-memory-storage.ts";
+import { aConfState } from "../../../support/raft/raft-memory-storage.ts";
 
 const change = (...changes: [ConfChangeType, number][]): ConfChange => ({
   changes: changes.map(([type, raftId]) => ({ type, raftId })),

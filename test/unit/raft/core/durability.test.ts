@@ -3,9 +3,9 @@ import { defaultRaftConfig } from "../../../../src/raft/core/config.ts";
 import { Unstable } from "../../../../src/raft/core/log/unstable.ts";
 import { RawNode } from "../../../../src/raft/core/raw-node.ts";
 import { type Message, type MessageType, makeMessage } from "../../../../src/raft/core/types.ts";
-import { decodeConfChange } from "../../../support/raft-conf-change-codec.ts";
-import { entry } from "../../../support/raft-core.ts";
-import { aConfState, RaftMemoryStorage } from "../../../support/raft-memory-storage.ts";
+import { decodeConfChange } from "../../../support/raft/raft-conf-change-codec.ts";
+import { entry } from "../../../support/raft/raft-core.ts";
+import { aConfState, RaftMemoryStorage } from "../../../support/raft/raft-memory-storage.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
 
 describe("a raft member", () => {

@@ -1,8 +1,8 @@
 import { strict as assert } from "node:assert";
 import { Inflights } from "../../../../src/raft/core/tracker/inflights.ts";
 import { Progress } from "../../../../src/raft/core/tracker/progress.ts";
-import { CoreNode } from "../../../support/raft-core.ts";
-import { aConfState } from "../../../support/raft-memory-storage.ts";
+import { CoreNode } from "../../../support/raft/raft-core.ts";
+import { aConfState } from "../../../support/raft/raft-memory-storage.ts";
 
 describe("the inflight messages to a follower", () => {
   it("are limited by number and bytes, and freed in order", () => {

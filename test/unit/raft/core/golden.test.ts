@@ -1,9 +1,9 @@
 import { strict as assert } from "node:assert";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { GoldenRun } from "../../../support/raft-golden.ts";
+import { GoldenRun } from "../../../support/raft/raft-golden.ts";
 
-// Scripts with their expected output, explained in test/support/raft-golden.ts. After an intended change, run this with
+// Scripts with their expected output, explained in test/support/raft/raft-golden.ts. After an intended change, run this with
 // UPDATE_GOLDEN=1 and review the difference like code.
 const folder = join("test", "testdata", "raft");
 const isRecording = process.env["UPDATE_GOLDEN"] === "1";

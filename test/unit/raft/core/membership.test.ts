@@ -1,7 +1,7 @@
 import { strict as assert } from "node:assert";
-import { aConfChange, encodeConfChange } from "../../../support/raft-conf-change-codec.ts";
-import { CoreNode, entry } from "../../../support/raft-core.ts";
-import { aConfState } from "../../../support/raft-memory-storage.ts";
+import { aConfChange, encodeConfChange } from "../../../support/raft/raft-conf-change-codec.ts";
+import { CoreNode, entry } from "../../../support/raft/raft-core.ts";
+import { aConfState } from "../../../support/raft/raft-memory-storage.ts";
 
 describe("the members of a group", () => {
   it("do not change before the leader has committed an entry of its term", () => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { CoreNode, entry } from "../../../support/raft-core.ts";
-import { aConfState } from "../../../support/raft-memory-storage.ts";
+import { CoreNode, entry } from "../../../support/raft/raft-core.ts";
+import { aConfState } from "../../../support/raft/raft-memory-storage.ts";
 
 // The figures and rules of the Raft paper about logs. Those about elections are in paper.test.ts.
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { aConfChange, encodeConfChange } from "../../../support/raft-conf-change-codec.ts";
-import { CoreNode } from "../../../support/raft-core.ts";
-import { aConfState } from "../../../support/raft-memory-storage.ts";
+import { aConfChange, encodeConfChange } from "../../../support/raft/raft-conf-change-codec.ts";
+import { CoreNode } from "../../../support/raft/raft-core.ts";
+import { aConfState } from "../../../support/raft/raft-memory-storage.ts";
 
 // One test per rule that only Ongaro's dissertation contains, named after its section.
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { CoreNode, entry } from "../../../support/raft-core.ts";
+import { CoreNode, entry } from "../../../support/raft/raft-core.ts";
 
 // One test per rule of the Raft paper (Ongaro and Ousterhout, extended version), named after its section.
 

@@ -1,7 +1,7 @@
 import { strict as assert } from "node:assert";
 import { decodeCounter, encodeCounter } from "../../../../src/raft/core/read-only.ts";
 import type { Message } from "../../../../src/raft/core/types.ts";
-import { CoreNode } from "../../../support/raft-core.ts";
+import { CoreNode } from "../../../support/raft/raft-core.ts";
 
 const key = Uint8Array.of(7);
 

@@ -6,9 +6,9 @@ import {
   aConfChange,
   decodeConfChange,
   encodeConfChange,
-} from "../../../support/raft-conf-change-codec.ts";
-import { CoreNode, entry } from "../../../support/raft-core.ts";
-import { aConfState, RaftMemoryStorage } from "../../../support/raft-memory-storage.ts";
+} from "../../../support/raft/raft-conf-change-codec.ts";
+import { CoreNode, entry } from "../../../support/raft/raft-core.ts";
+import { aConfState, RaftMemoryStorage } from "../../../support/raft/raft-memory-storage.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
 
 // These rules matter only in rare schedules. Each test detects a mutant that no other test finds.

@@ -1,5 +1,5 @@
 import { strict as assert } from "node:assert";
-import { CoreNode } from "../../../support/raft-core.ts";
+import { CoreNode } from "../../../support/raft/raft-core.ts";
 
 describe("a leadership transfer (thesis §3.10)", () => {
   it("asks a member with the complete log to campaign immediately", () => {

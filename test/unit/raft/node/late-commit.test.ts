@@ -3,8 +3,8 @@ import type { Entry, Ready } from "../../../../src/raft/core/types.ts";
 import { LogWriter } from "../../../../src/raft/node/log-writer.ts";
 import { MemoryStorage } from "../../../../src/raft/storage/memory-storage.ts";
 import type { LoadedLog } from "../../../../src/raft/storage/raft-storage.ts";
-import { FakeClock, settle } from "../../../support/fake-clock.ts";
-import { entry } from "../../../support/raft-core.ts";
+import { FakeClock, settle } from "../../../support/fakes/fake-clock.ts";
+import { entry } from "../../../support/raft/raft-core.ts";
 
 describe("a new commit index without entries", () => {
   const cases: { name: string; given: (writer: LogWriter) => void; want: readonly string[] }[] = [

@@ -7,8 +7,8 @@ import { Proposals } from "../../../../src/raft/node/proposals.ts";
 import { Reads, readContext, readIdOf } from "../../../../src/raft/node/reads.ts";
 import { Ticker } from "../../../../src/raft/node/ticker.ts";
 import { emptyConfState } from "../../../../src/raft/storage/memory-storage.ts";
-import { FakeClock, settle } from "../../../support/fake-clock.ts";
-import { memberOf } from "../../../support/raft-group.ts";
+import { FakeClock, settle } from "../../../support/fakes/fake-clock.ts";
+import { memberOf } from "../../../support/raft/raft-group.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
 
 const timeout = (): ClusterError => new ClusterError("UNAVAILABLE", "late");

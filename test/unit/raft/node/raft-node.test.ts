@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { isClusterError } from "../../../../src/base/errors.ts";
 import type { LeadershipEvent } from "../../../../src/raft/node/raft-node-options.ts";
-import { settle } from "../../../support/fake-clock.ts";
-import { memberOf, RaftGroup } from "../../../support/raft-group.ts";
+import { settle } from "../../../support/fakes/fake-clock.ts";
+import { memberOf, RaftGroup } from "../../../support/raft/raft-group.ts";
 
 describe("a single raft node", () => {
   it("leads immediately, and returns the state machine's results", async () => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { throttle } from "../../../../src/raft/node/throttle.ts";
-import { FakeClock, settle } from "../../../support/fake-clock.ts";
+import { FakeClock, settle } from "../../../support/fakes/fake-clock.ts";
 
 describe("a throttled stream", () => {
   const cases: { name: string; workMs: number; isUrgent: boolean; wantTakenAfterMs: number[] }[] = [

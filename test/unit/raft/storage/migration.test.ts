@@ -9,7 +9,7 @@ import { DataKeys, newDataKey } from "../../../../src/raft/storage/data-keys.ts"
 import { FileSnapshotStore } from "../../../../src/raft/storage/file-snapshot-store.ts";
 import { LevelLog } from "../../../../src/raft/storage/level-log.ts";
 import type { Seal } from "../../../../src/raft/storage/seal.ts";
-import { writeRaftFolderOfFormat1 } from "../../../support/raft-v1-folder.ts";
+import { writeRaftFolderOfFormat1 } from "../../../support/raft/raft-v1-folder.ts";
 
 describe("raft files of format 1", () => {
   let folder: string;

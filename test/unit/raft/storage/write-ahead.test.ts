@@ -6,7 +6,7 @@ import { catchUp } from "../../../../src/raft/storage/catch-up.ts";
 import { segmentPaths } from "../../../../src/raft/storage/segment.ts";
 import type { Operation } from "../../../../src/raft/storage/segment-record.ts";
 import { WriteAhead, type WriteAheadDatabase } from "../../../../src/raft/storage/write-ahead.ts";
-import { change, LossyDisk } from "../../../support/lossy-disk.ts";
+import { change, LossyDisk } from "../../../support/raft/lossy-disk.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
 
 const folder = "/log";

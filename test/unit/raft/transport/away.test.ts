@@ -1,5 +1,5 @@
 import { strict as assert } from "node:assert";
-import { RaftGroup } from "../../../support/raft-group.ts";
+import { RaftGroup } from "../../../support/raft/raft-group.ts";
 
 describe("a member that was offline while all others were replaced", () => {
   it("responds to the new leader and catches up", async () => {

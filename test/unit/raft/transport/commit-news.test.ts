@@ -3,8 +3,8 @@ import { silentLogger } from "../../../../src/base/log.ts";
 import { type Message, makeMessage } from "../../../../src/raft/core/types.ts";
 import { decodeMessage } from "../../../../src/raft/transport/message-codec.ts";
 import { Peer } from "../../../../src/raft/transport/peer.ts";
-import { FakeClock, settle } from "../../../support/fake-clock.ts";
-import { entry } from "../../../support/raft-core.ts";
+import { FakeClock, settle } from "../../../support/fakes/fake-clock.ts";
+import { entry } from "../../../support/raft/raft-core.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
 
 describe("an append without entries", () => {

@@ -6,8 +6,8 @@ import {
   type SnapshotPart,
 } from "../../../../src/raft/transport/incoming-snapshots.ts";
 import type { TransportHandler } from "../../../../src/raft/transport/raft-transport.ts";
-import { FakeClock, settle } from "../../../support/fake-clock.ts";
-import { aConfState } from "../../../support/raft-memory-storage.ts";
+import { FakeClock, settle } from "../../../support/fakes/fake-clock.ts";
+import { aConfState } from "../../../support/raft/raft-memory-storage.ts";
 
 const text = "0123456789";
 const snapshot = {

@@ -10,7 +10,7 @@ import {
   messageToProto,
 } from "../../../../src/raft/transport/message-codec.ts";
 import { messageCodec } from "../../../../src/rpc/load-proto.ts";
-import { describeMessage } from "../../../support/raft-describe.ts";
+import { describeMessage } from "../../../support/raft/raft-describe.ts";
 
 const codec = messageCodec<RaftMessageInput, RaftMessage>("RaftMessage");
 const types: readonly MessageType[] = [

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { actionOf, subjectOf } from "../../../../src/rest/access/audit-texts.ts";
 import { empty } from "../../../../src/rest/http/reply.ts";
 import type { ServiceJson } from "../../../../src/rest/wire/service.ts";
-import { ControlDaemon } from "../../../support/control-daemon.ts";
+import { ControlDaemon } from "../../../support/cluster/control-daemon.ts";
 import { GuardedApi } from "./guarded-api.ts";
 
 describe("a line of the audit log", () => {

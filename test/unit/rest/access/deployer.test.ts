@@ -3,7 +3,7 @@ import { parseRegistryAuth } from "../../../../src/model/images/registry-auth.ts
 import { stackLabel } from "../../../../src/model/validate/annotations.ts";
 import { readServiceSpec } from "../../../../src/rest/translate/services/service-spec.ts";
 import type { ServiceJson } from "../../../../src/rest/wire/service.ts";
-import { ControlDaemon } from "../../../support/control-daemon.ts";
+import { ControlDaemon } from "../../../support/cluster/control-daemon.ts";
 import { GuardedApi } from "./guarded-api.ts";
 
 const of = (stack: string, name = "x") => ({

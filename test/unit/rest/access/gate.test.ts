@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { declaredLevel, levelOf } from "../../../../src/rest/access/route-levels.ts";
 import { empty } from "../../../../src/rest/http/reply.ts";
 import { allRoutes } from "../../../../src/rest/routes/all-routes.ts";
-import { ControlDaemon } from "../../../support/control-daemon.ts";
+import { ControlDaemon } from "../../../support/cluster/control-daemon.ts";
 import { GuardedApi } from "./guarded-api.ts";
 
 describe("the API with roles", () => {

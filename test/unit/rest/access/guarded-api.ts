@@ -4,9 +4,9 @@ import type { AuditEntry } from "../../../../src/rest/access/audit.ts";
 import type { Caller } from "../../../../src/rest/access/caller.ts";
 import { parsePolicy } from "../../../../src/rest/access/rights.ts";
 import { RestApp } from "../../../../src/rest/app.ts";
-import type { ControlDaemon } from "../../../support/control-daemon.ts";
-import { FakeClock } from "../../../support/fake-clock.ts";
-import { type InjectResponse, inject } from "../../../support/inject.ts";
+import type { ControlDaemon } from "../../../support/cluster/control-daemon.ts";
+import { FakeClock } from "../../../support/fakes/fake-clock.ts";
+import { type InjectResponse, inject } from "../../../support/fakes/inject.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
 
 /** The API with roles and an audit log in memory. The user "root" is always an administrator. */

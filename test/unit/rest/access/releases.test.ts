@@ -6,7 +6,7 @@ import { stackLabel } from "../../../../src/model/validate/annotations.ts";
 import type { ReleaseCreatedJson, ReleaseJson } from "../../../../src/rest/wire/release.ts";
 import type { ServiceJson } from "../../../../src/rest/wire/service.ts";
 import { ReconcileLoop } from "../../../../src/store/reconcile-loop.ts";
-import { ControlDaemon } from "../../../support/control-daemon.ts";
+import { ControlDaemon } from "../../../support/cluster/control-daemon.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
 import { GuardedApi } from "./guarded-api.ts";
 

@@ -16,7 +16,7 @@ import {
   nextRestartMs,
   startsWithDaemon,
 } from "../../../../src/worker/containers/restart-policy.ts";
-import { aConfig, aRecord } from "../../../support/standalone-fixtures.ts";
+import { aConfig, aRecord } from "../../../support/fakes/standalone-fixtures.ts";
 
 const image = {
   entrypoint: ["/entry"],

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { FakeClock } from "../../../support/fake-clock.ts";
-import { aRecord, aStandalone } from "../../../support/standalone-fixtures.ts";
+import { FakeClock } from "../../../support/fakes/fake-clock.ts";
+import { aRecord, aStandalone } from "../../../support/fakes/standalone-fixtures.ts";
 
 describe("a standalone container", () => {
   it("runs, exits and runs again", async () => {

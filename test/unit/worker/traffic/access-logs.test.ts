@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { silentLogger } from "../../../../src/base/log.ts";
 import { parseAccessLine } from "../../../../src/worker/proxy/plans/access-log.ts";
 import { AccessLogFiles } from "../../../../src/worker/traffic/access-log-files.ts";
-import { FakeClock } from "../../../support/fake-clock.ts";
+import { FakeClock } from "../../../support/fakes/fake-clock.ts";
 
 describe("a line of the access log", () => {
   for (const [given, want] of Object.entries({

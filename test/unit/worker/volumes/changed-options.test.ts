@@ -10,7 +10,7 @@ import { silentLogger } from "../../../../src/base/log.ts";
 import { TaskVolumes } from "../../../../src/worker/volumes/task-volumes.ts";
 import type { VolumeUser } from "../../../../src/worker/volumes/volume-users.ts";
 import { Volumes } from "../../../../src/worker/volumes/volumes.ts";
-import { aTask, aTaskSpec } from "../../../support/builders.ts";
+import { aTask, aTaskSpec } from "../../../support/fakes/builders.ts";
 
 describe("a task with other options than its volume has", () => {
   let folder: string;

@@ -7,7 +7,7 @@ import {
   type CopyFacts,
   nextCopyStep,
 } from "../../../../src/worker/volumes/orders/next-copy-step.ts";
-import { anOrder } from "../../../support/volume-node.ts";
+import { anOrder } from "../../../support/volumes/volume-node.ts";
 
 const active: CopyFacts = { id: "a", state: "COPY_ACTIVE", isSealed: false };
 const sealed: CopyFacts = { ...active, isSealed: true };

@@ -22,7 +22,7 @@ import { messageCodec } from "../../../../src/rpc/load-proto.ts";
 import { anonymousLabel, anonymousVolumeName } from "../../../../src/worker/volumes/volume.ts";
 import type { VolumeUser } from "../../../../src/worker/volumes/volume-users.ts";
 import { Volumes } from "../../../../src/worker/volumes/volumes.ts";
-import { FakeClock } from "../../../support/fake-clock.ts";
+import { FakeClock } from "../../../support/fakes/fake-clock.ts";
 
 const codec = messageCodec<MountInput, Mount>("Mount");
 

@@ -1,0 +1,297 @@
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { Page } from "playwright-core";
+import { must } from "../../../src/base/assert.ts";
+import {
+  createScriptService,
+  scriptImage,
+  setVersion,
+} from "../../support/cluster/script-service.ts";
+import { getJson, serviceOf, TestCluster } from "../../support/cluster/test-cluster.ts";
+import { binaries } from "../../support/cluster/test-daemon.ts";
+import { ConsoleProcess } from "../../support/console/console-process.ts";
+import {
+  assertAccessible,
+  desktop,
+  phone,
+  TestBrowser,
+  visit,
+} from "../../support/console/test-browser.ts";
+import { until } from "../../support/until.ts";
+import { dailyWork } from "./console-pages/daily-work.ts";
+
+const stackFile = `services:
+  api:
+    image: skep-script:$TAG
+    command: sleep 1000
+    stop_signal: SIGKILL
+    environment: { GREETING: grüß }
+    secrets: [token]
+    deploy:
+      replicas: many
+secrets:
+  token: { file: ./private/token.txt }
+`;
+
+describe("the console's service page, terminal and stack editor", function () {
+  this.timeout(180_000);
+  let cluster: TestCluster;
+  let server: ConsoleProcess;
+  let browser: TestBrowser;
+  let page: Page;
+
+  before(async () => {
+    const daemonArgs = [
+      "--access-file",
+      join(import.meta.dirname, "../../../../test/testdata/console-access.txt"),
+    ];
+    cluster = await TestCluster.create({
+      managers: 1,
+      workers: 1,
+      images: [scriptImage],
+      daemonArgs,
+    });
+    // Updates wait after their first task for longer than the test runs.
+    await createScriptService(
+      cluster.first,
+      "web",
+      'echo "<b>hello</b> from $(hostname)"; exec sleep 1000',
+      {
+        UpdateConfig: { Parallelism: 1, Delay: 600e9, MaxFailureRatio: 0, Order: "stop-first" },
+      },
+    );
+    await createScriptService(cluster.first, "broken", "seq 900; echo no database >&2; exit 3");
+    server = new ConsoleProcess(["-H", `unix://${cluster.first.socket}`]);
+    browser = await TestBrowser.launch();
+    page = await browser.open(await server.newAddress());
+    await see("Live from");
+  });
+
+  afterEach(() => browser.assertClean());
+
+  after(async () => {
+    await browser?.close();
+    await server?.stop();
+    await cluster?.destroy();
+  });
+
+  const see = (text: string | RegExp) => page.getByText(text).first().waitFor();
+  const button = (name: string) => page.getByRole("button", { name, exact: true });
+  const submit = () => page.locator("dialog [type=submit]").click();
+  const closed = () => page.locator("dialog").waitFor({ state: "detached" });
+
+  async function type(line: string): Promise<void> {
+    await page.keyboard.insertText(line);
+    await page.keyboard.press("Enter");
+  }
+
+  async function assertAccessibleTwice(name: string): Promise<void> {
+    await assertAccessible(page, name);
+    await page.emulateMedia({ colorScheme: "dark" });
+    await page.setViewportSize(phone);
+    await page.locator("[data-theme=dark]").waitFor();
+    await assertAccessible(page, `${name}-dark-phone`);
+    await page.emulateMedia({ colorScheme: "light" });
+    await page.setViewportSize(desktop);
+  }
+
+  it("shows why a task fails, and its last lines", async () => {
+    await visit(page, "services/broken");
+    await see(/Previous task: .*non-zero exit \(3\)/);
+    await page.getByLabel("Filter the log").fill("DATABASE");
+    await see("broken.1 no database");
+    assert.equal(await page.locator(".log > div").count(), 1);
+    await page.getByRole("link", { name: "broken.1", exact: true }).click();
+    await page.getByRole("region", { name: "Logs of broken.1" }).getByText("no database").waitFor();
+    await assertAccessible(page, "service-failing");
+  });
+
+  it("says that the service was removed", async () => {
+    await cluster.first.api("DELETE", "/services/broken");
+    await see("The service broken was removed.");
+  });
+
+  it("scales a service, and follows the log of the new task", async () => {
+    await visit(page, "services/web");
+    await button("Scale").click();
+    await page.getByLabel("Replicas").fill("2");
+    await submit();
+    await see("2 of 2 tasks");
+    await see("web.2 <b>hello</b> from slot2");
+  });
+
+  it("opens a terminal on another node, which follows the window's size", async () => {
+    await page.getByLabel("Terminal in web.2").click();
+    await see("/ #");
+    await assertAccessible(page, "terminal");
+    await type("echo in-$(hostname); while usleep 200000; do stty size; done");
+    await see("in-slot2");
+    await see(/^\d+ 1\d\d\s*$/);
+    await page.setViewportSize(phone);
+    await see(/^\d+ [234]\d\s*$/);
+    await page.setViewportSize(desktop);
+  });
+
+  it("leaves the terminal by the keyboard, which ends its processes", async () => {
+    await page.keyboard.press("Shift+Tab");
+    await page.keyboard.press("Enter");
+    for (const { daemon, id } of await cluster.containersOf("web")) {
+      await until("only the task's own process", 30_000, async () => {
+        return (
+          (await getJson<{ Processes: unknown[] }>(daemon, `/containers/${id}/top`)).Processes
+            .length === 1
+        );
+      });
+    }
+  });
+
+  it("keeps up with long output, and shows the exit code", async () => {
+    await page.getByLabel("Terminal in web.1").click();
+    await see("/ #");
+    await type("seq 50000 | xargs; exit 4");
+    await see("[exit code 4]");
+    await see("The session has ended.");
+    await page.getByText("Close terminal").click();
+  });
+
+  it("pauses, resumes and rolls back an update", async () => {
+    await setVersion(cluster.first, "web", "2");
+    await button("Pause").click();
+    await see("1 of 2 tasks are up to date: update paused on request.");
+    await see(/\d[KM]iB used/);
+    await page.getByLabel("CPU over time").locator("canvas").waitFor();
+    await assertAccessibleTwice("service");
+    await button("Resume").click();
+    await see("update in progress");
+    await button("Roll back").click();
+    await see("- TaskTemplate.ContainerSpec.Env[VERSION]: (hidden)");
+    await page.getByRole("dialog").getByRole("button", { name: "Show values" }).click();
+    await see('- TaskTemplate.ContainerSpec.Env[VERSION]: "2"');
+    await submit();
+    await closed();
+    assert.equal(
+      (await serviceOf(cluster.first, "web")).Spec.TaskTemplate.ContainerSpec?.Env,
+      undefined,
+    );
+  });
+
+  it("sets a policy for the autoscaler, and shows its reason", async () => {
+    await createScriptService(cluster.first, "auto", "exec sleep 1000");
+    await visit(page, "services/auto");
+    await button("Set autoscaling").click();
+    await page.getByLabel("Policy").fill("min=5,max=2,cpu=70");
+    await submit();
+    await page
+      .locator("dialog")
+      .getByRole("alert")
+      .getByText(/min.*max/)
+      .waitFor();
+    await page.getByLabel("Policy").fill("max=3,window=00:00-24:00/2");
+    await submit();
+    await page.getByRole("row", { name: /1 → 2.*00:00/ }).waitFor();
+    assert.equal(await button("Scale").count(), 0);
+    await assertAccessible(page, "service-autoscaled");
+    await button("Set autoscaling").click();
+    await page.getByLabel("Policy").fill("off");
+    await submit();
+    await button("Scale").waitFor();
+  });
+
+  it("opens a file from Windows, and leads to the lines of its errors", async () => {
+    await visit(page, "stacks");
+    await page.getByText("New stack").click();
+    await page.getByLabel("Name of the stack").fill("shop");
+    const file = { name: "compose.yml", mimeType: "text/plain" };
+    await page
+      .getByLabel("Open file")
+      .setInputFiles({ ...file, buffer: Buffer.from(stackFile, "latin1") });
+    await see("compose.yml:6: not UTF-8 text");
+    const buffer = Buffer.from(`\ufeff${stackFile.replaceAll("\n", "\r\n")}`, "utf16le");
+    await page.getByLabel("Open file").setInputFiles({ ...file, buffer });
+    await until(
+      "the text",
+      30_000,
+      async () => (await page.getByLabel("YAML").inputValue()) === stackFile,
+    );
+    await button("Preview").click();
+    await see("there is no file ./private/token.txt");
+    await see("variable TAG is not set");
+    await assertAccessible(page, "stack-errors");
+    await button("Line 9").click();
+    await page.keyboard.insertText("      replicas: 1");
+  });
+
+  it("shows the diff and the placement before it deploys", async () => {
+    await page
+      .getByLabel("Attach files")
+      .setInputFiles({ name: "token.txt", mimeType: "text/plain", buffer: Buffer.from("t") });
+    await button("Detach token.txt").waitFor();
+    await page.getByLabel("Variables").fill("TAG=1");
+    assert.ok(await button("Deploy").isDisabled());
+    await page.getByLabel("YAML").press("Control+Enter");
+    await see("+ secret shop_token");
+    await see(/h\d: 1 new task/);
+    await assertAccessibleTwice("stack-preview");
+    assert.equal((await cluster.first.api("GET", "/services/shop_api")).status, 404);
+    await button("Deploy").click();
+    await see("Stack shop is deployed.");
+    const [task] = await cluster.converged("shop_api", 1);
+    assert.deepEqual(must(task, "a task").Spec.ContainerSpec?.Env, ["GREETING=grüß"]);
+  });
+
+  it("starts from the running stack, and refuses an outdated preview", async () => {
+    await visit(page, "stacks");
+    await page.getByRole("link", { name: "shop", exact: true }).click();
+    await button("Show and edit").click();
+    await button("Preview").click();
+    await see("no changes");
+    const editor = page.getByLabel("YAML");
+    await editor.fill((await editor.inputValue()).replace("replicas: 1", "replicas: 2"));
+    await button("Preview").click();
+    await see("~ Mode.Replicated.Replicas: 1 -> 2");
+    await setVersion(cluster.first, "shop_api", "2");
+    await button("Deploy").click();
+    await see("The cluster has changed since the preview");
+    assert.equal((await serviceOf(cluster.first, "shop_api")).Spec.Mode.Replicated?.Replicas, 1);
+  });
+
+  it("removes a stack", async () => {
+    await button("Remove").click();
+    await submit();
+    await see("There are no stacks yet.");
+    assert.deepEqual(await getJson(cluster.first, "/secrets"), []);
+  });
+
+  dailyWork(() => ({ cluster, page, assertAccessibleTwice, becomeUser }));
+
+  async function becomeUser(user: string): Promise<Page> {
+    const { first } = cluster;
+    const folder = first.host.stateDir;
+    // This "ssh" does what sshd does for a key with a forced command.
+    const forced = `${binaries.skep} -H unix://${first.socket} system dial-stdio --user ${user}`;
+    writeFileSync(join(folder, "ssh"), `#!/bin/sh\nexec ${forced}\n`, { mode: 0o755 });
+    const env = { ...process.env, PATH: `${folder}:${process.env["PATH"]}` };
+    await page.close();
+    await server.stop();
+    server = new ConsoleProcess(["-H", "ssh://localhost"], (file, args, options) =>
+      spawn(file, args, { ...options, env }),
+    );
+    page = await browser.open(await server.newAddress());
+    await see("Live from");
+    return page;
+  }
+
+  describe("with roles", () => {
+    it("names the rights that a reader lacks", async () => {
+      await becomeUser("bob");
+      await visit(page, "services/web");
+      await page.getByLabel("Terminal in web.2").click();
+      await see('bob lacks the right "admin"');
+      await button("Scale").click();
+      await submit();
+      await page.locator("dialog").getByText("bob lacks the right").waitFor();
+    });
+  });
+});

@@ -1,0 +1,107 @@
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+import { must } from "../../../src/base/assert.ts";
+import { getJson, nodeIdOf, nodesOf } from "../../support/cluster/test-cluster.ts";
+import { TestDaemon } from "../../support/cluster/test-daemon.ts";
+import { createHosts, type TestNetwork } from "../../support/cluster/test-hosts.ts";
+import {
+  call,
+  createService,
+  formSwarm,
+  patienceMs,
+  untilTasks,
+} from "../../support/cluster/troubled-nodes.ts";
+import { until } from "../../support/until.ts";
+
+describe("a machine with a copy of a node's data root", function () {
+  this.timeout(180_000);
+  let network: TestNetwork;
+  let manager: TestDaemon;
+  let worker: TestDaemon;
+  let copy: TestDaemon;
+
+  const swarmOf = async (daemon: TestDaemon) =>
+    (await getJson<{ Swarm: { LocalNodeState: string; Error: string } }>(daemon, "/info")).Swarm;
+  const containersOf = async (daemon: TestDaemon) =>
+    (await getJson<unknown[]>(daemon, "/containers/json")).length;
+
+  // Test hosts share their pids, so the copy must not get the records of the original's processes.
+  async function startCopyOf({ host }: TestDaemon): Promise<void> {
+    const root = join(copy.host.stateDir, "d");
+    rmSync(root, { recursive: true, force: true });
+    execFileSync("cp", ["-a", join(host.stateDir, "d"), root]);
+    rmSync(join(root, "containers"), { recursive: true });
+    await copy.start();
+  }
+
+  async function assertRefused(original: TestDaemon): Promise<void> {
+    const reason = await until("a refusal", patienceMs, async () => (await swarmOf(copy)).Error);
+    assert.ok(
+      reason.includes(`already running at ${original.host.ip}, and this machine has a copy`),
+      reason,
+    );
+    assert.equal((await swarmOf(copy)).LocalNodeState, "error");
+    assert.deepEqual(await swarmOf(original).then(({ Error: text }) => text), "");
+  }
+
+  before(async () => {
+    network = await createHosts(3);
+    const daemonOn = (index: number) => new TestDaemon(must(network.hosts[index], "a host"));
+    [manager, worker, copy] = [daemonOn(0), daemonOn(1), daemonOn(2)];
+    await Promise.all([manager.start(), worker.start()]);
+    await formSwarm(manager, worker);
+  });
+
+  after(async () => {
+    await network?.destroy();
+  });
+
+  it("is refused if it is a manager's, and can leave without harm", async () => {
+    await manager.stop();
+    await manager.start();
+    await startCopyOf(manager);
+    await assertRefused(manager);
+    await call(copy, "POST", "/swarm/leave?force=1");
+    await copy.stop();
+    await until("two ready nodes", patienceMs, async () => {
+      const nodes = await nodesOf(manager);
+      return nodes.filter(({ Status }) => Status.State === "ready").length === 2;
+    });
+  });
+
+  it("is refused if it is a worker's, also while the original restarts", async () => {
+    await startCopyOf(worker);
+    await assertRefused(worker);
+    await worker.stop();
+    await worker.start();
+    await createService(manager, "once", { replicas: "global" });
+    await untilTasks(manager, "once", 2);
+    assert.deepEqual([await containersOf(worker), await containersOf(copy)], [1, 0]);
+    await assertRefused(worker);
+  });
+
+  it("goes on as the node when the original has lost its power", async () => {
+    const nodeId = await nodeIdOf(worker);
+    await copy.stop();
+    await worker.host.die();
+    await copy.start();
+    await until("a task on the copy", patienceMs, async () => (await containersOf(copy)) === 1);
+    assert.deepEqual([await nodeIdOf(copy), (await swarmOf(copy)).Error], [nodeId, ""]);
+  });
+
+  it("stops its tasks and keeps their containers if the node has moved while it was cut off", async () => {
+    const [cutOff, successor] = [copy, worker];
+    await successor.host.boot();
+    await cutOff.host.partition();
+    await successor.start();
+    await until("a second task", patienceMs, async () => (await containersOf(successor)) === 1);
+    assert.equal(await containersOf(cutOff), 1);
+    await cutOff.host.heal();
+    await until("the first one's end", patienceMs, async () => (await containersOf(cutOff)) === 0);
+    assert.match((await swarmOf(cutOff)).Error, /already running at .* so it runs no tasks/);
+    assert.notDeepEqual(await getJson<unknown[]>(cutOff, "/containers/json?all=1"), []);
+    assert.deepEqual([await containersOf(successor), (await swarmOf(successor)).Error], [1, ""]);
+  });
+});

@@ -1,0 +1,146 @@
+import assert from "node:assert/strict";
+import { readFileSync, writeFileSync } from "node:fs";
+import type { Socket } from "node:net";
+import { join } from "node:path";
+import { must } from "../../../src/base/assert.ts";
+import { nodesOf, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
+import { projectRoot } from "../../support/cluster/test-daemon.ts";
+import type { TestHost } from "../../support/cluster/test-hosts.ts";
+import { connectFrom } from "../../support/networks/connect-from.ts";
+import { standIn } from "../../support/programs/stand-in.ts";
+import { releasedBuild, releases } from "../../support/released/released-build.ts";
+import { releasedFolder } from "../../support/testdata.ts";
+import { until } from "../../support/until.ts";
+
+const waitMs = 60_000;
+/** The client's first line chooses whether the server repeats what it gets, or keeps sending by itself. */
+const server = `read kind; echo $kind
+[ $kind = listens ] || exec cat
+while echo more; do usleep 50000; done`;
+const image = {
+  tag: "talker:1",
+  cmd: ["nc", "-ll", "-p", "80", "-e", "sh", "/server.sh"],
+  files: { "server.sh": server },
+};
+const kinds = ["idle", "talks", "listens"] as const;
+/**
+ * On a busy host, packets arrive between the deletion of the old entries and the creation of the new ones. This
+ * stand-in pauses there, and notes the entries that packets have made meanwhile.
+ */
+const slowConntrack = (notes: string) => `[ "$1" = --load-file ] || exec "$real" "$@"
+read -r first; echo "$first" | "$real" "$@"
+case $first in "-D --dst-nat"*) sleep 0.5; "$real" -L --dst-nat >>${notes};; esac
+exec "$real" "$@"`;
+
+for (const version of ["0.1.0", "0.2.0", "0.3.0"] as const) {
+  describe(`an upgrade from ${version}`, function () {
+    this.timeout(600_000);
+    let cluster: TestCluster;
+    const connections: Connection[] = [];
+    let endStandIn: (() => void) | undefined;
+
+    const file = join(releasedFolder, releases[version], "stack.yml");
+    const deploy = () =>
+      skep(cluster.first, "stack", "deploy", "-d", "--resolve-image", "never", "-c", file, "old");
+
+    after(async () => {
+      endStandIn?.();
+      for (const connection of connections) connection.close();
+      await cluster?.destroy();
+    });
+
+    it("keeps the open connections of the routing mesh", async () => {
+      const build = await releasedBuild(version);
+      cluster = await TestCluster.create({ managers: 1, workers: 1, images: [image], build });
+      const { first, members } = cluster;
+      await cluster.heartbeatEvery("60s");
+      await deploy();
+      const service = ["--name", "talker", "--mode", "global", "-p", "8080:80", image.tag];
+      await skep(first, "service", "create", "-d", ...service);
+      await cluster.converged("talker", 2, { timeoutMs: waitMs });
+      for (const { host } of members) {
+        const other = must(members.find((daemon) => daemon.host !== host)?.host, "the other host");
+        for (const ip of [other.ip, host.ip, "127.0.0.1"]) {
+          // Round robin takes two connections in a row to both tasks.
+          for (const kind of kinds.flatMap((one) => [one, one])) {
+            connections.push(await Connection.open(host, ip, kind));
+          }
+        }
+      }
+
+      const strayEntries = join(first.host.stateDir, "stray-entries");
+      writeFileSync(strayEntries, "");
+      endStandIn = standIn("conntrack", slowConntrack(strayEntries));
+      for (const daemon of members) await daemon.restartAs(projectRoot);
+
+      await until("both nodes ready", waitMs, async () => {
+        const nodes = await nodesOf(first).catch(() => []);
+        return nodes.filter(({ Status }) => Status.State === "ready").length === 2;
+      });
+      for (const { host } of members) {
+        await until("today's link into the mesh", waitMs, async () =>
+          /^\d+: sk\w+up@/m.test(await host.exec(["ip", "link"])),
+        );
+        connections.push(await Connection.open(host, host.ip, "idle"));
+      }
+      const dead = await Promise.all(
+        connections.map(async (one) => (await one.works()) || one.name),
+      );
+      assert.deepEqual(
+        dead.filter((result) => result !== true),
+        [],
+      );
+      assert.equal(readFileSync(strayEntries, "utf8"), "");
+    });
+
+    it("deploys a file again that it has deployed before", async () => {
+      assert.match(await deploy(), /old_own-keys/);
+    });
+  });
+}
+
+class Connection {
+  readonly name: string;
+  readonly #socket: Socket;
+  readonly #kind: string;
+  #timer: NodeJS.Timeout | undefined;
+
+  private constructor(from: TestHost, ip: string, kind: string) {
+    this.name = `${kind} from ${from.ip} to ${ip}`;
+    this.#kind = kind;
+    this.#socket = connectFrom(`/run/netns/${from.name}`, ip, 8080);
+    this.#socket.on("error", () => {}).once("connect", () => this.#socket.resume());
+  }
+
+  static open(from: TestHost, ip: string, kind: (typeof kinds)[number]): Promise<Connection> {
+    return until(`a connection to ${ip}`, waitMs, async () => {
+      const connection = new Connection(from, ip, kind);
+      const socket = connection.#socket;
+      socket.write(`${kind}\n`);
+      if (!(await connection.#receives(0, 3_000))) return void connection.close();
+      if (kind === "talks") connection.#timer = setInterval(() => socket.write("more\n"), 20);
+      return connection;
+    });
+  }
+
+  /** Whether data arrives that is sent from now on. */
+  async works(): Promise<boolean> {
+    const { bytesRead, bytesWritten } = this.#socket;
+    if (this.#kind === "listens") return await this.#receives(bytesRead + 100, 20_000);
+    this.#socket.write("more\n");
+    return await this.#receives(bytesWritten, 20_000);
+  }
+
+  close(): void {
+    clearInterval(this.#timer);
+    this.#socket.destroy();
+  }
+
+  async #receives(moreThan: number, timeoutMs: number): Promise<boolean> {
+    const socket = this.#socket;
+    await until("data", timeoutMs, () => socket.destroyed || socket.bytesRead > moreThan).catch(
+      () => {},
+    );
+    return !socket.destroyed && socket.bytesRead > moreThan;
+  }
+}

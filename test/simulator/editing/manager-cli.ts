@@ -1,0 +1,84 @@
+import { must } from "../../../src/base/assert.ts";
+import { silentLogger } from "../../../src/base/log.ts";
+import type { Random } from "../../../src/base/random.ts";
+import { makePlan } from "../../../src/cli/compose/deploy/make-plan.ts";
+import { readStack } from "../../../src/cli/compose/read-stack.ts";
+import { ApiClient, ApiError, type CallOptions } from "../../../src/cli/connection/client.ts";
+import { releaseContent } from "../../../src/cli/deploy/release-request.ts";
+import type { Session } from "../../../src/cli/session.ts";
+import { createControlApi } from "../../../src/manager/control/control-api.ts";
+import { RestApp } from "../../../src/rest/app.ts";
+import type { ReleaseCreatedJson } from "../../../src/rest/wire/release.ts";
+import { FakeBackend } from "../../support/fakes/fake-backend.ts";
+import { inject } from "../../support/fakes/inject.ts";
+import type { SimManager } from "../cluster/manager.ts";
+import { composeText, type Project, stack } from "./project.ts";
+
+/** The command line on one process of a simulated manager, with the real compose reader, planner and REST API. */
+export class ManagerCli extends ApiClient {
+  readonly #app: RestApp;
+  readonly #session: Session;
+
+  constructor(manager: SimManager, random: Random) {
+    super("unix:///simulated");
+    const clock = manager.clock.of(must(manager.process, "a process"));
+    const [control, store] = [must(manager.control, "the API"), must(manager.store, "a store")];
+    const deps = { clock, random, log: silentLogger };
+    const cluster = createControlApi({
+      ...{ store, clock, random },
+      local: () => control,
+      leaderAddress: () => undefined,
+      history: { since: () => [] },
+      channels: { unary: () => Promise.reject(new Error("requests are not forwarded")) },
+    });
+    this.#app = new RestApp({ backend: { cluster, node: new FakeBackend(deps).node }, ...deps });
+    this.#session = {
+      ...{ client: this, print() {}, warn() {}, terminal: false, columns: 80 },
+      interrupted: new AbortController().signal,
+      now: () => clock.now(),
+    };
+  }
+
+  /** Does what `skep deploy --detach` does, and resolves with its warnings. */
+  async deploy(project: Project, timeoutMs: number): Promise<readonly string[]> {
+    const sources = [{ file: "compose.yaml", text: composeText(project) }];
+    const nothing = () => undefined;
+    const { model, problems } = readStack(
+      sources,
+      `/${stack}`,
+      nothing,
+      { readBytes: nothing },
+      "up",
+    );
+    problems.check();
+    const plan = await makePlan(this.#session, stack, model, "never");
+    const content = await releaseContent(stack, plan, { model, images: new Map() }, false);
+    return [...plan.warnings, ...(await this.#release("releases", content, timeoutMs))];
+  }
+
+  rollBack(timeoutMs: number): Promise<readonly string[]> {
+    return this.#release("rollback", {}, timeoutMs);
+  }
+
+  override get<T>(path: string, query: CallOptions["query"] = {}): Promise<T> {
+    return this.#call("GET", path, { query });
+  }
+
+  override post<T>(path: string, options: CallOptions = {}): Promise<T> {
+    return this.#call("POST", path, options);
+  }
+
+  async #release(route: string, content: object, timeoutMs: number): Promise<readonly string[]> {
+    const body = { ...content, Prune: "released", Timeout: timeoutMs * 1e6 };
+    return (await this.post<ReleaseCreatedJson>(`/stacks/${stack}/${route}`, { body })).Warnings;
+  }
+
+  async #call<T>(method: string, path: string, { query = {}, body }: CallOptions): Promise<T> {
+    const search = new URLSearchParams();
+    for (const [key, value] of Object.entries(query))
+      if (value !== undefined) search.set(key, String(value));
+    const answer = await inject(this.#app, { method, path: `${path}?${search}`, body });
+    if (answer.status >= 400) throw new ApiError(answer.status, answer.text());
+    return answer.json() as T;
+  }
+}

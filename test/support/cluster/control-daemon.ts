@@ -1,0 +1,136 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { silentLogger } from "../../../src/base/log.ts";
+import { ApiClient } from "../../../src/cli/connection/client.ts";
+import { exitCodeOf } from "../../../src/cli/exit-code.ts";
+import { makeProgram } from "../../../src/cli/program.ts";
+import { problemText, type Session } from "../../../src/cli/session.ts";
+import type { ClusterInput } from "../../../src/gen/skep/Cluster.ts";
+import { createControlApi } from "../../../src/manager/control/control-api.ts";
+import { createControl } from "../../../src/manager/control/local-control.ts";
+import { ClusterMetrics } from "../../../src/manager/metrics/cluster-metrics.ts";
+import { RestApp } from "../../../src/rest/app.ts";
+import type { Backend } from "../../../src/rest/backend.ts";
+import { RestServer } from "../../../src/rest/server.ts";
+import { aCluster, aNode } from "../fakes/builders.ts";
+import { FakeBackend } from "../fakes/fake-backend.ts";
+import { FakeClock } from "../fakes/fake-clock.ts";
+import { createMemoryStore, type MemoryStore } from "../fakes/memory-proposer.ts";
+import { seededRandom } from "../seeded-random.ts";
+
+/** The result of a command line. */
+export interface CommandOutcome {
+  readonly exitCode: number;
+  readonly output: string;
+  /** API calls that may have changed something. */
+  readonly writes: readonly string[];
+}
+
+/**
+ * The REST server with the real control API and a store in memory, in this process. It refuses the same requests as a
+ * manager. The fake backend replaces the node itself (images, joining a swarm).
+ */
+export class ControlDaemon {
+  readonly memory: MemoryStore;
+  readonly backend: FakeBackend;
+  /** The real control API with the fake node. */
+  readonly served: Backend;
+  readonly metrics: ClusterMetrics;
+  readonly #folder = mkdtempSync(join(tmpdir(), "skep-control-"));
+  readonly #server: RestServer;
+
+  private constructor(clock: FakeClock) {
+    const random = seededRandom(1);
+    const deps = { clock, random, log: silentLogger };
+    this.memory = createMemoryStore(clock);
+    this.backend = new FakeBackend(deps);
+    const { store } = this.memory;
+    this.metrics = new ClusterMetrics({ store, clock });
+    const metrics = (): ClusterMetrics => this.metrics;
+    const methods = createControl({ store, metrics, readBarrier: async () => {}, clock, random });
+    const cluster = createControlApi({
+      local: () => methods,
+      leaderAddress: () => undefined,
+      store,
+      history: { since: () => [] },
+      channels: {
+        unary: async () => {
+          throw new Error("there is no other manager");
+        },
+      },
+      clock,
+      random,
+    });
+    const backend = { cluster, node: this.backend.node };
+    this.served = backend;
+    this.#server = new RestServer({ app: new RestApp({ backend, ...deps }), ...deps });
+  }
+
+  /** Starts a single manager. */
+  static async start(cluster: ClusterInput = {}): Promise<ControlDaemon> {
+    const daemon = new ControlDaemon(new FakeClock());
+    daemon.memory.seed("cluster", aCluster(cluster));
+    daemon.memory.seed("node", aNode({ id: "nodeabcdefghijklmnopqrstu" }));
+    await daemon.#server.listen({ kind: "unix", path: join(daemon.#folder, "s") });
+    return daemon;
+  }
+
+  async stop(): Promise<void> {
+    await this.#server.stop(0);
+    rmSync(this.#folder, { recursive: true, force: true });
+  }
+
+  get address(): string {
+    return `unix://${join(this.#folder, "s")}`;
+  }
+
+  /** Runs skep in this process. */
+  async skep(...argv: readonly string[]): Promise<CommandOutcome> {
+    const printed: string[] = [];
+    const print = (text: string): void => void printed.push(text);
+    const writes: string[] = [];
+    const program = await makeProgram(argv, () => this.#session(print, writes));
+    silence(program, print);
+    try {
+      await program.parseAsync([...argv], { from: "user" });
+      return { exitCode: 0, output: printed.join("\n"), writes };
+    } catch (error) {
+      print(problemText(error));
+      return { exitCode: exitCodeOf(error), output: printed.join("\n"), writes };
+    }
+  }
+
+  #session(print: (text: string) => void, writes: string[]): Session {
+    return {
+      client: new ListeningClient(this.address, writes),
+      print,
+      warn: (text) => print(`WARNING: ${text}`),
+      terminal: false,
+      columns: 80,
+      interrupted: new AbortController().signal,
+      now: () => this.memory.clock.now(),
+    };
+  }
+}
+
+class ListeningClient extends ApiClient {
+  readonly #writes: string[];
+
+  constructor(host: string, writes: string[]) {
+    super(host);
+    this.#writes = writes;
+  }
+
+  override async post<T>(...args: Parameters<ApiClient["post"]>): Promise<T> {
+    this.#writes.push(args[0]);
+    return await super.post<T>(...args);
+  }
+}
+
+type Program = Awaited<ReturnType<typeof makeProgram>>;
+
+function silence(command: Program, print: (text: string) => void): void {
+  command.configureOutput({ writeErr: print, writeOut: print });
+  for (const inner of command.commands) silence(inner, print);
+}

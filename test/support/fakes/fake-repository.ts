@@ -1,0 +1,14 @@
+import { noRepository } from "../../../src/manager/repository/no-repository.ts";
+import type { SwarmRepository } from "../../../src/rest/backend/swarm-repository.ts";
+
+const refuse = (): Promise<never> => Promise.reject(noRepository());
+
+/** A swarm that has no repository, and finds none. */
+export const withoutRepository: SwarmRepository = {
+  ...{ get: refuse, set: refuse, backUp: refuse, savedSwarms: refuse, restore: refuse },
+  volumeBackups: refuse,
+  check: refuse,
+  openBackup: refuse,
+  unset: async () => {},
+  warnings: () => [],
+};

@@ -1,0 +1,81 @@
+import { type ChildProcess, spawn } from "node:child_process";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { type CommandResult, tryCommand } from "../../../src/base/command.ts";
+import type { ReleaseJson } from "../../../src/rest/wire/release.ts";
+import type { ServiceJson } from "../../../src/rest/wire/service.ts";
+import type { TaskJson } from "../../../src/rest/wire/task.ts";
+import { getJson } from "../cluster/test-cluster.ts";
+import { binaries, type TestDaemon } from "../cluster/test-daemon.ts";
+import { until } from "../until.ts";
+
+/** The command of a web server in the test image, which serves /www and ends at once when it is stopped. */
+export const serveCommand = `[sh, -c, "trap 'exit 0' TERM; httpd -f -p 80 -h /www & wait"]`;
+
+/** A project's folder, in which `skep` runs against a daemon. The folder's name is that of the stack. */
+export class DeployProject {
+  readonly stack: string;
+  readonly folder: string;
+  readonly daemon: TestDaemon;
+
+  constructor(daemon: TestDaemon, stack: string, files: Readonly<Record<string, string>>) {
+    this.daemon = daemon;
+    this.stack = stack;
+    this.folder = join(daemon.host.stateDir, stack);
+    this.write(files);
+  }
+
+  write(files: Readonly<Record<string, string>>): void {
+    for (const [name, text] of Object.entries(files)) {
+      mkdirSync(dirname(join(this.folder, name)), { recursive: true });
+      writeFileSync(join(this.folder, name), text);
+    }
+  }
+
+  run(line: string): Promise<CommandResult> {
+    return tryCommand(binaries.skep, this.#args(line), { cwd: this.folder, timeoutMs: 240_000 });
+  }
+
+  /** Resolves with all that the command has printed, and rejects with it unless the exit code is the expected one. */
+  async skep(line: string, expected = 0): Promise<string> {
+    const { exitCode, stdout, stderr } = await this.run(line);
+    if (exitCode === expected) return stdout + stderr;
+    throw new Error(`skep ${line}: exit ${exitCode}: ${stdout}${stderr}`);
+  }
+
+  /** Starts a command that the test will kill. */
+  start(line: string): ChildProcess {
+    return spawn(binaries.skep, this.#args(line), { cwd: this.folder });
+  }
+
+  /** Waits until a release, with its progress, is as the test wants it. */
+  untilRelease(number: number, isReached: (release: ReleaseJson) => boolean): Promise<ReleaseJson> {
+    const look = async () => {
+      const path = `/stacks/${this.stack}/releases/${number}`;
+      const release = await getJson<ReleaseJson>(this.daemon, path).catch(() => undefined);
+      return release !== undefined && isReached(release) ? release : undefined;
+    };
+    return until(`release ${number} of ${this.stack}`, 120_000, look, 100);
+  }
+
+  /** The images of the stack's services, by their names. */
+  async images(): Promise<Record<string, string>> {
+    const services = await getJson<ServiceJson[]>(this.daemon, `/services?${this.#filter()}`);
+    return Object.fromEntries(
+      services.map(({ Spec }) => [Spec.Name, Spec.TaskTemplate.ContainerSpec?.Image ?? ""]),
+    );
+  }
+
+  tasks(): Promise<TaskJson[]> {
+    return getJson<TaskJson[]>(this.daemon, `/tasks?${this.#filter()}`);
+  }
+
+  #filter(): string {
+    const label = [`com.docker.stack.namespace=${this.stack}`];
+    return `filters=${encodeURIComponent(JSON.stringify({ label }))}`;
+  }
+
+  #args(line: string): string[] {
+    return ["-H", `unix://${this.daemon.socket}`, ...line.split(" ")];
+  }
+}

@@ -1,0 +1,145 @@
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { must } from "../../../src/base/assert.ts";
+import { runCommand } from "../../../src/base/command.ts";
+import { docker, joinSwarm, skep, TestCluster } from "../cluster/test-cluster.ts";
+import { projectRoot } from "../cluster/test-daemon.ts";
+import { buildTestImage } from "../images/test-image.ts";
+import { until } from "../until.ts";
+import type * as Interfaces from "./interfaces.ts";
+import { makeSite, releasedRepository } from "./released-site.ts";
+
+// Creates a cluster and saves its state folders for test/released. BUILD is a built checkout of the release, by default
+// this one. Run it as root for each release:
+//   node dist/test/support/released/make-released-state.js test/released/VERSION [BUILD]
+// The certificates are valid for ten years, since the folders could not be opened after the usual 90 days.
+
+const folder = resolve(must(process.argv[2], "the folder to write to"));
+mkdirSync(folder, { recursive: true });
+const build = resolve(process.argv[3] ?? projectRoot);
+const ofBuild: typeof Interfaces = await import(
+  join(build, "dist/test/support/released/interfaces.js")
+);
+const interfaces = await ofBuild.interfacesOfThisVersion();
+writeFileSync(join(folder, "interfaces.json"), `${JSON.stringify(interfaces, undefined, 2)}\n`);
+mkdirSync(releasedRepository);
+const cluster = await TestCluster.create({ managers: 0, spares: 2, build });
+try {
+  const [manager, worker] = cluster.spares;
+  await make(must(manager, "the manager"), must(worker, "the worker"));
+} finally {
+  await cluster.destroy();
+  rmSync(releasedRepository, { recursive: true });
+}
+
+type Daemon = TestCluster["first"];
+
+async function make(manager: Daemon, worker: Daemon): Promise<void> {
+  const image = join(worker.host.stateDir, "image.tar");
+  writeFileSync(image, await buildTestImage({ tag: "released:1", cmd: ["sleep", "1000000"] }));
+  await skep(worker, "image", "load", "-i", image);
+  const init = ["swarm", "init", "--cert-expiry", "87600h", "--advertise-addr", manager.host.ip];
+  await skep(manager, ...init);
+  // Frequent snapshots ensure that the folder has one besides the log.
+  await skep(manager, "swarm", "update", "--snapshot-interval", "5");
+  await joinSwarm(worker, "worker", manager);
+  await skep(manager, "node", "update", "--label-add", "skep.image-tags=trust", "h2");
+  await makeClusterObjects(manager);
+  await makeNodeObjects(worker);
+  await makeStatefulService(manager, worker);
+  writeFileSync(join(folder, "site-root.pem"), await makeSite(manager, releasedRepository));
+  await skep(manager, "builder", "prune");
+  await until("two running tasks", 30_000, async () => {
+    return (await cluster.containersOf("web", [worker])).length === 2;
+  });
+  const [backup, key] = [join(folder, "cluster.backup"), join(folder, "cluster.key")];
+  await skep(manager, "swarm", "backup", backup, "--key-file", key);
+  await worker.stop();
+  await worker.host.die();
+  await pack(worker, "worker");
+  await manager.stop();
+  await pack(manager, "manager");
+  await runCommand("tar", [
+    "-C",
+    releasedRepository,
+    "--exclude=locks/*",
+    "-cJf",
+    join(folder, "repository.tar.xz"),
+    ".",
+  ]);
+  await manager.start();
+  const locked = await until("autolock", 10_000, async () => {
+    const { exitCode, stdout } = await manager.skep("swarm", "update", "--autolock");
+    return exitCode === 0 ? stdout : undefined;
+  });
+  writeFileSync(join(folder, "unlock.key"), must(/SWMKEY-\S+/.exec(locked)?.[0], "the unlock key"));
+  await manager.stop();
+  await pack(manager, "locked-manager");
+}
+
+async function pack({ host }: Daemon, name: string): Promise<void> {
+  const keep = ["--numeric-owner", "--xattrs", "--xattrs-include=*", "--one-file-system"];
+  const archive = join(folder, `${name}.tar.xz`);
+  const args = ["-C", join(host.stateDir, "d"), ...keep, "-cJf", archive, "."];
+  await runCommand("tar", args, { timeoutMs: 60_000 });
+}
+
+async function makeClusterObjects(manager: Daemon): Promise<void> {
+  const { stateDir } = manager.host;
+  writeFileSync(join(stateDir, "password"), "released secret");
+  writeFileSync(join(stateDir, "settings"), "released config");
+  await skep(manager, "secret", "create", "password", join(stateDir, "password"));
+  await skep(manager, "config", "create", "settings", join(stateDir, "settings"));
+  await skep(manager, "network", "create", "--attachable", "--label", "tier=back", "back");
+  const placed = ["--constraint", "node.role==worker", "--network", "back", "-p", "8080:80"];
+  const files = ["--secret", "password", "--config", "settings"];
+  const web = ["--name", "web", "--replicas", "2", "--env", "COLOUR=green", ...placed, ...files];
+  await skep(manager, "service", "create", "-d", ...web, "released:1");
+  const every = ["--mode", "global", "--constraint", "node.labels.zone==nowhere"];
+  await skep(manager, "service", "create", "-d", "--name", "agent", ...every, "released:1");
+}
+
+/** An autoscaled service, and one with a volume and a built image, both on an encrypted network. */
+async function makeStatefulService(manager: Daemon, worker: Daemon): Promise<void> {
+  const context = join(worker.host.stateDir, "context");
+  mkdirSync(context);
+  writeFileSync(join(context, "Dockerfile"), "FROM released:1\nRUN echo built > /www/index.html\n");
+  await skep(worker, "build", "-t", "built:1", context);
+  await skep(manager, "network", "create", "--opt", "encrypted", "secure");
+  const create = ["service", "create", "--network", "secure"];
+  // The service has no constraint, so only its volume can keep it on the worker later.
+  await skep(manager, "node", "update", "--availability", "pause", "h1");
+  await skep(manager, ...create, "--name", "db", "--mount", "src=rows,dst=/rows", "built:1");
+  await skep(manager, "node", "update", "--availability", "active", "h1");
+  const [db] = await cluster.containersOf("db", [worker]);
+  await docker(worker, "exec", must(db, "the task").id, "sh", "-c", "echo 42 > /rows/count");
+  const scaled = ["--autoscale", "min=1,max=3,cpu=70", "--constraint", "node.role==manager"];
+  const serve = ["built:1", "httpd", "-f", "-h", "/www"];
+  await skep(manager, ...create, "--name", "scaled", ...scaled, ...serve);
+}
+
+async function makeNodeObjects(worker: Daemon): Promise<void> {
+  await docker(worker, "volume", "create", "--label", "kind=data", "data");
+  await docker(worker, "network", "create", "--subnet", "192.168.77.0/24", "yard");
+  const options = ["--restart", "always", "--network", "yard", "--hostname", "keeper"];
+  await docker(
+    worker,
+    "run",
+    "-d",
+    "--name",
+    "keeper",
+    "-v",
+    "data:/data",
+    ...options,
+    "released:1",
+  );
+  await docker(
+    worker,
+    "exec",
+    "keeper",
+    "sh",
+    "-c",
+    "echo kept > /data/file; echo written > /root/file",
+  );
+  await docker(worker, "create", "--name", "never-started", "released:1");
+}

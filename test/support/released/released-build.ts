@@ -1,0 +1,69 @@
+import {
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { join } from "node:path";
+import { runCommand, tryCommand } from "../../../src/base/command.ts";
+import { projectRoot } from "../cluster/test-daemon.ts";
+import { cachedFolder } from "../programs/cache-folder.ts";
+import { npmEnvironment } from "../programs/npm-environment.ts";
+
+/** The commits of released versions. */
+export const releases = { "0.1.0": "5997d44", "0.2.0": "9787e61", "0.3.0": "7687929" } as const;
+
+/**
+ * The folder with a build of a released version, for `TestDaemon.build`. It is made from this repository's history,
+ * with today's npm packages, and kept in the cache of the tests.
+ */
+export async function releasedBuild(version: keyof typeof releases): Promise<string> {
+  const commit = releases[version];
+  const built = await cachedFolder("release", [commit, process.arch], async (folder) => {
+    const archive = join(folder, "sources.tar");
+    const found = await tryCommand("git", ["-C", projectRoot, "archive", "-o", archive, commit]);
+    if (found.exitCode !== 0) {
+      throw new Error(`commit ${commit} is missing; run "git fetch --unshallow": ${found.stderr}`);
+    }
+    await runCommand("tar", ["-C", folder, "-xf", archive]);
+    rmSync(archive);
+    linkPackages(folder);
+    compileOnlyProduct(join(folder, "tsconfig.json"));
+    await runCommand("npm", ["--prefix", folder, "run", "build"], { timeoutMs: 600_000 });
+  });
+  linkPackages(built);
+  return built;
+}
+
+/** The Debian package of a released version, as its own script makes it, but without manual pages. */
+export async function releasedPackage(version: keyof typeof releases): Promise<string> {
+  const build = await releasedBuild(version);
+  const name = `skep_${version}_${process.arch === "x64" ? "amd64" : process.arch}.deb`;
+  const folder = await cachedFolder("package", [releases[version], name], async (draft) => {
+    mkdirSync(join(build, "dist/scripts/manual"), { recursive: true });
+    const noPages = '(await import("node:fs")).mkdirSync(process.argv[2], { recursive: true });';
+    writeFileSync(join(build, "dist/scripts/manual/write-man-pages.js"), noPages);
+    const options = { env: npmEnvironment(), timeoutMs: 600_000 };
+    await runCommand(process.execPath, [join(build, "scripts/make-package.mjs")], options);
+    renameSync(join(build, name), join(draft, name));
+  });
+  return join(folder, name);
+}
+
+// Checking types and compiling the tests would take most of the build's time.
+function compileOnlyProduct(file: string): void {
+  const config = JSON.parse(readFileSync(file, "utf8"));
+  const compilerOptions = { ...config.compilerOptions, noCheck: true };
+  writeFileSync(file, JSON.stringify({ ...config, compilerOptions, include: ["src"] }));
+}
+
+// The source tree that made the build may be gone.
+function linkPackages(folder: string): void {
+  const link = join(folder, "node_modules");
+  if (existsSync(link)) return;
+  rmSync(link, { force: true });
+  symlinkSync(join(projectRoot, "node_modules"), link);
+}

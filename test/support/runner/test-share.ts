@@ -1,0 +1,62 @@
+import type { ChildProcess } from "node:child_process";
+import { mkdirSync, readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import type { TestHost } from "../cluster/test-hosts.ts";
+import { until } from "../until.ts";
+
+/**
+ * A FUSE mount that stands in for a share of a file server. While its server is stopped, every call on it blocks. It
+ * exists only in a mount namespace of the test host. The server is killed with this process, which ends all such calls.
+ */
+export class TestShare {
+  /** Starts programs in the namespace that has the mount. */
+  readonly host: TestHost;
+  /** The mount point. */
+  readonly path: string;
+  /** The folder whose files the share shows. This process can always use it. */
+  readonly files: string;
+  readonly #server: ChildProcess;
+
+  private constructor(plain: TestHost) {
+    this.path = join(plain.stateDir, "share");
+    this.files = join(plain.stateDir, "files");
+    for (const folder of [this.path, this.files]) mkdirSync(folder);
+    const apart = ["--mount", "--propagation=slave", "setpriv", "--pdeathsig=KILL"];
+    const server = ["bindfs", "-f", this.files, this.path];
+    this.#server = plain.spawn("unshare", [...apart, ...server], { stdio: "ignore" });
+    const enter = `--mount=/proc/${this.#server.pid}/ns/mnt`;
+    this.host = {
+      ...plain,
+      spawn: (file, args, options) => plain.spawn("nsenter", [enter, file, ...args], options),
+    };
+  }
+
+  static async on(plain: TestHost): Promise<TestShare> {
+    const share = new TestShare(plain);
+    await until("the share", 30_000, () => share.mounts().includes(share.path));
+    return share;
+  }
+
+  /** The text of the namespace's table of mounts. */
+  mounts(): string {
+    return readFileSync(`/proc/${this.#server.pid}/mountinfo`, "utf8");
+  }
+
+  async stopServing(): Promise<void> {
+    this.#server.kill("SIGSTOP");
+    const threads = `/proc/${this.#server.pid}/task`;
+    await until("a stopped server", 30_000, () =>
+      readdirSync(threads).every((id) =>
+        /\) T /.test(readFileSync(`${threads}/${id}/stat`, "utf8")),
+      ),
+    );
+  }
+
+  serve(): void {
+    this.#server.kill("SIGCONT");
+  }
+
+  close(): void {
+    this.#server.kill("SIGKILL");
+  }
+}
