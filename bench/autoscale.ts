@@ -1,8 +1,8 @@
 import { writeFileSync } from "node:fs";
 import { cpus, loadavg, release } from "node:os";
 import { parseArgs } from "node:util";
+import type { ClusterMetricsJson } from "../src/api/wire/metrics.ts";
 import { errorMessage } from "../src/base/errors.ts";
-import type { ClusterMetricsJson } from "../src/rest/wire/metrics.ts";
 import { getJson, serviceOf, skep, TestCluster } from "../test/support/cluster/test-cluster.ts";
 import { webImage } from "../test/support/images/web-image.ts";
 import { pause } from "../test/support/raft/consensus-scenario.ts";

@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { TaskJson } from "../src/api/wire/task.ts";
 import { must } from "../src/base/assert.ts";
-import type { TaskJson } from "../src/rest/wire/task.ts";
 import { docker, getJson, serviceOf } from "../test/support/cluster/test-cluster.ts";
 import { type DaemonKind, TestDaemon } from "../test/support/cluster/test-daemon.ts";
 import type { TestHost } from "../test/support/cluster/test-hosts.ts";

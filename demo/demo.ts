@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { ServiceJson } from "../src/api/wire/service.ts";
 import { must } from "../src/base/assert.ts";
-import type { ServiceJson } from "../src/rest/wire/service.ts";
 import {
   httpGet,
   joinSwarm,

@@ -19,7 +19,7 @@ const { metafile, outputFiles } = await build({
   entryPoints: {
     skepd: join(dist, "src/daemon/main.js"),
     "layer-thread-main": join(dist, "src/image/layers/layer-thread-main.js"),
-    "file-thread-main": join(dist, "src/image/build/files/file-thread-main.js"),
+    "file-thread-main": join(dist, "src/builder/files/file-thread-main.js"),
     ...packageEntryPoints,
   },
   outdir: dirname(bundle),

@@ -1,6 +1,6 @@
 import { join } from "node:path";
+import type { ServiceJson } from "../../src/api/wire/service.ts";
 import { must } from "../../src/base/assert.ts";
-import type { ServiceJson } from "../../src/rest/wire/service.ts";
 import { docker, getJson, sorted } from "../../test/support/cluster/test-cluster.ts";
 import { type DaemonKind, TestDaemon } from "../../test/support/cluster/test-daemon.ts";
 import type { TestHost } from "../../test/support/cluster/test-hosts.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
+import type { ClusterMetricsJson } from "../../src/api/wire/metrics.ts";
 import { must } from "../../src/base/assert.ts";
-import type { ClusterMetricsJson } from "../../src/rest/wire/metrics.ts";
 import {
   getJson,
   nodeIdOf,

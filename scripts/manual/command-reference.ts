@@ -1,4 +1,4 @@
-import { flags } from "../../src/fields/daemon-flags.ts";
+import { flags } from "../../src/api/fields/daemon-flags.ts";
 import {
   type CommandHelp,
   daemonTerm,

@@ -1,8 +1,8 @@
 import type { Command } from "commander";
+import type { Flag } from "../../src/api/fields/daemon-flags.ts";
 import { must } from "../../src/base/assert.ts";
 import { examples } from "../../src/cli/help/examples.ts";
 import { makeProgram } from "../../src/cli/program.ts";
-import type { Flag } from "../../src/fields/daemon-flags.ts";
 
 /** A flag, variable or file, and what it means. */
 export interface Entry {

@@ -1,9 +1,9 @@
-import { containerFields, containerUpdateFields } from "../../src/fields/container-fields.ts";
-import { daemonOptions, keysOf } from "../../src/fields/daemon-options.ts";
-import { type Row, rowsOf, type Table } from "../../src/fields/field.ts";
-import { labelRows } from "../../src/fields/labels.ts";
-import { queryParameters } from "../../src/fields/query-parameters.ts";
-import { serviceFields } from "../../src/fields/service-fields.ts";
+import { containerFields, containerUpdateFields } from "../../src/api/fields/container-fields.ts";
+import { daemonOptions, keysOf } from "../../src/api/fields/daemon-options.ts";
+import { type Row, rowsOf, type Table } from "../../src/api/fields/field.ts";
+import { labelRows } from "../../src/api/fields/labels.ts";
+import { queryParameters } from "../../src/api/fields/query-parameters.ts";
+import { serviceFields } from "../../src/api/fields/service-fields.ts";
 import { code, literal, page, table } from "./markdown.ts";
 
 const introduction = `Whatever Skep accepts, it does. Each field is *applied*, *warned of* because it has no effect, or *refused* with status
@@ -17,7 +17,7 @@ const daemonIntroduction = `These are the options of dockerd 20.10 to 29, and th
 
 const treatmentNames = { applied: "applied", warned: "warned of", refused: "refused" };
 
-/** Pure: the page with the table of `src/fields`. */
+/** Pure: the page with the table of `src/api/fields`. */
 export function fieldsReference(): string {
   return page([
     "# What Skep applies, warns of and refuses",

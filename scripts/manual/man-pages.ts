@@ -1,5 +1,5 @@
+import { flags } from "../../src/api/fields/daemon-flags.ts";
 import { skepVersion } from "../../src/base/version.ts";
-import { flags } from "../../src/fields/daemon-flags.ts";
 import { type CommandHelp, daemonTerm, type Entry, sentence, skepVariables } from "./commands.ts";
 
 type Page = readonly [path: string, text: string];

@@ -1,6 +1,6 @@
 import { CommanderError } from "commander";
-import { ApiClient } from "./connection/client.ts";
-import type { Endpoint } from "./connection/endpoint.ts";
+import { ApiClient } from "../client/connection/client.ts";
+import type { Endpoint } from "../client/connection/endpoint.ts";
 import { closedPipeExitCode, exitCodeOf } from "./exit-code.ts";
 import { escapeControl, escapeControlInLines, escapeOutput } from "./output/escape-control.ts";
 import { endpointOf, makeProgram, withHelpLast } from "./program.ts";

@@ -1,8 +1,8 @@
 import type { Command } from "commander";
 import { skepVersion } from "../base/version.ts";
+import { chooseEndpoint, contextsPath, readContexts } from "../client/connection/contexts.ts";
+import type { Endpoint } from "../client/connection/endpoint.ts";
 import { CliCommand } from "./command.ts";
-import { chooseEndpoint, contextsPath, readContexts } from "./connection/contexts.ts";
-import type { Endpoint } from "./connection/endpoint.ts";
 import { dockerOnlyCommand, hintForDockerCommand } from "./help/docker-commands.ts";
 import { addExamples } from "./help/examples.ts";
 import { invalid } from "./input/values.ts";

@@ -1,5 +1,5 @@
 import { errorMessage } from "../base/errors.ts";
-import { type ApiClient, ApiError } from "./connection/client.ts";
+import { type ApiClient, ApiError } from "../client/connection/client.ts";
 import { invalid } from "./input/values.ts";
 import { escapeControlInLines } from "./output/escape-control.ts";
 import { type Column, formatList, isTemplate } from "./output/list.ts";

@@ -1,5 +1,5 @@
+import { addressesOverlap } from "../api/syntax/port-addresses/port-address.ts";
 import { formatHostPort } from "../base/ip.ts";
-import { addressesOverlap } from "../syntax/port-addresses/port-address.ts";
 import { type BoundPort, bindingsOf } from "./local-state.ts";
 
 /** A port to publish; a free host port is chosen if `hostPort` is absent or 0. */

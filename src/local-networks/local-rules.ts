@@ -1,3 +1,4 @@
+import { isEveryAddress } from "../api/syntax/port-addresses/port-address.ts";
 import { familyOf, type IpFamily } from "../base/cidr.ts";
 import { formatHostPort } from "../base/ip.ts";
 import type { Chain } from "../network/kernel/plan-table.ts";
@@ -12,7 +13,6 @@ import {
 } from "../network/ports/port-rules.ts";
 import type { RelayedPort } from "../network/ports/relay.ts";
 import type { Receivers } from "../network/ports/udp-senders.ts";
-import { isEveryAddress } from "../syntax/port-addresses/port-address.ts";
 import { readBridgeOptions } from "./bridge-options.ts";
 import {
   type BoundPort,

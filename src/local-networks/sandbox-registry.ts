@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import { portsOverlap } from "../api/syntax/port-addresses/port-uses.ts";
 import { forEachLimited } from "../base/async/for-each-limited.ts";
 import { KeyedMutex } from "../base/async/keyed-mutex.ts";
 import { ClusterError, errorMessage, isClusterError } from "../base/errors.ts";
@@ -6,7 +7,6 @@ import { newContainerId } from "../base/ids.ts";
 import type { Logger } from "../base/log.ts";
 import type { Random } from "../base/random.ts";
 import type { HostNames } from "../network/names.ts";
-import { portsOverlap } from "../syntax/port-addresses/port-uses.ts";
 import { readBridgeOptions } from "./bridge-options.ts";
 import { narrowPorts, type PortRequest } from "./choose-ports.ts";
 import type { LocalKernel } from "./local-kernel.ts";

@@ -1,3 +1,4 @@
+import { defaultSendersLabel } from "../api/syntax/network-settings.ts";
 import { ClusterError } from "../base/errors.ts";
 import { newId } from "../base/ids.ts";
 import type { Random } from "../base/random.ts";
@@ -15,7 +16,6 @@ import type { NodeAvailability } from "../gen/skep/NodeAvailability.ts";
 import { defaultAddressPools, defaultSubnetSize, defaultVxlanPort } from "../model/defaults.ts";
 import { durationMs } from "../model/time.ts";
 import type { TlsIdentity } from "../rpc/credentials.ts";
-import { defaultSendersLabel } from "../syntax/network-settings.ts";
 
 const nodeCertExpiryMs = 90 * 24 * 3_600_000;
 const secondsOf = (input: string | number | { toString(): string } | undefined): number =>

@@ -1,13 +1,13 @@
-import type { ClusterSpec } from "../gen/skep/ClusterSpec.ts";
-import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
 import {
   type AutoscalePolicy,
   autoscaleLabel,
   parsePolicy,
   prometheusLabel,
   withinBounds,
-} from "../syntax/autoscale/policy.ts";
-import { invalidPolicy } from "../syntax/autoscale/policy-fields.ts";
+} from "../api/syntax/autoscale/policy.ts";
+import { invalidPolicy } from "../api/syntax/autoscale/policy-fields.ts";
+import type { ClusterSpec } from "../gen/skep/ClusterSpec.ts";
+import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
 import { usesHostNetwork } from "./networks/host-network.ts";
 import { isRouted } from "./routes/service-routes.ts";
 import { isReplicated } from "./service-mode.ts";

@@ -1,6 +1,6 @@
+import { canaryLabel, canaryShareShape, readCanaryShare } from "../api/syntax/canary-share.ts";
 import type { Service } from "../gen/skep/Service.ts";
 import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
-import { canaryLabel, canaryShareShape, readCanaryShare } from "../syntax/canary-share.ts";
 import { writesToMounts } from "./defaults.ts";
 import { isRouted } from "./routes/service-routes.ts";
 import { desiredReplicas, isReplicated } from "./service-mode.ts";

@@ -1,6 +1,6 @@
+import { filesTargetOf, folderLabel, sealedLabel } from "../api/syntax/project-files/marks.ts";
 import type { Secret } from "../gen/skep/Secret.ts";
 import type { TaskSpec } from "../gen/skep/TaskSpec.ts";
-import { filesTargetOf, folderLabel, sealedLabel } from "../syntax/project-files/marks.ts";
 
 /** The id of the image with the encrypted files to which a secret is the key. */
 export function sealedImageOf(secret: Secret | undefined): string | undefined {

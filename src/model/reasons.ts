@@ -1,14 +1,14 @@
+import { taskReasonFromTexts, updateReasonFromText } from "../api/syntax/reasons/from-texts.ts";
+import type {
+  TaskReasonFacts,
+  TaskReasonKind,
+  UpdateReasonFacts,
+} from "../api/syntax/reasons/kinds.ts";
 import type { Service } from "../gen/skep/Service.ts";
 import type { Task } from "../gen/skep/Task.ts";
 import type { TaskStatus } from "../gen/skep/TaskStatus.ts";
 import type { UpdateState } from "../gen/skep/UpdateState.ts";
 import type { UpdateStatus } from "../gen/skep/UpdateStatus.ts";
-import { taskReasonFromTexts, updateReasonFromText } from "../syntax/reasons/from-texts.ts";
-import type {
-  TaskReasonFacts,
-  TaskReasonKind,
-  UpdateReasonFacts,
-} from "../syntax/reasons/kinds.ts";
 import { trialNodeOf } from "./trial.ts";
 
 /** Why a task waits or was rejected, whichever version has written its status. */

@@ -1,7 +1,12 @@
+import {
+  type Hook,
+  hasNoNetwork,
+  type OptionKey,
+  optionLabels,
+} from "../api/syntax/compose-labels.ts";
+import { routesLabel } from "../api/syntax/routes/route-text.ts";
 import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
 import type { TaskSpec } from "../gen/skep/TaskSpec.ts";
-import { type Hook, hasNoNetwork, type OptionKey, optionLabels } from "../syntax/compose-labels.ts";
-import { routesLabel } from "../syntax/routes/route-text.ts";
 import { parseDeviceRule, type Throttle, throttleKinds } from "./containers/host-options.ts";
 import { invalid } from "./validate/common-checks.ts";
 

@@ -1,9 +1,9 @@
 import { mkdirSync, readdirSync } from "node:fs";
+import { portsOverlap } from "../api/syntax/port-addresses/port-uses.ts";
 import { throwCombined } from "../base/async/for-each-limited.ts";
 import type { Listener } from "../network/ports/listeners.ts";
 import type { PortProtocol } from "../network/ports/port-protocol.ts";
 import { RepairTimer } from "../network/repair-timer.ts";
-import { portsOverlap } from "../syntax/port-addresses/port-uses.ts";
 import { heldPortLookMs } from "./host/held-ports.ts";
 import type { OverlayOptions } from "./overlay-options.ts";
 import { createParts, type OverlayParts } from "./overlay-parts.ts";

@@ -1,9 +1,9 @@
 import type { Readable } from "node:stream";
+import { hasReason } from "../api/syntax/reasons/from-texts.ts";
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/log.ts";
 import type { Random } from "../base/random.ts";
 import { dockerVersion } from "../base/version.ts";
-import { hasReason } from "../syntax/reasons/from-texts.ts";
 import { type Audit, audited } from "./access/audit.ts";
 import type { Caller } from "./access/caller.ts";
 import { Gate, type ReadPolicy } from "./access/gate.ts";

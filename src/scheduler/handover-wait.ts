@@ -1,3 +1,4 @@
+import { describeStorage, overlapsAny } from "../api/syntax/storage-path.ts";
 import type { Task } from "../gen/skep/Task.ts";
 import { barringPathOf, isBarred } from "../model/handover/bars.ts";
 import { pathsOf, type Storage, storagesOf } from "../model/handover/storages.ts";
@@ -5,7 +6,6 @@ import { mayStillRun } from "../model/may-still-run.ts";
 import { atLeast } from "../model/task-state.ts";
 import { copiesOf, hostnameOf } from "../model/volumes/copies.ts";
 import type { StoreView } from "../store/store-view.ts";
-import { describeStorage, overlapsAny } from "../syntax/storage-path.ts";
 import type { Placements, Unplaced } from "./scheduling-pass.ts";
 
 type View = Pick<StoreView, "get" | "tasksOfService">;

@@ -1,3 +1,4 @@
+import { portName } from "../api/syntax/port-addresses/port-uses.ts";
 import { assert } from "../base/assert.ts";
 import type { GenericResource } from "../gen/skep/GenericResource.ts";
 import type { Node } from "../gen/skep/Node.ts";
@@ -8,7 +9,6 @@ import { isNodeFault } from "../model/pressure.ts";
 import { type ResourceAmounts, reservationsOf } from "../model/resources.ts";
 import { atLeast, isTerminal } from "../model/task-state.ts";
 import { timestampMs } from "../model/time.ts";
-import { portName } from "../syntax/port-addresses/port-uses.ts";
 import type { ServiceTallies } from "./service-tallies.ts";
 
 /** The resources and tasks of a node, as far as they matter for scheduling. */

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { RouteListJson } from "../../src/rest/wire/route.ts";
+import type { RouteListJson } from "../../src/api/wire/route.ts";
 import { Pebble } from "../support/certificates/pebble.ts";
 import { OutsideCa } from "../support/certificates/site-certificates.ts";
 import { failed, getJson, serviceOf, skep, TestCluster } from "../support/cluster/test-cluster.ts";

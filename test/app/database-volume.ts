@@ -1,5 +1,5 @@
+import type { ClusterVolumeJson } from "../../src/api/wire/cluster-volume.ts";
 import { must } from "../../src/base/assert.ts";
-import type { ClusterVolumeJson } from "../../src/rest/wire/cluster-volume.ts";
 import { getJson, skep } from "../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../support/cluster/test-daemon.ts";
 import { until } from "../support/until.ts";

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { readStack } from "../../src/cli/compose/read-stack.ts";
-import { serviceSpecOf } from "../../src/cli/compose/specs/stack-service.ts";
 import { validateServiceSpec } from "../../src/model/validate/service.ts";
+import { readStack } from "../../src/project/read-stack.ts";
+import { serviceSpecOf } from "../../src/project/specs/stack-service.ts";
 import { readServiceSpec } from "../../src/rest/translate/services/service-spec.ts";
 import { releases } from "../support/released/released-build.ts";
 import { releasedFolder } from "../support/testdata.ts";
-import { fieldsOf, read } from "./cli/compose/helpers.ts";
+import { fieldsOf, read } from "./project/helpers.ts";
 
 const readOf = (commit: string) =>
   read(readFileSync(join(releasedFolder, commit, "stack.yml"), "utf8"));

@@ -9,26 +9,25 @@ import { fileURLToPath } from "node:url";
  */
 const mayImport: Readonly<Record<string, readonly string[]>> = {
   base: ["gen/version.ts"],
-  fields: [],
-  syntax: ["base"],
-  model: ["base", "syntax", "gen"],
+  api: ["base"],
+  model: ["base", "api/syntax", "gen"],
   rpc: ["base", "model", "gen"],
   raft: ["base"],
   "raft/transport": ["base", "raft", "rpc", "gen"],
   "raft/storage": ["base", "raft", "rpc", "gen"],
   store: ["base", "model", "gen", "rpc/load-proto.ts"],
   ca: ["base", "model", "rpc", "gen"],
-  scheduler: ["base", "syntax", "model", "store", "gen"],
-  image: ["base", "syntax", "model"],
-  runtime: ["base", "syntax", "model"],
-  network: ["base", "syntax", "model"],
-  overlay: ["base", "syntax", "model", "network"],
-  "local-networks": ["base", "syntax", "model", "network"],
-  dns: ["base", "syntax", "model"],
-  manager: ["base", "syntax", "model", "gen", "rpc", "ca", "raft", "store", "scheduler"],
+  scheduler: ["base", "api/syntax", "model", "store", "gen"],
+  image: ["base", "api/syntax", "model"],
+  runtime: ["base", "api/syntax", "model"],
+  network: ["base", "api/syntax", "model"],
+  overlay: ["base", "api/syntax", "model", "network"],
+  "local-networks": ["base", "api/syntax", "model", "network"],
+  dns: ["base", "api/syntax", "model"],
+  manager: ["base", "api/syntax", "model", "gen", "rpc", "ca", "raft", "store", "scheduler"],
   worker: [
     "base",
-    "syntax",
+    "api/syntax",
     "model",
     "gen",
     "rpc",
@@ -39,17 +38,29 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     "local-networks",
     "dns",
   ],
-  buildkit: ["base", "model", "gen", "rpc/load-proto.ts", "rpc/status.ts"],
-  rest: ["base", "syntax", "fields", "model", "gen"],
-  builds: ["base", "model", "gen", "image", "runtime", "local-networks", "manager", "worker"],
+  builder: ["base", "api/syntax", "model", "image"],
+  "builder/buildkit": ["base", "model", "gen", "rpc/load-proto.ts", "rpc/status.ts"],
+  rest: ["base", "api", "model", "gen"],
+  "builder/run": [
+    "base",
+    "model",
+    "gen",
+    "image",
+    "runtime",
+    "local-networks",
+    "manager",
+    "worker",
+  ],
   disk: ["base", "model", "gen", "image", "runtime", "worker", "rest/backend", "rest/backend.ts"],
   doctor: ["base", "model", "gen", "runtime", "network", "overlay", "worker", "rest/backend"],
-  cli: ["base", "syntax", "fields", "rest/wire"],
-  dashboard: ["base", "syntax", "rest/wire", "cli/output/units.ts", "cli/volumes/volume-texts.ts"],
+  client: ["base", "api", "cli"],
+  project: ["base", "api", "client", "cli"],
+  cli: ["base", "api", "client", "project"],
+  dashboard: ["base", "api", "cli/output/units.ts", "cli/volumes/volume-texts.ts"],
   daemon: [
     ...["base", "model", "gen", "rpc", "ca", "raft", "store", "scheduler", "manager"],
     ...["image", "runtime", "network", "overlay", "local-networks", "dns", "worker", "rest"],
-    ...["buildkit", "fields", "syntax", "builds", "disk", "doctor"],
+    ...["api", "builder", "disk", "doctor"],
   ],
 };
 
@@ -112,7 +123,7 @@ const banned = [
   /\bprocess\.env\b/,
   /\bprocess\.exit\b/,
 ];
-const mayUseBanned = ["base", "daemon", "cli", "dashboard"];
+const mayUseBanned = ["base", "daemon", "cli", "client", "project", "dashboard"];
 
 const matchesMessage = [
   /\.(test|exec)\([^()]*\b(message|err|errorMessage)\b/i,
@@ -121,10 +132,10 @@ const matchesMessage = [
 ];
 /** The first file reads older nodes and dockerd. The others read the kernel, Node, libraries and other programs. */
 const mayMatchMessages = [
-  "syntax/reasons/from-texts.ts",
+  "api/syntax/reasons/from-texts.ts",
   "base/errors.ts",
-  "cli/compose/files/parse.ts",
-  "cli/connection/open-transport.ts",
+  "project/load/parse.ts",
+  "client/connection/open-transport.ts",
   "daemon/cluster/request-membership.ts",
   "local-networks/endpoint-links.ts",
   "network/firewall/other-firewalls.ts",

@@ -1,6 +1,6 @@
 import type { Duplex } from "node:stream";
+import { assumeUserPath } from "../../api/wire/access.ts";
 import { ClusterError } from "../../base/errors.ts";
-import { assumeUserPath } from "../../rest/wire/access.ts";
 
 /**
  * Limits a new connection to the rights of a user. Nothing of the client may be relayed before it resolves. `from` is

@@ -1,4 +1,4 @@
-import { isUserName, userNameRule } from "../../rest/wire/access.ts";
+import { isUserName, userNameRule } from "../../api/wire/access.ts";
 import { invalid } from "../input/values.ts";
 
 /** Throws INVALID_ARGUMENT for a name that the access file cannot hold. */

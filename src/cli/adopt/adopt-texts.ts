@@ -1,4 +1,4 @@
-import type { AdoptionItemJson } from "../../rest/wire/adoption.ts";
+import type { AdoptionItemJson } from "../../api/wire/adoption.ts";
 
 const outcomeTexts: Readonly<Record<string, string>> = {
   copied: "copied",

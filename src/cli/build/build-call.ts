@@ -1,5 +1,5 @@
-import { buildSecretsHeader, secretIdPattern, sentDockerfile } from "../../rest/wire/build.ts";
-import { allCredentialsHeaders } from "../connection/registry-auth.ts";
+import { buildSecretsHeader, secretIdPattern, sentDockerfile } from "../../api/wire/build.ts";
+import { allCredentialsHeaders } from "../../client/connection/registry-auth.ts";
 import { checkFileSize, readFlagBytes } from "../input/flag-file.ts";
 import { invalid, parseBytes, parseEntries, parseLabels } from "../input/values.ts";
 

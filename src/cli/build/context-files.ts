@@ -1,10 +1,10 @@
 import { lstatSync, readdirSync, readlinkSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import type { EntryJson } from "../../api/wire/build-session.ts";
 import { decodeLeniently } from "../../base/decode-text.ts";
 import { Dockerignore } from "../../base/dockerignore.ts";
 import { ClusterError, errnoCode, errorMessage } from "../../base/errors.ts";
-import type { EntryJson } from "../../rest/wire/build-session.ts";
 
 /** A folder with the text of its ignore file. */
 export interface LocalContext {

@@ -2,8 +2,8 @@ import { createHash } from "node:crypto";
 import { closeSync, constants, openSync, readSync } from "node:fs";
 import { hostname } from "node:os";
 import { join, resolve } from "node:path";
+import type { EntryJson } from "../../api/wire/build-session.ts";
 import { streamChunkBytes } from "../../base/young-garbage.ts";
-import type { EntryJson } from "../../rest/wire/build-session.ts";
 import { contextEntries, type LocalContext } from "./context-files.ts";
 
 const entriesPerLine = 200;

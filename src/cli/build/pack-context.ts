@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import tar from "tar-stream";
-import { sentDockerfile } from "../../rest/wire/build.ts";
+import { sentDockerfile } from "../../api/wire/build.ts";
 import { contextEntries, type LocalContext, unreadableContext } from "./context-files.ts";
 
 /** Streams a whole context as a tar archive, for a daemon that keeps none. All files belong to root. */

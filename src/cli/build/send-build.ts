@@ -1,14 +1,14 @@
 import { stat } from "node:fs/promises";
 import type { Readable } from "node:stream";
-import { ClusterError } from "../../base/errors.ts";
-import type { BuildLineJson } from "../../rest/wire/build.ts";
+import type { BuildLineJson } from "../../api/wire/build.ts";
 import {
   buildSessionPath,
   folderContext,
   imageContextPrefix,
-} from "../../rest/wire/build-session.ts";
-import { ApiError } from "../connection/client.ts";
-import { linesOf } from "../connection/lines-of.ts";
+} from "../../api/wire/build-session.ts";
+import { ClusterError } from "../../base/errors.ts";
+import { ApiError } from "../../client/connection/client.ts";
+import { linesOf } from "../../client/connection/lines-of.ts";
 import type { Session } from "../session.ts";
 import { type LocalContext, openContext } from "./context-files.ts";
 

@@ -2,9 +2,9 @@ import { createServer, type ServerHttp2Stream } from "node:http2";
 import { connect } from "node:net";
 import { type Duplex, PassThrough, pipeline, Readable } from "node:stream";
 import { json } from "node:stream/consumers";
+import { type OfferJson, sessionCalls } from "../../api/wire/build-session.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { collectingBehind } from "../../base/young-garbage.ts";
-import { type OfferJson, sessionCalls } from "../../rest/wire/build-session.ts";
 import { type LocalContext, unreadableContext } from "./context-files.ts";
 import { OfferedContext } from "./offered-context.ts";
 

@@ -9,8 +9,8 @@ import {
   withCurrentContext,
   withoutContext,
   writeContexts,
-} from "../connection/contexts.ts";
-import type { Endpoint } from "../connection/endpoint.ts";
+} from "../../client/connection/contexts.ts";
+import type { Endpoint } from "../../client/connection/endpoint.ts";
 import { parseDockerEndpoint } from "../input/docker-endpoint.ts";
 import { invalid } from "../input/values.ts";
 import { addInspect } from "../output/inspect.ts";
@@ -58,7 +58,7 @@ export function addContextCommands(program: Command, open: OpenSession): void {
           ? { host: options.host ?? defaultHost() }
           : parseDockerEndpoint(options.docker);
       if (endpoint.tls !== undefined) {
-        const { readTlsSettings } = await import("../connection/tls-transport.ts");
+        const { readTlsSettings } = await import("../../client/connection/tls-transport.ts");
         readTlsSettings(endpoint.tls); // throws if the files cannot be used
       }
       const description = options.description ?? "";

@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import type { Command } from "commander";
-import type { ApiClient } from "../connection/client.ts";
+import type { ApiClient } from "../../client/connection/client.ts";
 import { hasUnreadInput } from "../input/unread-input.ts";
 import { invalid } from "../input/values.ts";
 import { frames } from "../output/logs.ts";

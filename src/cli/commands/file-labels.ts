@@ -1,4 +1,4 @@
-import type { ConfigJson } from "../../rest/wire/config.ts";
+import type { ConfigJson } from "../../api/wire/config.ts";
 import { invalid, parseLabels } from "../input/values.ts";
 import type { Session } from "../session.ts";
 

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
+import type { ImageHistoryJson } from "../../api/wire/image.ts";
 import { formatBytes } from "../../base/size.ts";
-import type { ImageHistoryJson } from "../../rest/wire/image.ts";
 import { formatHelp } from "../output/list.ts";
 import { formatAge, shortId } from "../output/units.ts";
 import { type OpenSession, printList } from "../session.ts";

@@ -2,7 +2,7 @@ import { createReadStream } from "node:fs";
 import { json } from "node:stream/consumers";
 import type { Command } from "commander";
 import { ClusterError } from "../../base/errors.ts";
-import { registryAuthHeaders } from "../connection/registry-auth.ts";
+import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
 import { checkFlagFile } from "../input/flag-file.ts";
 import { checkPlatformFlag, splitReference } from "../input/image-names.ts";
 import { invalid } from "../input/values.ts";

@@ -1,10 +1,10 @@
 import { createReadStream, createWriteStream } from "node:fs";
 import { pipeline } from "node:stream/promises";
 import type { Command } from "commander";
+import type { ImageDeleteJson, ImageSummaryJson } from "../../api/wire/image.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { formatBytes } from "../../base/size.ts";
-import type { ImageDeleteJson, ImageSummaryJson } from "../../rest/wire/image.ts";
-import { registryAuthHeaders } from "../connection/registry-auth.ts";
+import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
 import { checkFlagFile } from "../input/flag-file.ts";
 import { checkPlatformFlag, splitReference } from "../input/image-names.ts";
 import { followProgress } from "../output/image-progress.ts";

@@ -7,7 +7,7 @@ import {
   eraseCredentials,
   serverKey,
   storeCredentials,
-} from "../connection/credential-store.ts";
+} from "../../client/connection/credential-store.ts";
 import { readHiddenLine } from "../input/read-secret.ts";
 import { invalid } from "../input/values.ts";
 import type { OpenSession, Session } from "../session.ts";

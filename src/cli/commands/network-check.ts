@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import type { CheckedPathJson, NetworkCheckJson } from "../../rest/wire/network-check.ts";
+import type { CheckedPathJson, NetworkCheckJson } from "../../api/wire/network-check.ts";
 import { escapeControl } from "../output/escape-control.ts";
 import { printReport } from "../output/problem-report.ts";
 import { formatTable } from "../output/table.ts";

@@ -1,7 +1,7 @@
 import type { Command } from "commander";
+import type { NetworkCreateResponseJson, NetworkJson } from "../../api/wire/network.ts";
 import { ClusterError } from "../../base/errors.ts";
-import type { NetworkCreateResponseJson, NetworkJson } from "../../rest/wire/network.ts";
-import { ApiError } from "../connection/client.ts";
+import { ApiError } from "../../client/connection/client.ts";
 import { ipamConfigs, type SubnetFlags } from "../input/subnets.ts";
 import { invalid, parseLabels } from "../input/values.ts";
 import { addInspect } from "../output/inspect.ts";

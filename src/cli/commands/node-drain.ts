@@ -1,10 +1,10 @@
 import type { Command } from "commander";
-import type { ClusterVolumeJson } from "../../rest/wire/cluster-volume.ts";
-import type { NodeJson } from "../../rest/wire/node.ts";
-import { taskReason } from "../../rest/wire/reasons.ts";
-import type { TaskJson } from "../../rest/wire/task.ts";
-import { drainLabel, stopsBlocked } from "../../syntax/drain-label.ts";
-import { daemonHas } from "../connection/daemon-features.ts";
+import { drainLabel, stopsBlocked } from "../../api/syntax/drain-label.ts";
+import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
+import type { NodeJson } from "../../api/wire/node.ts";
+import { taskReason } from "../../api/wire/reasons.ts";
+import type { TaskJson } from "../../api/wire/task.ts";
+import { daemonHas } from "../../client/connection/daemon-features.ts";
 import { parseDuration } from "../input/values.ts";
 import { escapeControl } from "../output/escape-control.ts";
 import { Progress } from "../output/progress.ts";

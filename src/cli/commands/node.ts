@@ -1,8 +1,8 @@
 import type { Command } from "commander";
+import type { NodeJson } from "../../api/wire/node.ts";
+import type { InfoJson } from "../../api/wire/system.ts";
+import type { TaskJson } from "../../api/wire/task.ts";
 import { defined } from "../../base/defined.ts";
-import type { NodeJson } from "../../rest/wire/node.ts";
-import type { InfoJson } from "../../rest/wire/system.ts";
-import type { TaskJson } from "../../rest/wire/task.ts";
 import { addHostCommands } from "../hosts/host-commands.ts";
 import { nodeRefOf } from "../input/node-ref.ts";
 import { invalid, parseChoice, parseLabels } from "../input/values.ts";

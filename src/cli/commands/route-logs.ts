@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { hasAccessLog } from "../../syntax/routes/access-log.ts";
+import { hasAccessLog } from "../../api/syntax/routes/access-log.ts";
 import { type LineFlags, printLines, withLogFlags } from "../logs/print-lines.ts";
 import { copyLogs } from "../output/logs.ts";
 import { takeShortNames } from "../project/short-names.ts";

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
-import type { MaintenanceJson } from "../../rest/wire/route.ts";
-import { readPage } from "../../syntax/routes/route-files.ts";
+import { readPage } from "../../api/syntax/routes/route-files.ts";
+import type { MaintenanceJson } from "../../api/wire/route.ts";
 import { readFlagBytes } from "../input/flag-file.ts";
 import { collect, type OpenSession } from "../session.ts";
 

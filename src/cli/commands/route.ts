@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import type { RouteCertificateJson, RouteListJson } from "../../rest/wire/route.ts";
+import type { RouteCertificateJson, RouteListJson } from "../../api/wire/route.ts";
 import { checkFormat, formatHelp } from "../output/list.ts";
 import { collect, filterQuery, type OpenSession, printList, type Session } from "../session.ts";
 import { addRouteLogs } from "./route-logs.ts";

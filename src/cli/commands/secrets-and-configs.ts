@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import type { IdJson } from "../../rest/wire/common.ts";
+import type { IdJson } from "../../api/wire/common.ts";
 import { checkFlagFile, readBounded, readFlagBytes } from "../input/flag-file.ts";
 import { readHiddenLine, type SecretInput } from "../input/read-secret.ts";
 import { invalid, parseLabels } from "../input/values.ts";

@@ -1,7 +1,7 @@
 import type { Command } from "commander";
+import type { TaskJson } from "../../api/wire/task.ts";
 import { ClusterError } from "../../base/errors.ts";
-import type { TaskJson } from "../../rest/wire/task.ts";
-import { ApiError } from "../connection/client.ts";
+import { ApiError } from "../../client/connection/client.ts";
 import { filterQuery, type OpenSession, type Session } from "../session.ts";
 import { addExec } from "./exec.ts";
 

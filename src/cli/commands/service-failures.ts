@@ -1,6 +1,6 @@
 import type { Command } from "commander";
-import type { FailureJson } from "../../rest/wire/problem.ts";
-import { explainOldDaemon } from "../connection/old-daemon.ts";
+import type { FailureJson } from "../../api/wire/problem.ts";
+import { explainOldDaemon } from "../../client/connection/old-daemon.ts";
 import { escapeControl } from "../output/escape-control.ts";
 import { jsonOption } from "../output/json-option.ts";
 import { formatAge, parseTime, shortId } from "../output/units.ts";

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { ClusterError } from "../../base/errors.ts";
-import { ApiError } from "../connection/client.ts";
+import { ApiError } from "../../client/connection/client.ts";
 import type { ProjectFlags } from "../deploy/project.ts";
 import { withTool } from "../deploy/run-tool.ts";
 import { invalid } from "../input/values.ts";

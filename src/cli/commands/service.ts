@@ -1,6 +1,6 @@
 import type { Command } from "commander";
-import type { ServiceJson } from "../../rest/wire/service.ts";
-import type { TaskJson } from "../../rest/wire/task.ts";
+import type { ServiceJson } from "../../api/wire/service.ts";
+import type { TaskJson } from "../../api/wire/task.ts";
 import { formatPort } from "../input/ports.ts";
 import { withLogFlags } from "../logs/print-lines.ts";
 import { autoscaleLines } from "../output/autoscale.ts";

@@ -1,7 +1,7 @@
 import type { Command } from "commander";
-import type { ServiceJson } from "../../rest/wire/service.ts";
-import type { TaskJson } from "../../rest/wire/task.ts";
-import { checkStackName, stackLabel } from "../compose/names.ts";
+import type { ServiceJson } from "../../api/wire/service.ts";
+import type { TaskJson } from "../../api/wire/task.ts";
+import { checkStackName, stackLabel } from "../../project/names.ts";
 import { chosenStack, type ProjectFlags, withProjectFlags } from "../deploy/project.ts";
 import { invalid, splitPair } from "../input/values.ts";
 import { checkFormat, formatHelp } from "../output/list.ts";

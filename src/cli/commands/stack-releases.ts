@@ -1,7 +1,7 @@
 import type { Command } from "commander";
-import type { ReleaseCreatedJson } from "../../rest/wire/release.ts";
-import type { StackPlan } from "../compose/deploy/plan-stack.ts";
-import { reportUnchecked } from "../compose/deploy/unchecked-images.ts";
+import type { ReleaseCreatedJson } from "../../api/wire/release.ts";
+import type { StackPlan } from "../../project/plan/plan-stack.ts";
+import { reportUnchecked } from "../../project/plan/unchecked-images.ts";
 import { type DiffSession, diffSession } from "../deploy/diff-json.ts";
 import {
   awaitRelease,

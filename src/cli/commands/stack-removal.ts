@@ -1,11 +1,11 @@
 import type { Command } from "commander";
+import { hasReason } from "../../api/syntax/reasons/from-texts.ts";
+import type { NetworkJson } from "../../api/wire/network.ts";
+import type { TaskJson } from "../../api/wire/task.ts";
 import { ClusterError } from "../../base/errors.ts";
-import type { NetworkJson } from "../../rest/wire/network.ts";
-import type { TaskJson } from "../../rest/wire/task.ts";
-import { hasReason } from "../../syntax/reasons/from-texts.ts";
-import { servicesOf } from "../compose/deploy/stack-state.ts";
-import { stackLabel } from "../compose/names.ts";
-import { ApiError } from "../connection/client.ts";
+import { ApiError } from "../../client/connection/client.ts";
+import { stackLabel } from "../../project/names.ts";
+import { servicesOf } from "../../project/plan/stack-state.ts";
 import { chosenStack, type ProjectFlags, withProjectFlags } from "../deploy/project.ts";
 import { removeReleases } from "../deploy/release-calls.ts";
 import { escapeControl } from "../output/escape-control.ts";

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
-import type { ProblemsJson } from "../../rest/wire/problem.ts";
-import { explainOldDaemon } from "../connection/old-daemon.ts";
+import type { ProblemsJson } from "../../api/wire/problem.ts";
+import { explainOldDaemon } from "../../client/connection/old-daemon.ts";
 import { printReport } from "../output/problem-report.ts";
 import { formatTable } from "../output/table.ts";
 import type { OpenSession } from "../session.ts";

@@ -1,7 +1,7 @@
 import type { Command } from "commander";
+import type { AcmeJson, AcmeSetJson, SiteCaJson } from "../../api/wire/swarm-acme.ts";
 import { cleanPem } from "../../base/decode-text.ts";
 import { ClusterError } from "../../base/errors.ts";
-import type { AcmeJson, AcmeSetJson, SiteCaJson } from "../../rest/wire/swarm-acme.ts";
 import { readFlagFile } from "../input/flag-file.ts";
 import { invalid } from "../input/values.ts";
 import { jsonOption } from "../output/json-option.ts";

@@ -1,7 +1,7 @@
 import type { Command } from "commander";
-import type { AddressJson, AddressSpecJson } from "../../rest/wire/swarm-address.ts";
-import { ApiError } from "../connection/client.ts";
-import { explainOldDaemon } from "../connection/old-daemon.ts";
+import type { AddressJson, AddressSpecJson } from "../../api/wire/swarm-address.ts";
+import { ApiError } from "../../client/connection/client.ts";
+import { explainOldDaemon } from "../../client/connection/old-daemon.ts";
 import { invalid, parseDuration } from "../input/values.ts";
 import { checkFormat, formatHelp } from "../output/list.ts";
 import { patiently } from "../patiently.ts";

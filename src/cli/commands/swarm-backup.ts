@@ -2,8 +2,8 @@ import { access, chmod, open as openFile, rename, unlink } from "node:fs/promise
 import { Writable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import type { Command } from "commander";
+import { backupKeyHeader } from "../../api/wire/swarm-backup.ts";
 import { ClusterError, errnoCode } from "../../base/errors.ts";
-import { backupKeyHeader } from "../../rest/wire/swarm-backup.ts";
 import { checkFlagFile } from "../input/flag-file.ts";
 import type { OpenSession, Session } from "../session.ts";
 

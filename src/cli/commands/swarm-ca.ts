@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
 import type { Command } from "commander";
+import type { NodeJson } from "../../api/wire/node.ts";
+import type { ExternalCaJson, SwarmJson, SwarmSpecJson } from "../../api/wire/swarm.ts";
 import { cleanPem } from "../../base/decode-text.ts";
-import type { NodeJson } from "../../rest/wire/node.ts";
-import type { ExternalCaJson, SwarmJson, SwarmSpecJson } from "../../rest/wire/swarm.ts";
 import { readFlagFile } from "../input/flag-file.ts";
 import { invalid, parseDuration, parseEntries } from "../input/values.ts";
 import { pause } from "../pause.ts";

@@ -1,7 +1,7 @@
+import { encryptedLabel, parseSenders, sendersLabel } from "../../api/syntax/network-settings.ts";
+import type { NetworkJson } from "../../api/wire/network.ts";
 import { ClusterError } from "../../base/errors.ts";
-import type { NetworkJson } from "../../rest/wire/network.ts";
-import { encryptedLabel, parseSenders, sendersLabel } from "../../syntax/network-settings.ts";
-import { daemonHas } from "../connection/daemon-features.ts";
+import { daemonHas } from "../../client/connection/daemon-features.ts";
 import { parseBoolean } from "../input/values.ts";
 import type { Session } from "../session.ts";
 

@@ -1,10 +1,10 @@
 import type { Command } from "commander";
-import { ClusterError, errorMessage } from "../../base/errors.ts";
 import type {
   RepositoryJson,
   RepositorySetJson,
   RepositorySpecJson,
-} from "../../rest/wire/swarm-repository.ts";
+} from "../../api/wire/swarm-repository.ts";
+import { ClusterError, errorMessage } from "../../base/errors.ts";
 import { readFlagFile } from "../input/flag-file.ts";
 import { parseCount, parseDuration } from "../input/values.ts";
 import { escapeControl } from "../output/escape-control.ts";

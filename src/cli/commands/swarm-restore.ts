@@ -1,16 +1,16 @@
 import { createReadStream } from "node:fs";
 import type { Command } from "commander";
-import { decodeLeniently } from "../../base/decode-text.ts";
-import { ClusterError } from "../../base/errors.ts";
-import type { NodeJson } from "../../rest/wire/node.ts";
-import type { SwarmJson } from "../../rest/wire/swarm.ts";
-import type { AddressJson } from "../../rest/wire/swarm-address.ts";
-import { backupKeyHeader, type RestoredSwarmJson } from "../../rest/wire/swarm-backup.ts";
+import type { NodeJson } from "../../api/wire/node.ts";
+import type { SwarmJson } from "../../api/wire/swarm.ts";
+import type { AddressJson } from "../../api/wire/swarm-address.ts";
+import { backupKeyHeader, type RestoredSwarmJson } from "../../api/wire/swarm-backup.ts";
 import type {
   RepositoryAccessJson,
   RepositoryRestoreJson,
   SavedSwarmJson,
-} from "../../rest/wire/swarm-repository.ts";
+} from "../../api/wire/swarm-repository.ts";
+import { decodeLeniently } from "../../base/decode-text.ts";
+import { ClusterError } from "../../base/errors.ts";
 import { checkFlagFile, readFlagBytes } from "../input/flag-file.ts";
 import { readSecret } from "../input/read-secret.ts";
 import { invalid } from "../input/values.ts";

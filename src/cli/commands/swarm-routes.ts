@@ -7,7 +7,7 @@ import {
   proxyNodesLabel,
   proxyProtocolLabel,
   trustedProxiesLabel,
-} from "../../syntax/routes/proxy-settings.ts";
+} from "../../api/syntax/routes/proxy-settings.ts";
 
 export interface ProxyFlags {
   readonly routeNodes?: string;

@@ -1,4 +1,4 @@
-import type { SwarmJson, SwarmSpecJson } from "../../rest/wire/swarm.ts";
+import type { SwarmJson, SwarmSpecJson } from "../../api/wire/swarm.ts";
 import type { Session } from "../session.ts";
 
 /** A token or key that an update of the swarm replaces by a new one. */

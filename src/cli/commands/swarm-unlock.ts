@@ -1,7 +1,7 @@
 import type { Command } from "commander";
+import type { SwarmJson, UnlockKeyJson } from "../../api/wire/swarm.ts";
+import type { InfoJson } from "../../api/wire/system.ts";
 import { ClusterError } from "../../base/errors.ts";
-import type { SwarmJson, UnlockKeyJson } from "../../rest/wire/swarm.ts";
-import type { InfoJson } from "../../rest/wire/system.ts";
 import { readSecret } from "../input/read-secret.ts";
 import { parseBoolean } from "../input/values.ts";
 import type { OpenSession, Session } from "../session.ts";

@@ -1,7 +1,7 @@
 import type { Command } from "commander";
+import type { WebhookJson, WebhookSpecJson } from "../../api/wire/problem.ts";
 import { ClusterError } from "../../base/errors.ts";
-import type { WebhookJson, WebhookSpecJson } from "../../rest/wire/problem.ts";
-import { explainOldDaemon } from "../connection/old-daemon.ts";
+import { explainOldDaemon } from "../../client/connection/old-daemon.ts";
 import { readSecret } from "../input/read-secret.ts";
 import { invalid, parseChoice, parseDuration } from "../input/values.ts";
 import { jsonOption } from "../output/json-option.ts";

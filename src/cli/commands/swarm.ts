@@ -1,11 +1,11 @@
 import type { Command } from "commander";
+import { prometheusLabel } from "../../api/syntax/autoscale/policy.ts";
+import { hasReason } from "../../api/syntax/reasons/from-texts.ts";
+import type { NodeJson } from "../../api/wire/node.ts";
+import type { SwarmJson, SwarmSpecJson } from "../../api/wire/swarm.ts";
+import type { InfoJson } from "../../api/wire/system.ts";
 import { ClusterError } from "../../base/errors.ts";
-import type { NodeJson } from "../../rest/wire/node.ts";
-import type { SwarmJson, SwarmSpecJson } from "../../rest/wire/swarm.ts";
-import type { InfoJson } from "../../rest/wire/system.ts";
-import { prometheusLabel } from "../../syntax/autoscale/policy.ts";
-import { hasReason } from "../../syntax/reasons/from-texts.ts";
-import { ApiError } from "../connection/client.ts";
+import { ApiError } from "../../client/connection/client.ts";
 import { invalid, parseChoice, parseCount, parseDuration } from "../input/values.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
 import { addAcmeCommands } from "./swarm-acme.ts";

@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import type { HostReportJson } from "../../rest/wire/host-report.ts";
+import type { HostReportJson } from "../../api/wire/host-report.ts";
 import { escapeControl } from "../output/escape-control.ts";
 import { printReport } from "../output/problem-report.ts";
 import type { OpenSession } from "../session.ts";

@@ -1,7 +1,7 @@
 import type { Command } from "commander";
+import type { InfoJson, VersionInfoJson } from "../../api/wire/system.ts";
 import { buildCommit, skepVersion } from "../../base/version.ts";
-import type { InfoJson, VersionInfoJson } from "../../rest/wire/system.ts";
-import { linesOf } from "../connection/lines-of.ts";
+import { linesOf } from "../../client/connection/lines-of.ts";
 import { escapeControl } from "../output/escape-control.ts";
 import { formatTemplate, isTemplate } from "../output/list.ts";
 import { timeSeconds } from "../output/logs.ts";

@@ -1,8 +1,8 @@
 import { type Command, Option } from "commander";
+import type { VolumeJson } from "../../api/wire/volume.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { formatBytes } from "../../base/size.ts";
-import type { VolumeJson } from "../../rest/wire/volume.ts";
-import { ApiError } from "../connection/client.ts";
+import { ApiError } from "../../client/connection/client.ts";
 import { invalid, parseLabels } from "../input/values.ts";
 import { addInspect } from "../output/inspect.ts";
 import { formatHelp } from "../output/list.ts";

@@ -1,5 +1,5 @@
 import type { Argument, Command, Option } from "commander";
-import { contextsPath, defaultContext, readContexts } from "../connection/contexts.ts";
+import { contextsPath, defaultContext, readContexts } from "../../client/connection/contexts.ts";
 import type { Session } from "../session.ts";
 import { sortKeys } from "../top/selection.ts";
 

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
-import type { ObjectJson } from "../../rest/wire/common.ts";
-import type { ChangesJson, ClusterChangesJson } from "../../rest/wire/console.ts";
+import type { ObjectJson } from "../../api/wire/common.ts";
+import type { ChangesJson, ClusterChangesJson } from "../../api/wire/console.ts";
 import type { ClusterReading } from "./read-cluster.ts";
 
 /** Pure: what a page that shows `before` needs in order to show `after`. Undefined if that is nothing. */

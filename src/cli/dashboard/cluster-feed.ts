@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import type { WebSocket } from "ws";
-import type { ApiClient } from "../connection/client.ts";
+import type { ApiClient } from "../../client/connection/client.ts";
 import { pause } from "../pause.ts";
 import { clusterChanges } from "./cluster-changes.ts";
 import { type ClusterReading, noAnswer, nothingRead, readCluster } from "./read-cluster.ts";

@@ -1,6 +1,6 @@
 import type { ServerResponse } from "node:http";
 import { pipeline } from "node:stream/promises";
-import { ApiError } from "../connection/client.ts";
+import { ApiError } from "../../client/connection/client.ts";
 import { type JsonCall, type SocketCall, sendAll } from "./route.ts";
 
 /** Passes a request to the daemon. None of the browser's headers reach it, so it never sees the token. */

@@ -1,9 +1,9 @@
-import type { ConsoleDaemonJson, ConsoleProblemJson } from "../../rest/wire/console.ts";
-import type { NodeJson } from "../../rest/wire/node.ts";
-import type { ServiceJson } from "../../rest/wire/service.ts";
-import type { InfoJson } from "../../rest/wire/system.ts";
-import type { TaskJson } from "../../rest/wire/task.ts";
-import { type ApiClient, ApiError } from "../connection/client.ts";
+import type { ConsoleDaemonJson, ConsoleProblemJson } from "../../api/wire/console.ts";
+import type { NodeJson } from "../../api/wire/node.ts";
+import type { ServiceJson } from "../../api/wire/service.ts";
+import type { InfoJson } from "../../api/wire/system.ts";
+import type { TaskJson } from "../../api/wire/task.ts";
+import { type ApiClient, ApiError } from "../../client/connection/client.ts";
 import { failureOf } from "./route.ts";
 
 /** The cluster as it was last read. With a problem, the objects are those from before it. */

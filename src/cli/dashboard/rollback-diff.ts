@@ -1,8 +1,8 @@
-import type { NetworkJson } from "../../rest/wire/network.ts";
-import type { ServiceJson } from "../../rest/wire/service.ts";
-import { compareSpecs } from "../compose/deploy/compare-specs.ts";
-import { withCurrentReplicas } from "../compose/deploy/plan-stack.ts";
-import { changeLine } from "../compose/deploy/print-diff.ts";
+import type { NetworkJson } from "../../api/wire/network.ts";
+import type { ServiceJson } from "../../api/wire/service.ts";
+import { compareSpecs } from "../../project/plan/compare-specs.ts";
+import { withCurrentReplicas } from "../../project/plan/plan-stack.ts";
+import { changeLine } from "../../project/plan/print-diff.ts";
 import { textField } from "./fields.ts";
 import type { JsonCall } from "./route.ts";
 

@@ -1,7 +1,7 @@
 import type { WebSocket } from "ws";
+import type { SocketErrorJson } from "../../api/wire/console.ts";
 import { errorMessage, isClusterError } from "../../base/errors.ts";
-import type { SocketErrorJson } from "../../rest/wire/console.ts";
-import { type ApiClient, ApiError } from "../connection/client.ts";
+import { type ApiClient, ApiError } from "../../client/connection/client.ts";
 
 export interface JsonCall {
   readonly client: ApiClient;

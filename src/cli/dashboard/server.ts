@@ -3,7 +3,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from "node:ht
 import type { AddressInfo } from "node:net";
 import type { Duplex } from "node:stream";
 import { type WebSocket, WebSocketServer } from "ws";
-import { type ApiClient, ApiError } from "../connection/client.ts";
+import { type ApiClient, ApiError } from "../../client/connection/client.ts";
 import { Keys, originProblem } from "./access.ts";
 import type { Asset } from "./assets.ts";
 import { ClusterFeed } from "./cluster-feed.ts";

@@ -1,7 +1,7 @@
+import type { ServiceUpdateResponseJson } from "../../api/wire/service.ts";
 import { field } from "../../base/json-field.ts";
-import type { ServiceUpdateResponseJson } from "../../rest/wire/service.ts";
-import { ApiError } from "../connection/client.ts";
-import { registryAuthHeaders } from "../connection/registry-auth.ts";
+import { ApiError } from "../../client/connection/client.ts";
+import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
 import { pinImage } from "../service/pin-image.ts";
 import { updatedSpec } from "../service/update-spec.ts";
 import { getService } from "../service/write.ts";

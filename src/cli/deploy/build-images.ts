@@ -1,13 +1,13 @@
 import { stat } from "node:fs/promises";
 import { resolve } from "node:path";
+import { sentDockerfile } from "../../api/wire/build.ts";
+import { imageContextPrefix } from "../../api/wire/build-session.ts";
 import { forEachLimited } from "../../base/async/for-each-limited.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
-import { sentDockerfile } from "../../rest/wire/build.ts";
-import { imageContextPrefix } from "../../rest/wire/build-session.ts";
+import type { BuiltImage } from "../../project/plan/resolve-images.ts";
+import type { StackModel } from "../../project/stack-model.ts";
 import { secretsHeaders } from "../build/build-call.ts";
 import { type BuildCall, sendBuild } from "../build/send-build.ts";
-import type { BuiltImage } from "../compose/deploy/resolve-images.ts";
-import type { StackModel } from "../compose/stack-model.ts";
 import { readFlagBytes } from "../input/flag-file.ts";
 import type { Session } from "../session.ts";
 import { baseNames, buildsImage, inRounds } from "./build-order.ts";

@@ -1,11 +1,11 @@
 import { existsSync } from "node:fs";
 import { join, relative } from "node:path";
-import type { ProjectPlaceJson, ReleaseJson } from "../../rest/wire/release.ts";
-import type { ServiceJson, ServiceSpecJson } from "../../rest/wire/service.ts";
-import { programOf } from "../../syntax/image-program.ts";
-import { imageLabel } from "../compose/names.ts";
-import { serviceSpecOf } from "../compose/specs/stack-service.ts";
-import type { StackModel } from "../compose/stack-model.ts";
+import { programOf } from "../../api/syntax/image-program.ts";
+import type { ProjectPlaceJson, ReleaseJson } from "../../api/wire/release.ts";
+import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
+import { imageLabel } from "../../project/names.ts";
+import { serviceSpecOf } from "../../project/specs/stack-service.ts";
+import type { StackModel } from "../../project/stack-model.ts";
 import { withImageNames } from "./plan-builds.ts";
 import { kinshipOf, type ServiceTraits } from "./same-project.ts";
 

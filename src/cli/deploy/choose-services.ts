@@ -1,9 +1,9 @@
-import { filesInRoute } from "../../syntax/routes/route-files.ts";
-import { describeStorage } from "../../syntax/storage-path.ts";
-import { handedPath } from "../compose/deploy/handovers.ts";
-import { fittedKey, scopedName } from "../compose/names.ts";
-import { writtenRoutes } from "../compose/specs/stack-routes.ts";
-import type { StackModel, StackService } from "../compose/stack-model.ts";
+import { filesInRoute } from "../../api/syntax/routes/route-files.ts";
+import { describeStorage } from "../../api/syntax/storage-path.ts";
+import { fittedKey, scopedName } from "../../project/names.ts";
+import { handedPath } from "../../project/plan/handovers.ts";
+import { writtenRoutes } from "../../project/specs/stack-routes.ts";
+import type { StackModel, StackService } from "../../project/stack-model.ts";
 import { draftSpecs, type RunningStack } from "./check-project.ts";
 
 /** The part of a project that is deployed, and the full names of the services that stay as they run. */

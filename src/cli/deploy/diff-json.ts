@@ -1,6 +1,6 @@
+import { hiddenValue, mayBePassword } from "../../api/syntax/diff-values.ts";
+import type { DryRunServiceJson } from "../../api/wire/dry-run.ts";
 import { ClusterError } from "../../base/errors.ts";
-import type { DryRunServiceJson } from "../../rest/wire/dry-run.ts";
-import { hiddenValue, mayBePassword } from "../../syntax/diff-values.ts";
 import type { Session } from "../session.ts";
 import type { ObjectChange } from "./object-changes.ts";
 import type { ValueFlags } from "./shown-values.ts";

@@ -1,6 +1,6 @@
-import type { ServiceSpecJson } from "../../rest/wire/service.ts";
-import type { InfoJson } from "../../rest/wire/system.ts";
-import { withAddress } from "../../syntax/port-addresses/address-text.ts";
+import { withAddress } from "../../api/syntax/port-addresses/address-text.ts";
+import type { ServiceSpecJson } from "../../api/wire/service.ts";
+import type { InfoJson } from "../../api/wire/system.ts";
 import type { Session } from "../session.ts";
 
 /** Further items of a line are only counted. */

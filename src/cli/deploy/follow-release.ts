@@ -1,5 +1,5 @@
+import type { ReleaseJson, ReleaseProgressJson } from "../../api/wire/release.ts";
 import { errorMessage } from "../../base/errors.ts";
-import type { ReleaseJson, ReleaseProgressJson } from "../../rest/wire/release.ts";
 import { Interrupted } from "../exit-code.ts";
 import { escapeControlInLines } from "../output/escape-control.ts";
 import { Progress } from "../output/progress.ts";

@@ -1,6 +1,6 @@
 import { execFile } from "node:child_process";
 import { createHash } from "node:crypto";
-import type { ProjectPlaceJson } from "../../rest/wire/release.ts";
+import type { ProjectPlaceJson } from "../../api/wire/release.ts";
 
 const timeoutMs = 5_000;
 /** The API takes no longer path, so only its end is recorded. */

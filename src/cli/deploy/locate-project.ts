@@ -1,8 +1,8 @@
 import { dirname, join, relative, resolve } from "node:path";
 import { ClusterError } from "../../base/errors.ts";
-import { type ComposeSource, envVariables, type Files } from "../compose/files/load.ts";
-import type { Variables } from "../compose/files/substitute.ts";
-import { Problems } from "../compose/problems.ts";
+import { type ComposeSource, envVariables, type Files } from "../../project/load/load.ts";
+import type { Variables } from "../../project/load/substitute.ts";
+import { Problems } from "../../project/problems.ts";
 
 /** In the order in which Compose looks for them. */
 const usualNames = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];

@@ -1,7 +1,7 @@
-import type { ReleaseJson } from "../../rest/wire/release.ts";
-import type { ServiceSpecJson } from "../../rest/wire/service.ts";
-import { compareSpecs, type FieldChange, flatFields } from "../compose/deploy/compare-specs.ts";
-import { type StackPlan, startsAnew } from "../compose/deploy/plan-stack.ts";
+import type { ReleaseJson } from "../../api/wire/release.ts";
+import type { ServiceSpecJson } from "../../api/wire/service.ts";
+import { compareSpecs, type FieldChange, flatFields } from "../../project/plan/compare-specs.ts";
+import { type StackPlan, startsAnew } from "../../project/plan/plan-stack.ts";
 
 /** What happens to one object. "retry" runs a service again, and "record" changes one without running it. */
 export interface ObjectChange {

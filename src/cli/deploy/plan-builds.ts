@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from "node:util";
 import { ClusterError } from "../../base/errors.ts";
-import { fittedKey } from "../compose/names.ts";
-import { serviceOfContext } from "../compose/schema/check-build.ts";
-import type { BuildFields } from "../compose/schema/decode-service.ts";
-import type { StackModel, StackService } from "../compose/stack-model.ts";
+import { fittedKey } from "../../project/names.ts";
+import { serviceOfContext } from "../../project/schema/check-build.ts";
+import type { BuildFields } from "../../project/schema/decode-service.ts";
+import type { StackModel, StackService } from "../../project/stack-model.ts";
 import { isSameReference } from "../input/image-names.ts";
 
 /** One build, for all services whose settings are the same. */

@@ -1,11 +1,11 @@
 import type { Command } from "commander";
-import type { NodeJson } from "../../rest/wire/node.ts";
-import { servicesOf } from "../compose/deploy/stack-state.ts";
-import { readModel } from "../compose/read-files.ts";
-import type { StackModel } from "../compose/stack-model.ts";
-import { noContext, type UpContext } from "../compose/up/draft.ts";
-import { type UpNotes, upNotes } from "../compose/up/present-services.ts";
-import { ApiError } from "../connection/client.ts";
+import type { NodeJson } from "../../api/wire/node.ts";
+import { ApiError } from "../../client/connection/client.ts";
+import { noContext, type UpContext } from "../../project/meaning/draft.ts";
+import { type UpNotes, upNotes } from "../../project/meaning/present-services.ts";
+import { servicesOf } from "../../project/plan/stack-state.ts";
+import { readModel } from "../../project/read-files.ts";
+import type { StackModel } from "../../project/stack-model.ts";
 import { collect, type Session } from "../session.ts";
 import type { Project } from "./project.ts";
 

@@ -1,13 +1,13 @@
 import { randomUUID } from "node:crypto";
 import { hostname, userInfo } from "node:os";
+import { hasReason } from "../../api/syntax/reasons/from-texts.ts";
 import type {
   ReleaseCreatedJson,
   ReleaseJson,
   ReleaseOptionsJson,
   ReleaseRequestJson,
-} from "../../rest/wire/release.ts";
-import { hasReason } from "../../syntax/reasons/from-texts.ts";
-import { ApiError } from "../connection/client.ts";
+} from "../../api/wire/release.ts";
+import { ApiError } from "../../client/connection/client.ts";
 import { patiently } from "../patiently.ts";
 import type { Session } from "../session.ts";
 

@@ -1,6 +1,6 @@
-import type { ServiceSpecJson } from "../../rest/wire/service.ts";
-import { routesLabel } from "../../syntax/routes/route-text.ts";
-import type { ServiceStep } from "../compose/deploy/plan-stack.ts";
+import { routesLabel } from "../../api/syntax/routes/route-text.ts";
+import type { ServiceSpecJson } from "../../api/wire/service.ts";
+import type { ServiceStep } from "../../project/plan/plan-stack.ts";
 
 /**
  * Pure: sorts services by the number of conditions on the longest way to them. The leader begins steps in their order,

@@ -1,10 +1,10 @@
-import type { ReleaseRequestJson } from "../../rest/wire/release.ts";
-import type { StackPlan } from "../compose/deploy/plan-stack.ts";
-import { imageLabel } from "../compose/names.ts";
-import { configText } from "../compose/print-config.ts";
-import { networkRequests } from "../compose/specs/stack-objects.ts";
-import type { StackModel } from "../compose/stack-model.ts";
-import { registryAuthHeaders } from "../connection/registry-auth.ts";
+import type { ReleaseRequestJson } from "../../api/wire/release.ts";
+import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
+import { imageLabel } from "../../project/names.ts";
+import type { StackPlan } from "../../project/plan/plan-stack.ts";
+import { configText } from "../../project/print-config.ts";
+import { networkRequests } from "../../project/specs/stack-objects.ts";
+import type { StackModel } from "../../project/stack-model.ts";
 import type { BuiltStack } from "./build-images.ts";
 import { inReleaseOrder } from "./release-order.ts";
 

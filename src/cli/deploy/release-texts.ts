@@ -1,6 +1,6 @@
-import type { ReleaseJson, ReleaseServiceJson } from "../../rest/wire/release.ts";
-import { compareSpecs, type FieldChange } from "../compose/deploy/compare-specs.ts";
-import { changeLine, newServiceLines } from "../compose/deploy/print-diff.ts";
+import type { ReleaseJson, ReleaseServiceJson } from "../../api/wire/release.ts";
+import { compareSpecs, type FieldChange } from "../../project/plan/compare-specs.ts";
+import { changeLine, newServiceLines } from "../../project/plan/print-diff.ts";
 import type { Column } from "../output/list.ts";
 import { formatAge, parseTime } from "../output/units.ts";
 import { serviceSummary } from "./first-deploy.ts";

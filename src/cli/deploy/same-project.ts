@@ -1,4 +1,4 @@
-import type { ProjectPlaceJson } from "../../rest/wire/release.ts";
+import type { ProjectPlaceJson } from "../../api/wire/release.ts";
 
 /** What tells one project from another. */
 export interface ProjectTraits {

@@ -1,7 +1,7 @@
-import type { ReleaseJson } from "../../rest/wire/release.ts";
-import type { ServiceJson } from "../../rest/wire/service.ts";
-import { type Lapse, lapsesOf } from "../../rest/wire/serving.ts";
-import { stackLabel } from "../compose/names.ts";
+import type { ReleaseJson } from "../../api/wire/release.ts";
+import type { ServiceJson } from "../../api/wire/service.ts";
+import { type Lapse, lapsesOf } from "../../api/wire/serving.ts";
+import { stackLabel } from "../../project/names.ts";
 import { Interrupted } from "../exit-code.ts";
 import { escapeControlInLines } from "../output/escape-control.ts";
 import { Progress } from "../output/progress.ts";

@@ -1,4 +1,3 @@
-import { oomScoreRange } from "../../base/kernel/oom-score.ts";
 import type {
   ContainerSpecJson,
   HealthcheckJson,
@@ -6,7 +5,8 @@ import type {
   ResourcesJson,
   RestartPolicyJson,
   UpdateConfigJson,
-} from "../../rest/wire/service.ts";
+} from "../../api/wire/service.ts";
+import { oomScoreRange } from "../../base/kernel/oom-score.ts";
 import type { PlainFields } from "./plain-field.ts";
 import * as kinds from "./value-kinds.ts";
 

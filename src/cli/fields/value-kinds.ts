@@ -1,5 +1,5 @@
-import { durationText, sizeText } from "../compose/export/export-values.ts";
-import * as decode from "../compose/schema/decode.ts";
+import { durationText, sizeText } from "../../project/export/export-values.ts";
+import * as decode from "../../project/schema/decode.ts";
 import {
   invalid,
   parseBoolean,

@@ -1,11 +1,11 @@
+import { encryptedLabel } from "../../api/syntax/network-settings.ts";
+import type { HostReportJson } from "../../api/wire/host-report.ts";
+import type { NetworkCheckJson } from "../../api/wire/network-check.ts";
+import type { SwarmJson } from "../../api/wire/swarm.ts";
 import { must } from "../../base/assert.ts";
 import { formatHostPort } from "../../base/ip.ts";
-import type { HostReportJson } from "../../rest/wire/host-report.ts";
-import type { NetworkCheckJson } from "../../rest/wire/network-check.ts";
-import type { SwarmJson } from "../../rest/wire/swarm.ts";
-import { encryptedLabel } from "../../syntax/network-settings.ts";
+import type { ApiClient } from "../../client/connection/client.ts";
 import { reportText } from "../commands/network-check.ts";
-import type { ApiClient } from "../connection/client.ts";
 import { invalid } from "../input/values.ts";
 import type { Session } from "../session.ts";
 import { checkNewHosts, type NewHost } from "./check-new-hosts.ts";

@@ -1,6 +1,6 @@
+import type { NodeJson } from "../../api/wire/node.ts";
 import { splitHostPort } from "../../base/ip.ts";
-import type { NodeJson } from "../../rest/wire/node.ts";
-import type { ApiClient } from "../connection/client.ts";
+import type { ApiClient } from "../../client/connection/client.ts";
 import type { Session } from "../session.ts";
 import { checkPorts, type ManagerPort } from "./closed-ports.ts";
 import { eachHost } from "./each-host.ts";

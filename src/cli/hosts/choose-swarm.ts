@@ -1,13 +1,13 @@
 import { errorMessage } from "../../base/errors.ts";
-import { ApiClient } from "../connection/client.ts";
+import { ApiClient } from "../../client/connection/client.ts";
 import {
   type Contexts,
   contextsPath,
   defaultHost,
   readContexts,
   writeContexts,
-} from "../connection/contexts.ts";
-import { parseAddress } from "../connection/endpoint.ts";
+} from "../../client/connection/contexts.ts";
+import { parseAddress } from "../../client/connection/endpoint.ts";
 import type { Session } from "../session.ts";
 import { type ExaminedHost, readDaemon } from "./examine-hosts.ts";
 import { hostText, isContextName } from "./host-flags.ts";

@@ -2,7 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { forEachLimited } from "../../base/async/for-each-limited.ts";
 import { errorMessage } from "../../base/errors.ts";
-import type { SshAddress } from "../connection/endpoint.ts";
+import type { SshAddress } from "../../client/connection/endpoint.ts";
 import { Interrupted } from "../exit-code.ts";
 import { pause } from "../pause.ts";
 import type { Session } from "../session.ts";

@@ -1,5 +1,5 @@
-import type { InfoJson } from "../../rest/wire/system.ts";
-import type { ApiClient } from "../connection/client.ts";
+import type { InfoJson } from "../../api/wire/system.ts";
+import type { ApiClient } from "../../client/connection/client.ts";
 import type { Session } from "../session.ts";
 import { eachHost } from "./each-host.ts";
 import { factsScript, type HostFacts, parseFacts } from "./host-facts.ts";

@@ -1,5 +1,5 @@
 // Turns what ssh, sudo and apt have printed into a cause and a remedy. All functions are pure.
-import type { SshAddress } from "../connection/endpoint.ts";
+import type { SshAddress } from "../../client/connection/endpoint.ts";
 
 /** How a script on a host has ended. */
 export interface Outcome {

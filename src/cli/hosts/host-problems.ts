@@ -1,5 +1,5 @@
 // What keeps a host from becoming a node. All functions are pure, and return the problem with its remedy.
-import type { NodeJson } from "../../rest/wire/node.ts";
+import type { NodeJson } from "../../api/wire/node.ts";
 import type { DaemonFacts, SeenHost } from "./examine-hosts.ts";
 import type { HostFacts } from "./host-facts.ts";
 import { isOlder } from "./versions.ts";

@@ -1,8 +1,8 @@
+import type { NodeJson } from "../../api/wire/node.ts";
+import type { SwarmJson } from "../../api/wire/swarm.ts";
 import { errorMessage } from "../../base/errors.ts";
 import { formatHostPort } from "../../base/ip.ts";
-import type { NodeJson } from "../../rest/wire/node.ts";
-import type { SwarmJson } from "../../rest/wire/swarm.ts";
-import type { ApiClient } from "../connection/client.ts";
+import type { ApiClient } from "../../client/connection/client.ts";
 import type { Session } from "../session.ts";
 import { managerPorts, type NewHost } from "./check-new-hosts.ts";
 import { checkPorts } from "./closed-ports.ts";

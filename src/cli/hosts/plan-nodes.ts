@@ -1,6 +1,7 @@
 // The role, address and port of each new node. All functions are pure.
+
+import type { NodeJson } from "../../api/wire/node.ts";
 import { cidrContains, familyOf, parseCidr } from "../../base/cidr.ts";
-import type { NodeJson } from "../../rest/wire/node.ts";
 import type { SeenHost } from "./examine-hosts.ts";
 import type { AddressChoice } from "./host-flags.ts";
 

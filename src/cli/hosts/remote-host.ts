@@ -1,9 +1,9 @@
 import { spawn } from "node:child_process";
 import { skepSocket } from "../../base/default-socket.ts";
 import { errnoCode } from "../../base/errors.ts";
-import { ApiClient } from "../connection/client.ts";
-import type { SshAddress } from "../connection/endpoint.ts";
-import { sshDestination, transportBySsh } from "../connection/ssh-transport.ts";
+import { ApiClient } from "../../client/connection/client.ts";
+import type { SshAddress } from "../../client/connection/endpoint.ts";
+import { sshDestination, transportBySsh } from "../../client/connection/ssh-transport.ts";
 import { readHiddenLine } from "../input/read-secret.ts";
 import { lastLines, type Outcome, sshFailure, sudoFailure, sudoWantsPassword } from "./failures.ts";
 import { hostText } from "./host-flags.ts";

@@ -1,12 +1,12 @@
 import { mkdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import type { NodeJson } from "../../api/wire/node.ts";
+import type { SwarmJson, UnlockKeyJson } from "../../api/wire/swarm.ts";
 import { must } from "../../base/assert.ts";
 import { errorMessage } from "../../base/errors.ts";
-import type { NodeJson } from "../../rest/wire/node.ts";
-import type { SwarmJson, UnlockKeyJson } from "../../rest/wire/swarm.ts";
+import { contextsPath } from "../../client/connection/contexts.ts";
+import { parseAddress } from "../../client/connection/endpoint.ts";
 import { backup } from "../commands/swarm-backup.ts";
-import { contextsPath } from "../connection/contexts.ts";
-import { parseAddress } from "../connection/endpoint.ts";
 import { formatTable } from "../output/table.ts";
 import type { Session } from "../session.ts";
 import { eachHost, noting, persistently, throwProblems, withHosts } from "./each-host.ts";

@@ -1,5 +1,5 @@
 // The decisions of `node upgrade`. All functions are pure.
-import type { NodeJson } from "../../rest/wire/node.ts";
+import type { NodeJson } from "../../api/wire/node.ts";
 import { hostText } from "./host-flags.ts";
 import { isOlder, nodeVersion } from "./versions.ts";
 

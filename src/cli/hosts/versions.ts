@@ -1,4 +1,4 @@
-import type { NodeJson } from "../../rest/wire/node.ts";
+import type { NodeJson } from "../../api/wire/node.ts";
 
 /** Pure: Skep's version in that of the API, such as "28.2.2+skep.0.4.0". Docker and Skep 0.1.0 have none. */
 export function versionOf(engineVersion = ""): string | undefined {

@@ -1,4 +1,4 @@
-import type { MountJson } from "../../rest/wire/service.ts";
+import type { MountJson } from "../../api/wire/service.ts";
 
 type BindOptions = NonNullable<MountJson["BindOptions"]>;
 

@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import type { Endpoint } from "../connection/endpoint.ts";
+import type { Endpoint } from "../../client/connection/endpoint.ts";
 import { invalid, parseBoolean, parseEntries } from "./values.ts";
 
 const keys = ["host", "ca", "cert", "key", "skip-tls-verify"];

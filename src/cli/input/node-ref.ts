@@ -1,4 +1,4 @@
-import type { InfoJson } from "../../rest/wire/system.ts";
+import type { InfoJson } from "../../api/wire/system.ts";
 import type { Session } from "../session.ts";
 
 /** Replaces "self" by the ID of this node, because not all requests accept "self". */

@@ -1,6 +1,6 @@
-import type { PortJson } from "../../rest/wire/service.ts";
-import { splitAddress, withAddress } from "../../syntax/port-addresses/address-text.ts";
-import { portAddressShape, readPortAddress } from "../../syntax/port-addresses/port-address.ts";
+import { splitAddress, withAddress } from "../../api/syntax/port-addresses/address-text.ts";
+import { portAddressShape, readPortAddress } from "../../api/syntax/port-addresses/port-address.ts";
+import type { PortJson } from "../../api/wire/service.ts";
 import { invalid, parseChoice, parseEntries } from "./values.ts";
 
 const wanted =

@@ -1,6 +1,6 @@
+import type { IpamConfigJson } from "../../api/wire/network.ts";
 import { cidrContains, parseCidr } from "../../base/cidr.ts";
 import { addressOf } from "../../base/ip.ts";
-import type { IpamConfigJson } from "../../rest/wire/network.ts";
 import { invalid, splitPair } from "./values.ts";
 
 /** The flags of `network create` that describe subnets. Each can be repeated. */

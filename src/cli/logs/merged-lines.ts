@@ -1,6 +1,6 @@
+import type { LogErrorJson, LogLineJson } from "../../api/wire/log-line.ts";
 import { ClusterError } from "../../base/errors.ts";
-import type { LogErrorJson, LogLineJson } from "../../rest/wire/log-line.ts";
-import { explainOldDaemon } from "../connection/old-daemon.ts";
+import { explainOldDaemon } from "../../client/connection/old-daemon.ts";
 import { type LogFlags, logRange } from "../output/logs.ts";
 import { patiently } from "../patiently.ts";
 import { pause } from "../pause.ts";

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import type { Command } from "commander";
-import type { LogLineJson } from "../../rest/wire/log-line.ts";
-import type { NodeJson } from "../../rest/wire/node.ts";
+import type { LogLineJson } from "../../api/wire/log-line.ts";
+import type { NodeJson } from "../../api/wire/node.ts";
 import { escapeControl } from "../output/escape-control.ts";
 import { jsonOption } from "../output/json-option.ts";
 import type { LogFlags } from "../output/logs.ts";

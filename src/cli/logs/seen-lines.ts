@@ -1,4 +1,4 @@
-import type { LogLineJson } from "../../rest/wire/log-line.ts";
+import type { LogLineJson } from "../../api/wire/log-line.ts";
 
 /** Logs are not all read at the same instant, so a new request reaches back this far. */
 const overlapSeconds = 300;

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
-import { servicesOf } from "../compose/deploy/stack-state.ts";
-import { scopedName, serviceNameOf } from "../compose/names.ts";
+import { scopedName, serviceNameOf } from "../../project/names.ts";
+import { servicesOf } from "../../project/plan/stack-state.ts";
 import { type ProjectFlags, withProjectFlags } from "../deploy/project.ts";
 import { listReleases } from "../deploy/release-calls.ts";
 import { logRange } from "../output/logs.ts";

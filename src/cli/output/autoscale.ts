@@ -1,4 +1,4 @@
-import type { ServiceJson } from "../../rest/wire/service.ts";
+import type { ServiceJson } from "../../api/wire/service.ts";
 import { escapeControl } from "./escape-control.ts";
 import { formatAge, parseTime } from "./units.ts";
 

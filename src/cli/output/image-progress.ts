@@ -1,7 +1,7 @@
+import type { ProgressJson } from "../../api/wire/image.ts";
 import { defined } from "../../base/defined.ts";
-import type { ProgressJson } from "../../rest/wire/image.ts";
-import type { CallOptions } from "../connection/client.ts";
-import { linesOf } from "../connection/lines-of.ts";
+import type { CallOptions } from "../../client/connection/client.ts";
+import { linesOf } from "../../client/connection/lines-of.ts";
 import type { Session } from "../session.ts";
 
 /** Sends a POST request and prints the progress lines of its response. Throws for a line with an error. */

@@ -1,5 +1,5 @@
+import type { NodeJson } from "../../api/wire/node.ts";
 import { formatMemory } from "../../base/size.ts";
-import type { NodeJson } from "../../rest/wire/node.ts";
 import { labelLines, type OutlineEntry, outline } from "./outline.ts";
 
 /** Formats a node for `node inspect --pretty`. */

@@ -1,4 +1,4 @@
-import type { ObjectJson } from "../../rest/wire/common.ts";
+import type { ObjectJson } from "../../api/wire/common.ts";
 import { labelLines, outline } from "./outline.ts";
 
 /** A secret or config from `inspect`. Only configs include their data. */

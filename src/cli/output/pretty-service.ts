@@ -1,5 +1,4 @@
-import { formatMemory } from "../../base/size.ts";
-import type { DriverJson } from "../../rest/wire/common.ts";
+import type { DriverJson } from "../../api/wire/common.ts";
 import type {
   MountJson,
   ResourcesJson,
@@ -7,7 +6,8 @@ import type {
   ServiceJson,
   TaskSpecJson,
   UpdateConfigJson,
-} from "../../rest/wire/service.ts";
+} from "../../api/wire/service.ts";
+import { formatMemory } from "../../base/size.ts";
 import { formatPort } from "../input/ports.ts";
 import { labelLines, type OutlineEntry, outline } from "./outline.ts";
 

@@ -1,9 +1,9 @@
+import { isAboutVolume, isPull } from "../../api/syntax/reasons/kinds.ts";
+import type { NodeJson } from "../../api/wire/node.ts";
+import { pullNoteOf, taskReason } from "../../api/wire/reasons.ts";
+import type { ServiceJson } from "../../api/wire/service.ts";
+import type { TaskJson } from "../../api/wire/task.ts";
 import { elapsedInWords } from "../../base/elapsed.ts";
-import type { NodeJson } from "../../rest/wire/node.ts";
-import { pullNoteOf, taskReason } from "../../rest/wire/reasons.ts";
-import type { ServiceJson } from "../../rest/wire/service.ts";
-import type { TaskJson } from "../../rest/wire/task.ts";
-import { isAboutVolume, isPull } from "../../syntax/reasons/kinds.ts";
 import { formatPort } from "../input/ports.ts";
 import { hasSlots } from "../service/convergence.ts";
 import { printList, type Session } from "../session.ts";

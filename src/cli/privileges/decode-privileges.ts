@@ -1,5 +1,4 @@
-import { defined } from "../../base/defined.ts";
-import { deviceRequestKeys } from "../../fields/compose-service-keys.ts";
+import { deviceRequestKeys } from "../../api/fields/compose-service-keys.ts";
 import {
   deviceSyntax,
   gpuSyntax,
@@ -7,8 +6,9 @@ import {
   isCdiName,
   isDevice,
   readGpuRequest,
-} from "../../syntax/privileges/device-requests.ts";
-import { textOf } from "../compose/files/tree.ts";
+} from "../../api/syntax/privileges/device-requests.ts";
+import { defined } from "../../base/defined.ts";
+import { textOf } from "../../project/load/tree.ts";
 import {
   choice,
   type Decoded,
@@ -18,8 +18,8 @@ import {
   nonEmptyText,
   record,
   textOrNumber,
-} from "../compose/schema/decode.ts";
-import { lenient } from "../compose/schema/lenient.ts";
+} from "../../project/schema/decode.ts";
+import { lenient } from "../../project/schema/lenient.ts";
 import { size } from "../fields/value-kinds.ts";
 import { normalOption, securitySyntax } from "./security-options.ts";
 import type { PrivilegeSettings } from "./settings.ts";

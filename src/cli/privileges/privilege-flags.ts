@@ -1,6 +1,3 @@
-import { defined } from "../../base/defined.ts";
-import { ClusterError } from "../../base/errors.ts";
-import type { ContainerSpecJson } from "../../rest/wire/service.ts";
 import {
   deviceSyntax,
   gpuSyntax,
@@ -8,9 +5,12 @@ import {
   isDevice,
   readDeviceMapping,
   readGpuRequest,
-} from "../../syntax/privileges/device-requests.ts";
-import type { ApiClient } from "../connection/client.ts";
-import { daemonHas } from "../connection/daemon-features.ts";
+} from "../../api/syntax/privileges/device-requests.ts";
+import type { ContainerSpecJson } from "../../api/wire/service.ts";
+import { defined } from "../../base/defined.ts";
+import { ClusterError } from "../../base/errors.ts";
+import type { ApiClient } from "../../client/connection/client.ts";
+import { daemonHas } from "../../client/connection/daemon-features.ts";
 import { readFlagFile } from "../input/flag-file.ts";
 import { invalid, parseBytes, parseChoice } from "../input/values.ts";
 import type { FlagRow, ListFlags } from "../service/list-flags.ts";

@@ -1,8 +1,8 @@
-import type { PrivilegesJson } from "../../rest/wire/privileges.ts";
 import {
   defaultApparmorProfile,
   isLabelledOption,
-} from "../../syntax/privileges/privilege-labels.ts";
+} from "../../api/syntax/privileges/privilege-labels.ts";
+import type { PrivilegesJson } from "../../api/wire/privileges.ts";
 
 export const securitySyntax =
   "no-new-privileges, seccomp=FILE, apparmor=PROFILE, or unconfined for seccomp, apparmor or systempaths";

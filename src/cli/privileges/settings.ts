@@ -1,11 +1,11 @@
-import { defined } from "../../base/defined.ts";
-import type { ContainerSpecJson } from "../../rest/wire/service.ts";
 import {
   labelItems,
   type PrivilegeKey,
   privilegeKeys,
   privilegeLabels,
-} from "../../syntax/privileges/privilege-labels.ts";
+} from "../../api/syntax/privileges/privilege-labels.ts";
+import type { ContainerSpecJson } from "../../api/wire/service.ts";
+import { defined } from "../../base/defined.ts";
 import { divideOptions, optionName, optionsOf } from "./security-options.ts";
 
 /** The privileges of a service under their compose keys. An empty value means that it has none. */

@@ -1,7 +1,7 @@
-import { privilegesDryRunPath, type WithheldKeysJson } from "../../rest/wire/privileges.ts";
-import type { ServiceSpecJson } from "../../rest/wire/service.ts";
-import { privilegeKeys } from "../../syntax/privileges/privilege-labels.ts";
-import { type ApiClient, ApiError } from "../connection/client.ts";
+import { privilegeKeys } from "../../api/syntax/privileges/privilege-labels.ts";
+import { privilegesDryRunPath, type WithheldKeysJson } from "../../api/wire/privileges.ts";
+import type { ServiceSpecJson } from "../../api/wire/service.ts";
+import { type ApiClient, ApiError } from "../../client/connection/client.ts";
 import { privilegeSettingsOf, removePrivilege } from "./settings.ts";
 
 type Withheld = WithheldKeysJson["Withheld"];

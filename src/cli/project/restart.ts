@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { stackLabel } from "../compose/names.ts";
+import { stackLabel } from "../../project/names.ts";
 import { checkNoneUnderWay, listReleases } from "../deploy/release-calls.ts";
 import { changeService, getService } from "../service/write.ts";
 import type { OpenSession } from "../session.ts";

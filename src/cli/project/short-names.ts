@@ -1,6 +1,6 @@
 import type { Command } from "commander";
-import type { ServiceJson } from "../../rest/wire/service.ts";
-import { scopedName, serviceNameOf, stackLabel } from "../compose/names.ts";
+import type { ServiceJson } from "../../api/wire/service.ts";
+import { scopedName, serviceNameOf, stackLabel } from "../../project/names.ts";
 import { type ProjectFlags, projectStack, withProjectFlags } from "../deploy/project.ts";
 import { type OpenSession, problemText, type Session } from "../session.ts";
 import { volumePath, volumesIfKnown } from "../volumes/volume-calls.ts";

@@ -1,6 +1,6 @@
+import type { ServiceJson } from "../../api/wire/service.ts";
 import { ClusterError } from "../../base/errors.ts";
-import type { ServiceJson } from "../../rest/wire/service.ts";
-import { byText, scopedName, serviceNameOf, stackLabel } from "../compose/names.ts";
+import { byText, scopedName, serviceNameOf, stackLabel } from "../../project/names.ts";
 import { chosenStack, type ProjectFlags, projectStack } from "../deploy/project.ts";
 import { listReleases } from "../deploy/release-calls.ts";
 import type { Session } from "../session.ts";

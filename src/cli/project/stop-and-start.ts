@@ -1,12 +1,12 @@
 import type { Command } from "commander";
 import { parse } from "yaml";
-import type { NodeJson } from "../../rest/wire/node.ts";
-import type { ServiceJson } from "../../rest/wire/service.ts";
-import type { TaskJson } from "../../rest/wire/task.ts";
+import type { NodeJson } from "../../api/wire/node.ts";
+import type { ServiceJson } from "../../api/wire/service.ts";
+import type { TaskJson } from "../../api/wire/task.ts";
+import { explainOldDaemon } from "../../client/connection/old-daemon.ts";
+import { serviceNameOf } from "../../project/names.ts";
+import { servicesOf } from "../../project/plan/stack-state.ts";
 import { timeoutOf } from "../commands/stack-releases.ts";
-import { servicesOf } from "../compose/deploy/stack-state.ts";
-import { serviceNameOf } from "../compose/names.ts";
-import { explainOldDaemon } from "../connection/old-daemon.ts";
 import { type ProjectFlags, withProjectFlags } from "../deploy/project.ts";
 import { getRelease, listReleases } from "../deploy/release-calls.ts";
 import { Progress } from "../output/progress.ts";

@@ -1,6 +1,6 @@
 import { addAbortSignal, type Readable } from "node:stream";
-import type { ApiClient, CallOptions } from "../connection/client.ts";
-import { explainOldDaemon } from "../connection/old-daemon.ts";
+import type { ApiClient, CallOptions } from "../../client/connection/client.ts";
+import { explainOldDaemon } from "../../client/connection/old-daemon.ts";
 import { frames } from "../output/logs.ts";
 
 /** Asks for a run on some node, and resolves with its path. Rejects if the user or the cluster cannot have it. */

@@ -1,9 +1,9 @@
+import { addressLabel } from "../../api/syntax/port-addresses/address-label.ts";
+import { addressesOverlap } from "../../api/syntax/port-addresses/port-address.ts";
+import type { PortJson, ServiceSpecJson } from "../../api/wire/service.ts";
 import { ClusterError } from "../../base/errors.ts";
-import type { PortJson, ServiceSpecJson } from "../../rest/wire/service.ts";
-import { addressLabel } from "../../syntax/port-addresses/address-label.ts";
-import { addressesOverlap } from "../../syntax/port-addresses/port-address.ts";
-import type { ApiClient } from "../connection/client.ts";
-import { daemonHas } from "../connection/daemon-features.ts";
+import type { ApiClient } from "../../client/connection/client.ts";
+import { daemonHas } from "../../client/connection/daemon-features.ts";
 
 /** Throws FAILED_PRECONDITION if a spec has ports with addresses, and the daemon would open them on all addresses. */
 export async function requirePortAddresses(

@@ -1,5 +1,5 @@
+import type { ContainerSpecJson, HealthcheckJson } from "../../api/wire/service.ts";
 import { capabilityName } from "../../base/kernel/capability-names.ts";
-import type { ContainerSpecJson, HealthcheckJson } from "../../rest/wire/service.ts";
 import { jsonOfFlags } from "../fields/field-flags.ts";
 import { containerFields, healthFields } from "../fields/service-fields.ts";
 import { invalid } from "../input/values.ts";

@@ -1,8 +1,8 @@
-import type { NodeJson } from "../../rest/wire/node.ts";
-import { pullNoteOf, taskReason, updateReason } from "../../rest/wire/reasons.ts";
-import type { ServiceJson } from "../../rest/wire/service.ts";
-import type { TaskJson, TaskStateJson } from "../../rest/wire/task.ts";
-import { isAboutVolume, isPull } from "../../syntax/reasons/kinds.ts";
+import { isAboutVolume, isPull } from "../../api/syntax/reasons/kinds.ts";
+import type { NodeJson } from "../../api/wire/node.ts";
+import { pullNoteOf, taskReason, updateReason } from "../../api/wire/reasons.ts";
+import type { ServiceJson } from "../../api/wire/service.ts";
+import type { TaskJson, TaskStateJson } from "../../api/wire/task.ts";
 
 /** More slots than these are not listed one by one. */
 const linesMax = 20;

@@ -1,5 +1,5 @@
+import type { ContainerSpecJson, ServiceSpecJson, TaskSpecJson } from "../../api/wire/service.ts";
 import { defined } from "../../base/defined.ts";
-import type { ContainerSpecJson, ServiceSpecJson, TaskSpecJson } from "../../rest/wire/service.ts";
 import { parsePortRequests } from "../input/ports.ts";
 import { parseChoice, parseLabels } from "../input/values.ts";
 import { applyContainerFlags } from "./container-flags.ts";

@@ -1,5 +1,5 @@
-import type { ConfigReferenceJson, SecretReferenceJson } from "../../rest/wire/service.ts";
-import { isVariableName, variableTarget } from "../../syntax/secret-variable.ts";
+import { isVariableName, variableTarget } from "../../api/syntax/secret-variable.ts";
+import type { ConfigReferenceJson, SecretReferenceJson } from "../../api/wire/service.ts";
 import { invalid, parseEntries } from "../input/values.ts";
 
 /** One parsed `--secret` or `--config`, which names the object but does not know its ID. */

@@ -3,7 +3,7 @@ import type {
   GenericResourceJson,
   MountJson,
   NetworkAttachmentConfigJson,
-} from "../../rest/wire/service.ts";
+} from "../../api/wire/service.ts";
 import { recursiveOptions, recursiveWords } from "../input/bind-recursive.ts";
 import {
   invalid,

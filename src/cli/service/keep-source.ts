@@ -1,4 +1,4 @@
-import type { PortJson } from "../../rest/wire/service.ts";
+import type { PortJson } from "../../api/wire/service.ts";
 import type { PortRequest } from "../input/ports.ts";
 
 const label = "skep.keep-source";

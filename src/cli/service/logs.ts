@@ -1,6 +1,6 @@
-import type { ServiceJson } from "../../rest/wire/service.ts";
-import type { TaskJson } from "../../rest/wire/task.ts";
-import { ApiError } from "../connection/client.ts";
+import type { ServiceJson } from "../../api/wire/service.ts";
+import type { TaskJson } from "../../api/wire/task.ts";
+import { ApiError } from "../../client/connection/client.ts";
 import { type ProjectFlags, projectStack } from "../deploy/project.ts";
 import type { LogRoute } from "../logs/merged-lines.ts";
 import { printLines } from "../logs/print-lines.ts";

@@ -1,6 +1,6 @@
+import { autoscaleLabel } from "../../api/syntax/autoscale/policy.ts";
+import type { ServiceModeJson, ServiceSpecJson } from "../../api/wire/service.ts";
 import { ClusterError } from "../../base/errors.ts";
-import type { ServiceModeJson, ServiceSpecJson } from "../../rest/wire/service.ts";
-import { autoscaleLabel } from "../../syntax/autoscale/policy.ts";
 import { invalid, parseChoice, parseCount } from "../input/values.ts";
 import type { ServiceFlags } from "./flags.ts";
 

@@ -1,7 +1,7 @@
+import type { DistributionJson } from "../../api/wire/image.ts";
+import type { ServiceSpecJson } from "../../api/wire/service.ts";
 import { errorMessage, isClusterError } from "../../base/errors.ts";
-import type { DistributionJson } from "../../rest/wire/image.ts";
-import type { ServiceSpecJson } from "../../rest/wire/service.ts";
-import { ApiError } from "../connection/client.ts";
+import { ApiError } from "../../client/connection/client.ts";
 import type { Session } from "../session.ts";
 
 /** A registry that does not answer must not block the command for longer. */

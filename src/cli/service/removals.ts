@@ -1,6 +1,6 @@
 import { isIP } from "node:net";
-import type { PortJson, ServiceSpecJson } from "../../rest/wire/service.ts";
-import { routeNameIn, routesLabel, routeTexts } from "../../syntax/routes/route-text.ts";
+import { routeNameIn, routesLabel, routeTexts } from "../../api/syntax/routes/route-text.ts";
+import type { PortJson, ServiceSpecJson } from "../../api/wire/service.ts";
 import { parsePublish } from "../input/ports.ts";
 import { invalid } from "../input/values.ts";
 import { deviceKey } from "../privileges/privilege-flags.ts";

@@ -3,7 +3,7 @@ import {
   routeNameIn,
   routesLabel,
   routeTexts,
-} from "../../syntax/routes/route-text.ts";
+} from "../../api/syntax/routes/route-text.ts";
 import { changedList } from "./lists.ts";
 
 /** Pure: the labels of a service after routes were added by `flag`, and removed. A route replaces one of its name. */

@@ -1,7 +1,7 @@
+import { autoscaleLabel, parsePolicy } from "../../api/syntax/autoscale/policy.ts";
+import { canaryLabel, canaryShareShape, readCanaryShare } from "../../api/syntax/canary-share.ts";
+import { accessLogLabel } from "../../api/syntax/routes/access-log.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
-import { autoscaleLabel, parsePolicy } from "../../syntax/autoscale/policy.ts";
-import { canaryLabel, canaryShareShape, readCanaryShare } from "../../syntax/canary-share.ts";
-import { accessLogLabel } from "../../syntax/routes/access-log.ts";
 import { invalid, parseChoice, parseDuration } from "../input/values.ts";
 
 /**

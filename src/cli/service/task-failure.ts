@@ -1,4 +1,4 @@
-import type { TaskJson } from "../../rest/wire/task.ts";
+import type { TaskJson } from "../../api/wire/task.ts";
 import { escapeControlInLines } from "../output/escape-control.ts";
 import { frames } from "../output/logs.ts";
 import type { Session } from "../session.ts";

@@ -1,5 +1,5 @@
-import type { ServiceSpecJson, TaskSpecJson, UpdateConfigJson } from "../../rest/wire/service.ts";
-import { routesLabel } from "../../syntax/routes/route-text.ts";
+import { routesLabel } from "../../api/syntax/routes/route-text.ts";
+import type { ServiceSpecJson, TaskSpecJson, UpdateConfigJson } from "../../api/wire/service.ts";
 import { jsonOfFlags } from "../fields/field-flags.ts";
 import {
   limitFields,

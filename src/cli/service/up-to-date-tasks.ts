@@ -1,5 +1,5 @@
-import type { TaskJson } from "../../rest/wire/task.ts";
-import { hasReason } from "../../syntax/reasons/from-texts.ts";
+import { hasReason } from "../../api/syntax/reasons/from-texts.ts";
+import type { TaskJson } from "../../api/wire/task.ts";
 import { filterQuery, type Session } from "../session.ts";
 
 /**

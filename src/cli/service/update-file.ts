@@ -1,6 +1,6 @@
-import type { FileVersionJson } from "../../rest/wire/file-version.ts";
-import type { ServiceJson } from "../../rest/wire/service.ts";
-import { ApiError } from "../connection/client.ts";
+import type { FileVersionJson } from "../../api/wire/file-version.ts";
+import type { ServiceJson } from "../../api/wire/service.ts";
+import { ApiError } from "../../client/connection/client.ts";
 import { problemText, type Session } from "../session.ts";
 import { waitForService } from "./wait.ts";
 

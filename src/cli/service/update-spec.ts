@@ -1,5 +1,5 @@
-import type { ContainerSpecJson, ServiceSpecJson, TaskSpecJson } from "../../rest/wire/service.ts";
-import { variableOf } from "../../syntax/secret-variable.ts";
+import { variableOf } from "../../api/syntax/secret-variable.ts";
+import type { ContainerSpecJson, ServiceSpecJson, TaskSpecJson } from "../../api/wire/service.ts";
 import { parsePortRequests } from "../input/ports.ts";
 import { parseChoice, parseCommandLine, parseCount } from "../input/values.ts";
 import { isSameNumber, withAddedPorts } from "./bound-ports.ts";

@@ -1,6 +1,6 @@
-import type { NodeJson } from "../../rest/wire/node.ts";
-import { updateReason } from "../../rest/wire/reasons.ts";
-import type { ServiceJson } from "../../rest/wire/service.ts";
+import type { NodeJson } from "../../api/wire/node.ts";
+import { updateReason } from "../../api/wire/reasons.ts";
+import type { ServiceJson } from "../../api/wire/service.ts";
 import { Progress } from "../output/progress.ts";
 import { patiently } from "../patiently.ts";
 import { pacedPause } from "../pause.ts";

@@ -1,15 +1,15 @@
-import { defined } from "../../base/defined.ts";
-import { ClusterError } from "../../base/errors.ts";
-import type { ConfigJson } from "../../rest/wire/config.ts";
-import type { NetworkJson } from "../../rest/wire/network.ts";
-import type { SecretJson } from "../../rest/wire/secret.ts";
+import type { ConfigJson } from "../../api/wire/config.ts";
+import type { NetworkJson } from "../../api/wire/network.ts";
+import type { SecretJson } from "../../api/wire/secret.ts";
 import type {
   ServiceCreateResponseJson,
   ServiceJson,
   ServiceSpecJson,
   ServiceUpdateResponseJson,
-} from "../../rest/wire/service.ts";
-import { registryAuthHeaders } from "../connection/registry-auth.ts";
+} from "../../api/wire/service.ts";
+import { defined } from "../../base/defined.ts";
+import { ClusterError } from "../../base/errors.ts";
+import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
 import { readFlagFile } from "../input/flag-file.ts";
 import { invalid, parseCount } from "../input/values.ts";
 import { checkDaemonHasFlags, withSeccompFiles } from "../privileges/privilege-flags.ts";

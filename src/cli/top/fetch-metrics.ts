@@ -1,7 +1,7 @@
+import { hasReason } from "../../api/syntax/reasons/from-texts.ts";
+import type { ClusterMetricsJson } from "../../api/wire/metrics.ts";
 import { ClusterError } from "../../base/errors.ts";
-import type { ClusterMetricsJson } from "../../rest/wire/metrics.ts";
-import { hasReason } from "../../syntax/reasons/from-texts.ts";
-import type { ApiClient } from "../connection/client.ts";
+import type { ApiClient } from "../../client/connection/client.ts";
 import type { Selection } from "./selection.ts";
 
 /** The query for the values that a selection needs. */

@@ -1,9 +1,9 @@
-import { formatMemory } from "../../base/size.ts";
 import type {
   ClusterMetricsJson,
   MetricsRowJson,
   NodeMetricsJson,
-} from "../../rest/wire/metrics.ts";
+} from "../../api/wire/metrics.ts";
+import { formatMemory } from "../../base/size.ts";
 import { escapeControl } from "../output/escape-control.ts";
 import type { TopState } from "./keys.ts";
 import { views } from "./selection.ts";

@@ -1,10 +1,10 @@
-import { formatBytes, formatMemory } from "../../base/size.ts";
 import type {
   ClusterMetricsJson,
   MetricsRowJson,
   NodeMetricsJson,
   TaskMetricsJson,
-} from "../../rest/wire/metrics.ts";
+} from "../../api/wire/metrics.ts";
+import { formatBytes, formatMemory } from "../../base/size.ts";
 import { type Selection, type SortKey, trafficKeys, type View } from "./selection.ts";
 
 /** A service, a node, or a task with the hostname of its node. */

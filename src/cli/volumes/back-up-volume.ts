@@ -1,4 +1,4 @@
-import type { BackupStartedJson, BackupStatusJson } from "../../rest/wire/volume-backup.ts";
+import type { BackupStartedJson, BackupStatusJson } from "../../api/wire/volume-backup.ts";
 import { escapeControl } from "../output/escape-control.ts";
 import { Progress } from "../output/progress.ts";
 import { patiently } from "../patiently.ts";

@@ -4,7 +4,7 @@ import type {
   RepositoryCheckJson,
   RepositoryDamageJson,
   RepositoryJson,
-} from "../../rest/wire/swarm-repository.ts";
+} from "../../api/wire/swarm-repository.ts";
 import { escapeControl } from "../output/escape-control.ts";
 import { formatAge, parseTime } from "../output/units.ts";
 import { patiently } from "../patiently.ts";

@@ -1,6 +1,6 @@
-import type { FoundPathJson } from "../../rest/wire/cluster-volume.ts";
-import type { TaskJson } from "../../rest/wire/task.ts";
-import { ApiError } from "../connection/client.ts";
+import type { FoundPathJson } from "../../api/wire/cluster-volume.ts";
+import type { TaskJson } from "../../api/wire/task.ts";
+import { ApiError } from "../../client/connection/client.ts";
 import { objectNames, taskLabel } from "../output/tasks.ts";
 import { patiently } from "../patiently.ts";
 import { filterQuery, type Session } from "../session.ts";

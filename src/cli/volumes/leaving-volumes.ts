@@ -1,5 +1,5 @@
-import { type ClusterVolumeJson, isTracked } from "../../rest/wire/cluster-volume.ts";
-import type { ServiceJson } from "../../rest/wire/service.ts";
+import { type ClusterVolumeJson, isTracked } from "../../api/wire/cluster-volume.ts";
+import type { ServiceJson } from "../../api/wire/service.ts";
 import type { Session } from "../session.ts";
 import { volumesIfKnown } from "./volume-calls.ts";
 

@@ -1,6 +1,6 @@
+import type { BackupStatusJson, VolumeBackupJson } from "../../api/wire/volume-backup.ts";
 import { formatBytes } from "../../base/size.ts";
-import type { BackupStatusJson, VolumeBackupJson } from "../../rest/wire/volume-backup.ts";
-import { ApiError } from "../connection/client.ts";
+import { ApiError } from "../../client/connection/client.ts";
 import { escapeControl } from "../output/escape-control.ts";
 import { checkFormat } from "../output/list.ts";
 import { formatAge, parseTime } from "../output/units.ts";

@@ -1,5 +1,5 @@
+import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
 import { formatBytes } from "../../base/size.ts";
-import type { ClusterVolumeJson } from "../../rest/wire/cluster-volume.ts";
 import { escapeControl } from "../output/escape-control.ts";
 import { checkFormat } from "../output/list.ts";
 import { filterQuery, labelsText, printList, type Session } from "../session.ts";

@@ -1,7 +1,7 @@
+import type { ClusterVolumeJson, RemovedCopiesJson } from "../../api/wire/cluster-volume.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { formatBytes } from "../../base/size.ts";
-import type { ClusterVolumeJson, RemovedCopiesJson } from "../../rest/wire/cluster-volume.ts";
-import { ApiError } from "../connection/client.ts";
+import { ApiError } from "../../client/connection/client.ts";
 import { nodeRefOf } from "../input/node-ref.ts";
 import { invalid } from "../input/values.ts";
 import { escapeControl } from "../output/escape-control.ts";

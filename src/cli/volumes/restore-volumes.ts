@@ -1,5 +1,5 @@
-import type { ClusterVolumeJson } from "../../rest/wire/cluster-volume.ts";
-import type { RestoreStartedJson } from "../../rest/wire/volume-backup.ts";
+import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
+import type { RestoreStartedJson } from "../../api/wire/volume-backup.ts";
 import { nodeRefOf } from "../input/node-ref.ts";
 import { invalid } from "../input/values.ts";
 import { problemText, type Session } from "../session.ts";

@@ -1,5 +1,5 @@
 import { type Command, Option } from "commander";
-import type { TransferStartedJson } from "../../rest/wire/cluster-volume.ts";
+import type { TransferStartedJson } from "../../api/wire/cluster-volume.ts";
 import { nodeRefOf } from "../input/node-ref.ts";
 import { escapeControl } from "../output/escape-control.ts";
 import type { OpenSession, Session } from "../session.ts";

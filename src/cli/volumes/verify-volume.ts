@@ -1,4 +1,4 @@
-import type { BackupStatusJson, VerifyStartedJson } from "../../rest/wire/volume-backup.ts";
+import type { BackupStatusJson, VerifyStartedJson } from "../../api/wire/volume-backup.ts";
 import { patiently } from "../patiently.ts";
 import { pacedPause } from "../pause.ts";
 import type { Session } from "../session.ts";

@@ -1,6 +1,6 @@
-import type { ClusterVolumeJson } from "../../rest/wire/cluster-volume.ts";
-import { hasReason } from "../../syntax/reasons/from-texts.ts";
-import { ApiError } from "../connection/client.ts";
+import { hasReason } from "../../api/syntax/reasons/from-texts.ts";
+import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
+import { ApiError } from "../../client/connection/client.ts";
 import { filterQuery, type Session } from "../session.ts";
 
 type FilterValues = Readonly<Record<string, readonly string[]>>;

@@ -1,11 +1,11 @@
-import { elapsedInWords } from "../../base/elapsed.ts";
-import { formatBytes } from "../../base/size.ts";
 import type {
   ClusterVolumeJson,
   StaleCopyJson,
   TransferJson,
-} from "../../rest/wire/cluster-volume.ts";
-import type { BackupStatusJson } from "../../rest/wire/volume-backup.ts";
+} from "../../api/wire/cluster-volume.ts";
+import type { BackupStatusJson } from "../../api/wire/volume-backup.ts";
+import { elapsedInWords } from "../../base/elapsed.ts";
+import { formatBytes } from "../../base/size.ts";
 import { formatAge, parseTime, shortId } from "../output/units.ts";
 
 // The console shows these texts too, so this file must not import modules of Node.

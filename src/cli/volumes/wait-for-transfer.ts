@@ -1,4 +1,4 @@
-import type { ClusterVolumeJson, TransferStartedJson } from "../../rest/wire/cluster-volume.ts";
+import type { ClusterVolumeJson, TransferStartedJson } from "../../api/wire/cluster-volume.ts";
 import { Progress } from "../output/progress.ts";
 import { patiently } from "../patiently.ts";
 import { pacedPause } from "../pause.ts";

@@ -1,9 +1,9 @@
 import { hostname } from "node:os";
+import { portName } from "../../api/syntax/port-addresses/port-uses.ts";
 import type { PortConfig } from "../../gen/skep/PortConfig.ts";
 import { heldPortNote } from "../../model/held-port-note.ts";
 import { isBound, portUseOf } from "../../model/networks/service-ports.ts";
 import type { Backend } from "../../rest/backend.ts";
-import { portName } from "../../syntax/port-addresses/port-uses.ts";
 import { findHeldPorts } from "../../worker/agent/held-ports.ts";
 
 /** No network has this name, so a leader of an earlier version refuses the request instead of probing all networks. */

@@ -1,5 +1,6 @@
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
+import { sealedFileName } from "../../api/syntax/project-files/seal.ts";
 import type { Clock } from "../../base/clock.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { createImage } from "../../image/commit/create-image.ts";
@@ -10,7 +11,6 @@ import { sealedImageOf } from "../../model/project-files.ts";
 import { stackOfSpec } from "../../model/releases.ts";
 import type { ProjectArchives } from "../../rest/backend/project-files.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { sealedFileName } from "../../syntax/project-files/seal.ts";
 
 /** Nothing needs a new archive until its release is made. For so long it is not collected. */
 const holdMs = 30 * 60_000;

@@ -1,3 +1,5 @@
+import { bySwarm } from "../../api/syntax/network-settings.ts";
+import { readSubnet } from "../../api/syntax/routes/route-text.ts";
 import { canonicalIp, splitHostPort } from "../../base/ip.ts";
 import type { NetworkAssignment } from "../../gen/skep/NetworkAssignment.ts";
 import { defaultVxlanPort } from "../../model/defaults.ts";
@@ -5,8 +7,6 @@ import { describeClearTraffic } from "../../model/networks/clear-traffic.ts";
 import { asksForEncryption } from "../../model/networks/encrypted-network.ts";
 import type { ClusterTraffic } from "../../network/firewall/expected-packets.ts";
 import type { DataPath } from "../../network/walls/vxlan-rules.ts";
-import { bySwarm } from "../../syntax/network-settings.ts";
-import { readSubnet } from "../../syntax/routes/route-text.ts";
 import type { AssignmentSet } from "../../worker/agent/assignment-set.ts";
 import { defaultSwarmPort } from "../config/addresses.ts";
 import type { SwarmMember, SwarmView } from "./swarm-view.ts";

@@ -1,12 +1,12 @@
 import { readFileSync } from "node:fs";
 import { isIP } from "node:net";
+import { readPortAddress } from "../../api/syntax/port-addresses/port-address.ts";
 import { errorMessage } from "../../base/errors.ts";
 import { canonicalIp } from "../../base/ip.ts";
 import type { BridgeDefaults } from "../../local-networks/bridge-defaults.ts";
 import { parseSeccompProfile } from "../../model/containers/seccomp-profile.ts";
 import type { UlimitSpec } from "../../runtime/container-spec.ts";
 import type { ContainerDefaults } from "../../runtime/oci/container-defaults.ts";
-import { readPortAddress } from "../../syntax/port-addresses/port-address.ts";
 import { badOption } from "./option-checks.ts";
 import { isEnabled, listOf, type RawValue, textOf } from "./option-values.ts";
 import type { Unapplied } from "./unapplied-options.ts";

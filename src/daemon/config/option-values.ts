@@ -1,10 +1,10 @@
 import { readFileSync } from "node:fs";
 import { Command, Option } from "commander";
+import { type DaemonOption, daemonOptions, keysOf } from "../../api/fields/daemon-options.ts";
 import { decodeText } from "../../base/decode-text.ts";
 import { ClusterError, errnoCode, errorMessage } from "../../base/errors.ts";
 import { withoutCredentials } from "../../base/http/choose-proxy.ts";
 import { skepVersion } from "../../base/version.ts";
-import { type DaemonOption, daemonOptions, keysOf } from "../../fields/daemon-options.ts";
 import { badOption, duplicateOptions } from "./option-checks.ts";
 import { spreadProxies } from "./registry-options.ts";
 import { repeatedKeys } from "./repeated-keys.ts";

@@ -1,6 +1,6 @@
+import { type DaemonOption, daemonOptions } from "../../api/fields/daemon-options.ts";
+import { noteSuffix, treatmentOf } from "../../api/fields/field.ts";
 import { ClusterError } from "../../base/errors.ts";
-import { type DaemonOption, daemonOptions } from "../../fields/daemon-options.ts";
-import { noteSuffix, treatmentOf } from "../../fields/field.ts";
 import { badOption } from "./option-checks.ts";
 import { isEnabled, listOf, type RawValue } from "./option-values.ts";
 

@@ -1,4 +1,4 @@
-import { hasReason } from "../../syntax/reasons/from-texts.ts";
+import { hasReason } from "../../api/syntax/reasons/from-texts.ts";
 
 export type Query = Readonly<Record<string, string | number | boolean | undefined>>;
 

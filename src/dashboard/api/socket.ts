@@ -1,4 +1,4 @@
-import type { SocketErrorJson } from "../../rest/wire/console.ts";
+import type { SocketErrorJson } from "../../api/wire/console.ts";
 import { ApiError, type Query, serverGone, token, withQuery } from "./client.ts";
 
 export interface ConsoleSocket {

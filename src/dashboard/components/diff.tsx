@@ -1,5 +1,5 @@
 import "./diff.css";
-import { withoutValues } from "../../syntax/diff-values.ts";
+import { withoutValues } from "../../api/syntax/diff-values.ts";
 import { useShowValues } from "./show-values.tsx";
 
 const tones: Readonly<Record<string, string>> = {

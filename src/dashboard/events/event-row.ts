@@ -1,4 +1,4 @@
-import type { EventJson } from "../../rest/wire/event.ts";
+import type { EventJson } from "../../api/wire/event.ts";
 import type { Health, Tone } from "../state/health.ts";
 
 /** An event of the swarm in words. */

@@ -1,6 +1,6 @@
 import { useEffect, useState } from "preact/hooks";
+import type { EventJson } from "../../api/wire/event.ts";
 import { errorMessage } from "../../base/errors.ts";
-import type { EventJson } from "../../rest/wire/event.ts";
 import { isRefusal } from "../api/client.ts";
 import { streamApi } from "../api/socket.ts";
 import { whenVisible } from "../state/visible.ts";

@@ -1,4 +1,4 @@
-import type { NetworkJson } from "../../rest/wire/network.ts";
+import type { NetworkJson } from "../../api/wire/network.ts";
 import { withQuery } from "../api/client.ts";
 import { none, Tags } from "../components/values.tsx";
 import { ObjectList } from "./object-list.tsx";

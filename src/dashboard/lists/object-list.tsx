@@ -1,5 +1,5 @@
 import type { ComponentChildren } from "preact";
-import type { ServiceJson } from "../../rest/wire/service.ts";
+import type { ServiceJson } from "../../api/wire/service.ts";
 import { api } from "../api/client.ts";
 import { ConfirmButton } from "../components/dialog.tsx";
 import { useFilter } from "../components/filter.tsx";

@@ -1,6 +1,6 @@
 import { useState } from "preact/hooks";
-import type { ConfigJson } from "../../rest/wire/config.ts";
-import type { SecretJson } from "../../rest/wire/secret.ts";
+import type { ConfigJson } from "../../api/wire/config.ts";
+import type { SecretJson } from "../../api/wire/secret.ts";
 import { Dialog } from "../components/dialog.tsx";
 import { labelTexts, Tags } from "../components/values.tsx";
 import { ObjectList } from "./object-list.tsx";

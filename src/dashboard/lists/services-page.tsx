@@ -1,7 +1,7 @@
+import { withAddress } from "../../api/syntax/port-addresses/address-text.ts";
+import type { TrafficJson, UsageJson } from "../../api/wire/metrics.ts";
+import type { PortJson, ServiceJson } from "../../api/wire/service.ts";
 import { formatMemory } from "../../base/size.ts";
-import type { TrafficJson, UsageJson } from "../../rest/wire/metrics.ts";
-import type { PortJson, ServiceJson } from "../../rest/wire/service.ts";
-import { withAddress } from "../../syntax/port-addresses/address-text.ts";
 import { useFilter } from "../components/filter.tsx";
 import { Empty, Page } from "../components/page.tsx";
 import { Status } from "../components/status.tsx";

@@ -1,6 +1,6 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import type uPlot from "uplot";
-import type { CurveJson } from "../../rest/wire/metrics.ts";
+import type { CurveJson } from "../../api/wire/metrics.ts";
 import { theme } from "../shell/theme.ts";
 import { useStore } from "../state/store.ts";
 

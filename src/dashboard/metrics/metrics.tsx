@@ -1,9 +1,9 @@
 import "uplot/dist/uPlot.min.css";
 import "./metrics.css";
 import { useState } from "preact/hooks";
+import type { MetricsHistoryJson } from "../../api/wire/metrics.ts";
+import type { ResourcesJson } from "../../api/wire/service.ts";
 import { formatMemory } from "../../base/size.ts";
-import type { MetricsHistoryJson } from "../../rest/wire/metrics.ts";
-import type { ResourcesJson } from "../../rest/wire/service.ts";
 import { Card, Empty, Problem } from "../components/page.tsx";
 import { usePolled } from "../state/use-polled.ts";
 import { Chart, type Unit } from "./chart.tsx";

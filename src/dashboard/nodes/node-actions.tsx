@@ -1,4 +1,4 @@
-import type { NodeJson, NodeSpecJson } from "../../rest/wire/node.ts";
+import type { NodeJson, NodeSpecJson } from "../../api/wire/node.ts";
 import { api } from "../api/client.ts";
 import { ConfirmButton } from "../components/dialog.tsx";
 import { navigate } from "../shell/location.ts";

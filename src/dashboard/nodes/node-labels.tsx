@@ -1,5 +1,5 @@
 import { useState } from "preact/hooks";
-import type { NodeJson } from "../../rest/wire/node.ts";
+import type { NodeJson } from "../../api/wire/node.ts";
 import { ConfirmButton } from "../components/dialog.tsx";
 import { Card, Problem } from "../components/page.tsx";
 import { Table } from "../components/table.tsx";

@@ -1,7 +1,7 @@
 import "./node-meters.css";
+import type { UsageJson } from "../../api/wire/metrics.ts";
+import type { NodeJson } from "../../api/wire/node.ts";
 import { formatMemory } from "../../base/size.ts";
-import type { UsageJson } from "../../rest/wire/metrics.ts";
-import type { NodeJson } from "../../rest/wire/node.ts";
 import { none, percent } from "../components/values.tsx";
 
 interface Props {

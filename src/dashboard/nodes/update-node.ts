@@ -1,5 +1,5 @@
-import type { NodeJson, NodeSpecJson } from "../../rest/wire/node.ts";
-import { hasReason } from "../../syntax/reasons/from-texts.ts";
+import { hasReason } from "../../api/syntax/reasons/from-texts.ts";
+import type { NodeJson, NodeSpecJson } from "../../api/wire/node.ts";
 import { api } from "../api/client.ts";
 
 /** Changes the node's current spec, so that changes of other users stay. */

@@ -1,6 +1,6 @@
 import { useMemo, useRef } from "preact/hooks";
-import type { UsageJson } from "../../rest/wire/metrics.ts";
-import type { NodeJson } from "../../rest/wire/node.ts";
+import type { UsageJson } from "../../api/wire/metrics.ts";
+import type { NodeJson } from "../../api/wire/node.ts";
 import { Status } from "../components/status.tsx";
 import { NodeMeters } from "../nodes/node-meters.tsx";
 import { href } from "../shell/location.ts";

@@ -1,5 +1,5 @@
-import type { ServiceJson } from "../../rest/wire/service.ts";
-import type { TaskJson } from "../../rest/wire/task.ts";
+import type { ServiceJson } from "../../api/wire/service.ts";
+import type { TaskJson } from "../../api/wire/task.ts";
 import type { Cluster } from "../state/cluster.ts";
 import { type Health, taskHealth } from "../state/health.ts";
 import { sortedByName } from "../state/sort.ts";

@@ -1,4 +1,4 @@
-import type { ProblemJson, ProblemsJson } from "../../rest/wire/problem.ts";
+import type { ProblemJson, ProblemsJson } from "../../api/wire/problem.ts";
 import { Card } from "../components/page.tsx";
 import { href } from "../shell/location.ts";
 import { usePolled } from "../state/use-polled.ts";

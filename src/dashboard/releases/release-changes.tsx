@@ -1,5 +1,5 @@
 import { useState } from "preact/hooks";
-import type { ReleaseJson } from "../../rest/wire/release.ts";
+import type { ReleaseJson } from "../../api/wire/release.ts";
 import { Diff } from "../components/diff.tsx";
 import { Card, Problem } from "../components/page.tsx";
 import { useCluster } from "../state/live.ts";

@@ -3,7 +3,7 @@ import type {
   ReleaseJson,
   ReleaseProgressJson,
   ReleaseServiceJson,
-} from "../../rest/wire/release.ts";
+} from "../../api/wire/release.ts";
 import { LogLines } from "../components/log-lines.tsx";
 import { Card, Empty, Facts, Page } from "../components/page.tsx";
 import { ReadProblem } from "../components/read-problem.tsx";

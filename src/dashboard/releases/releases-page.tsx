@@ -1,4 +1,4 @@
-import type { ReleaseJson } from "../../rest/wire/release.ts";
+import type { ReleaseJson } from "../../api/wire/release.ts";
 import { useFilter } from "../components/filter.tsx";
 import { Empty, Page } from "../components/page.tsx";
 import { ReadProblem } from "../components/read-problem.tsx";

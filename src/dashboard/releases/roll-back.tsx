@@ -1,6 +1,6 @@
 import { useState } from "preact/hooks";
-import type { RollbackJson } from "../../rest/wire/console-stack.ts";
-import type { ReleaseJson } from "../../rest/wire/release.ts";
+import type { RollbackJson } from "../../api/wire/console-stack.ts";
+import type { ReleaseJson } from "../../api/wire/release.ts";
 import { callConsole } from "../api/client.ts";
 import { ConfirmButton, Dialog } from "../components/dialog.tsx";
 import { Diff } from "../components/diff.tsx";

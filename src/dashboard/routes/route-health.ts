@@ -1,4 +1,4 @@
-import type { ProxyJson, RouteCertificateJson, RouteJson } from "../../rest/wire/route.ts";
+import type { ProxyJson, RouteCertificateJson, RouteJson } from "../../api/wire/route.ts";
 import type { Health } from "../state/health.ts";
 
 /** Pure: whether visitors of the route reach a task. */

@@ -1,4 +1,4 @@
-import type { ProxyJson, RouteJson, RouteListJson } from "../../rest/wire/route.ts";
+import type { ProxyJson, RouteJson, RouteListJson } from "../../api/wire/route.ts";
 import { useFilter } from "../components/filter.tsx";
 import { Card, Empty, Page } from "../components/page.tsx";
 import { ReadProblem } from "../components/read-problem.tsx";

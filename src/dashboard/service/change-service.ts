@@ -1,4 +1,4 @@
-import type { ServiceJson, ServiceSpecJson } from "../../rest/wire/service.ts";
+import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
 import { api, type Query } from "../api/client.ts";
 
 /** Changes the newest spec of a service, which may be newer than the page's. */

@@ -1,5 +1,5 @@
-import type { FailureJson } from "../../rest/wire/problem.ts";
-import type { ServiceJson } from "../../rest/wire/service.ts";
+import type { FailureJson } from "../../api/wire/problem.ts";
+import type { ServiceJson } from "../../api/wire/service.ts";
 import { LogLines } from "../components/log-lines.tsx";
 import { Card } from "../components/page.tsx";
 import { ReadProblem } from "../components/read-problem.tsx";

@@ -1,4 +1,4 @@
-import type { ServiceJson } from "../../rest/wire/service.ts";
+import type { ServiceJson } from "../../api/wire/service.ts";
 import { callConsole } from "../api/client.ts";
 import { ConfirmButton } from "../components/dialog.tsx";
 import { stackOf } from "../stacks/stack-list.tsx";

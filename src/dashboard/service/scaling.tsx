@@ -1,5 +1,5 @@
-import type { AutoscaleJson } from "../../rest/wire/autoscale.ts";
-import type { ServiceJson } from "../../rest/wire/service.ts";
+import type { AutoscaleJson } from "../../api/wire/autoscale.ts";
+import type { ServiceJson } from "../../api/wire/service.ts";
 import { ConfirmButton } from "../components/dialog.tsx";
 import { Card } from "../components/page.tsx";
 import { Table } from "../components/table.tsx";

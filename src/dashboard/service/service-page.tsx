@@ -1,7 +1,7 @@
-import { withAddress } from "../../syntax/port-addresses/address-text.ts";
+import { withAddress } from "../../api/syntax/port-addresses/address-text.ts";
 import "./service.css";
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { ServiceJson } from "../../rest/wire/service.ts";
+import type { ServiceJson } from "../../api/wire/service.ts";
 import { Empty, Page } from "../components/page.tsx";
 import { Status } from "../components/status.tsx";
 import { Logs } from "../logs/logs.tsx";

@@ -1,13 +1,13 @@
-import { formatMemory } from "../../base/size.ts";
+import { hiddenValue } from "../../api/syntax/diff-values.ts";
+import { filesTargetOf } from "../../api/syntax/project-files/marks.ts";
+import { variableOf } from "../../api/syntax/secret-variable.ts";
 import type {
   FileTargetJson,
   MountJson,
   ResourcesJson,
   TaskSpecJson,
-} from "../../rest/wire/service.ts";
-import { hiddenValue } from "../../syntax/diff-values.ts";
-import { filesTargetOf } from "../../syntax/project-files/marks.ts";
-import { variableOf } from "../../syntax/secret-variable.ts";
+} from "../../api/wire/service.ts";
+import { formatMemory } from "../../base/size.ts";
 import { Card, Facts } from "../components/page.tsx";
 import { useFirstRows } from "../components/show-more.tsx";
 import { useShowValues } from "../components/show-values.tsx";

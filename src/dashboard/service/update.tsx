@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks";
-import { updateReason } from "../../rest/wire/reasons.ts";
-import type { ServiceJson, ServiceSpecJson } from "../../rest/wire/service.ts";
-import type { TaskJson } from "../../rest/wire/task.ts";
+import { updateReason } from "../../api/wire/reasons.ts";
+import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
+import type { TaskJson } from "../../api/wire/task.ts";
 import { api, withQuery } from "../api/client.ts";
 import { Dialog } from "../components/dialog.tsx";
 import { Diff } from "../components/diff.tsx";

@@ -1,4 +1,4 @@
-import type { StackDraftJson } from "../../rest/wire/console-stack.ts";
+import type { StackDraftJson } from "../../api/wire/console-stack.ts";
 import { callConsole } from "../api/client.ts";
 import { Problem } from "../components/page.tsx";
 import { useAction } from "../state/use-action.ts";

@@ -1,4 +1,4 @@
-import type { StackDraftJson } from "../../rest/wire/console-stack.ts";
+import type { StackDraftJson } from "../../api/wire/console-stack.ts";
 
 /** Drafts with changes that are not deployed, by page. They may hold secrets, so the browser does not store them. */
 const drafts = new Map<string, StackDraftJson>();

@@ -1,4 +1,4 @@
-import type { StackPreviewJson, StackProblemJson } from "../../rest/wire/console-stack.ts";
+import type { StackPreviewJson, StackProblemJson } from "../../api/wire/console-stack.ts";
 import { Diff } from "../components/diff.tsx";
 
 interface Props {

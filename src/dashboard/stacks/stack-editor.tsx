@@ -1,5 +1,5 @@
 import { useRef, useState } from "preact/hooks";
-import type { StackDraftJson, StackPreviewJson } from "../../rest/wire/console-stack.ts";
+import type { StackDraftJson, StackPreviewJson } from "../../api/wire/console-stack.ts";
 import { callConsole } from "../api/client.ts";
 import { openSocket } from "../api/socket.ts";
 import { Card, Empty, Problem } from "../components/page.tsx";

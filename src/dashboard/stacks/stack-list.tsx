@@ -1,4 +1,4 @@
-import type { ServiceJson } from "../../rest/wire/service.ts";
+import type { ServiceJson } from "../../api/wire/service.ts";
 import { Empty, Page } from "../components/page.tsx";
 import { Status } from "../components/status.tsx";
 import { Table } from "../components/table.tsx";

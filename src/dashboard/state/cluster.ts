@@ -3,10 +3,10 @@ import type {
   ClusterChangesJson,
   ConsoleDaemonJson,
   ConsoleProblemJson,
-} from "../../rest/wire/console.ts";
-import type { NodeJson } from "../../rest/wire/node.ts";
-import type { ServiceJson } from "../../rest/wire/service.ts";
-import type { TaskJson } from "../../rest/wire/task.ts";
+} from "../../api/wire/console.ts";
+import type { NodeJson } from "../../api/wire/node.ts";
+import type { ServiceJson } from "../../api/wire/service.ts";
+import type { TaskJson } from "../../api/wire/task.ts";
 
 /** The cluster's objects by ID. Objects and maps keep their identity until they change. */
 export interface Cluster {

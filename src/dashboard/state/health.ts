@@ -1,9 +1,9 @@
-import type { ClusterVolumeJson } from "../../rest/wire/cluster-volume.ts";
-import type { NodeJson } from "../../rest/wire/node.ts";
-import { taskReason } from "../../rest/wire/reasons.ts";
-import type { ServiceJson } from "../../rest/wire/service.ts";
-import type { TaskJson } from "../../rest/wire/task.ts";
-import { isPull } from "../../syntax/reasons/kinds.ts";
+import { isPull } from "../../api/syntax/reasons/kinds.ts";
+import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
+import type { NodeJson } from "../../api/wire/node.ts";
+import { taskReason } from "../../api/wire/reasons.ts";
+import type { ServiceJson } from "../../api/wire/service.ts";
+import type { TaskJson } from "../../api/wire/task.ts";
 import type { Cluster } from "./cluster.ts";
 
 /** Each tone has its own colour and shape. */

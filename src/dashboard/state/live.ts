@@ -1,4 +1,4 @@
-import type { ClusterChangesJson } from "../../rest/wire/console.ts";
+import type { ClusterChangesJson } from "../../api/wire/console.ts";
 import { ApiError, callConsole, serverGone } from "../api/client.ts";
 import { openSocket } from "../api/socket.ts";
 import { applyChanges, type Cluster, emptyCluster } from "./cluster.ts";

@@ -1,5 +1,5 @@
 import { useMemo } from "preact/hooks";
-import type { ClusterMetricsJson, TrafficJson, UsageJson } from "../../rest/wire/metrics.ts";
+import type { ClusterMetricsJson, TrafficJson, UsageJson } from "../../api/wire/metrics.ts";
 import { usePolled } from "./use-polled.ts";
 
 /** What the tasks of each node and each service use, by its ID. Null or missing without a measurement. */

@@ -1,7 +1,7 @@
+import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
+import type { BackupStatusJson, VolumeBackupJson } from "../../api/wire/volume-backup.ts";
 import { formatBytes } from "../../base/size.ts";
 import { runningText } from "../../cli/volumes/volume-texts.ts";
-import type { ClusterVolumeJson } from "../../rest/wire/cluster-volume.ts";
-import type { BackupStatusJson, VolumeBackupJson } from "../../rest/wire/volume-backup.ts";
 import { api } from "../api/client.ts";
 import { ConfirmButton } from "../components/dialog.tsx";
 import { Card, Empty, Facts } from "../components/page.tsx";

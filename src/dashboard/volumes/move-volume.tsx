@@ -1,4 +1,4 @@
-import type { ClusterVolumeJson } from "../../rest/wire/cluster-volume.ts";
+import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
 import { api } from "../api/client.ts";
 import { ConfirmButton } from "../components/dialog.tsx";
 import { nodeName } from "../state/cluster.ts";

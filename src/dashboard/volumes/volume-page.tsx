@@ -1,4 +1,4 @@
-import { type ClusterVolumeJson, isTracked } from "../../rest/wire/cluster-volume.ts";
+import { type ClusterVolumeJson, isTracked } from "../../api/wire/cluster-volume.ts";
 import { Page } from "../components/page.tsx";
 import { ReadProblem } from "../components/read-problem.tsx";
 import { href } from "../shell/location.ts";

@@ -1,4 +1,5 @@
 import "./volumes.css";
+import { type ClusterVolumeJson, isTracked } from "../../api/wire/cluster-volume.ts";
 import { formatBytes } from "../../base/size.ts";
 import {
   backupText,
@@ -6,7 +7,6 @@ import {
   transferText,
   volumeNotes,
 } from "../../cli/volumes/volume-texts.ts";
-import { type ClusterVolumeJson, isTracked } from "../../rest/wire/cluster-volume.ts";
 import { ServiceLink } from "../components/service-link.tsx";
 import { Status } from "../components/status.tsx";
 import { type Columns, Table } from "../components/table.tsx";

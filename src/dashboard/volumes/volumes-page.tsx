@@ -1,4 +1,4 @@
-import type { ClusterVolumeJson } from "../../rest/wire/cluster-volume.ts";
+import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
 import { withQuery } from "../api/client.ts";
 import { useFilter } from "../components/filter.tsx";
 import { Card, Empty, Page } from "../components/page.tsx";

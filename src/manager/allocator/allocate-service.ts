@@ -1,3 +1,4 @@
+import { portName } from "../../api/syntax/port-addresses/port-uses.ts";
 import { familyOf, type IpFamily } from "../../base/cidr.ts";
 import type { Endpoint } from "../../gen/skep/Endpoint.ts";
 import type { Network } from "../../gen/skep/Network.ts";
@@ -8,7 +9,6 @@ import { fullSubnetsReason } from "../../model/networks/full-subnets.ts";
 import { hostNetwork } from "../../model/networks/host-network.ts";
 import { portUseOf } from "../../model/networks/service-ports.ts";
 import { isRouted } from "../../model/routes/service-routes.ts";
-import { portName } from "../../syntax/port-addresses/port-uses.ts";
 import type { Outcome, Refusal } from "./allocate-network.ts";
 import type { Ledger } from "./ledger.ts";
 import { dynamicPorts } from "./port-ledger.ts";

@@ -1,3 +1,4 @@
+import { bySwarm } from "../../api/syntax/network-settings.ts";
 import { Backoff } from "../../base/async/backoff.ts";
 import { type Clock, sleep } from "../../base/clock.ts";
 import { isClusterError } from "../../base/errors.ts";
@@ -8,7 +9,6 @@ import type { NetworkInput } from "../../gen/skep/Network.ts";
 import { encryptsAll } from "../../model/networks/network-settings.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
-import { bySwarm } from "../../syntax/network-settings.ts";
 import { Allocator } from "./allocator.ts";
 import { applyGrant } from "./apply-grant.ts";
 import { isIngress } from "./pass-networks.ts";

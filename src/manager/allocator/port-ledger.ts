@@ -1,4 +1,4 @@
-import { addressesOverlap } from "../../syntax/port-addresses/port-address.ts";
+import { addressesOverlap } from "../../api/syntax/port-addresses/port-address.ts";
 import { NumberPool } from "./number-pool.ts";
 
 /** The range of ports for services that do not choose one, as in Docker. */

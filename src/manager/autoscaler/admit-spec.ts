@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import { type AutoscalePolicy, autoscaleLabel } from "../../api/syntax/autoscale/policy.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
@@ -11,7 +12,6 @@ import {
 import { desiredReplicas } from "../../model/service-mode.ts";
 import { stackLabel } from "../../model/validate/annotations.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { type AutoscalePolicy, autoscaleLabel } from "../../syntax/autoscale/policy.ts";
 import { noPrometheus } from "./query-poller.ts";
 
 /**

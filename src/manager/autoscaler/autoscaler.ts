@@ -1,3 +1,4 @@
+import type { AutoscalePolicy } from "../../api/syntax/autoscale/policy.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import { policyOf, policyTextOf, prometheusUrlOf } from "../../model/autoscale.ts";
 import { desiredReplicas } from "../../model/service-mode.ts";
@@ -8,7 +9,6 @@ import {
   type Reconciler,
 } from "../../store/reconcile-loop.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import type { AutoscalePolicy } from "../../syntax/autoscale/policy.ts";
 import type { TaskSamples } from "../metrics/task-samples.ts";
 import type { ScaleDecision } from "./decide.ts";
 import { QueryPoller } from "./query-poller.ts";

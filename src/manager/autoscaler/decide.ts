@@ -1,5 +1,5 @@
-import { type AutoscalePolicy, withinBounds } from "../../syntax/autoscale/policy.ts";
-import { openWindow } from "../../syntax/autoscale/time-window.ts";
+import { type AutoscalePolicy, withinBounds } from "../../api/syntax/autoscale/policy.ts";
+import { openWindow } from "../../api/syntax/autoscale/time-window.ts";
 import type { Demand } from "./demand.ts";
 
 /** A number of replicas that the metrics asked for, and the last time at which they did. */

@@ -1,6 +1,6 @@
+import type { AutoscalePolicy } from "../../api/syntax/autoscale/policy.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { type Basis, basisOf } from "../../model/autoscale.ts";
-import type { AutoscalePolicy } from "../../syntax/autoscale/policy.ts";
 import type { RequestRate, TaskSample } from "../metrics/task-samples.ts";
 
 /** The outcome of a Prometheus query, with the monotonic time at which it was sent. */

@@ -1,9 +1,9 @@
+import type { AutoscalePolicy } from "../../api/syntax/autoscale/policy.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { desiredReplicas } from "../../model/service-mode.ts";
 import { timestampMs, toTimestamp } from "../../model/time.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import type { AutoscalePolicy } from "../../syntax/autoscale/policy.ts";
 import type { TaskSamples } from "../metrics/task-samples.ts";
 import { nodesOf } from "../orchestrator/service-reconciler.ts";
 import { hasEnded, isUnassigned, shouldRun } from "../orchestrator/task-facts.ts";

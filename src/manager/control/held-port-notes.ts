@@ -1,7 +1,7 @@
+import { addressesOverlap, readPortAddress } from "../../api/syntax/port-addresses/port-address.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { heldPortNote, type NodeHeldPort } from "../../model/held-port-note.ts";
-import { addressesOverlap, readPortAddress } from "../../syntax/port-addresses/port-address.ts";
 
 /**
  * Pure: the tasks as users see them. A running task gets an error text if a program on some node keeps a port that the

@@ -1,3 +1,4 @@
+import { drainLabel } from "../../api/syntax/drain-label.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { Cluster } from "../../gen/skep/Cluster.ts";
 import type { Node } from "../../gen/skep/Node.ts";
@@ -9,7 +10,6 @@ import { validateNodeSpec } from "../../model/validate/node.ts";
 import { copiesOf, hostnameOf } from "../../model/volumes/copies.ts";
 import { servicesNeeding } from "../../model/volumes/tracking.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { drainLabel } from "../../syntax/drain-label.ts";
 import { allEndedMs } from "../ca/ca-state.ts";
 import { checkVersion, required, resolve } from "../common/resolve.ts";
 import { checkPromotion } from "../features/manager-role.ts";

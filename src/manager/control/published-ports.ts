@@ -1,3 +1,6 @@
+import { withAddress } from "../../api/syntax/port-addresses/address-text.ts";
+import { addressesOverlap } from "../../api/syntax/port-addresses/port-address.ts";
+import { portName } from "../../api/syntax/port-addresses/port-uses.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { PortConfig } from "../../gen/skep/PortConfig.ts";
 import type { Service } from "../../gen/skep/Service.ts";
@@ -6,9 +9,6 @@ import { hasFeature } from "../../model/features/features.ts";
 import { usesHostNetwork } from "../../model/networks/host-network.ts";
 import { hasAddressFor, isBound, portUseOf } from "../../model/networks/service-ports.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { withAddress } from "../../syntax/port-addresses/address-text.ts";
-import { addressesOverlap } from "../../syntax/port-addresses/port-address.ts";
-import { portName } from "../../syntax/port-addresses/port-uses.ts";
 import { isPendingDelete } from "../common/resolve.ts";
 
 /**

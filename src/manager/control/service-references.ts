@@ -1,9 +1,9 @@
+import { variableValue } from "../../api/syntax/secret-value.ts";
+import { variableOf } from "../../api/syntax/secret-variable.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { hostNetwork } from "../../model/networks/host-network.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { variableValue } from "../../syntax/secret-value.ts";
-import { variableOf } from "../../syntax/secret-variable.ts";
 import { tryResolve } from "../common/resolve.ts";
 import {
   type FileReference,

@@ -1,3 +1,5 @@
+import { portsOverlap } from "../../api/syntax/port-addresses/port-uses.ts";
+import { isPull } from "../../api/syntax/reasons/kinds.ts";
 import type { PortConfig } from "../../gen/skep/PortConfig.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
@@ -9,8 +11,6 @@ import { atLeast } from "../../model/task-state.ts";
 import { toTimestamp } from "../../model/time.ts";
 import { trialNodeOf } from "../../model/trial.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { portsOverlap } from "../../syntax/port-addresses/port-uses.ts";
-import { isPull } from "../../syntax/reasons/kinds.ts";
 import { isLive } from "./assignment-items.ts";
 
 /** The tasks that nodes are trying. The store cannot find them by node, because some have none yet. */

@@ -1,15 +1,15 @@
+import {
+  fileOptions,
+  type RouteFileKind,
+  readLogins,
+  readPage,
+} from "../../api/syntax/routes/route-files.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { ConfigSpec } from "../../gen/skep/ConfigSpec.ts";
 import { filesOfRoutes, type RouteFile } from "../../model/routes/route-options.ts";
 import { routesOf } from "../../model/routes/service-routes.ts";
 import { invalid } from "../../model/validate/common-checks.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import {
-  fileOptions,
-  type RouteFileKind,
-  readLogins,
-  readPage,
-} from "../../syntax/routes/route-files.ts";
 import { specToReturnTo, type User } from "../orchestrator/needed-objects.ts";
 
 // A route names a secret or config, and always has its current version. So a new password replaces no task.

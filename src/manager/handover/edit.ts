@@ -1,9 +1,9 @@
+import { programOf } from "../../api/syntax/image-program.ts";
 import type { Mount } from "../../gen/skep/Mount.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { type Storage, storagesOf, writerOf } from "../../model/handover/storages.ts";
 import { stackOfSpec } from "../../model/releases.ts";
 import { policyOf } from "../../model/volumes/volume-policy.ts";
-import { programOf } from "../../syntax/image-program.ts";
 
 /** A change that a user asks for, with all services of its stack. */
 export interface Edit {

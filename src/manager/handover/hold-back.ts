@@ -1,9 +1,9 @@
+import { overlapsAny } from "../../api/syntax/storage-path.ts";
 import { must } from "../../base/assert.ts";
 import type { DockerDeploy } from "../../gen/skep/DockerDeploy.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import { heldPathsOf } from "../../model/handover/bars.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
-import { overlapsAny } from "../../syntax/storage-path.ts";
 import { areAlike, nameOf, usesOf } from "./edit.ts";
 import { neighboursOf, takeOver } from "./take-over.ts";
 

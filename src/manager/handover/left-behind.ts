@@ -1,6 +1,6 @@
+import { describeStorage, overlapsAny } from "../../api/syntax/storage-path.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { describeStorage, overlapsAny } from "../../syntax/storage-path.ts";
 import { type Edit, nameOf, targetOf, type Use, usesOf } from "./edit.ts";
 
 /** Pure: names the data that services no longer find after an edit, and how to keep it. */

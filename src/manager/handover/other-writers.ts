@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from "node:util";
+import { describeStorage, overlapsAny } from "../../api/syntax/storage-path.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { stackOfSpec } from "../../model/releases.ts";
 import { stackLabel } from "../../model/validate/annotations.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { describeStorage, overlapsAny } from "../../syntax/storage-path.ts";
 import { areAlike, type Edit, nameOf, type Use, usesOf } from "./edit.ts";
 
 /**

@@ -1,3 +1,4 @@
+import { overlapsAny } from "../../api/syntax/storage-path.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { Task } from "../../gen/skep/Task.ts";
@@ -7,7 +8,6 @@ import { mayStillRun } from "../../model/may-still-run.ts";
 import { stackOfSpec } from "../../model/releases.ts";
 import { isGuestOf } from "../../model/volumes/guest-task.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
-import { overlapsAny } from "../../syntax/storage-path.ts";
 
 /** By the id of a service: the spec that it is going to get, or null if it is going to be removed. */
 export type Goals = ReadonlyMap<string, ServiceSpec | null>;

@@ -1,3 +1,4 @@
+import { routesLabel } from "../../api/syntax/routes/route-text.ts";
 import { must } from "../../base/assert.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { ExecCommand } from "../../gen/skep/ExecCommand.ts";
@@ -15,7 +16,6 @@ import { dataVolumesOf } from "../../model/volumes/tracking.ts";
 import { takesTasks } from "../../scheduler/filters/ready.ts";
 import { dataAnchorOf } from "../../scheduler/volumes/path-anchor.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { routesLabel } from "../../syntax/routes/route-text.ts";
 import { resolve } from "../common/resolve.ts";
 import { createTask, type DecisionContext } from "../orchestrator/new-task.ts";
 

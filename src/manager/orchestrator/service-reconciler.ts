@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import { stopsBlocked } from "../../api/syntax/drain-label.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { hasBinds } from "../../model/host-paths/binds.ts";
@@ -8,7 +9,6 @@ import { isWithItsVolume, volumesOfTask } from "../../model/volumes/tracking.ts"
 import type { StoreEvent } from "../../store/objects.ts";
 import { type Reconciler, restAfter } from "../../store/reconcile-loop.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { stopsBlocked } from "../../syntax/drain-label.ts";
 import { type Action, earliestWake } from "./actions.ts";
 import { changesOf } from "./apply-action.ts";
 import type { TaskAnswers } from "./judging/task-answers.ts";

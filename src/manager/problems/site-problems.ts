@@ -1,8 +1,8 @@
+import { routeName } from "../../api/syntax/routes/route-text.ts";
 import type { Problem } from "../../gen/skep/Problem.ts";
 import { certificateState } from "../../model/certificates/certificate-state.ts";
 import { rankRoutes } from "../../model/routes/routes-in-force.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { routeName } from "../../syntax/routes/route-text.ts";
 import { missingHookText } from "../common/hook.ts";
 import { optionProblems } from "../routes/check-options.ts";
 import { routeItem } from "../routes/route-items.ts";

@@ -1,3 +1,4 @@
+import { overlapsAny } from "../../api/syntax/storage-path.ts";
 import { assert } from "../../base/assert.ts";
 import type { Release } from "../../gen/skep/Release.ts";
 import type { Service } from "../../gen/skep/Service.ts";
@@ -5,7 +6,6 @@ import { heldPathsOf } from "../../model/handover/bars.ts";
 import { wantedPathsOf } from "../../model/handover/storages.ts";
 import { hasSucceeded, isUnderWay, releasesOf } from "../../model/releases.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { overlapsAny } from "../../syntax/storage-path.ts";
 import { type Goals, neighboursOf } from "../handover/take-over.ts";
 
 // These assertions run before a transaction is committed. If one fails, nothing is written: a request gets an error, and

@@ -1,3 +1,4 @@
+import { hasOwnEncryption } from "../../api/syntax/network-settings.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { Network } from "../../gen/skep/Network.ts";
 import type { NetworkSpec } from "../../gen/skep/NetworkSpec.ts";
@@ -10,7 +11,6 @@ import { stackOfSpec } from "../../model/releases.ts";
 import { filesOfRoutes } from "../../model/routes/route-options.ts";
 import { routesOf } from "../../model/routes/service-routes.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
-import { hasOwnEncryption } from "../../syntax/network-settings.ts";
 import { tryResolve } from "../common/resolve.ts";
 import { subjectOf, switchNetwork } from "../encryption/switch-encryption.ts";
 import { filesOf, fileTables, withFileIds } from "../file-versions/references.ts";

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import { routeName } from "../../api/syntax/routes/route-text.ts";
 import type { Release } from "../../gen/skep/Release.ts";
 import type { ReleaseStep } from "../../gen/skep/ReleaseStep.ts";
 import type { RouteCheck } from "../../gen/skep/RouteCheck.ts";
@@ -7,7 +8,6 @@ import { isWell, routesToProbe } from "../../model/routes/update-probe.ts";
 import { timestampMs } from "../../model/time.ts";
 import type { Decision } from "../../store/reconcile-loop.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
-import { routeName } from "../../syntax/routes/route-text.ts";
 import type { TaskAnswers } from "../orchestrator/judging/task-answers.ts";
 import { observedState, shouldRun } from "../orchestrator/task-facts.ts";
 import { answerMs, awaitsAnswer } from "./judge-routes.ts";

@@ -1,9 +1,9 @@
+import { filesTargetOf } from "../../api/syntax/project-files/marks.ts";
 import type { CreateReleaseRequest } from "../../gen/skep/CreateReleaseRequest.ts";
 import type { Release } from "../../gen/skep/Release.ts";
 import type { ReleaseStep } from "../../gen/skep/ReleaseStep.ts";
 import { stackOfSpec } from "../../model/releases.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { filesTargetOf } from "../../syntax/project-files/marks.ts";
 
 /**
  * Pure: the request with a step for each service that it leaves as it runs. So the new release is

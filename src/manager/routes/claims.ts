@@ -1,3 +1,4 @@
+import { routeName } from "../../api/syntax/routes/route-text.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { PortConfig } from "../../gen/skep/PortConfig.ts";
 import type { Service } from "../../gen/skep/Service.ts";
@@ -5,7 +6,6 @@ import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { stackOfSpec } from "../../model/releases.ts";
 import { isRouted, routesOf } from "../../model/routes/service-routes.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { routeName } from "../../syntax/routes/route-text.ts";
 import { specToReturnTo } from "../orchestrator/needed-objects.ts";
 import { checkRouteOptions } from "./check-options.ts";
 import { listProxies } from "./route-warnings.ts";

@@ -1,3 +1,4 @@
+import { routeName } from "../../api/syntax/routes/route-text.ts";
 import type { ListedRoute } from "../../gen/skep/ListedRoute.ts";
 import type { ListRoutesResponse } from "../../gen/skep/ListRoutesResponse.ts";
 import { certificateState } from "../../model/certificates/certificate-state.ts";
@@ -6,7 +7,6 @@ import { maintenanceOf } from "../../model/routes/maintenance.ts";
 import { rankRoutes } from "../../model/routes/routes-in-force.ts";
 import { portOnTask, routedPorts } from "../../model/routes/service-routes.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { routeName } from "../../syntax/routes/route-text.ts";
 import { optionProblems } from "./check-options.ts";
 import { routeItem } from "./route-items.ts";
 import { listProxies, proxyWarnings } from "./route-warnings.ts";

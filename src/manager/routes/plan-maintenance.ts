@@ -1,3 +1,5 @@
+import { readPage } from "../../api/syntax/routes/route-files.ts";
+import { readSubnet, refusal } from "../../api/syntax/routes/route-text.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { Maintenance } from "../../gen/skep/Maintenance.ts";
 import type { SetMaintenanceRequest } from "../../gen/skep/SetMaintenanceRequest.ts";
@@ -5,8 +7,6 @@ import { requireFeature } from "../../model/features/availability.ts";
 import { stackOfSpec } from "../../model/releases.ts";
 import { invalid } from "../../model/validate/common-checks.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { readPage } from "../../syntax/routes/route-files.ts";
-import { readSubnet, refusal } from "../../syntax/routes/route-text.ts";
 import { RoutedHosts } from "../certificates/routed-hosts.ts";
 import { requireOfProxies } from "./check-options.ts";
 

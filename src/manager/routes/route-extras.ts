@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
+import { readLogins, readPage } from "../../api/syntax/routes/route-files.ts";
 import type { RouteAssignment } from "../../gen/skep/RouteAssignment.ts";
 import type { RouteExtras } from "../../gen/skep/RouteExtras.ts";
 import type { Service } from "../../gen/skep/Service.ts";
@@ -7,7 +8,6 @@ import { maintenanceOf } from "../../model/routes/maintenance.ts";
 import { filesOfRoutes, needsSeal, sealed } from "../../model/routes/route-options.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { readLogins, readPage } from "../../syntax/routes/route-files.ts";
 import { isSameFile, routeFileProblem } from "../file-versions/route-files.ts";
 import { routeItem } from "./route-items.ts";
 

@@ -1,3 +1,4 @@
+import { hasAccessLog } from "../../api/syntax/routes/access-log.ts";
 import type { CertificateAssignment } from "../../gen/skep/CertificateAssignment.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { ProxyAssignment } from "../../gen/skep/ProxyAssignment.ts";
@@ -9,7 +10,6 @@ import { isProxyNode, proxySettingsOf } from "../../model/routes/proxy-nodes.ts"
 import { formerPortsOf, routesOf } from "../../model/routes/service-routes.ts";
 import { timestampMs } from "../../model/time.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { hasAccessLog } from "../../syntax/routes/access-log.ts";
 import { routeWeights } from "../orchestrator/judging/weights.ts";
 import { nodesOf } from "../orchestrator/service-reconciler.ts";
 

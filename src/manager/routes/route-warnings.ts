@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import { routeName } from "../../api/syntax/routes/route-text.ts";
 import type { ListedProxy } from "../../gen/skep/ListedProxy.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
@@ -8,7 +9,6 @@ import { hasNewerSettings, isProxyNode, proxySettingsOf } from "../../model/rout
 import { hasNewerOptions } from "../../model/routes/route-options.ts";
 import { isRouted, routesOf } from "../../model/routes/service-routes.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { routeName } from "../../syntax/routes/route-text.ts";
 
 /** A warning names this many nodes, and counts the others. */
 const namedMax = 5;

@@ -1,8 +1,8 @@
+import { isAboutVolume, isPull } from "../../api/syntax/reasons/kinds.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { waitOf } from "../../model/reasons.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { isAboutVolume, isPull } from "../../syntax/reasons/kinds.ts";
 import { hasFailed } from "../failures/task-failure.ts";
 import type { Slot } from "../orchestrator/slots.ts";
 import {

@@ -1,3 +1,4 @@
+import { isPull } from "../../api/syntax/reasons/kinds.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { restartPolicyOf } from "../../model/defaults.ts";
@@ -5,7 +6,6 @@ import { isNodeFault } from "../../model/pressure.ts";
 import { waitOf } from "../../model/reasons.ts";
 import { isJob } from "../../model/service-mode.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { isPull } from "../../syntax/reasons/kinds.ts";
 import { hasFailed } from "../failures/task-failure.ts";
 import { isCompleted, isRunning, type Slot } from "../orchestrator/slots.ts";
 import {

@@ -1,3 +1,4 @@
+import { noteOn } from "../../api/syntax/volume-note.ts";
 import { formatBytes } from "../../base/size.ts";
 import type { TransferInfo } from "../../gen/skep/TransferInfo.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
@@ -12,7 +13,6 @@ import {
   whereIs,
 } from "../../model/volumes/volume-notes.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { noteOn } from "../../syntax/volume-note.ts";
 import { reportOf, waitsForJob } from "./advance-transfer.ts";
 import { sizeOf } from "./obstacles.ts";
 import { mustMove } from "./plan-move.ts";

@@ -1,4 +1,4 @@
-import type { GpuRequest } from "../../syntax/privileges/device-requests.ts";
+import type { GpuRequest } from "../../api/syntax/privileges/device-requests.ts";
 
 /**
  * Options that change how the kernel isolates and throttles a container. They go from the API to the runtime

@@ -1,3 +1,4 @@
+import { variableOf } from "../../api/syntax/secret-variable.ts";
 import { familyOf } from "../../base/cidr.ts";
 import type { Cluster } from "../../gen/skep/Cluster.ts";
 import type { Config } from "../../gen/skep/Config.ts";
@@ -7,7 +8,6 @@ import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
 import type { Secret } from "../../gen/skep/Secret.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
-import { variableOf } from "../../syntax/secret-variable.ts";
 import { policyTextOf, prometheusUrlOf } from "../autoscale.ts";
 import { jobTimeoutMs } from "../job-timeout.ts";
 import { hasBalancerLabels, hasStopDelayLabel } from "../networks/balancer-labels.ts";

@@ -1,5 +1,5 @@
+import { overlapsAny } from "../../api/syntax/storage-path.ts";
 import type { Service } from "../../gen/skep/Service.ts";
-import { overlapsAny } from "../../syntax/storage-path.ts";
 import { pathsOf, type Writer, wantedPathsOf, writerOf } from "./storages.ts";
 
 type Giver = Pick<Service, "spec" | "handover">;

@@ -1,7 +1,7 @@
+import { anySlot, storagePathOf } from "../../api/syntax/storage-path.ts";
 import type { Mount } from "../../gen/skep/Mount.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { Task } from "../../gen/skep/Task.ts";
-import { anySlot, storagePathOf } from "../../syntax/storage-path.ts";
 import { placeholderFiller, templateLimits } from "../placeholder.ts";
 
 /** A mount whose data outlasts its task. */

@@ -1,8 +1,8 @@
+import { noteOnPath } from "../../api/syntax/volume-note.ts";
 import type { MadeFolder } from "../../gen/skep/MadeFolder.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
-import { noteOnPath } from "../../syntax/volume-note.ts";
 import { allows } from "../volumes/allowed-nodes.ts";
 import { isKeptApart } from "../volumes/sharing.ts";
 import { listOf } from "../volumes/volume-notes.ts";

@@ -1,5 +1,5 @@
+import { bySwarm, hasOwnEncryption } from "../../api/syntax/network-settings.ts";
 import type { NetworkSpec } from "../../gen/skep/NetworkSpec.ts";
-import { bySwarm, hasOwnEncryption } from "../../syntax/network-settings.ts";
 import { isOverlay } from "./network-drivers.ts";
 
 /** The UDP port on which a node receives the traffic of encrypted networks, unless --wireguard-port names another. */

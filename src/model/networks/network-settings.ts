@@ -1,11 +1,11 @@
-import { ClusterError } from "../../base/errors.ts";
-import type { ClusterSpec } from "../../gen/skep/ClusterSpec.ts";
 import {
   defaultSendersLabel,
   encryptedLabel,
   parseSenders,
   sendersLabel,
-} from "../../syntax/network-settings.ts";
+} from "../../api/syntax/network-settings.ts";
+import { ClusterError } from "../../base/errors.ts";
+import type { ClusterSpec } from "../../gen/skep/ClusterSpec.ts";
 
 type Spec = ClusterSpec | null | undefined;
 

@@ -1,8 +1,8 @@
+import { canServe } from "../../api/syntax/port-addresses/port-address.ts";
+import type { PortUse } from "../../api/syntax/port-addresses/port-uses.ts";
 import type { EndpointSpec } from "../../gen/skep/EndpointSpec.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { PortConfig } from "../../gen/skep/PortConfig.ts";
-import { canServe } from "../../syntax/port-addresses/port-address.ts";
-import type { PortUse } from "../../syntax/port-addresses/port-uses.ts";
 
 /** A node reports this many of its addresses. It serves ports on the others too, but managers do not know that. */
 export const hostAddressesMax = 256;

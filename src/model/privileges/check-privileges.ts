@@ -1,17 +1,17 @@
-import { errorMessage } from "../../base/errors.ts";
-import { readPositiveBytes } from "../../base/size.ts";
 import {
   deviceSyntax,
   gpuSyntax,
   isDevice,
   readGpuRequest,
-} from "../../syntax/privileges/device-requests.ts";
+} from "../../api/syntax/privileges/device-requests.ts";
 import {
   isLabelledOption,
   labelItems,
   type PrivilegeKey,
   privilegeLabels,
-} from "../../syntax/privileges/privilege-labels.ts";
+} from "../../api/syntax/privileges/privilege-labels.ts";
+import { errorMessage } from "../../base/errors.ts";
+import { readPositiveBytes } from "../../base/size.ts";
 import { parseSeccompProfile } from "../containers/seccomp-profile.ts";
 import { invalid } from "../validate/common-checks.ts";
 import { type PrivilegeSource, privilegesOf, usedPrivilegeKeys } from "./task-privileges.ts";

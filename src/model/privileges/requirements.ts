@@ -1,7 +1,7 @@
+import { chooseGpus, gpuText } from "../../api/syntax/privileges/device-requests.ts";
+import type { PrivilegeKey } from "../../api/syntax/privileges/privilege-labels.ts";
 import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
 import type { NodeOffers } from "../../gen/skep/NodeOffers.ts";
-import { chooseGpus, gpuText } from "../../syntax/privileges/device-requests.ts";
-import type { PrivilegeKey } from "../../syntax/privileges/privilege-labels.ts";
 import type { TaskPrivileges } from "./task-privileges.ts";
 
 /** Something that a node must allow or have for one key of a task. */

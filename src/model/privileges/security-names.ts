@@ -1,5 +1,5 @@
+import { labelItems, privilegeLabels } from "../../api/syntax/privileges/privilege-labels.ts";
 import type { ContainerSpec } from "../../gen/skep/ContainerSpec.ts";
-import { labelItems, privilegeLabels } from "../../syntax/privileges/privilege-labels.ts";
 import type { PrivilegeSource } from "./task-privileges.ts";
 
 const label = privilegeLabels.security_opt;

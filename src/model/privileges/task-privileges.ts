@@ -1,18 +1,18 @@
-import { readPositiveBytes } from "../../base/size.ts";
-import type { ContainerSpec } from "../../gen/skep/ContainerSpec.ts";
 import {
   type DeviceMapping,
   type GpuRequest,
   isCdiName,
   readDeviceMapping,
   readGpuRequest,
-} from "../../syntax/privileges/device-requests.ts";
+} from "../../api/syntax/privileges/device-requests.ts";
 import {
   labelItems,
   type PrivilegeKey,
   privilegeKeys,
   privilegeLabels,
-} from "../../syntax/privileges/privilege-labels.ts";
+} from "../../api/syntax/privileges/privilege-labels.ts";
+import { readPositiveBytes } from "../../base/size.ts";
+import type { ContainerSpec } from "../../gen/skep/ContainerSpec.ts";
 
 /** The part of a container's spec that has privileges. */
 export type PrivilegeSource = Pick<ContainerSpec, "labels" | "privileges"> | null | undefined;

@@ -1,7 +1,10 @@
+import {
+  type PrivilegeKey,
+  privilegeLabels,
+} from "../../api/syntax/privileges/privilege-labels.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { VolumeInfo } from "../../gen/skep/VolumeInfo.ts";
-import { type PrivilegeKey, privilegeLabels } from "../../syntax/privileges/privilege-labels.ts";
 import { isManager } from "../features/availability.ts";
 import { hasFeature } from "../features/features.ts";
 import { allows } from "../volumes/allowed-nodes.ts";

@@ -1,5 +1,3 @@
-import type { ClusterSpec } from "../../gen/skep/ClusterSpec.ts";
-import type { Node } from "../../gen/skep/Node.ts";
 import {
   headerSizeLabel,
   type NodeSelector,
@@ -10,7 +8,9 @@ import {
   proxyNodesLabel,
   proxyProtocolLabel,
   trustedProxiesLabel,
-} from "../../syntax/routes/proxy-settings.ts";
+} from "../../api/syntax/routes/proxy-settings.ts";
+import type { ClusterSpec } from "../../gen/skep/ClusterSpec.ts";
+import type { Node } from "../../gen/skep/Node.ts";
 
 export interface ProxySettings {
   /** Undefined for all nodes. */

@@ -1,5 +1,5 @@
+import { routeName } from "../../api/syntax/routes/route-text.ts";
 import type { Route } from "../../gen/skep/Route.ts";
-import { routeName } from "../../syntax/routes/route-text.ts";
 
 /** Browsers give up after about so many redirects, so a longer chain counts as a loop. */
 const hopsMax = 20;

@@ -1,5 +1,5 @@
+import type { RouteFileKind } from "../../api/syntax/routes/route-files.ts";
 import type { Route } from "../../gen/skep/Route.ts";
-import type { RouteFileKind } from "../../syntax/routes/route-files.ts";
 
 export interface RouteFile {
   readonly kind: RouteFileKind;

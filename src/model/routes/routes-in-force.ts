@@ -1,6 +1,6 @@
+import { routeName } from "../../api/syntax/routes/route-text.ts";
 import type { Route } from "../../gen/skep/Route.ts";
 import type { RouteAssignment } from "../../gen/skep/RouteAssignment.ts";
-import { routeName } from "../../syntax/routes/route-text.ts";
 
 export interface OwnedRoute {
   readonly route: Route;

@@ -1,8 +1,8 @@
+import { accessLogLabel, hasAccessLog } from "../../api/syntax/routes/access-log.ts";
+import { parseRoutes, routeName, routesLabel } from "../../api/syntax/routes/route-text.ts";
 import type { Route } from "../../gen/skep/Route.ts";
 import type { RouteAssignment } from "../../gen/skep/RouteAssignment.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
-import { accessLogLabel, hasAccessLog } from "../../syntax/routes/access-log.ts";
-import { parseRoutes, routeName, routesLabel } from "../../syntax/routes/route-text.ts";
 import { usesHostNetwork } from "../networks/host-network.ts";
 import { isJob } from "../service-mode.ts";
 import { invalid } from "../validate/common-checks.ts";

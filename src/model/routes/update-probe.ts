@@ -1,7 +1,7 @@
+import { routeName } from "../../api/syntax/routes/route-text.ts";
 import type { Route } from "../../gen/skep/Route.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
-import { routeName } from "../../syntax/routes/route-text.ts";
 import { invalid } from "../validate/common-checks.ts";
 import { routesOf } from "./service-routes.ts";
 

@@ -1,4 +1,5 @@
 import { isIP } from "node:net";
+import { isVariableName, variableNameRule, variableOf } from "../../api/syntax/secret-variable.ts";
 import { type Budget, isOverBudget } from "../../base/template/budget.ts";
 import type { ConfigReference } from "../../gen/skep/ConfigReference.ts";
 import type { ContainerSpec } from "../../gen/skep/ContainerSpec.ts";
@@ -6,7 +7,6 @@ import type { Duration } from "../../gen/skep/Duration.ts";
 import type { FileTarget } from "../../gen/skep/FileTarget.ts";
 import type { HealthConfig } from "../../gen/skep/HealthConfig.ts";
 import type { SecretReference } from "../../gen/skep/SecretReference.ts";
-import { isVariableName, variableNameRule, variableOf } from "../../syntax/secret-variable.ts";
 import { hostGateway } from "../networks/host-network.ts";
 import { fillVariable, placeholderFiller, probeContext, templateLimits } from "../placeholder.ts";
 import { checkPrivileges } from "../privileges/check-privileges.ts";

@@ -1,8 +1,8 @@
+import { withAddress } from "../../api/syntax/port-addresses/address-text.ts";
+import { portAddressShape, readPortAddress } from "../../api/syntax/port-addresses/port-address.ts";
+import { conflictWithin, PortUses, portName } from "../../api/syntax/port-addresses/port-uses.ts";
 import type { EndpointSpec } from "../../gen/skep/EndpointSpec.ts";
 import type { PortConfig } from "../../gen/skep/PortConfig.ts";
-import { withAddress } from "../../syntax/port-addresses/address-text.ts";
-import { portAddressShape, readPortAddress } from "../../syntax/port-addresses/port-address.ts";
-import { conflictWithin, PortUses, portName } from "../../syntax/port-addresses/port-uses.ts";
 import { portUseOf } from "../networks/service-ports.ts";
 import { checkInteger, firstDuplicate, invalid } from "./common-checks.ts";
 

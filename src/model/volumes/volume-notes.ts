@@ -1,6 +1,6 @@
+import { noteOn } from "../../api/syntax/volume-note.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
-import { noteOn } from "../../syntax/volume-note.ts";
 import { type HeldCopy, hostnameOf } from "./copies.ts";
 import type { Choice } from "./home-state.ts";
 import type { VolumeView } from "./volume-view.ts";

@@ -1,5 +1,5 @@
+import type { PortUse } from "../../api/syntax/port-addresses/port-uses.ts";
 import { canonicalIp } from "../../base/ip.ts";
-import type { PortUse } from "../../syntax/port-addresses/port-uses.ts";
 import { tryIn } from "../kernel/commands.ts";
 import type { PortProtocol } from "./port-protocol.ts";
 

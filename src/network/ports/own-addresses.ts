@@ -1,6 +1,6 @@
 import { networkInterfaces } from "node:os";
+import { addressesOverlap } from "../../api/syntax/port-addresses/port-address.ts";
 import { canonicalIp, isHostAddress } from "../../base/ip.ts";
-import { addressesOverlap } from "../../syntax/port-addresses/port-address.ts";
 
 /** The addresses of this host's working links, sorted. `isWanted` selects links by their name. */
 export function hostAddresses(isWanted: (link: string) => boolean = () => true): string[] {

@@ -1,7 +1,7 @@
+import { portsOverlap } from "../../api/syntax/port-addresses/port-uses.ts";
 import { splitHostPort } from "../../base/ip.ts";
 import { type Listener, useOf } from "../../network/ports/listeners.ts";
 import { UdpSenders } from "../../network/ports/udp-senders.ts";
-import { portsOverlap } from "../../syntax/port-addresses/port-uses.ts";
 import { meshPortOf } from "../state/mesh-ports.ts";
 import type { PublishedPort } from "../state/published-ports.ts";
 

@@ -1,11 +1,11 @@
 import { isIPv6 } from "node:net";
 import { isDeepStrictEqual } from "node:util";
+import { canServe } from "../../api/syntax/port-addresses/port-address.ts";
+import { PortUses, parsePortName, portName } from "../../api/syntax/port-addresses/port-uses.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
 import { hostListeners, type Listener, useOf } from "../../network/ports/listeners.ts";
 import { hostAddresses } from "../../network/ports/own-addresses.ts";
-import { canServe } from "../../syntax/port-addresses/port-address.ts";
-import { PortUses, parsePortName, portName } from "../../syntax/port-addresses/port-uses.ts";
 import type { PublishedPort } from "../state/published-ports.ts";
 
 /** Lower user ids belong to root and to the accounts of system services (login.defs(5)). */

@@ -1,3 +1,4 @@
+import { portsOverlap } from "../../api/syntax/port-addresses/port-uses.ts";
 import type { Clock } from "../../base/clock.ts";
 import { parseSubnet, subnetOf, subnetsOverlap } from "../../base/ip.ts";
 import { listJson, nftTable, tryIn } from "../../network/kernel/commands.ts";
@@ -7,7 +8,6 @@ import { RuleTable } from "../../network/kernel/rule-table.ts";
 import { egressPort } from "../../network/names.ts";
 import { HairpinPorts } from "../../network/ports/hairpin-ports.ts";
 import { type Listener, useOf } from "../../network/ports/listeners.ts";
-import { portsOverlap } from "../../syntax/port-addresses/port-uses.ts";
 import type { FastPathOptions } from "../fast-path/loaded-programs.ts";
 import { PortFlows } from "../flows/port-flows.ts";
 import { bridgeGateway } from "../state/bridge-addresses.ts";

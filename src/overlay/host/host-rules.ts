@@ -1,3 +1,4 @@
+import { servesFamily } from "../../api/syntax/port-addresses/port-address.ts";
 import { type Chain, roundRobin } from "../../network/kernel/plan-table.ts";
 import type { HostNames } from "../../network/names.ts";
 import type { Listener } from "../../network/ports/listeners.ts";
@@ -7,7 +8,6 @@ import {
   knownFlowRules,
   outboundRule,
 } from "../../network/ports/port-rules.ts";
-import { servesFamily } from "../../syntax/port-addresses/port-address.ts";
 import { bridgeGateway } from "../state/bridge-addresses.ts";
 import { meshPortOf } from "../state/mesh-ports.ts";
 import type { PublishedPort } from "../state/published-ports.ts";

@@ -1,10 +1,10 @@
+import { servesFamily } from "../../api/syntax/port-addresses/port-address.ts";
 import { formatHostPort, splitHostPort } from "../../base/ip.ts";
 import type { Chain } from "../../network/kernel/plan-table.ts";
 import type { HostNames } from "../../network/names.ts";
 import { socketAddresses } from "../../network/ports/own-addresses.ts";
 import { hostChains } from "../../network/ports/port-rules.ts";
 import type { RelayedPort } from "../../network/ports/relay.ts";
-import { servesFamily } from "../../syntax/port-addresses/port-address.ts";
 import { egressAddress6 } from "../state/bridge-addresses6.ts";
 import { meshPortOf } from "../state/mesh-ports.ts";
 import type { SandboxRecord } from "../state/network-state.ts";

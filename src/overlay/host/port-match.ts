@@ -1,6 +1,6 @@
+import { isEveryAddress, servesFamily } from "../../api/syntax/port-addresses/port-address.ts";
 import type { IpFamily } from "../../base/cidr.ts";
 import { roundRobin } from "../../network/kernel/plan-table.ts";
-import { isEveryAddress, servesFamily } from "../../syntax/port-addresses/port-address.ts";
 import type { PublishedPort } from "../state/published-ports.ts";
 
 /** Pure: the start of a rule for the packets to this port, in the table of its family. */

@@ -1,4 +1,10 @@
 import { join } from "node:path";
+import {
+  type PortUse,
+  PortUses,
+  portName,
+  portsOverlap,
+} from "../../api/syntax/port-addresses/port-uses.ts";
 import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
@@ -15,12 +21,6 @@ import { hostListeners, useOf } from "../../network/ports/listeners.ts";
 import { portIsTaken } from "../../network/ports/port-check.ts";
 import type { PortProtocol } from "../../network/ports/port-protocol.ts";
 import type { SourceGuard } from "../../network/walls/source-guard.ts";
-import {
-  type PortUse,
-  PortUses,
-  portName,
-  portsOverlap,
-} from "../../syntax/port-addresses/port-uses.ts";
 import type { NetworkSet } from "../networks/network-set.ts";
 import { withPrefix } from "../networks/plan-network.ts";
 import { backendOffset } from "../state/backends.ts";

@@ -1,5 +1,5 @@
 import { crc32 } from "node:zlib";
-import { type PortUse, portName } from "../../syntax/port-addresses/port-uses.ts";
+import { type PortUse, portName } from "../../api/syntax/port-addresses/port-uses.ts";
 
 interface MeshPort extends PortUse {
   readonly mode: "ingress" | "host";

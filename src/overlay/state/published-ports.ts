@@ -1,6 +1,6 @@
+import { PortUses } from "../../api/syntax/port-addresses/port-uses.ts";
 import { addressOf, subnetOf } from "../../base/ip.ts";
 import type { PortProtocol } from "../../network/ports/port-protocol.ts";
-import { PortUses } from "../../syntax/port-addresses/port-uses.ts";
 import { type Backend, servingBackends } from "./backends.ts";
 import { withMeshPorts } from "./mesh-ports.ts";
 import type { NetworkState, SandboxRecord, TaskPort } from "./network-state.ts";

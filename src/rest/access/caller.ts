@@ -1,10 +1,10 @@
 import type { IncomingMessage } from "node:http";
 import { isIP, type Socket } from "node:net";
 import { type PeerCertificate, TLSSocket } from "node:tls";
+import { assumeUserPath, isUserName, userNameRule } from "../../api/wire/access.ts";
 import { readPeerUid } from "../../base/kernel/peer-user.ts";
 import { descriptorOf } from "../../base/kernel/socket-options.ts";
 import { empty, type Reply } from "../http/reply.ts";
-import { assumeUserPath, isUserName, userNameRule } from "../wire/access.ts";
 
 /** Who is at the other end of a connection. */
 export interface Caller {

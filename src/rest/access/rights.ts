@@ -1,5 +1,5 @@
+import { isUserName, userNameRule } from "../../api/wire/access.ts";
 import { ClusterError } from "../../base/errors.ts";
-import { isUserName, userNameRule } from "../wire/access.ts";
 
 /** The rights of one user as they are written, such as "read" and "deploy=shop". */
 export type Rights = ReadonlySet<string>;

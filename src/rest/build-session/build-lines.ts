@@ -1,3 +1,4 @@
+import type { BuildLineJson } from "../../api/wire/build.ts";
 import { errorMessage, isClusterError } from "../../base/errors.ts";
 import type {
   BuildCaller,
@@ -7,7 +8,6 @@ import type {
   KeyedImage,
 } from "../../model/images/build-request.ts";
 import { withTag } from "../translate/images/image-name.ts";
-import type { BuildLineJson } from "../wire/build.ts";
 
 /** Runs a build, and returns the lines that follow its output. It throws the error of the build. */
 export async function buildToLines(

@@ -1,4 +1,6 @@
 import type { Duplex } from "node:stream";
+import { buildSecretsHeader } from "../../api/wire/build.ts";
+import { sessionCalls } from "../../api/wire/build-session.ts";
 import { anySignal } from "../../base/async/any-signal.ts";
 import type { Clock } from "../../base/clock.ts";
 import { ClusterError } from "../../base/errors.ts";
@@ -12,8 +14,6 @@ import { writeChunk } from "../http/write-reply.ts";
 import { jsonLine } from "../streams.ts";
 import { JsonObject } from "../translate/fields/json-object.ts";
 import { readCredentials } from "../translate/images/build-request.ts";
-import { buildSecretsHeader } from "../wire/build.ts";
-import { sessionCalls } from "../wire/build-session.ts";
 import { buildToLines, errorLines } from "./build-lines.ts";
 import { ClientCalls, malformed } from "./client-calls.ts";
 import { SessionFolder } from "./session-folder.ts";

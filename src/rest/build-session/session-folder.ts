@@ -1,4 +1,5 @@
 import type { ClientHttp2Stream } from "node:http2";
+import { type OfferJson, sessionCalls } from "../../api/wire/build-session.ts";
 import { collectingBehind } from "../../base/young-garbage.ts";
 import {
   boundedList,
@@ -6,7 +7,6 @@ import {
   type OfferedEntry,
   type OfferedFolder,
 } from "../../model/images/offered-folder.ts";
-import { type OfferJson, sessionCalls } from "../wire/build-session.ts";
 import { type ClientCalls, malformed } from "./client-calls.ts";
 
 /** Smaller files are passed on in one piece, which is faster. */

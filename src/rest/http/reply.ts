@@ -1,6 +1,6 @@
 import type { Duplex } from "node:stream";
 import { setImmediate } from "node:timers/promises";
-import { encodeWarnings, warningHeader } from "../wire/warning-header.ts";
+import { encodeWarnings, warningHeader } from "../../api/wire/warning-header.ts";
 
 /** The reply of a route. */
 export type Reply =

@@ -1,4 +1,5 @@
 import type { Readable } from "node:stream";
+import type { WhoAmIJson } from "../../api/wire/access.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Random } from "../../base/random.ts";
@@ -6,7 +7,6 @@ import type { Backend } from "../backend.ts";
 import type { DockerDeploys } from "../docker-deploys.ts";
 import type { ExecRegistry } from "../exec-registry.ts";
 import type { RunRegistry } from "../run-registry.ts";
-import type { WhoAmIJson } from "../wire/access.ts";
 import type { Reply } from "./reply.ts";
 
 /** A request to a route. */

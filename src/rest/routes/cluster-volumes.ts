@@ -1,4 +1,10 @@
 import {
+  type ClusterVolumeJson,
+  type FoundPathJson,
+  volumePolicies,
+  volumeStates,
+} from "../../api/wire/cluster-volume.ts";
+import {
   type Filters,
   filterFlag,
   filterList,
@@ -15,12 +21,6 @@ import {
   removedCopiesJson,
   transferStartedJson,
 } from "../translate/cluster/volume.ts";
-import {
-  type ClusterVolumeJson,
-  type FoundPathJson,
-  volumePolicies,
-  volumeStates,
-} from "../wire/cluster-volume.ts";
 import { volumeCall } from "./volume-call.ts";
 
 /** The volumes of all nodes, which are not part of Docker's API. */

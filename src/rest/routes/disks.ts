@@ -1,3 +1,4 @@
+import type { DiskUseJson, NodeDiskJson, NodePruneJson } from "../../api/wire/disks.ts";
 import { backoffMs } from "../../base/async/backoff.ts";
 import { sleep } from "../../base/clock.ts";
 import { ClusterError, isClusterError } from "../../base/errors.ts";
@@ -8,7 +9,6 @@ import type { DiskUse } from "../../gen/skep/DiskUse.ts";
 import { queryFlag } from "../http/query.ts";
 import { ok, type Reply } from "../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../http/request.ts";
-import type { DiskUseJson, NodeDiskJson, NodePruneJson } from "../wire/disks.ts";
 
 const polls = { initialMs: 50, maxMs: 1_000 };
 

@@ -1,3 +1,4 @@
+import type { DryRunResponseJson, DryRunServiceJson } from "../../api/wire/dry-run.ts";
 import type { DryRunService } from "../../gen/skep/DryRunService.ts";
 import { readJson } from "../http/body.ts";
 import { ok, type Reply } from "../http/reply.ts";
@@ -6,7 +7,6 @@ import { readSecretSpec } from "../translate/cluster/secret.ts";
 import { admitService } from "../translate/fields/admit-labels.ts";
 import { JsonObject } from "../translate/fields/json-object.ts";
 import { readServiceSpec } from "../translate/services/service-spec.ts";
-import type { DryRunResponseJson, DryRunServiceJson } from "../wire/dry-run.ts";
 
 /** POST /services/dry-run, which is not part of Docker's API. It shows where the tasks of services would run. */
 export const dryRunRoutes: readonly Route[] = [

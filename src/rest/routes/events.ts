@@ -1,3 +1,4 @@
+import type { EventJson } from "../../api/wire/event.ts";
 import { sleep } from "../../base/clock.ts";
 import { errorMessage } from "../../base/errors.ts";
 import { timestampMs } from "../../model/time.ts";
@@ -7,7 +8,6 @@ import { type Reply, stream } from "../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../http/request.ts";
 import { mergeIterables } from "../streams.ts";
 import { clusterEventJson, localEventJson } from "../translate/node/event.ts";
-import type { EventJson } from "../wire/event.ts";
 
 /** /events */
 export const eventRoutes: readonly Route[] = [

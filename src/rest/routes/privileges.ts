@@ -1,3 +1,4 @@
+import { privilegesDryRunPath, type WithheldKeysJson } from "../../api/wire/privileges.ts";
 import { defined } from "../../base/defined.ts";
 import { isClusterError } from "../../base/errors.ts";
 import { withheldKeys } from "../../model/privileges/withheld-keys.ts";
@@ -7,7 +8,6 @@ import type { RestContext, RestRequest, Route } from "../http/request.ts";
 import { noFilters } from "../translate/cluster/list-filters.ts";
 import { JsonObject } from "../translate/fields/json-object.ts";
 import { readServiceSpec } from "../translate/services/service-spec.ts";
-import { privilegesDryRunPath, type WithheldKeysJson } from "../wire/privileges.ts";
 
 /** Tells `stack deploy` which privileges of its services this cluster would not grant. */
 export const privilegeRoutes: readonly Route[] = [

@@ -1,3 +1,4 @@
+import type { ProblemsJson } from "../../api/wire/problem.ts";
 import { must } from "../../base/assert.ts";
 import { isClusterError } from "../../base/errors.ts";
 import type { WebhookResponse } from "../../gen/skep/WebhookResponse.ts";
@@ -12,7 +13,6 @@ import {
   webhookJson,
 } from "../translate/cluster/problem.ts";
 import { JsonObject } from "../translate/fields/json-object.ts";
-import type { ProblemsJson } from "../wire/problem.ts";
 
 /** The swarm's problems and webhook, and the failures of services. They are not part of Docker's API. */
 export const problemRoutes: readonly Route[] = [

@@ -1,11 +1,11 @@
+import { saltBytes, sealedBytesMax } from "../../api/syntax/project-files/seal.ts";
+import type { FilesFoundJson, FilesStoredJson } from "../../api/wire/project-files.ts";
 import { field } from "../../base/json-field.ts";
-import { saltBytes, sealedBytesMax } from "../../syntax/project-files/seal.ts";
 import { detachedBody, readJson } from "../http/body.ts";
 import { badRequest } from "../http/http-error.ts";
 import { queryInteger } from "../http/query.ts";
 import { created, ok, type Reply } from "../http/reply.ts";
 import type { RestContext, RestRequest } from "../http/request.ts";
-import type { FilesFoundJson, FilesStoredJson } from "../wire/project-files.ts";
 
 const keysMax = 1_000;
 

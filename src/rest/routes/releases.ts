@@ -1,3 +1,4 @@
+import type { ReleaseCreatedJson } from "../../api/wire/release.ts";
 import { must } from "../../base/assert.ts";
 import { isClusterError } from "../../base/errors.ts";
 import { field } from "../../base/json-field.ts";
@@ -26,7 +27,6 @@ import { admitService, labelWarnings } from "../translate/fields/admit-labels.ts
 import { JsonObject } from "../translate/fields/json-object.ts";
 import { readNetworkSpec } from "../translate/networks/network.ts";
 import { addressLabelWarnings } from "../translate/services/port-addresses.ts";
-import type { ReleaseCreatedJson } from "../wire/release.ts";
 import { findFiles, storeFiles } from "./project-files.ts";
 import { readSpec } from "./services.ts";
 

@@ -1,3 +1,4 @@
+import type { FileVersionJson } from "../../api/wire/file-version.ts";
 import { must } from "../../base/assert.ts";
 import type { Config } from "../../gen/skep/Config.ts";
 import type { ConfigSpec } from "../../gen/skep/ConfigSpec.ts";
@@ -20,7 +21,6 @@ import { acceptedFilters, commonFilters } from "../translate/cluster/list-filter
 import { readSecretSpec, secretJson } from "../translate/cluster/secret.ts";
 import { readBase64 } from "../translate/fields/base64.ts";
 import { JsonObject } from "../translate/fields/json-object.ts";
-import type { FileVersionJson } from "../wire/file-version.ts";
 
 /** The calls and translations in which secrets and configs differ. */
 interface Kind<T extends Secret | Config, Spec extends NonNullable<T["spec"]>> {

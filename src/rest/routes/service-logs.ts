@@ -1,3 +1,4 @@
+import type { LogLineJson } from "../../api/wire/log-line.ts";
 import type { LogMessage } from "../../gen/skep/LogMessage.ts";
 import type { StackSelector } from "../../gen/skep/StackSelector.ts";
 import { badRequest } from "../http/http-error.ts";
@@ -13,7 +14,6 @@ import {
   rawType,
   withErrorLine,
 } from "../streams.ts";
-import type { LogLineJson } from "../wire/log-line.ts";
 
 export interface LogSubject {
   readonly serviceIds: readonly string[];

@@ -1,13 +1,13 @@
+import { routeOptions } from "../../api/syntax/routes/route-text.ts";
+import type { RouteCertificateJson, RouteJson, RouteListJson } from "../../api/wire/route.ts";
 import { must } from "../../base/assert.ts";
 import type { ListedRoute } from "../../gen/skep/ListedRoute.ts";
-import { routeOptions } from "../../syntax/routes/route-text.ts";
 import { readJson } from "../http/body.ts";
 import { parseFilters } from "../http/filters.ts";
 import { empty, ok, type Reply } from "../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../http/request.ts";
 import { JsonObject } from "../translate/fields/json-object.ts";
 import { timestampJson } from "../translate/fields/time.ts";
-import type { RouteCertificateJson, RouteJson, RouteListJson } from "../wire/route.ts";
 import { plainly } from "./plain-errors.ts";
 
 /** The routes from host names to services. Docker's API has no such paths. */

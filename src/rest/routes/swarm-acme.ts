@@ -1,3 +1,4 @@
+import type { AcmeJson, SiteCaJson } from "../../api/wire/swarm-acme.ts";
 import type { AcmeResponse } from "../../gen/skep/AcmeResponse.ts";
 import type { SiteCaResponse } from "../../gen/skep/SiteCaResponse.ts";
 import { readJson } from "../http/body.ts";
@@ -5,7 +6,6 @@ import { empty, ok, type Reply } from "../http/reply.ts";
 import type { Handler, RestContext, RestRequest, Route } from "../http/request.ts";
 import { JsonObject } from "../translate/fields/json-object.ts";
 import { timestampJson } from "../translate/fields/time.ts";
-import type { AcmeJson, SiteCaJson } from "../wire/swarm-acme.ts";
 import { plainly } from "./plain-errors.ts";
 
 const route = (method: Route["method"], pattern: string, handler: Handler): Route => ({

@@ -1,10 +1,10 @@
+import type { AddressJson } from "../../api/wire/swarm-address.ts";
 import { must } from "../../base/assert.ts";
 import type { ListedAddress } from "../../gen/skep/ListedAddress.ts";
 import { readJson } from "../http/body.ts";
 import { empty, ok, type Reply } from "../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../http/request.ts";
 import { JsonObject } from "../translate/fields/json-object.ts";
-import type { AddressJson } from "../wire/swarm-address.ts";
 import { plainly } from "./plain-errors.ts";
 
 /** Floating addresses. These paths are not part of Docker's API. */

@@ -1,10 +1,10 @@
 import type { Readable } from "node:stream";
+import { backupKeyHeader } from "../../api/wire/swarm-backup.ts";
 import { isClusterError } from "../../base/errors.ts";
 import { badRequest, fromLocal, HttpError } from "../http/http-error.ts";
 import { queryFlag } from "../http/query.ts";
 import { ok, type Reply } from "../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../http/request.ts";
-import { backupKeyHeader } from "../wire/swarm-backup.ts";
 
 /** POST /swarm/backup and /swarm/restore, which are not part of Docker's API. */
 export const swarmBackupRoutes: readonly Route[] = [

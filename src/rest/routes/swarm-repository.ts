@@ -1,3 +1,5 @@
+import type { RestoredSwarmJson } from "../../api/wire/swarm-backup.ts";
+import type { RepositorySetJson, SavedSwarmJson } from "../../api/wire/swarm-repository.ts";
 import { readJson } from "../http/body.ts";
 import { queryFlag } from "../http/query.ts";
 import { empty, ok, okWithWarnings, type Reply } from "../http/reply.ts";
@@ -9,8 +11,6 @@ import {
 } from "../translate/cluster/repository.ts";
 import { JsonObject } from "../translate/fields/json-object.ts";
 import { millisJson } from "../translate/fields/time.ts";
-import type { RestoredSwarmJson } from "../wire/swarm-backup.ts";
-import type { RepositorySetJson, SavedSwarmJson } from "../wire/swarm-repository.ts";
 import { plainly } from "./plain-errors.ts";
 
 const path = "/swarm/repository";

@@ -1,3 +1,4 @@
+import { encodeWarnings, warningHeader } from "../../api/wire/warning-header.ts";
 import { isClusterError } from "../../base/errors.ts";
 import { withKeptSettings } from "../../model/networks/network-settings.ts";
 import type { Backend } from "../backend.ts";
@@ -10,7 +11,6 @@ import { clusterJson, readClusterSpec } from "../translate/cluster/cluster.ts";
 import { tlsInfoJson } from "../translate/cluster/node.ts";
 import { availabilityNames } from "../translate/fields/enum-names.ts";
 import { JsonObject } from "../translate/fields/json-object.ts";
-import { encodeWarnings, warningHeader } from "../wire/warning-header.ts";
 
 /** /swarm and the paths below it */
 export const swarmRoutes: readonly Route[] = [

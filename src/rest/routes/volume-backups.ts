@@ -1,3 +1,10 @@
+import {
+  type BackupStartedJson,
+  type FetchedJson,
+  fetchedHeader,
+  type RestoreStartedJson,
+  type VerifyStartedJson,
+} from "../../api/wire/volume-backup.ts";
 import type { SavedVolume } from "../../gen/skep/SavedVolume.ts";
 import {
   type BackupChoice,
@@ -13,13 +20,6 @@ import { ok, type Reply, stream } from "../http/reply.ts";
 import { param, type RestContext, type RestRequest, type Route } from "../http/request.ts";
 import { transferStartedJson } from "../translate/cluster/volume.ts";
 import { backupStatusJson, volumeBackupJson } from "../translate/cluster/volume-backup.ts";
-import {
-  type BackupStartedJson,
-  type FetchedJson,
-  fetchedHeader,
-  type RestoreStartedJson,
-  type VerifyStartedJson,
-} from "../wire/volume-backup.ts";
 import { volumeCall } from "./volume-call.ts";
 
 /** The backups of volumes, which are not part of Docker's API. */

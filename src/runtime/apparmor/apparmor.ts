@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from "node:fs";
+import { defaultApparmorProfile } from "../../api/syntax/privileges/privilege-labels.ts";
 import { runCommand } from "../../base/command.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
-import { defaultApparmorProfile } from "../../syntax/privileges/privilege-labels.ts";
 import type { ContainerSpec } from "../container-spec.ts";
 import { findProgram } from "../find-program.ts";
 import type { OciProcess, OciSpec } from "../oci/oci-types.ts";

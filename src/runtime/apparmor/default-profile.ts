@@ -1,5 +1,5 @@
 import { posix } from "node:path";
-import { defaultApparmorProfile } from "../../syntax/privileges/privilege-labels.ts";
+import { defaultApparmorProfile } from "../../api/syntax/privileges/privilege-labels.ts";
 import type { ContainerSpec, MountSpec } from "../container-spec.ts";
 import type { OciSeccomp, OciSpec } from "../oci/oci-types.ts";
 

@@ -1,7 +1,7 @@
 import { parse } from "yaml";
+import { isCdiName } from "../../api/syntax/privileges/device-requests.ts";
 import { DataReader } from "../../base/data-reader.ts";
 import { defined } from "../../base/defined.ts";
-import { isCdiName } from "../../syntax/privileges/device-requests.ts";
 import type { OciDevice, OciHook, OciMount } from "../oci/oci-types.ts";
 
 /** A device node of a CDI file. What it leaves out is taken from the host's node. */

@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { chooseGpus, gpuText } from "../../api/syntax/privileges/device-requests.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
 import type { HostOptions } from "../../model/containers/host-options.ts";
-import { chooseGpus, gpuText } from "../../syntax/privileges/device-requests.ts";
 import { type CdiEdits, parseCdiFile } from "./cdi-file.ts";
 
 const fileBytesMax = 1024 * 1024;

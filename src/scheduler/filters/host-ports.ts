@@ -1,7 +1,7 @@
+import { canServe } from "../../api/syntax/port-addresses/port-address.ts";
+import { PortUses, parsePortName } from "../../api/syntax/port-addresses/port-uses.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { hasAddressFor } from "../../model/networks/service-ports.ts";
-import { canServe } from "../../syntax/port-addresses/port-address.ts";
-import { PortUses, parsePortName } from "../../syntax/port-addresses/port-uses.ts";
 import { hostPortsOf } from "../node-info.ts";
 import { type Filter, nodes } from "./filter.ts";
 

@@ -1,5 +1,5 @@
+import { stopsBlocked } from "../../api/syntax/drain-label.ts";
 import type { Node } from "../../gen/skep/Node.ts";
-import { stopsBlocked } from "../../syntax/drain-label.ts";
 import { type Filter, nodes } from "./filter.ts";
 import { pinOf } from "./pin.ts";
 

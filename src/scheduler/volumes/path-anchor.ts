@@ -1,3 +1,4 @@
+import { noteOnPath } from "../../api/syntax/volume-note.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { bindsOf, followsPaths, hasBinds, pathKindOn } from "../../model/host-paths/binds.ts";
@@ -7,7 +8,6 @@ import { hostnameOf, isDown } from "../../model/volumes/copies.ts";
 import { isKeptApart } from "../../model/volumes/sharing.ts";
 import { whereIs } from "../../model/volumes/volume-notes.ts";
 import type { VolumeView } from "../../model/volumes/volume-view.ts";
-import { noteOnPath } from "../../syntax/volume-note.ts";
 import type { Pin } from "../filters/pin.ts";
 import { takesTasks } from "../filters/ready.ts";
 import type { PlacementTransaction } from "../placement-store.ts";

@@ -1,8 +1,8 @@
 import { relative } from "node:path";
+import { composeServiceLabel } from "../../api/syntax/compose-labels.ts";
 import type { AdoptionItem } from "../../gen/skep/AdoptionItem.ts";
 import type { DockerVolume } from "../../gen/skep/DockerVolume.ts";
 import { stackLabel } from "../../model/validate/annotations.ts";
-import { composeServiceLabel } from "../../syntax/compose-labels.ts";
 import type { DockerContainer, DockerVolumeJson, Labels } from "./docker-engine.ts";
 
 // Pure: what belongs to a Compose project or a stack on one Docker Engine.

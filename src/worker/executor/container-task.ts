@@ -1,3 +1,5 @@
+import { hasNoNetwork } from "../../api/syntax/compose-labels.ts";
+import type { TaskReasonFacts } from "../../api/syntax/reasons/kinds.ts";
 import { must } from "../../base/assert.ts";
 import type { Clock } from "../../base/clock.ts";
 import { ClusterError } from "../../base/errors.ts";
@@ -16,8 +18,6 @@ import { containerIdOf } from "../../model/task-name.ts";
 import { durationMs } from "../../model/time.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import type { ExitStatus } from "../../runtime/container-spec.ts";
-import { hasNoNetwork } from "../../syntax/compose-labels.ts";
-import type { TaskReasonFacts } from "../../syntax/reasons/kinds.ts";
 import type { AssignmentSet } from "../agent/assignment-set.ts";
 import type { TaskImages } from "../images/task-images.ts";
 import type { KeptLogs } from "../logs/kept-logs.ts";

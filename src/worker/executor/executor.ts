@@ -1,9 +1,9 @@
+import type { TaskReasonFacts } from "../../api/syntax/reasons/kinds.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
 import { containerIdOf } from "../../model/task-name.ts";
-import type { TaskReasonFacts } from "../../syntax/reasons/kinds.ts";
 import type { Resumption } from "./resume-task.ts";
 import { type TaskController, TaskRunner } from "./task-runner.ts";
 

@@ -1,9 +1,9 @@
 import { opendir } from "node:fs/promises";
 import { posix } from "node:path";
+import { composeServiceLabel } from "../../api/syntax/compose-labels.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { containerIdOf } from "../../model/task-name.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
-import { composeServiceLabel } from "../../syntax/compose-labels.ts";
 import type { HealthCheck } from "./health-check.ts";
 
 const setupMaxMs = 300_000;

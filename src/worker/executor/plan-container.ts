@@ -1,3 +1,4 @@
+import { hasNoNetwork } from "../../api/syntax/compose-labels.ts";
 import { must } from "../../base/assert.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { Config } from "../../gen/skep/Config.ts";
@@ -20,7 +21,6 @@ import { placeholderContext } from "../../model/placeholder-context.ts";
 import { containerIdOf, taskName } from "../../model/task-name.ts";
 import { optionOf } from "../../model/task-options.ts";
 import type { ContainerSpec, MountSpec } from "../../runtime/container-spec.ts";
-import { hasNoNetwork } from "../../syntax/compose-labels.ts";
 import { type HostNames, hostsFile, resolvConfFile } from "./name-files.ts";
 import { planFiles } from "./plan-files.ts";
 import { withOptions } from "./plan-options.ts";

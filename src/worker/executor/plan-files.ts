@@ -1,3 +1,6 @@
+import { filesTargetOf } from "../../api/syntax/project-files/marks.ts";
+import { variableValue } from "../../api/syntax/secret-value.ts";
+import { variableOf } from "../../api/syntax/secret-variable.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
 import { isOverBudget } from "../../base/template/budget.ts";
 import type { TemplateFunction } from "../../base/template/functions.ts";
@@ -12,9 +15,6 @@ import {
   templateLimits,
 } from "../../model/placeholder.ts";
 import type { ContainerSpec, FileSpec } from "../../runtime/container-spec.ts";
-import { filesTargetOf } from "../../syntax/project-files/marks.ts";
-import { variableValue } from "../../syntax/secret-value.ts";
-import { variableOf } from "../../syntax/secret-variable.ts";
 
 export interface PlanFilesInput {
   readonly spec: TaskContainerSpec;

@@ -1,3 +1,4 @@
+import type { OptionKey } from "../../api/syntax/compose-labels.ts";
 import { defined } from "../../base/defined.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
@@ -6,7 +7,6 @@ import { parseDeviceRule } from "../../model/containers/host-options.ts";
 import { offersOf } from "../../model/privileges/requirements.ts";
 import { hasOptions, optionOf, throttlesOf } from "../../model/task-options.ts";
 import type { ContainerSpec } from "../../runtime/container-spec.ts";
-import type { OptionKey } from "../../syntax/compose-labels.ts";
 
 /** Pure: the container with the limits and namespaces that the task's labels ask for. Throws FAILED_PRECONDITION. */
 export function withOptions(

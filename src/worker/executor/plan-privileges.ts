@@ -1,3 +1,5 @@
+import { chooseGpus, type GpuRequest } from "../../api/syntax/privileges/device-requests.ts";
+import { defaultApparmorProfile } from "../../api/syntax/privileges/privilege-labels.ts";
 import { defined } from "../../base/defined.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
@@ -9,8 +11,6 @@ import { parseSeccompProfile } from "../../model/containers/seccomp-profile.ts";
 import { offersOf, unmetRequirements } from "../../model/privileges/requirements.ts";
 import { privilegesOf, usedPrivilegeKeys } from "../../model/privileges/task-privileges.ts";
 import type { ContainerSpec } from "../../runtime/container-spec.ts";
-import { chooseGpus, type GpuRequest } from "../../syntax/privileges/device-requests.ts";
-import { defaultApparmorProfile } from "../../syntax/privileges/privilege-labels.ts";
 
 /**
  * Pure: the settings of a task's container for its devices and security options. Throws FAILED_PRECONDITION for what

@@ -1,3 +1,4 @@
+import type { Hook } from "../../api/syntax/compose-labels.ts";
 import type { Clock } from "../../base/clock.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
 import type { Task } from "../../gen/skep/Task.ts";
@@ -5,7 +6,6 @@ import { stopGracePeriodMs } from "../../model/defaults.ts";
 import { containerIdOf } from "../../model/task-name.ts";
 import { hooksOf } from "../../model/task-options.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
-import type { Hook } from "../../syntax/compose-labels.ts";
 import { probeExitCode } from "./probe-exit.ts";
 
 const postStartMaxMs = 600_000;

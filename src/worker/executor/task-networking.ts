@@ -1,3 +1,4 @@
+import { composeServiceLabel } from "../../api/syntax/compose-labels.ts";
 import type { Clock } from "../../base/clock.ts";
 import { sleep } from "../../base/clock.ts";
 import { ClusterError } from "../../base/errors.ts";
@@ -17,7 +18,6 @@ import { drainConnections } from "../../overlay/flows/drain.ts";
 import type { Overlay } from "../../overlay/overlay.ts";
 import { bridgeGateway } from "../../overlay/state/bridge-addresses.ts";
 import { handshakeWaitMs } from "../../overlay/tunnel/first-handshakes.ts";
-import { composeServiceLabel } from "../../syntax/compose-labels.ts";
 import type { AssignmentSet } from "../agent/assignment-set.ts";
 import { emptyAssignmentSet } from "../agent/assignment-set.ts";
 import { planHostPorts, planNetworkState } from "./network-state.ts";

@@ -1,3 +1,5 @@
+import { nodeFaultMessage } from "../../api/syntax/node-fault-message.ts";
+import type { TaskReasonFacts } from "../../api/syntax/reasons/kinds.ts";
 import type { Clock } from "../../base/clock.ts";
 import { sleep } from "../../base/clock.ts";
 import { defined } from "../../base/defined.ts";
@@ -10,8 +12,6 @@ import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
 import { withReason } from "../../model/reasons.ts";
 import { isTerminal, taskStateOrder } from "../../model/task-state.ts";
 import { toTimestamp } from "../../model/time.ts";
-import { nodeFaultMessage } from "../../syntax/node-fault-message.ts";
-import type { TaskReasonFacts } from "../../syntax/reasons/kinds.ts";
 import { nextTaskStep, type TaskStep } from "./next-task-step.ts";
 import { settleDoubt } from "./resume-task.ts";
 

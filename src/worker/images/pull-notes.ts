@@ -1,9 +1,9 @@
+import { isStalled, pullNote, type Transfer } from "../../api/syntax/pull-note.ts";
+import { isPull, type TaskReasonFacts } from "../../api/syntax/reasons/kinds.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
 import { reasonOf } from "../../model/reasons.ts";
-import { isStalled, pullNote, type Transfer } from "../../syntax/pull-note.ts";
-import { isPull, type TaskReasonFacts } from "../../syntax/reasons/kinds.ts";
 
 /** Each note is a write to Raft. A node sends one in this time on average, and fewer the longer a transfer takes. */
 const noteMs = 2_000;

@@ -1,3 +1,4 @@
+import type { Transfer } from "../../api/syntax/pull-note.ts";
 import type { Clock } from "../../base/clock.ts";
 import { ClusterError, errorMessage, isClusterError, isShortage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
@@ -17,7 +18,6 @@ import { SharedWork } from "../../image/shared-work.ts";
 import { imageKey } from "../../model/images/image-key.ts";
 import type { UnaryApi } from "../../rpc/api.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
-import type { Transfer } from "../../syntax/pull-note.ts";
 import { fetchFromPeers } from "./peer-fetch.ts";
 
 export interface TaskImagesDeps {

@@ -2,8 +2,8 @@ import { createHash } from "node:crypto";
 import { closeSync, constants, type Stats } from "node:fs";
 import { type FileHandle, lchown, lstat, mkdir, open, readlink, symlink } from "node:fs/promises";
 import { posix } from "node:path";
+import type { Entry, Owner } from "../../api/syntax/project-files/archive.ts";
 import { openInRoot, openPathOnly } from "../../base/kernel/open-in-root.ts";
-import type { Entry, Owner } from "../../syntax/project-files/archive.ts";
 import { ifPresent } from "../volumes/copies/files.ts";
 
 // Tasks may change a volume while the daemon writes to it. So no call here follows a link in the last part of a path,

@@ -1,6 +1,6 @@
 import { lchown, opendir, rename, rm, rmdir, stat, unlink } from "node:fs/promises";
 import { posix } from "node:path";
-import type { Owner, ReadEntry } from "../../syntax/project-files/archive.ts";
+import type { Owner, ReadEntry } from "../../api/syntax/project-files/archive.ts";
 import { createEntry, inRoot, look, readFlags, statOf, withOpen } from "./entry-files.ts";
 import { type Ledger, ledgerName, readLedger, writeLedger } from "./ledger.ts";
 import { hasChanged, type LayStep, nextLayStep } from "./next-lay-step.ts";

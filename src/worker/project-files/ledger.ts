@@ -1,8 +1,8 @@
 import { rename, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { isEntryPath, type Owner } from "../../api/syntax/project-files/archive.ts";
 import { syncFolder } from "../../base/atomic-file.ts";
 import { field } from "../../base/json-field.ts";
-import { isEntryPath, type Owner } from "../../syntax/project-files/archive.ts";
 import { syncFileSystemOf } from "../volumes/copies/files.ts";
 import { createEntry, readFlags, statOf, withOpen } from "./entry-files.ts";
 import type { Laid } from "./next-lay-step.ts";

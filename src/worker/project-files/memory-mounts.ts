@@ -1,10 +1,10 @@
 import { existsSync } from "node:fs";
 import { mkdir, statfs, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import type { Owner } from "../../api/syntax/project-files/archive.ts";
 import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
 import { mount, mountFlags } from "../../base/kernel/linux.ts";
 import { readMountTable } from "../../base/kernel/mount-table.ts";
-import type { Owner } from "../../syntax/project-files/archive.ts";
 import { createEntry, inRoot } from "./entry-files.ts";
 import type { Files } from "./lay-files.ts";
 

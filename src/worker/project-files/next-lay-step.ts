@@ -1,4 +1,4 @@
-import type { Entry } from "../../syntax/project-files/archive.ts";
+import type { Entry } from "../../api/syntax/project-files/archive.ts";
 import type { Found } from "./entry-files.ts";
 
 /** An entry as the project had it at the last deploy. */

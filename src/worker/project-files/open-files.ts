@@ -1,13 +1,13 @@
 import { closeSync, createReadStream, fstatSync, readSync } from "node:fs";
 import { Readable } from "node:stream";
+import { readArchive } from "../../api/syntax/project-files/archive.ts";
+import { cipherOf, saltBytes, sealedFileName } from "../../api/syntax/project-files/seal.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { openInRoot, openPathOnly } from "../../base/kernel/open-in-root.ts";
 import type { Secret } from "../../gen/skep/Secret.ts";
 import type { ImageStore } from "../../image/image-store.ts";
 import { sealedImageOf } from "../../model/project-files.ts";
 import { timestampMs } from "../../model/time.ts";
-import { readArchive } from "../../syntax/project-files/archive.ts";
-import { cipherOf, saltBytes, sealedFileName } from "../../syntax/project-files/seal.ts";
 import type { TaskImages } from "../images/task-images.ts";
 import type { Files } from "./lay-files.ts";
 

@@ -1,4 +1,13 @@
 import { join, posix } from "node:path";
+import type { Owner } from "../../api/syntax/project-files/archive.ts";
+import {
+  accessLabel,
+  accessOf,
+  type FilesTarget,
+  fileLabel,
+  filesTargetOf,
+  folderLabel,
+} from "../../api/syntax/project-files/marks.ts";
 import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import type { SecretReference } from "../../gen/skep/SecretReference.ts";
@@ -10,15 +19,6 @@ import { resolveUser } from "../../runtime/container/make-container.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import type { MountSpec } from "../../runtime/container-spec.ts";
 import { hostOwner } from "../../runtime/userns/id-map.ts";
-import type { Owner } from "../../syntax/project-files/archive.ts";
-import {
-  accessLabel,
-  accessOf,
-  type FilesTarget,
-  fileLabel,
-  filesTargetOf,
-  folderLabel,
-} from "../../syntax/project-files/marks.ts";
 import type { AssignmentSet } from "../agent/assignment-set.ts";
 import { notAvailable } from "../executor/plan-files.ts";
 import { withImage } from "../volumes/fill-volume.ts";

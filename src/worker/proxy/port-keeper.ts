@@ -1,12 +1,12 @@
 import { readFile } from "node:fs/promises";
 import { uptime } from "node:os";
+import { portsOverlap } from "../../api/syntax/port-addresses/port-uses.ts";
 import { writeFileAtomic } from "../../base/atomic-file.ts";
 import type { Clock } from "../../base/clock.ts";
 import { portUseOf } from "../../model/networks/service-ports.ts";
 import { atLeast } from "../../model/task-state.ts";
 import type { HostProblem } from "../../network/firewall/describe-refusal.ts";
 import { hostListeners, useOf } from "../../network/ports/listeners.ts";
-import { portsOverlap } from "../../syntax/port-addresses/port-uses.ts";
 import type { AssignmentSet } from "../agent/assignment-set.ts";
 
 /** A program or container that had a port may only be restarting. It has this long to come back. */

@@ -1,4 +1,5 @@
 import { Socket } from "node:net";
+import { routeName } from "../../api/syntax/routes/route-text.ts";
 import { type Clock, sleep } from "../../base/clock.ts";
 import { addressOf } from "../../base/ip.ts";
 import { socketInNamespace } from "../../base/kernel/namespace-socket.ts";
@@ -7,7 +8,6 @@ import type { RouteProbe } from "../../gen/skep/RouteProbe.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { routesOf } from "../../model/routes/service-routes.ts";
 import { isWell } from "../../model/routes/update-probe.ts";
-import { routeName } from "../../syntax/routes/route-text.ts";
 import type { AssignmentSet } from "../agent/assignment-set.ts";
 import type { TaskRunner } from "../executor/task-runner.ts";
 import { getRoute } from "./get-route.ts";

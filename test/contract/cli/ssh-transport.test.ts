@@ -6,7 +6,7 @@ import type { Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { sshTransport } from "../../../src/cli/connection/ssh-transport.ts";
+import { sshTransport } from "../../../src/client/connection/ssh-transport.ts";
 
 /** Stands in for ssh and a daemon: it answers at the empty line that ends each request. */
 const script = String.raw`#!/bin/sh

@@ -4,9 +4,9 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
-import { localDisk } from "../../../src/cli/folders/local-disk.ts";
-import { pack } from "../../../src/cli/folders/pack.ts";
-import { entryLine, readArchive } from "../../../src/syntax/project-files/archive.ts";
+import { entryLine, readArchive } from "../../../src/api/syntax/project-files/archive.ts";
+import { localDisk } from "../../../src/project/folders/local-disk.ts";
+import { pack } from "../../../src/project/folders/pack.ts";
 import { type Files, importFiles, layFiles } from "../../../src/worker/project-files/lay-files.ts";
 
 // Each row begins with a project that has the files a and d/b. Then a task and the developer run their scripts.

@@ -4,9 +4,9 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
+import type { NodeJson } from "../../../src/api/wire/node.ts";
+import type { SwarmJson } from "../../../src/api/wire/swarm.ts";
 import { must } from "../../../src/base/assert.ts";
-import type { NodeJson } from "../../../src/rest/wire/node.ts";
-import type { SwarmJson } from "../../../src/rest/wire/swarm.ts";
 import { opensslRoot } from "../../support/certificates/openssl-root.ts";
 import {
   failed,

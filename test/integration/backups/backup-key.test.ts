@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { VolumeBackupJson } from "../../../src/rest/wire/volume-backup.ts";
+import type { VolumeBackupJson } from "../../../src/api/wire/volume-backup.ts";
 import { scriptImage } from "../../support/cluster/script-service.ts";
 import { failed, getJson, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
 import { until } from "../../support/until.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { cpSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { RepositoryJson } from "../../../src/api/wire/swarm-repository.ts";
 import { must } from "../../../src/base/assert.ts";
-import type { RepositoryJson } from "../../../src/rest/wire/swarm-repository.ts";
 import { scriptImage } from "../../support/cluster/script-service.ts";
 import {
   failed,

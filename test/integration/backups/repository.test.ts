@@ -9,8 +9,8 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
+import type { RepositoryJson } from "../../../src/api/wire/swarm-repository.ts";
 import { must } from "../../../src/base/assert.ts";
-import type { RepositoryJson } from "../../../src/rest/wire/swarm-repository.ts";
 import { scriptImage } from "../../support/cluster/script-service.ts";
 import { docker, failed, getJson, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../../support/cluster/test-daemon.ts";

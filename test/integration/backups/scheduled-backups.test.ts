@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { VolumeBackupJson } from "../../../src/api/wire/volume-backup.ts";
 import { must } from "../../../src/base/assert.ts";
-import type { VolumeBackupJson } from "../../../src/rest/wire/volume-backup.ts";
 import { findProgram } from "../../../src/runtime/find-program.ts";
 import { scriptImage } from "../../support/cluster/script-service.ts";
 import { failed, getJson, skep, TestCluster } from "../../support/cluster/test-cluster.ts";

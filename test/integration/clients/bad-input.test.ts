@@ -3,9 +3,9 @@ import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { request } from "node:http";
 import { join } from "node:path";
+import type { NodeJson } from "../../../src/api/wire/node.ts";
+import type { ServiceJson } from "../../../src/api/wire/service.ts";
 import { must } from "../../../src/base/assert.ts";
-import type { NodeJson } from "../../../src/rest/wire/node.ts";
-import type { ServiceJson } from "../../../src/rest/wire/service.ts";
 import {
   failed,
   getJson,

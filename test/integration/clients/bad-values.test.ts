@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
+import type { NodeJson } from "../../../src/api/wire/node.ts";
+import type { SwarmJson } from "../../../src/api/wire/swarm.ts";
 import { must } from "../../../src/base/assert.ts";
-import type { NodeJson } from "../../../src/rest/wire/node.ts";
-import type { SwarmJson } from "../../../src/rest/wire/swarm.ts";
 import { docker, getJson, TestCluster } from "../../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { webImage } from "../../support/images/web-image.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
+import type { ServiceJson, ServiceSpecJson } from "../../../src/api/wire/service.ts";
 import { must } from "../../../src/base/assert.ts";
-import type { ServiceJson, ServiceSpecJson } from "../../../src/rest/wire/service.ts";
 import {
   describeTasks,
   getJson,

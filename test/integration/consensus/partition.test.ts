@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
+import type { ServiceJson } from "../../../src/api/wire/service.ts";
 import { must } from "../../../src/base/assert.ts";
-import type { ServiceJson } from "../../../src/rest/wire/service.ts";
 import { getJson, nodesOf, pidsOf, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
 import type { ApiAnswer, TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { webImage } from "../../support/images/web-image.ts";

@@ -9,8 +9,8 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
+import type { NodeJson } from "../../../src/api/wire/node.ts";
 import { must } from "../../../src/base/assert.ts";
-import type { NodeJson } from "../../../src/rest/wire/node.ts";
 import {
   docker,
   failed,

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { text } from "node:stream/consumers";
+import type { EventJson } from "../../../src/api/wire/event.ts";
 import { must } from "../../../src/base/assert.ts";
 import { runCommand } from "../../../src/base/command.ts";
-import type { EventJson } from "../../../src/rest/wire/event.ts";
 import { readHostFacts } from "../../../src/runtime/host-facts.ts";
 import { getJson, nodesOf, TestCluster } from "../../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../../support/cluster/test-daemon.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { SecretJson } from "../../../src/rest/wire/secret.ts";
+import type { SecretJson } from "../../../src/api/wire/secret.ts";
 import { getJson, skep, sorted, TestCluster } from "../../support/cluster/test-cluster.ts";
 import { DeployProject, serveCommand } from "../../support/projects/deploy-project.ts";
 

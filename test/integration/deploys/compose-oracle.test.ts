@@ -4,7 +4,7 @@ import { chmodSync, cpSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import { runCommand } from "../../../src/base/command.ts";
-import { fittedKey, scopedName } from "../../../src/cli/compose/names.ts";
+import { fittedKey, scopedName } from "../../../src/project/names.ts";
 import { composePackages } from "../../support/builds/buildx-docker.ts";
 import { docker, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
 import { TestDaemon } from "../../support/cluster/test-daemon.ts";

@@ -5,9 +5,9 @@ import { chmodSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { dirname, join } from "node:path";
 import { text as readText } from "node:stream/consumers";
+import type { LogLineJson } from "../../../src/api/wire/log-line.ts";
 import { must } from "../../../src/base/assert.ts";
 import { tryCommand } from "../../../src/base/command.ts";
-import type { LogLineJson } from "../../../src/rest/wire/log-line.ts";
 import {
   docker,
   joinSwarm,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
+import type { ReleaseJson } from "../../../src/api/wire/release.ts";
 import { must } from "../../../src/base/assert.ts";
-import type { ReleaseJson } from "../../../src/rest/wire/release.ts";
 import { httpGet, TestCluster } from "../../support/cluster/test-cluster.ts";
 import { DeployProject, serveCommand } from "../../support/projects/deploy-project.ts";
 

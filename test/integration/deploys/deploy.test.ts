@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
+import type { ReleaseJson } from "../../../src/api/wire/release.ts";
 import { runCommand } from "../../../src/base/command.ts";
-import type { ReleaseJson } from "../../../src/rest/wire/release.ts";
 import { getJson, httpGet, sorted, TestCluster } from "../../support/cluster/test-cluster.ts";
 import { buildTestImage } from "../../support/images/test-image.ts";
 import { TestRegistry } from "../../support/images/test-registry.ts";

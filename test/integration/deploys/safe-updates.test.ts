@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import type { TaskJson } from "../../../src/api/wire/task.ts";
 import { must } from "../../../src/base/assert.ts";
-import type { TaskJson } from "../../../src/rest/wire/task.ts";
 import {
   docker,
   failed,

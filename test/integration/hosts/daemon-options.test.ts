@@ -11,12 +11,12 @@ import {
 import { createServer } from "node:http";
 import { release } from "node:os";
 import { join } from "node:path";
+import type { NetworkJson } from "../../../src/api/wire/network.ts";
+import type { NodeJson } from "../../../src/api/wire/node.ts";
 import { must } from "../../../src/base/assert.ts";
 import { runCommand } from "../../../src/base/command.ts";
 import { bindInNamespace } from "../../../src/base/kernel/namespace-socket.ts";
 import { supportsFastPath } from "../../../src/overlay/fast-path/loaded-programs.ts";
-import type { NetworkJson } from "../../../src/rest/wire/network.ts";
-import type { NodeJson } from "../../../src/rest/wire/node.ts";
 import { getJson, httpGet } from "../../support/cluster/test-cluster.ts";
 import { binaries, TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { createHosts, type TestHost, type TestNetwork } from "../../support/cluster/test-hosts.ts";

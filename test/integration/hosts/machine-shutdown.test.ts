@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
+import type { ContainerSummaryJson } from "../../../src/api/wire/container.ts";
 import { must } from "../../../src/base/assert.ts";
-import type { ContainerSummaryJson } from "../../../src/rest/wire/container.ts";
 import {
   getJson,
   nodeIdOf,

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { copyFileSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { DistributionJson } from "../../../src/api/wire/image.ts";
 import { must } from "../../../src/base/assert.ts";
 import { runCommand } from "../../../src/base/command.ts";
-import type { DistributionJson } from "../../../src/rest/wire/image.ts";
 import {
   docker,
   getJson,

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { cpSync, existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import type { NodeJson } from "../../../src/api/wire/node.ts";
 import { must } from "../../../src/base/assert.ts";
 import { sleep, systemClock } from "../../../src/base/clock.ts";
-import type { NodeJson } from "../../../src/rest/wire/node.ts";
 import {
   getJson,
   nodeIdOf,

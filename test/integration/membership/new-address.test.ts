@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
+import type { HostReportJson } from "../../../src/api/wire/host-report.ts";
 import { must } from "../../../src/base/assert.ts";
-import type { HostReportJson } from "../../../src/rest/wire/host-report.ts";
 import {
   docker,
   getJson,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
+import type { NodeJson } from "../../../src/api/wire/node.ts";
 import { must } from "../../../src/base/assert.ts";
-import type { NodeJson } from "../../../src/rest/wire/node.ts";
 import {
   failed,
   getJson,

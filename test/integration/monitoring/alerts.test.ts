@@ -4,8 +4,8 @@ import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
+import type { FailureJson, ProblemsJson, WebhookJson } from "../../../src/api/wire/problem.ts";
 import { must } from "../../../src/base/assert.ts";
-import type { FailureJson, ProblemsJson, WebhookJson } from "../../../src/rest/wire/problem.ts";
 import {
   getJson,
   httpGet,

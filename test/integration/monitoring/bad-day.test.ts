@@ -12,9 +12,9 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
+import type { ClusterVolumeJson } from "../../../src/api/wire/cluster-volume.ts";
 import { must } from "../../../src/base/assert.ts";
 import { runCommand, tryCommand } from "../../../src/base/command.ts";
-import type { ClusterVolumeJson } from "../../../src/rest/wire/cluster-volume.ts";
 import { failed, getJson, joinSwarm } from "../../support/cluster/test-cluster.ts";
 import { binaries, TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { createHosts, type TestNetwork } from "../../support/cluster/test-hosts.ts";

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { must } from "../../../src/base/assert.ts";
 import type {
   ClusterMetricsJson,
   GroupMetricsJson,
   MetricsHistoryJson,
-} from "../../../src/rest/wire/metrics.ts";
+} from "../../../src/api/wire/metrics.ts";
+import { must } from "../../../src/base/assert.ts";
 import { getJson, TestCluster } from "../../support/cluster/test-cluster.ts";
 import { binaries, type TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { createOverlay } from "../../support/networks/network-services.ts";

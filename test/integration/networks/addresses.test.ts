@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { NodeJson } from "../../../src/api/wire/node.ts";
+import type { InfoJson } from "../../../src/api/wire/system.ts";
 import { must } from "../../../src/base/assert.ts";
-import type { NodeJson } from "../../../src/rest/wire/node.ts";
-import type { InfoJson } from "../../../src/rest/wire/system.ts";
 import {
   getJson,
   httpGet,

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import type { TaskJson } from "../../../src/api/wire/task.ts";
 import { must } from "../../../src/base/assert.ts";
-import type { TaskJson } from "../../../src/rest/wire/task.ts";
 import { tasksOf } from "../../support/cluster/test-cluster.ts";
 import { type ApiAnswer, TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { createHosts, type TestNetwork } from "../../support/cluster/test-hosts.ts";

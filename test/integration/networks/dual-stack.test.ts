@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
+import type { NetworkJson } from "../../../src/api/wire/network.ts";
 import { must } from "../../../src/base/assert.ts";
 import { addressOf } from "../../../src/base/ip.ts";
-import type { NetworkJson } from "../../../src/rest/wire/network.ts";
 import { getJson, serviceOf, skep, tasksOf } from "../../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { createHosts, type TestHost, type TestNetwork } from "../../support/cluster/test-hosts.ts";

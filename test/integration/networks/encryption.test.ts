@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import type { HostReportJson } from "../../../src/api/wire/host-report.ts";
+import type { NetworkJson } from "../../../src/api/wire/network.ts";
 import { must } from "../../../src/base/assert.ts";
 import { runCommand, tryCommand } from "../../../src/base/command.ts";
 import { macOf } from "../../../src/base/ip.ts";
 import { parseDump } from "../../../src/overlay/tunnel/plan-tunnel.ts";
-import type { HostReportJson } from "../../../src/rest/wire/host-report.ts";
-import type { NetworkJson } from "../../../src/rest/wire/network.ts";
 import {
   getJson,
   httpGet,

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
+import type { NetworkCheckJson } from "../../../src/api/wire/network-check.ts";
 import { must } from "../../../src/base/assert.ts";
 import { systemClock } from "../../../src/base/clock.ts";
 import { probeTargets } from "../../../src/overlay/probes/probe-targets.ts";
-import type { NetworkCheckJson } from "../../../src/rest/wire/network-check.ts";
 import { failed, TestCluster } from "../../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { webImage } from "../../support/images/web-image.ts";

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { HostReportJson } from "../../../src/api/wire/host-report.ts";
+import type { NetworkJson } from "../../../src/api/wire/network.ts";
+import type { NetworkCheckJson } from "../../../src/api/wire/network-check.ts";
+import type { SwarmJson } from "../../../src/api/wire/swarm.ts";
 import { must } from "../../../src/base/assert.ts";
 import { macOf } from "../../../src/base/ip.ts";
-import type { HostReportJson } from "../../../src/rest/wire/host-report.ts";
-import type { NetworkJson } from "../../../src/rest/wire/network.ts";
-import type { NetworkCheckJson } from "../../../src/rest/wire/network-check.ts";
-import type { SwarmJson } from "../../../src/rest/wire/swarm.ts";
 import {
   failed,
   getJson,

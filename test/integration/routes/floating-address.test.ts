@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { AddressJson } from "../../../src/api/wire/swarm-address.ts";
 import { must } from "../../../src/base/assert.ts";
 import { formatHostPort } from "../../../src/base/ip.ts";
-import type { AddressJson } from "../../../src/rest/wire/swarm-address.ts";
 import {
   cutOff,
   cutPower,

@@ -3,9 +3,9 @@ import { once } from "node:events";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { connect as connectHttp2 } from "node:http2";
 import { join } from "node:path";
+import type { RouteListJson } from "../../../src/api/wire/route.ts";
 import { must } from "../../../src/base/assert.ts";
 import { tryCommand } from "../../../src/base/command.ts";
-import type { RouteListJson } from "../../../src/rest/wire/route.ts";
 import {
   docker,
   failed,

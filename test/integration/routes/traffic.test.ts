@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { ClusterMetricsJson } from "../../../src/api/wire/metrics.ts";
+import type { ServiceJson } from "../../../src/api/wire/service.ts";
 import { must } from "../../../src/base/assert.ts";
-import type { ClusterMetricsJson } from "../../../src/rest/wire/metrics.ts";
-import type { ServiceJson } from "../../../src/rest/wire/service.ts";
 import { getJson, skep, TestCluster, tasksOf } from "../../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { SiteClient } from "../../support/routes/sites.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
+import type { ServiceJson } from "../../../src/api/wire/service.ts";
 import { must } from "../../../src/base/assert.ts";
-import type { ServiceJson } from "../../../src/rest/wire/service.ts";
 import {
   nodeIdOf,
   serviceOf,

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { VolumeJson } from "../../../src/api/wire/volume.ts";
 import { must } from "../../../src/base/assert.ts";
-import type { VolumeJson } from "../../../src/rest/wire/volume.ts";
 import {
   docker,
   failed,

@@ -1,9 +1,9 @@
+import { routeName } from "../../../src/api/syntax/routes/route-text.ts";
 import type { ReportTrafficRequest } from "../../../src/gen/skep/ReportTrafficRequest.ts";
 import type { Task } from "../../../src/gen/skep/Task.ts";
 import { isRouted } from "../../../src/model/routes/service-routes.ts";
 import { probedRoutes } from "../../../src/model/routes/update-probe.ts";
 import type { StoreView } from "../../../src/store/store-view.ts";
-import { routeName } from "../../../src/syntax/routes/route-text.ts";
 
 /** What a simulated container does. Without any field, it starts and works until it is stopped. */
 export interface Program {

@@ -1,14 +1,14 @@
+import type { ReleaseCreatedJson } from "../../../src/api/wire/release.ts";
 import { must } from "../../../src/base/assert.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import type { Random } from "../../../src/base/random.ts";
-import { makePlan } from "../../../src/cli/compose/deploy/make-plan.ts";
-import { readStack } from "../../../src/cli/compose/read-stack.ts";
-import { ApiClient, ApiError, type CallOptions } from "../../../src/cli/connection/client.ts";
 import { releaseContent } from "../../../src/cli/deploy/release-request.ts";
 import type { Session } from "../../../src/cli/session.ts";
+import { ApiClient, ApiError, type CallOptions } from "../../../src/client/connection/client.ts";
 import { createControlApi } from "../../../src/manager/control/control-api.ts";
+import { makePlan } from "../../../src/project/plan/make-plan.ts";
+import { readStack } from "../../../src/project/read-stack.ts";
 import { RestApp } from "../../../src/rest/app.ts";
-import type { ReleaseCreatedJson } from "../../../src/rest/wire/release.ts";
 import { FakeBackend } from "../../support/fakes/fake-backend.ts";
 import { inject } from "../../support/fakes/inject.ts";
 import type { SimManager } from "../cluster/manager.ts";

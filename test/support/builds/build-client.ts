@@ -1,7 +1,7 @@
 import { request } from "node:http";
 import { Readable } from "node:stream";
+import type { BuildLineJson } from "../../../src/api/wire/build.ts";
 import { defined } from "../../../src/base/defined.ts";
-import type { BuildLineJson } from "../../../src/rest/wire/build.ts";
 import type { TestDaemon } from "../cluster/test-daemon.ts";
 import { packTar } from "../images/test-image.ts";
 

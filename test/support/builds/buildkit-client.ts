@@ -6,9 +6,9 @@ import {
   type ServerHttp2Stream,
 } from "node:http2";
 import type { Socket } from "node:net";
-import { ClientCall } from "../../../src/buildkit/grpc/client-call.ts";
-import { frame, grpcHeaders, unframe } from "../../../src/buildkit/grpc/frames.ts";
-import { messages } from "../../../src/buildkit/messages.ts";
+import { ClientCall } from "../../../src/builder/buildkit/grpc/client-call.ts";
+import { frame, grpcHeaders, unframe } from "../../../src/builder/buildkit/grpc/frames.ts";
+import { messages } from "../../../src/builder/buildkit/messages.ts";
 import type { FileEntryInput } from "../../../src/gen/skep/buildkit/FileEntry.ts";
 import type { FilePacketInput } from "../../../src/gen/skep/buildkit/FilePacket.ts";
 import type { JobRequestInput } from "../../../src/gen/skep/buildkit/JobRequest.ts";

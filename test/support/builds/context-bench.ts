@@ -4,12 +4,12 @@ import { dirname, join } from "node:path";
 import { systemClock } from "../../../src/base/clock.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import { systemRandom } from "../../../src/base/random.ts";
-import { BuildKitApi } from "../../../src/buildkit/buildkit-api.ts";
+import { BuildKitApi } from "../../../src/builder/buildkit/buildkit-api.ts";
+import { BuildInputs } from "../../../src/builder/context/build-inputs.ts";
+import { KeptContexts } from "../../../src/builder/context/kept-contexts.ts";
 import { type BuildCall, sendBuild } from "../../../src/cli/build/send-build.ts";
-import { ApiClient } from "../../../src/cli/connection/client.ts";
+import { ApiClient } from "../../../src/client/connection/client.ts";
 import { buildSessions } from "../../../src/daemon/api/build-sessions.ts";
-import { BuildInputs } from "../../../src/image/build/context/build-inputs.ts";
-import { KeptContexts } from "../../../src/image/build/context/kept-contexts.ts";
 import { LayerThread } from "../../../src/image/layers/layer-thread.ts";
 import type {
   BuildCaller,

@@ -1,5 +1,5 @@
-import type { BuildPlan, PlanOptions } from "../../../src/image/build/dockerfile/plan.ts";
-import { planBuild } from "../../../src/image/build/dockerfile/plan-build.ts";
+import type { BuildPlan, PlanOptions } from "../../../src/builder/dockerfile/plan.ts";
+import { planBuild } from "../../../src/builder/dockerfile/plan-build.ts";
 import { parseReference } from "../../../src/image/reference.ts";
 
 /** Plans a Dockerfile on amd64. Each image exists, has the id `<NAME>`, and has the settings that `images` gives it. */

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { ServiceSpecJson } from "../../../src/rest/wire/service.ts";
+import type { ServiceSpecJson } from "../../../src/api/wire/service.ts";
 import { serviceOf } from "./test-cluster.ts";
 import type { TestDaemon } from "./test-daemon.ts";
 

@@ -1,11 +1,11 @@
 import { copyFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { ContainerSummaryJson } from "../../../src/api/wire/container.ts";
+import type { NodeJson } from "../../../src/api/wire/node.ts";
+import type { ServiceJson } from "../../../src/api/wire/service.ts";
+import type { TaskJson } from "../../../src/api/wire/task.ts";
 import { must } from "../../../src/base/assert.ts";
 import { type CommandResult, tryCommand } from "../../../src/base/command.ts";
-import type { ContainerSummaryJson } from "../../../src/rest/wire/container.ts";
-import type { NodeJson } from "../../../src/rest/wire/node.ts";
-import type { ServiceJson } from "../../../src/rest/wire/service.ts";
-import type { TaskJson } from "../../../src/rest/wire/task.ts";
 import { buildTestImage, type TestImageOptions } from "../images/test-image.ts";
 import { until } from "../until.ts";
 import { TestDaemon } from "./test-daemon.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { TaskJson } from "../../../src/rest/wire/task.ts";
+import type { TaskJson } from "../../../src/api/wire/task.ts";
 import { buildTestImage } from "../images/test-image.ts";
 import { until } from "../until.ts";
 import { describeTasks, getJson, serviceOf, tasksOf } from "./test-cluster.ts";

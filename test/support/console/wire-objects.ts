@@ -1,6 +1,6 @@
-import type { NodeJson } from "../../../src/rest/wire/node.ts";
-import type { ServiceJson } from "../../../src/rest/wire/service.ts";
-import type { TaskJson, TaskStateJson } from "../../../src/rest/wire/task.ts";
+import type { NodeJson } from "../../../src/api/wire/node.ts";
+import type { ServiceJson } from "../../../src/api/wire/service.ts";
+import type { TaskJson, TaskStateJson } from "../../../src/api/wire/task.ts";
 
 const meta = { Version: { Index: 1 }, CreatedAt: "", UpdatedAt: "" };
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { AutoscaleChangeJson } from "../../../src/rest/wire/autoscale.ts";
+import type { AutoscaleChangeJson } from "../../../src/api/wire/autoscale.ts";
 import { serviceOf } from "../cluster/test-cluster.ts";
 import type { TestDaemon } from "../cluster/test-daemon.ts";
 import { until } from "../until.ts";

@@ -1,3 +1,4 @@
+import { nodeFaultMessage } from "../../../src/api/syntax/node-fault-message.ts";
 import { must } from "../../../src/base/assert.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import type { ServiceSpecInput } from "../../../src/gen/skep/ServiceSpec.ts";
@@ -15,7 +16,6 @@ import {
 } from "../../../src/manager/orchestrator/task-facts.ts";
 import { toTimestamp } from "../../../src/model/time.ts";
 import { SchedulerLoop } from "../../../src/scheduler/scheduler-loop.ts";
-import { nodeFaultMessage } from "../../../src/syntax/node-fault-message.ts";
 import { seededRandom } from "../seeded-random.ts";
 import { aCluster, aNode, aService, aServiceSpec } from "./builders.ts";
 import { createMemoryStore } from "./memory-proposer.ts";

@@ -1,10 +1,10 @@
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import type { NetworkJson } from "../../../src/api/wire/network.ts";
 import { must } from "../../../src/base/assert.ts";
 import { runCommand } from "../../../src/base/command.ts";
 import { macOf } from "../../../src/base/ip.ts";
-import type { NetworkJson } from "../../../src/rest/wire/network.ts";
 import { getJson } from "../cluster/test-cluster.ts";
 import type { TestDaemon } from "../cluster/test-daemon.ts";
 import type { TestHost } from "../cluster/test-hosts.ts";

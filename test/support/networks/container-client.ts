@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
-import { ApiClient } from "../../../src/cli/connection/client.ts";
+import { ApiClient } from "../../../src/client/connection/client.ts";
 import type { TestDaemon } from "../cluster/test-daemon.ts";
 
 /** Runs containers of the default test image by calls of the API. Methods reject with the daemon's error. */

@@ -1,10 +1,10 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import type { ReleaseJson } from "../../../src/api/wire/release.ts";
+import type { ServiceJson } from "../../../src/api/wire/service.ts";
+import type { TaskJson } from "../../../src/api/wire/task.ts";
 import { type CommandResult, tryCommand } from "../../../src/base/command.ts";
-import type { ReleaseJson } from "../../../src/rest/wire/release.ts";
-import type { ServiceJson } from "../../../src/rest/wire/service.ts";
-import type { TaskJson } from "../../../src/rest/wire/task.ts";
 import { getJson } from "../cluster/test-cluster.ts";
 import { binaries, type TestDaemon } from "../cluster/test-daemon.ts";
 import { until } from "../until.ts";

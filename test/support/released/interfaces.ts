@@ -1,4 +1,4 @@
-import { keysOf, daemonOptions as options } from "../../../src/fields/daemon-options.ts";
+import { keysOf, daemonOptions as options } from "../../../src/api/fields/daemon-options.ts";
 import { allRoutes } from "../../../src/rest/routes/all-routes.ts";
 import { allCommands } from "../manual/cli-commands.ts";
 

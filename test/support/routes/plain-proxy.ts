@@ -3,6 +3,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync } from "node:fs";
 import { join } from "node:path";
+import { parseRoutes } from "../../../src/api/syntax/routes/route-text.ts";
 import { must } from "../../../src/base/assert.ts";
 import {
   boundPort,
@@ -16,7 +17,6 @@ import type { Assignment, AssignmentInput } from "../../../src/gen/skep/Assignme
 import type { ProxyAssignmentInput } from "../../../src/gen/skep/ProxyAssignment.ts";
 import type { RouteExtrasInput } from "../../../src/gen/skep/RouteExtras.ts";
 import { messageCodec } from "../../../src/rpc/load-proto.ts";
-import { parseRoutes } from "../../../src/syntax/routes/route-text.ts";
 import { emptyAssignmentSet } from "../../../src/worker/agent/assignment-set.ts";
 import { Driver } from "../../../src/worker/proxy/driver.ts";
 import { ask } from "../../../src/worker/proxy/haproxy/ask.ts";

@@ -123,7 +123,7 @@ export const slowUnitTests = [
   "base/big-map.test",
   "ca/ca-server.test",
   "ca/signer.test",
-  "cli/compose/files.test",
+  "project/files.test",
   "cli/convergence.test",
   "cli/definitions.test",
   "cli/flags/bad-flags.test",

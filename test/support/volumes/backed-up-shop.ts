@@ -1,8 +1,8 @@
 import { randomBytes } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { VolumeBackupJson } from "../../../src/api/wire/volume-backup.ts";
 import { must } from "../../../src/base/assert.ts";
-import type { VolumeBackupJson } from "../../../src/rest/wire/volume-backup.ts";
 import { scriptImage } from "../cluster/script-service.ts";
 import { getJson, skep, type TestCluster } from "../cluster/test-cluster.ts";
 import { until } from "../until.ts";

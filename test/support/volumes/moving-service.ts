@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import type { ClusterVolumeJson } from "../../../src/api/wire/cluster-volume.ts";
+import type { ContainerSpecJson } from "../../../src/api/wire/service.ts";
 import { must } from "../../../src/base/assert.ts";
-import type { ClusterVolumeJson } from "../../../src/rest/wire/cluster-volume.ts";
-import type { ContainerSpecJson } from "../../../src/rest/wire/service.ts";
 import { createScriptService } from "../cluster/script-service.ts";
 import { getJson, nodeIdOf, type TestCluster } from "../cluster/test-cluster.ts";
 import type { TestDaemon } from "../cluster/test-daemon.ts";

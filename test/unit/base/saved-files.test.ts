@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
+import { variableValue } from "../../../src/api/syntax/secret-value.ts";
 import { cleanPem, decodeLeniently } from "../../../src/base/decode-text.ts";
 import { ignorePatterns } from "../../../src/base/dockerignore.ts";
 import { splitPem } from "../../../src/ca/x509/pem.ts";
-import { variableValue } from "../../../src/syntax/secret-value.ts";
 import { OutsideCa } from "../../support/certificates/site-certificates.ts";
 
 const wide = (text: string) => Buffer.from(`\ufeff${text.replaceAll("\n", "\r\n")}`, "utf16le");

@@ -6,8 +6,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { setTimeout as pause } from "node:timers/promises";
-import { ApiClient } from "../../../src/cli/connection/client.ts";
-import { linesOf } from "../../../src/cli/connection/lines-of.ts";
+import { ApiClient } from "../../../src/client/connection/client.ts";
+import { linesOf } from "../../../src/client/connection/lines-of.ts";
 
 describe("cli: a server that is not skepd", () => {
   it("is mentioned in the error when a response has no message", async () => {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { ApiClient } from "../../../src/cli/connection/client.ts";
+import type { ClusterVolumeJson, TransferJson } from "../../../src/api/wire/cluster-volume.ts";
 import { Progress } from "../../../src/cli/output/progress.ts";
 import { noNames, taskNotes, taskRows } from "../../../src/cli/output/tasks.ts";
 import { leavingVolumes } from "../../../src/cli/volumes/leaving-volumes.ts";
@@ -10,7 +10,7 @@ import {
   volumeNotes,
 } from "../../../src/cli/volumes/volume-texts.ts";
 import { transferOutcome } from "../../../src/cli/volumes/wait-for-transfer.ts";
-import type { ClusterVolumeJson, TransferJson } from "../../../src/rest/wire/cluster-volume.ts";
+import { ApiClient } from "../../../src/client/connection/client.ts";
 import { wireTask } from "../../support/console/wire-objects.ts";
 
 const nowMs = Date.parse("2026-03-10T12:00:00Z");

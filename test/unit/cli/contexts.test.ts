@@ -6,7 +6,7 @@ import {
   withContext,
   withCurrentContext,
   withoutContext,
-} from "../../../src/cli/connection/contexts.ts";
+} from "../../../src/client/connection/contexts.ts";
 
 const none: Contexts = { current: "default", known: {} };
 const east = { host: "tcp://10.0.0.1:2375", description: "" };

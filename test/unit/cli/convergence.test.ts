@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { type ApiClient, ApiError } from "../../../src/cli/connection/client.ts";
+import type { NodeJson } from "../../../src/api/wire/node.ts";
+import type { ServiceJson, ServiceModeJson } from "../../../src/api/wire/service.ts";
+import type { TaskJson, TaskStateJson } from "../../../src/api/wire/task.ts";
 import { convergenceOf } from "../../../src/cli/service/convergence.ts";
 import { waitForService } from "../../../src/cli/service/wait.ts";
 import type { Session } from "../../../src/cli/session.ts";
-import type { NodeJson } from "../../../src/rest/wire/node.ts";
-import type { ServiceJson, ServiceModeJson } from "../../../src/rest/wire/service.ts";
-import type { TaskJson, TaskStateJson } from "../../../src/rest/wire/task.ts";
+import { type ApiClient, ApiError } from "../../../src/client/connection/client.ts";
 
 const object = { Version: { Index: 1 }, CreatedAt: "", UpdatedAt: "" };
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { findCredentials } from "../../../src/cli/connection/credential-store.ts";
-import { registryAuthOf } from "../../../src/cli/connection/registry-auth.ts";
+import { findCredentials } from "../../../src/client/connection/credential-store.ts";
+import { registryAuthOf } from "../../../src/client/connection/registry-auth.ts";
 
 describe("stored credentials", () => {
   const table = [

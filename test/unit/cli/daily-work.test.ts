@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import tar from "tar-stream";
+import type { LogLineJson } from "../../../src/api/wire/log-line.ts";
 import { SeenLines } from "../../../src/cli/logs/seen-lines.ts";
 import { sortedByTime } from "../../../src/cli/logs/sort-lines.ts";
 import { fullName } from "../../../src/cli/project/short-names.ts";
@@ -12,7 +13,6 @@ import { goesInside } from "../../../src/cli/relay/copy.ts";
 import { CopyProgress } from "../../../src/cli/relay/copy-progress.ts";
 import { parsePorts } from "../../../src/cli/relay/forward.ts";
 import { unpackTo } from "../../../src/cli/relay/local-files.ts";
-import type { LogLineJson } from "../../../src/rest/wire/log-line.ts";
 
 describe("short names", () => {
   const existing = new Map(

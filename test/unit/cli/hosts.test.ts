@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import type { NodeJson } from "../../../src/api/wire/node.ts";
 import { withSwarmContext } from "../../../src/cli/hosts/choose-swarm.ts";
 import { portProblem } from "../../../src/cli/hosts/closed-ports.ts";
 import type { DaemonFacts, SeenHost } from "../../../src/cli/hosts/examine-hosts.ts";
@@ -15,7 +16,6 @@ import {
 } from "../../../src/cli/hosts/plan-nodes.ts";
 import { planSocketGroup } from "../../../src/cli/hosts/socket-group.ts";
 import { nextNode, orderProblem, sshAddressOf } from "../../../src/cli/hosts/upgrade-order.ts";
-import type { NodeJson } from "../../../src/rest/wire/node.ts";
 
 const offer = { version: "0.4.0", architectures: ["amd64", "arm64"] };
 const debian = parseFacts("id=debian\nversion=12\narchitecture=amd64\napt=yes\ntime=0", 0);

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { Readable } from "node:stream";
+import type { TaskJson } from "../../../src/api/wire/task.ts";
 import { elapsedInWords } from "../../../src/base/elapsed.ts";
 import { formatBytes } from "../../../src/base/size.ts";
 import { checkFormat, formatList } from "../../../src/cli/output/list.ts";
@@ -15,7 +16,6 @@ import { taskNotes, taskRows } from "../../../src/cli/output/tasks.ts";
 import { parseTime, shortId } from "../../../src/cli/output/units.ts";
 import { sourceLabel } from "../../../src/cli/service/logs.ts";
 import { filterQuery } from "../../../src/cli/session.ts";
-import type { TaskJson } from "../../../src/rest/wire/task.ts";
 
 const nowMs = Date.parse("2026-01-01T00:10:00Z");
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
+import type { ServiceJson } from "../../../src/api/wire/service.ts";
 import { prettyService } from "../../../src/cli/output/pretty-service.ts";
-import type { ServiceJson } from "../../../src/rest/wire/service.ts";
 
 describe("service inspect --pretty", () => {
   it("shows the settings of a service, without unset ones", () => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import type { ServiceStep } from "../../../src/cli/compose/deploy/plan-stack.ts";
 import { inReleaseOrder } from "../../../src/cli/deploy/release-order.ts";
+import type { ServiceStep } from "../../../src/project/plan/plan-stack.ts";
 
 const specWith = (port: number) => ({
   Labels: {},

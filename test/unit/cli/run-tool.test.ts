@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { ApiError, type CallOptions } from "../../../src/cli/connection/client.ts";
 import { withTool } from "../../../src/cli/deploy/run-tool.ts";
 import type { Session } from "../../../src/cli/session.ts";
+import { ApiError, type CallOptions } from "../../../src/client/connection/client.ts";
 
 describe("running a service of an inactive profile", () => {
   const configBefore = process.env["DOCKER_CONFIG"];

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
+import type { ServiceSpecJson } from "../../../src/api/wire/service.ts";
 import { isClusterError } from "../../../src/base/errors.ts";
-import { registryAuthOf } from "../../../src/cli/connection/registry-auth.ts";
 import { specOfFlags } from "../../../src/cli/service/create-spec.ts";
 import { parseFileRequest, secretReference } from "../../../src/cli/service/file-references.ts";
 import type { ServiceFlags } from "../../../src/cli/service/flags.ts";
 import { withClientValue } from "../../../src/cli/service/items.ts";
 import { updatedSpec } from "../../../src/cli/service/update-spec.ts";
-import type { ServiceSpecJson } from "../../../src/rest/wire/service.ts";
+import { registryAuthOf } from "../../../src/client/connection/registry-auth.ts";
 
 /** The value at a path such as "TaskTemplate.ContainerSpec.Env". */
 function at(value: unknown, path: string): unknown {

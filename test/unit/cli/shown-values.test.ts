@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { must } from "../../../src/base/assert.ts";
-import { compareSpecs } from "../../../src/cli/compose/deploy/compare-specs.ts";
-import { changeLine, newServiceLines } from "../../../src/cli/compose/deploy/print-diff.ts";
-import { configText } from "../../../src/cli/compose/print-config.ts";
-import { serviceSpecOf } from "../../../src/cli/compose/specs/stack-service.ts";
 import { shownCompose, shownDiff } from "../../../src/cli/deploy/shown-values.ts";
-import { read } from "./compose/helpers.ts";
+import { compareSpecs } from "../../../src/project/plan/compare-specs.ts";
+import { changeLine, newServiceLines } from "../../../src/project/plan/print-diff.ts";
+import { configText } from "../../../src/project/print-config.ts";
+import { serviceSpecOf } from "../../../src/project/specs/stack-service.ts";
+import { read } from "../project/helpers.ts";
 
 const compose = `
 services:

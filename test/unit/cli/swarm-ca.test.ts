@@ -2,14 +2,14 @@ import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { NodeJson } from "../../../src/api/wire/node.ts";
+import type { SwarmSpecJson } from "../../../src/api/wire/swarm.ts";
 import {
   type CaFlags,
   progressText,
   readCaFlags,
   rotatedSpec,
 } from "../../../src/cli/commands/swarm-ca.ts";
-import type { NodeJson } from "../../../src/rest/wire/node.ts";
-import type { SwarmSpecJson } from "../../../src/rest/wire/swarm.ts";
 
 describe("skep swarm ca: flags", () => {
   const pem = "-----BEGIN CERTIFICATE-----\nCERT\n-----END CERTIFICATE-----\n";

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { PassThrough, Readable } from "node:stream";
 import { readInput } from "../../../src/cli/commands/secrets-and-configs.ts";
-import { withOwnCommands } from "../../../src/cli/connection/client.ts";
-import { permissionDeniedFor } from "../../../src/cli/connection/permission-denied.ts";
 import { hintForDockerCommand } from "../../../src/cli/help/docker-commands.ts";
 import type { SecretInput } from "../../../src/cli/input/read-secret.ts";
+import { withOwnCommands } from "../../../src/client/connection/client.ts";
+import { permissionDeniedFor } from "../../../src/client/connection/permission-denied.ts";
 
 describe("error messages of skep", () => {
   it("suggest skep commands where the API suggests docker's", () => {

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { daemonOptions, keysOf, otherOptions } from "../../../src/api/fields/daemon-options.ts";
 import { runCommand } from "../../../src/base/command.ts";
 import { readConfig } from "../../../src/daemon/config/config.ts";
 import { repeatedKeys } from "../../../src/daemon/config/repeated-keys.ts";
-import { daemonOptions, keysOf, otherOptions } from "../../../src/fields/daemon-options.ts";
 import { splitBip } from "../../../src/local-networks/bridge-defaults.ts";
 import { releasedFolder } from "../../support/testdata.ts";
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
+import type { ReleaseJson } from "../../../src/api/wire/release.ts";
+import type { RouteJson } from "../../../src/api/wire/route.ts";
 import { eventRow } from "../../../src/dashboard/events/event-row.ts";
 import { lastGood, releaseHealth } from "../../../src/dashboard/releases/release-state.ts";
 import { certificateHealth, routeHealth } from "../../../src/dashboard/routes/route-health.ts";
-import type { ReleaseJson } from "../../../src/rest/wire/release.ts";
-import type { RouteJson } from "../../../src/rest/wire/route.ts";
 
 describe("an event in the console", () => {
   const digest = `sha256:${"a".repeat(64)}`;

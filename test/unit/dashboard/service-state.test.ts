@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
+import type { TaskStateJson } from "../../../src/api/wire/task.ts";
 import { taskRows } from "../../../src/dashboard/service/task-rows.ts";
 import { emptyCluster } from "../../../src/dashboard/state/cluster.ts";
 import { serviceHealth } from "../../../src/dashboard/state/health.ts";
-import type { TaskStateJson } from "../../../src/rest/wire/task.ts";
 import { wireNode, wireService, wireTask } from "../../support/console/wire-objects.ts";
 
 describe("the state of a service in the console", () => {

@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
-import { containerFields, containerUpdateFields } from "../../../src/fields/container-fields.ts";
-import { applied, type Table, table } from "../../../src/fields/field.ts";
-import { serviceFields } from "../../../src/fields/service-fields.ts";
+import {
+  containerFields,
+  containerUpdateFields,
+} from "../../../src/api/fields/container-fields.ts";
+import { applied, type Table, table } from "../../../src/api/fields/field.ts";
+import { serviceFields } from "../../../src/api/fields/service-fields.ts";
 import { fieldNeeds } from "../../../src/rest/access/stack/spec-needs.ts";
 import { admitFields } from "../../../src/rest/translate/fields/admit-fields.ts";
 

@@ -3,16 +3,19 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import * as protoLoader from "@grpc/proto-loader";
 import { valuesOf, withoutItems } from "../../../scripts/manual/compose-reference.ts";
-import * as objects from "../../../src/cli/compose/schema/decode-objects.ts";
-import { service } from "../../../src/cli/compose/schema/decode-service.ts";
-import type { Shape } from "../../../src/cli/compose/schema/shape.ts";
-import { composeKeys } from "../../../src/fields/compose-keys.ts";
-import { containerFields, containerUpdateFields } from "../../../src/fields/container-fields.ts";
-import { isRow, rowsOf, type Table } from "../../../src/fields/field.ts";
-import { queryParameters } from "../../../src/fields/query-parameters.ts";
-import { serviceFields } from "../../../src/fields/service-fields.ts";
-import { setFields } from "../../../src/fields/set-fields.ts";
+import { composeKeys } from "../../../src/api/fields/compose-keys.ts";
+import {
+  containerFields,
+  containerUpdateFields,
+} from "../../../src/api/fields/container-fields.ts";
+import { isRow, rowsOf, type Table } from "../../../src/api/fields/field.ts";
+import { queryParameters } from "../../../src/api/fields/query-parameters.ts";
+import { serviceFields } from "../../../src/api/fields/service-fields.ts";
+import { setFields } from "../../../src/api/fields/set-fields.ts";
 import type { ServiceSpec } from "../../../src/gen/skep/ServiceSpec.ts";
+import * as objects from "../../../src/project/schema/decode-objects.ts";
+import { service } from "../../../src/project/schema/decode-service.ts";
+import type { Shape } from "../../../src/project/schema/shape.ts";
 import { allRoutes } from "../../../src/rest/routes/all-routes.ts";
 import { serviceSpecJson } from "../../../src/rest/translate/services/service-spec.ts";
 import { releasedFolder } from "../../support/testdata.ts";

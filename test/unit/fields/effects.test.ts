@@ -1,11 +1,14 @@
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { composeKeys } from "../../../src/fields/compose-keys.ts";
-import { containerFields, containerUpdateFields } from "../../../src/fields/container-fields.ts";
-import { daemonFields } from "../../../src/fields/daemon-options.ts";
-import { rowsOf } from "../../../src/fields/field.ts";
-import { serviceFields } from "../../../src/fields/service-fields.ts";
+import { composeKeys } from "../../../src/api/fields/compose-keys.ts";
+import {
+  containerFields,
+  containerUpdateFields,
+} from "../../../src/api/fields/container-fields.ts";
+import { daemonFields } from "../../../src/api/fields/daemon-options.ts";
+import { rowsOf } from "../../../src/api/fields/field.ts";
+import { serviceFields } from "../../../src/api/fields/service-fields.ts";
 import { releasedFolder } from "../../support/testdata.ts";
 
 const tables = {
@@ -39,7 +42,7 @@ describe("the tests with real daemons", () => {
             : applied.filter((one) => one.endsWith(`.${path}`));
           return rows.length === 1 ? rows[0] : `${file}: ${path} names ${rows.length} applied rows`;
         });
-      // src/fields/README.md says how a test claims a row.
+      // src/api/fields/README.md says how a test claims a row.
       assert.deepEqual(new Set(seen), new Set(applied));
     });
   }

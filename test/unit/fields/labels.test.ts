@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
-import { labelRows } from "../../../src/fields/labels.ts";
+import { labelRows } from "../../../src/api/fields/labels.ts";
 import { ControlDaemon } from "../../support/cluster/control-daemon.ts";
 
 describe("labels that look like Skep's", () => {

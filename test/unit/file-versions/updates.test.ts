@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { FileVersionJson } from "../../../src/rest/wire/file-version.ts";
-import type { SecretJson } from "../../../src/rest/wire/secret.ts";
-import type { ServiceJson } from "../../../src/rest/wire/service.ts";
+import type { FileVersionJson } from "../../../src/api/wire/file-version.ts";
+import type { SecretJson } from "../../../src/api/wire/secret.ts";
+import type { ServiceJson } from "../../../src/api/wire/service.ts";
 import { ControlDaemon } from "../../support/cluster/control-daemon.ts";
 import { GuardedApi } from "../rest/access/guarded-api.ts";
 

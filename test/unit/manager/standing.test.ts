@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { updateReasonFromText } from "../../../src/api/syntax/reasons/from-texts.ts";
+import type { TaskReasonKind } from "../../../src/api/syntax/reasons/kinds.ts";
 import { must } from "../../../src/base/assert.ts";
 import type { ServiceInput } from "../../../src/gen/skep/Service.ts";
 import type { Task, TaskInput } from "../../../src/gen/skep/Task.ts";
@@ -8,8 +10,6 @@ import { judgeService } from "../../../src/manager/standing/judge-service.ts";
 import { faultText } from "../../../src/manager/standing/texts.ts";
 import { hasClaim } from "../../../src/model/claim.ts";
 import { onRequest, reasonOf, updateState, waitOf } from "../../../src/model/reasons.ts";
-import { updateReasonFromText } from "../../../src/syntax/reasons/from-texts.ts";
-import type { TaskReasonKind } from "../../../src/syntax/reasons/kinds.ts";
 import {
   aCluster,
   aNode,

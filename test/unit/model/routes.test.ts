@@ -1,11 +1,15 @@
 import assert from "node:assert/strict";
+import {
+  parseRoute,
+  parseRoutes,
+  routeOptions,
+} from "../../../src/api/syntax/routes/route-text.ts";
 import { withRoutes } from "../../../src/cli/service/route-flags.ts";
 import type { ServiceSpecInput } from "../../../src/gen/skep/ServiceSpec.ts";
 import { isTaskDirty } from "../../../src/manager/orchestrator/updates/dirty.ts";
 import { featuresOfService } from "../../../src/model/features/uses.ts";
 import { checkRoutes, formerPortsOf, routesOf } from "../../../src/model/routes/service-routes.ts";
 import { Deployer } from "../../../src/rest/access/stack/deployer.ts";
-import { parseRoute, parseRoutes, routeOptions } from "../../../src/syntax/routes/route-text.ts";
 import { aService, aServiceSpec, aTask, aTaskSpec } from "../../support/fakes/builders.ts";
 
 const annotations = (label: string) => ({ name: "web", labels: { "skep.routes": label } });

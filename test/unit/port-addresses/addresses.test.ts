@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
-import { parseShortPort } from "../../../src/cli/compose/files/short-ports.ts";
+import { readAddressLabel } from "../../../src/api/syntax/port-addresses/address-label.ts";
+import {
+  addressesOverlap,
+  readPortAddress,
+} from "../../../src/api/syntax/port-addresses/port-address.ts";
 import { formatPort, parsePublish } from "../../../src/cli/input/ports.ts";
 import type { ServiceFlags } from "../../../src/cli/service/flags.ts";
 import { updatedSpec } from "../../../src/cli/service/update-spec.ts";
 import { PortLedger } from "../../../src/manager/allocator/port-ledger.ts";
-import { readAddressLabel } from "../../../src/syntax/port-addresses/address-label.ts";
-import {
-  addressesOverlap,
-  readPortAddress,
-} from "../../../src/syntax/port-addresses/port-address.ts";
+import { parseShortPort } from "../../../src/project/load/short-ports.ts";
 
 describe("the address of a port", () => {
   const texts = [

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
+import type { ServiceJson } from "../../../src/api/wire/service.ts";
 import { must } from "../../../src/base/assert.ts";
-import { compareSpecs } from "../../../src/cli/compose/deploy/compare-specs.ts";
-import { exportStack } from "../../../src/cli/compose/export/export-stack.ts";
-import { readStack } from "../../../src/cli/compose/read-stack.ts";
-import { serviceSpecOf } from "../../../src/cli/compose/specs/stack-service.ts";
 import { formatPort } from "../../../src/cli/input/ports.ts";
-import type { ServiceJson } from "../../../src/rest/wire/service.ts";
+import { exportStack } from "../../../src/project/export/export-stack.ts";
+import { compareSpecs } from "../../../src/project/plan/compare-specs.ts";
+import { readStack } from "../../../src/project/read-stack.ts";
+import { serviceSpecOf } from "../../../src/project/specs/stack-service.ts";
 
 const withPorts = (ports: string, more = "") =>
   `services: { a: { image: x, ports: [${ports}], ${more} } }`;

@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { ApiClient } from "../../../src/cli/connection/client.ts";
 import { checkDaemonHasFlags } from "../../../src/cli/privileges/privilege-flags.ts";
 import { privilegeSettingsOf } from "../../../src/cli/privileges/settings.ts";
 import { withholdPrivileges } from "../../../src/cli/privileges/withhold.ts";
 import { specOfFlags } from "../../../src/cli/service/create-spec.ts";
+import { ApiClient } from "../../../src/client/connection/client.ts";
 
 describe("a daemon without privileges of services", () => {
   const server = createServer((request, response) => {

@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
-import { exportStack } from "../../../src/cli/compose/export/export-stack.ts";
-import { readStack } from "../../../src/cli/compose/read-stack.ts";
-import { serviceSpecOf } from "../../../src/cli/compose/specs/stack-service.ts";
+import { readDeviceMapping } from "../../../src/api/syntax/privileges/device-requests.ts";
+import type { ServiceJson, ServiceSpecJson } from "../../../src/api/wire/service.ts";
 import { specOfFlags } from "../../../src/cli/service/create-spec.ts";
 import { updatedSpec } from "../../../src/cli/service/update-spec.ts";
 import { validateServiceSpec } from "../../../src/model/validate/service.ts";
+import { exportStack } from "../../../src/project/export/export-stack.ts";
+import { readStack } from "../../../src/project/read-stack.ts";
+import { serviceSpecOf } from "../../../src/project/specs/stack-service.ts";
 import { Deployer } from "../../../src/rest/access/stack/deployer.ts";
 import { serviceNeeds } from "../../../src/rest/access/stack/spec-needs.ts";
 import { StackNames } from "../../../src/rest/access/stack/stack-names.ts";
@@ -12,8 +14,6 @@ import {
   readServiceSpec,
   serviceSpecJson,
 } from "../../../src/rest/translate/services/service-spec.ts";
-import type { ServiceJson, ServiceSpecJson } from "../../../src/rest/wire/service.ts";
-import { readDeviceMapping } from "../../../src/syntax/privileges/device-requests.ts";
 
 const profile = '{"defaultAction":"SCMP_ACT_ALLOW"}';
 const encoded = Buffer.from(profile).toString("base64");

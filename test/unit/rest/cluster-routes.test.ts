@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import type { ServiceJson } from "../../../src/rest/wire/service.ts";
-import type { SwarmJson } from "../../../src/rest/wire/swarm.ts";
+import type { ServiceJson } from "../../../src/api/wire/service.ts";
+import type { SwarmJson } from "../../../src/api/wire/swarm.ts";
 import { restBench } from "./support.ts";
 
 const webSpec = {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { containerFields } from "../../../src/fields/container-fields.ts";
+import { containerFields } from "../../../src/api/fields/container-fields.ts";
 import { HttpError } from "../../../src/rest/http/http-error.ts";
 import { readContainerCreate } from "../../../src/rest/translate/containers/container-create.ts";
 import { readBind } from "../../../src/rest/translate/containers/container-mounts.ts";

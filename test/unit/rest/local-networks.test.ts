@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { NetworkJson } from "../../../src/rest/wire/network.ts";
+import type { NetworkJson } from "../../../src/api/wire/network.ts";
 import { aNetwork } from "../../support/fakes/builders.ts";
 import { restBench } from "./support.ts";
 

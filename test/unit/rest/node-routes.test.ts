@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
+import type { EventJson } from "../../../src/api/wire/event.ts";
 import { must } from "../../../src/base/assert.ts";
 import { ClusterError } from "../../../src/base/errors.ts";
 import type { LocalEvent } from "../../../src/rest/backend.ts";
 import { frame } from "../../../src/rest/streams.ts";
-import type { EventJson } from "../../../src/rest/wire/event.ts";
 import { settle } from "../../support/fakes/fake-clock.ts";
 import { restBench } from "./support.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { staleEntries } from "../../../src/image/build/cache/stale-entries.ts";
-import { decodeWarnings } from "../../../src/rest/wire/warning-header.ts";
+import { decodeWarnings } from "../../../src/api/wire/warning-header.ts";
+import { staleEntries } from "../../../src/builder/cache/stale-entries.ts";
 import { restBench } from "./support.ts";
 
 describe("parameters of the query", () => {

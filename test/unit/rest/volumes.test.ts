@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { VolumeJson } from "../../../src/rest/wire/volume.ts";
+import type { VolumeJson } from "../../../src/api/wire/volume.ts";
 import { restBench } from "./support.ts";
 
 describe("rest volume routes", () => {

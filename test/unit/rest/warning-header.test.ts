@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { validateHeaderValue } from "node:http";
-import { decodeWarnings, encodeWarnings } from "../../../src/rest/wire/warning-header.ts";
+import { decodeWarnings, encodeWarnings } from "../../../src/api/wire/warning-header.ts";
 
 describe("the warning header", () => {
   for (const texts of [[], ["one"], ['a "quoted" word', "back\\slash", 'and, "commas", too']]) {

@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { chooseGpus, type GpuRequest } from "../../../src/api/syntax/privileges/device-requests.ts";
 import { findCdiNodes } from "../../../src/runtime/devices/apply-edits.ts";
 import { parseCdiFile } from "../../../src/runtime/devices/cdi-file.ts";
 import { CdiRegistry } from "../../../src/runtime/devices/cdi-registry.ts";
 import { listDevices } from "../../../src/runtime/devices/list-devices.ts";
-import { chooseGpus, type GpuRequest } from "../../../src/syntax/privileges/device-requests.ts";
 
 const file = (containerEdits: object, more: object = {}) =>
   JSON.stringify({

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
+import { nodeFaultMessage } from "../../../src/api/syntax/node-fault-message.ts";
 import type { TaskInput } from "../../../src/gen/skep/Task.ts";
 import { nodeInfoOf } from "../../../src/scheduler/node-info.ts";
 import { schedule } from "../../../src/scheduler/schedule.ts";
-import { nodeFaultMessage } from "../../../src/syntax/node-fault-message.ts";
 import { aNode, aTask, aTaskSpec } from "../../support/fakes/builders.ts";
 
 const nowSeconds = 1_700_001_000;

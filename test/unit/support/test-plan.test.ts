@@ -76,7 +76,9 @@ describe("the plan of the tests", () => {
   });
 
   it("starts slow files first, and then large ones", () => {
-    const paths = ["small", "recovery", "large"].map((name) => `integration/${name}.test.js`);
+    const paths = ["small", "consensus/recovery", "large"].map(
+      (name) => `integration/${name}.test.js`,
+    );
     const jobs = jobsFor(paths.map((path, bytes) => ({ path, bytes })));
     assert.deepEqual(
       jobs.map((job) => job.paths),

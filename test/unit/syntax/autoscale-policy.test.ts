@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
+import { parsePolicy } from "../../../src/api/syntax/autoscale/policy.ts";
+import { openWindow } from "../../../src/api/syntax/autoscale/time-window.ts";
 import { must } from "../../../src/base/assert.ts";
-import { parsePolicy } from "../../../src/syntax/autoscale/policy.ts";
-import { openWindow } from "../../../src/syntax/autoscale/time-window.ts";
 
 describe("an autoscaling policy", () => {
   const expression = 'sum by (a, b) (rate(hits{path=~"/x,\\"(",code="200"}[1m]))';

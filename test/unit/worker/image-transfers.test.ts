@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { setImmediate } from "node:timers/promises";
+import { pullNote, type Transfer } from "../../../src/api/syntax/pull-note.ts";
+import { taskReasonFromTexts } from "../../../src/api/syntax/reasons/from-texts.ts";
+import { isPull } from "../../../src/api/syntax/reasons/kinds.ts";
 import { must } from "../../../src/base/assert.ts";
 import { ClusterError } from "../../../src/base/errors.ts";
 import { silentLogger } from "../../../src/base/log.ts";
-import { pullNote, type Transfer } from "../../../src/syntax/pull-note.ts";
-import { taskReasonFromTexts } from "../../../src/syntax/reasons/from-texts.ts";
-import { isPull } from "../../../src/syntax/reasons/kinds.ts";
 import { EarlyFetches } from "../../../src/worker/images/early-fetches.ts";
 import { OrderedImages } from "../../../src/worker/images/ordered-images.ts";
 import { PullNotes } from "../../../src/worker/images/pull-notes.ts";

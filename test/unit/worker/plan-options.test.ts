@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
+import { optionLabels } from "../../../src/api/syntax/compose-labels.ts";
 import { must } from "../../../src/base/assert.ts";
 import type { ContainerSpec } from "../../../src/runtime/container-spec.ts";
 import { completeObject } from "../../../src/store/object-codecs.ts";
-import { optionLabels } from "../../../src/syntax/compose-labels.ts";
 import { withOptions } from "../../../src/worker/executor/plan-options.ts";
 
 describe("the options of a task that need its node's consent", () => {

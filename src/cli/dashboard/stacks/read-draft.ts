@@ -1,18 +1,18 @@
 import { basename, relative } from "node:path";
-import { decodeText } from "../../../base/decode-text.ts";
-import { ClusterError, errorMessage } from "../../../base/errors.ts";
-import { field } from "../../../base/json-field.ts";
 import type {
   StackDraftJson,
   StackPreviewJson,
   StackProblemJson,
-} from "../../../rest/wire/console-stack.ts";
-import { checkStackName } from "../../compose/names.ts";
-import { type Problem, problemLine } from "../../compose/problems.ts";
-import { readStack, type StackFiles } from "../../compose/read-stack.ts";
-import type { StackModel } from "../../compose/stack-model.ts";
-import { type Disk, emptyScan } from "../../folders/disk.ts";
-import { placeFolders } from "../../folders/place-folders.ts";
+} from "../../../api/wire/console-stack.ts";
+import { decodeText } from "../../../base/decode-text.ts";
+import { ClusterError, errorMessage } from "../../../base/errors.ts";
+import { field } from "../../../base/json-field.ts";
+import { type Disk, emptyScan } from "../../../project/folders/disk.ts";
+import { placeFolders } from "../../../project/folders/place-folders.ts";
+import { checkStackName } from "../../../project/names.ts";
+import { type Problem, problemLine } from "../../../project/problems.ts";
+import { readStack, type StackFiles } from "../../../project/read-stack.ts";
+import type { StackModel } from "../../../project/stack-model.ts";
 import { checkFileSize } from "../../input/flag-file.ts";
 import type { Session } from "../../session.ts";
 import { textField } from "../fields.ts";

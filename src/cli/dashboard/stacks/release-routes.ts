@@ -1,8 +1,8 @@
+import type { RollbackJson } from "../../../api/wire/console-stack.ts";
+import type { ReleaseCreatedJson } from "../../../api/wire/release.ts";
 import { field } from "../../../base/json-field.ts";
-import type { RollbackJson } from "../../../rest/wire/console-stack.ts";
-import type { ReleaseCreatedJson } from "../../../rest/wire/release.ts";
-import { checkStackName } from "../../compose/names.ts";
-import { ApiError } from "../../connection/client.ts";
+import { ApiError } from "../../../client/connection/client.ts";
+import { checkStackName } from "../../../project/names.ts";
 import { cancelRelease, createRelease, getRelease } from "../../deploy/release-calls.ts";
 import { betweenText, changesText } from "../../deploy/release-texts.ts";
 import { countField, textField } from "../fields.ts";

@@ -1,7 +1,7 @@
+import { isRouteHost, refusal } from "../../../api/syntax/routes/route-text.ts";
 import type { DnsSpec } from "../../../gen/skep/DnsSpec.ts";
 import { invalid } from "../../../model/validate/common-checks.ts";
 import type { StoreView } from "../../../store/store-view.ts";
-import { isRouteHost, refusal } from "../../../syntax/routes/route-text.ts";
 import { hookName } from "../../common/hook.ts";
 import { targetOf } from "./ask-server.ts";
 

@@ -1,10 +1,10 @@
+import { routeName } from "../../../api/syntax/routes/route-text.ts";
 import type { ProbedVersions } from "../../../gen/skep/ProbedVersions.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import type { UpdateTraffic } from "../../../gen/skep/UpdateTraffic.ts";
 import type { UsualWaits } from "../../../gen/skep/UsualWaits.ts";
 import { probedRoutes } from "../../../model/routes/update-probe.ts";
-import { routeName } from "../../../syntax/routes/route-text.ts";
 import { hasEnded, shouldRun } from "../task-facts.ts";
 import { startedAtMs } from "../updates/update-status.ts";
 import { suspectErrors } from "./only-errors.ts";

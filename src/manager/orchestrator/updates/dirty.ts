@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import { routesLabel } from "../../../api/syntax/routes/route-text.ts";
 import type { EndpointSpec } from "../../../gen/skep/EndpointSpec.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
@@ -6,7 +7,6 @@ import type { TaskSpec } from "../../../gen/skep/TaskSpec.ts";
 import { type Constraint, matchesConstraints, parseConstraint } from "../../../model/constraint.ts";
 import { routedPorts } from "../../../model/routes/service-routes.ts";
 import { taskStateOrder } from "../../../model/task-state.ts";
-import { routesLabel } from "../../../syntax/routes/route-text.ts";
 import { type NodeLookup, observedState, specVersionOf } from "../task-facts.ts";
 
 /**

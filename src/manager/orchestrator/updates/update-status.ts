@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import type { UpdateReasonFacts } from "../../../api/syntax/reasons/kinds.ts";
 import { defined } from "../../../base/defined.ts";
 import type { FailureAction } from "../../../gen/skep/FailureAction.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
@@ -7,7 +8,6 @@ import type { UpdateTraffic } from "../../../gen/skep/UpdateTraffic.ts";
 import { updateReasonOf, updateState } from "../../../model/reasons.ts";
 import { rollbackSettings } from "../../../model/rollback-settings.ts";
 import { timestampMs, toTimestamp } from "../../../model/time.ts";
-import type { UpdateReasonFacts } from "../../../syntax/reasons/kinds.ts";
 import type { Action } from "../actions.ts";
 import { specVersionOf } from "../task-facts.ts";
 

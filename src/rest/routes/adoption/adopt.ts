@@ -1,3 +1,4 @@
+import type { AdoptionItemJson, AdoptionLineJson } from "../../../api/wire/adoption.ts";
 import { sleep } from "../../../base/clock.ts";
 import { ClusterError, errorMessage, isClusterError } from "../../../base/errors.ts";
 import { newId } from "../../../base/ids.ts";
@@ -8,7 +9,6 @@ import { queryFlag } from "../../http/query.ts";
 import { type Reply, stream } from "../../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../../http/request.ts";
 import { noFilters } from "../../translate/cluster/list-filters.ts";
-import type { AdoptionItemJson, AdoptionLineJson } from "../../wire/adoption.ts";
 import { createObjects } from "./cluster-objects.ts";
 import { type AdoptionPlan, itemOf, planAdoption } from "./plan-adoption.ts";
 

@@ -1,3 +1,4 @@
+import type { AdoptionItemJson } from "../../../api/wire/adoption.ts";
 import { must } from "../../../base/assert.ts";
 import { errorMessage, isClusterError } from "../../../base/errors.ts";
 import type { AdoptionReport } from "../../../gen/skep/AdoptionReport.ts";
@@ -7,7 +8,6 @@ import type { ClusterApi } from "../../backend/cluster-api.ts";
 import { noFilters } from "../../translate/cluster/list-filters.ts";
 import { JsonObject } from "../../translate/fields/json-object.ts";
 import { readNetworkSpec } from "../../translate/networks/network.ts";
-import type { AdoptionItemJson } from "../../wire/adoption.ts";
 import { type AdoptionPlan, itemOf, unreadSecret } from "./plan-adoption.ts";
 
 /** A node's object also changes when the node reports something, so its update is tried this often. */

@@ -1,3 +1,4 @@
+import type { AdoptionItemJson } from "../../../api/wire/adoption.ts";
 import type { AdoptionReport } from "../../../gen/skep/AdoptionReport.ts";
 import type { AdoptionWork } from "../../../gen/skep/AdoptionWork.ts";
 import type { DockerFile } from "../../../gen/skep/DockerFile.ts";
@@ -6,7 +7,6 @@ import type { DockerSwarm } from "../../../gen/skep/DockerSwarm.ts";
 import type { Node } from "../../../gen/skep/Node.ts";
 import { activeCopyOn } from "../../../model/volumes/copies.ts";
 import { ownDataText } from "../../../model/volumes/volume-notes.ts";
-import type { AdoptionItemJson } from "../../wire/adoption.ts";
 
 export interface AdoptionFacts {
   readonly project: string;

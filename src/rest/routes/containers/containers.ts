@@ -1,4 +1,4 @@
-import { containerFields, containerUpdateFields } from "../../../fields/container-fields.ts";
+import { containerFields, containerUpdateFields } from "../../../api/fields/container-fields.ts";
 import { signalNumber } from "../../../model/containers/signal.ts";
 import type { ContainerData } from "../../backend/containers.ts";
 import { readJson } from "../../http/body.ts";

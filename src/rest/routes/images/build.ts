@@ -1,4 +1,5 @@
 import { PassThrough } from "node:stream";
+import { buildSessionPath } from "../../../api/wire/build-session.ts";
 import { isClusterError } from "../../../base/errors.ts";
 import type { BuildRequest, DeployBuild } from "../../../model/images/build-request.ts";
 import { buildToLines, errorLines } from "../../build-session/build-lines.ts";
@@ -17,7 +18,6 @@ import {
   readBuildSource,
   readSessionRequest,
 } from "../../translate/images/build-request.ts";
-import { buildSessionPath } from "../../wire/build-session.ts";
 import { tracedBuild } from "./build-trace.ts";
 import { asksForHttp2, upgraded } from "./buildkit.ts";
 

@@ -1,11 +1,11 @@
 import type { Readable } from "node:stream";
+import type { ProgressJson } from "../../../api/wire/image.ts";
 import { BoundedQueue } from "../../../base/async/bounded-queue.ts";
 import { errorMessage } from "../../../base/errors.ts";
 import type { Logger } from "../../../base/log.ts";
 import type { ImageWriter, ImportOptions, PushOptions } from "../../backend/image-writer.ts";
 import type { ImageProgress, LocalImages, PullOptions } from "../../backend/images.ts";
 import { jsonLine } from "../../streams.ts";
-import type { ProgressJson } from "../../wire/image.ts";
 
 /**
  * The response of POST /images/create: progress lines and then the result. An error before the first line is thrown, so

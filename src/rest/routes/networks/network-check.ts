@@ -1,7 +1,7 @@
+import type { NetworkCheckJson } from "../../../api/wire/network-check.ts";
 import { badRequest } from "../../http/http-error.ts";
 import { ok, type Reply } from "../../http/reply.ts";
 import type { RestContext, RestRequest } from "../../http/request.ts";
-import type { NetworkCheckJson } from "../../wire/network-check.ts";
 import { findNetwork } from "./find-network.ts";
 
 /** POST /networks/check?network=NAME, which is not part of Docker's API. It probes one overlay network, or all. */

@@ -1,3 +1,4 @@
+import type { NetworkJson } from "../../../api/wire/network.ts";
 import { must } from "../../../base/assert.ts";
 import { hostNetwork } from "../../../model/networks/host-network.ts";
 import { isNodeDriver } from "../../../model/networks/network-drivers.ts";
@@ -25,7 +26,6 @@ import {
 } from "../../translate/networks/local-network.ts";
 import { networkJson, readNetworkSpec } from "../../translate/networks/network.ts";
 import { localNetworkDetails, serviceDetails } from "../../translate/networks/network-details.ts";
-import type { NetworkJson } from "../../wire/network.ts";
 import { ifUnused } from "../if-unused.ts";
 import { clusterNetworks, findNetwork } from "./find-network.ts";
 import { checkNetworks } from "./network-check.ts";

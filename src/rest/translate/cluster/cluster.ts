@@ -1,12 +1,12 @@
+import { defaultSendersLabel } from "../../../api/syntax/network-settings.ts";
+import type { TlsInfoJson } from "../../../api/wire/node.ts";
+import type { ExternalCaJson, SwarmJson, SwarmSpecJson } from "../../../api/wire/swarm.ts";
 import type { CaConfig } from "../../../gen/skep/CaConfig.ts";
 import type { Cluster } from "../../../gen/skep/Cluster.ts";
 import type { ClusterSpec } from "../../../gen/skep/ClusterSpec.ts";
 import type { ExternalCa } from "../../../gen/skep/ExternalCa.ts";
 import { clusterSettingsOf } from "../../../model/defaults.ts";
 import { sendersOf } from "../../../model/networks/network-settings.ts";
-import { defaultSendersLabel } from "../../../syntax/network-settings.ts";
-import type { TlsInfoJson } from "../../wire/node.ts";
-import type { ExternalCaJson, SwarmJson, SwarmSpecJson } from "../../wire/swarm.ts";
 import {
   annotationsJson,
   driverJson,

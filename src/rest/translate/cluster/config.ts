@@ -1,6 +1,6 @@
+import type { ConfigJson } from "../../../api/wire/config.ts";
 import type { Config } from "../../../gen/skep/Config.ts";
 import type { ConfigSpec } from "../../../gen/skep/ConfigSpec.ts";
-import type { ConfigJson } from "../../wire/config.ts";
 import { readBase64 } from "../fields/base64.ts";
 import {
   annotationsJson,

@@ -1,10 +1,3 @@
-import { must } from "../../../base/assert.ts";
-import type { GetMetricsHistoryResponse } from "../../../gen/skep/GetMetricsHistoryResponse.ts";
-import type { GetMetricsResponse } from "../../../gen/skep/GetMetricsResponse.ts";
-import type { MetricsPoint } from "../../../gen/skep/MetricsPoint.ts";
-import type { MetricsRow } from "../../../gen/skep/MetricsRow.ts";
-import type { Traffic } from "../../../gen/skep/Traffic.ts";
-import type { Usage } from "../../../gen/skep/Usage.ts";
 import type {
   ClusterMetricsJson,
   CurveJson,
@@ -13,7 +6,14 @@ import type {
   MetricsRowJson,
   TrafficJson,
   UsageJson,
-} from "../../wire/metrics.ts";
+} from "../../../api/wire/metrics.ts";
+import { must } from "../../../base/assert.ts";
+import type { GetMetricsHistoryResponse } from "../../../gen/skep/GetMetricsHistoryResponse.ts";
+import type { GetMetricsResponse } from "../../../gen/skep/GetMetricsResponse.ts";
+import type { MetricsPoint } from "../../../gen/skep/MetricsPoint.ts";
+import type { MetricsRow } from "../../../gen/skep/MetricsRow.ts";
+import type { Traffic } from "../../../gen/skep/Traffic.ts";
+import type { Usage } from "../../../gen/skep/Usage.ts";
 import { nameFor, nodeStateNames } from "../fields/enum-names.ts";
 
 export function clusterMetricsJson(metrics: GetMetricsResponse): ClusterMetricsJson {

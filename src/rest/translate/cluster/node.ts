@@ -1,3 +1,4 @@
+import type { NodeJson, NodeSpecJson, TlsInfoJson } from "../../../api/wire/node.ts";
 import type { Node } from "../../../gen/skep/Node.ts";
 import type { NodeDescription } from "../../../gen/skep/NodeDescription.ts";
 import type { NodeSpec } from "../../../gen/skep/NodeSpec.ts";
@@ -5,7 +6,6 @@ import type { NodeTlsInfo } from "../../../gen/skep/NodeTlsInfo.ts";
 import type { Shortage } from "../../../gen/skep/Shortage.ts";
 import { shortagesOf } from "../../../model/pressure.ts";
 import { offersOf } from "../../../model/privileges/requirements.ts";
-import type { NodeJson, NodeSpecJson, TlsInfoJson } from "../../wire/node.ts";
 import { objectJson, readAnnotations } from "../fields/common.ts";
 import {
   availabilityNames,

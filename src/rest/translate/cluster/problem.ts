@@ -1,8 +1,8 @@
+import type { FailureJson, ProblemJson, WebhookJson } from "../../../api/wire/problem.ts";
 import type { Failure } from "../../../gen/skep/Failure.ts";
 import type { Problem } from "../../../gen/skep/Problem.ts";
 import type { SetWebhookRequestInput } from "../../../gen/skep/SetWebhookRequest.ts";
 import type { Webhook } from "../../../gen/skep/Webhook.ts";
-import type { FailureJson, ProblemJson, WebhookJson } from "../../wire/problem.ts";
 import type { JsonObject } from "../fields/json-object.ts";
 import { durationJson, readDuration, timestampJson } from "../fields/time.ts";
 

@@ -1,16 +1,16 @@
+import type { WhoAmIJson } from "../../../api/wire/access.ts";
+import type {
+  ReleaseFileJson,
+  ReleaseJson,
+  ReleaseProgressJson,
+  ReleaseServiceJson,
+} from "../../../api/wire/release.ts";
 import type { CreateReleaseRequestInput } from "../../../gen/skep/CreateReleaseRequest.ts";
 import type { Release } from "../../../gen/skep/Release.ts";
 import type { ReleaseStep, ReleaseStepInput } from "../../../gen/skep/ReleaseStep.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { StepProgress } from "../../../gen/skep/StepProgress.ts";
 import { isWell } from "../../../model/routes/update-probe.ts";
-import type { WhoAmIJson } from "../../wire/access.ts";
-import type {
-  ReleaseFileJson,
-  ReleaseJson,
-  ReleaseProgressJson,
-  ReleaseServiceJson,
-} from "../../wire/release.ts";
 import type { JsonObject } from "../fields/json-object.ts";
 import { timestampJson } from "../fields/time.ts";
 import { serviceSpecJson } from "../services/service-spec.ts";

@@ -1,8 +1,8 @@
+import type { RepositoryDamageJson, RepositoryJson } from "../../../api/wire/swarm-repository.ts";
 import type { RepositoryAccess } from "../../../gen/skep/RepositoryAccess.ts";
 import type { RepositoryDamage } from "../../../gen/skep/RepositoryDamage.ts";
 import type { RepositorySpec } from "../../../gen/skep/RepositorySpec.ts";
 import type { RepositoryData } from "../../backend/swarm-repository.ts";
-import type { RepositoryDamageJson, RepositoryJson } from "../../wire/swarm-repository.ts";
 import { readBase64 } from "../fields/base64.ts";
 import type { JsonObject } from "../fields/json-object.ts";
 import { durationJson, readDuration, timestampJson } from "../fields/time.ts";

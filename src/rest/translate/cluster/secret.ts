@@ -1,6 +1,6 @@
+import type { SecretJson } from "../../../api/wire/secret.ts";
 import type { Secret } from "../../../gen/skep/Secret.ts";
 import type { SecretSpec } from "../../../gen/skep/SecretSpec.ts";
-import type { SecretJson } from "../../wire/secret.ts";
 import { readBase64 } from "../fields/base64.ts";
 import {
   annotationsJson,

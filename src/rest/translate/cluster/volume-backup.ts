@@ -1,8 +1,8 @@
+import type { BackupStatusJson, VolumeBackupJson } from "../../../api/wire/volume-backup.ts";
 import { defined } from "../../../base/defined.ts";
 import type { GetBackupStatusResponse } from "../../../gen/skep/GetBackupStatusResponse.ts";
 import type { Verification } from "../../../gen/skep/Verification.ts";
 import type { VolumeBackup } from "../../../model/backups/backup-series.ts";
-import type { BackupStatusJson, VolumeBackupJson } from "../../wire/volume-backup.ts";
 import { millisJson, timestampJson } from "../fields/time.ts";
 
 const phases = {

@@ -1,16 +1,16 @@
-import { defined } from "../../../base/defined.ts";
-import type { OtherCopy } from "../../../gen/skep/OtherCopy.ts";
-import type { RemovedCopiesResponse } from "../../../gen/skep/RemovedCopiesResponse.ts";
-import type { TransferInfo } from "../../../gen/skep/TransferInfo.ts";
-import type { TransferResponse } from "../../../gen/skep/TransferResponse.ts";
-import type { VolumeInfo } from "../../../gen/skep/VolumeInfo.ts";
 import type {
   ClusterVolumeJson,
   RemovedCopiesJson,
   StaleCopyJson,
   TransferJson,
   TransferStartedJson,
-} from "../../wire/cluster-volume.ts";
+} from "../../../api/wire/cluster-volume.ts";
+import { defined } from "../../../base/defined.ts";
+import type { OtherCopy } from "../../../gen/skep/OtherCopy.ts";
+import type { RemovedCopiesResponse } from "../../../gen/skep/RemovedCopiesResponse.ts";
+import type { TransferInfo } from "../../../gen/skep/TransferInfo.ts";
+import type { TransferResponse } from "../../../gen/skep/TransferResponse.ts";
+import type { VolumeInfo } from "../../../gen/skep/VolumeInfo.ts";
 import { timestampJson } from "../fields/time.ts";
 
 const kinds = {

@@ -1,5 +1,5 @@
+import type { ContainerSummaryJson } from "../../../api/wire/container.ts";
 import type { ContainerData, ContainerPortData } from "../../backend/containers.ts";
-import type { ContainerSummaryJson } from "../../wire/container.ts";
 import { omitEmpty, omitUndefined } from "../fields/omit-empty.ts";
 import { millisJson } from "../fields/time.ts";
 import { emptyObjects, healthcheckJson, orNull } from "../images/image.ts";

@@ -1,9 +1,9 @@
-import type { HostOptions } from "../../../model/containers/host-options.ts";
 import {
   type GpuRequest,
   isCdiName,
   readGpuRequest,
-} from "../../../syntax/privileges/device-requests.ts";
+} from "../../../api/syntax/privileges/device-requests.ts";
+import type { HostOptions } from "../../../model/containers/host-options.ts";
 import { badRequest } from "../../http/http-error.ts";
 import type { JsonObject } from "../fields/json-object.ts";
 

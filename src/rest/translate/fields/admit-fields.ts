@@ -1,5 +1,5 @@
-import { noteSuffix, type Row, type Table, treatmentOf } from "../../../fields/field.ts";
-import { setFields } from "../../../fields/set-fields.ts";
+import { noteSuffix, type Row, type Table, treatmentOf } from "../../../api/fields/field.ts";
+import { setFields } from "../../../api/fields/set-fields.ts";
 import { HttpError } from "../../http/http-error.ts";
 import { fieldWithFlag } from "./flag-names.ts";
 

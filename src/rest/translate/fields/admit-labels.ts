@@ -1,6 +1,6 @@
+import { type LabelPlace, whyIdle } from "../../../api/fields/labels.ts";
+import { serviceFields } from "../../../api/fields/service-fields.ts";
 import { field } from "../../../base/json-field.ts";
-import { type LabelPlace, whyIdle } from "../../../fields/labels.ts";
-import { serviceFields } from "../../../fields/service-fields.ts";
 import { admitFields, shown } from "./admit-fields.ts";
 
 /** Further labels of an object get no warning, because a header may have to hold them. */

@@ -1,4 +1,4 @@
-import { queryParameters } from "../../../fields/query-parameters.ts";
+import { queryParameters } from "../../../api/fields/query-parameters.ts";
 import { admitFields } from "./admit-fields.ts";
 
 /** Like `admitFields`, for the query of a route such as "POST /build". */

@@ -1,10 +1,10 @@
+import type { DriverJson, ObjectJson } from "../../../api/wire/common.ts";
+import type { GenericResourceJson } from "../../../api/wire/service.ts";
 import type { Annotations } from "../../../gen/skep/Annotations.ts";
 import type { Driver } from "../../../gen/skep/Driver.ts";
 import type { GenericResource } from "../../../gen/skep/GenericResource.ts";
 import type { Meta } from "../../../gen/skep/Meta.ts";
 import { badRequest } from "../../http/http-error.ts";
-import type { DriverJson, ObjectJson } from "../../wire/common.ts";
-import type { GenericResourceJson } from "../../wire/service.ts";
 import type { JsonObject } from "./json-object.ts";
 import { omitEmpty } from "./omit-empty.ts";
 import { timestampJson } from "./time.ts";

@@ -1,5 +1,7 @@
 import { isIP } from "node:net";
 import type { Readable } from "node:stream";
+import { buildSecretsHeader, secretIdPattern, sentDockerfile } from "../../../api/wire/build.ts";
+import { folderContext, imageContextPrefix } from "../../../api/wire/build-session.ts";
 import type {
   BuildLimits,
   BuildRequest,
@@ -10,8 +12,6 @@ import type { RegistryAuth } from "../../../model/images/registry-auth.ts";
 import { badRequest } from "../../http/http-error.ts";
 import { queryFlag, queryInteger } from "../../http/query.ts";
 import type { RestRequest } from "../../http/request.ts";
-import { buildSecretsHeader, secretIdPattern, sentDockerfile } from "../../wire/build.ts";
-import { folderContext, imageContextPrefix } from "../../wire/build-session.ts";
 import { JsonObject } from "../fields/json-object.ts";
 
 /** Reads the settings of POST /build. Throws status 400 for invalid ones. */

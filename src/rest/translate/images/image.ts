@@ -1,7 +1,7 @@
+import type { ImageHistoryJson, ImageSummaryJson } from "../../../api/wire/image.ts";
+import type { HealthcheckJson } from "../../../api/wire/service.ts";
 import type { HealthcheckConfig } from "../../../model/images/image-config.ts";
 import type { ImageData, ImageHistoryEntry } from "../../backend/images.ts";
-import type { ImageHistoryJson, ImageSummaryJson } from "../../wire/image.ts";
-import type { HealthcheckJson } from "../../wire/service.ts";
 import { omitEmpty, omitUndefined } from "../fields/omit-empty.ts";
 
 /** A row of GET /images/json. */

@@ -1,7 +1,7 @@
+import type { NetworkJson } from "../../../api/wire/network.ts";
 import { familyOf } from "../../../base/cidr.ts";
 import type { LocalNetworkData, LocalNetworkOptions } from "../../backend/networks.ts";
 import { badRequest, notImplemented } from "../../http/http-error.ts";
-import type { NetworkJson } from "../../wire/network.ts";
 import type { JsonObject } from "../fields/json-object.ts";
 import { omitEmpty } from "../fields/omit-empty.ts";
 import { millisJson } from "../fields/time.ts";

@@ -1,9 +1,9 @@
+import type { NetworkJson } from "../../../api/wire/network.ts";
 import type { Network } from "../../../gen/skep/Network.ts";
 import type { Node } from "../../../gen/skep/Node.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import type { ContainerData } from "../../backend/containers.ts";
-import type { NetworkJson } from "../../wire/network.ts";
 
 /** The running containers of this node on a network, for `network inspect`. */
 export function localNetworkDetails(

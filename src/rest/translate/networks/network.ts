@@ -1,14 +1,14 @@
-import type { IpamConfig } from "../../../gen/skep/IpamConfig.ts";
-import type { IpamOptions } from "../../../gen/skep/IpamOptions.ts";
-import type { Network } from "../../../gen/skep/Network.ts";
-import type { NetworkSpec } from "../../../gen/skep/NetworkSpec.ts";
-import { badRequest } from "../../http/http-error.ts";
 import type {
   ClusterIpamJson,
   ClusterNetworkJson,
   IpamConfigJson,
   NetworkJson,
-} from "../../wire/network.ts";
+} from "../../../api/wire/network.ts";
+import type { IpamConfig } from "../../../gen/skep/IpamConfig.ts";
+import type { IpamOptions } from "../../../gen/skep/IpamOptions.ts";
+import type { Network } from "../../../gen/skep/Network.ts";
+import type { NetworkSpec } from "../../../gen/skep/NetworkSpec.ts";
+import { badRequest } from "../../http/http-error.ts";
 import { annotationsJson, driverJson, objectJson } from "../fields/common.ts";
 import type { JsonObject } from "../fields/json-object.ts";
 import { omitEmpty, omitUndefined } from "../fields/omit-empty.ts";

@@ -1,7 +1,7 @@
+import type { EventJson } from "../../../api/wire/event.ts";
 import type { WatchMessage } from "../../../gen/skep/WatchMessage.ts";
 import { toTimestamp } from "../../../model/time.ts";
 import type { LocalEvent } from "../../backend.ts";
-import type { EventJson } from "../../wire/event.ts";
 
 /** Docker's JSON of an event of this node. */
 export function localEventJson(event: LocalEvent): EventJson {

@@ -1,5 +1,5 @@
+import type { HostReportJson } from "../../../api/wire/host-report.ts";
 import type { HostReportData } from "../../backend/host-report.ts";
-import type { HostReportJson } from "../../wire/host-report.ts";
 
 /** GET /system/doctor */
 export function hostReportJson({ checks, problems }: HostReportData): HostReportJson {

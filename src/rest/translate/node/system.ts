@@ -1,3 +1,4 @@
+import type { InfoJson, InfoSwarmJson, VersionInfoJson } from "../../../api/wire/system.ts";
 import { engineVersion } from "../../../base/version.ts";
 import type { Cluster } from "../../../gen/skep/Cluster.ts";
 import type { Node } from "../../../gen/skep/Node.ts";
@@ -5,7 +6,6 @@ import type { NodeTlsInfo } from "../../../gen/skep/NodeTlsInfo.ts";
 import { logDrivers } from "../../../model/containers/log-config.ts";
 import type { ContainerData } from "../../backend/containers.ts";
 import type { NodeInfoData, SwarmStateData, VersionData } from "../../backend/node-info.ts";
-import type { InfoJson, InfoSwarmJson, VersionInfoJson } from "../../wire/system.ts";
 import { clusterInfoJson } from "../cluster/cluster.ts";
 import { tlsInfoJson } from "../cluster/node.ts";
 import { millisJson } from "../fields/time.ts";

@@ -1,5 +1,5 @@
+import type { VolumeJson } from "../../../api/wire/volume.ts";
 import type { VolumeData } from "../../backend/volumes.ts";
-import type { VolumeJson } from "../../wire/volume.ts";
 import { millisJson } from "../fields/time.ts";
 
 /** Docker's JSON of a volume. `usage` adds the fields for /system/df. */

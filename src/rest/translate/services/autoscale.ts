@@ -1,6 +1,6 @@
+import type { AutoscaleJson } from "../../../api/wire/autoscale.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import { policyOf, policyTextOf } from "../../../model/autoscale.ts";
-import type { AutoscaleJson } from "../../wire/autoscale.ts";
 import { timestampJson } from "../fields/time.ts";
 
 /** The autoscaling state of a service; undefined if it has no policy. */

@@ -1,8 +1,8 @@
+import type { ContainerSpecJson, HealthcheckJson } from "../../../api/wire/service.ts";
 import { oomScoreRange } from "../../../base/kernel/oom-score.ts";
 import type { ContainerSpec } from "../../../gen/skep/ContainerSpec.ts";
 import type { DnsConfig } from "../../../gen/skep/DnsConfig.ts";
 import type { HealthConfig } from "../../../gen/skep/HealthConfig.ts";
-import type { ContainerSpecJson, HealthcheckJson } from "../../wire/service.ts";
 import type { JsonObject } from "../fields/json-object.ts";
 import { omitEmpty, omitUndefined } from "../fields/omit-empty.ts";
 import { durationJson, readDuration, readDurationOrUnset } from "../fields/time.ts";

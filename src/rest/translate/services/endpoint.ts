@@ -1,7 +1,10 @@
+import {
+  portAddressShape,
+  readPortAddress,
+} from "../../../api/syntax/port-addresses/port-address.ts";
+import type { EndpointSpecJson, PortJson } from "../../../api/wire/service.ts";
 import type { EndpointSpec } from "../../../gen/skep/EndpointSpec.ts";
 import type { PortConfig } from "../../../gen/skep/PortConfig.ts";
-import { portAddressShape, readPortAddress } from "../../../syntax/port-addresses/port-address.ts";
-import type { EndpointSpecJson, PortJson } from "../../wire/service.ts";
 import {
   endpointModeNames,
   nameFor,

@@ -1,11 +1,11 @@
-import type { ConfigReference } from "../../../gen/skep/ConfigReference.ts";
-import type { FileTarget } from "../../../gen/skep/FileTarget.ts";
-import type { SecretReference } from "../../../gen/skep/SecretReference.ts";
 import type {
   ConfigReferenceJson,
   FileTargetJson,
   SecretReferenceJson,
-} from "../../wire/service.ts";
+} from "../../../api/wire/service.ts";
+import type { ConfigReference } from "../../../gen/skep/ConfigReference.ts";
+import type { FileTarget } from "../../../gen/skep/FileTarget.ts";
+import type { SecretReference } from "../../../gen/skep/SecretReference.ts";
 import type { JsonObject } from "../fields/json-object.ts";
 import { omitUndefined } from "../fields/omit-empty.ts";
 

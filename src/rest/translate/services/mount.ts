@@ -1,9 +1,9 @@
+import { isTmpfsOption, tmpfsOptionExamples } from "../../../api/syntax/tmpfs-options.ts";
+import type { MountJson } from "../../../api/wire/service.ts";
 import type { BindOptions } from "../../../gen/skep/BindOptions.ts";
 import type { Mount } from "../../../gen/skep/Mount.ts";
 import type { TmpfsOptions } from "../../../gen/skep/TmpfsOptions.ts";
 import type { VolumeOptions } from "../../../gen/skep/VolumeOptions.ts";
-import { isTmpfsOption, tmpfsOptionExamples } from "../../../syntax/tmpfs-options.ts";
-import type { MountJson } from "../../wire/service.ts";
 import { mountTypeNames, nameFor } from "../fields/enum-names.ts";
 import type { JsonObject } from "../fields/json-object.ts";
 import { omitEmpty, omitUndefined } from "../fields/omit-empty.ts";

@@ -1,6 +1,3 @@
-import type { PortConfig } from "../../../gen/skep/PortConfig.ts";
-import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
-import { isBound, portUseOf } from "../../../model/networks/service-ports.ts";
 import {
   addressLabel,
   isLabelled,
@@ -8,8 +5,11 @@ import {
   readAddressLabel,
   spreadPorts,
   withLabelledAddresses,
-} from "../../../syntax/port-addresses/address-label.ts";
-import { portName } from "../../../syntax/port-addresses/port-uses.ts";
+} from "../../../api/syntax/port-addresses/address-label.ts";
+import { portName } from "../../../api/syntax/port-addresses/port-uses.ts";
+import type { PortConfig } from "../../../gen/skep/PortConfig.ts";
+import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
+import { isBound, portUseOf } from "../../../model/networks/service-ports.ts";
 import { JsonObject } from "../fields/json-object.ts";
 
 const shape: PortShape<PortConfig> = {

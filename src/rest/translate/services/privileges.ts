@@ -1,9 +1,9 @@
+import { privilegeLabels } from "../../../api/syntax/privileges/privilege-labels.ts";
+import type { PrivilegesJson } from "../../../api/wire/privileges.ts";
 import type { Privileges } from "../../../gen/skep/Privileges.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import { usedPrivilegeKeys } from "../../../model/privileges/task-privileges.ts";
-import { privilegeLabels } from "../../../syntax/privileges/privilege-labels.ts";
 import type { RestRequest } from "../../http/request.ts";
-import type { PrivilegesJson } from "../../wire/privileges.ts";
 import type { JsonObject } from "../fields/json-object.ts";
 import { omitEmpty } from "../fields/omit-empty.ts";
 

@@ -1,8 +1,12 @@
+import { routesLabel } from "../../../api/syntax/routes/route-text.ts";
+import type {
+  ServiceModeJson,
+  ServiceSpecJson,
+  UpdateConfigJson,
+} from "../../../api/wire/service.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { UpdateConfig } from "../../../gen/skep/UpdateConfig.ts";
-import { routesLabel } from "../../../syntax/routes/route-text.ts";
 import { badRequest } from "../../http/http-error.ts";
-import type { ServiceModeJson, ServiceSpecJson, UpdateConfigJson } from "../../wire/service.ts";
 import { annotationsJson, readAnnotations } from "../fields/common.ts";
 import { failureActionNames, nameFor, updateOrderNames } from "../fields/enum-names.ts";
 import { JsonObject } from "../fields/json-object.ts";

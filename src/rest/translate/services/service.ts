@@ -1,3 +1,9 @@
+import type {
+  ServiceJson,
+  ServiceSpecJson,
+  StandingJson,
+  UpdateStatusJson,
+} from "../../../api/wire/service.ts";
 import type { Endpoint } from "../../../gen/skep/Endpoint.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { ServiceCounts } from "../../../gen/skep/ServiceCounts.ts";
@@ -5,12 +11,6 @@ import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { ServiceStanding } from "../../../gen/skep/ServiceStanding.ts";
 import type { UpdateStatus } from "../../../gen/skep/UpdateStatus.ts";
 import { updateReasonOf } from "../../../model/reasons.ts";
-import type {
-  ServiceJson,
-  ServiceSpecJson,
-  StandingJson,
-  UpdateStatusJson,
-} from "../../wire/service.ts";
 import { objectJson } from "../fields/common.ts";
 import { nameFor, updateStateNames } from "../fields/enum-names.ts";
 import { omitEmpty, omitUndefined } from "../fields/omit-empty.ts";

@@ -1,9 +1,3 @@
-import type { NetworkAttachmentConfig } from "../../../gen/skep/NetworkAttachmentConfig.ts";
-import type { Placement } from "../../../gen/skep/Placement.ts";
-import type { ResourceRequirements } from "../../../gen/skep/ResourceRequirements.ts";
-import type { Resources } from "../../../gen/skep/Resources.ts";
-import type { RestartPolicy } from "../../../gen/skep/RestartPolicy.ts";
-import type { TaskSpec } from "../../../gen/skep/TaskSpec.ts";
 import type {
   NetworkAttachmentConfigJson,
   PlacementJson,
@@ -11,7 +5,13 @@ import type {
   ResourcesJson,
   RestartPolicyJson,
   TaskSpecJson,
-} from "../../wire/service.ts";
+} from "../../../api/wire/service.ts";
+import type { NetworkAttachmentConfig } from "../../../gen/skep/NetworkAttachmentConfig.ts";
+import type { Placement } from "../../../gen/skep/Placement.ts";
+import type { ResourceRequirements } from "../../../gen/skep/ResourceRequirements.ts";
+import type { Resources } from "../../../gen/skep/Resources.ts";
+import type { RestartPolicy } from "../../../gen/skep/RestartPolicy.ts";
+import type { TaskSpec } from "../../../gen/skep/TaskSpec.ts";
 import {
   driverJson,
   genericResourceJson,

@@ -1,7 +1,7 @@
+import type { TaskJson, TaskStatusJson } from "../../../api/wire/task.ts";
 import type { Network } from "../../../gen/skep/Network.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import { waitOf } from "../../../model/reasons.ts";
-import type { TaskJson, TaskStatusJson } from "../../wire/task.ts";
 import { genericResourceJson, objectJson } from "../fields/common.ts";
 import { nameFor, taskStateNames } from "../fields/enum-names.ts";
 import { omitEmpty, omitUndefined } from "../fields/omit-empty.ts";

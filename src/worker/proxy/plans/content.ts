@@ -1,7 +1,7 @@
+import { routeName } from "../../../api/syntax/routes/route-text.ts";
 import { must } from "../../../base/assert.ts";
 import { parseCidr } from "../../../base/cidr.ts";
 import type { CertificateAssignment } from "../../../gen/skep/CertificateAssignment.ts";
-import { routeName } from "../../../syntax/routes/route-text.ts";
 import { guardedHosts, loginMaps, optionFields } from "./route-options.ts";
 import type { Backend, Server, Sites } from "./sites.ts";
 

@@ -1,7 +1,7 @@
+import { routeName } from "../../../api/syntax/routes/route-text.ts";
 import type { Route } from "../../../gen/skep/Route.ts";
 import type { RouteAssignment } from "../../../gen/skep/RouteAssignment.ts";
 import type { RouteLogin } from "../../../gen/skep/RouteLogin.ts";
-import { routeName } from "../../../syntax/routes/route-text.ts";
 import { defaultMaintenancePage, keyOfText, pageAnswer } from "./pages.ts";
 
 /** A route, with what its service's assignment adds to it. */

@@ -1,4 +1,4 @@
-import type { CopyAction } from "../../../../src/image/build/dockerfile/plan.ts";
+import type { CopyAction } from "../../../../src/builder/dockerfile/plan.ts";
 
 /** A name, a script for the source, one for the target, the words of COPY, the target afterwards, and flags. */
 type Row = readonly [string, string, string, string, string | RegExp, Partial<CopyAction>?];

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { mount, unmount } from "../../../../src/base/kernel/linux.ts";
-import { resolveInRoot } from "../../../../src/image/build/files/resolve-path.ts";
+import { resolveInRoot } from "../../../../src/builder/files/resolve-path.ts";
 import { copyRows } from "./copy-rows.ts";
 import { copyOf, Roots } from "./roots.ts";
 

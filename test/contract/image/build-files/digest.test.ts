@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { statSync } from "node:fs";
 import { join } from "node:path";
-import { KnownDigests } from "../../../../src/image/build/files/known-digests.ts";
+import { KnownDigests } from "../../../../src/builder/files/known-digests.ts";
 import { copyOf, Roots } from "./roots.ts";
 
 describe("the digest of a step's sources", () => {

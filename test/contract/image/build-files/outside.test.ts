@@ -6,8 +6,8 @@ import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { systemClock } from "../../../../src/base/clock.ts";
-import type { CopySource } from "../../../../src/image/build/dockerfile/plan.ts";
-import { BuildFiles } from "../../../../src/image/build/files/build-files.ts";
+import type { CopySource } from "../../../../src/builder/dockerfile/plan.ts";
+import { BuildFiles } from "../../../../src/builder/files/build-files.ts";
 import { copyOf, Roots } from "./roots.ts";
 
 describe("ADD from a server", () => {

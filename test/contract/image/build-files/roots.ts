@@ -3,12 +3,9 @@ import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { systemClock } from "../../../../src/base/clock.ts";
-import type { CopyAction } from "../../../../src/image/build/dockerfile/plan.ts";
-import { BuildFiles } from "../../../../src/image/build/files/build-files.ts";
-import type {
-  FileOperations,
-  FileScope,
-} from "../../../../src/image/build/files/file-operations.ts";
+import type { CopyAction } from "../../../../src/builder/dockerfile/plan.ts";
+import { BuildFiles } from "../../../../src/builder/files/build-files.ts";
+import type { FileOperations, FileScope } from "../../../../src/builder/files/file-operations.ts";
 
 const nodeFiles = new BuildFiles({ clock: systemClock, insecureRegistries: [] });
 

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Page, Request } from "playwright-core";
+import type { ClusterVolumeJson } from "../../../../src/api/wire/cluster-volume.ts";
 import { must } from "../../../../src/base/assert.ts";
-import type { ClusterVolumeJson } from "../../../../src/rest/wire/cluster-volume.ts";
 import { createScriptService, scriptImage } from "../../../support/cluster/script-service.ts";
 import {
   getJson,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { statSync } from "node:fs";
-import type { NetworkJson } from "../../../../src/rest/wire/network.ts";
+import type { NetworkJson } from "../../../../src/api/wire/network.ts";
 import { getJson, httpGet, serviceOf, skep } from "../../../support/cluster/test-cluster.ts";
 import { until } from "../../../support/until.ts";
 import { countIn, type EffectsHost, hostNetwork, sleeper, waitMs } from "./effects-host.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
+import type { ContainerSummaryJson } from "../../../../src/api/wire/container.ts";
+import type { NetworkJson } from "../../../../src/api/wire/network.ts";
 import { must } from "../../../../src/base/assert.ts";
-import type { ContainerSummaryJson } from "../../../../src/rest/wire/container.ts";
-import type { NetworkJson } from "../../../../src/rest/wire/network.ts";
 import { until } from "../../until.ts";
 import { bound, pathsBetween, published, staleNeighbour, type WallTask } from "./stack-paths.ts";
 import { linksOf, type Place, type WallHost, wrongPaths } from "./try-paths.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
+import type { ServiceSpecJson } from "../../../../src/api/wire/service.ts";
 import { unusedRemovals } from "../../../../src/cli/service/removals.ts";
 import { updatedSpec } from "../../../../src/cli/service/update-spec.ts";
-import type { ServiceSpecJson } from "../../../../src/rest/wire/service.ts";
 
 const before: ServiceSpecJson = {
   Name: "web",

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { parsePolicy } from "../../../../src/api/syntax/autoscale/policy.ts";
 import { decideReplicas, type Recommendation } from "../../../../src/manager/autoscaler/decide.ts";
 import { demandsOf } from "../../../../src/manager/autoscaler/demand.ts";
 import type { TaskSample } from "../../../../src/manager/metrics/task-samples.ts";
-import { parsePolicy } from "../../../../src/syntax/autoscale/policy.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
 import { testdataFolder } from "../../../support/testdata.ts";
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { DryRunResponseJson } from "../../../../src/rest/wire/dry-run.ts";
+import type { DryRunResponseJson } from "../../../../src/api/wire/dry-run.ts";
 import { ControlDaemon } from "../../../support/cluster/control-daemon.ts";
 import { GuardedApi } from "../../rest/access/guarded-api.ts";
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { exportStack } from "../../../../src/cli/compose/export/export-stack.ts";
-import type { DryRunResponseJson } from "../../../../src/rest/wire/dry-run.ts";
-import type { SecretJson } from "../../../../src/rest/wire/secret.ts";
-import type { ServiceJson } from "../../../../src/rest/wire/service.ts";
+import type { DryRunResponseJson } from "../../../../src/api/wire/dry-run.ts";
+import type { SecretJson } from "../../../../src/api/wire/secret.ts";
+import type { ServiceJson } from "../../../../src/api/wire/service.ts";
+import { exportStack } from "../../../../src/project/export/export-stack.ts";
 import { ControlDaemon } from "../../../support/cluster/control-daemon.ts";
 import { aService, aServiceSpec, aTaskSpec } from "../../../support/fakes/builders.ts";
 import { GuardedApi } from "../../rest/access/guarded-api.ts";

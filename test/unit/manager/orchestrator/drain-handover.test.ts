@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
+import { nodeFaultMessage } from "../../../../src/api/syntax/node-fault-message.ts";
 import type { NodeInput } from "../../../../src/gen/skep/Node.ts";
 import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
 import type { TaskInput } from "../../../../src/gen/skep/Task.ts";
 import { reconcileService } from "../../../../src/manager/orchestrator/reconcile-service.ts";
-import { nodeFaultMessage } from "../../../../src/syntax/node-fault-message.ts";
 import { aNode, aService, aServiceSpec, aTask } from "../../../support/fakes/builders.ts";
 
 interface Given {

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { nodeFaultMessage } from "../../../../src/api/syntax/node-fault-message.ts";
 import type { Task, TaskInput } from "../../../../src/gen/skep/Task.ts";
 import type { TaskState } from "../../../../src/gen/skep/TaskState.ts";
 import {
@@ -8,7 +9,6 @@ import {
 } from "../../../../src/manager/orchestrator/restart-policy.ts";
 import { noLongerFits } from "../../../../src/model/may-still-run.ts";
 import { toTimestamp } from "../../../../src/model/time.ts";
-import { nodeFaultMessage } from "../../../../src/syntax/node-fault-message.ts";
 import { aNode, aTask, aTaskSpec } from "../../../support/fakes/builders.ts";
 
 const t0 = 1_700_000_000_000;

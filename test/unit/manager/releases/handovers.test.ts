@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
+import { overlapsAny, storagePathOf } from "../../../../src/api/syntax/storage-path.ts";
 import { must } from "../../../../src/base/assert.ts";
 import type { ReleaseStepInput } from "../../../../src/gen/skep/ReleaseStep.ts";
 import { isUnderWay } from "../../../../src/model/releases.ts";
-import { overlapsAny, storagePathOf } from "../../../../src/syntax/storage-path.ts";
 import { ReleaseCluster, step } from "./release-cluster.ts";
 import { share, watchWriters, writer } from "./writers.ts";
 

@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { readLogins } from "../../../../src/api/syntax/routes/route-files.ts";
+import { parseRoutes } from "../../../../src/api/syntax/routes/route-text.ts";
 import { must } from "../../../../src/base/assert.ts";
 import { listRoutes } from "../../../../src/manager/routes/list-routes.ts";
 import { routeAssignment } from "../../../../src/manager/routes/route-extras.ts";
@@ -6,8 +8,6 @@ import { redirectLoops } from "../../../../src/model/routes/redirect-loops.ts";
 import { stackLabel } from "../../../../src/model/validate/annotations.ts";
 import { Deployer } from "../../../../src/rest/access/stack/deployer.ts";
 import { stackWrites } from "../../../../src/rest/access/stack/stack-writes.ts";
-import { readLogins } from "../../../../src/syntax/routes/route-files.ts";
-import { parseRoutes } from "../../../../src/syntax/routes/route-text.ts";
 import { withExtras } from "../../../../src/worker/proxy/plans/route-options.ts";
 import { CertificateLeader } from "../../../support/certificates/certificate-leader.ts";
 import { aNode, aService, aServiceSpec } from "../../../support/fakes/builders.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
+import type { ServiceJson } from "../../../../src/api/wire/service.ts";
 import { actionOf, subjectOf } from "../../../../src/rest/access/audit-texts.ts";
 import { empty } from "../../../../src/rest/http/reply.ts";
-import type { ServiceJson } from "../../../../src/rest/wire/service.ts";
 import { ControlDaemon } from "../../../support/cluster/control-daemon.ts";
 import { GuardedApi } from "./guarded-api.ts";
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
+import type { ReleaseCreatedJson, ReleaseJson } from "../../../../src/api/wire/release.ts";
+import type { ServiceJson } from "../../../../src/api/wire/service.ts";
 import { silentLogger } from "../../../../src/base/log.ts";
 import { releaseWrites } from "../../../../src/manager/control/release-writes.ts";
 import { releaseReconciler } from "../../../../src/manager/releases/release-reconciler.ts";
 import { stackLabel } from "../../../../src/model/validate/annotations.ts";
-import type { ReleaseCreatedJson, ReleaseJson } from "../../../../src/rest/wire/release.ts";
-import type { ServiceJson } from "../../../../src/rest/wire/service.ts";
 import { ReconcileLoop } from "../../../../src/store/reconcile-loop.ts";
 import { ControlDaemon } from "../../../support/cluster/control-daemon.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
+import { parseRoutes } from "../../../../src/api/syntax/routes/route-text.ts";
 import { must } from "../../../../src/base/assert.ts";
 import type { Assignment, AssignmentInput } from "../../../../src/gen/skep/Assignment.ts";
 import { messageCodec } from "../../../../src/rpc/load-proto.ts";
-import { parseRoutes } from "../../../../src/syntax/routes/route-text.ts";
 import { missingListener } from "../../../../src/worker/executor/await-listening.ts";
 import {
   planCertificateCommands,

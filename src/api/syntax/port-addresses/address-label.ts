@@ -1,0 +1,96 @@
+import { ClusterError } from "../../../base/errors.ts";
+import { splitAddress } from "./address-text.ts";
+import { readPortAddress } from "./port-address.ts";
+import { addressesPerPortMax, type PortUse, portName } from "./port-uses.ts";
+
+/** Docker's clients have no field for the address of a service's port, but they can set this label. */
+export const addressLabel = "skep.host-ip";
+
+/** An entry of the label. `hostIp` is undefined for "*", which stands for all addresses. */
+export interface LabelledPorts {
+  readonly hostIp: string | undefined;
+  readonly first: number;
+  readonly last: number;
+  readonly protocol: string;
+}
+
+/** How to read and change a port of some type. */
+export interface PortShape<T> {
+  readonly useOf: (port: T) => PortUse;
+  readonly bound: (port: T, hostIp: string) => T;
+}
+
+/** More entries are refused. */
+const entriesMax = 256;
+
+/** Reads a label such as "127.0.0.1:5432,[::1]:8000-8009,10.0.0.0/24:53/udp". Throws INVALID_ARGUMENT. */
+export function readAddressLabel(labels: Readonly<Record<string, string>> = {}): LabelledPorts[] {
+  const texts = (labels[addressLabel] ?? "").split(",").filter((text) => text.trim() !== "");
+  if (texts.length > entriesMax) throw badLabel(`it may have at most ${entriesMax} entries`);
+  return texts.map((text) => readEntry(text.trim()));
+}
+
+export function isLabelled(entry: LabelledPorts, { protocol, published }: PortUse): boolean {
+  const isInRange = published >= entry.first && published <= entry.last;
+  return isInRange && entry.protocol === protocol.toLowerCase();
+}
+
+/**
+ * The ports, each once for every address that the label gives it. Throws INVALID_ARGUMENT if a port has another address
+ * of its own.
+ */
+export function withLabelledAddresses<T>(
+  ports: readonly T[],
+  entries: readonly LabelledPorts[],
+  shape: PortShape<T>,
+): T[] {
+  return spreadPorts(ports, shape, (port) => {
+    const use = shape.useOf(port);
+    const addresses = entries.filter((one) => isLabelled(one, use)).map(({ hostIp }) => hostIp);
+    if (addresses.length > addressesPerPortMax) {
+      throw badLabel(`it gives port ${portName(use)} more than ${addressesPerPortMax} addresses`);
+    }
+    if (addresses.length > 0 && use.hostIp !== undefined && !addresses.includes(use.hostIp)) {
+      throw badLabel(`it has another address than port ${portName(use)}: change one of the two`);
+    }
+    return addresses;
+  });
+}
+
+/**
+ * Each port once for every one of its addresses, or unchanged if it has none. A client that drops the addresses sends
+ * such a port several times, so equal results count once.
+ */
+export function spreadPorts<T>(
+  ports: readonly T[],
+  { bound }: PortShape<T>,
+  addressesOf: (port: T) => readonly (string | undefined)[],
+): T[] {
+  const seen = new Set<string>();
+  return ports.flatMap((port) => {
+    const addresses = addressesOf(port);
+    if (addresses.length === 0) return [port];
+    return addresses
+      .map((hostIp) => (hostIp === undefined ? port : bound(port, hostIp)))
+      .filter((one) => !seen.has(JSON.stringify(one)) && seen.add(JSON.stringify(one)));
+  });
+}
+
+function readEntry(text: string): LabelledPorts {
+  const isOpen = text.startsWith("*:");
+  const { hostIp: given = "", rest } = isOpen ? { rest: text.slice(2) } : splitAddress(text);
+  const hostIp = readPortAddress(given);
+  const [, from, to = from, protocol = "tcp"] =
+    /^(\d+)(?:-(\d+))?(?:\/(tcp|udp|sctp))?$/.exec(rest) ?? [];
+  const [first, last] = [Number(from), Number(to)];
+  if ((isOpen || hostIp !== undefined) && first >= 1 && first <= last && last <= 65_535) {
+    return { hostIp, first, last, protocol };
+  }
+  throw badLabel(
+    `"${text}" must be an address and a published port, such as 127.0.0.1:5432, [::1]:5432, 10.0.0.0/24:53/udp or *:80`,
+  );
+}
+
+function badLabel(problem: string): ClusterError {
+  return new ClusterError("INVALID_ARGUMENT", `invalid label ${addressLabel}: ${problem}`);
+}

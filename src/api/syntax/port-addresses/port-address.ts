@@ -1,0 +1,60 @@
+import {
+  bigIntToIp,
+  type Cidr,
+  cidrsOverlap,
+  familyOf,
+  formatCidr,
+  type IpFamily,
+  isAddress,
+  parseCidr,
+} from "../../../base/cidr.ts";
+import { canonicalIp, isHostAddress } from "../../../base/ip.ts";
+
+/** What `readPortAddress` accepts, for messages. */
+export const portAddressShape =
+  "an address or a subnet of the nodes, such as 127.0.0.1, ::1 or 10.0.0.0/24";
+
+const everyAddress = { 4: "0.0.0.0", 6: "::" } as const;
+const addressBits = { 4: 32, 6: 128 } as const;
+
+/** The canonical text of a port's address; undefined if no node can serve a port there. */
+export function readPortAddress(given: string): string | undefined {
+  const text = given.replace(/^\[(.*)\]$/, "$1");
+  const [, first = "", prefix] = /^(.*)\/(\d{1,3})$/.exec(text) ?? [];
+  if (prefix === undefined) {
+    const ip = canonicalIp(text);
+    return ip !== undefined && (isEveryAddress(ip) || isHostAddress(ip)) ? ip : undefined;
+  }
+  const family = familyOf(text);
+  if (!isAddress(first, family) || Number(prefix) > addressBits[family]) return undefined;
+  const block = parseCidr(text);
+  if (block.prefix === 0) return everyAddress[family];
+  const last = bigIntToIp(block.last, family);
+  if (canonicalIp(last) !== last || !isHostAddress(last)) return undefined;
+  return block.first === block.last ? last : formatCidr(block);
+}
+
+/** Whether this address stands for all addresses of its family. */
+export function isEveryAddress(hostIp: string): boolean {
+  return hostIp === everyAddress[4] || hostIp === everyAddress[6];
+}
+
+/** Whether a port with this address accepts clients of the family. */
+export function servesFamily(hostIp: string | undefined, family: IpFamily): boolean {
+  return hostIp === undefined || familyOf(hostIp) === family;
+}
+
+/** Whether two canonical addresses or subnets have an address in common. Undefined stands for all of both families. */
+export function addressesOverlap(a: string | undefined, b: string | undefined): boolean {
+  return a === undefined || b === undefined || cidrsOverlap(blockOf(a), blockOf(b));
+}
+
+/** Whether a host with these addresses, besides those of loopback, can serve a port with `hostIp`. */
+export function canServe(own: readonly string[], hostIp: string | undefined): boolean {
+  return ["127.0.0.0/8", "::1", ...own].some((address) => addressesOverlap(address, hostIp));
+}
+
+function blockOf(hostIp: string): Cidr {
+  if (hostIp.includes("/")) return parseCidr(hostIp);
+  return parseCidr(`${hostIp}/${isEveryAddress(hostIp) ? 0 : addressBits[familyOf(hostIp)]}`);
+}

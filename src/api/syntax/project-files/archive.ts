@@ -1,0 +1,121 @@
+import { createHash } from "node:crypto";
+import { ClusterError } from "../../../base/errors.ts";
+import { field } from "../../../base/json-field.ts";
+
+// An archive has a line of JSON for each entry, followed by the content of a file. Unlike tar, it has no times, so equal
+// files give equal bytes on every machine. A hash precedes each content, so that a reader can skip what it has.
+
+/** The limits of one mount. Nodes keep the files in memory. */
+export const entriesMax = 50_000;
+export const bytesMax = 512 * 2 ** 20;
+const lineBytesMax = 16 * 1024;
+
+export interface Entry {
+  /** Relative, with "/". The first entry is the mounted file or folder itself, and has "". */
+  readonly path: string;
+  readonly type: "file" | "folder" | "link";
+  readonly mode: number;
+  readonly size: number;
+  /** The SHA-256 of a file in hex, the target of a link, or "". */
+  readonly content: string;
+  /** Absent if the entry shall belong to the container's user. */
+  readonly owner?: Owner;
+  /** Git ignores it, so it never replaces what a task wrote, and stays when the next checkout lacks it. */
+  readonly isLocal?: true;
+}
+
+export interface Owner {
+  readonly uid: number;
+  readonly gid: number;
+}
+
+export interface ReadEntry {
+  readonly entry: Entry;
+  /** What is not read before the next entry is skipped. */
+  readonly chunks: AsyncIterable<Buffer>;
+}
+
+export function entryLine({ path, type, mode, size, content, owner, isLocal }: Entry): Buffer {
+  return Buffer.from(`${JSON.stringify({ path, type, mode, size, content, owner, isLocal })}\n`);
+}
+
+/** Whether a path stays below its folder. */
+export function isEntryPath(path: string): boolean {
+  return path === "" || path.split("/").every((name) => !/^\.{0,2}$|\0/.test(name));
+}
+
+/** Throws DATA_LOSS for an archive that is damaged, or exceeds the limits. */
+export async function* readArchive(source: AsyncIterable<Buffer>): AsyncGenerator<ReadEntry> {
+  const input = source[Symbol.asyncIterator]();
+  let buffer: Buffer = Buffer.alloc(0);
+  let [count, bytes, left] = [0, 0, 0];
+  const fill = async (): Promise<boolean> => {
+    const { done, value } = await input.next();
+    if (!done) buffer = buffer.length === 0 ? value : Buffer.concat([buffer, value]);
+    return !done;
+  };
+  const take = async (): Promise<Buffer> => {
+    if (buffer.length === 0 && !(await fill())) throw damaged();
+    const piece = buffer.subarray(0, left);
+    buffer = buffer.subarray(piece.length);
+    left -= piece.length;
+    return piece;
+  };
+  async function* verified({ content }: Entry): AsyncGenerator<Buffer> {
+    const hash = createHash("sha256");
+    while (left > 0) {
+      const piece = await take();
+      hash.update(piece);
+      yield piece;
+    }
+    if (hash.digest("hex") !== content) throw damaged();
+  }
+  const nextEntry = async (): Promise<Entry | undefined> => {
+    while (left > 0) await take();
+    while (!buffer.includes("\n") && buffer.length <= lineBytesMax && (await fill()));
+    if (buffer.length === 0 && count > 0) return undefined;
+    const end = buffer.indexOf("\n") + 1;
+    const entry = parseEntry(buffer.toString("utf8", 0, end));
+    buffer = buffer.subarray(end);
+    [count, bytes, left] = [count + 1, bytes + entry.size, entry.size];
+    if (count > entriesMax || bytes > bytesMax) throw damaged();
+    // A link at the top would be followed on the host when it is mounted.
+    const isTop = entry.path === "";
+    if (isTop !== (count === 1) || (isTop && entry.type === "link")) throw damaged();
+    return entry;
+  };
+  try {
+    for (let entry = await nextEntry(); entry !== undefined; entry = await nextEntry())
+      yield { entry, chunks: verified(entry) };
+  } finally {
+    await input.return?.();
+  }
+}
+
+function parseEntry(line: string): Entry {
+  let json: unknown;
+  try {
+    json = JSON.parse(line);
+  } catch {
+    throw damaged(); // The parser's message would quote the content.
+  }
+  const [path, owner] = [field(json, "path"), field(json, "owner") ?? { uid: 0, gid: 0 }];
+  const numbers = [
+    field(json, "mode"),
+    field(json, "size"),
+    field(owner, "uid"),
+    field(owner, "gid"),
+  ];
+  const isValid =
+    typeof path === "string" &&
+    isEntryPath(path) &&
+    typeof field(json, "content") === "string" &&
+    ["file", "folder", "link"].some((type) => type === field(json, "type")) &&
+    numbers.every((one) => typeof one === "number" && Number.isInteger(one) && one >= 0);
+  if (!isValid) throw damaged();
+  return json as Entry;
+}
+
+function damaged(): ClusterError {
+  return new ClusterError("DATA_LOSS", "they are damaged; run `skep deploy` in the project again");
+}

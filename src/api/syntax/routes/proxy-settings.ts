@@ -1,0 +1,64 @@
+import { readBytes } from "../../../base/size.ts";
+import { readSubnet, refusal } from "./route-text.ts";
+
+/** Labels of the swarm. */
+export const proxyNodesLabel = "skep.routes.nodes";
+export const proxyProtocolLabel = "skep.routes.proxy-protocol";
+export const trustedProxiesLabel = "skep.routes.trusted-proxies";
+export const headerSizeLabel = "skep.routes.max-header-size";
+
+/** They must fit on a line of HAProxy's configuration. */
+const balancersMax = 50;
+const trustedMax = 500;
+/** Each request under way takes several buffers of this size. */
+const headerKib = { min: 16, max: 256 };
+
+/** The label that the nodes with a proxy have. Without `value`, any will do. */
+export interface NodeSelector {
+  readonly key: string;
+  readonly value: string | undefined;
+}
+
+/** Reads "KEY" or "KEY=VALUE". Throws INVALID_ARGUMENT, whose message calls the text `subject`. */
+export function parseNodeSelector(text: string, subject: string): NodeSelector {
+  const [, key, value] = /^([\w./-]{1,255})(?:=([\w./-]{0,255}))?$/.exec(text) ?? [];
+  if (key === undefined) {
+    throw refusal(subject, text, "give a label of nodes as KEY or KEY=VALUE, such as edge=true");
+  }
+  return { key, value };
+}
+
+/** Reads addresses and subnets with commas between them. Throws INVALID_ARGUMENT. */
+export function parseBalancers(text: string, subject: string): string[] {
+  const texts = text.split(",");
+  const subnets = texts.flatMap((one) => readSubnet(one.trim()) ?? []);
+  if (subnets.length === texts.length && subnets.length <= balancersMax) return subnets;
+  throw refusal(
+    subject,
+    text,
+    `give at most ${balancersMax} addresses or subnets of your balancers, such as 10.0.0.2,10.1.0.0/24`,
+  );
+}
+
+/** Reads addresses and subnets with commas or white space between them, as providers list theirs. Throws INVALID_ARGUMENT. */
+export function parseTrustedProxies(text: string, subject: string): string[] {
+  const texts = text.match(/[^\s,]+/g) ?? [text];
+  if (texts.length > trustedMax) throw refusal(subject, text, `give at most ${trustedMax} subnets`);
+  return texts.map((one) => {
+    const subnet = readSubnet(one);
+    if (subnet !== undefined && !subnet.endsWith("/0")) return subnet;
+    const remedy = "give the addresses or subnets of your proxies, such as 10.0.0.2,10.1.0.0/24";
+    throw refusal(
+      subject,
+      one,
+      subnet ? `every client could forge its address; ${remedy}` : remedy,
+    );
+  });
+}
+
+/** Reads a size such as "64k" as bytes. Throws INVALID_ARGUMENT. */
+export function parseHeaderSize(text: string, subject: string): number {
+  const bytes = readBytes(text) ?? 0;
+  if (bytes >= headerKib.min * 1024 && bytes <= headerKib.max * 1024) return bytes;
+  throw refusal(subject, text, `give a size from ${headerKib.min}k to ${headerKib.max}k`);
+}

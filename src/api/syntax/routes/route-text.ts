@@ -1,0 +1,212 @@
+import { familyOf, formatCidr, parseCidr } from "../../../base/cidr.ts";
+import { ClusterError } from "../../../base/errors.ts";
+
+/** The label is the only place of a service's routes, because Docker's clients drop fields that they do not know. */
+export const routesLabel = "skep.routes";
+
+const routesMax = 1000;
+const subnetsMax = 100;
+const hostMax = 253;
+const pathMax = 255;
+/** One year, which the preload list of browsers asks for. */
+const hstsSeconds = 31_536_000;
+/** An error shows this much of a text. */
+const shownMax = 120;
+
+/** See the message `Route`. */
+export interface RouteSpec {
+  host: string;
+  path: string;
+  port: number;
+  isHttp2: boolean;
+  isSticky: boolean;
+  servesHttp: boolean;
+  allowed: string[];
+  refusesHttp2?: boolean;
+  redirectTo?: string;
+  stripsPrefix?: boolean;
+  login?: string;
+  hsts?: { seconds: number; scope: string } | null;
+  errorPage?: string;
+}
+
+/** Reads "HOST[/PATH]:PORT[,OPTION…]". Throws INVALID_ARGUMENT, whose message calls the text `subject`. */
+export function parseRoute(text: string, subject = "route"): RouteSpec {
+  const fail = (reason: string) => refusal(subject, text, reason);
+  const [target = "", ...options] = text.split(",");
+  const [, host = "", path = "", port] = /^([^/:]*)([^:]*)(?::(\d{1,9}))?$/.exec(target) ?? [];
+  const isRedirect = options.some((option) => option.trim().startsWith("redirect="));
+  if (port === undefined && !isRedirect) {
+    throw fail("write HOST[/PATH]:PORT with the port of the tasks, such as shop.example.com:8000");
+  }
+  if (!isRouteHost(host)) {
+    throw fail(
+      "the host must be a DNS name of letters, digits, '-' and '.', such as shop.example.com or *.example.com",
+    );
+  }
+  if (path.length > pathMax || !/^(\/(?!\.\.?(\/|$))[\w.~@-]+)*\/?$/.test(path)) {
+    throw fail(
+      `the path must be a prefix such as /api/v1, of at most ${pathMax} letters, digits and _.~@-`,
+    );
+  }
+  if (Number(port) < 1 || Number(port) > 65_535) throw fail("the port must be from 1 to 65535");
+  const route: RouteSpec = {
+    host: host.toLowerCase(),
+    path: path.replace(/\/$/, ""),
+    port: isRedirect ? 0 : Number(port),
+    isHttp2: false,
+    isSticky: false,
+    servesHttp: false,
+    allowed: [],
+  };
+  for (const option of options) applyOption(route, option.trim(), fail);
+  const conflict = conflictOf(
+    route,
+    options.some((option) => option.trim() === "protocol=grpc"),
+  );
+  if (conflict !== undefined) throw fail(conflict);
+  return route;
+}
+
+/** Reads the label. Throws INVALID_ARGUMENT. */
+export function parseRoutes(label: string, subject = `route (label ${routesLabel})`): RouteSpec[] {
+  const texts = routeTexts(label);
+  if (texts.length > routesMax) {
+    throw refusal(subject, label, `a service may have at most ${routesMax} routes`);
+  }
+  const names = new Set<string>();
+  return texts.map((text) => {
+    const route = parseRoute(text, subject);
+    const name = routeName(route);
+    if (names.has(name)) throw refusal(subject, text, `${name} is given twice: keep one`);
+    names.add(name);
+    return route;
+  });
+}
+
+/** The entries of the label, which semicolons separate. */
+export function routeTexts(label = ""): string[] {
+  return label.split(";").flatMap((text) => text.trim() || []);
+}
+
+/** What tells routes apart, such as "shop.example.com/api". */
+export function routeName({ host, path }: Pick<RouteSpec, "host" | "path">): string {
+  return host + path;
+}
+
+/** The `routeName` of a route's text, which may lack its port. */
+export function routeNameIn(text: string): string {
+  const [, host = "", path = ""] = /^([^/:,]*)([^:,]*)/.exec(text) ?? [];
+  return host.toLowerCase() + path.replace(/\/$/, "");
+}
+
+/** The options of a route as they are written. */
+export function routeOptions(route: RouteSpec): string[] {
+  const { isHttp2, isSticky, servesHttp, allowed, hsts } = route;
+  return [
+    ...(isHttp2 ? ["protocol=h2c"] : []),
+    ...(isSticky ? ["sticky"] : []),
+    ...(servesHttp ? ["http=serve"] : []),
+    ...allowed.map((subnet) => `allow=${subnet}`),
+    ...[
+      route.refusesHttp2 && "http2=off",
+      route.redirectTo && `redirect=${route.redirectTo}`,
+      route.stripsPrefix && "strip",
+      route.login && `login=${route.login}`,
+      hsts && (hsts.seconds === hstsSeconds ? "hsts" : `hsts=${hsts.seconds}`),
+      hsts && hsts.scope !== "host" && `hsts=${hsts.scope}`,
+      route.errorPage && `error-page=${route.errorPage}`,
+    ].flatMap((option) => option || []),
+  ];
+}
+
+/** An address or subnet as a subnet in canonical form; undefined for any other text. */
+export function readSubnet(text: string): string | undefined {
+  const whole = text.includes("/") ? text : `${text}/${familyOf(text) === 4 ? 32 : 128}`;
+  try {
+    return formatCidr(parseCidr(whole));
+  } catch {
+    return undefined;
+  }
+}
+
+/** An INVALID_ARGUMENT error that shows the text on one line. */
+export function refusal(subject: string, text: string, reason: string): ClusterError {
+  const shown = JSON.stringify(text.length > shownMax ? `${text.slice(0, shownMax)}…` : text);
+  return new ClusterError("INVALID_ARGUMENT", `${subject} ${shown}: ${reason}`);
+}
+
+/** Whether the text is a DNS name, which may begin with "*.". An IP address is none. */
+export function isRouteHost(text: string): boolean {
+  const labels = text.replace(/^\*\./, "").split(".");
+  return (
+    text.length <= hostMax &&
+    labels.every((label) => /^[a-z\d]([a-z\d-]{0,61}[a-z\d])?$/i.test(label)) &&
+    !/^\d+$/.test(labels.at(-1) ?? "")
+  );
+}
+
+function applyOption(route: RouteSpec, option: string, fail: Fail): void {
+  const [, name = "", value] = /^([^=]*)(?:=(.*))?$/s.exec(option) ?? [];
+  if (/^sticky(=(true|false))?$/.test(option)) route.isSticky = value !== "false";
+  else if (/^protocol=(http|h2c|grpc)$/.test(option)) route.isHttp2 = value !== "http";
+  else if (/^http=(redirect|serve)$/.test(option)) route.servesHttp = value === "serve";
+  else if (/^http2=(on|off)$/.test(option)) route.refusesHttp2 = value === "off";
+  else if (/^strip(=(true|false))?$/.test(option)) route.stripsPrefix = value !== "false";
+  else if (name === "allow") route.allowed = withSubnet(route.allowed, value ?? "", fail);
+  else if (name === "hsts") route.hsts = hstsOf(route.hsts, value, fail);
+  else if (Object.hasOwn(namingOptions, name))
+    applyName(route, name as keyof typeof namingOptions, value, fail);
+  else {
+    throw fail(
+      "the options are sticky, protocol=grpc or h2c, http=serve, http2=off, strip, hsts, redirect=HOST, login=SECRET, error-page=CONFIG, and allow=SUBNET for each subnet",
+    );
+  }
+}
+
+type Fail = (reason: string) => Error;
+
+const isFileName = (text: string) => /^[\w.-]{1,255}$/.test(text);
+const isTarget = (text: string) => text.length > 1 && !text.startsWith("*") && isRouteHost(text);
+const namingOptions = {
+  redirect: ["redirectTo", isTarget, "one host without a scheme or a path, such as example.com"],
+  login: ["login", isFileName, "the name of one secret with lines USER:PASSWORD"],
+  "error-page": ["errorPage", isFileName, "the name of one config with HTML"],
+} as const;
+
+function applyName(
+  route: RouteSpec,
+  option: keyof typeof namingOptions,
+  value: string | undefined,
+  fail: Fail,
+): void {
+  const [field, isValid, wanted] = namingOptions[option];
+  if (value === undefined || !isValid(value) || field in route)
+    throw fail(`${option} takes ${wanted}`);
+  route[field] = option === "redirect" ? value.toLowerCase() : value;
+}
+
+function withSubnet(allowed: readonly string[], text: string, fail: Fail): string[] {
+  const subnet = readSubnet(text);
+  if (subnet === undefined) throw fail("allow takes an address or a subnet, such as 10.0.0.0/8");
+  if (allowed.length >= subnetsMax) throw fail(`a route may allow at most ${subnetsMax} subnets`);
+  return [...allowed, subnet];
+}
+
+function hstsOf(before: RouteSpec["hsts"], value: string | undefined, fail: Fail) {
+  const hsts = before ?? { seconds: hstsSeconds, scope: "host" };
+  if (value === undefined || (value === "subdomains" && hsts.scope === "preload")) return hsts;
+  if (value === "subdomains" || value === "preload") return { ...hsts, scope: value };
+  if (/^\d{1,9}$/.test(value)) return { ...hsts, seconds: Number(value) };
+  throw fail("hsts takes nothing, a number of seconds, subdomains or preload");
+}
+
+function conflictOf(route: RouteSpec, isGrpc: boolean): string | undefined {
+  if (route.redirectTo === route.host) return "it redirects to itself: name another host";
+  if (route.redirectTo && (route.isSticky || route.isHttp2 || route.errorPage)) {
+    return "a redirect reaches no task: remove sticky, protocol and error-page";
+  }
+  if (route.stripsPrefix && route.path === "")
+    return "strip needs a path, as in shop.example.com/api:8000,strip";
+  return isGrpc && route.refusesHttp2 ? "clients of gRPC need HTTP/2: remove http2=off" : undefined;
+}

@@ -1,0 +1,86 @@
+import type { Duplex } from "node:stream";
+import type { Clock } from "../../base/clock.ts";
+import type { Builder, BuildSource, OnBuildAction } from "../../model/images/build-request.ts";
+import { cacheMethods } from "./cache-methods.ts";
+import { serveCalls } from "./grpc/serve-calls.ts";
+import type { JobDeps } from "./job.ts";
+import { control, jobMethods } from "./job-methods.ts";
+import { MeetingPoint } from "./meeting-point.ts";
+import { emptyMessage, messages } from "./messages.ts";
+import { Progress } from "./progress.ts";
+import { hostGatewayStandIn } from "./read-settings.ts";
+import { Session } from "./session/session.ts";
+import { sessionCredentials, sessionSource } from "./session/session-source.ts";
+
+/** Serves the two kinds of connections that BuildKit's clients open to a Docker daemon. */
+export class BuildKitApi {
+  readonly #deps: Omit<JobDeps, "user">;
+  readonly #workers: Buffer;
+
+  /** `architecture` is that of this node, as Go names it. */
+  constructor(builder: Builder, architecture: string, clock: Clock) {
+    this.#deps = { builder, clock, sessions: new MeetingPoint("session", clock) };
+    const labels = { "org.mobyproject.buildkit.worker.moby.host-gateway-ip": hostGatewayStandIn };
+    const platforms = [{ os: "linux", architecture }];
+    this.#workers = messages.workers.encode({ workers: [{ id: "skep", labels, platforms }] });
+  }
+
+  async serveControl(socket: Duplex, user: string, onAction: OnBuildAction): Promise<void> {
+    const methods = new Map([
+      [`${control}/ListWorkers`, async () => this.#workers],
+      [`${control}/Info`, async () => emptyMessage],
+      // Clients offer the traces of their own work, and may try again if they are refused.
+      ["/opentelemetry.proto.collector.trace.v1.TraceService/Export", async () => emptyMessage],
+      ...jobMethods({ ...this.#deps, user }, onAction),
+      ...cacheMethods(this.#deps, onAction),
+    ]);
+    await serveCalls(socket, methods);
+  }
+
+  acceptSession(id: string, sharedKey: string): (socket: Duplex) => Promise<void> {
+    const { sessions, clock } = this.#deps;
+    sessions.checkFree(id);
+    return async (socket) => {
+      if (socket.destroyed) return;
+      const session = new Session(socket, sharedKey, clock);
+      sessions.add(id, session);
+      await session.closed;
+      sessions.remove(id);
+    };
+  }
+
+  async withSession(
+    sent: BuildSource,
+    { sessionId, dockerfile }: { sessionId: string; dockerfile: string | undefined },
+    signal: AbortSignal,
+  ): Promise<BuildSource> {
+    const session = await this.#deps.sessions.find(sessionId, signal);
+    const { secret, login, sshAgent } = sessionCredentials(session);
+    const files =
+      dockerfile === undefined
+        ? sent
+        : await sessionSource(session, { dockerfile, isDockerfileApart: false, upload: "" });
+    return {
+      ...files,
+      secret: async (id) => (await sent.secret(id)) ?? (await secret(id)),
+      login: async (registry) => (await sent.login(registry)) ?? (await login(registry)),
+      sshAgent,
+    };
+  }
+
+  startTrace() {
+    const progress = new Progress("", this.#deps.clock);
+    progress.begin("[internal] load Dockerfile, build context and base images");
+    const taken =
+      <A extends unknown[]>(note: (...args: A) => void) =>
+      (...args: A) => {
+        note.apply(progress, args);
+        return progress.take();
+      };
+    return {
+      add: taken(progress.read),
+      succeed: taken(progress.succeed),
+      fail: taken(progress.fail),
+    };
+  }
+}

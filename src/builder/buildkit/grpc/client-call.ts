@@ -1,0 +1,70 @@
+import {
+  type ClientHttp2Session,
+  type ClientHttp2Stream,
+  constants,
+  type IncomingHttpHeaders,
+  type OutgoingHttpHeaders,
+} from "node:http2";
+import { unescape as percentDecoded } from "node:querystring";
+import { ClusterError, errorMessage, isClusterError } from "../../../base/errors.ts";
+import { frame, grpcHeaders, unframe } from "./frames.ts";
+
+/** The codes of gRPC for a missing object and a missing method. */
+const absentCodes = ["5", "12"];
+
+/** A call of gRPC to a client, with a stream of messages in each direction. */
+export class ClientCall {
+  readonly #stream: ClientHttp2Stream;
+  readonly #messages: AsyncGenerator<Buffer, void>;
+  #status: IncomingHttpHeaders = {};
+
+  constructor(connection: ClientHttp2Session, path: string, headers: OutgoingHttpHeaders) {
+    if (connection.closed || connection.destroyed) throw sessionEnded();
+    const fixed = { ...grpcHeaders, ":method": "POST", ":path": path, te: "trailers" };
+    this.#stream = connection.request({ ...headers, ...fixed });
+    // A call that fails at once has its status in the headers.
+    const onStatus = (status: IncomingHttpHeaders): void => {
+      this.#status = status;
+    };
+    this.#stream.on("response", onStatus).on("trailers", onStatus);
+    this.#stream.on("error", () => {});
+    this.#messages = unframe(this.#stream.iterator({ destroyOnReturn: false }));
+  }
+
+  send(message: Uint8Array, onSent?: (error?: Error | null) => void): void {
+    this.#stream.write(frame(message), onSent);
+  }
+
+  /** Says that no more messages will be sent. */
+  endSending(): void {
+    this.#stream.end();
+  }
+
+  /**
+   * The next message; undefined when the call has ended well. Throws NOT_FOUND if the client lacks the method or what
+   * it was asked for, and ABORTED for its other errors.
+   */
+  async receive(): Promise<Buffer | undefined> {
+    const next = await this.#messages.next().catch((cause: unknown) => {
+      if (isClusterError(cause)) throw cause;
+      // A client may reset the stream after it has sent its status.
+      if (this.#status["grpc-status"] === undefined) throw sessionEnded(errorMessage(cause));
+    });
+    if (next?.done === false) return next.value;
+    const { "grpc-status": code, "grpc-message": text = "" } = this.#status;
+    if (code === "0") return undefined;
+    if (code === undefined) throw sessionEnded();
+    const isAbsent = absentCodes.includes(String(code));
+    throw new ClusterError(isAbsent ? "NOT_FOUND" : "ABORTED", percentDecoded(String(text)));
+  }
+
+  /** Ends the call, also in the middle. */
+  close(): void {
+    this.#stream.close(constants.NGHTTP2_CANCEL);
+    this.#stream.destroy();
+  }
+}
+
+function sessionEnded(reason = "the connection has closed"): ClusterError {
+  return new ClusterError("CANCELLED", `the session with the client has ended: ${reason}`);
+}

@@ -1,0 +1,98 @@
+import { createHash } from "node:crypto";
+import type { Clock } from "../../base/clock.ts";
+import type { ProgressInput } from "../../gen/skep/buildkit/Progress.ts";
+import { messages, timeOf } from "./messages.ts";
+
+interface Step {
+  readonly digest: string;
+  readonly name: string;
+  readonly startedMs: number;
+  cached: boolean;
+}
+
+/** The number of the step that stands for all work outside the Dockerfile's steps. */
+const internal = 0;
+
+/** Describes a build as BuildKit's clients show it: as steps with their output, which may run side by side. */
+export class Progress {
+  readonly #jobId: string;
+  readonly #clock: Pick<Clock, "now">;
+  readonly #running = new Map<number, Step>();
+  #pending = nothing();
+  #latest: Step | undefined;
+  #count = 0;
+
+  constructor(jobId: string, clock: Pick<Clock, "now">) {
+    this.#jobId = jobId;
+    this.#clock = clock;
+  }
+
+  /** Begins a step, and ends the earlier one of that number. */
+  begin(name: string, number = internal): void {
+    this.#end(internal);
+    this.#end(number);
+    this.#count += 1;
+    // Compose shows several jobs together, so the digests must differ between them.
+    const hash = createHash("sha256").update(`${this.#jobId} ${this.#count}`).digest("hex");
+    const step = { digest: `sha256:${hash}`, name, startedMs: this.#clock.now(), cached: false };
+    this.#running.set(number, step);
+    this.#latest = step;
+    this.#pending.steps.push({ digest: step.digest, name, started: timeOf(step.startedMs) });
+  }
+
+  /** Clients show warnings at the end of a build. */
+  warn(text: string): void {
+    const step = this.#latest?.digest ?? "";
+    this.#pending.warnings.push({ step, level: 1, text: Buffer.from(text) });
+  }
+
+  /** Takes output of the builder, which has the form of Docker's classic builder. */
+  read(output: string, number = internal): void {
+    for (const line of output.match(/[^\n]*\n|[^\n]+/g) ?? []) {
+      const [, position, instruction] = /^Step (\d+\/\d+) : (.*)\n/s.exec(line) ?? [];
+      const step = this.#running.get(number) ?? this.#latest;
+      if (position !== undefined) this.begin(`[${position}] ${instruction}`, number);
+      else if (step === undefined) continue;
+      else if (/^ ---> [0-9a-f]*\n/.test(line)) this.#end(number);
+      else if (line === " ---> Using cache\n") step.cached = true;
+      else {
+        const time = timeOf(this.#clock.now());
+        this.#pending.outputs.push({ step: step.digest, time, stream: 1, data: Buffer.from(line) });
+      }
+    }
+  }
+
+  succeed(imageId: string, tags: readonly string[]): void {
+    for (const number of this.#running.keys()) this.#end(number);
+    this.begin("exporting to image");
+    const [step, time] = [this.#latest?.digest ?? "", timeOf(this.#clock.now())];
+    for (const text of [`writing image ${imageId}`, ...tags.map((tag) => `naming to ${tag}`)])
+      this.#pending.details.push({ text, step, time, started: time, completed: time });
+    this.#end(internal);
+  }
+
+  /** Ends the steps that still run. Clients show the last output of each with the error. */
+  fail(error: string): void {
+    for (const number of this.#running.keys()) this.#end(number, error);
+  }
+
+  /** The message about what has happened since the last call. It is empty if nothing has. */
+  take(): Buffer {
+    const taken = this.#pending;
+    this.#pending = nothing();
+    return messages.progress.encode(taken);
+  }
+
+  #end(number: number, error = ""): void {
+    const running = this.#running.get(number);
+    if (running === undefined) return;
+    this.#running.delete(number);
+    const { startedMs, ...step } = running;
+    const completed = timeOf(this.#clock.now());
+    this.#pending.steps.push({ ...step, started: timeOf(startedMs), completed, error });
+  }
+}
+
+function nothing(): Required<ProgressInput> {
+  return { steps: [], details: [], outputs: [], warnings: [] };
+}

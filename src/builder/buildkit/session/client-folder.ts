@@ -1,0 +1,180 @@
+import { isUtf8 } from "node:buffer";
+import type { OutgoingHttpHeaders } from "node:http2";
+import { ClusterError } from "../../../base/errors.ts";
+import type { FileEntry } from "../../../gen/skep/buildkit/FileEntry.ts";
+import type { FilePacket } from "../../../gen/skep/buildkit/FilePacket.ts";
+import {
+  boundedList,
+  type OfferedEntry as Entry,
+  type OfferedContent,
+  type OfferedFolder,
+} from "../../../model/images/offered-folder.ts";
+import type { ClientCall } from "../grpc/client-call.ts";
+import { messages } from "../messages.ts";
+import type { Session } from "./session.ts";
+
+/** Which files of a folder the client shall list. */
+export interface Selection {
+  /** "context", "dockerfile", or the name of a context. */
+  readonly folder: string;
+  /** Paths, which may have wildcards. The client adds the targets of links among them. "." is everything. */
+  readonly paths: readonly string[];
+  /** Patterns as in .dockerignore. */
+  readonly excluded: readonly string[];
+}
+
+/** Small files are fetched together, to save round trips. Clients queue at most 128 requests. */
+const batchFilesMax = 128;
+const batchBytesMax = 4 * 1024 * 1024;
+/** An earlier time was set by a tool such as Nix or npm, and says nothing about the content. It is that of 2001. */
+const realTimeMinMs = 1e12;
+/** A file may grow by so much between the list and its transfer, as a log does. */
+const growthBytesMax = 256 * 1024;
+
+/** Reads a folder of the client: first the list of its entries, then the content of some of them. */
+export class ClientFolder implements OfferedFolder {
+  readonly key: string;
+  readonly selection: string;
+  readonly #session: Session;
+  readonly #call: ClientCall;
+
+  /** The caller must close the folder. */
+  constructor(
+    session: Session,
+    { folder, paths, excluded }: Selection,
+    sharedKey = session.sharedKey,
+  ) {
+    this.key = JSON.stringify([sharedKey, folder]);
+    this.selection = JSON.stringify([paths, excluded]);
+    this.#session = session;
+    this.#call = session.call("/moby.filesync.v1.FileSync/DiffCopy", {
+      ...listHeader("dir-name", [folder]),
+      ...listHeader("followpaths", paths.includes(".") ? [] : paths),
+      ...listHeader("exclude-patterns", excluded),
+    });
+  }
+
+  /** Parents come before their entries. Pipes and devices are left out. */
+  async list(): Promise<Entry[]> {
+    return await boundedList(this.#entries());
+  }
+
+  async *read(files: readonly Entry[]): AsyncGenerator<OfferedContent> {
+    const isLarge = ({ size }: Entry): boolean => size > batchBytesMax;
+    for (const batch of batches(files)) {
+      const small = await this.readWhole(batch.filter((file) => !isLarge(file)));
+      for (const file of batch)
+        yield small.get(file.index) ?? { size: file.size, parts: this.#readParts(file) };
+    }
+  }
+
+  /** The content of files that fit into memory together, by their indexes. The client sends several at a time. */
+  async readWhole(files: readonly Entry[]): Promise<Map<number, Buffer>> {
+    const pending = new Map(
+      files.map((file) => [file.index, { file, size: 0, parts: [] as Buffer[] }]),
+    );
+    const contents = new Map<number, Buffer>();
+    for (const { index } of files) this.#want(index);
+    while (pending.size > 0) {
+      const { index, data } = await this.#receive("CONTENT");
+      const got = pending.get(index);
+      if (got === undefined) throw unexpected();
+      got.parts.push(data);
+      got.size += data.length;
+      if (got.size > got.file.size + growthBytesMax) throw changed(got.file);
+      if (data.length > 0) continue;
+      // A client sends a file that it cannot open as an empty one.
+      if (got.size === 0 && got.file.size > 0) throw changed(got.file);
+      contents.set(index, Buffer.concat(got.parts));
+      pending.delete(index);
+    }
+    return contents;
+  }
+
+  /** The content of a file of any size, which must still be that of the list. */
+  async *#readParts(file: Entry): AsyncGenerator<Buffer> {
+    this.#want(file.index);
+    for (let size = 0; ; ) {
+      const { index, data } = await this.#receive("CONTENT");
+      if (index !== file.index) throw unexpected();
+      size += data.length;
+      if (data.length === 0 && size === file.size) return;
+      if (data.length === 0 || size > file.size) throw changed(file);
+      yield data;
+    }
+  }
+
+  close(): void {
+    this.#call.close();
+  }
+
+  async *#entries(): AsyncGenerator<Entry[]> {
+    for (let index = 0; ; index += 1) {
+      const { entry } = await this.#receive("ENTRY");
+      if (entry === null) return;
+      yield readEntry(entry, index);
+    }
+  }
+
+  #want(index: number): void {
+    this.#call.send(messages.filePacket.encode({ kind: "WANT", index }));
+  }
+
+  async #receive(kind: FilePacket["kind"]): Promise<FilePacket> {
+    const bytes = await this.#session.receive(this.#call);
+    const packet = bytes && messages.filePacket.decode(bytes);
+    if (packet?.kind === kind) return packet;
+    if (packet?.kind !== "FAILURE") throw unexpected();
+    throw new ClusterError("ABORTED", `the client cannot read the build context: ${packet.data}`);
+  }
+}
+
+// Older clients cannot decode values, so these are only encoded if a header cannot carry them.
+function listHeader(name: string, values: readonly string[]): OutgoingHttpHeaders {
+  if (values.length === 0) return {};
+  if (values.every((value) => /^[!-~]([ -~]*[!-~])?$/.test(value))) return { [name]: [...values] };
+  return { [name]: values.map(encodeURIComponent), [`${name}-encoded`]: "1" };
+}
+
+// A hard link is listed as a file, whose content the client sends again.
+function readEntry(entry: FileEntry, index: number): Entry[] {
+  const has = (bit: number): boolean => ((entry.mode >>> bit) & 1) === 1;
+  const [isFolder, isLink, isDevice, isPipe] = [31, 27, 26, 25].map(has);
+  if (isDevice || isPipe) return [];
+  const name = String(entry.path);
+  if (!isUtf8(entry.path) || !isUtf8(entry.linkTarget)) {
+    const message = `${name} in the build context has a name that is not UTF-8; rename it, or add it to .dockerignore`;
+    throw new ClusterError("INVALID_ARGUMENT", message);
+  }
+  const type = isFolder ? "directory" : isLink ? "symlink" : "file";
+  const special = (has(23) ? 0o4000 : 0) | (has(22) ? 0o2000 : 0) | (has(20) ? 0o1000 : 0);
+  const mode = (entry.mode & 0o777) | special;
+  const size = type === "file" ? Math.max(0, entry.sizeBytes) : 0;
+  const mtimeMs = Math.max(0, Math.round(entry.modifiedNanos / 1e6));
+  const linkname = isLink ? `${entry.linkTarget}` : "";
+  const stamp = mtimeMs < realTimeMinMs ? "" : String(entry.modifiedNanos);
+  return [{ index, name, type, mode, size, mtimeMs, linkname, stamp }];
+}
+
+function* batches(files: readonly Entry[]): Generator<Entry[]> {
+  let batch: Entry[] = [];
+  let bytes = 0;
+  for (const file of files) {
+    batch.push(file);
+    bytes += file.size;
+    if (batch.length < batchFilesMax && bytes < batchBytesMax) continue;
+    yield batch;
+    batch = [];
+    bytes = 0;
+  }
+  yield batch;
+}
+
+function changed({ name }: Entry): ClusterError {
+  const message = `the client cannot read ${name}, or the file has changed while it was sent; make it readable, or add it to .dockerignore`;
+  return new ClusterError("ABORTED", message);
+}
+
+function unexpected(): ClusterError {
+  return new ClusterError("INVALID_ARGUMENT", "the client has not sent the files that were wanted");
+}

@@ -1,0 +1,112 @@
+import { existsSync } from "node:fs";
+import { chmod, chown, mkdir, readdir, rename, stat, utimes } from "node:fs/promises";
+import { join } from "node:path";
+import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
+import type { Clock } from "../../base/clock.ts";
+import { diskBytes, removeFolder } from "../../image/folders.ts";
+import type { CacheMount } from "../dockerfile/plan.ts";
+import { digestOf } from "../tree.ts";
+import { type Claim, Claims } from "./claims.ts";
+import type { CacheEntry } from "./stale-entries.ts";
+
+/** A cache that a step wants. */
+export interface WantedCache {
+  readonly mount: CacheMount;
+  /** The deployer's stack, and the files with which the cache begins. Caches that differ in it are apart. */
+  readonly scope: string;
+  /** Fills the empty folder of a new cache. */
+  readonly seed?: ((folder: string) => Promise<void>) | undefined;
+}
+
+/**
+ * Keeps the folders of `RUN --mount=type=cache`. Each is `HASH-COPY/files`, where the time of the outer folder is that
+ * of the last use. Only a private cache has more copies than one.
+ */
+export class CacheMounts {
+  readonly #folder: string;
+  readonly #clock: Clock;
+  readonly #claims = new Claims();
+  readonly #making = new KeyedMutex();
+  /** The sizes of the caches that were not used since they were measured. */
+  readonly #bytes = new Map<string, { usedMs: number; bytes: number }>();
+
+  constructor(folder: string, clock: Clock) {
+    this.#folder = folder;
+    this.#clock = clock;
+  }
+
+  /** Waits until the step may have all of its caches, and runs `work` with the folder of each. */
+  async with<T>(
+    wanted: readonly WantedCache[],
+    waiting: Parameters<Claims["with"]>[1],
+    work: (folders: ReadonlyMap<CacheMount, string>) => Promise<T>,
+  ): Promise<T> {
+    const choose = () => wanted.map((cache) => ({ ...this.#claimOf(cache), cache }));
+    return await this.#claims.with(choose, waiting, async (claims) => {
+      const folders = new Map<CacheMount, string>();
+      for (const { name, cache } of claims)
+        folders.set(cache.mount, await this.#making.run(name, () => this.#ensure(name, cache)));
+      try {
+        return await work(folders);
+      } finally {
+        const now = new Date(this.#clock.now());
+        for (const { name } of claims) await utimes(join(this.#folder, name), now, now);
+      }
+    });
+  }
+
+  async entries(): Promise<CacheEntry[]> {
+    const entries: CacheEntry[] = [];
+    for (const name of await readdir(this.#folder).catch(() => [])) {
+      const path = join(this.#folder, name);
+      const found = await stat(path).catch(() => undefined);
+      if (found === undefined) continue;
+      const { mtimeMs: usedMs, birthtimeMs } = found;
+      const isInUse = !this.#claims.isFree({ name, isShared: false });
+      const known = this.#bytes.get(name);
+      const bytes =
+        known?.usedMs === usedMs ? known.bytes : ((await diskBytes([path])).get(path) ?? 0);
+      if (!isInUse) this.#bytes.set(name, { usedMs, bytes });
+      const remove = () => this.#remove(name);
+      entries.push({ bytes, createdMs: birthtimeMs || usedMs, usedMs, isInUse, remove });
+    }
+    return entries;
+  }
+
+  #claimOf({ mount: { id, uid, gid, mode, sharing }, scope }: WantedCache): Claim {
+    const hash = digestOf(scope, id, uid, gid, mode);
+    for (let copy = 0; ; copy += 1) {
+      const claim = { name: `${hash}-${copy}`, isShared: sharing === "shared" };
+      if (sharing !== "private" || this.#claims.isFree(claim)) return claim;
+    }
+  }
+
+  // A cache that is half made or half removed is never called "files".
+  async #ensure(name: string, { mount, seed }: WantedCache): Promise<string> {
+    const [files, draft] = [join(this.#folder, name, "files"), join(this.#folder, name, "draft")];
+    if (existsSync(files)) return files;
+    if (existsSync(draft)) await removeFolder(draft);
+    await mkdir(draft, { recursive: true, mode: 0o700 });
+    await seed?.(draft);
+    await chown(draft, mount.uid, mount.gid);
+    await chmod(draft, mount.mode);
+    await rename(draft, files);
+    return files;
+  }
+
+  async #remove(name: string): Promise<void> {
+    const claim = { name, isShared: false };
+    if (!this.#claims.isFree(claim)) return;
+    const path = join(this.#folder, name);
+    const never = { signal: new AbortController().signal };
+    await this.#claims.with(
+      () => [claim],
+      never,
+      async () => {
+        this.#bytes.delete(name);
+        if (existsSync(join(path, "files"))) await rename(join(path, "files"), join(path, "draft"));
+        await removeFolder(path);
+      },
+    );
+  }
+}

@@ -1,0 +1,32 @@
+import type { PruneFilter } from "../../model/images/build-request.ts";
+
+/** A part of the build cache that can be removed alone: the result of a step, a cache mount or a context. */
+export interface CacheEntry {
+  readonly bytes: number;
+  readonly createdMs: number;
+  readonly usedMs: number;
+  readonly isInUse: boolean;
+  /** Does nothing if a build has begun to use it meanwhile. */
+  remove(): Promise<void>;
+}
+
+/**
+ * Pure: the entries that a prune removes, beginning with those that were used least recently. Of the steps of one
+ * build, the last go first, because they are of no use without the earlier ones.
+ */
+export function staleEntries<Entry extends Omit<CacheEntry, "remove">>(
+  entries: readonly Entry[],
+  { beforeMs = Infinity, keptBytes = 0 }: PruneFilter,
+): Entry[] {
+  let bytes = entries.reduce((sum, entry) => sum + entry.bytes, 0);
+  const stale: Entry[] = [];
+  for (const entry of entries.toSorted(
+    (a, b) => a.usedMs - b.usedMs || b.createdMs - a.createdMs,
+  )) {
+    if (keptBytes > 0 && bytes <= keptBytes) break;
+    if (entry.isInUse || entry.usedMs > beforeMs) continue;
+    stale.push(entry);
+    bytes -= entry.bytes;
+  }
+  return stale;
+}

@@ -1,0 +1,138 @@
+import { createHash, type Hash } from "node:crypto";
+import { createReadStream } from "node:fs";
+import { lstat, mkdir, readdir, readFile, readlink, realpath, rm } from "node:fs/promises";
+import { basename, dirname, join, normalize } from "node:path";
+import type { Readable } from "node:stream";
+import { setImmediate } from "node:timers/promises";
+import { decodeLeniently } from "../../base/decode-text.ts";
+import { Dockerignore } from "../../base/dockerignore.ts";
+import { ClusterError, isClusterError } from "../../base/errors.ts";
+import { withinTime } from "../../base/time-limit.ts";
+import { decompress } from "../../image/layers/decompress.ts";
+import type { LayerThread } from "../../image/layers/layer-thread.ts";
+import { buildTextBytesMax } from "../../model/images/build-request.ts";
+
+const ignoreFile = ".dockerignore";
+/** Ordinary rules take a millisecond, but the machine may be busy. */
+const matchMaxMs = 500;
+
+/** Streams a tar archive into a folder, with the checks and limits of a layer. Throws INVALID_ARGUMENT. */
+export async function unpackContext(
+  archive: Readable,
+  folder: string,
+  thread: LayerThread,
+): Promise<void> {
+  await mkdir(folder, { mode: 0o755, recursive: true });
+  await thread.unpack(decompress(archive), folder).catch((cause: unknown) => {
+    archive.destroy();
+    if (!isClusterError(cause)) throw cause;
+    const message = cause.message.replaceAll("the layer", "the build context");
+    throw new ClusterError("INVALID_ARGUMENT", message, { cause });
+  });
+}
+
+/** The files that a client has sent for a build, unpacked in a folder. */
+export class BuildContext {
+  readonly folder: string;
+
+  /** No part of `folder` may be a symbolic link. */
+  constructor(folder: string) {
+    this.folder = folder;
+  }
+
+  /** The text of the Dockerfile; "" stands for its usual names. Throws INVALID_ARGUMENT. */
+  async dockerfile(path: string): Promise<string> {
+    const name = path || "Dockerfile";
+    const bytes =
+      (await this.#bytes(name)) ??
+      (name === "Dockerfile" ? await this.#bytes("dockerfile") : undefined);
+    if (bytes !== undefined) return bytes.toString();
+    throw new ClusterError("INVALID_ARGUMENT", `Cannot locate specified Dockerfile: ${name}`);
+  }
+
+  /**
+   * Removes what a client of the classic builder has sent although it is excluded. It sends the Dockerfile and
+   * .dockerignore in any case, and does not know the ignore file of a Dockerfile. Throws INVALID_ARGUMENT.
+   */
+  async dropIgnored(path: string): Promise<void> {
+    const dockerfile = normalize(path || "Dockerfile");
+    const own = await this.#rules(`${dockerfile}${ignoreFile}`);
+    if (own !== undefined) return await this.#dropBelow("", own);
+    const rules = await this.#rules(ignoreFile);
+    for (const name of inTime(() =>
+      [ignoreFile, dockerfile].filter((one) => rules?.ignores(one)),
+    )) {
+      const parent = await this.#resolve(dirname(name));
+      if (parent !== undefined) await rm(join(parent, basename(name)), { force: true });
+    }
+  }
+
+  async #dropBelow(folder: string, rules: Dockerignore): Promise<void> {
+    for (const entry of await readdir(join(this.folder, folder), { withFileTypes: true })) {
+      const name = join(folder, entry.name);
+      const path = join(this.folder, name);
+      const isIgnored = inTime(() => rules.ignores(name));
+      // Other work gets its turn between two matches.
+      await setImmediate();
+      const isEntered = entry.isDirectory() && (!isIgnored || rules.mayIncludeBelow(name));
+      if (isEntered) await this.#dropBelow(name, rules);
+      if (isIgnored && !(isEntered && (await readdir(path)).length > 0))
+        await rm(path, { recursive: true });
+    }
+  }
+
+  async #rules(path: string): Promise<Dockerignore | undefined> {
+    const bytes = await this.#bytes(path);
+    const lines = bytes && decodeLeniently(bytes).split("\n");
+    return lines && inTime(() => new Dockerignore(lines.filter(isReadable).join("\n")));
+  }
+
+  /** The content of a regular file; undefined when there is none. Throws INVALID_ARGUMENT above 1 MiB. */
+  async #bytes(path: string): Promise<Buffer | undefined> {
+    const file = await this.#resolve(path);
+    if (file === undefined) return undefined;
+    const found = await lstat(file);
+    if (!found.isFile()) return undefined;
+    if (found.size <= buildTextBytesMax) return await readFile(file);
+    throw new ClusterError("INVALID_ARGUMENT", `${path} is larger than ${buildTextBytesMax} bytes`);
+  }
+
+  /** A digest of the names, modes and content of everything at and below these paths. Releases store it, so it must not change. */
+  async digest(paths: readonly string[], salt: string): Promise<string> {
+    const hash = createHash("sha256").update(salt);
+    for (const path of paths) await this.#hash((await this.#resolve(path)) ?? this.folder, hash);
+    return hash.digest("hex");
+  }
+
+  async #hash(path: string, hash: Hash): Promise<void> {
+    const found = await lstat(path);
+    hash.update(`\0${path.slice(this.folder.length)}\0${found.mode}\0`);
+    if (found.isSymbolicLink()) hash.update(await readlink(path));
+    if (found.isFile()) for await (const chunk of createReadStream(path)) hash.update(chunk);
+    if (!found.isDirectory()) return;
+    for (const name of (await readdir(path)).sort()) await this.#hash(join(path, name), hash);
+  }
+
+  // A path that leads out of the context, also through a symbolic link, counts as missing.
+  async #resolve(path: string): Promise<string | undefined> {
+    const real = await realpath(join(this.folder, path)).catch(() => "");
+    return `${real}/`.startsWith(`${this.folder}/`) ? real : undefined;
+  }
+}
+
+function inTime<T>(match: () => T): T {
+  const result = withinTime(matchMaxMs, () => ({ value: match() }));
+  if (result !== undefined) return result.value;
+  const message = `${ignoreFile} takes too long to match; use fewer wildcards in a line`;
+  throw new ClusterError("INVALID_ARGUMENT", message);
+}
+
+// The client has accepted the line, and its parser knows some rare forms more.
+function isReadable(line: string): boolean {
+  try {
+    new Dockerignore(line);
+    return true;
+  } catch {
+    return false;
+  }
+}

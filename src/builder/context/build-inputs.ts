@@ -1,0 +1,147 @@
+import { realpath, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { must } from "../../base/assert.ts";
+import { ClusterError } from "../../base/errors.ts";
+import type { LayerThread } from "../../image/layers/layer-thread.ts";
+import type { BuildRequest, BuildSource } from "../../model/images/build-request.ts";
+import type { Ownership } from "../dockerfile/plan.ts";
+import { serveAgent } from "./agent-socket.ts";
+import { BuildContext, unpackContext } from "./build-context.ts";
+import { folderArchive } from "./folder-archive.ts";
+import type { KeptContexts } from "./kept-contexts.ts";
+
+/** Secrets are kept in memory. BuildKit has the same limit for one secret. */
+const secretBytesMax = 500 * 1024;
+/** A build with more secrets, or more sockets of ssh agents, fails. */
+const secretsMax = 256;
+const rootOnly = { uid: 0, gid: 0, mode: 0o600 };
+
+export interface BuildInputsDeps {
+  /** Folders of this build, on the disk and in memory. The caller removes them after `close`. */
+  readonly cwd: string;
+  readonly runFolder: string;
+  readonly thread: LayerThread;
+  readonly kept: KeptContexts;
+}
+
+/** A context on the node. Other builds may read it too, so nothing may be written there. */
+export interface ContextFolder {
+  readonly path: string;
+  /** A file beside it that lasts as long as it does, if that is longer than this build. */
+  readonly digestsFile?: string;
+}
+
+/** All that one build takes from its client. Each thing is fetched once, when it is first needed. */
+export class BuildInputs {
+  readonly login: BuildSource["login"];
+  readonly #owner: string;
+  readonly #source: BuildSource;
+  readonly #deps: BuildInputsDeps;
+  readonly #folders = new Map<string, Promise<ContextFolder>>();
+  readonly #secrets = new Map<string, Promise<Uint8Array | undefined>>();
+  readonly #sockets = new Map<string, Promise<string | undefined>>();
+  readonly #transfers = new Set<{ close(): void }>();
+  readonly #releases: (() => Promise<void>)[] = [];
+  #dockerfile: string;
+  #isClosed = false;
+
+  private constructor(request: BuildRequest, source: BuildSource, deps: BuildInputsDeps) {
+    this.login = source.login;
+    this.#owner = JSON.stringify([request.user ?? "", request.limitedTo ?? ""]);
+    this.#source = source;
+    this.#deps = deps;
+    this.#dockerfile = source.dockerfile ?? "";
+  }
+
+  /** Reads the Dockerfile, for which a context that comes as an archive is unpacked. Throws INVALID_ARGUMENT. */
+  static async open(
+    request: BuildRequest,
+    source: BuildSource,
+    deps: BuildInputsDeps,
+  ): Promise<BuildInputs> {
+    const inputs = new BuildInputs(request, source, deps);
+    if (source.dockerfile !== undefined) return inputs;
+    must(source.archive, "the archive that has the Dockerfile");
+    const context = new BuildContext((await inputs.folder("", ["."])).path);
+    inputs.#dockerfile = await context.dockerfile(request.dockerfile);
+    if (request.isDockerfileAdded) await rm(join(context.folder, request.dockerfile));
+    else await context.dropIgnored(request.dockerfile);
+    return inputs;
+  }
+
+  get dockerfile(): string {
+    return this.#dockerfile;
+  }
+
+  /** The build's own context ("") or a named one, with at least the paths that the first call for it names. */
+  async folder(name: string, paths: readonly string[] = []): Promise<ContextFolder> {
+    return await this.#once(this.#folders, name, (number) => this.#fetch(name, paths, number));
+  }
+
+  /** Undefined if the client has no secret of this id. */
+  async secret(id: string): Promise<Uint8Array | undefined> {
+    return await this.#once(this.#secrets, id, async (number) => {
+      const bytes = number < secretsMax ? await this.#source.secret(id) : undefined;
+      if (number < secretsMax && (bytes?.length ?? 0) <= secretBytesMax) return bytes;
+      const message = `secret ${id}: a build may have ${secretsMax} secrets of ${secretBytesMax} bytes each`;
+      throw new ClusterError("INVALID_ARGUMENT", message);
+    });
+  }
+
+  /** The path of a unix socket that leads to the client's agent of this id; undefined if it offers none. */
+  async sshSocket(id: string, owner: Ownership = rootOnly): Promise<string | undefined> {
+    const key = JSON.stringify([id, owner.uid, owner.gid, owner.mode]);
+    return await this.#once(this.#sockets, key, async (number) => {
+      if (number >= secretsMax)
+        throw new ClusterError("INVALID_ARGUMENT", `a build may have ${secretsMax} ssh mounts`);
+      const connect = await this.#source.sshAgent(id);
+      if (connect === undefined) return undefined;
+      const path = join(this.#deps.runFolder, `ssh-agent-${number}`);
+      this.#releases.push(await serveAgent(path, owner, connect));
+      return path;
+    });
+  }
+
+  /** Ends transfers and sockets, and lets other builds change the contexts. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    for (const transfer of this.#transfers) transfer.close();
+    await Promise.allSettled([...this.#folders.values(), ...this.#sockets.values()]);
+    await Promise.allSettled(this.#releases.splice(0).map((release) => release()));
+  }
+
+  #once<T>(known: Map<string, Promise<T>>, key: string, make: (number: number) => Promise<T>) {
+    this.#checkOpen();
+    const result = known.get(key) ?? make(known.size);
+    known.set(key, result);
+    return result;
+  }
+
+  #checkOpen(): void {
+    if (this.#isClosed) throw new ClusterError("CANCELLED", "the build has ended");
+  }
+
+  async #fetch(name: string, paths: readonly string[], number: number): Promise<ContextFolder> {
+    const { cwd, thread, kept } = this.#deps;
+    const path = join(await realpath(cwd), `context-${number}`);
+    const archive = name === "" ? this.#source.archive?.() : undefined;
+    if (archive !== undefined) {
+      this.#transfers.add({ close: () => archive.destroy() });
+      await unpackContext(archive, path, thread);
+      return { path };
+    }
+    const folder = await this.#source.folder(name, paths);
+    try {
+      this.#checkOpen();
+      this.#transfers.add(folder);
+      const entries = await folder.list();
+      const held = entries.length > 0 ? await kept.hold(this.#owner, folder, entries) : undefined;
+      if (held !== undefined) this.#releases.push(held.release);
+      else await unpackContext(folderArchive(folder, entries), path, thread);
+      return held ?? { path };
+    } finally {
+      this.#transfers.delete(folder);
+      folder.close();
+    }
+  }
+}

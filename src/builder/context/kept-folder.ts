@@ -1,0 +1,135 @@
+import { createReadStream } from "node:fs";
+import { readFile, rm, rmdir, stat, unlink, utimes, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { forEachLimited } from "../../base/async/for-each-limited.ts";
+import { runCommand } from "../../base/command.ts";
+import { errnoCode } from "../../base/errors.ts";
+import { removeFolder } from "../../image/folders.ts";
+import type { LayerThread } from "../../image/layers/layer-thread.ts";
+import type { OfferedEntry, OfferedFolder } from "../../model/images/offered-folder.ts";
+import { unpackContext } from "./build-context.ts";
+import { folderArchive } from "./folder-archive.ts";
+import { changesOf, isFolderMark, type Marks } from "./folder-changes.ts";
+
+/** The content of state.json. */
+export interface KeptState {
+  /** Nothing is synced to the disk, so a context counts only until the machine starts again. */
+  readonly bootId: string;
+  /** Stands for the user and the client's folder. */
+  readonly group: string;
+  readonly selection: string;
+  /** Of the client's list; "" after a transfer that has failed. */
+  readonly digest: string;
+  readonly bytes: number;
+  readonly createdMs: number;
+}
+
+const marksPerLine = 1000;
+const removalsAtOnce = 16;
+
+/** One context on the disk. Its state.json is missing while its files change, so that a crash leaves none half done. */
+export class KeptFolder {
+  readonly #root: string;
+  state: KeptState | undefined;
+  lastUsedMs = 0;
+  /** The builds that read it. It changes only for its only user. */
+  users = 0;
+
+  constructor(root: string) {
+    this.#root = root;
+  }
+
+  get path(): string {
+    return join(this.#root, "files");
+  }
+
+  get digestsFile(): string {
+    return join(this.#root, "digests");
+  }
+
+  /** Reads the state, which stays undefined if it is missing or damaged. */
+  async load(): Promise<void> {
+    try {
+      this.lastUsedMs = (await stat(this.#root)).mtimeMs;
+      this.state = JSON.parse(await readFile(join(this.#root, "state.json"), "utf8"));
+    } catch {
+      this.state = undefined;
+    }
+  }
+
+  async noteUse(nowMs: number): Promise<void> {
+    this.lastUsedMs = nowMs;
+    await utimes(this.#root, nowMs / 1000, nowMs / 1000).catch(() => {});
+  }
+
+  /** Begins with hard links to the files of another context. That is safe, because a changed file is replaced. */
+  async seedFrom(other: KeptFolder): Promise<Marks> {
+    await runCommand("cp", ["-al", "--", other.path, this.path], { timeoutMs: 600_000 });
+    return await other.marks();
+  }
+
+  async marks(): Promise<Marks> {
+    const marks: Marks = new Map();
+    const input = createReadStream(join(this.#root, "marks.jsonl"));
+    for await (const line of createInterface({ input })) {
+      for (const [name, mark] of JSON.parse(line) as [string, string][]) marks.set(name, mark);
+    }
+    return marks;
+  }
+
+  /** Fetches what differs between the marks `old` and `fresh`. If the client fails, the other files stay valid. */
+  async update(
+    { old, fresh, state }: { old: Marks; fresh: Marks; state: KeptState },
+    { folder, entries }: { folder: OfferedFolder; entries: readonly OfferedEntry[] },
+    thread: LayerThread,
+  ): Promise<void> {
+    const { removed, wanted } = await changesOf(old, fresh, entries);
+    await this.#invalidate();
+    const isFolder = (name: string) => isFolderMark(old.get(name));
+    const files = removed.filter((name) => !isFolder(name));
+    await forEachLimited(files, removalsAtOnce, (name) =>
+      unlink(join(this.path, name)).catch(unlessMissing),
+    );
+    for (const name of removed.filter(isFolder))
+      await rmdir(join(this.path, name)).catch(unlessMissing);
+    try {
+      await unpackContext(folderArchive(folder, wanted), this.path, thread);
+    } catch (error) {
+      for (const { name, type } of wanted) fresh.set(name, type.charAt(0));
+      if (wanted.length < entries.length) await this.#save(fresh, { ...state, digest: "" });
+      throw error;
+    }
+    await this.#save(fresh, state);
+  }
+
+  async remove(): Promise<void> {
+    await this.#invalidate().catch(() => {});
+    await removeFolder(this.#root);
+  }
+
+  async #invalidate(): Promise<void> {
+    this.state = undefined;
+    await rm(join(this.#root, "state.json"), { force: true });
+  }
+
+  async #save(marks: Marks, state: KeptState): Promise<void> {
+    await writeFile(join(this.#root, "marks.jsonl"), markLines(marks));
+    await writeFile(join(this.#root, "state.json"), JSON.stringify(state));
+    this.state = state;
+  }
+}
+
+function* markLines(marks: Marks): Generator<string> {
+  let line: [string, string][] = [];
+  for (const pair of marks) {
+    if (line.push(pair) < marksPerLine) continue;
+    yield `${JSON.stringify(line)}\n`;
+    line = [];
+  }
+  yield `${JSON.stringify(line)}\n`;
+}
+
+function unlessMissing(error: unknown): void {
+  if (errnoCode(error) !== "ENOENT") throw error;
+}

@@ -1,0 +1,245 @@
+import type { HistoryRecord } from "../../image/history-records.ts";
+import type { Platform } from "../../model/images/image-platform.ts";
+
+/** All that a Dockerfile asks for. No value in it has a variable or a quote left, except in a command for a shell. */
+export interface BuildPlan {
+  /** The stages that the target needs, each after all that it reads. The last one is the target. */
+  readonly stages: readonly Stage[];
+  /**
+   * The paths that steps read of the build's own context (under "") and of each named one. They are clean and relative,
+   * and may have wildcards; ["."] is everything. A context that no step reads is left out.
+   */
+  readonly contextPaths: ReadonlyMap<string, readonly string[]>;
+  /** What the key of a deploy's build is made of (decision 0083). Releases store such keys, so this must not change. */
+  readonly keyInputs: {
+    /** The id of an image for each instruction that names it, in the order of the file. */
+    readonly imageIds: readonly string[];
+    /** Paths of the build's own context, each cut before its first variable. */
+    readonly paths: readonly string[];
+  };
+  /** Sentences for the user, such as that a build argument is not used. */
+  readonly warnings: readonly string[];
+}
+
+export interface PlanOptions {
+  /** "" = the last stage. */
+  readonly target: string;
+  readonly buildArgs: Readonly<Record<string, string>>;
+  /** They are added to the configuration of the target. */
+  readonly labels: Readonly<Record<string, string>>;
+  readonly buildPlatform: Platform;
+  /** Undefined unless the request names one. */
+  readonly targetPlatform: Platform | undefined;
+  /** By name, as `--build-context` gives them. They replace stages and images of the same name. */
+  readonly contexts: ReadonlyMap<string, NamedContext>;
+  /**
+   * Finds or pulls an image. It is called once for each name and platform, and only for needed stages. The platform is
+   * undefined if neither FROM nor the request names one. Its errors get the line of the Dockerfile.
+   */
+  resolveImage(name: string, platform: Platform | undefined): Promise<ResolvedImage>;
+}
+
+/** An image (`docker-image://`), or files that the caller can get. */
+export type NamedContext =
+  | { readonly kind: "image"; readonly name: string }
+  | { readonly kind: "files" };
+
+export interface ResolvedImage {
+  readonly id: string;
+  /** The parsed JSON of its configuration. */
+  readonly rawConfig: unknown;
+}
+
+/** A tree of files that a stage begins with, or that a step reads. */
+export type Root =
+  | { readonly kind: "scratch" }
+  | { readonly kind: "image"; readonly name: string; readonly id: string }
+  /** `index` is its place in `BuildPlan.stages`. */
+  | { readonly kind: "stage"; readonly index: number }
+  /** The name of the build's own context is "". */
+  | { readonly kind: "context"; readonly name: string };
+
+export interface Stage {
+  /** In lower case; "stage-N" if it has none, where N counts all stages of the file from 0. */
+  readonly name: string;
+  /** The line of FROM, and its text. */
+  readonly line: number;
+  readonly title: string;
+  readonly base: Root;
+  /** That of the image which the stage is based on, or for scratch the requested one. */
+  readonly platform: Platform;
+  /** One for each instruction after FROM. The base's ONBUILD triggers come first. */
+  readonly steps: readonly Step[];
+  /** The settings after the last step. */
+  readonly config: RunConfig;
+  /** From MAINTAINER or the base; "" = none. */
+  readonly author: string;
+}
+
+/** The field `config` of an image's configuration. Fields of the base that are not named here are kept too. */
+export interface RunConfig {
+  readonly User?: string;
+  readonly ExposedPorts?: Readonly<Record<string, object>>;
+  readonly Env?: readonly string[];
+  readonly Entrypoint?: readonly string[];
+  readonly Cmd?: readonly string[];
+  readonly Volumes?: Readonly<Record<string, object>>;
+  readonly WorkingDir?: string;
+  readonly Labels?: Readonly<Record<string, string>>;
+  readonly StopSignal?: string;
+  readonly ArgsEscaped?: boolean;
+  /** Times are in nanoseconds. */
+  readonly Healthcheck?: {
+    readonly Test: readonly string[];
+    readonly Interval?: number;
+    readonly Timeout?: number;
+    readonly StartPeriod?: number;
+    readonly StartInterval?: number;
+    readonly Retries?: number;
+  };
+  readonly OnBuild?: readonly string[];
+  readonly Shell?: readonly string[];
+}
+
+export interface Step {
+  /** For a trigger, the line of FROM. */
+  readonly line: number;
+  /** The instruction as it is written, in one line, with its keyword in upper case. */
+  readonly title: string;
+  /** Whether the base has declared it with ONBUILD. */
+  readonly isTrigger: boolean;
+  /** Without `created`. It has `empty_layer` exactly if the action is "config". */
+  readonly history: HistoryRecord;
+  /** Plain JSON with all that decides the step's files. */
+  readonly action: Action;
+}
+
+export type Action = RunAction | CopyAction | MkdirAction | { readonly kind: "config" };
+
+export interface RunAction {
+  readonly kind: "run";
+  /** With the shell in front, for the shell form. */
+  readonly argv: readonly string[];
+  /** "NAME=value" for ENV and ARG. It always has PATH; HOME is left to the runtime. */
+  readonly env: readonly string[];
+  /** The proxy arguments that no ARG declares. The step gets them too, but they are no part of a cache key. */
+  readonly proxyEnv: readonly string[];
+  /** Absolute. */
+  readonly cwd: string;
+  /** As USER has it; "" = root. */
+  readonly user: string;
+  readonly network: "default" | "none" | "host";
+  readonly security: "sandbox" | "insecure";
+  readonly mounts: readonly Mount[];
+  /** The paths that VOLUME has declared so far, if any. */
+  readonly volumes?: readonly string[];
+  /** A heredoc that begins with "#!". It must be at `path`, below /dev/pipes, with mode 0755; `argv` runs it. */
+  readonly script?: { readonly path: string; readonly content: string };
+}
+
+/** Each `target` is absolute and clean, and so is each `source`, within its root. */
+export type Mount = BindMount | CacheMount | TmpfsMount | SecretMount | SshMount;
+
+export interface BindMount {
+  readonly type: "bind";
+  readonly target: string;
+  readonly from: Root;
+  readonly source: string;
+  /** What a step writes is dropped after it. */
+  readonly isReadOnly: boolean;
+}
+
+export interface CacheMount extends Ownership {
+  readonly type: "cache";
+  readonly target: string;
+  /** Any text; by default the target. Caches of one id with another owner, mode or seed are different caches. */
+  readonly id: string;
+  readonly sharing: "shared" | "private" | "locked";
+  readonly isReadOnly: boolean;
+  /** The files with which a new cache begins. */
+  readonly seed?: { readonly from: Root; readonly source: string };
+}
+
+export interface TmpfsMount {
+  readonly type: "tmpfs";
+  readonly target: string;
+  /** 0 = the kernel's default. */
+  readonly sizeBytes: number;
+  readonly isReadOnly: boolean;
+  /** From Podman's option `tmpfs-mode`. */
+  readonly mode?: number;
+}
+
+/** It has a target, a variable, or both. */
+export interface SecretMount extends Ownership {
+  readonly type: "secret";
+  readonly id: string;
+  readonly target?: string;
+  /** The name of the variable that gets the secret. */
+  readonly env?: string;
+  readonly isRequired: boolean;
+}
+
+/** The step gets SSH_AUTH_SOCK with the target of its first agent, unless `env` has that variable. */
+export interface SshMount extends Ownership {
+  readonly type: "ssh";
+  readonly id: string;
+  readonly target: string;
+  readonly isRequired: boolean;
+}
+
+/** The defaults are filled in. */
+export interface Ownership {
+  readonly uid: number;
+  readonly gid: number;
+  readonly mode: number;
+}
+
+/** COPY or ADD. */
+export interface CopyAction {
+  readonly kind: "copy";
+  /** The root of the sources of the kind "path". */
+  readonly from: Root;
+  /** In the order in which they are copied. */
+  readonly sources: readonly CopySource[];
+  /** Absolute and clean. It ends with "/" if it is written as a folder: "dir/", "." or "dir/.". */
+  readonly destination: string;
+  /** "user[:group]", by name or number; "" = not given. Names are those of the stage's own files. */
+  readonly chown: string;
+  /** Octal such as "0755", or symbolic such as "u+x,go=rX"; "" = not given. Its syntax is checked. */
+  readonly chmod: string;
+  readonly link: boolean;
+  readonly parents: boolean;
+  /** Patterns as in .dockerignore. */
+  readonly exclude: readonly string[];
+}
+
+export type CopySource =
+  /** As written, so it may be absolute, and have wildcards, "..", a last "/", and for `parents` the pivot "/./". */
+  | { readonly kind: "path"; readonly path: string; readonly unpack: boolean }
+  /** A heredoc: a file of this name with mode 0644. */
+  | { readonly kind: "inline"; readonly name: string; readonly content: string }
+  /** `checksum` is "sha256:…" (or sha384, sha512), or "". */
+  | {
+      readonly kind: "url";
+      readonly url: string;
+      readonly checksum: string;
+      readonly unpack: boolean;
+    }
+  /** `ref` and `subdir` may be "". `checksum` is "" or the beginning of the commit's hash. */
+  | {
+      readonly kind: "git";
+      readonly remote: string;
+      readonly ref: string;
+      readonly subdir: string;
+      readonly checksum: string;
+      readonly keepGitDir: boolean;
+    };
+
+/** WORKDIR, unless it is "/". The folders that it has to make get mode 0755 and belong to `user`. */
+export interface MkdirAction {
+  readonly kind: "mkdir";
+  readonly path: string;
+  /** As USER has it; "" = root. */
+  readonly user: string;
+}

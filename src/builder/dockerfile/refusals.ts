@@ -1,0 +1,51 @@
+import { ClusterError, isClusterError } from "../../base/errors.ts";
+
+/** An error in a line of a Dockerfile, in the form that Docker has for it. */
+export function parseError(line: number, problem: string): ClusterError {
+  return new ClusterError("INVALID_ARGUMENT", `dockerfile parse error on line ${line}: ${problem}`);
+}
+
+/** An error in an instruction, to which `atLine` adds the line. */
+export function refusal(problem: string): ClusterError {
+  return new ClusterError("INVALID_ARGUMENT", problem);
+}
+
+export function atLine<T>(line: number, read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    throw isClusterError(error) ? parseError(line, error.message) : error;
+  }
+}
+
+/** A user's text for a message: in quotes, and cut short. */
+export function quoted(text: string): string {
+  return JSON.stringify(text.length > 200 ? `${text.slice(0, 200)}…` : text);
+}
+
+/** About the number of characters that planning may write or compare. Real Dockerfiles need less than a hundredth. */
+const effortMax = 32 * 1024 * 1024;
+
+/** Stops a small Dockerfile whose variables multiply each other from taking the daemon's memory or time. */
+export class Effort {
+  #spent = 0;
+
+  spend(characters: number): void {
+    this.#spent += characters;
+    if (this.#spent <= effortMax) return;
+    throw refusal(
+      "the Dockerfile is too large once its variables are replaced; use fewer or shorter ones",
+    );
+  }
+}
+
+/** The choice that a text names; the first one for "". Throws INVALID_ARGUMENT. */
+export function oneOf<const T extends string>(
+  what: string,
+  text: string,
+  choices: readonly T[],
+): T {
+  const found = choices.find((choice) => text === "" || choice === text.toLowerCase());
+  if (found !== undefined) return found;
+  throw refusal(`${what} must be one of ${choices.join(", ")}, not ${quoted(text)}`);
+}

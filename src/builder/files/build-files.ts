@@ -1,0 +1,72 @@
+import { createHash } from "node:crypto";
+import { mkdir } from "node:fs/promises";
+import { join } from "node:path";
+import type { RegistryDeps } from "../../image/registry/registry-settings.ts";
+import type { CopyAction } from "../dockerfile/plan.ts";
+import type { Version } from "./download.ts";
+import type { LocalSource } from "./file-jobs.ts";
+import type { FileOperations, FileScope, SourceRoot } from "./file-operations.ts";
+import { FileThreads } from "./file-threads.ts";
+import { OutsideSources } from "./outside-sources.ts";
+
+/** The file operations of a node's builds. */
+export class BuildFiles {
+  readonly #deps: RegistryDeps;
+  readonly #threads: FileThreads;
+  readonly #versions = new Map<string, Version>();
+
+  /** Downloads use the proxies and certificates of `deps`. A thread ends after `idleMs` without work. */
+  constructor(deps: RegistryDeps, idleMs = 30_000) {
+    this.#deps = deps;
+    this.#threads = new FileThreads(idleMs);
+  }
+
+  /** Also starts a thread, so call it early. */
+  forBuild(scope: FileScope): FileOperations {
+    const { signal } = scope;
+    const threads = this.#threads;
+    const outside = new OutsideSources(scope, this.#deps, this.#versions);
+    const digest = (sources: LocalSource[], action?: CopyAction): Promise<string> => {
+      const { parents = false, exclude = [] } = action ?? {};
+      const job = { sources, parents, exclude, isMounted: !action, nowMs: this.#deps.clock.now() };
+      return threads.run("digest", job, signal);
+    };
+    threads.prepare();
+    return {
+      async digestCopy(action, source) {
+        const paths = action.sources.filter((one) => one.kind === "path");
+        if (paths.length === 0) return "";
+        const root = source ?? (await emptyRoot(scope));
+        return await digest(
+          paths.map((one) => ({ ...one, root })),
+          action,
+        );
+      },
+      async digestRemote({ sources }) {
+        const digests: string[] = [];
+        for (const one of sources) {
+          if (one.kind === "url" || one.kind === "git") digests.push(await outside.digest(one));
+        }
+        return digests.length === 0
+          ? ""
+          : createHash("sha256").update(digests.join()).digest("hex");
+      },
+      digestPath: (path, root) => digest([{ root, path, name: "", unpack: false }]),
+      async copy(action, { source, target }) {
+        const sources: LocalSource[] = [];
+        for (const one of action.sources) {
+          if (one.kind !== "path") sources.push(await outside.fetch(one));
+          else sources.push({ ...one, root: source ?? (await emptyRoot(scope)) });
+        }
+        return await threads.run("copy", { ...action, sources, target }, signal);
+      },
+      makeFolder: (action, root) => threads.run("makeFolder", { ...action, root }, signal),
+    };
+  }
+}
+
+async function emptyRoot(scope: FileScope): Promise<SourceRoot> {
+  const folder = join(scope.folder, "empty");
+  await mkdir(folder, { recursive: true });
+  return { folder, isContext: false };
+}

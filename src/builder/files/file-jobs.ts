@@ -1,0 +1,117 @@
+import { ClusterError } from "../../base/errors.ts";
+import { readTextInRoot } from "../../base/kernel/open-in-root.ts";
+import type { CopyAction, MkdirAction } from "../dockerfile/plan.ts";
+import { copySource, type Destination } from "./copy-source.ts";
+import { digestSources } from "./digest-sources.ts";
+import type { SourceRoot } from "./file-operations.ts";
+import { PathFilter } from "./glob.ts";
+import { KnownDigests } from "./known-digests.ts";
+import { fileError, makeFolders } from "./open-folders.ts";
+import { lookupOwner } from "./owners.ts";
+import { toBytePath } from "./resolve-path.ts";
+import { type Selected, selectPath, selectSources } from "./select-sources.ts";
+import { unpackArchive } from "./unpack-archive.ts";
+
+const accountsBytesMax = 4 * 2 ** 20;
+
+/** A source whose files are on this node. */
+export interface LocalSource {
+  readonly root: SourceRoot;
+  readonly path: string;
+  readonly unpack: boolean;
+  /** Set for what the build has fetched or written itself. Then `path` is no pattern, and a file gets this name. */
+  readonly name?: string;
+}
+
+interface Job {
+  /** Shared memory, whose first byte becomes 1 when the job is to stop. */
+  readonly stop: Uint8Array;
+}
+
+type Sources = Pick<CopyAction, "parents" | "exclude"> & {
+  readonly sources: readonly LocalSource[];
+};
+
+/** The operations on files, whose calls block. A thread runs one at a time. */
+export class FileJobs {
+  /** Those of the last context, which the next job most often needs too. */
+  #known: KnownDigests | undefined;
+
+  /** With `isMounted`, the sources' own metadata counts too. All sources lie in one root. */
+  digest(job: Job & Sources & { readonly isMounted: boolean; readonly nowMs: number }): string {
+    const file = job.sources[0]?.root.digestsFile;
+    if (file !== undefined && this.#known?.file !== file) this.#known = new KnownDigests(file);
+    const known = file === undefined ? undefined : this.#known;
+    const options = { isMounted: job.isMounted, known, nowMs: job.nowMs, check: checkOf(job) };
+    return digestSources(
+      job.sources.flatMap((source) => select(source, job, () => {})),
+      options,
+    );
+  }
+
+  async copy(
+    job: Job &
+      Sources &
+      Pick<CopyAction, "destination" | "chown" | "chmod"> & {
+        readonly target: string;
+      },
+  ): Promise<string[]> {
+    const check = checkOf(job);
+    const { owner, warnings } = ownerIn(job.target, job.chown);
+    const to: Destination = {
+      root: job.target,
+      path: toBytePath(job.destination),
+      owner,
+      chmod: job.chmod,
+    };
+    try {
+      for (const source of job.sources) {
+        for (const selected of select(source, job, (text) => warnings.push(text))) {
+          const isUnpacked = source.unpack && (await unpackArchive(selected, to, check));
+          if (!isUnpacked) copySource(selected, to, check);
+          else if (job.chmod !== "" || job.exclude.length > 0) {
+            warnings.push("--chmod and --exclude have no effect on the files of an archive");
+          }
+        }
+      }
+    } catch (error) {
+      throw fileError(`cannot copy to ${job.destination}`, error);
+    }
+    return [...new Set(warnings)];
+  }
+
+  makeFolder({
+    root,
+    path,
+    user,
+  }: Job & Omit<MkdirAction, "kind"> & { readonly root: string }): string[] {
+    const { owner, warnings } = ownerIn(root, user);
+    try {
+      makeFolders(root, toBytePath(path), owner);
+    } catch (error) {
+      throw fileError(`cannot create the folder ${path}`, error);
+    }
+    return warnings;
+  }
+}
+
+function select(
+  { root, path, name }: LocalSource,
+  job: Job & Sources,
+  warn: (text: string) => void,
+): Selected[] {
+  if (name === undefined) return selectSources(root, path, { ...job, check: checkOf(job), warn });
+  const filter = job.exclude.length > 0 ? new PathFilter(job.exclude) : undefined;
+  return [{ ...selectPath(root, toBytePath(path)), name: toBytePath(name), filter }];
+}
+
+function ownerIn(root: string, text: string): { owner: Destination["owner"]; warnings: string[] } {
+  if (text === "") return { owner: undefined, warnings: [] };
+  return lookupOwner(text, (path) => readTextInRoot(root, path, accountsBytesMax));
+}
+
+function checkOf({ stop }: Job): () => void {
+  return () => {
+    if (Atomics.load(stop, 0) !== 0) throw new ClusterError("CANCELLED", "the build has ended");
+  };
+}

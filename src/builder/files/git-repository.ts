@@ -1,0 +1,197 @@
+import { mkdir } from "node:fs/promises";
+import { type CommandResult, tryCommand } from "../../base/command.ts";
+import { ClusterError } from "../../base/errors.ts";
+import type { Proxies } from "../../base/http/choose-proxy.ts";
+import type { CopySource } from "../dockerfile/plan.ts";
+import { shownUrl } from "./download.ts";
+import type { FileScope } from "./file-operations.ts";
+
+const commandTimeoutMs = 30 * 60_000;
+const notFoundExitCode = 127;
+/** In a PID namespace of its own, git and all its helpers end with the build, and with the daemon. */
+const launcher = 'umask 022 && exec setpriv --pdeathsig KILL unshare --pid --kill-child "$@"';
+/** The host's keys and settings are not the client's. A host is trusted unless /etc/ssh/ssh_known_hosts objects. */
+const sshCommand = [
+  "ssh -F /dev/null -o BatchMode=yes -o IdentityFile=none -o ConnectTimeout=30 -o ServerAliveInterval=20",
+  "-o StrictHostKeyChecking=accept-new -o UserKnownHostsFile=/dev/null -o LogLevel=ERROR",
+].join(" ");
+
+export type GitSource = Extract<CopySource, { kind: "git" }>;
+
+export interface Revision {
+  /** Such as "refs/tags/v1"; "HEAD" or the commit if it has no name. */
+  readonly ref: string;
+  readonly commit: string;
+  /** That of an annotated tag; else the commit. */
+  readonly object: string;
+}
+
+/** Pure: finds a ref in the output of `git ls-remote --symref`. A branch comes before a tag of the same name. */
+export function findRevision(listing: string, wanted: string): Revision | undefined {
+  const hashes = new Map(
+    Array.from(listing.matchAll(/^([0-9a-f]+)\t(.+)$/gm), ([, hash, ref]) => [ref, hash]),
+  );
+  const names = [wanted, `refs/${wanted}`, `refs/heads/${wanted}`, `refs/tags/${wanted}`];
+  const name = names.find((one) => hashes.has(one));
+  const object = hashes.get(name);
+  if (name === undefined || object === undefined) return undefined;
+  const branch = name === "HEAD" ? /^ref: (refs\/\S+)\tHEAD$/m.exec(listing)?.[1] : undefined;
+  return { ref: branch ?? name, commit: hashes.get(`${name}^{}`) ?? object, object };
+}
+
+/** A repository that ADD names. The system's git reads it from the host's network. */
+export class GitRepository {
+  readonly #source: GitSource;
+  readonly #scope: FileScope;
+  readonly #proxies: Proxies | undefined;
+
+  constructor(source: GitSource, scope: FileScope, proxies: Proxies | undefined) {
+    this.#source = source;
+    this.#scope = scope;
+    this.#proxies = proxies;
+  }
+
+  /** Asks the server what the ref means now. Throws NOT_FOUND, UNAVAILABLE, and DATA_LOSS for a wrong checksum. */
+  async resolve(): Promise<Revision> {
+    const { remote, checksum } = this.#source;
+    const ref = this.#source.ref || "HEAD";
+    const found = /^[0-9a-f]{40}$/.test(ref)
+      ? { ref, commit: ref, object: ref }
+      : findRevision(
+          await this.#git(
+            this.#scope.folder,
+            "ls-remote",
+            "--symref",
+            "--",
+            remote,
+            ref,
+            `${ref}^{}`,
+          ),
+          ref,
+        );
+    if (found === undefined) {
+      const message = `${shownUrl(remote)} has no branch or tag ${ref}; a commit needs all its 40 digits`;
+      throw new ClusterError("NOT_FOUND", message);
+    }
+    if (found.commit.startsWith(checksum) || found.object.startsWith(checksum)) return found;
+    throw new ClusterError(
+      "DATA_LOSS",
+      `${ref} of ${shownUrl(remote)} is ${found.commit}, but --checksum is ${checksum}`,
+    );
+  }
+
+  /** Creates `folder` with the files of a revision and of its submodules. Throws UNAVAILABLE. */
+  async checkOut({ ref, commit }: Revision, folder: string): Promise<void> {
+    const { remote, keepGitDir, subdir } = this.#source;
+    const git = (...args: string[]) => this.#git(folder, ...args);
+    await mkdir(folder);
+    await git("init", "--quiet", "--template=", "--initial-branch=master");
+    await git("remote", "add", "--", "origin", remote);
+    const fetch = ["fetch", "--quiet", "--update-head-ok"];
+    const refspec = ref.startsWith("refs/") ? `+${ref}:${ref}` : ref;
+    const shallow = await this.#try(folder, [
+      "git",
+      ...fetch,
+      "--depth=1",
+      "--no-tags",
+      "origin",
+      refspec,
+    ]);
+    // A server of plain files has no shallow copies, and some servers give a commit only as part of a branch.
+    if (shallow.exitCode !== 0)
+      await git(...fetch, "origin", ...(ref === commit ? ["--tags"] : [refspec]));
+    await git("checkout", "--quiet", "--force", "--detach", commit);
+    const submodules = ["submodule", "--quiet", "update", "--init", "--recursive"];
+    if ((await this.#try(folder, ["git", ...submodules, "--depth=1"])).exitCode !== 0)
+      await git(...submodules);
+    if (keepGitDir && /^[./]*$/.test(subdir)) {
+      await git("remote", "set-url", "--", "origin", remote.replace(/^(https?:\/\/)[^/]*@/, "$1"));
+      await this.#run(folder, ["rm", "-rf", ".git/FETCH_HEAD", ".git/logs"]);
+    } else {
+      await this.#run(folder, [
+        "find",
+        ".",
+        "-name",
+        ".git",
+        "-prune",
+        "-exec",
+        "rm",
+        "-rf",
+        "{}",
+        "+",
+      ]);
+    }
+  }
+
+  #git(cwd: string, ...args: string[]): Promise<string> {
+    return this.#run(cwd, ["git", ...args]);
+  }
+
+  async #run(cwd: string, command: readonly string[]): Promise<string> {
+    const { exitCode, stdout, stderr } = await this.#try(cwd, command);
+    if (exitCode === 0) return stdout;
+    if (exitCode === notFoundExitCode) {
+      throw new ClusterError(
+        "FAILED_PRECONDITION",
+        "ADD from Git needs the program git; install it on this node",
+      );
+    }
+    const reason = stderr
+      .trim()
+      .slice(-1000)
+      .replace(/:\/\/[^/\s]*@/g, "://");
+    throw new ClusterError(
+      "UNAVAILABLE",
+      `cannot fetch ${shownUrl(this.#source.remote)}: ${reason}`,
+    );
+  }
+
+  async #try(cwd: string, command: readonly string[]): Promise<CommandResult> {
+    const { signal, sshAgent, folder } = this.#scope;
+    const isHttp = /^https?:/.test(this.#source.remote);
+    const env = {
+      PATH: "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
+      GIT_ALLOW_PROTOCOL: "http:https:git:ssh",
+      GIT_CEILING_DIRECTORIES: `${folder}/..`,
+      GIT_CONFIG_NOSYSTEM: "1",
+      GIT_TERMINAL_PROMPT: "0",
+      GIT_HTTP_LOW_SPEED_LIMIT: "1",
+      GIT_HTTP_LOW_SPEED_TIME: "60",
+      GIT_SSH_COMMAND: sshCommand,
+      SSH_AUTH_SOCK: await sshAgent?.(),
+      http_proxy: this.#proxies?.httpProxy,
+      https_proxy: this.#proxies?.httpsProxy,
+      no_proxy: `localhost,127.0.0.1,::1,${this.#proxies?.noProxy ?? ""}`,
+      ...(isHttp ? await this.#authorization() : {}),
+    };
+    return await tryCommand("sh", ["-c", launcher, "sh", ...command], {
+      cwd,
+      env,
+      signal,
+      timeoutMs: commandTimeoutMs,
+    });
+  }
+
+  // The names of the secrets are those that Docker's manual gives. Only the repository's server gets them.
+  async #authorization(): Promise<Record<string, string>> {
+    if (!URL.canParse(this.#source.remote)) return {};
+    const { host, origin } = new URL(this.#source.remote);
+    for (const id of [
+      `GIT_AUTH_HEADER.${host}`,
+      `GIT_AUTH_TOKEN.${host}`,
+      "GIT_AUTH_HEADER",
+      "GIT_AUTH_TOKEN",
+    ]) {
+      const secret = await this.#scope.secret?.(id);
+      if (secret === undefined) continue;
+      const text = Buffer.from(secret).toString().trim();
+      const basic = `basic ${Buffer.from(`x-access-token:${text}`).toString("base64")}`;
+      return {
+        GIT_CONFIG_COUNT: "1",
+        GIT_CONFIG_KEY_0: `http.${origin}/.extraHeader`,
+        GIT_CONFIG_VALUE_0: `Authorization: ${id.startsWith("GIT_AUTH_TOKEN") ? basic : text}`,
+      };
+    }
+    return {};
+  }
+}

@@ -1,0 +1,133 @@
+import { posix } from "node:path";
+import { ClusterError } from "../../base/errors.ts";
+
+interface Token {
+  readonly accepts: (character: string) => boolean;
+  readonly isRepeated?: boolean;
+  /** Marks "**" before a slash, which may be left out together with that slash. */
+  readonly isOptionalPair?: boolean;
+}
+
+const isInName = (character: string): boolean => character !== "/";
+
+/** Pure: whether a path has "*", "?" or "[" without a backslash before it. */
+export function hasWildcard(path: string): boolean {
+  return /[*?[]/.test(path.replace(/\\./gs, ""));
+}
+
+/**
+ * A pattern in the syntax of Go's `filepath.Match`, where "**" also matches slashes. It follows all ways to match at
+ * once. A regular expression tries one after the other, and could hold a thread for years.
+ */
+export class Glob {
+  readonly #tokens: Token[] = [];
+
+  /** Throws INVALID_ARGUMENT. */
+  constructor(pattern: string) {
+    for (const [text] of pattern.matchAll(/\*\*\/?|\[\^?(?:\\.|[^\\\]])+\]|\\.|./gsu)) {
+      if (text === "[" || text === "\\") {
+        const message = `"${pattern}" is not a valid pattern; write [[] for a bracket in a name`;
+        throw new ClusterError("INVALID_ARGUMENT", message);
+      }
+      this.#tokens.push(...tokensOf(text));
+    }
+  }
+
+  matches(path: string): boolean {
+    return this.#statesAfter(path).has(this.#tokens.length);
+  }
+
+  /** Whether something below this folder could match. */
+  mayMatchBelow(folder: string): boolean {
+    return this.#statesAfter(`${folder}/`).size > 0;
+  }
+
+  // A state is the index of the token that is to be matched next.
+  #statesAfter(text: string): Set<number> {
+    let states = new Set<number>();
+    this.#enter(states, 0);
+    for (const character of text) {
+      if (states.size === 0) break;
+      const next = new Set<number>();
+      const repeated: number[] = [];
+      for (const state of states) {
+        const token = this.#tokens[state];
+        if (token?.accepts(character) !== true) continue;
+        if (token.isRepeated) repeated.push(state);
+        this.#enter(next, state + 1);
+      }
+      for (const state of repeated) next.add(state);
+      states = next;
+    }
+    return states;
+  }
+
+  #enter(states: Set<number>, first: number): void {
+    for (let state = first; !states.has(state); state += 1) {
+      states.add(state);
+      const token = this.#tokens[state];
+      if (!token?.isRepeated) return;
+      if (!token.isOptionalPair) continue;
+      state += 1;
+      states.add(state);
+    }
+  }
+}
+
+/** Which of the paths below a source are copied. */
+export class PathFilter {
+  readonly #rules: { readonly glob: Glob; readonly keeps: boolean }[];
+  readonly #only: Glob | undefined;
+
+  /** `exclude` is as in .dockerignore. With `only`, nothing counts but its matches and what lies below them. */
+  constructor(exclude: readonly string[], only = "") {
+    this.#only = only === "" ? undefined : new Glob(only);
+    this.#rules = exclude.map((line) => {
+      const keeps = line.trim().startsWith("!");
+      const pattern = posix.normalize(line.trim().slice(keeps ? 1 : 0)).replace(/^\/|\/$/g, "");
+      return { glob: new Glob(pattern), keeps };
+    });
+  }
+
+  keeps(path: string): boolean {
+    if (this.#only !== undefined && !covers(this.#only, path)) return false;
+    return this.#rules.findLast(({ glob }) => covers(glob, path))?.keeps ?? true;
+  }
+
+  /** Whether a folder that is not kept could hold something that is. */
+  mayKeepBelow(folder: string): boolean {
+    if (this.#only !== undefined && !covers(this.#only, folder)) {
+      return this.#only.mayMatchBelow(folder);
+    }
+    return this.#rules.some(({ glob, keeps }) => keeps && glob.mayMatchBelow(folder));
+  }
+}
+
+/** Whether the path or one of its parents matches. */
+function covers(glob: Glob, path: string): boolean {
+  for (let end = path.length; end > 0; end = path.lastIndexOf("/", end - 1)) {
+    if (glob.matches(path.slice(0, end))) return true;
+  }
+  return false;
+}
+
+function tokensOf(text: string): Token[] {
+  const any = { accepts: () => true, isRepeated: true };
+  if (text === "**/") return [{ ...any, isOptionalPair: true }, ...tokensOf("/")];
+  if (text === "**") return [any];
+  if (text === "*" || text === "?") return [{ accepts: isInName, isRepeated: text === "*" }];
+  if (text.startsWith("[")) return [rangesOf(text.slice(1, -1))];
+  const literal = text.startsWith("\\") ? text.slice(1) : text;
+  return [{ accepts: (character) => character === literal }];
+}
+
+function rangesOf(text: string): Token {
+  const isNegated = text.startsWith("^");
+  const codeOf = (character = ""): number => character.codePointAt(0) ?? 0;
+  const ranges = Array.from(
+    text.slice(isNegated ? 1 : 0).matchAll(/\\?(.)(?:-\\?(.))?/gsu),
+    ([, low, high]) => [codeOf(low), codeOf(high ?? low)] as const,
+  );
+  const isIn = (code: number) => ranges.some(([low, high]) => low <= code && code <= high);
+  return { accepts: (character) => isIn(codeOf(character)) !== isNegated };
+}

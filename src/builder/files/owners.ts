@@ -1,0 +1,41 @@
+import { ClusterError } from "../../base/errors.ts";
+
+const idMax = 2 ** 32 - 2;
+
+export interface Owner {
+  readonly uid: number;
+  readonly gid: number;
+}
+
+/**
+ * Pure: the owner that "user[:group]" gives to files. Unlike for a process, a user's number alone is also the group's.
+ * As with BuildKit, an unknown name means root. Throws INVALID_ARGUMENT for a number that is too large.
+ */
+export function lookupOwner(
+  text: string,
+  read: (path: "/etc/passwd" | "/etc/group") => string,
+): { owner: Owner; warnings: string[] } {
+  const warnings: string[] = [];
+  const idsOf = (name: string, kind: "user" | "group"): number[] => {
+    if (name === "" || name === "root") return [0, 0];
+    if (/^\d+$/.test(name)) return [Number(name), Number(name)];
+    const path = kind === "user" ? "/etc/passwd" : "/etc/group";
+    const line = read(path)
+      .split("\n")
+      .find((one) => one.trim().startsWith(`${name}:`));
+    if (line === undefined) {
+      warnings.push(`${kind} ${name} is not in the image's ${path}, so root takes its place`);
+    }
+    return (line ?? "")
+      .split(":", 4)
+      .slice(2)
+      .map((id) => (/^\d+$/.test(id) ? Number(id) : 0));
+  };
+  const [user = "", group = ""] = text.split(":");
+  const [uid = 0, primary = 0] = idsOf(user, "user");
+  const gid = group === "" ? primary : (idsOf(group, "group")[0] ?? 0);
+  if (Math.max(uid, gid) > idMax) {
+    throw new ClusterError("INVALID_ARGUMENT", `the owner ${text} has an id above ${idMax}`);
+  }
+  return { owner: { uid, gid }, warnings };
+}

@@ -1,0 +1,40 @@
+import { ClusterError } from "../base/errors.ts";
+import type { BuildPlan, Step } from "./dockerfile/plan.ts";
+
+export interface BuildBounds {
+  /** Whether the user may only deploy a stack. */
+  readonly isLimited: boolean;
+  /** Whether the daemon has --userns-remap. */
+  readonly isRemapped: boolean;
+}
+
+/**
+ * Pure: refuses a plan with a step that may not run. Throws PERMISSION_DENIED if a limited user would reach the host's
+ * network, from which the daemon also downloads for ADD, and INVALID_ARGUMENT for what nobody may do on this node.
+ */
+export function checkSteps({ stages }: Pick<BuildPlan, "stages">, bounds: BuildBounds): void {
+  for (const step of stages.flatMap(({ steps }) => steps)) {
+    const { action } = step;
+    const isDownload =
+      action.kind === "copy" && action.sources.some(({ kind }) => kind === "url" || kind === "git");
+    if (isDownload && bounds.isLimited)
+      throw denial(step, "ADD of a URL", "download it with RUN, and use COPY for files");
+    if (action.kind !== "run") continue;
+    if (action.security === "insecure")
+      throw refusal(step, "Skep's builder does not support RUN --security=insecure");
+    if (action.network !== "host") continue;
+    if (bounds.isLimited) throw denial(step, "RUN --network=host", "leave the flag out");
+    if (bounds.isRemapped)
+      throw refusal(step, "RUN --network=host is not possible when user namespaces are enabled");
+  }
+}
+
+function denial({ line }: Step, what: string, way: string): ClusterError {
+  const message = `access denied: Dockerfile line ${line}: ${what} needs the right "admin"; ${way}`;
+  return new ClusterError("PERMISSION_DENIED", message);
+}
+
+function refusal({ line }: Step, problem: string): ClusterError {
+  const message = `Dockerfile line ${line}: ${problem}; leave the flag out`;
+  return new ClusterError("INVALID_ARGUMENT", message);
+}

@@ -1,0 +1,126 @@
+import { readdir, rmdir } from "node:fs/promises";
+import { join } from "node:path";
+import { CoalescedRun } from "../../base/async/coalesced-run.ts";
+import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
+import type { Clock } from "../../base/clock.ts";
+import { errorMessage } from "../../base/errors.ts";
+import type { Logger } from "../../base/log.ts";
+import { removeFolder } from "../../image/folders.ts";
+import type { ImageStore } from "../../image/image-store.ts";
+import type { BuildCacheUsage, PruneFilter } from "../../model/images/build-request.ts";
+import { CacheMounts } from "../cache/cache-mounts.ts";
+import { Claims } from "../cache/claims.ts";
+import { type CacheEntry, staleEntries } from "../cache/stale-entries.ts";
+import { KeptContexts } from "../context/kept-contexts.ts";
+
+export interface BuildCacheDeps {
+  readonly images: ImageStore;
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+/** `isShared` says that an image has the same layer, so that its removal frees nothing. */
+type Entry = CacheEntry & { readonly isShared?: boolean };
+
+/** All that a node keeps between builds: the results of steps, cache mounts and contexts (decision 0112). */
+export class BuildCache {
+  readonly mounts: CacheMounts;
+  readonly contexts: KeptContexts;
+  /** The keys of the steps that are running, so that a second build waits for their results. */
+  readonly running = new Claims();
+  readonly #folder: string;
+  readonly #deps: BuildCacheDeps;
+  readonly #lock = new KeyedMutex();
+  readonly #limiting: CoalescedRun;
+  #builds = 0;
+
+  constructor(dataRoot: string, bytesMax: number, deps: BuildCacheDeps) {
+    const { images, clock, log } = deps;
+    this.#folder = join(dataRoot, "build/cache");
+    this.#deps = deps;
+    this.mounts = new CacheMounts(join(this.#folder, "mounts"), clock);
+    const folder = join(dataRoot, "build/contexts");
+    this.contexts = new KeptContexts({ folder, thread: images.content.thread, clock });
+    this.#limiting = new CoalescedRun(async () => {
+      await images.steps.save();
+      const bytes = await this.prune({ keptBytes: bytesMax });
+      if (bytes > 0) log.info({ bytes }, "removed the oldest build cache above --build-cache-size");
+    });
+  }
+
+  /** Removes the storage in which versions up to 0.3 kept their cache. */
+  async removeFormerCache(): Promise<void> {
+    for (const name of await readdir(this.#folder).catch(() => []))
+      if (name !== "mounts") await removeFolder(join(this.#folder, name));
+  }
+
+  /** Runs a build. Afterwards the cache is saved and brought below its limit in the background. */
+  async use<T>(build: () => Promise<T>): Promise<T> {
+    await this.#lock.run("folder", async () => {
+      this.#builds += 1;
+    });
+    try {
+      return await build();
+    } finally {
+      this.#builds -= 1;
+      this.#limiting.request().catch((error: unknown) => {
+        this.#deps.log.warn({ err: errorMessage(error) }, "could not clean up the build cache");
+      });
+    }
+  }
+
+  async usage(): Promise<BuildCacheUsage> {
+    const entries = await this.#entries();
+    const times = entries.length > 0 ? entries : [{ createdMs: 0, usedMs: 0 }];
+    return {
+      ...sizeOf(entries),
+      createdMs: Math.min(...times.map(({ createdMs }) => createdMs)),
+      lastUsedMs: Math.max(...times.map(({ usedMs }) => usedMs)),
+      isInUse: this.#builds > 0,
+    };
+  }
+
+  /** Returns the size of what it has removed. What a running build uses stays. */
+  async prune(filter: PruneFilter = {}): Promise<number> {
+    const { images } = this.#deps;
+    return await this.#lock.run("prune", async () => {
+      const stale = staleEntries(await this.#entries(), filter);
+      if (stale.length === 0) return 0;
+      for (const entry of stale) await entry.remove();
+      // On a full disk, the file can be written only afterwards. It may name layers that are gone.
+      await images.collectGarbage();
+      await images.steps.save();
+      await this.#lock.run("folder", async () => {
+        for (const path of this.#builds === 0 ? [join(this.#folder, "mounts"), this.#folder] : [])
+          await rmdir(path).catch(() => {});
+      });
+      return sizeOf(stale).bytes;
+    });
+  }
+
+  async #entries(): Promise<Entry[]> {
+    const { images } = this.#deps;
+    const others = [...(await this.mounts.entries()), ...(await this.contexts.entries())];
+    const ofImages = new Set(images.list().flatMap(({ layers }) => layers));
+    const counted = new Set<string | undefined>();
+    // Of the steps with the same layer, the one that would go last has its size.
+    const steps = images.steps
+      .list()
+      .toSorted((a, b) => b.usedMs - a.usedMs)
+      .map((step) => {
+        const diffId = step.layer?.diffId;
+        const bytes = counted.has(diffId) ? 0 : step.diskBytes;
+        counted.add(diffId);
+        const isShared = ofImages.has(diffId ?? "");
+        const remove = async () => void (images.steps.isInUse(step) || images.steps.remove(step));
+        const { createdMs, usedMs } = step;
+        return { bytes, createdMs, usedMs, isShared, isInUse: images.steps.isInUse(step), remove };
+      });
+    return [...steps, ...others];
+  }
+}
+
+function sizeOf(entries: readonly Entry[]): { bytes: number; sharedBytes: number } {
+  const sum = (some: readonly Entry[]) => some.reduce((total, { bytes }) => total + bytes, 0);
+  return { bytes: sum(entries), sharedBytes: sum(entries.filter(({ isShared }) => isShared)) };
+}

@@ -1,0 +1,27 @@
+import type { ImageStore } from "../../image/image-store.ts";
+import type { BuildCaller, BuildRequest } from "../../model/images/build-request.ts";
+import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
+import type { BaseImageDeps } from "../base-images.ts";
+import type { BuildInputs } from "../context/build-inputs.ts";
+import type { FileOperations } from "../files/file-operations.ts";
+import type { BuildCache } from "./build-cache.ts";
+import type { buildNetworkOpener } from "./build-network.ts";
+import type { Workspace } from "./workspace.ts";
+
+/** What one build works with. */
+export interface BuildDeps extends BuildCaller, Pick<BaseImageDeps, "findInSwarm"> {
+  readonly request: BuildRequest;
+  readonly workspace: Workspace;
+  readonly inputs: BuildInputs;
+  readonly files: FileOperations;
+  readonly images: ImageStore;
+  readonly cache: BuildCache;
+  readonly runtime: Pick<ContainerRuntime, "steps" | "remap">;
+  /** Aborts when the build no longer needs its images and layers. */
+  readonly ended: AbortSignal;
+  readonly network: ReturnType<typeof buildNetworkOpener>;
+  /** Called when no step needs the network any more. */
+  readonly onStepsDone: () => void;
+  /** Aborts `signal`, to end the other steps when one has failed. */
+  readonly cancel: (reason: unknown) => void;
+}

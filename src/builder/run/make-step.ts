@@ -1,0 +1,116 @@
+import { chmod, mkdir, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { removeFolder } from "../../image/folders.ts";
+import type { StepResult } from "../../image/step-cache.ts";
+import type { CopyAction, MkdirAction } from "../dockerfile/plan.ts";
+import type { SourceRoot } from "../files/file-operations.ts";
+import { type FileAction, isLinked, readsOf, stepKey } from "../step-keys.ts";
+import type { BuildDeps } from "./build-deps.ts";
+import { runWithVolumes } from "./missing-volumes.ts";
+import type { StepFolder } from "./step-folder.ts";
+import type { Source, StepPlace } from "./step-place.ts";
+
+/**
+ * Takes a step from the cache, or carries it out and stores its layer. It has two keys: one by the trees that it reads,
+ * which costs nothing, and one by the content of the files that it reads in them.
+ */
+export async function makeStep(
+  action: FileAction,
+  place: StepPlace & { readonly usesCache: boolean; readonly onMiss: () => void },
+  deps: BuildDeps,
+): Promise<StepResult> {
+  const { request, images, files, ended, signal } = deps;
+  const { folder, section, parent, usesCache } = place;
+  const remote = action.kind === "copy" ? await files.digestRemote(action) : "";
+  const keyOf = (inputs: string[]) =>
+    stepKey(action, parent.id ?? "", [remote, ...inputs], request);
+  const reads = readsOf(action).map(({ from, path }) => ({ source: place.sourceOf(from), path }));
+  const digest = async ({ source, path }: (typeof reads)[number]): Promise<string> => {
+    // Reading all files of a stage would take longer than most steps do.
+    if (path === "/" && source.id !== undefined) return source.id;
+    const root = await rootOf(source, folder);
+    return await (action.kind === "copy"
+      ? files.digestCopy(action, root)
+      : files.digestPath(path ?? "/", root));
+  };
+  const cached = async (key: string, alias?: string): Promise<StepResult | undefined> => {
+    const result = usesCache ? images.steps.use(key, ended, alias) : undefined;
+    if (result !== undefined) await section.write(" ---> Using cache\n");
+    return result;
+  };
+
+  const inputs: string[] = [];
+  for (const read of reads) inputs.push(read.source.id ?? (await digest(read)));
+  const treeKey = keyOf(inputs);
+  const known = await cached(treeKey);
+  if (known !== undefined) return known;
+  for (const [index, read] of reads.entries())
+    if (read.source.id !== undefined) inputs[index] = await digest(read);
+  const contentKey = keyOf(inputs);
+
+  const claims = usesCache ? [{ name: contentKey, isShared: false }] : [];
+  const onWait = () => section.write("Waiting for the same step, which is running already\n");
+  return await deps.cache.running.with(
+    () => claims,
+    { signal, onWait },
+    async () => {
+      const result = await cached(contentKey, treeKey);
+      if (result !== undefined) return result;
+      place.onMiss();
+      return await carryOut(action, [contentKey, treeKey], place, deps);
+    },
+  );
+}
+
+async function carryOut(
+  action: FileAction,
+  keys: readonly string[],
+  place: StepPlace,
+  deps: BuildDeps,
+): Promise<StepResult> {
+  const { images, ended } = deps;
+  const draft = await images.layers.draftFolder();
+  const paths = { root: join(draft, "upper"), outline: images.content.temporaryPath() };
+  try {
+    await mkdir(paths.root);
+    await chmod(paths.root, 0o755);
+    if (action.kind === "run") await runWithVolumes(action, draft, place, deps);
+    else await changeFiles(action, draft, place, deps);
+    await place.folder.close();
+    const sealed = await images.content.thread.seal(paths, deps.signal);
+    return await images.lease(async () => {
+      const { root, outline } = paths;
+      const layer =
+        sealed.entries > 0 ? await images.layers.adopt(root, outline, sealed) : undefined;
+      return images.steps.add(keys, { layer, diskBytes: sealed.diskBytes }, ended);
+    });
+  } finally {
+    await place.folder.close();
+    await Promise.all([removeFolder(draft), rm(paths.outline, { force: true })]);
+  }
+}
+
+async function changeFiles(
+  action: CopyAction | MkdirAction,
+  draft: string,
+  { folder, section, parent, sourceOf }: StepPlace,
+  { files }: BuildDeps,
+): Promise<void> {
+  // In an overlay, new folders may become opaque, and would then hide those of the layers below.
+  const target = isLinked(action)
+    ? join(draft, "upper")
+    : await folder.overlay(parent.folders, { draft });
+  const copy = async (one: CopyAction): Promise<string[]> => {
+    const source = readsOf(one).length > 0 ? await rootOf(sourceOf(one.from), folder) : undefined;
+    return await files.copy(one, { source, target });
+  };
+  const warnings = await (action.kind === "copy" ? copy(action) : files.makeFolder(action, target));
+  for (const warning of warnings) await section.write(`[Warning] ${warning}\n`);
+}
+
+async function rootOf(source: Source, folder: StepFolder): Promise<SourceRoot> {
+  const [context] = source.id === undefined ? source.folders : [];
+  if (context !== undefined)
+    return { folder: context, isContext: true, digestsFile: source.digestsFile };
+  return { folder: await folder.overlay(source.folders), isContext: false };
+}

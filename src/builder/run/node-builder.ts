@@ -1,0 +1,187 @@
+import { join } from "node:path";
+import { anySignal } from "../../base/async/any-signal.ts";
+import { type Clock, sleep } from "../../base/clock.ts";
+import { ClusterError, errnoCode, errorMessage } from "../../base/errors.ts";
+import { newContainerId } from "../../base/ids.ts";
+import type { Logger } from "../../base/log.ts";
+import type { Random } from "../../base/random.ts";
+import type { ImageStore } from "../../image/image-store.ts";
+import type {
+  BuildCacheUsage,
+  BuildCaller,
+  Builder,
+  BuildRequest,
+  BuildSource,
+  PruneFilter,
+} from "../../model/images/build-request.ts";
+import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
+import { Limiter } from "../../runtime/limiter.ts";
+import type { ContainerNetworks } from "../../worker/containers/container-networks.ts";
+import { BuildInputs } from "../context/build-inputs.ts";
+import { BuildFiles } from "../files/build-files.ts";
+import { BuildCache } from "./build-cache.ts";
+import { buildImage } from "./build-image.ts";
+import { buildNetworkOpener } from "./build-network.ts";
+import { type Member, swarmBases } from "./swarm-bases.ts";
+import { Workspace } from "./workspace.ts";
+
+/** The maximum number of concurrent builds. Additional builds wait. */
+const buildsMax = 8;
+const keepThreadEveryMs = 1000;
+
+export interface NodeBuilderDeps {
+  readonly config: Readonly<Record<"dataRoot" | "execRoot", string> & { buildCacheBytes: number }>;
+  readonly host: {
+    images: ImageStore;
+    localNetworks: ContainerNetworks;
+    runtime: ContainerRuntime;
+  };
+  readonly events: { emit(type: "image", action: "tag", id: string, of: { name: string }): void };
+  readonly swarm: { member(): Member | undefined };
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Logger;
+}
+
+/** Gives each build its folders and its network, and removes them afterwards. */
+export class NodeBuilder implements Builder {
+  readonly #deps: NodeBuilderDeps;
+  readonly #cache: BuildCache;
+  readonly #files: BuildFiles;
+  readonly #limiter = new Limiter(buildsMax);
+  /** The builds that the previous daemon has left. New ones begin only when these are known. */
+  readonly #interrupted: Promise<string[]>;
+
+  private constructor(deps: NodeBuilderDeps) {
+    const { config, host } = deps;
+    this.#deps = deps;
+    this.#cache = new BuildCache(config.dataRoot, config.buildCacheBytes, { ...deps, ...host });
+    this.#files = new BuildFiles(host.images.registryDeps);
+    this.#interrupted = Workspace.list(config.dataRoot);
+  }
+
+  /** Returns immediately, and cleans up after the previous daemon's builds in the background. */
+  static start(deps: NodeBuilderDeps): NodeBuilder {
+    const builder = new NodeBuilder(deps);
+    void builder.#interrupted.then(async (ids) => {
+      for (const id of ids)
+        await builder.#cleanUp(() => new Workspace(id, deps.config, deps.host.runtime).remove());
+      await builder.#cleanUp(() => builder.#cache.removeFormerCache());
+    });
+    return builder;
+  }
+
+  async build(request: BuildRequest, source: BuildSource, caller: BuildCaller): Promise<string> {
+    const { host, events, random } = this.#deps;
+    if (host.runtime.remap !== undefined && request.networkMode === "host") {
+      const message =
+        "cannot share the host's network namespace when user namespaces are enabled; build without --network host";
+      throw new ClusterError("INVALID_ARGUMENT", message);
+    }
+    await this.#interrupted;
+    const imageId = await this.#limiter.run(async () => {
+      caller.signal.throwIfAborted();
+      const id = newContainerId(random);
+      try {
+        return await this.#cache.use(() => this.#build(id, request, source, caller));
+      } catch (error) {
+        throw isDiskFull(error) ? await this.#diskFull(error) : error;
+      }
+    });
+    for (const name of request.deploy?.isDryRun ? [] : request.tags)
+      events.emit("image", "tag", imageId, { name });
+    return imageId;
+  }
+
+  async cacheUsage(): Promise<BuildCacheUsage> {
+    return await this.#cache.usage();
+  }
+
+  async prune(filter?: PruneFilter): Promise<number> {
+    return await this.#cache.prune(filter);
+  }
+
+  async #build(
+    id: string,
+    request: BuildRequest,
+    source: BuildSource,
+    caller: BuildCaller,
+  ): Promise<string> {
+    const { config, host, swarm } = this.#deps;
+    const workspace = new Workspace(id, config, host.runtime);
+    const { images, localNetworks } = host;
+    const open = buildNetworkOpener(id, request, localNetworks);
+    const [ended, failed] = [new AbortController(), new AbortController()];
+    const signal = anySignal(caller.signal, failed.signal, ended.signal);
+    let [opened, closed]: (Promise<unknown> | undefined)[] = [];
+    const closeNetwork = async () => {
+      closed ??= opened?.then(() => this.#cleanUp(() => localNetworks.close(id)));
+      await closed;
+    };
+    let inputs: BuildInputs | undefined;
+    try {
+      void this.#keepThread(ended.signal);
+      await workspace.create();
+      const files = this.#files.forBuild({
+        folder: join(workspace.cwd, "downloads"),
+        signal,
+        sshAgent: async () => await inputs?.sshSocket("default"),
+        secret: async (name) => await inputs?.secret(name),
+      });
+      const { cwd, runFolder } = workspace;
+      const { thread } = images.content;
+      const kept = this.#cache.contexts;
+      inputs = await BuildInputs.open(request, source, { cwd, runFolder, thread, kept });
+      return await buildImage({
+        ...caller,
+        request,
+        workspace,
+        inputs,
+        files,
+        images,
+        signal,
+        cache: this.#cache,
+        runtime: host.runtime,
+        findInSwarm: swarmBases(() => swarm.member(), images, request.isSent),
+        ended: ended.signal,
+        network: (ofStep) => {
+          const network = open(ofStep);
+          opened = Promise.allSettled([opened, network]);
+          return network;
+        },
+        onStepsDone: () => void closeNetwork(),
+        cancel: (reason) => failed.abort(reason),
+      });
+    } finally {
+      ended.abort();
+      await Promise.all([inputs?.close(), closeNetwork()]);
+      await this.#cleanUp(() => workspace.remove());
+    }
+  }
+
+  // Starting the layer thread after each long step would cost a tenth of a second.
+  async #keepThread(ended: AbortSignal): Promise<void> {
+    while (!ended.aborted) {
+      this.#deps.host.images.content.thread.prepare();
+      await sleep(this.#deps.clock, keepThreadEveryMs, ended).catch(() => {});
+    }
+  }
+
+  async #diskFull(cause: unknown): Promise<ClusterError> {
+    this.#deps.host.images.upkeep.noteFullDisk();
+    await this.#cleanUp(async () => void (await this.#cache.prune()));
+    const advice = `The build cache has been removed; if that is not enough, free space in ${this.#deps.config.dataRoot}`;
+    return new ClusterError("RESOURCE_EXHAUSTED", `${errorMessage(cause)}. ${advice}`, { cause });
+  }
+
+  async #cleanUp(work: () => Promise<void>): Promise<void> {
+    await work().catch((error: unknown) => {
+      this.#deps.log.warn({ err: errorMessage(error) }, "could not clean up after a build");
+    });
+  }
+}
+
+function isDiskFull(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
+  return ["ENOSPC", "EDQUOT"].includes(errnoCode(error) ?? "") || isDiskFull(error.cause);
+}

@@ -1,0 +1,96 @@
+import { join } from "node:path";
+import { runCommand } from "../../base/command.ts";
+import { ClusterError } from "../../base/errors.ts";
+import { unmount } from "../../base/kernel/linux.ts";
+import { withIdmappedMounts } from "../../runtime/userns/idmapped-mounts.ts";
+import type { WantedCache } from "../cache/cache-mounts.ts";
+import type { CacheMount, RunAction } from "../dockerfile/plan.ts";
+import { makeMountPoints } from "../mount-points.ts";
+import { writeLines } from "../transcript.ts";
+import type { BuildDeps } from "./build-deps.ts";
+import { type MountPlace, prepareMounts } from "./run-mounts.ts";
+import { runSpec } from "./run-spec.ts";
+import type { StepPlace } from "./step-place.ts";
+
+const seedTimeoutMs = 3_600_000;
+/** Every container has these mounts. */
+const standardPoints = [
+  ...["/proc", "/dev", "/sys"].map((target) => ({ target, isFolder: true })),
+  ...["/etc/hosts", "/etc/resolv.conf"].map((target) => ({ target, isFolder: false })),
+];
+
+/**
+ * Carries out RUN, and leaves its changes in the folder "upper" of `draft`. Throws ABORTED with the detail `exitCode`
+ * when the command fails.
+ */
+export async function runInContainer(
+  action: RunAction,
+  draft: string,
+  place: StepPlace,
+  deps: BuildDeps,
+): Promise<void> {
+  const { request, runtime, signal } = deps;
+  const { folder, section } = place;
+  const wanted: WantedCache[] = [];
+  for (const mount of action.mounts)
+    if (mount.type === "cache") wanted.push(await wantedCache(mount, place, deps));
+  const onWait = () => section.write("Waiting for a cache mount that another step has locked\n");
+  await deps.cache.mounts.with(wanted, { signal, onWait }, async (caches) => {
+    const { remap } = runtime;
+    const mountAll = (map: MountPlace["map"]) =>
+      mountRoot(action, draft, { ...place, caches, map }, deps);
+    const { rootfs, mounts, removeMountPoints } = await (remap === undefined
+      ? mountAll(undefined)
+      : withIdmappedMounts(join(folder.path, "idmapped"), remap.mountMapPath, mountAll));
+    const network = await deps.network(action.network);
+    const spec = runSpec(folder.name, action, mounts, network, request.limits);
+    const onOutput = (output: AsyncIterable<string>) => writeLines(output, section);
+    const exitCode = await runtime.steps.run(spec, {
+      bundle: folder.path,
+      rootfs,
+      onOutput,
+      signal,
+    });
+    if (exitCode !== 0) {
+      const message = `The command '${action.argv.join(" ")}' returned a non-zero code: ${exitCode}`;
+      throw new ClusterError("ABORTED", message, { details: { exitCode: String(exitCode) } });
+    }
+    await folder.close();
+    await removeMountPoints();
+  });
+}
+
+async function mountRoot(action: RunAction, draft: string, place: MountPlace, deps: BuildDeps) {
+  const { folder, parent, map } = place;
+  const mounts = await prepareMounts(action, place, deps);
+  // Only without the mapping does the daemon create files as the container's root.
+  const plain = await folder.overlay(parent.folders, { draft });
+  const points = [...standardPoints, ...mounts.points];
+  const removeMountPoints = await makeMountPoints(plain, join(draft, "upper"), points);
+  if (map === undefined) return { rootfs: plain, mounts, removeMountPoints };
+  unmount(plain);
+  const rootfs = await folder.overlay(parent.folders, { draft, map });
+  return { rootfs, mounts, removeMountPoints };
+}
+
+async function wantedCache(
+  mount: CacheMount,
+  { folder, sourceOf }: StepPlace,
+  { request, files, signal }: BuildDeps,
+): Promise<WantedCache> {
+  const stack = request.limitedTo ?? "";
+  if (mount.seed === undefined) return { mount, scope: stack };
+  const { folders, id } = sourceOf(mount.seed.from);
+  const root = await folder.overlay(folders);
+  const path = mount.seed.source;
+  const digest = id ?? (await files.digestPath(path, { folder: root, isContext: true }));
+  const seed = async (target: string): Promise<void> => {
+    const { source, isFolder } = folder.bind(root, path);
+    if (!isFolder) throw new ClusterError("INVALID_ARGUMENT", `the cache ${path} is not a folder`);
+    await runCommand("cp", ["-a", "--", `${source}/.`, target], {
+      timeoutMs: seedTimeoutMs,
+      signal,
+    });
+  };
+  return { mount, scope: JSON.stringify([stack, digest, path]), seed };
+}

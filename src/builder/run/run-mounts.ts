@@ -1,0 +1,102 @@
+import { must } from "../../base/assert.ts";
+import { ClusterError } from "../../base/errors.ts";
+import type { FileSpec, MountSpec } from "../../runtime/container-spec.ts";
+import { hostOwner } from "../../runtime/userns/id-map.ts";
+import type { MapPath } from "../../runtime/userns/idmapped-mounts.ts";
+import type { CacheMount, Mount, RunAction } from "../dockerfile/plan.ts";
+import type { MountPoint } from "../mount-points.ts";
+import type { BuildDeps } from "./build-deps.ts";
+import type { StepPlace } from "./step-place.ts";
+
+/** What the flags `--mount` of a RUN instruction add to its container. */
+export interface RunMounts {
+  readonly mounts: MountSpec[];
+  readonly files: FileSpec[];
+  readonly env: string[];
+  readonly points: MountPoint[];
+}
+
+export interface MountPlace extends StepPlace {
+  readonly caches: ReadonlyMap<CacheMount, string>;
+  /** Undefined without `--userns-remap`. */
+  readonly map: MapPath | undefined;
+}
+
+/** Mounts the sources in the step's folder, and fetches its secrets. Throws NOT_FOUND for what is missing. */
+export async function prepareMounts(
+  action: RunAction,
+  place: MountPlace,
+  deps: Pick<BuildDeps, "inputs" | "runtime">,
+): Promise<RunMounts> {
+  const all: RunMounts = { mounts: [], files: [], env: [], points: [] };
+  for (const mount of action.mounts) await addMount(mount, all, place, deps);
+  const agent = action.mounts.find(
+    ({ type, target }) => type === "ssh" && all.points.some((one) => one.target === target),
+  );
+  if (agent !== undefined && !action.env.some((text) => text.startsWith("SSH_AUTH_SOCK=")))
+    all.env.push(`SSH_AUTH_SOCK=${agent.target}`);
+  if (action.script !== undefined) {
+    const { path, content } = action.script;
+    all.files.push({ path, content: Buffer.from(content), uid: 0, gid: 0, mode: 0o755 });
+  }
+  return all;
+}
+
+async function addMount(
+  mount: Mount,
+  all: RunMounts,
+  { folder, sourceOf, caches, map }: MountPlace,
+  { inputs, runtime }: Pick<BuildDeps, "inputs" | "runtime">,
+): Promise<void> {
+  const bind = (target: string, readOnly: boolean, from: { source: string; isFolder: boolean }) => {
+    all.mounts.push({ type: "bind", source: from.source, target, readOnly, options: [] });
+    all.points.push({ target, isFolder: from.isFolder });
+  };
+  switch (mount.type) {
+    case "bind": {
+      const draft = mount.isReadOnly ? undefined : await folder.scratchDraft();
+      const root = await folder.overlay(sourceOf(mount.from).folders, { draft, map });
+      return bind(mount.target, mount.isReadOnly, folder.bind(root, mount.source));
+    }
+    case "cache": {
+      const path = must(caches.get(mount), "the folder of a cache");
+      return bind(mount.target, mount.isReadOnly, folder.bind((await map?.(path)) ?? path, "/"));
+    }
+    case "tmpfs": {
+      const { target, sizeBytes, mode, isReadOnly: readOnly } = mount;
+      const options = [
+        "exec",
+        ...(sizeBytes > 0 ? [`size=${sizeBytes}`] : []),
+        ...(mode === undefined ? [] : [`mode=${mode.toString(8)}`]),
+      ];
+      all.mounts.push({ type: "tmpfs", source: "", target, readOnly, options });
+      return void all.points.push({ target, isFolder: true });
+    }
+    case "secret": {
+      const { id, target, env, uid, gid, mode } = mount;
+      const content = await inputs.secret(id);
+      if (content === undefined && mount.isRequired)
+        throw missing(`secret required but no secret with id ${id} found`, `--secret id=${id}`);
+      if (content === undefined) return;
+      if (env !== undefined) all.env.push(`${env}=${Buffer.from(content)}`);
+      if (target === undefined) return;
+      all.files.push({ path: target, content, uid, gid, mode });
+      return void all.points.push({ target, isFolder: false });
+    }
+    case "ssh": {
+      const { id, uid, gid, mode } = mount;
+      const owner = runtime.remap ? hostOwner(runtime.remap.maps, mount) : { uid, gid };
+      const source = await inputs.sshSocket(id, { ...owner, mode });
+      if (source === undefined && mount.isRequired)
+        throw missing(`ssh agent required but no agent with id ${id} found`, `--ssh ${id}`);
+      if (source !== undefined) bind(mount.target, false, { source, isFolder: false });
+      return;
+    }
+    default:
+      mount satisfies never;
+  }
+}
+
+function missing(problem: string, flag: string): ClusterError {
+  return new ClusterError("NOT_FOUND", `${problem}; give it with ${flag}`);
+}

@@ -1,0 +1,62 @@
+import { defined } from "../../base/defined.ts";
+import type { BuildLimits } from "../../model/images/build-request.ts";
+import type { ContainerSpec, UlimitSpec } from "../../runtime/container-spec.ts";
+import type { RunAction } from "../dockerfile/plan.ts";
+import { type BuildNetwork, buildHostname } from "./build-network.ts";
+import type { RunMounts } from "./run-mounts.ts";
+
+/** A quarter of a container's weight, so that the node's services come first. */
+const defaultCpuShares = 256;
+const defaultCpuPeriodUs = 100_000;
+
+/** Pure: the container of a RUN instruction. */
+export function runSpec(
+  id: string,
+  action: RunAction,
+  { mounts, files, env }: Omit<RunMounts, "points">,
+  { namespacePath, isHost, hosts, resolvConf }: BuildNetwork,
+  limits: BuildLimits,
+): ContainerSpec {
+  const cpuPeriodUs = limits.cpuPeriodMicros || defaultCpuPeriodUs;
+  // A bare name keeps the runtime from setting the variable. Of several values, the last counts.
+  const variables = ["HOSTNAME", ...action.proxyEnv, ...action.env, ...env];
+  return {
+    id,
+    name: id,
+    layerPaths: [],
+    args: action.argv,
+    env: [...new Map(variables.map((text) => [text.split("=", 1)[0], text])).values()],
+    cwd: action.cwd,
+    user: action.user,
+    groups: [],
+    hostname: buildHostname,
+    tty: false,
+    openStdin: false,
+    readOnly: false,
+    init: false,
+    mounts,
+    files,
+    resources: {
+      memoryBytes: limits.memoryBytes,
+      ...defined({ memorySwapBytes: limits.memorySwapBytes || undefined }),
+      nanoCpus: (limits.cpuQuotaMicros / cpuPeriodUs) * 1e9,
+      cpuPeriodUs,
+      cpuShares: limits.cpuShares || defaultCpuShares,
+      cpusetCpus: limits.cpusetCpus,
+      cpusetMems: limits.cpusetMems,
+    },
+    capabilities: { add: [], drop: [] },
+    sysctls: {},
+    ulimits: limits.ulimits.map(ulimitOf),
+    hostNetwork: isHost,
+    etcFiles: { hosts, resolvConf, hostname: "" },
+    labels: {},
+    stopSignal: "SIGKILL",
+    ...defined({ networkNamespacePath: namespacePath, shmBytes: limits.shmBytes || undefined }),
+  };
+}
+
+function ulimitOf(text: string): UlimitSpec {
+  const [name = "", soft, hard = soft] = text.split(/[=:]/);
+  return { name, soft: Number(soft), hard: Number(hard) };
+}

@@ -1,0 +1,163 @@
+import { must } from "../../base/assert.ts";
+import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts";
+import type { StepResult } from "../../image/step-cache.ts";
+import { Limiter } from "../../runtime/limiter.ts";
+import type { BuildPlan, Root, Stage, Step } from "../dockerfile/plan.ts";
+import { type FileAction, isLinked, readsOf } from "../step-keys.ts";
+import { type Section, Transcript } from "../transcript.ts";
+import { scratch, type Tree, withStep } from "../tree.ts";
+import type { BuildDeps } from "./build-deps.ts";
+import { makeLinkedCopy } from "./linked-copy.ts";
+import { makeStep } from "./make-step.ts";
+import type { Source } from "./step-place.ts";
+
+/** Further steps of the same build wait. */
+const parallelStepsMax = 8;
+
+/**
+ * Runs the stages of a plan side by side, each step as soon as the stages that it reads are done, and returns the
+ * target. `bases` has the images by their ids. The first failure ends all steps, and is thrown when they are gone.
+ */
+export async function runStages(
+  plan: BuildPlan,
+  bases: ReadonlyMap<string, Tree>,
+  deps: BuildDeps,
+): Promise<Tree> {
+  const run = new StageRun(plan, bases, deps);
+  await Promise.allSettled(run.trees);
+  deps.signal.throwIfAborted();
+  return await must(run.trees.at(-1), "the target stage");
+}
+
+class StageRun {
+  readonly trees: Promise<Tree>[] = [];
+  readonly #bases: ReadonlyMap<string, Tree>;
+  readonly #deps: BuildDeps;
+  readonly #transcript: Transcript;
+  readonly #limiter = new Limiter(parallelStepsMax);
+  /** What the output counts as steps. */
+  readonly #numbered: readonly (Stage | Step)[];
+
+  constructor({ stages }: BuildPlan, bases: ReadonlyMap<string, Tree>, deps: BuildDeps) {
+    this.#bases = bases;
+    this.#deps = deps;
+    this.#transcript = new Transcript(deps);
+    this.#numbered = stages.flatMap((one) => [one, ...one.steps.filter((step) => !step.isTrigger)]);
+    for (const stage of stages) {
+      const tree = this.#runStage(stage);
+      tree.catch(deps.cancel);
+      this.trees.push(tree);
+    }
+  }
+
+  async #runStage(stage: Stage): Promise<Tree> {
+    let tree = await this.#treeOf(stage.base);
+    const first = stage.base.kind === "context" ? [contextStep(stage)] : [];
+    if (first.length === 0) await endStep(await this.#open(stage, stage), tree);
+    for (const step of [...first, ...stage.steps]) {
+      const { action } = step;
+      const reads = action.kind === "config" ? [] : readsOf(action);
+      const sources = new Map<Root, Source>();
+      for (const { from } of reads) sources.set(from, await this.#sourceOf(from));
+      this.#deps.signal.throwIfAborted();
+      const section = await this.#open(stage, first.includes(step) ? stage : step);
+      try {
+        const make = (one: FileAction) => this.#make(stage, one, tree, sources, section);
+        const result = action.kind === "config" ? undefined : await make(action);
+        tree = withStep(tree, step, result);
+      } catch (cause) {
+        if (this.#deps.signal.aborted) throw cause;
+        const error = stepError(step, cause);
+        const shown = section.fail();
+        this.#deps.cancel(error);
+        await shown;
+        throw error;
+      }
+      await endStep(section, tree);
+    }
+    return tree;
+  }
+
+  async #make(
+    stage: Stage,
+    action: FileAction,
+    tree: Tree,
+    sources: ReadonlyMap<Root, Source>,
+    section: Section,
+  ): Promise<StepResult> {
+    const deps = this.#deps;
+    const { noCache, noCacheStages } = deps.request;
+    const isRenewed = noCacheStages.some((name) => name.toLowerCase() === stage.name);
+    const later = stage.steps.slice(stage.steps.findIndex((step) => step.action === action));
+    const needsNetwork = later.some(
+      (one) => one.action.kind === "run" && one.action.network === "default",
+    );
+    const place = {
+      folder: deps.workspace.newStep(),
+      section,
+      parent: this.#layersOf(tree),
+      sourceOf: (root: Root) => must(sources.get(root), "the source of a step"),
+      usesCache: !noCache && !isRenewed,
+      // The network is made while files are copied. The step that needs it gets its error.
+      onMiss: () => void (needsNetwork && deps.network("default").catch(() => {})),
+    };
+    return await this.#limiter.run(async () => {
+      deps.signal.throwIfAborted();
+      const made =
+        action.kind === "copy" && isLinked(action)
+          ? makeLinkedCopy(action, place, deps)
+          : makeStep(action, place, deps);
+      return await made.finally(() => place.folder.close());
+    });
+  }
+
+  async #open(stage: Stage, step: Stage | Step): Promise<Section> {
+    const isTrigger = "isTrigger" in step && step.isTrigger;
+    const number = this.#numbered.indexOf(isTrigger ? stage : step) + 1;
+    const position = `Step ${number}/${this.#numbered.length} :`;
+    const title = `${isTrigger ? "# Executing build trigger:" : position} ${step.title}`;
+    return await this.#transcript.open(number, title);
+  }
+
+  async #treeOf(root: Root): Promise<Tree> {
+    if (root.kind === "image") return must(this.#bases.get(root.id), "a base image");
+    if (root.kind === "stage") return await must(this.trees[root.index], "an earlier stage");
+    return scratch;
+  }
+
+  async #sourceOf(root: Root): Promise<Source> {
+    if (root.kind !== "context") return this.#layersOf(await this.#treeOf(root));
+    const { path, digestsFile } = await this.#deps.inputs.folder(root.name);
+    return { folders: [path], digestsFile };
+  }
+
+  #layersOf({ id, layers }: Tree): Source {
+    return {
+      id,
+      folders: layers.map(({ diffId }) => this.#deps.images.layers.path(diffId)).reverse(),
+    };
+  }
+}
+
+async function endStep(section: Section, { id }: Tree): Promise<void> {
+  await section.write(` ---> ${id.slice(0, 12).padEnd(12, "0")}\n`);
+  await section.end();
+}
+
+// A stage that is based on the files of a named context begins with a copy of them.
+function contextStep({ line, title, base }: Stage): Step {
+  const sources = [{ kind: "path", path: "/", unpack: false } as const];
+  const flags = { chown: "", chmod: "", link: false, parents: false, exclude: [] };
+  const action = { kind: "copy", from: base, sources, destination: "/", ...flags } as const;
+  return { line, title, isTrigger: false, history: { created_by: title }, action };
+}
+
+function stepError({ line, title }: Step, cause: unknown): ClusterError {
+  const exitCode = isClusterError(cause) ? cause.details["exitCode"] : undefined;
+  const what = exitCode === undefined ? `${title.split(" ", 1)[0]} failed: ` : "";
+  const message = `Dockerfile line ${line}: ${what}${errorMessage(cause)}`;
+  return new ClusterError("ABORTED", message, {
+    cause,
+    ...(exitCode && { details: { exitCode } }),
+  });
+}

@@ -1,0 +1,87 @@
+import { createHash } from "node:crypto";
+import { defined } from "../base/defined.ts";
+import { ClusterError } from "../base/errors.ts";
+import { type HistoryRecord, historyRecords } from "../image/history-records.ts";
+import type { Image } from "../image/image.ts";
+import type { StoredLayer } from "../image/image-index.ts";
+import { layersMax } from "../image/manifest.ts";
+import type { StepResult } from "../image/step-cache.ts";
+import type { Stage, Step } from "./dockerfile/plan.ts";
+
+/** The files of an image or of a stage after some step, and how they came about. */
+export interface Tree {
+  /** Equal for trees that have the same base and the same runs of steps. */
+  readonly id: string;
+  /** Lowest first. */
+  readonly layers: readonly StoredLayer[];
+  readonly history: readonly HistoryRecord[];
+  /** When a step last ran, in RFC 3339. Settings have no time of their own, so that a cached build has the same id. */
+  readonly created: string;
+  /** The image that it is, as long as no step has followed. */
+  readonly imageId?: string;
+}
+
+export const scratch: Tree = {
+  id: "",
+  layers: [],
+  history: [],
+  created: new Date(0).toISOString(),
+};
+
+/** Pure: a digest of JSON values. */
+export function digestOf(...values: readonly unknown[]): string {
+  return createHash("sha256").update(JSON.stringify(values)).digest("hex");
+}
+
+/** Pure: an image as the base of a stage. Its history gets exactly one entry for each layer. */
+export function treeOfImage(
+  image: Pick<Image, "id" | "rawConfig" | "layers" | "created">,
+  layers: readonly StoredLayer[],
+): Tree {
+  let count = 0;
+  const history = historyRecords(image).map((record) => {
+    if (record.empty_layer !== true) count += 1;
+    return count > layers.length ? { ...record, empty_layer: true } : record;
+  });
+  const created = image.created || scratch.created;
+  return { id: digestOf(image.layers), layers, history, created, imageId: image.id };
+}
+
+/** Pure: the tree after a step, which has no result if it only changes settings. Throws FAILED_PRECONDITION. */
+export function withStep(
+  tree: Tree,
+  step: Pick<Step, "history">,
+  result: StepResult | undefined,
+): Tree {
+  const layers = result?.layer === undefined ? tree.layers : [...tree.layers, result.layer];
+  if (layers.length > layersMax) {
+    const message = `max depth exceeded: an image has at most ${layersMax} layers; join some steps`;
+    throw new ClusterError("FAILED_PRECONDITION", message);
+  }
+  const created = result === undefined ? tree.created : new Date(result.createdMs).toISOString();
+  const record = { created, ...step.history, ...(layers === tree.layers && { empty_layer: true }) };
+  return {
+    id: result === undefined ? tree.id : digestOf(tree.id, result.id),
+    layers,
+    history: [...tree.history, record],
+    // The layer of COPY --link may be older than those below it.
+    created: Date.parse(tree.created) > Date.parse(created) ? tree.created : created,
+  };
+}
+
+/** Pure: the configuration of the image that a stage has become. */
+export function configDocument(
+  { platform, author, config }: Pick<Stage, "platform" | "author" | "config">,
+  { created, history, layers }: Tree,
+): string {
+  const { architecture, os, variant } = platform;
+  return JSON.stringify({
+    architecture,
+    os,
+    ...defined({ variant: variant || undefined, author: author || undefined }),
+    created,
+    config,
+    rootfs: { type: "layers", diff_ids: layers.map(({ diffId }) => diffId) },
+    history,
+  });
+}

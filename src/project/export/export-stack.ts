@@ -1,0 +1,151 @@
+import { isDeepStrictEqual } from "node:util";
+import { stringify } from "yaml";
+import type {
+  ContainerSpecJson,
+  FileTargetJson,
+  MountJson,
+  ServiceSpecJson,
+} from "../../api/wire/service.ts";
+import { recursiveWordOf } from "../../cli/input/bind-recursive.ts";
+import { scopedName, stackLabel } from "../names.ts";
+import type { StackState } from "../plan/stack-state.ts";
+import { containerKeys, deployFields, imageOf, portsOf } from "./export-fields.ts";
+import { compact, ownLabels, unless } from "./export-values.ts";
+
+type Section = "networks" | "volumes" | "secrets" | "configs";
+/** Adds an object to a top-level section, and returns its key. Without a definition it is external. */
+type Declare = (section: Section, name: string, definition?: object) => string;
+
+/**
+ * Pure: a compose file for the services of a running stack. Networks, secrets and configs are external in it, because a
+ * deployment cannot change them, and the data of secrets cannot be read.
+ */
+export function exportStack(
+  stack: string,
+  state: Pick<StackState, "services" | "networks"> & Partial<StackState>,
+): string {
+  const prefix = scopedName(stack, "");
+  const shortName = (name: string) => (name.startsWith(prefix) ? name.slice(prefix.length) : name);
+  const sections: Partial<Record<Section, Record<string, { name: string }>>> = {};
+  const declare: Declare = (section, name, definition = { external: true }) => {
+    const objects = sections[section] ?? {};
+    let key = shortName(name).replaceAll(/[^\w.-]/g, "");
+    const object = { name, ...definition };
+    // Two mounts of one volume may have different labels, so they need separate entries.
+    while (key in objects && !isDeepStrictEqual(objects[key], object)) key += "_";
+    sections[section] = { ...objects, [key]: object };
+    return key;
+  };
+  const networkNames = new Map(state.networks.map(({ Id, Name }) => [Id, Name]));
+  // An older version has accepted references whose name is not that of their id.
+  const files = [...(state.secrets ?? []), ...(state.configs ?? [])];
+  const fileNames = new Map(files.map(({ ID, Spec }) => [ID, Spec.Name]));
+  const services = state.services.map(({ Spec }) => {
+    const name = shortName(Spec.Name);
+    const networks = (Spec.TaskTemplate.Networks ?? []).map(
+      ({ Target = "", Aliases = [], DriverOpts }) => {
+        const aliases = Aliases.filter((_, at) => at !== Aliases.lastIndexOf(name));
+        const key = declare("networks", networkNames.get(Target) ?? Target);
+        return [key, compact({ aliases, driver_opts: DriverOpts }) ?? null];
+      },
+    );
+    return [name, serviceFields(Spec, Object.fromEntries(networks), fileNames, declare)];
+  });
+  return stringify(
+    { services: Object.fromEntries(services), ...sections },
+    (_key, value: unknown) => (typeof value === "string" ? value.split("$").join("$$") : value),
+    { lineWidth: 0, nullStr: "", aliasDuplicateObjects: false, compat: "yaml-1.1" },
+  );
+}
+
+function serviceFields(
+  spec: ServiceSpecJson,
+  networks: object,
+  fileNames: ReadonlyMap<string, string>,
+  declare: Declare,
+): object | undefined {
+  const { ContainerSpec: container = {}, LogDriver } = spec.TaskTemplate;
+  return compact({
+    image: imageOf(spec),
+    ...containerKeys(container),
+    ports: portsOf(spec),
+    networks,
+    volumes: container.Mounts?.flatMap((mount) =>
+      tmpfsItemOf(mount) ? [] : [volumeOf(mount, declare)],
+    ),
+    tmpfs: container.Mounts?.flatMap((mount) => tmpfsItemOf(mount) ?? []),
+    ...filesOf(container, fileNames, declare),
+    logging: compact({ driver: LogDriver?.Name, options: LogDriver?.Options }),
+    deploy: deployFields(spec),
+  });
+}
+
+function filesOf(
+  { Secrets, Configs }: ContainerSpecJson,
+  names: ReadonlyMap<string, string>,
+  declare: Declare,
+): object {
+  const reference = (source: string, file: FileTargetJson | undefined) => {
+    const options = compact({
+      target: unless(source, file?.Name),
+      uid: unless("0", file?.UID),
+      gid: unless("0", file?.GID),
+      mode: unless("0444", file && `0${file.Mode.toString(8)}`),
+    });
+    return options === undefined ? source : { source, ...options };
+  };
+  return {
+    secrets: Secrets?.map(({ SecretID, SecretName, File }) =>
+      reference(declare("secrets", names.get(SecretID) ?? SecretName), File),
+    ),
+    configs: Configs?.map(({ ConfigID, ConfigName, File }) =>
+      reference(declare("configs", names.get(ConfigID) ?? ConfigName), File),
+    ),
+  };
+}
+
+// Only the key `tmpfs` has a place for further options.
+function tmpfsItemOf({ Target, ReadOnly, TmpfsOptions = {} }: MountJson): string | undefined {
+  const { SizeBytes, Mode, Options = [] } = TmpfsOptions;
+  if (Options.length === 0) return undefined;
+  const options = [
+    ...(ReadOnly ? ["ro"] : []),
+    ...(SizeBytes ? [`size=${SizeBytes}`] : []),
+    ...(Mode ? [`mode=${Mode.toString(8)}`] : []),
+    ...Options.map((words) => words.join("=")),
+  ];
+  return `${Target}:${options.join(",")}`;
+}
+
+function volumeOf(mount: MountJson, declare: Declare): object | undefined {
+  const {
+    Type = "volume",
+    Source,
+    BindOptions = {},
+    VolumeOptions = {},
+    TmpfsOptions = {},
+  } = mount;
+  const { Labels, DriverConfig, NoCopy, Subpath } = VolumeOptions;
+  const own = compact({
+    labels: ownLabels(Labels),
+    driver: DriverConfig?.Name,
+    driver_opts: DriverConfig?.Options,
+  });
+  // Only volumes that the stack defines have its label.
+  const isExternal =
+    Labels?.[stackLabel] === undefined && Object.keys(DriverConfig ?? {}).length === 0;
+  const definition = isExternal ? undefined : (own ?? {});
+  return compact({
+    type: Type,
+    source: Type === "volume" && Source ? declare("volumes", Source, definition) : Source,
+    target: mount.Target,
+    read_only: mount.ReadOnly,
+    bind: compact({
+      propagation: BindOptions.Propagation,
+      create_host_path: BindOptions.CreateMountpoint,
+      recursive: recursiveWordOf(BindOptions),
+    }),
+    volume: compact({ nocopy: NoCopy, subpath: Subpath, labels: isExternal ? Labels : undefined }),
+    tmpfs: compact({ size: TmpfsOptions.SizeBytes, mode: TmpfsOptions.Mode }),
+  });
+}

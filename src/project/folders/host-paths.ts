@@ -1,0 +1,99 @@
+import type { FoundPathJson } from "../../api/wire/cluster-volume.ts";
+import type { MountJson, ServiceSpecJson } from "../../api/wire/service.ts";
+import type { FoundPaths } from "../../cli/volumes/find-paths.ts";
+import { scopedName } from "../names.ts";
+import type { VolumeFields } from "../schema/decode-service.ts";
+import type { StackModel } from "../stack-model.ts";
+
+/** What a deploy says of a path of the nodes. */
+export interface PathReport {
+  readonly text: string;
+  readonly warning?: string;
+  readonly refusal?: string;
+}
+
+/** What decides about the bind mounts of a stack. */
+export interface PathFacts {
+  readonly stack: string;
+  readonly running: readonly ServiceSpecJson[];
+  readonly found: FoundPaths;
+}
+
+/** Pure: lets new bind mounts make their folders, as Compose does. A mount that runs stays as it is. */
+export function withMadeFolders(model: StackModel, facts: PathFacts): StackModel {
+  const services = model.services.map((service) => {
+    const volumes = service.fields.volumes?.map((mount) =>
+      mount.type === "bind" && mayMake(service.name, mount, facts)
+        ? { ...mount, bind: { ...mount.bind, create_host_path: true } }
+        : mount,
+    );
+    return volumes ? { ...service, fields: { ...service.fields, volumes } } : service;
+  });
+  return { ...model, services };
+}
+
+/** Pure: `model` is the result of `withMadeFolders`. Undefined if the nodes could not be asked. */
+export function pathReport(
+  model: StackModel,
+  path: string,
+  facts: PathFacts,
+): PathReport | undefined {
+  const found = facts.found.get(path);
+  if (found === undefined) return undefined;
+  const uses = model.services.flatMap(({ name, fields }) =>
+    (fields.volumes ?? [])
+      .filter(({ type, source }) => type === "bind" && source === path)
+      .map((mount) => ({
+        name,
+        mount,
+        isGlobal: fields.deploy?.mode?.startsWith("global") === true,
+      })),
+  );
+  if (found.Nodes.length > 0) {
+    const writer = uses.find(({ mount, isGlobal }) => mount.read_only !== true && !isGlobal);
+    const text = `a bind mount of ${path}, which is on ${nodesText(found)}`;
+    if (writer === undefined || found.LocalNodeIDs.length === 0) return { text };
+    return {
+      text,
+      warning: `its data does not follow service ${writer.name} to another node, and is not backed up: use a volume for that, or mount it with :ro if nothing is written`,
+    };
+  }
+  if (uses.some(({ mount }) => mount.bind?.create_host_path === true)) {
+    const where = uses.every(({ isGlobal }) => isGlobal)
+      ? "each node"
+      : "the task's node; the task then stays there, and its data does not follow a drain";
+    return {
+      text: `no node ${found.IsComplete ? "has" : "is known to have"} ${path}, so it is made on ${where}`,
+    };
+  }
+  const text = `a bind mount of ${path}`;
+  if (!found.IsComplete) return { text };
+  const fault = `no node has ${path}: create it on a node, or write the mount with bind: {create_host_path: true} to get an empty folder`;
+  const isNew = uses.some(({ name }) => runningMount(name, path, facts) === undefined);
+  return isNew ? { text, refusal: fault } : { text, warning: fault };
+}
+
+function mayMake(service: string, { source = "", bind }: VolumeFields, facts: PathFacts): boolean {
+  if (bind?.create_host_path !== undefined) return bind.create_host_path;
+  const running = runningMount(service, source, facts);
+  if (running !== undefined) return running.BindOptions?.CreateMountpoint === true;
+  const found = facts.found.get(source);
+  // An empty folder must not take the place of a device, a socket or a share that is away for a moment.
+  if (found === undefined || /^\/(dev|proc|sys)\//.test(source)) return false;
+  return found.Nodes.length === found.LocalNodeIDs.length;
+}
+
+function runningMount(
+  service: string,
+  path: string,
+  { stack, running }: PathFacts,
+): MountJson | undefined {
+  const spec = running.find(({ Name }) => Name === scopedName(stack, service));
+  return spec?.TaskTemplate.ContainerSpec?.Mounts?.find(
+    ({ Type, Source }) => Type === "bind" && Source === path,
+  );
+}
+
+function nodesText({ Nodes }: FoundPathJson): string {
+  return Nodes.length > 3 ? `${Nodes.length} nodes` : Nodes.join(", ");
+}

@@ -1,0 +1,215 @@
+import {
+  closeSync,
+  existsSync,
+  lstatSync,
+  openSync,
+  readdirSync,
+  readlinkSync,
+  readSync,
+  realpathSync,
+  type Stats,
+  statSync,
+} from "node:fs";
+import { basename, dirname, join, relative, resolve } from "node:path";
+import { bytesMax, type Entry, entriesMax } from "../../api/syntax/project-files/archive.ts";
+import { errnoCode, errorMessage } from "../../base/errors.ts";
+import { byText } from "../names.ts";
+import { type Disk, emptyScan, type Scan, type ScanOptions } from "./disk.ts";
+import { gitIgnored } from "./git-ignored.ts";
+import {
+  firstDoubtful,
+  isDatabaseFile,
+  isDatabaseFolder,
+  isPlaceholder,
+  isStateName,
+} from "./local-data.ts";
+import { isBelow, isWithin, shownPath } from "./project-paths.ts";
+
+const chunkBytes = 64 * 1024;
+const scratch = Buffer.alloc(chunkBytes);
+/** A copy of a volume has the ledger of the nodes. */
+const neverSent = /^(\.git|\.DS_Store|\.skep-files)$/;
+
+/** The files of this machine, for the project in `folder`. */
+export function localDisk(folder: string): Disk {
+  let git: { isIgnored: ReturnType<typeof gitIgnored> } | undefined;
+  function scan(path: string, options: ScanOptions): Scan {
+    if (options.onlyOwn) git ??= { isIgnored: gitIgnored(folder) };
+    const found = new Scanner(folder, path, options, git?.isIgnored ?? (() => false)).run();
+    if (git?.isIgnored || !options.onlyOwn || options.withIgnored || found.problem) return found;
+    const files = found.entries
+      .filter(({ size }) => size > 0)
+      .map((entry) => relative(folder, join(path, entry.path)));
+    const first = firstDoubtful(files, (file) => headOf(join(folder, file)).includes(0));
+    return { ...found, doubtful: first && join(folder, first) };
+  }
+  return { typeOf, read, scan };
+}
+
+function typeOf(path: string): ReturnType<Disk["typeOf"]> {
+  let stats: Stats;
+  try {
+    stats = statSync(path);
+  } catch (error) {
+    // The scan says what is wrong with a broken link, or with a path that cannot be reached.
+    const isMissing = errnoCode(error) === "ENOENT" && !lstatSync(path, { throwIfNoEntry: false });
+    return isMissing ? "missing" : "folder";
+  }
+  if (!stats.isFile()) return stats.isDirectory() ? "folder" : "special";
+  if (stats.size === 0) return "empty file";
+  return isDatabase(path, stats) ? "database file" : "file";
+}
+
+function* read(path: string): Generator<Buffer> {
+  const fd = openSync(path, "r");
+  try {
+    for (let count = readSync(fd, scratch); count > 0; count = readSync(fd, scratch))
+      yield Buffer.from(scratch.subarray(0, count));
+  } finally {
+    closeSync(fd);
+  }
+}
+
+function isDatabase(path: string, { size }: Stats): boolean {
+  return isDatabaseFile(basename(path), size, () => headOf(path));
+}
+
+function headOf(path: string): Buffer {
+  try {
+    const [head = Buffer.alloc(0)] = read(path);
+    return head;
+  } catch {
+    return Buffer.alloc(1); // A container has made the file, for itself alone.
+  }
+}
+
+class Scanner {
+  readonly #scan = emptyScan();
+  readonly #folder: string;
+  readonly #top: string;
+  readonly #options: ScanOptions;
+  readonly #isIgnored: (path: string) => boolean;
+  /** The real paths that links may lead to. */
+  readonly #bounds: string[] = [];
+  /** Those who stand for "the developer", whose files go to the container's user. */
+  readonly #ownUids: readonly (number | undefined)[];
+  #bytes = 0;
+
+  constructor(
+    folder: string,
+    top: string,
+    options: ScanOptions,
+    isIgnored: (path: string) => boolean,
+  ) {
+    this.#folder = folder;
+    this.#top = top;
+    this.#options = options;
+    this.#isIgnored = (path) => options.onlyOwn && isIgnored(path);
+    this.#ownUids = [0, process.getuid?.(), statSync(folder).uid];
+  }
+
+  run(): Scan {
+    try {
+      // A file that names "../shared" makes that a part of its project.
+      const outside = isWithin(this.#top, this.#folder)
+        ? []
+        : [join(realpathSync(dirname(this.#top)), basename(this.#top))];
+      this.#bounds.push(realpathSync(this.#folder), ...outside);
+      this.#checkLink(this.#top, realpathSync(this.#top));
+      this.#visit(this.#top, statSync(this.#top), true);
+    } catch (error) {
+      this.#scan.problem = errorMessage(error);
+    }
+    return this.#scan;
+  }
+
+  #visit(path: string, stats: Stats, isBesideOwn: boolean): void {
+    const name = basename(path);
+    if (stats.isDirectory()) this.#visitFolder(path, stats);
+    else if (!stats.isFile() && !stats.isSymbolicLink()) return;
+    else if (this.#options.onlyOwn && stats.isFile() && isDatabase(path, stats))
+      this.#scan.databases.push(path);
+    else if (this.#mayBeData(path) && (!isBesideOwn || isStateName(name))) {
+      if (!isPlaceholder(name)) this.#scan.ignored.push(path);
+    } else {
+      this.#scan.hasFiles ||= path === this.#top ? stats.size > 0 : !isPlaceholder(name);
+      this.#add(path, stats);
+    }
+  }
+
+  #visitFolder(path: string, stats: Stats): void {
+    const { covered } = this.#options;
+    const names = this.#namesIn(path);
+    if (names === undefined) {
+      this.#scan.databases.push(path);
+      return;
+    }
+    const isOnTheWay = path === this.#top || [...covered.keys()].some((one) => isBelow(one, path));
+    if (!isOnTheWay && this.#mayBeData(path)) {
+      if (names.length > 0) this.#scan.ignored.push(path);
+      return;
+    }
+    this.#scan.hasFolders ||= !isOnTheWay;
+    this.#add(path, stats);
+    const paths = names.map((name) => join(path, name)).filter((one) => !covered.has(one));
+    const hasOwn = paths.some(
+      (one) =>
+        !isPlaceholder(basename(one)) && !/^readme\b/i.test(basename(one)) && !this.#isIgnored(one),
+    );
+    for (const one of paths) this.#visit(one, lstatSync(one), hasOwn);
+  }
+
+  #mayBeData(path: string): boolean {
+    return !this.#options.withIgnored && this.#isIgnored(path);
+  }
+
+  // Undefined for a database that is left out.
+  #namesIn(path: string): string[] | undefined {
+    const { onlyOwn } = this.#options;
+    try {
+      const names = readdirSync(path).filter((name) => !neverSent.test(name));
+      return onlyOwn && isDatabaseFolder(names) ? undefined : names.sort(byText);
+    } catch (error) {
+      if (onlyOwn && errnoCode(error) === "EACCES") return undefined;
+      throw error;
+    }
+  }
+
+  #add(path: string, stats: Stats): void {
+    const { uid, gid } = stats;
+    const type = stats.isFile() ? "file" : stats.isDirectory() ? "folder" : "link";
+    const entry: Entry = {
+      path: relative(this.#top, path),
+      type,
+      mode: type === "link" ? 0o777 : stats.mode & 0o7777,
+      size: type === "file" ? stats.size : 0,
+      content: type === "link" ? this.#linkOf(path) : "",
+      ...(!this.#ownUids.includes(uid) && { owner: { uid, gid } }),
+      ...(this.#isIgnored(path) && { isLocal: true }),
+    };
+    this.#bytes += entry.size;
+    const way = "put the files into the image, or into a named volume with `skep volume cp`";
+    if (this.#scan.entries.push(entry) > entriesMax)
+      throw new Error(
+        `it has more than ${entriesMax.toLocaleString("en")} files and folders, which is the limit; ${way}`,
+      );
+    if (this.#bytes > bytesMax)
+      throw new Error(`it is larger than ${bytesMax / 2 ** 20} MiB, which is the limit; ${way}`);
+  }
+
+  #linkOf(path: string): string {
+    const target = readlinkSync(path);
+    this.#checkLink(
+      path,
+      existsSync(path) ? realpathSync(path) : resolve(realpathSync(dirname(path)), target),
+    );
+    return target;
+  }
+
+  #checkLink(path: string, real: string): void {
+    if (this.#bounds.some((bound) => isWithin(real, bound))) return;
+    throw new Error(
+      `${shownPath(this.#folder, path)} leaves the project through a link, to ${real}; put the file itself there, or mount that path of the nodes`,
+    );
+  }
+}

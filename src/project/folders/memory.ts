@@ -1,0 +1,150 @@
+import { posix, resolve } from "node:path";
+import {
+  accessLabel,
+  fileLabel,
+  filesTargetOf,
+  folderLabel,
+  kindLabel,
+  sourceLabel,
+} from "../../api/syntax/project-files/marks.ts";
+import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
+import type { ServiceSpecJson } from "../../api/wire/service.ts";
+import { stackLabel } from "../names.ts";
+import { type Kind, kinds } from "./project-paths.ts";
+
+/** The value of the kind's label on the secret for a read-only folder that the project lacked. */
+export const missingKind = "missing";
+
+interface Named {
+  readonly Name: string;
+  readonly Labels: Readonly<Record<string, string>>;
+}
+
+type VolumeFacts = Named & Partial<Pick<ClusterVolumeJson, "Policy" | "Users">>;
+
+/** What the cluster has of a stack. */
+export interface StackFacts {
+  readonly running: readonly ServiceSpecJson[];
+  /** Services that only earlier releases have. */
+  readonly earlier: readonly ServiceSpecJson[];
+  readonly secrets: readonly Named[];
+  /** Those of all stacks. */
+  readonly volumes: readonly VolumeFacts[];
+}
+
+/** A path that has been mounted from a volume. */
+export interface KnownPath {
+  readonly kind: Kind;
+  readonly isFile: boolean;
+  readonly access: string | undefined;
+}
+
+export interface KnownBind {
+  readonly service: string;
+  readonly source: string;
+  readonly target: string;
+  readonly isWritten: boolean;
+  readonly isRunning: boolean;
+}
+
+export interface KnownArchive {
+  readonly secret: string;
+  /** Whether it is mounted itself, and not written into a volume. */
+  readonly travels: boolean;
+  readonly isWritten: boolean;
+  readonly wasMissing: boolean;
+}
+
+/** What earlier deploys made of a project's paths. Keys are absolute paths in this checkout. */
+export interface Memory {
+  readonly volumes: Map<string, { readonly name: string; readonly isMounted: boolean }>;
+  readonly paths: Map<string, KnownPath>;
+  readonly archives: Map<string, KnownArchive>;
+  readonly binds: KnownBind[];
+  /** The names of volumes that a new folder must not get. */
+  readonly takenNames: ReadonlySet<string>;
+  /** The names of volumes that nothing uses and that stand for no folder. A restore creates such volumes. */
+  readonly unclaimedNames: ReadonlySet<string>;
+}
+
+/** Pure: volumes outlast their services and `stack rm`, so their own labels count too. */
+export function memoryOf(stack: string, folder: string, facts: StackFacts): Memory {
+  const { running, earlier } = facts;
+  const mounted = running.flatMap(volumesOf);
+  const all = [...facts.volumes, ...earlier.flatMap(volumesOf), ...mounted];
+  const unclaimed = new Set(facts.volumes.filter((volume) => isUnclaimed(stack, volume)));
+  const memory: Memory = {
+    volumes: new Map(),
+    paths: new Map(),
+    archives: archivesOf(folder, facts),
+    binds: [...running, ...earlier].flatMap((spec) => bindsOf(spec, running.includes(spec))),
+    takenNames: new Set(
+      all.filter((one) => !unclaimed.has(one)).map(({ Name }) => Name.toLowerCase()),
+    ),
+    unclaimedNames: new Set([...unclaimed].map(({ Name }) => Name)),
+  };
+  for (const volume of all) {
+    const { Name: name, Labels: labels } = volume;
+    const [root, source] = [labels[folderLabel], labels[sourceLabel]];
+    const kind = kinds.find((one) => one === labels[kindLabel]);
+    if (labels[stackLabel] !== stack || !root || !source || !kind) continue;
+    memory.volumes.set(resolve(folder, root), { name, isMounted: mounted.includes(volume) });
+    memory.paths.set(resolve(folder, source), {
+      kind,
+      isFile: fileLabel in labels,
+      access: labels[accessLabel],
+    });
+  }
+  return memory;
+}
+
+function isUnclaimed(stack: string, { Labels, Policy, Users }: VolumeFacts): boolean {
+  const isOwn = (Labels[stackLabel] ?? stack) === stack;
+  return isOwn && Policy === "follow" && Users?.length === 0 && !(folderLabel in Labels);
+}
+
+function archivesOf(folder: string, { running, secrets }: StackFacts): Memory["archives"] {
+  const references = running.flatMap(
+    ({ TaskTemplate }) => TaskTemplate.ContainerSpec?.Secrets ?? [],
+  );
+  const archives: Memory["archives"] = new Map();
+  for (const { Name, Labels } of secrets) {
+    const path = Labels[folderLabel];
+    const uses = references
+      .filter(({ SecretName }) => SecretName === Name)
+      .flatMap(({ File }) => filesTargetOf(File?.Name)?.use ?? []);
+    if (path === undefined || uses.length === 0) continue;
+    const isWritten = uses.includes("files-rw");
+    archives.set(resolve(folder, path), {
+      secret: Name,
+      travels: isWritten || uses.includes("files"),
+      isWritten,
+      wasMissing: Labels[kindLabel] === missingKind,
+    });
+  }
+  return archives;
+}
+
+function volumesOf({ TaskTemplate }: ServiceSpecJson): Named[] {
+  return (TaskTemplate.ContainerSpec?.Mounts ?? []).flatMap(({ Type, Source, VolumeOptions }) =>
+    Type === "volume" && Source ? { Name: Source, Labels: VolumeOptions?.Labels ?? {} } : [],
+  );
+}
+
+function bindsOf(
+  { Name: service, TaskTemplate }: ServiceSpecJson,
+  isRunning: boolean,
+): KnownBind[] {
+  return (TaskTemplate.ContainerSpec?.Mounts ?? []).flatMap(
+    ({ Type, Source = "", Target = "", ReadOnly }) =>
+      Type === "bind"
+        ? {
+            service,
+            source: Source,
+            target: posix.resolve("/", Target),
+            isWritten: !ReadOnly,
+            isRunning,
+          }
+        : [],
+  );
+}

@@ -1,0 +1,54 @@
+import { createHash } from "node:crypto";
+import { ClusterError } from "../../base/errors.ts";
+import { objectName, scopedName } from "../names.ts";
+import type { StackModel } from "../stack-model.ts";
+import type { Memory } from "./memory.ts";
+import type { Source } from "./sources.ts";
+
+const secretNameMax = 64;
+const wordsMax = 100;
+
+/** Pure: "shop_data-db" for ./data/db, with a suffix if another volume has that name. Throws INVALID_ARGUMENT. */
+export function volumeNames(
+  stack: string,
+  model: StackModel,
+  roots: readonly Source[],
+  memory: Memory,
+): Map<Source, string> {
+  const declared = Object.entries(model.volumes).map(([key, one]) => objectName(stack, key, one));
+  const taken = new Set([...memory.takenNames, ...declared.map((name) => name.toLowerCase())]);
+  const names = new Map<Source, string>();
+  for (const root of roots) {
+    const plain = scopedName(stack, wordsOf(root));
+    const suffixed = `${plain}-${suffixOf(root)}`;
+    const needsSuffix = taken.has(plain.toLowerCase()) || memory.unclaimedNames.has(suffixed);
+    const name = memory.volumes.get(root.path)?.name ?? (needsSuffix ? suffixed : plain);
+    if (declared.includes(name)) {
+      const message = `mount ${root.shown}: it is the volume ${name}, which the file also defines; give that one another name, or mount it in place of ${root.shown}`;
+      throw new ClusterError("INVALID_ARGUMENT", message);
+    }
+    taken.add(name.toLowerCase());
+    names.set(root, name);
+  }
+  return names;
+}
+
+/** Pure: the name of the secret with a source's files. Its suffix comes from the path, and not from the content. */
+export function secretNameOf(stack: string, source: Source): string {
+  const suffix = `-${suffixOf(source)}`;
+  const room = Math.max(0, secretNameMax - scopedName(stack, suffix).length);
+  return scopedName(stack, wordsOf(source).slice(0, room) + suffix);
+}
+
+function wordsOf({ shown }: Source): string {
+  return (
+    shown
+      .slice(-wordsMax)
+      .replace(/[^\w.]+/g, "-")
+      .replace(/^[._-]+|[._-]+$/g, "") || "project"
+  );
+}
+
+function suffixOf({ shown }: Source): string {
+  return createHash("sha256").update(shown).digest("hex").slice(0, 6);
+}

@@ -1,0 +1,151 @@
+import { posix, relative } from "node:path";
+import {
+  accessLabel,
+  type FilesTarget,
+  fileLabel,
+  filesTarget,
+  folderLabel,
+  kindLabel,
+  sourceLabel,
+} from "../../api/syntax/project-files/marks.ts";
+import { defined } from "../../base/defined.ts";
+import { formatBytes } from "../../base/size.ts";
+import type { VolumeFields } from "../schema/decode-service.ts";
+import type { StackModel, StackService } from "../stack-model.ts";
+import { missingKind } from "./memory.ts";
+import { secretNameOf } from "./object-names.ts";
+import type { Placement } from "./plan-folders.ts";
+import { isBelow } from "./project-paths.ts";
+
+/** Pure: the model with volumes and secrets in place of bind mounts. `dataOf` gives the data of a placement's secret. */
+export function placedModel(
+  stack: string,
+  model: StackModel,
+  placements: readonly Placement[],
+  dataOf: (placement: Placement) => Buffer | undefined,
+): StackModel {
+  const [volumes, secrets] = [{ ...model.volumes }, { ...model.secrets }];
+  for (const placement of placements) {
+    const { source, volume, keptSecret, kind, isMissing } = placement;
+    const [name, data] = [secretNameOf(stack, source), dataOf(placement)];
+    const labels = { [folderLabel]: source.shown, [kindLabel]: isMissing ? missingKind : kind };
+    if (volume)
+      volumes[volumeKey(volume.name)] = {
+        name: volume.name,
+        labels: { [folderLabel]: volume.root.shown },
+      };
+    if (data) secrets[name] = { name, labels, data };
+    else if (keptSecret) secrets[name] = { name: keptSecret, external: true };
+  }
+  const services = model.services.map((service) => placedService(stack, service, placements));
+  return { ...model, services, volumes, secrets };
+}
+
+/** Pure: says what a mount has become. */
+export function placementLine(placement: Placement): string {
+  const { source, leftOut, volume } = placement;
+  const adopted = volume?.isAdopted ? "; the volume exists already, and keeps its data" : "";
+  return `mount ${source.shown}: ${fateOf(placement)}${adopted}${leftOut ? `; this machine's ${leftOut} is not sent` : ""}`;
+}
+
+function fateOf({ source, kind, volume, nodePath, entries, isMissing }: Placement): string {
+  if (kind === "bind")
+    return `a bind mount of ${source.isOwn ? nodePath : "that path"} on the node`;
+  const files = entries?.filter(({ type }) => type !== "folder");
+  const bytes = formatBytes(files?.reduce((sum, { size }) => sum + size, 0) ?? 0);
+  const amount = files
+    ? `${files.length} ${files.length === 1 ? "file" : "files"}, ${bytes}`
+    : "as before";
+  if (isMissing) return "an empty folder, because the project has none";
+  if (volume === undefined)
+    return `travels with the release (${amount})${source.isWritten ? "; what a task writes there ends with it" : ""}`;
+  const place = `${volume.subpath ? `${volume.subpath} in ` : ""}the volume ${volume.name}`;
+  if (kind === "volume-with-files")
+    return `${place}, which gets the project's changed files (${amount})`;
+  return files ? `${place}, which begins with a copy of it (${amount})` : place;
+}
+
+function placedService(
+  stack: string,
+  service: StackService,
+  placements: readonly Placement[],
+): StackService {
+  const written = service.fields.volumes;
+  if (written === undefined) return service;
+  const volumes: VolumeFields[] = [];
+  const secrets = [...(service.fields.secrets ?? [])];
+  const targets = written.map(({ target = "" }) => posix.resolve("/", target));
+  const add = (placement: Placement, path: string, isReadOnly: boolean): void => {
+    if (placement.volume)
+      volumes.push({
+        ...volumeMount(placement, placement.volume),
+        target: path,
+        read_only: isReadOnly,
+      });
+    if (!placement.entries && !placement.keptSecret) return;
+    secrets.push({
+      source: secretNameOf(stack, placement.source),
+      target: filesTarget({ use: useOf(placement, isReadOnly), path }),
+    });
+  };
+  for (const mount of written) {
+    const placement = placements.find(
+      ({ source }) => mount.type === "bind" && source.path === mount.source,
+    );
+    if (placement === undefined || placement.nodePath !== undefined) {
+      volumes.push({ ...mount, ...defined({ source: placement?.nodePath }) });
+      continue;
+    }
+    const target = posix.resolve("/", mount.target ?? "");
+    add(placement, target, mount.read_only === true);
+    for (const [inner, path] of volumesBelow(placement, target, placements, targets))
+      add(inner, path, mount.read_only === true);
+  }
+  return {
+    ...service,
+    fields: { ...service.fields, volumes, ...(secrets.length > 0 && { secrets }) },
+  };
+}
+
+// Who mounts ./public sees what others write to ./public/uploads, unless an own mount covers that place.
+function volumesBelow(
+  { source: outer }: Placement,
+  target: string,
+  placements: readonly Placement[],
+  targets: readonly string[],
+): (readonly [Placement, string])[] {
+  return placements
+    .filter(({ source, volume }) => volume?.root === source && isBelow(source.path, outer.path))
+    .map((inner) => [inner, posix.join(target, relative(outer.path, inner.source.path))] as const)
+    .filter(
+      ([, path]) =>
+        !targets.some((one) => isBelow(one, target) && (one === path || isBelow(path, one))),
+    );
+}
+
+// As with a bind mount, the volume hides the image's files.
+function volumeMount(
+  { source, kind, isFile, access }: Placement,
+  { name, subpath }: NonNullable<Placement["volume"]>,
+): VolumeFields {
+  const labels = {
+    [sourceLabel]: source.shown,
+    [kindLabel]: kind,
+    ...(isFile && { [fileLabel]: "true" }),
+    ...(access && { [accessLabel]: access }),
+  };
+  return {
+    type: "volume",
+    source: volumeKey(name),
+    volume: { nocopy: true, labels, ...(subpath && { subpath }) },
+  };
+}
+
+function useOf({ kind }: Placement, isReadOnly: boolean): FilesTarget["use"] {
+  if (kind === "release") return isReadOnly ? "files" : "files-rw";
+  return kind === "import" ? "import" : "lay";
+}
+
+function volumeKey(name: string): string {
+  return `folder.${name}`;
+}

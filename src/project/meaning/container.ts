@@ -1,0 +1,209 @@
+import { composeServiceLabel, type Hook } from "../../api/syntax/compose-labels.ts";
+import type { ServiceSpecJson } from "../../api/wire/service.ts";
+import { defined } from "../../base/defined.ts";
+import type { Variables } from "../load/substitute.ts";
+import type { Draft, UpContext } from "./draft.ts";
+
+/** What a service takes from the client's machine. */
+export interface Surroundings {
+  readonly variables: Variables;
+  /** The assignments of an env file; undefined if there is no such file. */
+  assignments(path: string): Readonly<Record<string, string>> | undefined;
+  exists(path: string): boolean;
+}
+
+const defaultCpuPeriodUs = 100_000;
+const goArchitectures: Readonly<Record<string, string>> = {
+  x86_64: "amd64",
+  aarch64: "arm64",
+  armv7l: "arm",
+};
+
+/** Rewrites the keys that concern only the service's own containers. */
+export function rewriteContainer(
+  draft: Draft,
+  context: UpContext,
+  surroundings: Surroundings,
+): void {
+  const { fields, up } = draft;
+  setLabels(draft, surroundings);
+  setResources(draft);
+  setKernelLimits(draft);
+  setDeviceLimits(draft, context);
+  setNamespaces(draft);
+  setHooks(draft, surroundings.variables);
+  setPlatform(draft, context);
+  if (fields.tmpfs) fields.tmpfs = [...new Set(fields.tmpfs)];
+  if (up.runtime === "nvidia") {
+    if (!fields.deploy?.resources?.reservations?.devices && draft.takes("runtime"))
+      fields.gpus ??= "all";
+  } else if ((up.runtime ?? "runc") !== "runc") {
+    draft.refuse("runtime", "tasks run with the runtime of their node; remove the key");
+  }
+  if (fields.healthcheck?.disable) delete fields.healthcheck.test;
+  if (fields.entrypoint?.join(" ") === "" && draft.takes("entrypoint")) {
+    delete fields.entrypoint;
+    draft.setOption("entrypoint", "none");
+  }
+  if (
+    up.scale !== undefined &&
+    up.scale !== (fields.deploy?.replicas ?? 1) &&
+    draft.takes("scale")
+  ) {
+    if (fields.deploy?.replicas === undefined) draft.setDeploy({ replicas: up.scale });
+    else draft.error("scale", "it differs from deploy.replicas; remove one");
+  }
+}
+
+/** Pure: escapes the braces that belong to the program, as in "{{ .Title }}". Templates of the task stay. */
+export function withLiteralBraces(
+  environment: Readonly<Record<string, string | null>>,
+  present: ServiceSpecJson | undefined,
+): Record<string, string | null> {
+  const isTemplate = (name: string, value: string) =>
+    /\{\{[^{}]*(?<!\w)\.(Service|Node|Task)\.[A-Z]|\{\{ *["`]\{\{/.test(value) ||
+    present?.TaskTemplate.ContainerSpec?.Env?.includes(`${name}=${value}`);
+  return Object.fromEntries(
+    Object.entries(environment).map(([name, value]) => [
+      name,
+      value?.includes("{{") && !isTemplate(name, value)
+        ? value.replace(/\{{2,}/g, '{{"$&"}}')
+        : value,
+    ]),
+  );
+}
+
+function setLabels(draft: Draft, { assignments }: Surroundings): void {
+  const { fields, up } = draft;
+  for (const path of up.label_file && draft.takes("label_file") ? up.label_file.toReversed() : []) {
+    const labels = assignments(path);
+    if (labels === undefined) draft.error("label_file", `there is no file ${path}`, "missing-file");
+    fields.labels = { ...labels, ...fields.labels };
+  }
+  if (!draft.isEarlier) fields.labels = { [composeServiceLabel]: draft.name, ...fields.labels };
+}
+
+function setResources(draft: Draft): void {
+  const { up } = draft;
+  const quota = positive(up.cpu_quota);
+  const ofQuota =
+    quota === undefined ? undefined : (quota / (up.cpu_period || defaultCpuPeriodUs)).toFixed(5);
+  const wanted = [
+    ["cpus", "limits", "cpus", Number(up.cpus) > 0 ? up.cpus : undefined],
+    ["cpu_quota", "limits", "cpus", ofQuota],
+    ["mem_limit", "limits", "memory", positive(up.mem_limit)?.toString()],
+    ["pids_limit", "limits", "pids", positive(up.pids_limit)],
+    ["mem_reservation", "reservations", "memory", positive(up.mem_reservation)?.toString()],
+  ] as const;
+  for (const [key, kind, name, value] of wanted) {
+    if (value === undefined) continue;
+    const resources = draft.fields.deploy?.resources;
+    const amounts: Readonly<Record<string, unknown>> = resources?.[kind] ?? {};
+    if (Number(amounts[name] ?? value) !== Number(value)) {
+      draft.error(key, `it differs from deploy.resources.${kind}.${name}; remove one`);
+    }
+    draft.setDeploy({ resources: { ...resources, [kind]: { ...amounts, [name]: value } } });
+  }
+}
+
+function setKernelLimits(draft: Draft): void {
+  const { up } = draft;
+  if (up.cpu_shares) draft.setOption("cpu_shares", Math.max(2, up.cpu_shares));
+  if (up.cpuset !== undefined) draft.setOption("cpuset", up.cpuset);
+  if (up.mem_reservation) draft.setOption("mem_reservation", up.mem_reservation);
+  if (up.memswap_limit && draft.takes("memswap_limit"))
+    draft.setOption("memswap_limit", up.memswap_limit);
+  const { mem_swappiness: swappiness = -1 } = up;
+  if (swappiness >= 0 && draft.takes("mem_swappiness"))
+    draft.setOption("mem_swappiness", swappiness);
+}
+
+function setDeviceLimits(draft: Draft, { nodes }: UpContext): void {
+  const { blkio_config: io = {}, device_cgroup_rules: rules = [] } = draft.up;
+  const rates = {
+    ReadBps: io.device_read_bps,
+    WriteBps: io.device_write_bps,
+    ReadIOPS: io.device_read_iops,
+    WriteIOPS: io.device_write_iops,
+  };
+  const throttles = Object.entries(rates).flatMap(([kind, devices = []]) =>
+    devices.map(({ path, rate }) => ({ kind, path, rate })),
+  );
+  if (throttles.length > 0 && draft.takes("blkio_config"))
+    draft.setOption("blkio_config", JSON.stringify(throttles));
+  if (rules.length === 0 || !draft.takes("device_cgroup_rules")) return;
+  draft.setOption("device_cgroup_rules", rules.join());
+  const closed = nodes.filter(({ allowsDevices }) => !allowsDevices);
+  // With `devices`, the task runs only on a node that allows them.
+  if (closed[0] && (closed.length === nodes.length || !draft.fields.devices))
+    draft.warn(
+      "device_cgroup_rules",
+      `it has no effect on nodes without --allow-devices, such as ${closed[0].hostname}`,
+    );
+}
+
+function setNamespaces(draft: Draft): void {
+  const { fields, up } = draft;
+  for (const key of ["ipc", "uts", "cgroup"] as const) {
+    const mode = up[key] ?? "private";
+    if (mode === "host") {
+      if (draft.takes(key)) draft.setOption(key, mode);
+    } else if (mode !== "private" && mode !== "shareable") {
+      draft.refuse(
+        key,
+        `a task has a namespace of its own or its host's, so it must be private or host, not "${mode}"`,
+      );
+    }
+  }
+  if (up.userns_mode === "host") {
+    if (draft.takes("userns_mode")) draft.setOption("userns_mode", "host");
+  } else if (up.userns_mode !== undefined) {
+    draft.warn("userns_mode", `"${up.userns_mode}" is ignored, because the only mode is host`);
+  }
+  if (up.domainname !== undefined && up.uts !== "host" && draft.takes("domainname")) {
+    fields.sysctls = { "kernel.domainname": up.domainname, ...fields.sysctls };
+  }
+}
+
+function setHooks(draft: Draft, variables: Variables): void {
+  for (const key of ["post_start", "pre_stop"] as const) {
+    const hooks = (draft.up[key] ?? []).map(
+      ({ command = [], environment = {}, user = "", working_dir = "" }): Hook => {
+        if (command.length === 0) draft.error(key, "each hook needs a command");
+        const values = Object.entries(environment).map(([name, value]) => [
+          name,
+          value ?? variables(name),
+        ]);
+        const env = Object.entries(defined(Object.fromEntries(values))).map((pair) =>
+          pair.join("="),
+        );
+        return { args: command, env, user, cwd: working_dir };
+      },
+    );
+    if (hooks.length > 0) draft.setOption(key, JSON.stringify(hooks));
+  }
+}
+
+function setPlatform(draft: Draft, { nodes }: UpContext): void {
+  const [written] = draft.up.platform?.replace(/^linux(\/|$)/, "").split("/") ?? [];
+  if (!written) return;
+  const inGo = (name: string) =>
+    Object.hasOwn(goArchitectures, name) ? goArchitectures[name] : name;
+  const fitting = nodes.filter(({ architecture }) => inGo(architecture) === inGo(written));
+  if (draft.isEarlier && fitting.length === nodes.length) return;
+  if (nodes.length > 0 && fitting.length === 0) {
+    draft.refuse(
+      "platform",
+      `no node is ${draft.up.platform}, and none emulates it; remove the key, or add such a node`,
+    );
+  } else if (draft.takes("platform")) {
+    const placement = draft.fields.deploy?.placement;
+    const constraints = [...(placement?.constraints ?? []), `node.platform.arch==${inGo(written)}`];
+    draft.setDeploy({ placement: { ...placement, constraints } });
+  }
+}
+
+// For Docker, 0 and -1 mean that there is no limit.
+function positive(value: number | undefined): number | undefined {
+  return value !== undefined && value > 0 ? value : undefined;
+}

@@ -1,0 +1,127 @@
+import { child, textOf } from "../load/tree.ts";
+import type { Draft, UpContext } from "./draft.ts";
+
+/** Reports what relies on all containers having one host, and would silently fail on a cluster. */
+export function checkOneHost(drafts: readonly Draft[], { nodes }: UpContext): void {
+  for (const draft of drafts) {
+    checkFixedAddresses(draft, drafts);
+    if (/^(service|container):/.test(textOf(child(draft.service.tree, "pid")) ?? "")) {
+      draft.refuse(
+        "pid",
+        "tasks cannot share their processes; use pid: host, or run both programs in one container",
+      );
+    }
+  }
+  if (nodes.length === 1) return;
+  const pin = `deploy.placement.constraints: [node.hostname==${nodes[0]?.hostname ?? "NODE"}]`;
+  checkSocketUsers(drafts, pin);
+  checkHostNetwork(drafts, pin);
+}
+
+function checkSocketUsers(drafts: readonly Draft[], pin: string): void {
+  const readers = drafts.filter(({ fields }) =>
+    fields.volumes?.some(({ source }) => source?.endsWith("/docker.sock")),
+  );
+  const sites = drafts.filter(isFoundByProxy);
+  const [reader] = readers;
+  const group = [...new Set([...readers, ...sites])];
+  const readsSwarm = drafts.some((draft) =>
+    /providers[._](swarm|docker[._]swarmmode)/i.test(settingsOf(draft)),
+  );
+  if (reader !== undefined && sites.length > 0 && group.length > 1 && !readsSwarm) {
+    if (shareNode(group)) return;
+    const text = `the socket shows only the containers of one node, so the proxy would not find ${namesOf(sites)}; give each of ${namesOf(group)} ${pin}, or replace the proxy by x-routes`;
+    // A stack that began on a single node must still deploy once there are more.
+    if (group.every(({ present }) => present)) reader.warn("volumes", text);
+    else reader.refuse("volumes", text);
+    return;
+  }
+  for (const draft of readers.filter(isAnywhere)) {
+    draft.warn(
+      "volumes",
+      `the socket shows only the containers of one node; set deploy.mode: global, or ${pin}`,
+    );
+  }
+  for (const draft of sites.filter((one) => isAnywhere(one) && !readers.includes(one))) {
+    draft.warn(
+      "labels",
+      `a proxy that reads containers finds it only on its own node; use x-routes or deploy.labels, or set ${pin}`,
+    );
+  }
+}
+
+function checkHostNetwork(drafts: readonly Draft[], pin: string): void {
+  const group = drafts.filter(({ up, isEarlier }) => up.network_mode === "host" && !isEarlier);
+  const loose = group.filter(isAnywhere);
+  const [first] = loose;
+  if (first === undefined) return;
+  if (group.length > 1 && loose.some(({ present }) => present === undefined)) {
+    first.error(
+      "network_mode",
+      `${namesOf(group)} reach each other at localhost only on the same node; give each ${pin}`,
+    );
+  } else {
+    for (const draft of loose)
+      draft.warn("network_mode", `it listens only on the node that runs it; choose that by ${pin}`);
+  }
+}
+
+// The decoder warns that the address is ignored. That is not enough if something connects to it.
+function checkFixedAddresses(draft: Draft, drafts: readonly Draft[]): void {
+  for (const network of Object.keys(draft.fields.networks ?? {})) {
+    const address = textOf(
+      child(child(child(draft.service.tree, "networks"), network), "ipv4_address"),
+    );
+    const user =
+      address &&
+      drafts.find((one) =>
+        settingsOf(one)
+          .split(/[^\d.]+/)
+          .includes(address),
+      );
+    if (!user) continue;
+    draft.refuse(
+      "networks",
+      `tasks have no fixed addresses, but ${user.name} uses ${address}; let it use the name ${draft.name}`,
+    );
+  }
+}
+
+// Traefik, caddy-docker-proxy and nginx-proxy look for these.
+function isFoundByProxy({ fields }: Draft): boolean {
+  const hasRule = (labels: Readonly<Record<string, string>> = {}) =>
+    labels["traefik.enable"] !== "false" &&
+    Object.keys(labels).some((key) => /^(traefik\.|caddy(_\d+)?$)/.test(key));
+  if (hasRule(fields.deploy?.labels) || (fields.routes ?? fields["x-routes"])) return false;
+  return hasRule(fields.labels) || Boolean(fields.environment?.["VIRTUAL_HOST"]);
+}
+
+function isAnywhere({ fields: { deploy } }: Draft): boolean {
+  const chosen = deploy?.placement?.constraints?.filter((text) => !text.includes("node.platform."));
+  return !deploy?.mode?.startsWith("global") && !chosen?.length;
+}
+
+// A common label of nodes is taken as the user's word that one node has it.
+function shareNode(drafts: readonly Draft[]): boolean {
+  const pins = drafts
+    .filter(({ fields }) => fields.deploy?.mode !== "global")
+    .map(({ fields }) =>
+      (fields.deploy?.placement?.constraints ?? []).map((text) => text.replace(/\s/g, "")),
+    );
+  return (
+    pins[0]?.some(
+      (pin) =>
+        /^node\.(id|hostname|labels\..*)==/.test(pin) && pins.every((own) => own.includes(pin)),
+    ) ?? true
+  );
+}
+
+function settingsOf({
+  fields: { command, entrypoint, environment, dns, extra_hosts },
+}: Draft): string {
+  return JSON.stringify([command, entrypoint, environment, dns, extra_hosts]);
+}
+
+function namesOf(drafts: readonly Draft[]): string {
+  return drafts.map(({ name }) => name).join(", ");
+}

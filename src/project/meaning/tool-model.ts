@@ -1,0 +1,61 @@
+import { filesTargetOf } from "../../api/syntax/project-files/marks.ts";
+import { fittedKey, objectName, scopedName } from "../names.ts";
+import type { StackFile, StackModel, StackService } from "../stack-model.ts";
+
+/** The names of the cluster's secrets and configs. */
+export type PresentFiles = Readonly<Record<"secrets" | "configs", readonly string[]>>;
+
+/**
+ * Pure: a stack of one service without tasks, from which `service run` can start a task like those of `tool`. It changes
+ * nothing that exists: the service and its new secrets and configs have names that end in `suffix`.
+ */
+export function toolModel(
+  stack: string,
+  model: StackModel,
+  tool: StackService,
+  present: PresentFiles,
+  suffix: string,
+): StackModel {
+  const {
+    ports: _ports,
+    routes: _routes,
+    "x-routes": _xRoutes,
+    "x-autoscale": _policy,
+    deploy = {},
+    ...fields
+  } = tool.fields;
+  const { resources = {}, placement = {} } = deploy;
+  // An alias would take connections away from a service that has it too.
+  const networks = Object.fromEntries(
+    Object.entries(fields.networks ?? {}).map(([key, options]) => [
+      key,
+      { ...options, aliases: [] },
+    ]),
+  );
+  const filesOf = (kind: keyof PresentFiles) =>
+    Object.fromEntries(
+      (fields[kind] ?? []).map(({ source = "", target }, index): [string, StackFile] => {
+        const file = model[kind][source] ?? {};
+        const name = objectName(stack, source, file);
+        // The tool gets the passwords that the services have, but its scripts as they are in the project now.
+        const isDeployed =
+          present[kind].includes(name) && !filesTargetOf(target)?.use.startsWith("files");
+        if (file.external || isDeployed) return [source, { name, external: true }];
+        return [
+          source,
+          { ...file, name: scopedName(stack, fittedKey(stack, `${index}-${suffix}`)) },
+        ];
+      }),
+    );
+  const service = {
+    name: fittedKey(stack, `${tool.name}-${suffix}`),
+    dependsOn: [],
+    fields: { ...fields, networks, deploy: { resources, placement, replicas: 0 } },
+  };
+  return {
+    ...model,
+    services: [service],
+    secrets: filesOf("secrets"),
+    configs: filesOf("configs"),
+  };
+}

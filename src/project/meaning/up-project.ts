@@ -1,0 +1,161 @@
+import { serviceKeys } from "../../api/fields/compose-service-keys.ts";
+import { isRow } from "../../api/fields/field.ts";
+import {
+  child,
+  itemsOf,
+  type MapTree,
+  map,
+  type Tree,
+  textOf,
+  withChild,
+  withoutKeys,
+} from "../load/tree.ts";
+import { fittedKey } from "../names.ts";
+import { Problems, type SourceLocation } from "../problems.ts";
+import { decodeProject, type Project } from "../schema/project.ts";
+import type { StackModel, UpFacts, UpService } from "../stack-model.ts";
+import { rewriteContainer, type Surroundings, withLiteralBraces } from "./container.ts";
+import { type UpFields, upService } from "./decode-up.ts";
+import { Draft, isEarlier, presentSpec, type UpContext } from "./draft.ts";
+import { withoutExtensions } from "./extensions.ts";
+import { withFittedNames } from "./fit-names.ts";
+import { addAlias, networksOf, rewriteNetworks } from "./networks.ts";
+import { checkOneHost } from "./one-host.ts";
+import { sourcesOf, withoutInactive } from "./profiles.ts";
+import { rewriteRestart } from "./restarts.ts";
+import { splitService } from "./spellings.ts";
+import { checkBoundVolumes, rewriteVolumes } from "./volumes.ts";
+
+/** Decodes the merged files into a project that means to `docker stack deploy` what they mean to `docker compose up`. */
+export function decodeUpProject(
+  whole: MapTree,
+  context: UpContext,
+  surroundings: Surroundings,
+  problems: Problems,
+): { readonly project: Project; readonly up: UpFacts } {
+  const { tree: active, inactive } = withoutInactive(
+    withoutExtensions(whole, context, problems),
+    context,
+    problems,
+  );
+  const tree = withoutUnreadable(withoutKeys(active, ["version"]), surroundings);
+  const kept = new Set(locationsOf(tree));
+  problems.dropWarningsAt(new Set(locationsOf(whole).filter((location) => !kept.has(location))));
+  const { decoded, drafts } = decodeDrafts(tree, context, problems);
+  const networks = rewriteNetworks(drafts, decoded.networks);
+  const volumes = { ...rewriteVolumes(drafts, context.stack), ...decoded.volumes };
+  for (const draft of drafts) {
+    checkBoundVolumes(draft, volumes, surroundings.variables("PWD"));
+    rewriteRestart(draft, drafts);
+    rewriteContainer(draft, context, surroundings);
+    if (fittedKey(context.stack, draft.name) !== draft.name)
+      addAlias(draft, draft.name, networksOf(draft));
+  }
+  checkOneHost(drafts, context);
+  const services = new Map(drafts.map((draft) => [draft.name, factsOf(draft)]));
+  const profiles = new Set([
+    ...drafts.flatMap(({ up }) => up.profiles ?? []),
+    ...[...inactive.values()].flat(),
+  ]);
+  return { project: { ...decoded, networks, volumes }, up: { services, inactive, profiles } };
+}
+
+/** Pure: the steps that need the variables of env files, or must not change the names in messages about the file. */
+export function finishUpModel(model: StackModel, context: UpContext): StackModel {
+  const services = model.services.map((service) => {
+    const { name, fields } = service;
+    if (fields.environment === undefined) return service;
+    const environment = withLiteralBraces(fields.environment, presentSpec(context, name));
+    return { ...service, fields: { ...fields, environment } };
+  });
+  return withFittedNames(context.stack, { ...model, services });
+}
+
+// The drafts share their fields with the decoded project.
+function decodeDrafts(tree: MapTree, context: UpContext, problems: Problems) {
+  const written = child(tree, "services");
+  if (written?.kind !== "map") return { decoded: decodeProject(tree, problems, true), drafts: [] };
+  let services = written;
+  const further = new Map<string, { up: UpFields; tree: MapTree }>();
+  for (const [name, { value, keyLocation }] of written.entries) {
+    if (value.kind !== "map") continue;
+    const { common, up } = splitService(value);
+    services = withChild(services, name, common);
+    further.set(name, {
+      up: decodeUp(up, name, context, problems),
+      tree: { ...value, location: keyLocation },
+    });
+  }
+  const decoded = decodeProject(withChild(tree, "services", services), problems, true);
+  const drafts = decoded.services.map((service) => {
+    const { up = {}, tree = service.tree } = further.get(service.name) ?? {};
+    return new Draft({ ...service, tree }, up, context, problems);
+  });
+  return { decoded, drafts };
+}
+
+// An earlier service may have any value under a key that was ignored, and must still deploy.
+function decodeUp(tree: MapTree, name: string, context: UpContext, problems: Problems): UpFields {
+  const fields: UpFields = {};
+  for (const [key, entry] of tree.entries) {
+    const row = serviceKeys.fields[key];
+    const wasIgnored = isEarlier(context, name) && row && isRow(row) && row.treatment === "warned";
+    const own = wasIgnored ? new Problems(true) : problems;
+    Object.assign(
+      fields,
+      upService({ ...tree, entries: new Map([[key, entry]]) }, `services.${name}`, own),
+    );
+    for (const { location, message } of wasIgnored ? own.errors : [])
+      problems.warn(location, message);
+  }
+  return fields;
+}
+
+function factsOf(draft: Draft): UpService {
+  const { fields, up, service, heldKeys } = draft;
+  const { pull_policy: policy = "always" } = up;
+  if (
+    !/^(always|never|missing|if_not_present|build|refresh|daily|weekly|every_\w+)$/.test(policy)
+  ) {
+    draft.refuse(
+      "pull_policy",
+      `it must be always, missing, never, build or a period, not "${policy}"`,
+    );
+  }
+  const restartsWith = Object.keys(fields.depends_on ?? {}).filter((name) => {
+    const restart = child(child(child(service.tree, "depends_on"), name), "restart");
+    return restart?.kind === "scalar" && restart.text === "true";
+  });
+  const resolveImage =
+    policy === "never"
+      ? policy
+      : ["missing", "if_not_present"].includes(policy)
+        ? "changed"
+        : "always";
+  return { isEarlier: draft.isEarlier, heldKeys: [...heldKeys], restartsWith, resolveImage };
+}
+
+// Compose does not look for the content of a secret or config that no service uses.
+function withoutUnreadable(tree: MapTree, { exists, variables }: Surroundings): MapTree {
+  const services = child(tree, "services");
+  let result = tree;
+  for (const section of ["secrets", "configs"]) {
+    const objects = child(tree, section);
+    if (objects?.kind !== "map") continue;
+    const used = sourcesOf(services?.kind === "map" ? services : map({}, tree.location), section);
+    const unreadable = [...objects.entries].flatMap(([key, { value }]) => {
+      const [file, variable] = ["file", "environment"].map((one) => textOf(child(value, one)));
+      const isMissing = () =>
+        file ? !exists(file) : variable && variables(variable) === undefined;
+      return !used.has(key) && isMissing() ? key : [];
+    });
+    result = withChild(result, section, withoutKeys(objects, unreadable));
+  }
+  return result;
+}
+
+function locationsOf(tree: Tree): SourceLocation[] {
+  const parts =
+    tree.kind === "map" ? [...tree.entries.values()].map(({ value }) => value) : itemsOf(tree);
+  return [tree.location, ...parts.flatMap(locationsOf)];
+}

@@ -1,0 +1,50 @@
+import type { ServiceSpecJson } from "../../api/wire/service.ts";
+import type { FileIds } from "../specs/stack-container.ts";
+import { compareSpecs, type FieldChange } from "./compare-specs.ts";
+import type { FileStep, ServiceStep, StackPlan } from "./plan-stack.ts";
+
+/** Pure: marks the secrets whose data differs from that in the cluster, and the users of all changed files. */
+export function withChangedSecrets(plan: StackPlan, names: readonly string[]): StackPlan {
+  const secrets = plan.secrets.map((step) =>
+    names.includes(step.request.Name) ? { ...step, action: "changed" as const } : step,
+  );
+  const unknownIds = (steps: readonly FileStep[]) =>
+    new Map(steps.flatMap((one) => (one.action === "changed" ? [[one.request.Name, ""]] : [])));
+  const ids = { secrets: unknownIds(secrets), configs: unknownIds(plan.configs) };
+  return { ...plan, secrets, services: plan.services.map((step) => withVersions(step, ids)) };
+}
+
+/** Pure: the step whose spec refers to these versions of secrets and configs. "" stands for one that is not made yet. */
+export function withVersions(step: ServiceStep, ids: FileIds): ServiceStep {
+  const spec = withFileIds(step.spec, ids);
+  if (step.present === undefined) return { ...step, spec };
+  const isId = ({ field }: FieldChange) => /\]\.(Secret|Config)ID$/.test(field);
+  const removed = new Set(
+    step.changes.filter(({ after }) => after === undefined).map(({ field }) => field),
+  );
+  const ofIds = compareSpecs(step.present.Spec, spec, () => undefined)
+    .filter(isId)
+    .map((change) => {
+      const isRemoved = removed.has(change.field.replace(/\.\w+$/, ""));
+      return isRemoved ? change : { ...change, after: change.after ?? "(new version)" };
+    });
+  return { ...step, spec, changes: [...step.changes.filter((one) => !isId(one)), ...ofIds] };
+}
+
+/** Pure: fills in the IDs of secrets and configs that were created after the spec. */
+function withFileIds(spec: ServiceSpecJson, ids: FileIds): ServiceSpecJson {
+  const container = { ...spec.TaskTemplate.ContainerSpec };
+  if (container.Secrets !== undefined) {
+    container.Secrets = container.Secrets.map((reference) => ({
+      ...reference,
+      SecretID: ids.secrets.get(reference.SecretName) ?? reference.SecretID,
+    }));
+  }
+  if (container.Configs !== undefined) {
+    container.Configs = container.Configs.map((reference) => ({
+      ...reference,
+      ConfigID: ids.configs.get(reference.ConfigName) ?? reference.ConfigID,
+    }));
+  }
+  return { ...spec, TaskTemplate: { ...spec.TaskTemplate, ContainerSpec: container } };
+}

@@ -1,0 +1,83 @@
+import { isDeepStrictEqual } from "node:util";
+import { autoscaleLabel } from "../../api/syntax/autoscale/policy.ts";
+import { programOf } from "../../api/syntax/image-program.ts";
+import { describeStorage, overlapsAny, storagePathOf } from "../../api/syntax/storage-path.ts";
+import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
+import type { Session } from "../../cli/session.ts";
+import type { ServiceStep, StackPlan } from "./plan-stack.ts";
+
+// The leader keeps a new writer away from a service that has given the volume up. It cannot do so for one whose change it
+// has not seen yet.
+
+/** A service as it runs, and as the files have it. Either may be missing. */
+export type ServiceChange = {
+  readonly present?: ServiceJson | undefined;
+  readonly spec?: ServiceSpecJson | undefined;
+};
+
+/** Pure: a storage path that one service begins to write, and that the other gives up. */
+export function handedPath(taker: ServiceChange, giver: ServiceChange): string | undefined {
+  const writes = (spec: ServiceSpecJson | undefined, path: string) =>
+    overlapsAny(path, pathsOf(spec));
+  return pathsOf(taker.spec).find(
+    (path) =>
+      !writes(taker.present?.Spec, path) &&
+      writes(giver.present?.Spec, path) &&
+      !writes(giver.spec, path),
+  );
+}
+
+/** Pure: warns of new writers beside the services that stay without `--prune`. Throws if one was only renamed. */
+export function checkOrphans({ services, orphans }: StackPlan): string[] {
+  return orphans.flatMap((present) =>
+    services.flatMap((step) => {
+      const path = handedPath(step, { present });
+      if (path === undefined) return [];
+      const message = `service ${step.name} would write ${describeStorage(path)} beside service ${present.Spec.Name}, which is not in the files and stays: if it replaces that one, deploy with --prune`;
+      if (!isDeepStrictEqual(processOf(step.spec), processOf(present.Spec))) return message;
+      throw new Error(`${message}; to run both, put both into the files`);
+    }),
+  );
+}
+
+/** Scales to 0 those of the later services that hand data to this one, and adds them to `stopped` as they are then. */
+export async function stopGivers(
+  session: Session,
+  taker: ServiceStep,
+  later: readonly ServiceStep[],
+  stopped: Map<string, ServiceJson>,
+): Promise<void> {
+  for (const giver of later) {
+    const path = handedPath(taker, giver);
+    if (path === undefined || giver.present === undefined || stopped.has(giver.name)) continue;
+    const { ID, Spec, Version } = giver.present;
+    const what = `service ${giver.name}, which hands ${describeStorage(path)} to ${taker.name}`;
+    if (Spec.Mode.Replicated === undefined || autoscaleLabel in Spec.Labels) {
+      session.warn(
+        `${what}, may write it until its own update has ended; \`skep deploy\` stops it first`,
+      );
+      continue;
+    }
+    session.print(`Stopping ${what}`);
+    await session.client.post(`/services/${ID}/update`, {
+      query: { version: Version.Index, registryAuthFrom: "spec" },
+      body: { ...Spec, Mode: { Replicated: { Replicas: 0 } } },
+    });
+    stopped.set(giver.name, await session.client.get<ServiceJson>(`/services/${ID}`));
+  }
+}
+
+function pathsOf(spec: ServiceSpecJson | undefined): string[] {
+  if (spec === undefined || spec.Mode.Replicated?.Replicas === 0) return [];
+  return (spec.TaskTemplate.ContainerSpec?.Mounts ?? []).flatMap(
+    ({ Type = "bind", Source = "", ReadOnly, VolumeOptions }) => {
+      const source = Source.replace(/\{\{ *\.(Service|Task)\.(Name|ID) *\}\}/g, spec.Name);
+      return ReadOnly ? [] : (storagePathOf(Type, source, VolumeOptions?.Subpath) ?? []);
+    },
+  );
+}
+
+function processOf({ TaskTemplate }: ServiceSpecJson): unknown {
+  const { Image = "", Command = [], Args = [], Env = [] } = TaskTemplate.ContainerSpec ?? {};
+  return [programOf(Image, ""), Command, Args, Env.toSorted()];
+}

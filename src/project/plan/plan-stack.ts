@@ -1,0 +1,261 @@
+import { isDeepStrictEqual } from "node:util";
+import { autoscaleLabel, parsePolicy, withinBounds } from "../../api/syntax/autoscale/policy.ts";
+import { hasOwnEncryption } from "../../api/syntax/network-settings.ts";
+import type { NetworkJson } from "../../api/wire/network.ts";
+import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
+import { defined } from "../../base/defined.ts";
+import { scopedName, stackLabel } from "../names.ts";
+import type { Dependency } from "../schema/dependencies.ts";
+import {
+  externalFiles,
+  externalNetworks,
+  type FileRequestJson,
+  fileRequests,
+  type NetworkRequest,
+  networkRequests,
+} from "../specs/stack-objects.ts";
+import type { StackModel } from "../stack-model.ts";
+import { compareSpecs, type FieldChange } from "./compare-specs.ts";
+import type { StackState } from "./stack-state.ts";
+
+/** The action for one secret or config. */
+export interface FileStep {
+  readonly request: FileRequestJson;
+  readonly present?: { readonly id: string; readonly version: number };
+  /** "check" means that only the cluster can compare the data of a secret. */
+  readonly action: "create" | "keep" | "check" | "labels" | "changed";
+}
+
+/** The action for one service. */
+export interface ServiceStep {
+  readonly name: string;
+  readonly spec: ServiceSpecJson;
+  readonly dependsOn: readonly Dependency[];
+  readonly present?: ServiceJson;
+  /** Empty for a service that is up to date or new. */
+  readonly changes: readonly FieldChange[];
+  /** Set for a job without changes that runs again, because it has failed for good. */
+  readonly runsAgain?: true;
+}
+
+/** All actions of a deployment. */
+export interface StackPlan {
+  readonly networks: readonly NetworkRequest[];
+  /** The names of existing networks whose encryption is turned on. */
+  readonly toEncrypt?: readonly string[];
+  readonly secrets: readonly FileStep[];
+  readonly configs: readonly FileStep[];
+  /** In the order of deployment. */
+  readonly services: readonly ServiceStep[];
+  /** Services of the stack that are missing in the compose files. */
+  readonly orphans: readonly ServiceJson[];
+  /** The tags that may have moved, because their registry has failed. */
+  readonly uncheckedImages?: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+/** Pure: an error for each external object that does not exist in the cluster. */
+export function missingExternals(model: StackModel, state: StackState): string[] {
+  const problems: string[] = [];
+  for (const name of externalNetworks(model)) {
+    const found = state.networks.find((network) => network.Name === name || network.Id === name);
+    if (["host", "bridge", "none"].includes(name)) continue;
+    if (found === undefined) {
+      problems.push(
+        `network "${name}" is declared as external, but could not be found. You need to create a swarm-scoped network before the stack is deployed`,
+      );
+    } else if (found.Scope !== "swarm") {
+      problems.push(
+        `network "${name}" is declared as external, but it is not in the right scope: "${found.Scope}" instead of "swarm"`,
+      );
+    }
+  }
+  for (const kind of ["secrets", "configs"] as const) {
+    const names = new Set(state[kind].map(({ Spec }) => Spec.Name));
+    const noun = kind.slice(0, -1);
+    for (const name of externalFiles(model, kind).filter((one) => !names.has(one))) {
+      problems.push(
+        `${noun} not found: ${name}; it is external, so create it first with "skep ${noun} create ${name} FILE"`,
+      );
+    }
+  }
+  return problems;
+}
+
+/**
+ * Pure: plans the actions that bring the cluster to the model. `specs` are the specs of its services, with resolved
+ * images.
+ */
+export function planStack(
+  stack: string,
+  model: StackModel,
+  specs: readonly ServiceSpecJson[],
+  state: StackState,
+): StackPlan {
+  const networkNames = new Map(state.networks.map(({ Id, Name }) => [Id, Name]));
+  const servicesByName = new Map(state.services.map((service) => [service.Spec.Name, service]));
+  const services = model.services.map(({ name, dependsOn }): ServiceStep => {
+    const full = scopedName(stack, name);
+    const written = specs.find(({ Name }) => Name === full);
+    if (written === undefined) throw new Error(`no spec was made for service ${full}`);
+    const existing = servicesByName.get(full);
+    const spec = withCurrentReplicas(written, existing);
+    return {
+      name: full,
+      spec,
+      dependsOn: dependsOn.map((one) => ({ ...one, service: scopedName(stack, one.service) })),
+      ...defined({ present: existing }),
+      changes:
+        existing === undefined
+          ? []
+          : compareSpecs(existing.Spec, spec, (id) => networkNames.get(id)),
+    };
+  });
+  const wanted = new Set(services.map(({ name }) => name));
+  const requests = networkRequests(stack, model);
+  const toEncrypt = requests
+    .filter(({ Options }) => hasOwnEncryption(Options))
+    .flatMap(({ Name }) => state.networks.find((one) => one.Name === Name) ?? [])
+    .filter((network) => lacksOwnEncryption(network, stack))
+    .map(({ Name }) => Name);
+  return {
+    ...(toEncrypt.length > 0 && { toEncrypt }),
+    networks: requests.filter(({ Name }) => !state.networks.some((one) => one.Name === Name)),
+    secrets: fileRequests(stack, model.secrets).map((request) =>
+      fileStep(request, state.secrets, () => undefined),
+    ),
+    configs: fileRequests(stack, model.configs).map((request) =>
+      fileStep(request, state.configs, ({ Spec }) => Spec.Data),
+    ),
+    services,
+    orphans: state.services.filter(({ Spec }) => !wanted.has(Spec.Name)),
+    warnings: requests.flatMap((request) => networkWarning(request, state.networks)),
+  };
+}
+
+/** Whether the plan changes anything. Orphaned services count only with `prune`. */
+export function hasChanges(plan: StackPlan, prune: boolean): boolean {
+  return (
+    plan.networks.length > 0 ||
+    plan.toEncrypt !== undefined ||
+    [...plan.secrets, ...plan.configs].some(({ action }) =>
+      ["create", "labels", "changed"].includes(action),
+    ) ||
+    plan.services.some(startsAnew) ||
+    (prune && plan.orphans.length > 0)
+  );
+}
+
+/** Whether the step creates or updates its service. */
+export function startsAnew({ present, changes, runsAgain }: ServiceStep): boolean {
+  return present === undefined || changes.length > 0 || runsAgain === true;
+}
+
+/** Pure: the spec to send. It keeps the count of forced updates, because another count would replace all tasks. */
+export function specToSend({ spec, present, runsAgain }: ServiceStep): ServiceSpecJson {
+  const ForceUpdate = (present?.Spec.TaskTemplate.ForceUpdate ?? 0) + (runsAgain ? 1 : 0);
+  return { ...spec, TaskTemplate: { ...spec.TaskTemplate, ForceUpdate } };
+}
+
+/** Pure: the spec as the daemon would store it. An autoscaled service keeps its replicas, within the new bounds. */
+export function withCurrentReplicas(
+  spec: ServiceSpecJson,
+  existing: ServiceJson | undefined,
+): ServiceSpecJson {
+  const policy = spec.Labels[autoscaleLabel];
+  if (policy === undefined || spec.Mode.Replicated === undefined) return spec;
+  const current = (existing?.Spec ?? spec).Mode.Replicated?.Replicas ?? 0;
+  return {
+    ...spec,
+    Mode: { Replicated: { Replicas: withinBounds(parsePolicy(policy), current) } },
+  };
+}
+
+interface PresentFile {
+  readonly ID: string;
+  readonly Version: { readonly Index: number };
+  readonly Spec: {
+    readonly Name: string;
+    readonly Labels: Readonly<Record<string, string>>;
+    readonly Templating?: { readonly Name?: string };
+  };
+}
+
+function fileStep<T extends PresentFile>(
+  request: FileRequestJson,
+  files: readonly T[],
+  dataOf: (file: T) => string | undefined,
+): FileStep {
+  const existing = files.find(({ Spec }) => Spec.Name === request.Name);
+  if (existing === undefined) return { request, action: "create" };
+  const present = { id: existing.ID, version: existing.Version.Index };
+  const data = dataOf(existing);
+  const isSameKind = (existing.Spec.Templating?.Name ?? "") === (request.Templating?.Name ?? "");
+  if (!isSameKind || (data !== undefined && data !== request.Data))
+    return { request, present, action: "changed" };
+  if (!sameMap(existing.Spec.Labels, request.Labels)) return { request, present, action: "labels" };
+  return { request, present, action: data === undefined ? "check" : "keep" };
+}
+
+// A network of the stack shall stay encrypted also if the swarm's setting ends. Another one only has to be so now.
+function lacksOwnEncryption({ Labels, Options }: NetworkJson, stack: string): boolean {
+  if (Labels?.[stackLabel] === stack) return !hasOwnEncryption(Options);
+  return Options?.["encrypted"] === undefined;
+}
+
+// Apart from their encryption, existing networks are not changed, like in Docker. Differences become a warning.
+function networkWarning(request: NetworkRequest, networks: readonly NetworkJson[]): string[] {
+  const existing = networks.find(({ Name }) => Name === request.Name);
+  if (existing === undefined) return [];
+  if (existing.Driver === "bridge" && request.Driver === "overlay") {
+    return [
+      `network ${request.Name} stays a bridge (different: driver), on which services do not find each other; give it another name in the file, or deploy again after \`skep stack rm\`, which keeps the volumes`,
+    ];
+  }
+  const different = [
+    ...(existing.Driver === request.Driver ? [] : ["driver"]),
+    ...(existing.Internal === request.Internal ? [] : ["internal"]),
+    ...(existing.Attachable === request.Attachable ? [] : ["attachable"]),
+    ...(request.EnableIPv6 === undefined || existing.EnableIPv6 === request.EnableIPv6
+      ? []
+      : ["enable_ipv6"]),
+    ...((request.IPAM?.Config ?? []).every((wanted) => hasSubnet(existing, wanted))
+      ? []
+      : ["ipam"]),
+    ...(sameMap(withoutStackLabel(existing.Labels ?? {}), withoutStackLabel(request.Labels))
+      ? []
+      : ["labels"]),
+    ...Object.entries(request.Options)
+      .filter(([key, value]) => key !== "encrypted" && existing.Options?.[key] !== value)
+      .map(([key]) => `driver_opts.${key}`),
+  ];
+  const ofEncryption =
+    hasOwnEncryption(existing.Options) && request.Options["encrypted"] === undefined
+      ? [
+          `network ${request.Name} stays encrypted; \`skep network update --no-encrypted ${request.Name}\` ends that`,
+        ]
+      : [];
+  if (different.length === 0) return ofEncryption;
+  return [
+    ...ofEncryption,
+    `network ${request.Name} cannot be changed and stays as it is (different: ${different.join(", ")}); remove the network to create it again`,
+  ];
+}
+
+function hasSubnet({ IPAM }: NetworkJson, wanted: object): boolean {
+  return (IPAM.Config ?? []).some((present) =>
+    isDeepStrictEqual({ ...present, ...wanted }, present),
+  );
+}
+
+function withoutStackLabel(labels: Readonly<Record<string, string>>): Record<string, string> {
+  return Object.fromEntries(Object.entries(labels).filter(([key]) => key !== stackLabel));
+}
+
+function sameMap(
+  a: Readonly<Record<string, string>>,
+  b: Readonly<Record<string, string>>,
+): boolean {
+  const keys = Object.keys(a);
+  return keys.length === Object.keys(b).length && keys.every((key) => a[key] === b[key]);
+}

@@ -1,0 +1,104 @@
+import type { DryRunResponseJson, DryRunServiceJson } from "../../api/wire/dry-run.ts";
+import type { ServiceSpecJson } from "../../api/wire/service.ts";
+import { byText } from "../names.ts";
+import { type FieldChange, flatFields } from "./compare-specs.ts";
+import type { FileStep, ServiceStep, StackPlan } from "./plan-stack.ts";
+
+/** Pure: lists what a deployment creates (+), changes (~, with all fields) and removes (-). Empty without changes. */
+export function diffText(plan: StackPlan, prune: boolean): string {
+  const lines: string[] = [];
+  for (const { Name, Driver } of plan.networks) lines.push(`+ network ${Name} (${Driver})`);
+  for (const name of plan.toEncrypt ?? []) lines.push(`~ network ${name} gets encrypted`);
+  for (const step of plan.secrets) lines.push(...fileLines("secret", step));
+  for (const step of plan.configs) lines.push(...fileLines("config", step));
+  for (const step of plan.services) lines.push(...serviceLines(step));
+  for (const { Spec } of plan.orphans) {
+    lines.push(
+      prune
+        ? `- service ${Spec.Name}`
+        : `  service ${Spec.Name} is not in the compose files (--prune removes it)`,
+    );
+  }
+  return lines.join("\n");
+}
+
+/** Pure: lists the nodes on which tasks would run, the tasks that no node can run, volumes and warnings. */
+export function placementText({ Services }: DryRunResponseJson): string {
+  return Services.map(placementOf).join("\n");
+}
+
+function fileLines(noun: "secret" | "config", { request, action }: FileStep): string[] {
+  const { Name } = request;
+  switch (action) {
+    case "create":
+      return [`+ ${noun} ${Name}`];
+    case "labels":
+      return [`~ ${noun} ${Name}`, "    ~ Labels"];
+    case "changed":
+      return [`~ ${noun} ${Name} gets a new version`];
+    case "check":
+    case "keep":
+      return [];
+  }
+}
+
+function serviceLines({ name, spec, present, changes, runsAgain }: ServiceStep): string[] {
+  if (present === undefined) return newServiceLines(spec);
+  if (runsAgain) return [`~ service ${name} has failed, and runs again`];
+  if (changes.length === 0) return [];
+  return [`~ service ${name}`, ...changes.map((change) => `    ${changeLine(change)}`)];
+}
+
+/** Pure: a service that is created, with all of its fields. */
+export function newServiceLines(
+  spec: ServiceSpecJson,
+  networkName?: (id: string) => string | undefined,
+): string[] {
+  const fields = [...flatFields(spec, networkName)]
+    .filter(([field]) => field !== "Name" && !field.includes("[com.docker.stack."))
+    .sort(([a], [b]) => byText(a, b));
+  return [
+    `+ service ${spec.Name}`,
+    ...fields.flatMap(([field, value]) =>
+      value === "(present)" ? [] : [`    + ${field}: ${value}`],
+    ),
+  ];
+}
+
+/** Pure: describes a field that is added (+), removed (-) or changed (~). */
+export function changeLine({ field, before, after }: FieldChange): string {
+  if (before === undefined) return `+ ${field}${valueText(after)}`;
+  if (after === undefined) return `- ${field}${valueText(before)}`;
+  return `~ ${field}: ${before} -> ${after}`;
+}
+
+function valueText(value: string | undefined): string {
+  return value === "(present)" ? "" : `: ${value}`;
+}
+
+function placementOf(service: DryRunServiceJson): string {
+  const { Name, Tasks, Unplaced, Refusal, Warnings = [], VolumeNotes = [] } = service;
+  if (Refusal !== "") return `service ${Name} would be refused: ${Refusal}`;
+  const lines = [`service ${Name}`];
+  const hosts = new Map<string, { kept: number; fresh: number }>();
+  for (const { Hostname, Kept } of Tasks) {
+    const counts = hosts.get(Hostname) ?? { kept: 0, fresh: 0 };
+    if (Kept) counts.kept += 1;
+    else counts.fresh += 1;
+    hosts.set(Hostname, counts);
+  }
+  for (const [hostname, { kept, fresh }] of hosts) {
+    const parts = [
+      ...(fresh > 0 ? [`${fresh} new task${fresh > 1 ? "s" : ""}`] : []),
+      ...(kept > 0 ? [`${kept} unchanged`] : []),
+    ];
+    lines.push(`    ${hostname}: ${parts.join(", ")}`);
+  }
+  for (const { Count, Explanation } of Unplaced) {
+    lines.push(`    ! ${Count} task${Count > 1 ? "s" : ""} could not be placed: ${Explanation}`);
+  }
+  if (lines.length === 1) lines.push("    no tasks");
+  for (const note of VolumeNotes) lines.push(`    ${note}`);
+  for (const warning of Warnings) lines.push(`    ! ${warning}`);
+  return lines.join("\n");
+}

@@ -1,0 +1,45 @@
+import { child, type MapTree } from "../load/tree.ts";
+import type { Problems } from "../problems.ts";
+import type { Project } from "./project.ts";
+
+const sections = ["networks", "volumes", "secrets", "configs"] as const;
+
+/** Pure: reports contradictions in networks, volumes, secrets and configs. */
+export function checkObjects(project: Project, tree: MapTree, problems: Problems): void {
+  for (const section of sections) {
+    for (const [name, fields] of Object.entries(project[section])) {
+      const entry = entryOf(tree, section, name);
+      if (entry === undefined) continue;
+      const path = `${section}.${name}`;
+      if (fields.external === true) {
+        const others = Object.keys(fields).filter((key) => key !== "external" && key !== "name");
+        if (others.length === 0) continue;
+        // A volume without the driver that its user expects would put data in the wrong place.
+        if (section === "volumes") {
+          const text = `${path} is external, so ${others.join(", ")} cannot be set here`;
+          problems.error(entry.keyLocation, text);
+        } else {
+          const text = `${path} is external, so it is used as it is, ignoring ${others.join(", ")}`;
+          problems.warn(entry.keyLocation, text);
+        }
+      } else if (section === "secrets" || section === "configs") {
+        const sources = (["file", "environment", "content"] as const).filter(
+          (key) => key in fields,
+        );
+        if (sources.length !== 1) {
+          const kinds =
+            section === "secrets" ? "file or environment" : "file, environment or content";
+          problems.error(
+            entry.keyLocation,
+            `${path} needs exactly one of ${kinds}, or external: true`,
+          );
+        }
+      }
+    }
+  }
+}
+
+function entryOf(tree: MapTree, section: string, name: string) {
+  const found = child(tree, section);
+  return found?.kind === "map" ? found.entries.get(name) : undefined;
+}

@@ -1,0 +1,100 @@
+import {
+  composeKeys,
+  ipamKeys,
+  networkKeys,
+  secretKeys,
+  subnetKeys,
+} from "../../api/fields/compose-keys.ts";
+import { kinds, mountsKey } from "../folders/project-paths.ts";
+import {
+  anyText,
+  type Decode,
+  type Decoded,
+  decoder,
+  flag,
+  list,
+  mapOf,
+  nonEmptyText,
+  optionalText,
+  record,
+  text,
+} from "./decode.ts";
+import { backup, backupKey } from "./decode-backup.ts";
+
+const common = { name: nonEmptyText, external: flag, labels: mapOf(anyText, "") };
+
+/** Decodes a top-level network. */
+export const network = record(
+  {
+    ...common,
+    driver: optionalText,
+    driver_opts: mapOf(anyText, ""),
+    attachable: flag,
+    internal: flag,
+    enable_ipv6: flag,
+    ipam: record(
+      {
+        driver: optionalText,
+        config: list(
+          record(
+            { subnet: nonEmptyText, gateway: nonEmptyText, ip_range: nonEmptyText },
+            subnetKeys,
+          ),
+        ),
+      },
+      ipamKeys,
+    ),
+  },
+  networkKeys,
+);
+
+/** Decodes a top-level volume. */
+export const volume = record({ ...common, driver: optionalText, driver_opts: mapOf(anyText, "") });
+
+/** Decodes a top-level secret. */
+export const secret = record(
+  { ...common, file: nonEmptyText, environment: nonEmptyText, template_driver: optionalText },
+  secretKeys,
+);
+
+/** Decodes a top-level config. */
+export const config = record({
+  ...common,
+  file: nonEmptyText,
+  environment: nonEmptyText,
+  content: text,
+  template_driver: optionalText,
+});
+
+/** Checks that a section is a map. Its values are decoded one by one elsewhere. */
+const section: Decode<Record<string, never>> = decoder("a map", (tree, path, problems) => {
+  if (tree.kind !== "map") problems.error(tree.location, `${path} must be a map`);
+  return {};
+});
+
+export const top = record(
+  {
+    version: decoder("3 to 3.13", (tree, path, problems) => {
+      const value = anyText(tree, path, problems);
+      if (value === "") return undefined;
+      if (value === undefined || /^3(\.\d+)?$/.test(value)) return value;
+      problems.error(tree.location, `version ${value} is not supported: use 3 to 3.13, or omit it`);
+      return undefined;
+    }),
+    name: nonEmptyText,
+    services: section,
+    networks: section,
+    volumes: section,
+    secrets: section,
+    configs: section,
+    // `readProjectPaths` reads it, which needs the mounts of the services.
+    [mountsKey]: decoder(`a map from paths to one of ${kinds.join(", ")}`, () => undefined),
+    [backupKey]: backup,
+  },
+  composeKeys,
+);
+
+export type NetworkFields = Decoded<typeof network>;
+export type StackVolumeFields = Decoded<typeof volume>;
+export type SecretFields = Decoded<typeof secret>;
+export type ConfigFields = Decoded<typeof config>;

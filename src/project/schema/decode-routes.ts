@@ -1,0 +1,33 @@
+import { parseRoute } from "../../api/syntax/routes/route-text.ts";
+import { errorMessage } from "../../base/errors.ts";
+import { textOf } from "../load/tree.ts";
+import { type Decode, decoder, list, text } from "./decode.ts";
+import { lenient } from "./lenient.ts";
+
+const route: Decode<string> = decoder(
+  "a route as for --route, such as shop.example.com:8000",
+  (tree, path, problems) => {
+    const given = text(tree, path, problems);
+    try {
+      if (given !== undefined) parseRoute(given, path);
+      return given;
+    } catch (error) {
+      problems.error(tree.location, errorMessage(error));
+      return undefined;
+    }
+  },
+);
+
+export const routes = list(route);
+
+/**
+ * Decodes `x-routes`, which may be a user's own key. An item with a host, a port and options is plainly meant for Skep.
+ * A mistake in it is an error, since a deploy without that route would take the site down.
+ */
+export const extensionRoutes: Decode<string[]> = decoder(routes.shape, (tree, path, problems) => {
+  if (tree.kind !== "list") return lenient(routes)(tree, path, problems);
+  const isForSkep = tree.items.some((item) =>
+    /^\S+(:\d+,[a-z-]+2?(=|,|$)|,(redirect|login)=)/.test(textOf(item) ?? ""),
+  );
+  return (isForSkep ? routes : list(lenient(route)))(tree, path, problems);
+});

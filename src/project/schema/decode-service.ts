@@ -1,0 +1,222 @@
+import {
+  attachmentKeys,
+  bindKeys,
+  buildKeys,
+  buildSecretKeys,
+  dependencyKeys,
+  mountKeys,
+  portKeys,
+  serviceKeys,
+} from "../../api/fields/compose-service-keys.ts";
+import { portAddressShape, readPortAddress } from "../../api/syntax/port-addresses/port-address.ts";
+import { tmpfsOptionExamples } from "../../api/syntax/tmpfs-options.ts";
+import { decodersOf } from "../../cli/fields/field-keys.ts";
+import { containerFields } from "../../cli/fields/service-fields.ts";
+import { recursiveWords } from "../../cli/input/bind-recursive.ts";
+import { privilegeDecoders } from "../../cli/privileges/decode-privileges.ts";
+import {
+  anyText,
+  bytes,
+  choice,
+  type Decode,
+  type Decoded,
+  decoder,
+  duration,
+  fileMode,
+  flag,
+  integer,
+  list,
+  mapOf,
+  nonEmptyText,
+  optionalText,
+  record,
+  text,
+  textOrNumber,
+} from "./decode.ts";
+import { autoscale } from "./decode-autoscale.ts";
+import { deploy, healthcheck } from "./decode-deploy.ts";
+import { extensionRoutes, routes } from "./decode-routes.ts";
+import { lenient, lenientInStacks } from "./lenient.ts";
+import { readTmpfsItem } from "./tmpfs-item.ts";
+
+const absolutePath: Decode<string> = decoder("an absolute path", (tree, path, problems) => {
+  const value = nonEmptyText(tree, path, problems);
+  if (value === undefined || value.startsWith("/")) return value;
+  problems.error(tree.location, `${path} must be an absolute path, not "${value}"`);
+  return undefined;
+});
+
+const portAddress: Decode<string> = decoder(portAddressShape, (tree, path, problems) => {
+  const given = optionalText(tree, path, problems);
+  const address = given && readPortAddress(plainAddress(given));
+  if (given !== undefined && address === undefined) {
+    problems.error(tree.location, `${path} must be ${portAddressShape}, not "${given}"`);
+  }
+  return address;
+});
+
+// Zeros before a number only line addresses up; Docker has never read them as octal.
+function plainAddress(text: string): string {
+  if (/^localhost\.?$/i.test(text)) return "127.0.0.1";
+  return /^[\d./]+$/.test(text) ? text.replace(/\b0+\B/g, "") : text;
+}
+
+const port = record(
+  {
+    mode: choice("ingress", "host"),
+    host_ip: lenientInStacks(portAddress),
+    source: choice("keep", "hide"),
+    target: integer(1, 65_535),
+    published: integer(0, 65_535),
+    protocol: choice("tcp", "udp", "sctp"),
+    name: text,
+  },
+  portKeys,
+);
+
+const volume = record(
+  {
+    type: choice("volume", "bind", "tmpfs"),
+    source: optionalText,
+    target: absolutePath,
+    read_only: flag,
+    bind: record(
+      {
+        propagation: choice("shared", "slave", "private", "rshared", "rslave", "rprivate"),
+        create_host_path: flag,
+        recursive: lenientInStacks(choice(...recursiveWords)),
+      },
+      bindKeys,
+    ),
+    volume: record({ nocopy: flag, subpath: text, labels: mapOf(anyText, "") }),
+    tmpfs: record({ size: bytes, mode: fileMode }),
+  },
+  mountKeys,
+);
+
+const fileKeys = {
+  source: nonEmptyText,
+  target: optionalText,
+  uid: textOrNumber,
+  gid: textOrNumber,
+  mode: fileMode,
+};
+const fileReference = record(fileKeys);
+const secretReference = record({ ...fileKeys, env: nonEmptyText });
+
+const extraHost: Decode<string> = decoder("NAME:IP", (tree, path, problems) => {
+  const host = nonEmptyText(tree, path, problems);
+  if (host === undefined || /^[^:\s][^:]*: *\S+$/.test(host)) return host;
+  problems.error(tree.location, `${path} must be name:ip, not "${host}"`);
+  return undefined;
+});
+
+const tmpfs: Decode<string> = decoder(
+  "a path, which may end in options such as :size=64m,mode=1777,exec,uid=1000",
+  (tree, path, problems) => {
+    const mount = nonEmptyText(tree, path, problems);
+    if (mount === undefined) return undefined;
+    const item = readTmpfsItem(mount);
+    for (const option of item?.unknown ?? []) {
+      const known = `ro, size, mode, and others such as ${tmpfsOptionExamples}`;
+      problems.warn(
+        tree.location,
+        `${path}: the option ${option} is ignored; a tmpfs takes ${known}`,
+      );
+    }
+    if (item !== undefined) return mount;
+    problems.error(
+      tree.location,
+      `${path} must be /path or /path:size=64m,mode=1777, not "${mount}"`,
+    );
+    return undefined;
+  },
+);
+
+/** Decodes a ulimit: one number for both limits, or a map with soft and hard. */
+const limit: Decode<number | { soft?: number; hard?: number }> = decoder(
+  "a number, or a map with soft and hard; -1 is unlimited",
+  (tree, path, problems) =>
+    tree.kind === "map"
+      ? record({ soft: integer(-1), hard: integer(-1) })(tree, path, problems)
+      : integer(-1)(tree, path, problems),
+);
+
+const build = record(
+  {
+    context: nonEmptyText,
+    dockerfile: optionalText,
+    dockerfile_inline: nonEmptyText,
+    args: mapOf(anyText, null),
+    target: optionalText,
+    labels: mapOf(anyText, ""),
+    tags: list(nonEmptyText),
+    no_cache: flag,
+    pull: flag,
+    network: optionalText,
+    extra_hosts: list(extraHost),
+    shm_size: bytes,
+    platforms: list(nonEmptyText),
+    additional_contexts: mapOf(nonEmptyText),
+    ssh: mapOf(anyText, ""),
+    secrets: list(record({ source: nonEmptyText, target: optionalText }, buildSecretKeys)),
+  },
+  buildKeys,
+);
+
+/** Decodes a service in long syntax. */
+export const service = record(
+  {
+    ...decodersOf(containerFields),
+    ...privilegeDecoders,
+    build,
+    cap_add: list(nonEmptyText),
+    cap_drop: list(nonEmptyText),
+    configs: list(fileReference),
+    depends_on: mapOf(
+      record(
+        {
+          condition: choice("service_started", "service_healthy", "service_completed_successfully"),
+          required: flag,
+          restart: flag,
+        },
+        dependencyKeys,
+      ),
+    ),
+    deploy,
+    dns: list(optionalText),
+    dns_opt: list(nonEmptyText),
+    dns_search: list(optionalText),
+    env_file: list(record({ path: nonEmptyText, required: flag, format: choice("raw") })),
+    environment: mapOf(anyText, null),
+    extra_hosts: list(extraHost),
+    group_add: list(textOrNumber),
+    healthcheck,
+    image: nonEmptyText,
+    labels: mapOf(anyText, ""),
+    logging: record({ driver: optionalText, options: mapOf(anyText, "") }),
+    networks: mapOf(
+      record({ aliases: list(optionalText), driver_opts: mapOf(anyText, "") }, attachmentKeys),
+      null,
+    ),
+    ports: list(port),
+    restart: text,
+    routes,
+    secrets: list(secretReference),
+    stop_delay: duration,
+    stop_drain_period: duration,
+    sysctls: mapOf(anyText, ""),
+    tmpfs: list(tmpfs),
+    ulimits: mapOf(limit),
+    volumes: list(volume),
+    "x-access-log": lenient(flag),
+    "x-autoscale": autoscale,
+    "x-routes": extensionRoutes,
+  },
+  serviceKeys,
+);
+
+export type ServiceFields = Decoded<typeof service>;
+export type BuildFields = Decoded<typeof build>;
+export type VolumeFields = Decoded<typeof volume>;
+export type FileReferenceFields = Decoded<typeof fileReference>;

@@ -1,0 +1,109 @@
+import { defined } from "../../base/defined.ts";
+import type { Problems } from "../problems.ts";
+import { locationOf, type Project, type ProjectService } from "./project.ts";
+
+/** Another service that must be deployed first. */
+export interface Dependency {
+  readonly service: string;
+  /** The state to wait for. Undefined (short syntax) sets only the order of deployment. */
+  readonly condition?: "service_started" | "service_healthy" | "service_completed_successfully";
+}
+
+/** Pure: the dependencies of a service that exist in the project. */
+export function dependenciesOf(service: ProjectService, project: Project): readonly Dependency[] {
+  const serviceNames = new Set(project.services.map(({ name }) => name));
+  return Object.entries(service.fields.depends_on ?? {}).flatMap(([name, { condition }]) =>
+    serviceNames.has(name) ? [{ service: name, ...defined({ condition }) }] : [],
+  );
+}
+
+/** Pure: sorts services so that each comes after its dependencies, and otherwise by name. In a circle, only conditions count. */
+export function inDeployOrder(project: Project): readonly ProjectService[] {
+  const remaining = [...project.services].sort((a, b) => (a.name < b.name ? -1 : 1));
+  const ordered: ProjectService[] = [];
+  const done = new Set<string>();
+  for (;;) {
+    const firstReady = (counts: (dependency: Dependency) => boolean): number =>
+      remaining.findIndex((service) =>
+        dependenciesOf(service, project).every((each) => done.has(each.service) || !counts(each)),
+      );
+    let index = firstReady(() => true);
+    if (index < 0) index = firstReady(({ condition }) => condition !== undefined);
+    const [next] = remaining.splice(Math.max(0, index), 1);
+    if (next === undefined) return ordered;
+    ordered.push(next);
+    done.add(next.name);
+  }
+}
+
+/** Pure: reports dependencies that are missing, circular, or can never be fulfilled. */
+export function checkDependencies(project: Project, problems: Problems): void {
+  const services = new Map(project.services.map((service) => [service.name, service]));
+  for (const service of project.services) {
+    const path = `services.${service.name}.depends_on`;
+    for (const [name, { condition, required = true }] of Object.entries(
+      service.fields.depends_on ?? {},
+    )) {
+      const location = locationOf(service, "depends_on", name);
+      const other = services.get(name);
+      if (other === undefined) {
+        const text = `${path}: there is no service ${name}`;
+        if (required && condition !== undefined) problems.error(location, text);
+        else if (required) problems.warn(location, text);
+      } else if (condition === undefined && !problems.isUp) {
+        problems.warn(
+          location,
+          `${path}.${name} only sets the order of deployment; add a condition such as service_healthy to wait for the service`,
+        );
+      } else if (condition === "service_completed_successfully" && !ends(other)) {
+        problems.error(
+          location,
+          `${path}.${name}: service ${name} never completes; make it a job (deploy.mode: replicated-job)`,
+        );
+      }
+    }
+    // A circle does harm only if a service waits in it. Otherwise any order will do.
+    const awaited = dependenciesOf(service, project).filter(({ condition }) => condition);
+    const circle = circleFrom(
+      service.name,
+      awaited.map((each) => each.service),
+      services,
+    );
+    if (circle !== undefined) {
+      problems.error(
+        locationOf(service, "depends_on"),
+        `${path} is circular: ${circle.join(" -> ")}`,
+      );
+    }
+  }
+}
+
+function ends({ fields: { deploy } }: ProjectService): boolean {
+  const never = deploy?.restart_policy?.condition;
+  return (deploy?.mode ?? "").endsWith("-job") || never === "none" || never === "on-failure";
+}
+
+function circleFrom(
+  start: string,
+  firstSteps: readonly string[],
+  services: ReadonlyMap<string, ProjectService>,
+): readonly string[] | undefined {
+  const seen = new Set<string>();
+  const follow = (
+    steps: readonly string[],
+    path: readonly string[],
+  ): readonly string[] | undefined => {
+    for (const next of steps) {
+      if (next === start) return [...path, next];
+      if (seen.has(next)) continue;
+      seen.add(next);
+      const found = follow(Object.keys(services.get(next)?.fields.depends_on ?? {}), [
+        ...path,
+        next,
+      ]);
+      if (found !== undefined) return found;
+    }
+    return undefined;
+  };
+  return follow(firstSteps, [start]);
+}

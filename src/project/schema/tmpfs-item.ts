@@ -1,0 +1,34 @@
+import { isTmpfsOption } from "../../api/syntax/tmpfs-options.ts";
+import { readBytes } from "../../base/size.ts";
+
+/** An item of a service's `tmpfs`. */
+export interface TmpfsItem {
+  target: string;
+  readOnly: boolean;
+  sizeBytes?: number;
+  mode?: number;
+  /** The other options that change anything. */
+  options: string[];
+  unknown: string[];
+}
+
+/** Every tmpfs has these, unless their opposite is given. */
+const defaults = ["noexec", "nosuid", "nodev"];
+
+/** Pure: reads a text such as "/run:size=64m,mode=1777,exec". Undefined for a wrong path, size or mode. */
+export function readTmpfsItem(text: string): TmpfsItem | undefined {
+  const [target = "", ...rest] = text.split(":");
+  const item: TmpfsItem = { target, readOnly: false, options: [], unknown: [] };
+  for (const option of rest.join(":").split(",")) {
+    const sizeBytes = option.startsWith("size=") ? readBytes(option.slice(5)) : undefined;
+    if (sizeBytes !== undefined) item.sizeBytes = sizeBytes;
+    else if (/^mode=[0-7]+$/.test(option)) item.mode = Number.parseInt(option.slice(5), 8);
+    else if (option === "ro" || option === "rw") item.readOnly = option === "ro";
+    else if (defaults.includes(option))
+      item.options = item.options.filter((one) => `no${one}` !== option);
+    else if (isTmpfsOption(option)) item.options.push(option);
+    else if (/^(size|mode)=/.test(option)) return undefined;
+    else if (option !== "" && option !== "defaults") item.unknown.push(option);
+  }
+  return target.startsWith("/") ? item : undefined;
+}

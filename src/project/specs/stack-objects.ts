@@ -1,0 +1,106 @@
+import { defined } from "../../base/defined.ts";
+import { byText, objectName, stackLabels } from "../names.ts";
+import type { NetworkFields } from "../schema/decode-objects.ts";
+import type { StackFile, StackModel } from "../stack-model.ts";
+
+/** Body of POST /networks/create. */
+export interface NetworkRequest {
+  readonly Name: string;
+  readonly Driver: string;
+  readonly Options: Readonly<Record<string, string>>;
+  readonly Internal: boolean;
+  readonly Attachable: boolean;
+  readonly EnableIPv6?: boolean;
+  readonly Labels: Readonly<Record<string, string>>;
+  readonly IPAM?: {
+    readonly Driver: string;
+    readonly Config: readonly { Subnet: string; Gateway?: string; IPRange?: string }[];
+  };
+}
+
+/** Body of POST /secrets/create and /configs/create. */
+export interface FileRequestJson {
+  readonly Name: string;
+  readonly Labels: Readonly<Record<string, string>>;
+  /** The content in base64. */
+  readonly Data: string;
+  readonly Templating?: { readonly Name: string };
+}
+
+/** Pure: the networks that the stack creates, which are those that its services use and that are not external. */
+export function networkRequests(stack: string, model: StackModel): NetworkRequest[] {
+  return usedNetworks(model).flatMap((key) => {
+    const fields = model.networks[key] ?? {};
+    return fields.external === true ? [] : [networkRequest(stack, key, fields)];
+  });
+}
+
+/** Pure: the names of the external networks, which must exist before the deployment. */
+export function externalNetworks(model: StackModel): string[] {
+  return usedNetworks(model).flatMap((key) => {
+    const fields = model.networks[key];
+    return fields?.external === true ? [fields.name ?? key] : [];
+  });
+}
+
+/** Pure: the secrets or configs that the stack creates. */
+export function fileRequests(
+  stack: string,
+  files: Readonly<Record<string, StackFile>>,
+): FileRequestJson[] {
+  return Object.entries(files).flatMap(([key, file]) => {
+    if (file.external === true || file.data === undefined) return [];
+    return [
+      {
+        Name: objectName(stack, key, file),
+        Labels: stackLabels(stack, file.labels),
+        Data: file.data.toString("base64"),
+        ...(file.template_driver === undefined
+          ? {}
+          : { Templating: { Name: file.template_driver } }),
+      },
+    ];
+  });
+}
+
+/** Pure: the names of external secrets or configs that services use, which must exist before the deployment. */
+export function externalFiles(model: StackModel, kind: "secrets" | "configs"): string[] {
+  const used = new Set(
+    model.services.flatMap(({ fields }) => (fields[kind] ?? []).map(({ source }) => source)),
+  );
+  return Object.entries(model[kind]).flatMap(([key, { external, name }]) =>
+    external === true && used.has(key) ? [name ?? key] : [],
+  );
+}
+
+function usedNetworks({ services }: StackModel): string[] {
+  const keys = services.flatMap(({ fields: { networks } }) => {
+    const names = Object.keys(networks ?? {});
+    return names.length === 0 ? ["default"] : names;
+  });
+  return [...new Set(keys)].sort(byText);
+}
+
+function networkRequest(stack: string, key: string, fields: NetworkFields): NetworkRequest {
+  const { driver = "overlay", driver_opts = {}, internal, attachable, enable_ipv6, ipam } = fields;
+  return {
+    Name: objectName(stack, key, fields),
+    Driver: driver,
+    Options: driver_opts,
+    Internal: internal ?? false,
+    Attachable: attachable ?? false,
+    ...defined({ EnableIPv6: enable_ipv6 }),
+    Labels: stackLabels(stack, fields.labels),
+    ...(ipam === undefined
+      ? {}
+      : {
+          IPAM: {
+            Driver: ipam.driver ?? "default",
+            Config: (ipam.config ?? []).map(({ subnet = "", gateway, ip_range }) => ({
+              Subnet: subnet,
+              ...defined({ Gateway: gateway, IPRange: ip_range }),
+            })),
+          },
+        }),
+  };
+}

@@ -1,0 +1,51 @@
+import assert from "node:assert/strict";
+import { configText } from "../../../src/project/print-config.ts";
+import { readModel } from "../../../src/project/read-files.ts";
+import { mountOf } from "../../../src/project/specs/stack-mounts.ts";
+
+function modelOf(text: string, purpose: "up" | "deploy") {
+  const files = {
+    sources: [{ file: "compose.yml", text }],
+    folder: "/nowhere",
+    variables: { WHEN: "@weekly" },
+  };
+  return readModel(files, purpose).model;
+}
+
+describe("the compose key x-skep-backup", () => {
+  const fileWith = (value: string, volume = "{}") =>
+    `x-skep-backup: ${value}\nservices: { db: { image: db, volumes: ["data:/data"] } }\nvolumes: { data: ${volume} }\n`;
+  const cases: [value: string, volume: string, want: string][] = [
+    ['"@hourly"', "{}", "skep.backup=@hourly"],
+    ["true", "{}", "skep.backup=@daily"],
+    ["$WHEN", "{}", "skep.backup=@weekly"],
+    ["off", "{}", ""],
+    ["{ keep: 7 }", "{}", "skep.backup=@daily,skep.backup.keep=7"],
+    [
+      "{ keep: 7 }",
+      '{ labels: ["skep.backup=@hourly"] }',
+      "skep.backup=@hourly,skep.backup.keep=7",
+    ],
+    ["{ keep: 7 }", '{ labels: ["skep.backup=off"] }', "skep.backup=off"],
+    ["true", '{ labels: ["skep.volume=cache"] }', ""],
+    ["true", "{ driver_opts: { type: tmpfs, device: tmpfs } }", ""],
+    ["true", "{ external: true }", ""],
+  ];
+  for (const [value, volume, want] of cases) {
+    it(`with ${value} gives the volume ${volume} ${want || "no labels"}`, () => {
+      const text = fileWith(value, volume);
+      for (const model of [
+        modelOf(text, "up"),
+        modelOf(configText(modelOf(text, "deploy")), "deploy"),
+      ]) {
+        const { VolumeOptions } = mountOf("shop", { source: "data", target: "/data" }, model);
+        const labels = Object.entries(VolumeOptions?.Labels ?? {}).map((one) => one.join("="));
+        assert.equal(labels.filter((one) => one.startsWith("skep.backup")).join(), want);
+      }
+    });
+  }
+
+  it("refuses a misspelt setting", () => {
+    assert.throws(() => modelOf(fileWith("{ shedule: x }"), "up"), /did you mean schedule/);
+  });
+});
