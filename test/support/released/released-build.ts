@@ -14,7 +14,12 @@ import { cachedFolder } from "../programs/cache-folder.ts";
 import { npmEnvironment } from "../programs/npm-environment.ts";
 
 /** The commits of released versions. */
-export const releases = { "0.1.0": "5997d44", "0.2.0": "9787e61", "0.3.0": "7687929" } as const;
+export const releases = {
+  "0.1.0": "5997d44",
+  "0.2.0": "9787e61",
+  "0.3.0": "7687929",
+  "0.4.0": "09fdd86e",
+} as const;
 
 /**
  * The folder with a build of a released version, for `TestDaemon.build`. It is made from this repository's history,
