@@ -161,8 +161,8 @@ export class TestDaemon {
         `unix://${this.socket}`,
         ...["--data-root", join(stateDir, "d"), "--exec-root", join(stateDir, "x")],
         ...["--pidfile", join(stateDir, "pid"), "--cgroup-parent", cgroup],
-        // Never the Docker of this machine. Released versions do not have these flags.
-        ...(this.build === projectRoot
+        // Never the Docker of this machine. Versions that cannot adopt do not have these flags.
+        ...(existsSync(join(this.build, "src/worker/adoption"))
           ? [
               "--docker-socket",
               join(stateDir, "k/s.sock"),
