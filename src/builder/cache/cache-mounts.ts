@@ -5,9 +5,9 @@ import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
 import type { Clock } from "../../base/clock.ts";
 import { diskBytes, removeFolder } from "../../image/folders.ts";
 import type { CacheMount } from "../dockerfile/plan.ts";
-import { digestOf } from "../tree.ts";
 import { type Claim, Claims } from "./claims.ts";
 import type { CacheEntry } from "./stale-entries.ts";
+import { digestOf } from "./tree.ts";
 
 /** A cache that a step wants. */
 export interface WantedCache {

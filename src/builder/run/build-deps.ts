@@ -1,10 +1,10 @@
 import type { ImageStore } from "../../image/image-store.ts";
 import type { BuildCaller, BuildRequest } from "../../model/images/build-request.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
-import type { BaseImageDeps } from "../base-images.ts";
+import type { BaseImageDeps } from "../bases/base-images.ts";
+import type { BuildCache } from "../cache/build-cache.ts";
 import type { BuildInputs } from "../context/build-inputs.ts";
 import type { FileOperations } from "../files/file-operations.ts";
-import type { BuildCache } from "./build-cache.ts";
 import type { buildNetworkOpener } from "./build-network.ts";
 import type { Workspace } from "./workspace.ts";
 

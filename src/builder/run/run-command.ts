@@ -5,12 +5,12 @@ import { unmount } from "../../base/kernel/linux.ts";
 import { withIdmappedMounts } from "../../runtime/userns/idmapped-mounts.ts";
 import type { WantedCache } from "../cache/cache-mounts.ts";
 import type { CacheMount, RunAction } from "../dockerfile/plan.ts";
-import { makeMountPoints } from "../mount-points.ts";
-import { writeLines } from "../transcript.ts";
 import type { BuildDeps } from "./build-deps.ts";
+import { makeMountPoints } from "./mount-points.ts";
 import { type MountPlace, prepareMounts } from "./run-mounts.ts";
 import { runSpec } from "./run-spec.ts";
 import type { StepPlace } from "./step-place.ts";
+import { writeLines } from "./transcript.ts";
 
 const seedTimeoutMs = 3_600_000;
 /** Every container has these mounts. */

@@ -4,8 +4,8 @@ import type { FileSpec, MountSpec } from "../../runtime/container-spec.ts";
 import { hostOwner } from "../../runtime/userns/id-map.ts";
 import type { MapPath } from "../../runtime/userns/idmapped-mounts.ts";
 import type { CacheMount, Mount, RunAction } from "../dockerfile/plan.ts";
-import type { MountPoint } from "../mount-points.ts";
 import type { BuildDeps } from "./build-deps.ts";
+import type { MountPoint } from "./mount-points.ts";
 import type { StepPlace } from "./step-place.ts";
 
 /** What the flags `--mount` of a RUN instruction add to its container. */

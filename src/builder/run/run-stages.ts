@@ -2,14 +2,14 @@ import { must } from "../../base/assert.ts";
 import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts";
 import type { StepResult } from "../../image/step-cache.ts";
 import { Limiter } from "../../runtime/limiter.ts";
+import { type FileAction, isLinked, readsOf } from "../cache/step-keys.ts";
+import { scratch, type Tree, withStep } from "../cache/tree.ts";
 import type { BuildPlan, Root, Stage, Step } from "../dockerfile/plan.ts";
-import { type FileAction, isLinked, readsOf } from "../step-keys.ts";
-import { type Section, Transcript } from "../transcript.ts";
-import { scratch, type Tree, withStep } from "../tree.ts";
 import type { BuildDeps } from "./build-deps.ts";
 import { makeLinkedCopy } from "./linked-copy.ts";
 import { makeStep } from "./make-step.ts";
 import type { Source } from "./step-place.ts";
+import { type Section, Transcript } from "./transcript.ts";
 
 /** Further steps of the same build wait. */
 const parallelStepsMax = 8;

@@ -1,6 +1,6 @@
 import type { Root } from "../dockerfile/plan.ts";
-import type { Section } from "../transcript.ts";
 import type { StepFolder } from "./step-folder.ts";
+import type { Section } from "./transcript.ts";
 
 /** The files of a stage, an image or a context. */
 export interface Source {

@@ -5,7 +5,7 @@ import type { Logger } from "../../base/log.ts";
 import type { Random } from "../../base/random.ts";
 import { Restic } from "../../base/restic/restic.ts";
 import { BuildKitApi } from "../../builder/buildkit/buildkit-api.ts";
-import { NodeBuilder } from "../../builder/run/node-builder.ts";
+import { NodeBuilder } from "../../builder/node-builder.ts";
 import type { Collector } from "../../disk/collector.ts";
 import { apparmorProblems, pressureProblem, warningText } from "../../doctor/diagnose.ts";
 import { examineHost } from "../../doctor/examine-host.ts";

@@ -6,8 +6,8 @@ import { must } from "../../../src/base/assert.ts";
 import { systemClock } from "../../../src/base/clock.ts";
 import { CacheMounts } from "../../../src/builder/cache/cache-mounts.ts";
 import { staleEntries } from "../../../src/builder/cache/stale-entries.ts";
+import { stepKey } from "../../../src/builder/cache/step-keys.ts";
 import type { CacheMount } from "../../../src/builder/dockerfile/plan.ts";
-import { stepKey } from "../../../src/builder/step-keys.ts";
 import { planDockerfile } from "../../support/builds/plan-dockerfile.ts";
 
 describe("a prune of the build cache", () => {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Transcript } from "../../../src/builder/transcript.ts";
+import { Transcript } from "../../../src/builder/run/transcript.ts";
 
 describe("the output of steps that run side by side", () => {
   const much = `${"x".repeat(2 ** 20)}\n`;

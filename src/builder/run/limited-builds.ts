@@ -1,5 +1,5 @@
-import { ClusterError } from "../base/errors.ts";
-import type { BuildPlan, Step } from "./dockerfile/plan.ts";
+import { ClusterError } from "../../base/errors.ts";
+import type { BuildPlan, Step } from "../dockerfile/plan.ts";
 
 export interface BuildBounds {
   /** Whether the user may only deploy a stack. */

@@ -1,14 +1,14 @@
-import { must } from "../../base/assert.ts";
-import { ClusterError } from "../../base/errors.ts";
-import { familiarTag, parseReference } from "../../image/reference.ts";
-import { platformOf, resolveImage } from "../base-images.ts";
-import { buildKeyOf, markReleaseTags, takeKnownImage } from "../deploy-builds.ts";
-import type { BuildPlan } from "../dockerfile/plan.ts";
-import { planBuild } from "../dockerfile/plan-build.ts";
-import { checkSteps } from "../limited-builds.ts";
-import { configDocument, type Tree, treeOfImage } from "../tree.ts";
-import type { BuildDeps } from "./build-deps.ts";
-import { runStages } from "./run-stages.ts";
+import { must } from "../base/assert.ts";
+import { ClusterError } from "../base/errors.ts";
+import { familiarTag, parseReference } from "../image/reference.ts";
+import { platformOf, resolveImage } from "./bases/base-images.ts";
+import { configDocument, type Tree, treeOfImage } from "./cache/tree.ts";
+import { buildKeyOf, markReleaseTags, takeKnownImage } from "./deploys/deploy-builds.ts";
+import type { BuildPlan } from "./dockerfile/plan.ts";
+import { planBuild } from "./dockerfile/plan-build.ts";
+import type { BuildDeps } from "./run/build-deps.ts";
+import { checkSteps } from "./run/limited-builds.ts";
+import { runStages } from "./run/run-stages.ts";
 
 /**
  * Builds an image, adds it to the store, and returns its id. Before the first step, it throws INVALID_ARGUMENT for a

@@ -1,5 +1,5 @@
-import type { BuildRequest } from "../model/images/build-request.ts";
-import type { CopyAction, MkdirAction, Root, RunAction } from "./dockerfile/plan.ts";
+import type { BuildRequest } from "../../model/images/build-request.ts";
+import type { CopyAction, MkdirAction, Root, RunAction } from "../dockerfile/plan.ts";
 import { digestOf } from "./tree.ts";
 
 /** An action that may change files. */

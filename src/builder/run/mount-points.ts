@@ -1,6 +1,6 @@
 import { chmod, lstat, mkdir, readdir, rmdir, unlink, writeFile } from "node:fs/promises";
-import { ClusterError } from "../base/errors.ts";
-import { resolveInRoot } from "./files/resolve-path.ts";
+import { ClusterError } from "../../base/errors.ts";
+import { resolveInRoot } from "../files/resolve-path.ts";
 
 export interface MountPoint {
   readonly target: string;

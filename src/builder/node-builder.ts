@@ -1,11 +1,11 @@
 import { join } from "node:path";
-import { anySignal } from "../../base/async/any-signal.ts";
-import { type Clock, sleep } from "../../base/clock.ts";
-import { ClusterError, errnoCode, errorMessage } from "../../base/errors.ts";
-import { newContainerId } from "../../base/ids.ts";
-import type { Logger } from "../../base/log.ts";
-import type { Random } from "../../base/random.ts";
-import type { ImageStore } from "../../image/image-store.ts";
+import { anySignal } from "../base/async/any-signal.ts";
+import { type Clock, sleep } from "../base/clock.ts";
+import { ClusterError, errnoCode, errorMessage } from "../base/errors.ts";
+import { newContainerId } from "../base/ids.ts";
+import type { Logger } from "../base/log.ts";
+import type { Random } from "../base/random.ts";
+import type { ImageStore } from "../image/image-store.ts";
 import type {
   BuildCacheUsage,
   BuildCaller,
@@ -13,17 +13,17 @@ import type {
   BuildRequest,
   BuildSource,
   PruneFilter,
-} from "../../model/images/build-request.ts";
-import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
-import { Limiter } from "../../runtime/limiter.ts";
-import type { ContainerNetworks } from "../../worker/containers/container-networks.ts";
-import { BuildInputs } from "../context/build-inputs.ts";
-import { BuildFiles } from "../files/build-files.ts";
-import { BuildCache } from "./build-cache.ts";
+} from "../model/images/build-request.ts";
+import type { ContainerRuntime } from "../runtime/container-runtime.ts";
+import { Limiter } from "../runtime/limiter.ts";
+import type { ContainerNetworks } from "../worker/containers/container-networks.ts";
+import { type Member, swarmBases } from "./bases/swarm-bases.ts";
 import { buildImage } from "./build-image.ts";
-import { buildNetworkOpener } from "./build-network.ts";
-import { type Member, swarmBases } from "./swarm-bases.ts";
-import { Workspace } from "./workspace.ts";
+import { BuildCache } from "./cache/build-cache.ts";
+import { BuildInputs } from "./context/build-inputs.ts";
+import { BuildFiles } from "./files/build-files.ts";
+import { buildNetworkOpener } from "./run/build-network.ts";
+import { Workspace } from "./run/workspace.ts";
 
 /** The maximum number of concurrent builds. Additional builds wait. */
 const buildsMax = 8;

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { checkSteps } from "../../../src/builder/limited-builds.ts";
+import { checkSteps } from "../../../src/builder/run/limited-builds.ts";
 import { isSpare, withReleaseTag } from "../../../src/image/spare-images.ts";
 import { planDockerfile } from "../../support/builds/plan-dockerfile.ts";
 

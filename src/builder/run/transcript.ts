@@ -1,4 +1,4 @@
-import type { BuildCaller } from "../model/images/build-request.ts";
+import type { BuildCaller } from "../../model/images/build-request.ts";
 
 /** A step that has held back this much output takes over from the one that is shown. */
 const heldLengthMax = 1024 * 1024;

@@ -7,7 +7,7 @@ import { resolveTag } from "../../manager/images/resolve-tag.ts";
 import type { Manager } from "../../manager/manager.ts";
 import { imageKey } from "../../model/images/image-key.ts";
 import type { Worker } from "../../worker/worker.ts";
-import { type FindInSwarm, mustPull } from "../base-images.ts";
+import { type FindInSwarm, mustPull } from "./base-images.ts";
 
 /** This node in its swarm. */
 export interface Member {

@@ -1,13 +1,13 @@
-import type { ImageStore } from "../image/image-store.ts";
-import { goArchitecture } from "../image/parse-image-config.ts";
-import { originOf } from "../image/peers/tag-origin.ts";
-import { withReleaseTag } from "../image/spare-images.ts";
-import type { BuildRequest, DeployBuild } from "../model/images/build-request.ts";
-import { imageKey } from "../model/images/image-key.ts";
-import { parsePlatformText, platformText } from "../model/images/image-platform.ts";
-import { BuildContext } from "./context/build-context.ts";
-import type { BuildInputs } from "./context/build-inputs.ts";
-import type { BuildPlan, Step } from "./dockerfile/plan.ts";
+import type { ImageStore } from "../../image/image-store.ts";
+import { goArchitecture } from "../../image/parse-image-config.ts";
+import { originOf } from "../../image/peers/tag-origin.ts";
+import { withReleaseTag } from "../../image/spare-images.ts";
+import type { BuildRequest, DeployBuild } from "../../model/images/build-request.ts";
+import { imageKey } from "../../model/images/image-key.ts";
+import { parsePlatformText, platformText } from "../../model/images/image-platform.ts";
+import { BuildContext } from "../context/build-context.ts";
+import type { BuildInputs } from "../context/build-inputs.ts";
+import type { BuildPlan, Step } from "../dockerfile/plan.ts";
 
 export type DeployImages = Pick<ImageStore, "storedImages" | "tag" | "update">;
 

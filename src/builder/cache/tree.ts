@@ -1,12 +1,12 @@
 import { createHash } from "node:crypto";
-import { defined } from "../base/defined.ts";
-import { ClusterError } from "../base/errors.ts";
-import { type HistoryRecord, historyRecords } from "../image/history-records.ts";
-import type { Image } from "../image/image.ts";
-import type { StoredLayer } from "../image/image-index.ts";
-import { layersMax } from "../image/manifest.ts";
-import type { StepResult } from "../image/step-cache.ts";
-import type { Stage, Step } from "./dockerfile/plan.ts";
+import { defined } from "../../base/defined.ts";
+import { ClusterError } from "../../base/errors.ts";
+import { type HistoryRecord, historyRecords } from "../../image/history-records.ts";
+import type { Image } from "../../image/image.ts";
+import type { StoredLayer } from "../../image/image-index.ts";
+import { layersMax } from "../../image/manifest.ts";
+import type { StepResult } from "../../image/step-cache.ts";
+import type { Stage, Step } from "../dockerfile/plan.ts";
 
 /** The files of an image or of a stage after some step, and how they came about. */
 export interface Tree {

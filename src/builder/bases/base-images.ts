@@ -1,11 +1,15 @@
-import { ClusterError } from "../base/errors.ts";
-import type { Image, OnProgress } from "../image/image.ts";
-import type { StoredImage, StoredLayer } from "../image/image-index.ts";
-import type { ImageStore } from "../image/image-store.ts";
-import { goArchitecture } from "../image/parse-image-config.ts";
-import { isDigest, parseReference } from "../image/reference.ts";
-import type { BuildRequest, BuildSource, OnBuildOutput } from "../model/images/build-request.ts";
-import { type Platform, parsePlatformText, platformText } from "../model/images/image-platform.ts";
+import { ClusterError } from "../../base/errors.ts";
+import type { Image, OnProgress } from "../../image/image.ts";
+import type { StoredImage, StoredLayer } from "../../image/image-index.ts";
+import type { ImageStore } from "../../image/image-store.ts";
+import { goArchitecture } from "../../image/parse-image-config.ts";
+import { isDigest, parseReference } from "../../image/reference.ts";
+import type { BuildRequest, BuildSource, OnBuildOutput } from "../../model/images/build-request.ts";
+import {
+  type Platform,
+  parsePlatformText,
+  platformText,
+} from "../../model/images/image-platform.ts";
 
 /** Says that the image which this node has under a name must not be used. */
 export const mustPull = Symbol("must pull");
