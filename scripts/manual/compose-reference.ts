@@ -1,10 +1,10 @@
 import { composeKeys } from "../../src/api/fields/compose-keys.ts";
 import { idleUpKeys, upKeys } from "../../src/api/fields/compose-up-keys.ts";
 import { type Row, rowsOf, type Treatment } from "../../src/api/fields/field.ts";
+import type { Shape } from "../../src/project/fields/shape.ts";
 import { upService } from "../../src/project/meaning/decode-up.ts";
 import { config, network, secret, top, volume } from "../../src/project/schema/decode-objects.ts";
 import { service } from "../../src/project/schema/decode-service.ts";
-import type { Shape } from "../../src/project/schema/shape.ts";
 import { byPath, noteOf } from "./fields-reference.ts";
 import { code, literal, page, table } from "./markdown.ts";
 

@@ -1,5 +1,5 @@
 import { Command } from "commander";
-import { parseBoolean } from "./input/values.ts";
+import { parseBoolean } from "../project/values/values.ts";
 
 /**
  * A command that accepts `--flag=true` and `--flag=false` like docker. Commander itself accepts no values for boolean

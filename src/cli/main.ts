@@ -2,9 +2,9 @@ import { CommanderError } from "commander";
 import { ApiClient } from "../client/connection/client.ts";
 import type { Endpoint } from "../client/connection/endpoint.ts";
 import { closedPipeExitCode, exitCodeOf } from "./exit-code.ts";
-import { escapeControl, escapeControlInLines, escapeOutput } from "./output/escape-control.ts";
 import { endpointOf, makeProgram, withHelpLast } from "./program.ts";
 import { problemText, type Session } from "./session.ts";
+import { escapeControl, escapeControlInLines, escapeOutput } from "./text/escape-control.ts";
 
 const completionMs = 2_000;
 let unfinished: string | undefined;

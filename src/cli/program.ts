@@ -2,10 +2,10 @@ import type { Command } from "commander";
 import { skepVersion } from "../base/version.ts";
 import { chooseEndpoint, contextsPath, readContexts } from "../client/connection/contexts.ts";
 import type { Endpoint } from "../client/connection/endpoint.ts";
+import { invalid } from "../project/values/values.ts";
 import { CliCommand } from "./command.ts";
 import { dockerOnlyCommand, hintForDockerCommand } from "./help/docker-commands.ts";
 import { addExamples } from "./help/examples.ts";
-import { invalid } from "./input/values.ts";
 import type { OpenSession } from "./session.ts";
 
 type AddCommands = (program: Command, open: OpenSession) => void;
@@ -26,7 +26,7 @@ const groups: readonly Group[] = [
   },
   {
     words: { rollback: "Return the project's stack to an earlier release" },
-    load: async () => (await import("./commands/stack-releases.ts")).addRollback,
+    load: async () => (await import("./deploy/stack-releases.ts")).addRollback,
   },
   {
     words: { adopt: "Copy a Compose project or a stack from the Docker on the nodes' hosts" },

@@ -1,8 +1,8 @@
 import { errorMessage } from "../base/errors.ts";
 import { type ApiClient, ApiError } from "../client/connection/client.ts";
-import { invalid } from "./input/values.ts";
-import { escapeControlInLines } from "./output/escape-control.ts";
-import { type Column, formatList, isTemplate } from "./output/list.ts";
+import { invalid } from "../project/values/values.ts";
+import { escapeControlInLines } from "./text/escape-control.ts";
+import { type Column, formatList, isTemplate } from "./text/list.ts";
 
 /** The daemon connection and terminal of a running command. */
 export interface Session {

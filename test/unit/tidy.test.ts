@@ -49,7 +49,13 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   client: ["base", "api", "cli"],
   project: ["base", "api", "client", "cli"],
   cli: ["base", "api", "client", "project"],
-  dashboard: ["base", "api", "cli/output/units.ts", "cli/volumes/volume-texts.ts"],
+  dashboard: [
+    "base",
+    "api",
+    "cli/output/units.ts",
+    "cli/volumes/volume-texts.ts",
+    "cli/rollout/lapses.ts",
+  ],
   daemon: [
     ...["base", "model", "gen", "rpc", "ca", "raft", "store", "scheduler", "manager"],
     ...["image", "runtime", "network", "overlay", "local-networks", "dns", "worker", "rest"],

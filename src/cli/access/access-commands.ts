@@ -2,7 +2,7 @@ import { isIP } from "node:net";
 import { join, resolve } from "node:path";
 import type { Command } from "commander";
 import type { WhoAmIJson } from "../../api/wire/access.ts";
-import { invalid, parseCount } from "../input/values.ts";
+import { invalid, parseCount } from "../../project/values/values.ts";
 import type { OpenSession } from "../session.ts";
 import { caDays, ensureCa, issueClient, issueServer } from "./api-certificates.ts";
 import { checkUserName } from "./user-name.ts";

@@ -1,5 +1,5 @@
 import { isUserName, userNameRule } from "../../api/wire/access.ts";
-import { invalid } from "../input/values.ts";
+import { invalid } from "../../project/values/values.ts";
 
 /** Throws INVALID_ARGUMENT for a name that the access file cannot hold. */
 export function checkUserName(flag: string, name: string): string {

@@ -1,7 +1,7 @@
 import { buildSecretsHeader, secretIdPattern, sentDockerfile } from "../../api/wire/build.ts";
 import { allCredentialsHeaders } from "../../client/connection/registry-auth.ts";
+import { invalid, parseBytes, parseEntries, parseLabels } from "../../project/values/values.ts";
 import { checkFileSize, readFlagBytes } from "../input/flag-file.ts";
-import { invalid, parseBytes, parseEntries, parseLabels } from "../input/values.ts";
 
 /** The flags of `skep build`. */
 export interface BuildOptions {

@@ -2,10 +2,10 @@ import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import type { Command } from "commander";
 import { formatBytes } from "../../base/size.ts";
+import { invalid } from "../../project/values/values.ts";
 import { type BuildOptions, buildHeaders, buildQuery, namedContexts } from "../build/build-call.ts";
 import { sendBuild } from "../build/send-build.ts";
 import { readBounded, readFlagBytes } from "../input/flag-file.ts";
-import { invalid } from "../input/values.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
 
 /** Adds `skep build` and `skep builder prune`. */

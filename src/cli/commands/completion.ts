@@ -1,6 +1,6 @@
 import type { Command } from "commander";
+import { parseChoice } from "../../project/values/values.ts";
 import { completionScript, shells } from "../completion/completion-scripts.ts";
-import { parseChoice } from "../input/values.ts";
 import type { OpenSession } from "../session.ts";
 
 /** Adds `skep completion SHELL` */

@@ -1,8 +1,8 @@
 import type { Command } from "commander";
 import { addInspect } from "../output/inspect.ts";
-import { formatHelp } from "../output/list.ts";
 import { copyLogs, type LogFlags } from "../output/logs.ts";
 import { formatAge, shortId } from "../output/units.ts";
+import { addExec } from "../relay/exec.ts";
 import {
   collect,
   filterQuery,
@@ -11,7 +11,7 @@ import {
   printList,
   type Session,
 } from "../session.ts";
-import { addExec } from "./exec.ts";
+import { formatHelp } from "../text/list.ts";
 
 interface ContainerSummary {
   readonly Id: string;

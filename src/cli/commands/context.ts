@@ -11,11 +11,11 @@ import {
   writeContexts,
 } from "../../client/connection/contexts.ts";
 import type { Endpoint } from "../../client/connection/endpoint.ts";
+import { invalid } from "../../project/values/values.ts";
 import { parseDockerEndpoint } from "../input/docker-endpoint.ts";
-import { invalid } from "../input/values.ts";
 import { addInspect } from "../output/inspect.ts";
-import { formatHelp } from "../output/list.ts";
 import { forEachName, type OpenSession, printList } from "../session.ts";
+import { formatHelp } from "../text/list.ts";
 
 interface CreateOptions {
   host?: string;

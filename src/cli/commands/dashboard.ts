@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { invalid } from "../input/values.ts";
+import { invalid } from "../../project/values/values.ts";
 import type { OpenSession } from "../session.ts";
 
 /** Adds `skep dashboard`. */

@@ -2,27 +2,32 @@ import { relative } from "node:path";
 import type { Command } from "commander";
 import type { NodeJson } from "../../api/wire/node.ts";
 import type { RouteListJson } from "../../api/wire/route.ts";
-import { placeFolders } from "../../project/folders/place-folders.ts";
-import { makePlan } from "../../project/plan/make-plan.ts";
+import { pruneOf } from "../../project/load/locate-project.ts";
+import { checkSameProject } from "../../project/plan/check-project.ts";
+import { chooseServices } from "../../project/plan/choose-services.ts";
+import { releaseContent } from "../../project/plan/release-request.ts";
 import { type BuiltImage, resolveChoices } from "../../project/plan/resolve-images.ts";
-import { servicesOf } from "../../project/plan/stack-state.ts";
+import { parseChoice } from "../../project/values/values.ts";
 import { type BuildFlags, buildImages } from "../deploy/build-images.ts";
-import { checkSameProject } from "../deploy/check-project.ts";
-import { chooseServices } from "../deploy/choose-services.ts";
 import { type DiffSession, diffSession } from "../deploy/diff-json.ts";
 import { printCluster } from "../deploy/first-deploy.ts";
-import { gitCommitOf, placeOf } from "../deploy/git-commit.ts";
-import { pruneOf } from "../deploy/locate-project.ts";
-import { openProject, type ProjectFlags, withProjectFlags } from "../deploy/project.ts";
-import { readUp, type UpFlags, withUpFlags } from "../deploy/read-up.ts";
-import { checkNoneUnderWay, createRelease, listReleases } from "../deploy/release-calls.ts";
-import { releaseContent } from "../deploy/release-request.ts";
+import {
+  carryOut,
+  type ReleaseFlags,
+  timeoutOf,
+  withReleaseFlags,
+} from "../deploy/stack-releases.ts";
 import { Interrupted } from "../exit-code.ts";
-import { parseChoice } from "../input/values.ts";
 import { patiently } from "../patiently.ts";
+import { makePlan } from "../plan/make-plan.ts";
+import { placeFolders } from "../plan/place-folders.ts";
+import { gitCommitOf, placeOf } from "../project/git-commit.ts";
+import { openProject, type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
+import { readUp, type UpFlags, withUpFlags } from "../project/read-up.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
-import { carryOut, type ReleaseFlags, timeoutOf, withReleaseFlags } from "./stack-releases.ts";
-import { checkEncrypted } from "./swarm-networks.ts";
+import { checkNoneUnderWay, createRelease, listReleases } from "../stacks/release-calls.ts";
+import { servicesOf } from "../stacks/stack-state.ts";
+import { checkEncrypted } from "../swarm/swarm-networks.ts";
 
 interface DeployFlags extends ReleaseFlags, BuildFlags, ProjectFlags, UpFlags {
   readonly composeFile?: readonly string[];

@@ -1,5 +1,5 @@
 import type { ConfigJson } from "../../api/wire/config.ts";
-import { invalid, parseLabels } from "../input/values.ts";
+import { invalid, parseLabels } from "../../project/values/values.ts";
 import type { Session } from "../session.ts";
 
 export interface LabelChanges {

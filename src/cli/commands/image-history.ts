@@ -1,9 +1,9 @@
 import type { Command } from "commander";
 import type { ImageHistoryJson } from "../../api/wire/image.ts";
 import { formatBytes } from "../../base/size.ts";
-import { formatHelp } from "../output/list.ts";
 import { formatAge, shortId } from "../output/units.ts";
 import { type OpenSession, printList } from "../session.ts";
+import { formatHelp } from "../text/list.ts";
 
 const commandLengthMax = 45;
 const columns = [

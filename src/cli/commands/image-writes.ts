@@ -3,9 +3,9 @@ import { json } from "node:stream/consumers";
 import type { Command } from "commander";
 import { ClusterError } from "../../base/errors.ts";
 import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
+import { checkPlatformFlag, splitReference } from "../../project/values/image-names.ts";
+import { invalid } from "../../project/values/values.ts";
 import { checkFlagFile } from "../input/flag-file.ts";
-import { checkPlatformFlag, splitReference } from "../input/image-names.ts";
-import { invalid } from "../input/values.ts";
 import { followProgress } from "../output/image-progress.ts";
 import { collect, type OpenSession } from "../session.ts";
 

@@ -5,11 +5,10 @@ import type { ImageDeleteJson, ImageSummaryJson } from "../../api/wire/image.ts"
 import { ClusterError } from "../../base/errors.ts";
 import { formatBytes } from "../../base/size.ts";
 import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
+import { checkPlatformFlag, splitReference } from "../../project/values/image-names.ts";
 import { checkFlagFile } from "../input/flag-file.ts";
-import { checkPlatformFlag, splitReference } from "../input/image-names.ts";
 import { followProgress } from "../output/image-progress.ts";
 import { addInspect } from "../output/inspect.ts";
-import { formatHelp } from "../output/list.ts";
 import { formatAge, shortId } from "../output/units.ts";
 import {
   collect,
@@ -19,6 +18,7 @@ import {
   printList,
   type Session,
 } from "../session.ts";
+import { formatHelp } from "../text/list.ts";
 import { addHistory } from "./image-history.ts";
 import { addCommit, addImport, addPush } from "./image-writes.ts";
 

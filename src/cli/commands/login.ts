@@ -8,8 +8,8 @@ import {
   serverKey,
   storeCredentials,
 } from "../../client/connection/credential-store.ts";
+import { invalid } from "../../project/values/values.ts";
 import { readHiddenLine } from "../input/read-secret.ts";
-import { invalid } from "../input/values.ts";
 import type { OpenSession, Session } from "../session.ts";
 
 interface LoginOptions {

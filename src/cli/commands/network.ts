@@ -2,10 +2,10 @@ import type { Command } from "commander";
 import type { NetworkCreateResponseJson, NetworkJson } from "../../api/wire/network.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { ApiError } from "../../client/connection/client.ts";
+import { invalid, parseLabels } from "../../project/values/values.ts";
+import { addNetworkCheckCommand } from "../hosts/network-check.ts";
 import { ipamConfigs, type SubnetFlags } from "../input/subnets.ts";
-import { invalid, parseLabels } from "../input/values.ts";
 import { addInspect } from "../output/inspect.ts";
-import { formatHelp } from "../output/list.ts";
 import { shortId } from "../output/units.ts";
 import {
   collect,
@@ -15,8 +15,8 @@ import {
   type OpenSession,
   printList,
 } from "../session.ts";
-import { addNetworkCheckCommand } from "./network-check.ts";
-import { requireNetworkFlags } from "./swarm-networks.ts";
+import { requireNetworkFlags } from "../swarm/swarm-networks.ts";
+import { formatHelp } from "../text/list.ts";
 
 interface CreateOptions extends SubnetFlags {
   driver: string;

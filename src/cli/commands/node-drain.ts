@@ -5,17 +5,17 @@ import type { NodeJson } from "../../api/wire/node.ts";
 import { taskReason } from "../../api/wire/reasons.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
 import { daemonHas } from "../../client/connection/daemon-features.ts";
-import { parseDuration } from "../input/values.ts";
-import { escapeControl } from "../output/escape-control.ts";
+import { parseDuration } from "../../project/values/values.ts";
 import { Progress } from "../output/progress.ts";
 import { objectNames, taskLabel } from "../output/tasks.ts";
 import { patiently } from "../patiently.ts";
 import { pause } from "../pause.ts";
 import { filterQuery, type OpenSession, type Session } from "../session.ts";
+import { awaitAddressesGone } from "../swarm/swarm-address.ts";
+import { escapeControl } from "../text/escape-control.ts";
 import { warnOfLocalData } from "../volumes/find-paths.ts";
 import { readLeavingVolumes } from "../volumes/leaving-volumes.ts";
 import { progressLine } from "../volumes/wait-for-transfer.ts";
-import { awaitAddressesGone } from "./swarm-address.ts";
 
 interface DrainOptions {
   wait?: boolean;

@@ -3,11 +3,10 @@ import type { NodeJson } from "../../api/wire/node.ts";
 import type { InfoJson } from "../../api/wire/system.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
 import { defined } from "../../base/defined.ts";
+import { invalid, parseChoice, parseLabels } from "../../project/values/values.ts";
 import { addHostCommands } from "../hosts/host-commands.ts";
 import { nodeRefOf } from "../input/node-ref.ts";
-import { invalid, parseChoice, parseLabels } from "../input/values.ts";
 import { addInspect } from "../output/inspect.ts";
-import { formatHelp } from "../output/list.ts";
 import { prettyNode } from "../output/pretty-node.ts";
 import { printTasks, type TaskListOptions } from "../output/tasks.ts";
 import {
@@ -18,6 +17,7 @@ import {
   printList,
   type Session,
 } from "../session.ts";
+import { formatHelp } from "../text/list.ts";
 import { warnOfLocalData } from "../volumes/find-paths.ts";
 import { addNodeDrain, reportVolumes } from "./node-drain.ts";
 

@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import type { RouteCertificateJson, RouteListJson } from "../../api/wire/route.ts";
-import { checkFormat, formatHelp } from "../output/list.ts";
 import { collect, filterQuery, type OpenSession, printList, type Session } from "../session.ts";
+import { checkFormat, formatHelp } from "../text/list.ts";
 import { addRouteLogs } from "./route-logs.ts";
 import { addRouteMaintenance } from "./route-maintenance.ts";
 

@@ -1,10 +1,9 @@
 import type { Command } from "commander";
 import type { IdJson } from "../../api/wire/common.ts";
+import { invalid, parseLabels } from "../../project/values/values.ts";
 import { checkFlagFile, readBounded, readFlagBytes } from "../input/flag-file.ts";
 import { readHiddenLine, type SecretInput } from "../input/read-secret.ts";
-import { invalid, parseLabels } from "../input/values.ts";
 import { addInspect } from "../output/inspect.ts";
-import { formatHelp } from "../output/list.ts";
 import {
   prettySecretOrConfig,
   type SecretOrConfigJson,
@@ -19,6 +18,7 @@ import {
   type OpenSession,
   printList,
 } from "../session.ts";
+import { formatHelp } from "../text/list.ts";
 import { type LabelChanges, updateLabels } from "./file-labels.ts";
 
 type Noun = "secret" | "config";

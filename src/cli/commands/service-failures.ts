@@ -1,10 +1,10 @@
 import type { Command } from "commander";
 import type { FailureJson } from "../../api/wire/problem.ts";
 import { explainOldDaemon } from "../../client/connection/old-daemon.ts";
-import { escapeControl } from "../output/escape-control.ts";
 import { jsonOption } from "../output/json-option.ts";
 import { formatAge, parseTime, shortId } from "../output/units.ts";
 import type { OpenSession } from "../session.ts";
+import { escapeControl } from "../text/escape-control.ts";
 
 /** Adds `skep service failures`. */
 export function addServiceFailures(service: Command, open: OpenSession): void {

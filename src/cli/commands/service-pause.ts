@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { waitForService } from "../service/wait.ts";
+import { waitForService } from "../rollout/wait.ts";
 import { getService } from "../service/write.ts";
 import { forEachName, type OpenSession } from "../session.ts";
 

@@ -1,12 +1,12 @@
 import type { Command } from "commander";
 import { ClusterError } from "../../base/errors.ts";
 import { ApiError } from "../../client/connection/client.ts";
-import type { ProjectFlags } from "../deploy/project.ts";
+import { invalid } from "../../project/values/values.ts";
 import { withTool } from "../deploy/run-tool.ts";
-import { invalid } from "../input/values.ts";
+import type { ProjectFlags } from "../project/open-project.ts";
+import { checkExecOptions, consoleSizeOf, copyStreams, type ExecOptions } from "../relay/exec.ts";
 import { withClientValue } from "../service/items.ts";
 import { collect, type OpenSession, problemText, type Session } from "../session.ts";
-import { checkExecOptions, consoleSizeOf, copyStreams, type ExecOptions } from "./exec.ts";
 
 interface RunOptions extends ExecOptions, ProjectFlags {
   entrypoint?: string;

@@ -1,19 +1,19 @@
 import type { Command } from "commander";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
-import { formatPort } from "../input/ports.ts";
+import { formatPort } from "../../project/values/ports.ts";
 import { withLogFlags } from "../logs/print-lines.ts";
 import { autoscaleLines } from "../output/autoscale.ts";
 import { addInspect } from "../output/inspect.ts";
-import { formatHelp } from "../output/list.ts";
 import { prettyService } from "../output/pretty-service.ts";
 import { printTasks, type TaskListOptions } from "../output/tasks.ts";
 import { shortId } from "../output/units.ts";
-import { addServiceRestart } from "../project/restart.ts";
 import { takeShortNames } from "../project/short-names.ts";
 import { addServiceForward } from "../relay/forward.ts";
+import { addServiceExec } from "../relay/service-exec.ts";
 import { addCreateFlags, addUpdateFlags, type ServiceFlags } from "../service/flags.ts";
 import { type ServiceLogOptions, showLogs } from "../service/logs.ts";
+import { addServiceRestart } from "../service/restart.ts";
 import {
   changeService,
   createService,
@@ -29,7 +29,7 @@ import {
   printList,
   type Session,
 } from "../session.ts";
-import { addServiceExec } from "./service-exec.ts";
+import { formatHelp } from "../text/list.ts";
 import { addServiceFailures } from "./service-failures.ts";
 import { addServicePause } from "./service-pause.ts";
 import { addServiceRebalance } from "./service-rebalance.ts";

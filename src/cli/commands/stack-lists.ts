@@ -2,12 +2,12 @@ import type { Command } from "commander";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
 import { checkStackName, stackLabel } from "../../project/names.ts";
-import { chosenStack, type ProjectFlags, withProjectFlags } from "../deploy/project.ts";
-import { invalid, splitPair } from "../input/values.ts";
-import { checkFormat, formatHelp } from "../output/list.ts";
+import { invalid, splitPair } from "../../project/values/values.ts";
 import { printTasks, type TaskListOptions } from "../output/tasks.ts";
+import { chosenStack, type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
 import { ofProject } from "../project/stack-and-services.ts";
 import { collect, filterQuery, type OpenSession, printList } from "../session.ts";
+import { checkFormat, formatHelp } from "../text/list.ts";
 import { printServices, type ServiceListOptions } from "./service.ts";
 
 interface StackListOptions {

@@ -1,40 +1,40 @@
 import type { Command } from "commander";
 import type { DryRunServiceJson } from "../../api/wire/dry-run.ts";
 import { ClusterError } from "../../base/errors.ts";
+import { configOf, configText } from "../../project/export/print-config.ts";
 import { checkStackName } from "../../project/names.ts";
-import { deployStack } from "../../project/plan/deploy-stack.ts";
-import { dryRun, tryDryRun } from "../../project/plan/dry-run.ts";
 import { withChangedSecrets } from "../../project/plan/file-versions.ts";
-import { makePlan } from "../../project/plan/make-plan.ts";
+import { changesOfPlan } from "../../project/plan/object-changes.ts";
 import { hasChanges, type StackPlan } from "../../project/plan/plan-stack.ts";
 import { diffText, placementText } from "../../project/plan/print-diff.ts";
 import { resolveChoices } from "../../project/plan/resolve-images.ts";
-import { reportUnchecked } from "../../project/plan/unchecked-images.ts";
-import { configOf, configText } from "../../project/print-config.ts";
-import { type ComposeFiles, readComposeFiles, readModel } from "../../project/read-files.ts";
+import { parseChoice, parseDuration } from "../../project/values/values.ts";
 import { buildImages } from "../deploy/build-images.ts";
 import { type DiffSession, diffSession } from "../deploy/diff-json.ts";
-import { changesOfPlan } from "../deploy/object-changes.ts";
+import { shownDiff, type ValueFlags, withValueFlag } from "../deploy/shown-values.ts";
+import { addStackReleases, changesExitCode, diffReleases } from "../deploy/stack-releases.ts";
+import { addStackRemoval } from "../deploy/stack-removal.ts";
+import { addStopAndStart } from "../deploy/stop-and-start.ts";
+import { addStackLogs } from "../logs/stack-logs.ts";
+import { jsonOption } from "../output/json-option.ts";
+import { dryRun, tryDryRun } from "../plan/dry-run.ts";
+import { makePlan } from "../plan/make-plan.ts";
+import { reportUnchecked } from "../plan/unchecked-images.ts";
 import {
   chosenStack,
   openProject,
   type ProjectFlags,
   withProjectFlags,
-} from "../deploy/project.ts";
-import { readUpOffline } from "../deploy/read-up.ts";
-import { checkNoneUnderWay, listReleases } from "../deploy/release-calls.ts";
-import { shownDiff, type ValueFlags, withValueFlag } from "../deploy/shown-values.ts";
-import { parseChoice, parseDuration } from "../input/values.ts";
-import { addStackLogs } from "../logs/stack-logs.ts";
-import { escapeControlInLines } from "../output/escape-control.ts";
-import { jsonOption } from "../output/json-option.ts";
+} from "../project/open-project.ts";
+import { type ComposeFiles, readComposeFiles, readModel } from "../project/read-files.ts";
+import { readUpOffline } from "../project/read-up.ts";
 import { ofProject, stackAndReleases } from "../project/stack-and-services.ts";
-import { addStopAndStart } from "../project/stop-and-start.ts";
+import { deployStack } from "../rollout/deploy-stack.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
+import { checkNoneUnderWay, listReleases } from "../stacks/release-calls.ts";
+import { escapeControlInLines } from "../text/escape-control.ts";
 import { deploy as deployProject } from "./deploy.ts";
 import { addStackLists } from "./stack-lists.ts";
-import { addStackReleases, changesExitCode, diffReleases } from "./stack-releases.ts";
-import { addStackRemoval } from "./stack-removal.ts";
 
 interface FileOptions extends ProjectFlags {
   readonly composeFile?: readonly string[];

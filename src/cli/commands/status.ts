@@ -2,8 +2,8 @@ import type { Command } from "commander";
 import type { ProblemsJson } from "../../api/wire/problem.ts";
 import { explainOldDaemon } from "../../client/connection/old-daemon.ts";
 import { printReport } from "../output/problem-report.ts";
-import { formatTable } from "../output/table.ts";
 import type { OpenSession } from "../session.ts";
+import { formatTable } from "../text/table.ts";
 
 /** Adds `skep status`. */
 export function addStatusCommand(program: Command, open: OpenSession): void {

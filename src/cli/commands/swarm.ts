@@ -6,12 +6,12 @@ import type { SwarmJson, SwarmSpecJson } from "../../api/wire/swarm.ts";
 import type { InfoJson } from "../../api/wire/system.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { ApiError } from "../../client/connection/client.ts";
-import { invalid, parseChoice, parseCount, parseDuration } from "../input/values.ts";
+import { invalid, parseChoice, parseCount, parseDuration } from "../../project/values/values.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
-import { addAcmeCommands } from "./swarm-acme.ts";
-import { addAddressCommands } from "./swarm-address.ts";
-import { addBackupCommand } from "./swarm-backup.ts";
-import { addCaCommand, type CaFlags, readCaFlags } from "./swarm-ca.ts";
+import { addAcmeCommands } from "../swarm/swarm-acme.ts";
+import { addAddressCommands } from "../swarm/swarm-address.ts";
+import { addBackupCommand } from "../swarm/swarm-backup.ts";
+import { addCaCommand, type CaFlags, readCaFlags } from "../swarm/swarm-ca.ts";
 import {
   checkEncrypted,
   encryptedHelp,
@@ -20,13 +20,13 @@ import {
   parseEncrypted,
   requireNetworkFlags,
   sendersHelp,
-} from "./swarm-networks.ts";
-import { addRepositoryCommands } from "./swarm-repository.ts";
-import { addRestoreCommand } from "./swarm-restore.ts";
-import { type ProxyFlags, withProxySettings } from "./swarm-routes.ts";
-import { updateSwarm } from "./swarm-settings.ts";
-import { addUnlockCommands, parseAutolock, printUnlockKey } from "./swarm-unlock.ts";
-import { addWebhookCommands } from "./swarm-webhook.ts";
+} from "../swarm/swarm-networks.ts";
+import { addRepositoryCommands } from "../swarm/swarm-repository.ts";
+import { addRestoreCommand } from "../swarm/swarm-restore.ts";
+import { type ProxyFlags, withProxySettings } from "../swarm/swarm-routes.ts";
+import { updateSwarm } from "../swarm/swarm-settings.ts";
+import { addUnlockCommands, parseAutolock, printUnlockKey } from "../swarm/swarm-unlock.ts";
+import { addWebhookCommands } from "../swarm/swarm-webhook.ts";
 
 const availabilities = ["active", "pause", "drain"] as const;
 

@@ -2,8 +2,8 @@ import type { Command } from "commander";
 import type { DiskUseJson, NodeDiskJson, NodePruneJson } from "../../api/wire/disks.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { formatBytes } from "../../base/size.ts";
-import { checkFormat, formatHelp } from "../output/list.ts";
 import { type OpenSession, printList, type Session } from "../session.ts";
+import { checkFormat, formatHelp } from "../text/list.ts";
 
 interface UsageOptions {
   readonly local?: boolean;

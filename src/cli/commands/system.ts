@@ -2,10 +2,10 @@ import type { Command } from "commander";
 import type { InfoJson, VersionInfoJson } from "../../api/wire/system.ts";
 import { buildCommit, skepVersion } from "../../base/version.ts";
 import { linesOf } from "../../client/connection/lines-of.ts";
-import { escapeControl } from "../output/escape-control.ts";
-import { formatTemplate, isTemplate } from "../output/list.ts";
 import { timeSeconds } from "../output/logs.ts";
 import { collect, filterQuery, type OpenSession, type Session } from "../session.ts";
+import { escapeControl } from "../text/escape-control.ts";
+import { formatTemplate, isTemplate } from "../text/list.ts";
 
 interface EventOptions {
   readonly since?: string;

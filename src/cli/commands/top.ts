@@ -1,8 +1,8 @@
 import type { Command } from "commander";
-import { invalid, parseChoice, splitPair } from "../input/values.ts";
-import { checkFormat, formatHelp } from "../output/list.ts";
+import { invalid, parseChoice, splitPair } from "../../project/values/values.ts";
 import { fullServiceNames } from "../project/short-names.ts";
 import { collect, type OpenSession, printList } from "../session.ts";
+import { checkFormat, formatHelp } from "../text/list.ts";
 import { fetchMetrics } from "../top/fetch-metrics.ts";
 import { showLive } from "../top/live.ts";
 import { type Selection, sortKeys, views } from "../top/selection.ts";

@@ -3,9 +3,8 @@ import type { VolumeJson } from "../../api/wire/volume.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { formatBytes } from "../../base/size.ts";
 import { ApiError } from "../../client/connection/client.ts";
-import { invalid, parseLabels } from "../input/values.ts";
+import { invalid, parseLabels } from "../../project/values/values.ts";
 import { addInspect } from "../output/inspect.ts";
-import { formatHelp } from "../output/list.ts";
 import { takeShortNames } from "../project/short-names.ts";
 import { addVolumeCopy } from "../relay/copy.ts";
 import {
@@ -17,6 +16,7 @@ import {
   printList,
   type Session,
 } from "../session.ts";
+import { formatHelp } from "../text/list.ts";
 import { addBackupCommands } from "../volumes/backup-commands.ts";
 import { type ListOptions, listClusterVolumes } from "../volumes/list-volumes.ts";
 import {

@@ -1,15 +1,15 @@
 import { followApi } from "./proxy.ts";
+import { releaseDiff, rollBackStack, undoRelease } from "./release-routes.ts";
 import { rollbackDiff } from "./rollback-diff.ts";
 import type { JsonRoute, SocketRoute } from "./route.ts";
 import { changeImage } from "./service-image.ts";
-import { releaseDiff, rollBackStack, undoRelease } from "./stacks/release-routes.ts";
 import {
   deployDraft,
   fileText,
   previewDraft,
   removeNamedStack,
   stackText,
-} from "./stacks/stack-routes.ts";
+} from "./stack-routes.ts";
 import { serveTerminal } from "./terminal.ts";
 
 /** The POST requests that the console answers itself, by path. */

@@ -4,15 +4,20 @@ import { sentDockerfile } from "../../api/wire/build.ts";
 import { imageContextPrefix } from "../../api/wire/build-session.ts";
 import { forEachLimited } from "../../base/async/for-each-limited.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
+import { baseNames, buildsImage, inRounds } from "../../project/plan/build-order.ts";
+import {
+  baseServiceOf,
+  type PlannedBuild,
+  planBuilds,
+  withImageNames,
+} from "../../project/plan/plan-builds.ts";
 import type { BuiltImage } from "../../project/plan/resolve-images.ts";
-import type { StackModel } from "../../project/stack-model.ts";
+import type { StackModel } from "../../project/schema/stack-model.ts";
 import { secretsHeaders } from "../build/build-call.ts";
 import { type BuildCall, sendBuild } from "../build/send-build.ts";
 import { readFlagBytes } from "../input/flag-file.ts";
 import type { Session } from "../session.ts";
-import { baseNames, buildsImage, inRounds } from "./build-order.ts";
 import { OutputLines } from "./output-lines.ts";
-import { baseServiceOf, type PlannedBuild, planBuilds, withImageNames } from "./plan-builds.ts";
 
 export interface BuildFlags {
   /** False runs all steps again. */

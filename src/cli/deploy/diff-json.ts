@@ -1,8 +1,8 @@
 import { hiddenValue, mayBePassword } from "../../api/syntax/diff-values.ts";
 import type { DryRunServiceJson } from "../../api/wire/dry-run.ts";
 import { ClusterError } from "../../base/errors.ts";
+import type { ObjectChange } from "../../project/plan/object-changes.ts";
 import type { Session } from "../session.ts";
-import type { ObjectChange } from "./object-changes.ts";
 import type { ValueFlags } from "./shown-values.ts";
 
 /** The session of a diff or a dry run. */

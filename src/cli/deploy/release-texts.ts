@@ -1,10 +1,10 @@
 import type { ReleaseJson, ReleaseServiceJson } from "../../api/wire/release.ts";
 import { compareSpecs, type FieldChange } from "../../project/plan/compare-specs.ts";
+import { changesBetween } from "../../project/plan/object-changes.ts";
 import { changeLine, newServiceLines } from "../../project/plan/print-diff.ts";
-import type { Column } from "../output/list.ts";
 import { formatAge, parseTime } from "../output/units.ts";
+import type { Column } from "../text/list.ts";
 import { serviceSummary } from "./first-deploy.ts";
-import { changesBetween } from "./object-changes.ts";
 import { shownCompose, type ValueFlags } from "./shown-values.ts";
 
 type NetworkNames = ReadonlyMap<string, string>;

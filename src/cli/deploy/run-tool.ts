@@ -1,19 +1,19 @@
 import { randomBytes } from "node:crypto";
 import { must } from "../../base/assert.ts";
 import { ApiError } from "../../client/connection/client.ts";
-import { placeFolders } from "../../project/folders/place-folders.ts";
 import { toolModel } from "../../project/meaning/tool-model.ts";
 import { fittedKey, scopedName } from "../../project/names.ts";
-import { deployStack } from "../../project/plan/deploy-stack.ts";
-import { makePlan } from "../../project/plan/make-plan.ts";
+import { withImageNames } from "../../project/plan/plan-builds.ts";
 import type { StackPlan } from "../../project/plan/plan-stack.ts";
-import { readState } from "../../project/plan/stack-state.ts";
-import { parseFiles } from "../../project/read-files.ts";
+import { makePlan } from "../plan/make-plan.ts";
+import { placeFolders } from "../plan/place-folders.ts";
+import { openProject, type Project, type ProjectFlags } from "../project/open-project.ts";
+import { parseFiles } from "../project/read-files.ts";
+import { readUp } from "../project/read-up.ts";
+import { deployStack } from "../rollout/deploy-stack.ts";
 import { problemText, type Session } from "../session.ts";
+import { readState } from "../stacks/stack-state.ts";
 import { buildImages } from "./build-images.ts";
-import { withImageNames } from "./plan-builds.ts";
-import { openProject, type Project, type ProjectFlags } from "./project.ts";
-import { readUp } from "./read-up.ts";
 
 /**
  * Calls `run` with the name of a service. If `name` is a *tool*, a service of the project that has a profile and is not

@@ -1,13 +1,13 @@
 import type { ReleaseJson } from "../../api/wire/release.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
-import { type Lapse, lapsesOf } from "../../api/wire/serving.ts";
 import { stackLabel } from "../../project/names.ts";
 import { Interrupted } from "../exit-code.ts";
-import { escapeControlInLines } from "../output/escape-control.ts";
 import { Progress } from "../output/progress.ts";
 import { patiently } from "../patiently.ts";
 import { pause } from "../pause.ts";
+import { type Lapse, lapsesOf } from "../rollout/lapses.ts";
 import { filterQuery, type Session } from "../session.ts";
+import { escapeControlInLines } from "../text/escape-control.ts";
 
 const pollMs = 300;
 /** A service that is between two tasks gets so long to come back, and must then stay up for `steadyMs`. */

@@ -5,8 +5,7 @@ import type { SwarmJson } from "../../api/wire/swarm.ts";
 import { must } from "../../base/assert.ts";
 import { formatHostPort } from "../../base/ip.ts";
 import type { ApiClient } from "../../client/connection/client.ts";
-import { reportText } from "../commands/network-check.ts";
-import { invalid } from "../input/values.ts";
+import { invalid } from "../../project/values/values.ts";
 import type { Session } from "../session.ts";
 import { checkNewHosts, type NewHost } from "./check-new-hosts.ts";
 import { knownSwarm, makeContext } from "./choose-swarm.ts";
@@ -23,6 +22,7 @@ import {
 import { membershipProblem, needsPackage, type Offer } from "./host-problems.ts";
 import { Installer } from "./installer.ts";
 import { awaitNode, initSwarm, joinSwarm } from "./join-swarm.ts";
+import { reportText } from "./network-check.ts";
 import { choosePackages } from "./packages.ts";
 import { joinSocketGroup } from "./socket-group.ts";
 

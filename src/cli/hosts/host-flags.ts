@@ -2,7 +2,7 @@ import { parseCidr } from "../../base/cidr.ts";
 import { canonicalIp } from "../../base/ip.ts";
 import { withContext } from "../../client/connection/contexts.ts";
 import { parseAddress, type SshAddress } from "../../client/connection/endpoint.ts";
-import { invalid, parseCount, parseDuration } from "../input/values.ts";
+import { invalid, parseCount, parseDuration } from "../../project/values/values.ts";
 
 export interface InstallFlags {
   readonly package?: readonly string[];

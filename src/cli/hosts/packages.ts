@@ -2,7 +2,7 @@ import { statSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { basename } from "node:path";
 import { skepVersion } from "../../base/version.ts";
-import { invalid } from "../input/values.ts";
+import { invalid } from "../../project/values/values.ts";
 import type { Session } from "../session.ts";
 import type { Offer } from "./host-problems.ts";
 import { type Architecture, makePackage, processors } from "./package/make-package.ts";

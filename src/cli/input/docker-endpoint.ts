@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
 import type { Endpoint } from "../../client/connection/endpoint.ts";
-import { invalid, parseBoolean, parseEntries } from "./values.ts";
+import { invalid, parseBoolean, parseEntries } from "../../project/values/values.ts";
 
 const keys = ["host", "ca", "cert", "key", "skip-tls-verify"];
 

@@ -1,7 +1,7 @@
 import type { IpamConfigJson } from "../../api/wire/network.ts";
 import { cidrContains, parseCidr } from "../../base/cidr.ts";
 import { addressOf } from "../../base/ip.ts";
-import { invalid, splitPair } from "./values.ts";
+import { invalid, splitPair } from "../../project/values/values.ts";
 
 /** The flags of `network create` that describe subnets. Each can be repeated. */
 export interface SubnetFlags {

@@ -2,11 +2,11 @@ import { once } from "node:events";
 import type { Command } from "commander";
 import type { LogLineJson } from "../../api/wire/log-line.ts";
 import type { NodeJson } from "../../api/wire/node.ts";
-import { escapeControl } from "../output/escape-control.ts";
 import { jsonOption } from "../output/json-option.ts";
 import type { LogFlags } from "../output/logs.ts";
 import { shortId } from "../output/units.ts";
 import type { Session } from "../session.ts";
+import { escapeControl } from "../text/escape-control.ts";
 import { type LogRoute, mergedLines } from "./merged-lines.ts";
 
 export interface LineFlags extends LogFlags {

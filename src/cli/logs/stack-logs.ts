@@ -1,11 +1,11 @@
 import type { Command } from "commander";
 import { scopedName, serviceNameOf } from "../../project/names.ts";
-import { servicesOf } from "../../project/plan/stack-state.ts";
-import { type ProjectFlags, withProjectFlags } from "../deploy/project.ts";
-import { listReleases } from "../deploy/release-calls.ts";
 import { logRange } from "../output/logs.ts";
+import { type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
 import { namesInStack, stackAndServices } from "../project/stack-and-services.ts";
 import type { OpenSession, Session } from "../session.ts";
+import { listReleases } from "../stacks/release-calls.ts";
+import { servicesOf } from "../stacks/stack-state.ts";
 import { type LogRoute, mergedLines } from "./merged-lines.ts";
 import { type LineFlags, printLines, withLogFlags } from "./print-lines.ts";
 

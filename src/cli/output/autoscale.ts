@@ -1,5 +1,5 @@
 import type { ServiceJson } from "../../api/wire/service.ts";
-import { escapeControl } from "./escape-control.ts";
+import { escapeControl } from "../text/escape-control.ts";
 import { formatAge, parseTime } from "./units.ts";
 
 /** Pure: the lines below the table of `service ps`, which say why an autoscaled service has its replicas. */

@@ -1,7 +1,7 @@
 import type { Command } from "commander";
-import { invalid } from "../input/values.ts";
+import { invalid } from "../../project/values/values.ts";
 import { type OpenSession, problemText, type Session } from "../session.ts";
-import { formatTemplate, isTemplate } from "./list.ts";
+import { formatTemplate, isTemplate } from "../text/list.ts";
 
 /** A kind of object that has an `inspect` command, such as nodes: how the command describes, finds and shows them. */
 export interface InspectedKind<T> {

@@ -1,5 +1,5 @@
 import { Option } from "commander";
-import { parseChoice } from "../input/values.ts";
+import { parseChoice } from "../../project/values/values.ts";
 
 /** `--format json` for a command whose output is no list, so that it takes no template. */
 export function jsonOption(): Option {

@@ -1,5 +1,5 @@
 import type { Readable } from "node:stream";
-import { invalid, parseDuration } from "../input/values.ts";
+import { invalid, parseDuration } from "../../project/values/values.ts";
 import type { Session } from "../session.ts";
 
 export interface LogFlags {

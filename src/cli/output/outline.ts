@@ -1,4 +1,4 @@
-import { escapeControl } from "./escape-control.ts";
+import { escapeControl } from "../text/escape-control.ts";
 
 /** A name with its value, or with nested entries. */
 export type OutlineEntry = readonly [

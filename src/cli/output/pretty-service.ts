@@ -8,7 +8,7 @@ import type {
   UpdateConfigJson,
 } from "../../api/wire/service.ts";
 import { formatMemory } from "../../base/size.ts";
-import { formatPort } from "../input/ports.ts";
+import { formatPort } from "../../project/values/ports.ts";
 import { labelLines, type OutlineEntry, outline } from "./outline.ts";
 
 /** Formats a service for `service inspect --pretty`. */

@@ -1,5 +1,5 @@
 import type { Session } from "../session.ts";
-import { formatTemplate } from "./list.ts";
+import { formatTemplate } from "../text/list.ts";
 
 /** Prints a report as text, as JSON or with a template. Throws if it lists problems, so the CLI exits with 1. */
 export async function printReport<Report extends { readonly Problems: readonly unknown[] }>(

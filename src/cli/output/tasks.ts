@@ -4,10 +4,10 @@ import { pullNoteOf, taskReason } from "../../api/wire/reasons.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
 import { elapsedInWords } from "../../base/elapsed.ts";
-import { formatPort } from "../input/ports.ts";
-import { hasSlots } from "../service/convergence.ts";
+import { formatPort } from "../../project/values/ports.ts";
+import { hasSlots } from "../rollout/convergence.ts";
 import { printList, type Session } from "../session.ts";
-import { escapeControl } from "./escape-control.ts";
+import { escapeControl } from "../text/escape-control.ts";
 import { parseTime, shortId } from "./units.ts";
 
 export interface TaskListOptions {

@@ -1,9 +1,9 @@
 import type { Command } from "commander";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import { scopedName, serviceNameOf, stackLabel } from "../../project/names.ts";
-import { type ProjectFlags, projectStack, withProjectFlags } from "../deploy/project.ts";
 import { type OpenSession, problemText, type Session } from "../session.ts";
 import { volumePath, volumesIfKnown } from "../volumes/volume-calls.ts";
+import { type ProjectFlags, projectStack, withProjectFlags } from "./open-project.ts";
 
 /** The project in which a command runs. */
 export interface Scope {

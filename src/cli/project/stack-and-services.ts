@@ -1,9 +1,9 @@
 import type { ServiceJson } from "../../api/wire/service.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { byText, scopedName, serviceNameOf, stackLabel } from "../../project/names.ts";
-import { chosenStack, type ProjectFlags, projectStack } from "../deploy/project.ts";
-import { listReleases } from "../deploy/release-calls.ts";
 import type { Session } from "../session.ts";
+import { listReleases } from "../stacks/release-calls.ts";
+import { chosenStack, type ProjectFlags, projectStack } from "./open-project.ts";
 
 /** The help of an optional argument that names a stack. */
 export const ofProject = "(default: that of the compose file in this folder)";

@@ -1,5 +1,5 @@
 import { formatBytes } from "../../base/size.ts";
-import { escapeControl } from "../output/escape-control.ts";
+import { escapeControl } from "../text/escape-control.ts";
 
 /** Shows how far a copy is. It uses standard error, because standard output may carry an archive. */
 export class CopyProgress {

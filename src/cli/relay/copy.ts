@@ -5,7 +5,7 @@ import { json } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import type { Command } from "commander";
 import { ClusterError, errnoCode } from "../../base/errors.ts";
-import { type ProjectFlags, withProjectFlags } from "../deploy/project.ts";
+import { type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
 import { fullVolumeNames } from "../project/short-names.ts";
 import type { OpenSession, Session } from "../session.ts";
 import { volumePath } from "../volumes/volume-calls.ts";

@@ -2,10 +2,10 @@ import { once } from "node:events";
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
 import type { Command } from "commander";
 import { errnoCode, errorMessage } from "../../base/errors.ts";
-import { taskIdOf } from "../commands/service-exec.ts";
-import { invalid } from "../input/values.ts";
+import { invalid } from "../../project/values/values.ts";
 import { type OpenSession, problemText, type Session } from "../session.ts";
 import { prepareRelay, relayed } from "./relayed.ts";
+import { taskIdOf } from "./service-exec.ts";
 
 /** For each port. Further ones are closed, because the leader relays only 256 connections and commands in all. */
 const connectionsMax = 64;

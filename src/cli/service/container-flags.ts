@@ -1,10 +1,10 @@
 import type { ContainerSpecJson, HealthcheckJson } from "../../api/wire/service.ts";
 import { capabilityName } from "../../base/kernel/capability-names.ts";
-import { jsonOfFlags } from "../fields/field-flags.ts";
-import { containerFields, healthFields } from "../fields/service-fields.ts";
-import { invalid } from "../input/values.ts";
-import { applyPrivilegeFlags } from "../privileges/privilege-flags.ts";
+import { containerFields, healthFields } from "../../project/fields/service-fields.ts";
+import { invalid } from "../../project/values/values.ts";
+import { jsonOfFlags } from "./field-flags.ts";
 import type { ServiceFlags } from "./flags.ts";
+import { applyPrivilegeFlags } from "./privilege-flags.ts";
 
 /** Applies the container settings that `service create` and `service update` have in common. */
 export function applyContainerFlags(container: ContainerSpecJson, flags: ServiceFlags): void {

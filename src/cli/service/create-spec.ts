@@ -1,7 +1,10 @@
 import type { ContainerSpecJson, ServiceSpecJson, TaskSpecJson } from "../../api/wire/service.ts";
 import { defined } from "../../base/defined.ts";
-import { parsePortRequests } from "../input/ports.ts";
-import { parseChoice, parseLabels } from "../input/values.ts";
+import { withKeepSource } from "../../project/values/keep-source.ts";
+import { parsePortRequests } from "../../project/values/ports.ts";
+import { withRoutes } from "../../project/values/route-flags.ts";
+import { checkNewSchedule, withSkepLabels } from "../../project/values/skep-labels.ts";
+import { parseChoice, parseLabels } from "../../project/values/values.ts";
 import { applyContainerFlags } from "./container-flags.ts";
 import { type FileReferences, noFiles } from "./file-references.ts";
 import type { ServiceFlags } from "./flags.ts";
@@ -13,10 +16,7 @@ import {
   parsePreference,
   parseUlimit,
 } from "./items.ts";
-import { withKeepSource } from "./keep-source.ts";
 import { modeOf } from "./mode.ts";
-import { withRoutes } from "./route-flags.ts";
-import { checkNewSchedule, withSkepLabels } from "./skep-labels.ts";
 import { applyTaskFlags, updateConfigOf } from "./task-flags.ts";
 
 /** Pure: the spec for `service create`. It refers to networks by name; the daemon resolves them. */

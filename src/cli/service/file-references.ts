@@ -1,6 +1,6 @@
 import { isVariableName, variableTarget } from "../../api/syntax/secret-variable.ts";
 import type { ConfigReferenceJson, SecretReferenceJson } from "../../api/wire/service.ts";
-import { invalid, parseEntries } from "../input/values.ts";
+import { invalid, parseEntries } from "../../project/values/values.ts";
 
 /** One parsed `--secret` or `--config`, which names the object but does not know its ID. */
 export interface FileRequest {

@@ -1,5 +1,4 @@
 import { type Command, Option } from "commander";
-import { type FlagsOf, flagsOf } from "../fields/field-flags.ts";
 import {
   containerFields,
   healthFields,
@@ -9,11 +8,12 @@ import {
   restartFields,
   rollbackFields,
   updateFields,
-} from "../fields/service-fields.ts";
-import { type PrivilegeFlags, privilegeFlags } from "../privileges/privilege-flags.ts";
+} from "../../project/fields/service-fields.ts";
+import { type SkepFlags, skepFlags } from "../../project/values/skep-labels.ts";
 import { collect } from "../session.ts";
+import { type FlagsOf, flagsOf } from "./field-flags.ts";
 import { createListFlags, type FlagRow, updateListFlags } from "./list-flags.ts";
-import { type SkepFlags, skepFlags } from "./skep-labels.ts";
+import { type PrivilegeFlags, privilegeFlags } from "./privilege-flags.ts";
 
 /** The parsed flags of `service create` and `service update`. */
 export interface ServiceFlags

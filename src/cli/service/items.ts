@@ -4,7 +4,7 @@ import type {
   MountJson,
   NetworkAttachmentConfigJson,
 } from "../../api/wire/service.ts";
-import { recursiveOptions, recursiveWords } from "../input/bind-recursive.ts";
+import { recursiveOptions, recursiveWords } from "../../project/values/bind-recursive.ts";
 import {
   invalid,
   parseBoolean,
@@ -12,7 +12,7 @@ import {
   parseChoice,
   parseEntries,
   splitPair,
-} from "../input/values.ts";
+} from "../../project/values/values.ts";
 
 const mountTypes = ["bind", "volume", "tmpfs"] as const;
 

@@ -1,4 +1,4 @@
-import type { CamelCase } from "../fields/field-flags.ts";
+import type { CamelCase } from "./field-flags.ts";
 
 /** A list of a service. `service create` has `--NOUN` for it, and `service update` has `--NOUN-add` and `--NOUN-rm`. */
 interface ListFlag {

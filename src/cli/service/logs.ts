@@ -1,15 +1,15 @@
 import type { ServiceJson } from "../../api/wire/service.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
 import { ApiError } from "../../client/connection/client.ts";
-import { type ProjectFlags, projectStack } from "../deploy/project.ts";
 import type { LogRoute } from "../logs/merged-lines.ts";
 import { printLines } from "../logs/print-lines.ts";
 import { stackLogRoute } from "../logs/stack-logs.ts";
-import { escapeControl } from "../output/escape-control.ts";
 import { copyLogs, type LogFlags } from "../output/logs.ts";
 import { noNames, type ObjectNames, objectNames, taskLabel } from "../output/tasks.ts";
 import { shortId } from "../output/units.ts";
+import { type ProjectFlags, projectStack } from "../project/open-project.ts";
 import type { Session } from "../session.ts";
+import { escapeControl } from "../text/escape-control.ts";
 import { getService } from "./write.ts";
 
 export interface ServiceLogOptions extends ProjectFlags {

@@ -1,7 +1,7 @@
 import { autoscaleLabel } from "../../api/syntax/autoscale/policy.ts";
 import type { ServiceModeJson, ServiceSpecJson } from "../../api/wire/service.ts";
 import { ClusterError } from "../../base/errors.ts";
-import { invalid, parseChoice, parseCount } from "../input/values.ts";
+import { invalid, parseChoice, parseCount } from "../../project/values/values.ts";
 import type { ServiceFlags } from "./flags.ts";
 
 const onlyReplicated =

@@ -1,13 +1,13 @@
 import { isIP } from "node:net";
 import { routeNameIn, routesLabel, routeTexts } from "../../api/syntax/routes/route-text.ts";
 import type { PortJson, ServiceSpecJson } from "../../api/wire/service.ts";
-import { parsePublish } from "../input/ports.ts";
-import { invalid } from "../input/values.ts";
-import { deviceKey } from "../privileges/privilege-flags.ts";
-import { optionName } from "../privileges/security-options.ts";
-import { privilegeSettingsOf } from "../privileges/settings.ts";
+import { parsePublish } from "../../project/values/ports.ts";
+import { privilegeSettingsOf } from "../../project/values/privilege-settings.ts";
+import { optionName } from "../../project/values/security-options.ts";
+import { invalid } from "../../project/values/values.ts";
 import type { ServiceFlags } from "./flags.ts";
 import { parsePreference, resourceKind } from "./items.ts";
+import { deviceKey } from "./privilege-flags.ts";
 
 type RemovalFlag = Extract<keyof ServiceFlags, `${string}Rm`>;
 

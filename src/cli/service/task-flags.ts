@@ -1,6 +1,5 @@
 import { routesLabel } from "../../api/syntax/routes/route-text.ts";
 import type { ServiceSpecJson, TaskSpecJson, UpdateConfigJson } from "../../api/wire/service.ts";
-import { jsonOfFlags } from "../fields/field-flags.ts";
 import {
   limitFields,
   placementFields,
@@ -8,8 +7,9 @@ import {
   restartFields,
   rollbackFields,
   updateFields,
-} from "../fields/service-fields.ts";
-import { parseLabels } from "../input/values.ts";
+} from "../../project/fields/service-fields.ts";
+import { parseLabels } from "../../project/values/values.ts";
+import { jsonOfFlags } from "./field-flags.ts";
 import type { ServiceFlags } from "./flags.ts";
 
 /**

@@ -1,8 +1,8 @@
 import type { FileVersionJson } from "../../api/wire/file-version.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import { ApiError } from "../../client/connection/client.ts";
+import { waitForService } from "../rollout/wait.ts";
 import { problemText, type Session } from "../session.ts";
-import { waitForService } from "./wait.ts";
 
 export interface UpdateFileOptions {
   readonly detach?: boolean;

@@ -1,8 +1,12 @@
 import { variableOf } from "../../api/syntax/secret-variable.ts";
 import type { ContainerSpecJson, ServiceSpecJson, TaskSpecJson } from "../../api/wire/service.ts";
-import { parsePortRequests } from "../input/ports.ts";
-import { parseChoice, parseCommandLine, parseCount } from "../input/values.ts";
-import { isSameNumber, withAddedPorts } from "./bound-ports.ts";
+import { withKeepSource } from "../../project/values/keep-source.ts";
+import { changedLabels, changedOptional } from "../../project/values/lists.ts";
+import { parsePortRequests } from "../../project/values/ports.ts";
+import { withRoutes } from "../../project/values/route-flags.ts";
+import { withSkepLabels } from "../../project/values/skep-labels.ts";
+import { parseChoice, parseCommandLine, parseCount } from "../../project/values/values.ts";
+import { isSameNumber, withAddedPorts } from "../rollout/bound-ports.ts";
 import { applyContainerFlags } from "./container-flags.ts";
 import { type FileReferences, noFiles } from "./file-references.ts";
 import type { ServiceFlags } from "./flags.ts";
@@ -15,12 +19,8 @@ import {
   parseUlimit,
   resourceKind,
 } from "./items.ts";
-import { withKeepSource } from "./keep-source.ts";
-import { changedLabels, changedOptional } from "./lists.ts";
 import { setMaxConcurrent, setReplicas } from "./mode.ts";
 import { checkRemovals, hostNameOf, isRemovedPort } from "./removals.ts";
-import { withRoutes } from "./route-flags.ts";
-import { withSkepLabels } from "./skep-labels.ts";
 import { applyTaskFlags, updateConfigOf } from "./task-flags.ts";
 
 /**

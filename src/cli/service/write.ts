@@ -10,11 +10,11 @@ import type {
 import { defined } from "../../base/defined.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
+import { invalid, parseCount } from "../../project/values/values.ts";
 import { readFlagFile } from "../input/flag-file.ts";
-import { invalid, parseCount } from "../input/values.ts";
-import { checkDaemonHasFlags, withSeccompFiles } from "../privileges/privilege-flags.ts";
+import { requirePortAddresses, withNamedAddresses } from "../rollout/bound-ports.ts";
+import { waitForService } from "../rollout/wait.ts";
 import type { Session } from "../session.ts";
-import { requirePortAddresses, withNamedAddresses } from "./bound-ports.ts";
 import { specOfFlags } from "./create-spec.ts";
 import {
   configReference,
@@ -26,9 +26,9 @@ import type { ServiceFlags } from "./flags.ts";
 import { withClientValue } from "./items.ts";
 import { setReplicas } from "./mode.ts";
 import { pinImage } from "./pin-image.ts";
+import { checkDaemonHasFlags, withSeccompFiles } from "./privilege-flags.ts";
 import { unusedRemovals } from "./removals.ts";
 import { updatedSpec } from "./update-spec.ts";
-import { waitForService } from "./wait.ts";
 
 /** Runs `service create`. */
 export async function createService(

@@ -1,9 +1,9 @@
 import type { BackupStartedJson, BackupStatusJson } from "../../api/wire/volume-backup.ts";
-import { escapeControl } from "../output/escape-control.ts";
 import { Progress } from "../output/progress.ts";
 import { patiently } from "../patiently.ts";
 import { pacedPause } from "../pause.ts";
 import type { Session } from "../session.ts";
+import { escapeControl } from "../text/escape-control.ts";
 import { knowingVolumes, volumePath } from "./volume-calls.ts";
 import { runningText } from "./volume-texts.ts";
 

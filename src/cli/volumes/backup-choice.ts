@@ -1,5 +1,5 @@
 import { readDurationNanos } from "../../base/duration.ts";
-import { invalid } from "../input/values.ts";
+import { invalid } from "../../project/values/values.ts";
 
 const timeForm =
   /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(:\d\d(?:\.\d{1,9})?)?\s?(Z|[+-]\d\d:\d\d)?)?$/;

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
-import { formatHelp } from "../output/list.ts";
 import type { OpenSession } from "../session.ts";
+import { formatHelp } from "../text/list.ts";
 import { type BackUpOptions, backUpVolume } from "./back-up-volume.ts";
 import { fetchPath } from "./fetch-path.ts";
 import { type ListBackupsOptions, listBackups } from "./list-backups.ts";

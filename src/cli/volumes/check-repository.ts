@@ -5,11 +5,11 @@ import type {
   RepositoryDamageJson,
   RepositoryJson,
 } from "../../api/wire/swarm-repository.ts";
-import { escapeControl } from "../output/escape-control.ts";
 import { formatAge, parseTime } from "../output/units.ts";
 import { patiently } from "../patiently.ts";
 import { pacedPause } from "../pause.ts";
 import type { OpenSession, Session } from "../session.ts";
+import { escapeControl } from "../text/escape-control.ts";
 import { timeText } from "./back-up-volume.ts";
 
 const path = "/swarm/repository";

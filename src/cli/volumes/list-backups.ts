@@ -1,10 +1,10 @@
 import type { BackupStatusJson, VolumeBackupJson } from "../../api/wire/volume-backup.ts";
 import { formatBytes } from "../../base/size.ts";
 import { ApiError } from "../../client/connection/client.ts";
-import { escapeControl } from "../output/escape-control.ts";
-import { checkFormat } from "../output/list.ts";
 import { formatAge, parseTime } from "../output/units.ts";
 import { printList, type Session } from "../session.ts";
+import { escapeControl } from "../text/escape-control.ts";
+import { checkFormat } from "../text/list.ts";
 import { timeText } from "./back-up-volume.ts";
 import { verifyNotes } from "./verify-volume.ts";
 import { knowingVolumes, volumePath } from "./volume-calls.ts";

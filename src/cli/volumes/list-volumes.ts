@@ -1,8 +1,8 @@
 import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
 import { formatBytes } from "../../base/size.ts";
-import { escapeControl } from "../output/escape-control.ts";
-import { checkFormat } from "../output/list.ts";
 import { filterQuery, labelsText, printList, type Session } from "../session.ts";
+import { escapeControl } from "../text/escape-control.ts";
+import { checkFormat } from "../text/list.ts";
 import { knowingVolumes } from "./volume-calls.ts";
 import { backupText, staleCopyText, volumeNotes } from "./volume-texts.ts";
 

@@ -2,11 +2,11 @@ import type { ClusterVolumeJson, RemovedCopiesJson } from "../../api/wire/cluste
 import { ClusterError } from "../../base/errors.ts";
 import { formatBytes } from "../../base/size.ts";
 import { ApiError } from "../../client/connection/client.ts";
+import { invalid } from "../../project/values/values.ts";
 import { nodeRefOf } from "../input/node-ref.ts";
-import { invalid } from "../input/values.ts";
-import { escapeControl } from "../output/escape-control.ts";
 import { shortId } from "../output/units.ts";
 import { forEachName, type Session } from "../session.ts";
+import { escapeControl } from "../text/escape-control.ts";
 import { knowingVolumes, volumePath } from "./volume-calls.ts";
 
 /** A command about this node's volumes does not wait longer for the leader. */

@@ -1,7 +1,7 @@
 import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
 import type { RestoreStartedJson } from "../../api/wire/volume-backup.ts";
+import { invalid } from "../../project/values/values.ts";
 import { nodeRefOf } from "../input/node-ref.ts";
-import { invalid } from "../input/values.ts";
 import { problemText, type Session } from "../session.ts";
 import { timeText } from "./back-up-volume.ts";
 import { parseBackupChoice } from "./backup-choice.ts";

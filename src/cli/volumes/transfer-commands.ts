@@ -1,8 +1,8 @@
 import { type Command, Option } from "commander";
 import type { TransferStartedJson } from "../../api/wire/cluster-volume.ts";
 import { nodeRefOf } from "../input/node-ref.ts";
-import { escapeControl } from "../output/escape-control.ts";
 import type { OpenSession, Session } from "../session.ts";
+import { escapeControl } from "../text/escape-control.ts";
 import { parseCopy } from "./remove-volumes.ts";
 import { getVolumes, knowingVolumes, volumePath } from "./volume-calls.ts";
 import { progressLine, waitForTransfer } from "./wait-for-transfer.ts";

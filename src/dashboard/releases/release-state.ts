@@ -1,5 +1,5 @@
 import type { ReleaseJson } from "../../api/wire/release.ts";
-import { lapsesOf } from "../../api/wire/serving.ts";
+import { lapsesOf } from "../../cli/rollout/lapses.ts";
 import type { Cluster } from "../state/cluster.ts";
 import type { Health } from "../state/health.ts";
 

@@ -4,7 +4,8 @@ import type {
   ServiceModeJson,
   ServiceSpecJson,
 } from "../../api/wire/service.ts";
-import { keysOfJson } from "../../cli/fields/field-keys.ts";
+import { defaultOrderOf } from "../../cli/service/task-flags.ts";
+import { keysOfJson } from "../fields/field-keys.ts";
 import {
   containerFields,
   healthFields,
@@ -14,11 +15,10 @@ import {
   restartFields,
   rollbackFields,
   updateFields,
-} from "../../cli/fields/service-fields.ts";
-import { isSameReference } from "../../cli/input/image-names.ts";
-import { privilegeSettingsOf } from "../../cli/privileges/settings.ts";
-import { defaultOrderOf } from "../../cli/service/task-flags.ts";
+} from "../fields/service-fields.ts";
 import { imageLabel } from "../names.ts";
+import { isSameReference } from "../values/image-names.ts";
+import { privilegeSettingsOf } from "../values/privilege-settings.ts";
 import { compact, ownLabels, unless } from "./export-values.ts";
 
 /** The image as the compose file named it, unless `service update` has set another one since. */

@@ -1,10 +1,10 @@
 import { basename, dirname, relative } from "node:path";
 import type { Entry } from "../../api/syntax/project-files/archive.ts";
 import { accessText } from "../../api/syntax/project-files/marks.ts";
+import { type Kind, shownPath } from "../schema/project-paths.ts";
 import { type Disk, emptyScan, type Scan, type ScanOptions } from "./disk.ts";
 import { isFileName } from "./local-data.ts";
 import type { Memory } from "./memory.ts";
-import { type Kind, shownPath } from "./project-paths.ts";
 import { choiceText, type Source } from "./sources.ts";
 
 const emptyFolder: Entry = { path: "", type: "folder", mode: 0o755, size: 0, content: "" };

@@ -3,7 +3,7 @@ import type { MountJson, ServiceSpecJson } from "../../api/wire/service.ts";
 import type { FoundPaths } from "../../cli/volumes/find-paths.ts";
 import { scopedName } from "../names.ts";
 import type { VolumeFields } from "../schema/decode-service.ts";
-import type { StackModel } from "../stack-model.ts";
+import type { StackModel } from "../schema/stack-model.ts";
 
 /** What a deploy says of a path of the nodes. */
 export interface PathReport {

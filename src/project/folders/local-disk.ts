@@ -14,6 +14,7 @@ import { basename, dirname, join, relative, resolve } from "node:path";
 import { bytesMax, type Entry, entriesMax } from "../../api/syntax/project-files/archive.ts";
 import { errnoCode, errorMessage } from "../../base/errors.ts";
 import { byText } from "../names.ts";
+import { isBelow, isWithin, shownPath } from "../schema/project-paths.ts";
 import { type Disk, emptyScan, type Scan, type ScanOptions } from "./disk.ts";
 import { gitIgnored } from "./git-ignored.ts";
 import {
@@ -23,7 +24,6 @@ import {
   isPlaceholder,
   isStateName,
 } from "./local-data.ts";
-import { isBelow, isWithin, shownPath } from "./project-paths.ts";
 
 const chunkBytes = 64 * 1024;
 const scratch = Buffer.alloc(chunkBytes);

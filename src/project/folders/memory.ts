@@ -10,7 +10,7 @@ import {
 import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
 import { stackLabel } from "../names.ts";
-import { type Kind, kinds } from "./project-paths.ts";
+import { type Kind, kinds } from "../schema/project-paths.ts";
 
 /** The value of the kind's label on the secret for a read-only folder that the project lacked. */
 export const missingKind = "missing";

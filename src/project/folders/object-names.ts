@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { ClusterError } from "../../base/errors.ts";
 import { objectName, scopedName } from "../names.ts";
-import type { StackModel } from "../stack-model.ts";
+import type { StackModel } from "../schema/stack-model.ts";
 import type { Memory } from "./memory.ts";
 import type { Source } from "./sources.ts";
 

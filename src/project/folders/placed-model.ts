@@ -11,11 +11,11 @@ import {
 import { defined } from "../../base/defined.ts";
 import { formatBytes } from "../../base/size.ts";
 import type { VolumeFields } from "../schema/decode-service.ts";
-import type { StackModel, StackService } from "../stack-model.ts";
+import { isBelow } from "../schema/project-paths.ts";
+import type { StackModel, StackService } from "../schema/stack-model.ts";
 import { missingKind } from "./memory.ts";
 import { secretNameOf } from "./object-names.ts";
 import type { Placement } from "./plan-folders.ts";
-import { isBelow } from "./project-paths.ts";
 
 /** Pure: the model with volumes and secrets in place of bind mounts. `dataOf` gives the data of a placement's secret. */
 export function placedModel(

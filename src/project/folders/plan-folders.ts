@@ -1,12 +1,12 @@
 import { basename, relative } from "node:path";
 import { ClusterError } from "../../base/errors.ts";
-import type { StackModel } from "../stack-model.ts";
+import { isBelow, isWithin, type ProjectPaths, shownPath } from "../schema/project-paths.ts";
+import type { StackModel } from "../schema/stack-model.ts";
 import { type Content, contentOf, type Surroundings } from "./choose-content.ts";
 import type { Disk } from "./disk.ts";
 import { isFileName } from "./local-data.ts";
 import type { Memory } from "./memory.ts";
 import { volumeNames } from "./object-names.ts";
-import { isBelow, isWithin, type ProjectPaths, shownPath } from "./project-paths.ts";
 import { bindPaths, choiceText, formerBinds, type Source, sourcesOf } from "./sources.ts";
 
 /** What becomes of one source. */

@@ -1,7 +1,5 @@
 import { join, posix, relative } from "node:path";
 import { byText, scopedName } from "../names.ts";
-import type { StackModel } from "../stack-model.ts";
-import type { KnownBind, Memory } from "./memory.ts";
 import {
   isBelow,
   isWithin,
@@ -9,7 +7,9 @@ import {
   mountsKey,
   type ProjectPaths,
   shownPath,
-} from "./project-paths.ts";
+} from "../schema/project-paths.ts";
+import type { StackModel } from "../schema/stack-model.ts";
+import type { KnownBind, Memory } from "./memory.ts";
 
 /** A path that services mount. */
 export interface Source {

@@ -1,7 +1,7 @@
 import { homedir } from "node:os";
 import { resolve } from "node:path";
-import { seccompFileOf } from "../../cli/privileges/security-options.ts";
 import type { Problems, SourceLocation } from "../problems.ts";
+import { seccompFileOf } from "../values/security-options.ts";
 import { parseShortPort } from "./short-ports.ts";
 import { parseShortVolume } from "./short-volumes.ts";
 import {

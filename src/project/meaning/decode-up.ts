@@ -1,5 +1,4 @@
 import { blockIoKeys, hookKeys, upKeys } from "../../api/fields/compose-up-keys.ts";
-import { textOf } from "../load/tree.ts";
 import {
   anyText,
   bytes,
@@ -16,7 +15,8 @@ import {
   record,
   text,
   textOrNumber,
-} from "../schema/decode.ts";
+} from "../fields/decode.ts";
+import { textOf } from "../load/tree.ts";
 
 const bytesOrUnlimited = decoder("a size such as 512m, or -1", (tree, path, problems) =>
   textOf(tree) === "-1" ? -1 : bytes(tree, path, problems),

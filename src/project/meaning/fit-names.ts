@@ -1,5 +1,5 @@
 import { fittedKey, scopedName } from "../names.ts";
-import type { StackModel, StackService } from "../stack-model.ts";
+import type { StackModel, StackService } from "../schema/stack-model.ts";
 
 /** Pure: the model with names that the cluster takes. A renamed service has its key as an alias already. */
 export function withFittedNames(stack: string, model: StackModel): StackModel {

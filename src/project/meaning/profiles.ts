@@ -1,4 +1,5 @@
 import { filesInRoute } from "../../api/syntax/routes/route-files.ts";
+import { flag } from "../fields/decode.ts";
 import {
   child,
   isNull,
@@ -10,7 +11,6 @@ import {
   withoutKeys,
 } from "../load/tree.ts";
 import { Problems } from "../problems.ts";
-import { flag } from "../schema/decode.ts";
 import { profileNames } from "./decode-up.ts";
 import { presentSpec, type UpContext } from "./draft.ts";
 

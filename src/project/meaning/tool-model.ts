@@ -1,6 +1,6 @@
 import { filesTargetOf } from "../../api/syntax/project-files/marks.ts";
 import { fittedKey, objectName, scopedName } from "../names.ts";
-import type { StackFile, StackModel, StackService } from "../stack-model.ts";
+import type { StackFile, StackModel, StackService } from "../schema/stack-model.ts";
 
 /** The names of the cluster's secrets and configs. */
 export type PresentFiles = Readonly<Record<"secrets" | "configs", readonly string[]>>;

@@ -13,7 +13,7 @@ import {
 import { fittedKey } from "../names.ts";
 import { Problems, type SourceLocation } from "../problems.ts";
 import { decodeProject, type Project } from "../schema/project.ts";
-import type { StackModel, UpFacts, UpService } from "../stack-model.ts";
+import type { StackModel, UpFacts, UpService } from "../schema/stack-model.ts";
 import { rewriteContainer, type Surroundings, withLiteralBraces } from "./container.ts";
 import { type UpFields, upService } from "./decode-up.ts";
 import { Draft, isEarlier, presentSpec, type UpContext } from "./draft.ts";

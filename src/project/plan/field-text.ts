@@ -1,4 +1,4 @@
-import { formatDuration } from "../schema/units.ts";
+import { formatDuration } from "../fields/units.ts";
 
 const durations = [
   ...["Delay", "Monitor", "Window", "StopGracePeriod"],

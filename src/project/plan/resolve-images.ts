@@ -1,10 +1,10 @@
 import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
-import { isSameReference } from "../../cli/input/image-names.ts";
 import { pinImage, withDigest } from "../../cli/service/pin-image.ts";
 import type { Session } from "../../cli/session.ts";
 import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
 import { imageOf as exportedImageOf } from "../export/export-fields.ts";
 import { imageLabel } from "../names.ts";
+import { isSameReference } from "../values/image-names.ts";
 
 /** When to ask the registry for the current digest of a tag. */
 export const resolveChoices = ["always", "changed", "never"] as const;

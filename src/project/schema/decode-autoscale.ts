@@ -1,7 +1,7 @@
 import { parsePolicy } from "../../api/syntax/autoscale/policy.ts";
 import { policyKeys } from "../../api/syntax/autoscale/policy-fields.ts";
 import { errorMessage } from "../../base/errors.ts";
-import { anyText, type Decode, decoder, list, record } from "./decode.ts";
+import { anyText, type Decode, decoder, list, record } from "../fields/decode.ts";
 
 const values: Decode<string[]> = decoder("a value or a list of values", (tree, path, problems) => {
   if (tree.kind === "list") return list(anyText)(tree, path, problems);

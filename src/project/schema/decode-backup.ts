@@ -1,4 +1,4 @@
-import { anyText, type Decode, type Decoded, decoder, record } from "./decode.ts";
+import { anyText, type Decode, type Decoded, decoder, record } from "../fields/decode.ts";
 
 /** The top-level key that turns on backups for all volumes of the file. */
 export const backupKey = "x-skep-backup";

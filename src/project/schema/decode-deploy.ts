@@ -1,16 +1,5 @@
 import { deployKeys, reservationKeys } from "../../api/fields/compose-service-keys.ts";
 import { canaryShareShape, readCanaryShare } from "../../api/syntax/canary-share.ts";
-import { decodersOf } from "../../cli/fields/field-keys.ts";
-import {
-  healthFields,
-  limitFields,
-  placementFields,
-  reservationFields,
-  restartFields,
-  rollbackFields,
-  updateFields,
-} from "../../cli/fields/service-fields.ts";
-import { deviceRequests } from "../../cli/privileges/decode-privileges.ts";
 import {
   anyText,
   choice,
@@ -23,9 +12,20 @@ import {
   nonEmptyText,
   record,
   textOrNumber,
-} from "./decode.ts";
+} from "../fields/decode.ts";
+import { decodersOf } from "../fields/field-keys.ts";
+import { lenient } from "../fields/lenient.ts";
+import {
+  healthFields,
+  limitFields,
+  placementFields,
+  reservationFields,
+  restartFields,
+  rollbackFields,
+  updateFields,
+} from "../fields/service-fields.ts";
 import { autoscale } from "./decode-autoscale.ts";
-import { lenient } from "./lenient.ts";
+import { deviceRequests } from "./decode-privileges.ts";
 
 const canaryShare: Decode<string> = decoder(canaryShareShape, (tree, path, problems) => {
   const text = anyText(tree, path, problems);

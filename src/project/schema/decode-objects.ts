@@ -5,7 +5,6 @@ import {
   secretKeys,
   subnetKeys,
 } from "../../api/fields/compose-keys.ts";
-import { kinds, mountsKey } from "../folders/project-paths.ts";
 import {
   anyText,
   type Decode,
@@ -18,8 +17,9 @@ import {
   optionalText,
   record,
   text,
-} from "./decode.ts";
+} from "../fields/decode.ts";
 import { backup, backupKey } from "./decode-backup.ts";
+import { kinds, mountsKey } from "./project-paths.ts";
 
 const common = { name: nonEmptyText, external: flag, labels: mapOf(anyText, "") };
 

@@ -1,8 +1,8 @@
 import { parseRoute } from "../../api/syntax/routes/route-text.ts";
 import { errorMessage } from "../../base/errors.ts";
+import { type Decode, decoder, list, text } from "../fields/decode.ts";
+import { lenient } from "../fields/lenient.ts";
 import { textOf } from "../load/tree.ts";
-import { type Decode, decoder, list, text } from "./decode.ts";
-import { lenient } from "./lenient.ts";
 
 const route: Decode<string> = decoder(
   "a route as for --route, such as shop.example.com:8000",

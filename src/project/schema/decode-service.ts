@@ -10,10 +10,6 @@ import {
 } from "../../api/fields/compose-service-keys.ts";
 import { portAddressShape, readPortAddress } from "../../api/syntax/port-addresses/port-address.ts";
 import { tmpfsOptionExamples } from "../../api/syntax/tmpfs-options.ts";
-import { decodersOf } from "../../cli/fields/field-keys.ts";
-import { containerFields } from "../../cli/fields/service-fields.ts";
-import { recursiveWords } from "../../cli/input/bind-recursive.ts";
-import { privilegeDecoders } from "../../cli/privileges/decode-privileges.ts";
 import {
   anyText,
   bytes,
@@ -32,11 +28,15 @@ import {
   record,
   text,
   textOrNumber,
-} from "./decode.ts";
+} from "../fields/decode.ts";
+import { decodersOf } from "../fields/field-keys.ts";
+import { lenient, lenientInStacks } from "../fields/lenient.ts";
+import { containerFields } from "../fields/service-fields.ts";
+import { recursiveWords } from "../values/bind-recursive.ts";
 import { autoscale } from "./decode-autoscale.ts";
 import { deploy, healthcheck } from "./decode-deploy.ts";
+import { privilegeDecoders } from "./decode-privileges.ts";
 import { extensionRoutes, routes } from "./decode-routes.ts";
-import { lenient, lenientInStacks } from "./lenient.ts";
 import { readTmpfsItem } from "./tmpfs-item.ts";
 
 const absolutePath: Decode<string> = decoder("an absolute path", (tree, path, problems) => {

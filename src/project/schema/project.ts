@@ -1,7 +1,7 @@
 import { defined } from "../../base/defined.ts";
+import { anything, type Decode } from "../fields/decode.ts";
 import { child, type MapTree, withChild } from "../load/tree.ts";
 import type { Problems, SourceLocation } from "../problems.ts";
-import { anything, type Decode } from "./decode.ts";
 import { type BackupFields, backupKey } from "./decode-backup.ts";
 import {
   type ConfigFields,

@@ -2,13 +2,13 @@ import { variableTarget } from "../../api/syntax/secret-variable.ts";
 import type { ContainerSpecJson, FileTargetJson, HealthcheckJson } from "../../api/wire/service.ts";
 import { defined } from "../../base/defined.ts";
 import { capabilityName } from "../../base/kernel/capability-names.ts";
-import { jsonOfKeys } from "../../cli/fields/field-keys.ts";
-import { containerFields, healthFields } from "../../cli/fields/service-fields.ts";
-import { settingsOfKeys } from "../../cli/privileges/decode-privileges.ts";
-import { setPrivileges } from "../../cli/privileges/settings.ts";
+import { jsonOfKeys } from "../fields/field-keys.ts";
+import { containerFields, healthFields } from "../fields/service-fields.ts";
 import { byText, objectName, stackLabels } from "../names.ts";
+import { settingsOfKeys } from "../schema/decode-privileges.ts";
 import type { FileReferenceFields, ServiceFields } from "../schema/decode-service.ts";
-import type { StackFile, StackModel, StackService } from "../stack-model.ts";
+import type { StackFile, StackModel, StackService } from "../schema/stack-model.ts";
+import { setPrivileges } from "../values/privilege-settings.ts";
 import { mountOf, tmpfsMount } from "./stack-mounts.ts";
 
 /** The IDs of secrets and configs by name. Objects that do not exist yet are missing. */

@@ -1,11 +1,11 @@
 import type { MountJson } from "../../api/wire/service.ts";
 import { must } from "../../base/assert.ts";
 import { defined } from "../../base/defined.ts";
-import { recursiveOptions } from "../../cli/input/bind-recursive.ts";
 import { objectName, stackLabels } from "../names.ts";
 import type { VolumeFields } from "../schema/decode-service.ts";
+import type { StackModel } from "../schema/stack-model.ts";
 import { readTmpfsItem } from "../schema/tmpfs-item.ts";
-import type { StackModel } from "../stack-model.ts";
+import { recursiveOptions } from "../values/bind-recursive.ts";
 import { withBackupLabels } from "./stack-backups.ts";
 
 /** Pure: converts a volume of a service to the API's mount. Named volumes get the stack's prefix and label. */

@@ -1,7 +1,7 @@
 import { defined } from "../../base/defined.ts";
 import { byText, objectName, stackLabels } from "../names.ts";
 import type { NetworkFields } from "../schema/decode-objects.ts";
-import type { StackFile, StackModel } from "../stack-model.ts";
+import type { StackFile, StackModel } from "../schema/stack-model.ts";
 
 /** Body of POST /networks/create. */
 export interface NetworkRequest {

@@ -1,6 +1,6 @@
 import { withFileNames } from "../../api/syntax/routes/route-files.ts";
 import { objectName } from "../names.ts";
-import type { StackModel, StackService } from "../stack-model.ts";
+import type { StackModel, StackService } from "../schema/stack-model.ts";
 
 export function writtenRoutes({ fields }: StackService): string[] {
   return [...(fields.routes ?? []), ...(fields["x-routes"] ?? [])];

@@ -9,7 +9,8 @@ import type {
   UpdateConfigJson,
 } from "../../api/wire/service.ts";
 import { defined } from "../../base/defined.ts";
-import { jsonOfKeys } from "../../cli/fields/field-keys.ts";
+import { defaultOrderOf } from "../../cli/service/task-flags.ts";
+import { jsonOfKeys } from "../fields/field-keys.ts";
 import {
   limitFields,
   placementFields,
@@ -17,16 +18,15 @@ import {
   restartFields,
   rollbackFields,
   updateFields,
-} from "../../cli/fields/service-fields.ts";
-import type { PortRequest } from "../../cli/input/ports.ts";
-import { withKeepSource } from "../../cli/service/keep-source.ts";
-import { withRoutes } from "../../cli/service/route-flags.ts";
-import { withSkepLabels } from "../../cli/service/skep-labels.ts";
-import { defaultOrderOf } from "../../cli/service/task-flags.ts";
+} from "../fields/service-fields.ts";
 import { imageLabel, objectName, scopedName, stackLabels } from "../names.ts";
 import type { ServiceFields } from "../schema/decode-service.ts";
 import { servicePorts } from "../schema/service-ports.ts";
-import type { StackModel, StackService } from "../stack-model.ts";
+import type { StackModel, StackService } from "../schema/stack-model.ts";
+import { withKeepSource } from "../values/keep-source.ts";
+import type { PortRequest } from "../values/ports.ts";
+import { withRoutes } from "../values/route-flags.ts";
+import { withSkepLabels } from "../values/skep-labels.ts";
 import { containerOf, type FileIds } from "./stack-container.ts";
 import { stackRoutes } from "./stack-routes.ts";
 

@@ -6,7 +6,7 @@ import { sealedLabel } from "../../../src/api/syntax/project-files/marks.ts";
 import type { SecretJson } from "../../../src/api/wire/secret.ts";
 import { must } from "../../../src/base/assert.ts";
 import { tryCommand } from "../../../src/base/command.ts";
-import { previewDraft, stackText } from "../../../src/cli/dashboard/stacks/stack-routes.ts";
+import { previewDraft, stackText } from "../../../src/cli/dashboard/stack-routes.ts";
 import { ApiClient } from "../../../src/client/connection/client.ts";
 import { getJson, nodeIdOf, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../../support/cluster/test-daemon.ts";

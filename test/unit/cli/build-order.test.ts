@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { baseNames, inRounds } from "../../../src/cli/deploy/build-order.ts";
+import { baseNames, inRounds } from "../../../src/project/plan/build-order.ts";
 
 describe("the order of builds", () => {
   const dockerfiles = {

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import type { NodeJson } from "../../../src/api/wire/node.ts";
 import type { ServiceJson, ServiceModeJson } from "../../../src/api/wire/service.ts";
 import type { TaskJson, TaskStateJson } from "../../../src/api/wire/task.ts";
-import { convergenceOf } from "../../../src/cli/service/convergence.ts";
-import { waitForService } from "../../../src/cli/service/wait.ts";
+import { convergenceOf } from "../../../src/cli/rollout/convergence.ts";
+import { waitForService } from "../../../src/cli/rollout/wait.ts";
 import type { Session } from "../../../src/cli/session.ts";
 import { type ApiClient, ApiError } from "../../../src/client/connection/client.ts";
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { planBuilds } from "../../../src/cli/deploy/plan-builds.ts";
-import { stackNameOf } from "../../../src/cli/deploy/project.ts";
+import { stackNameOf } from "../../../src/cli/project/open-project.ts";
+import { readStack } from "../../../src/project/meaning/read-stack.ts";
+import { planBuilds } from "../../../src/project/plan/plan-builds.ts";
 import { problemLine } from "../../../src/project/problems.ts";
-import { readStack } from "../../../src/project/read-stack.ts";
 
 function read(services: string, purpose: "build" | "deploy" = "build") {
   const sources = [{ file: "f.yml", text: `services: ${services}` }];

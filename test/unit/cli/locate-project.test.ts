@@ -3,7 +3,7 @@ import {
   locateProject,
   type ProjectFlags,
   pruneOf,
-} from "../../../src/cli/deploy/locate-project.ts";
+} from "../../../src/project/load/locate-project.ts";
 
 const files: Readonly<Record<string, string>> = {
   "/p/compose.yaml": "",

@@ -3,7 +3,6 @@ import { Readable } from "node:stream";
 import type { TaskJson } from "../../../src/api/wire/task.ts";
 import { elapsedInWords } from "../../../src/base/elapsed.ts";
 import { formatBytes } from "../../../src/base/size.ts";
-import { checkFormat, formatList } from "../../../src/cli/output/list.ts";
 import {
   type Frame,
   frames,
@@ -11,11 +10,12 @@ import {
   prefixed,
   timeSeconds,
 } from "../../../src/cli/output/logs.ts";
-import { formatTable } from "../../../src/cli/output/table.ts";
 import { taskNotes, taskRows } from "../../../src/cli/output/tasks.ts";
 import { parseTime, shortId } from "../../../src/cli/output/units.ts";
 import { sourceLabel } from "../../../src/cli/service/logs.ts";
 import { filterQuery } from "../../../src/cli/session.ts";
+import { checkFormat, formatList } from "../../../src/cli/text/list.ts";
+import { formatTable } from "../../../src/cli/text/table.ts";
 
 const nowMs = Date.parse("2026-01-01T00:10:00Z");
 

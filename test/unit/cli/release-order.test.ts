@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { inReleaseOrder } from "../../../src/cli/deploy/release-order.ts";
 import type { ServiceStep } from "../../../src/project/plan/plan-stack.ts";
+import { inReleaseOrder } from "../../../src/project/plan/release-order.ts";
 
 const specWith = (port: number) => ({
   Labels: {},

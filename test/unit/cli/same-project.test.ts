@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { kinshipOf } from "../../../src/cli/deploy/same-project.ts";
+import { kinshipOf } from "../../../src/project/plan/same-project.ts";
 
 /** A place is "FOLDER [MARKS [FOLDER IN THE REPOSITORY]]", and a service "NAME[=PROGRAM]". */
 function project(place: string, services: string) {

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { must } from "../../../src/base/assert.ts";
 import { shownCompose, shownDiff } from "../../../src/cli/deploy/shown-values.ts";
+import { configText } from "../../../src/project/export/print-config.ts";
 import { compareSpecs } from "../../../src/project/plan/compare-specs.ts";
 import { changeLine, newServiceLines } from "../../../src/project/plan/print-diff.ts";
-import { configText } from "../../../src/project/print-config.ts";
 import { serviceSpecOf } from "../../../src/project/specs/stack-service.ts";
 import { read } from "../project/helpers.ts";
 

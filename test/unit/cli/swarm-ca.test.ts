@@ -9,7 +9,7 @@ import {
   progressText,
   readCaFlags,
   rotatedSpec,
-} from "../../../src/cli/commands/swarm-ca.ts";
+} from "../../../src/cli/swarm/swarm-ca.ts";
 
 describe("skep swarm ca: flags", () => {
   const pem = "-----BEGIN CERTIFICATE-----\nCERT\n-----END CERTIFICATE-----\n";

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
+import { outline } from "../../../src/cli/output/outline.ts";
+import { problemText } from "../../../src/cli/session.ts";
 import {
   escapeControl,
   escapeControlInLines,
   escapeOutput,
-} from "../../../src/cli/output/escape-control.ts";
-import { formatList, formatTemplate } from "../../../src/cli/output/list.ts";
-import { outline } from "../../../src/cli/output/outline.ts";
-import { formatTable } from "../../../src/cli/output/table.ts";
-import { problemText } from "../../../src/cli/session.ts";
+} from "../../../src/cli/text/escape-control.ts";
+import { formatList, formatTemplate } from "../../../src/cli/text/list.ts";
+import { formatTable } from "../../../src/cli/text/table.ts";
 
 const evil = "web\u001b[31m\r\nfake line\u202e";
 const shown = "web\\x1b[31m\\r\\nfake line\\u202e";

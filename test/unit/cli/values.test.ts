@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { isClusterError } from "../../../src/base/errors.ts";
 import { normalizeBooleanFlags } from "../../../src/cli/command.ts";
-import { formatPort, parsePublish } from "../../../src/cli/input/ports.ts";
+import { formatPort, parsePublish } from "../../../src/project/values/ports.ts";
 import {
   parseBytes,
   parseChoice,
@@ -11,7 +11,7 @@ import {
   parseEntries,
   parseLabels,
   parseRatio,
-} from "../../../src/cli/input/values.ts";
+} from "../../../src/project/values/values.ts";
 
 /** Invalid values, and the part of the error that describes a valid one. */
 function refused(flag: string, read: () => unknown): void {

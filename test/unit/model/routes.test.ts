@@ -4,11 +4,11 @@ import {
   parseRoutes,
   routeOptions,
 } from "../../../src/api/syntax/routes/route-text.ts";
-import { withRoutes } from "../../../src/cli/service/route-flags.ts";
 import type { ServiceSpecInput } from "../../../src/gen/skep/ServiceSpec.ts";
 import { isTaskDirty } from "../../../src/manager/orchestrator/updates/dirty.ts";
 import { featuresOfService } from "../../../src/model/features/uses.ts";
 import { checkRoutes, formerPortsOf, routesOf } from "../../../src/model/routes/service-routes.ts";
+import { withRoutes } from "../../../src/project/values/route-flags.ts";
 import { Deployer } from "../../../src/rest/access/stack/deployer.ts";
 import { aService, aServiceSpec, aTask, aTaskSpec } from "../../support/fakes/builders.ts";
 

@@ -4,11 +4,11 @@ import {
   addressesOverlap,
   readPortAddress,
 } from "../../../src/api/syntax/port-addresses/port-address.ts";
-import { formatPort, parsePublish } from "../../../src/cli/input/ports.ts";
 import type { ServiceFlags } from "../../../src/cli/service/flags.ts";
 import { updatedSpec } from "../../../src/cli/service/update-spec.ts";
 import { PortLedger } from "../../../src/manager/allocator/port-ledger.ts";
 import { parseShortPort } from "../../../src/project/load/short-ports.ts";
+import { formatPort, parsePublish } from "../../../src/project/values/ports.ts";
 
 describe("the address of a port", () => {
   const texts = [

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import type { ServiceJson } from "../../../src/api/wire/service.ts";
 import { must } from "../../../src/base/assert.ts";
-import { formatPort } from "../../../src/cli/input/ports.ts";
 import { exportStack } from "../../../src/project/export/export-stack.ts";
+import { readStack } from "../../../src/project/meaning/read-stack.ts";
 import { compareSpecs } from "../../../src/project/plan/compare-specs.ts";
-import { readStack } from "../../../src/project/read-stack.ts";
 import { serviceSpecOf } from "../../../src/project/specs/stack-service.ts";
+import { formatPort } from "../../../src/project/values/ports.ts";
 
 const withPorts = (ports: string, more = "") =>
   `services: { a: { image: x, ports: [${ports}], ${more} } }`;

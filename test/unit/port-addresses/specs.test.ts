@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { formatPort, parsePublish } from "../../../src/cli/input/ports.ts";
 import type { ServiceSpec } from "../../../src/gen/skep/ServiceSpec.ts";
 import { featuresOfService } from "../../../src/model/features/uses.ts";
 import { checkEndpoint } from "../../../src/model/validate/endpoint.ts";
+import { formatPort, parsePublish } from "../../../src/project/values/ports.ts";
 import { portJson } from "../../../src/rest/translate/services/endpoint.ts";
 import {
   addressLabelWarnings,

@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { checkDaemonHasFlags } from "../../../src/cli/privileges/privilege-flags.ts";
-import { privilegeSettingsOf } from "../../../src/cli/privileges/settings.ts";
-import { withholdPrivileges } from "../../../src/cli/privileges/withhold.ts";
+import { withholdPrivileges } from "../../../src/cli/plan/withhold.ts";
 import { specOfFlags } from "../../../src/cli/service/create-spec.ts";
+import { checkDaemonHasFlags } from "../../../src/cli/service/privilege-flags.ts";
 import { ApiClient } from "../../../src/client/connection/client.ts";
+import { privilegeSettingsOf } from "../../../src/project/values/privilege-settings.ts";
 
 describe("a daemon without privileges of services", () => {
   const server = createServer((request, response) => {

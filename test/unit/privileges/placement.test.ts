@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { must } from "../../../src/base/assert.ts";
-import {
-  privilegeSettingsOf,
-  removePrivilege,
-  setPrivileges,
-} from "../../../src/cli/privileges/settings.ts";
 import type { ContainerSpecInput } from "../../../src/gen/skep/ContainerSpec.ts";
 import type { NodeInput } from "../../../src/gen/skep/Node.ts";
 import type { NodeOffersInput } from "../../../src/gen/skep/NodeOffers.ts";
 import type { ServiceSpecInput } from "../../../src/gen/skep/ServiceSpec.ts";
 import { featureNames } from "../../../src/model/features/features.ts";
 import { type Deployment, withheldKeys } from "../../../src/model/privileges/withheld-keys.ts";
+import {
+  privilegeSettingsOf,
+  removePrivilege,
+  setPrivileges,
+} from "../../../src/project/values/privilege-settings.ts";
 import { nodeInfoOf } from "../../../src/scheduler/node-info.ts";
 import { schedule } from "../../../src/scheduler/schedule.ts";
 import { planPrivileges } from "../../../src/worker/executor/plan-privileges.ts";

@@ -5,7 +5,7 @@ import { specOfFlags } from "../../../src/cli/service/create-spec.ts";
 import { updatedSpec } from "../../../src/cli/service/update-spec.ts";
 import { validateServiceSpec } from "../../../src/model/validate/service.ts";
 import { exportStack } from "../../../src/project/export/export-stack.ts";
-import { readStack } from "../../../src/project/read-stack.ts";
+import { readStack } from "../../../src/project/meaning/read-stack.ts";
 import { serviceSpecOf } from "../../../src/project/specs/stack-service.ts";
 import { Deployer } from "../../../src/rest/access/stack/deployer.ts";
 import { serviceNeeds } from "../../../src/rest/access/stack/spec-needs.ts";

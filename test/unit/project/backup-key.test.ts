@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { configText } from "../../../src/project/print-config.ts";
-import { readModel } from "../../../src/project/read-files.ts";
+import { readModel } from "../../../src/cli/project/read-files.ts";
+import { configText } from "../../../src/project/export/print-config.ts";
 import { mountOf } from "../../../src/project/specs/stack-mounts.ts";
 
 function modelOf(text: string, purpose: "up" | "deploy") {

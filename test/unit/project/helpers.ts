@@ -1,7 +1,7 @@
 import type { ComposeSource } from "../../../src/project/load/load.ts";
+import { readStack } from "../../../src/project/meaning/read-stack.ts";
 import { problemLine } from "../../../src/project/problems.ts";
-import { readStack } from "../../../src/project/read-stack.ts";
-import type { StackModel } from "../../../src/project/stack-model.ts";
+import type { StackModel } from "../../../src/project/schema/stack-model.ts";
 
 export interface ReadResult {
   readonly model: StackModel;

@@ -3,20 +3,20 @@ import { nodeFaultMessage } from "../../../src/api/syntax/node-fault-message.ts"
 import type { NetworkJson } from "../../../src/api/wire/network.ts";
 import type { ServiceJson, ServiceSpecJson } from "../../../src/api/wire/service.ts";
 import type { TaskJson, TaskStateJson } from "../../../src/api/wire/task.ts";
+import { conditionProgress } from "../../../src/cli/rollout/wait-for.ts";
+import type { StackState } from "../../../src/cli/stacks/stack-state.ts";
+import { configText } from "../../../src/project/export/print-config.ts";
+import { readStack } from "../../../src/project/meaning/read-stack.ts";
 import { compareSpecs } from "../../../src/project/plan/compare-specs.ts";
 import { hasChanges, missingExternals, planStack } from "../../../src/project/plan/plan-stack.ts";
 import { diffText, placementText } from "../../../src/project/plan/print-diff.ts";
-import type { StackState } from "../../../src/project/plan/stack-state.ts";
-import { conditionProgress } from "../../../src/project/plan/wait-for.ts";
-import { configText } from "../../../src/project/print-config.ts";
-import { readStack } from "../../../src/project/read-stack.ts";
+import type { StackModel } from "../../../src/project/schema/stack-model.ts";
 import {
   externalNetworks,
   fileRequests,
   networkRequests,
 } from "../../../src/project/specs/stack-objects.ts";
 import { serviceSpecOf } from "../../../src/project/specs/stack-service.ts";
-import type { StackModel } from "../../../src/project/stack-model.ts";
 import { read } from "./helpers.ts";
 
 const noIds = { secrets: new Map<string, string>(), configs: new Map<string, string>() };

@@ -1,13 +1,13 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: the variables of compose files look like this
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { shellWords } from "../../../src/cli/input/shell-words.ts";
-import { parseDuration } from "../../../src/cli/input/values.ts";
+import { formatDuration } from "../../../src/project/fields/units.ts";
 import { parseDotenv } from "../../../src/project/load/dotenv.ts";
 import { parseShortPort } from "../../../src/project/load/short-ports.ts";
 import { parseShortVolume } from "../../../src/project/load/short-volumes.ts";
 import { substitute } from "../../../src/project/load/substitute.ts";
-import { formatDuration } from "../../../src/project/schema/units.ts";
+import { shellWords } from "../../../src/project/values/shell-words.ts";
+import { parseDuration } from "../../../src/project/values/values.ts";
 
 describe("variables in compose files", () => {
   const variables = (name: string): string | undefined =>

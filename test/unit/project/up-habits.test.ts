@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { readStack } from "../../../src/project/read-stack.ts";
+import { readStack } from "../../../src/project/meaning/read-stack.ts";
 import type { Purpose } from "../../../src/project/schema/check-project.ts";
 
 function read(services: string, rest = "volumes: {v: {}}", purpose: Purpose = "up") {

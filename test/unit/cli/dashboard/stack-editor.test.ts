@@ -1,16 +1,12 @@
 import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import {
-  parseDraft,
-  placeDraft,
-  readDraft,
-} from "../../../../src/cli/dashboard/stacks/read-draft.ts";
+import { parseDraft, placeDraft, readDraft } from "../../../../src/cli/dashboard/read-draft.ts";
 import { exportStack } from "../../../../src/project/export/export-stack.ts";
+import { readStack } from "../../../../src/project/meaning/read-stack.ts";
 import { flatFields } from "../../../../src/project/plan/compare-specs.ts";
-import { readStack } from "../../../../src/project/read-stack.ts";
+import type { StackModel } from "../../../../src/project/schema/stack-model.ts";
 import { serviceSpecOf } from "../../../../src/project/specs/stack-service.ts";
-import type { StackModel } from "../../../../src/project/stack-model.ts";
 import { composeFolder } from "../../../support/projects/compose-files.ts";
 
 const read = (text: string, more = {}) =>

@@ -9,7 +9,7 @@ import { localDisk } from "../../../../src/project/folders/local-disk.ts";
 import { memoryOf, type StackFacts } from "../../../../src/project/folders/memory.ts";
 import { placedModel } from "../../../../src/project/folders/placed-model.ts";
 import { type Placement, planFolders } from "../../../../src/project/folders/plan-folders.ts";
-import { readStack } from "../../../../src/project/read-stack.ts";
+import { readStack } from "../../../../src/project/meaning/read-stack.ts";
 import { serviceSpecOf } from "../../../../src/project/specs/stack-service.ts";
 
 /** One deploy. Each mount has a service of its own. */

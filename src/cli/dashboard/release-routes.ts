@@ -1,0 +1,51 @@
+import type { RollbackJson } from "../../api/wire/console-stack.ts";
+import type { ReleaseCreatedJson } from "../../api/wire/release.ts";
+import { field } from "../../base/json-field.ts";
+import { ApiError } from "../../client/connection/client.ts";
+import { checkStackName } from "../../project/names.ts";
+import { betweenText, changesText } from "../deploy/release-texts.ts";
+import { cancelRelease, createRelease, getRelease } from "../stacks/release-calls.ts";
+import { countField, textField } from "./fields.ts";
+import type { JsonCall } from "./route.ts";
+import { sessionOf } from "./session-of.ts";
+
+/** What `stack diff STACK FROM TO` prints. Release 0 stands for an empty stack. */
+export async function releaseDiff(call: JsonCall): Promise<string> {
+  const [session, stack, from] = [sessionOf(call), stackOf(call), countField(call.body, "from")];
+  const to = await getRelease(session, stack, countField(call.body, "to"));
+  const empty = { ...to, Services: [], Networks: [], Secrets: [], Configs: [] };
+  return betweenText(from === 0 ? empty : await getRelease(session, stack, from), to);
+}
+
+/** Tries a rollback to the release `to`. With the `diff` that the user has seen, it also starts it. */
+export async function rollBackStack(call: JsonCall): Promise<RollbackJson> {
+  const [session, stack, to] = [sessionOf(call), stackOf(call), countField(call.body, "to")];
+  const ask = async (isDryRun: boolean) =>
+    rollbackJson(await createRelease(session, stack, {}, { isDryRun, to }));
+  const tried = await ask(true);
+  const seen = field(call.body, "diff");
+  if (seen === undefined) return tried;
+  if (seen === tried.diff) return await ask(false);
+  throw new ApiError(409, "The stack has changed meanwhile. Close this dialog, and look again.");
+}
+
+/** Undoes the release `number`, unless it has ended. */
+export async function undoRelease(call: JsonCall): Promise<object> {
+  const [session, stack] = [sessionOf(call), stackOf(call)];
+  const number = countField(call.body, "number");
+  if ((await getRelease(session, stack, number, true)).State !== "deploying")
+    throw new ApiError(409, `Release ${number} of ${stack} is no longer being deployed.`);
+  await cancelRelease(session, stack);
+  return {};
+}
+
+function rollbackJson({ Release, Unchanged, Warnings }: ReleaseCreatedJson): RollbackJson {
+  const diff = Unchanged ? "" : changesText(Release, false);
+  return { number: Release.Number, diff, warnings: Warnings };
+}
+
+function stackOf({ body }: JsonCall): string {
+  const stack = textField(body, "stack");
+  checkStackName(stack);
+  return stack;
+}

@@ -1,0 +1,131 @@
+import { once } from "node:events";
+import type { StackDraftJson, StackPreviewJson } from "../../api/wire/console-stack.ts";
+import type { ReleaseRequestJson } from "../../api/wire/release.ts";
+import { decodeText } from "../../base/decode-text.ts";
+import { errorMessage } from "../../base/errors.ts";
+import { ApiError } from "../../client/connection/client.ts";
+import { exportStack } from "../../project/export/export-stack.ts";
+import { checkStackName } from "../../project/names.ts";
+import { withChangedSecrets } from "../../project/plan/file-versions.ts";
+import { hasChanges, type StackPlan } from "../../project/plan/plan-stack.ts";
+import { diffText, placementText } from "../../project/plan/print-diff.ts";
+import { releaseContent } from "../../project/plan/release-request.ts";
+import { carryOut } from "../deploy/stack-releases.ts";
+import { removeStack } from "../deploy/stack-removal.ts";
+import { tryDryRun } from "../plan/dry-run.ts";
+import { makePlan } from "../plan/make-plan.ts";
+import { deployStack } from "../rollout/deploy-stack.ts";
+import { createRelease, lacksReleases } from "../stacks/release-calls.ts";
+import { readState } from "../stacks/stack-state.ts";
+import { textField } from "./fields.ts";
+import { parseDraft, placeDraft, readDraft } from "./read-draft.ts";
+import type { JsonCall, SocketCall } from "./route.ts";
+import { sessionOf } from "./session-of.ts";
+
+/** How long a service waits for its dependencies, as in `stack deploy`. */
+const waitTimeoutMs = 600_000;
+
+/** A compose file for the running stack `name`. */
+export async function stackText(call: JsonCall): Promise<string> {
+  const name = checkStackName(textField(call.body, "name"));
+  return exportStack(name, await readState(sessionOf(call), name));
+}
+
+/** Decodes a file that the user has opened, by the rules of the command line. */
+export async function fileText({ body }: JsonCall): Promise<string> {
+  return decodeText(Buffer.from(textField(body, "content"), "base64"), textField(body, "name"));
+}
+
+/** What a deployment of the draft would do. */
+export async function previewDraft(call: JsonCall): Promise<StackPreviewJson> {
+  return (await planDraft(call, parseDraft(call.body))).preview;
+}
+
+/**
+ * Takes one message, a draft with the `diff` that the user has seen, and sends the progress of its deployment. That is
+ * a release, as with `skep deploy`, unless the swarm has none.
+ */
+export async function deployDraft(call: SocketCall): Promise<void> {
+  const { socket, signal } = call;
+  const body: unknown = JSON.parse(String((await once(socket, "message", { signal }))[0]));
+  const draft = parseDraft(body);
+  const { preview, plan, release } = await planDraft(call, draft, true);
+  if (
+    plan === undefined ||
+    preview.errors.length > 0 ||
+    preview.plan?.diff !== textField(body, "diff")
+  ) {
+    throw new ApiError(
+      409,
+      "The cluster has changed since the preview, so nothing was deployed. Preview again.",
+    );
+  }
+  const session = sessionOf(call, (line) => socket.send(Buffer.from(`${line}\n`)));
+  if (release === undefined) {
+    const options = { ...draft, detach: true, awaitsJobs: true, quiet: true, waitTimeoutMs };
+    return await deployStack(session, plan, options);
+  }
+  const created = await createRelease(session, draft.name, release, { isDryRun: false });
+  await carryOut(session, created, {}, { plan });
+}
+
+/** Does what `stack rm` does. */
+export async function removeNamedStack(call: JsonCall): Promise<object> {
+  const name = checkStackName(textField(call.body, "name"));
+  const problems = await removeStack(sessionOf(call), name, true);
+  if (problems.length > 0) throw new ApiError(409, problems.join("\n"));
+  return {};
+}
+
+type Call = Pick<JsonCall, "client" | "signal">;
+
+async function planDraft(
+  call: Call,
+  draft: StackDraftJson,
+  sendsFiles = false,
+): Promise<{
+  preview: StackPreviewJson;
+  plan?: StackPlan;
+  release?: ReleaseRequestJson | undefined;
+}> {
+  const { model: written, ...problems } = readDraft(draft);
+  if (problems.errors.length > 0) return { preview: problems };
+  const printed: string[] = [];
+  const session = sessionOf(call, (line) => printed.push(line));
+  const { model, errors } = await placeDraft(session, draft, written, !sendsFiles);
+  if (errors.length > 0) return { preview: { ...problems, errors } };
+  // After a rollback, the tag still leads to the bad image.
+  const unchecked = await makePlan(session, draft.name, model, "edited");
+  const result = await tryDryRun(session, unchecked, draft.prune);
+  const plan = withChangedSecrets(unchecked, result?.ChangedSecrets ?? []);
+  const refusals = (result?.Services ?? []).flatMap(({ Name, Refusal }) =>
+    Refusal === "" ? [] : [`service ${Name} would be refused: ${Refusal}`],
+  );
+  const content = await releaseContent(
+    draft.name,
+    unchecked,
+    { model, images: new Map() },
+    draft.withRegistryAuth,
+  );
+  const release = { ...content, Prune: draft.prune ? ("all" as const) : ("none" as const) };
+  const error = await createRelease(session, draft.name, release, { isDryRun: true }).then(
+    () => undefined,
+    (cause: unknown) => cause,
+  );
+  const hasReleases = !lacksReleases(error);
+  if (error !== undefined && hasReleases && refusals.length === 0)
+    refusals.push(errorMessage(error));
+  const preview = {
+    errors: refusals.map((message) => ({ message })),
+    warnings: [
+      ...problems.warnings,
+      ...[...printed, ...plan.warnings].map((message) => ({ message })),
+    ],
+    plan: {
+      diff: diffText(plan, draft.prune),
+      placement: result ? placementText(result) : "This daemon cannot predict the placement.",
+      hasChanges: hasChanges(plan, draft.prune),
+    },
+  };
+  return { preview, plan, release: hasReleases ? release : undefined };
+}

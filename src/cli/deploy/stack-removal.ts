@@ -1,0 +1,121 @@
+import type { Command } from "commander";
+import { hasReason } from "../../api/syntax/reasons/from-texts.ts";
+import type { NetworkJson } from "../../api/wire/network.ts";
+import type { TaskJson } from "../../api/wire/task.ts";
+import { ClusterError } from "../../base/errors.ts";
+import { ApiError } from "../../client/connection/client.ts";
+import { stackLabel } from "../../project/names.ts";
+import { pause } from "../pause.ts";
+import { chosenStack, type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
+import { filterQuery, type OpenSession, problemText, type Session } from "../session.ts";
+import { removeReleases } from "../stacks/release-calls.ts";
+import { servicesOf } from "../stacks/stack-state.ts";
+import { escapeControl } from "../text/escape-control.ts";
+import { volumesIfKnown } from "../volumes/volume-calls.ts";
+
+const pollMs = 300;
+const networkGoneMs = 30_000;
+
+/** Adds `skep stack rm` */
+export function addStackRemoval(stack: Command, open: OpenSession): void {
+  withProjectFlags(stack.command("rm"), { hasFileLetter: false })
+    .alias("remove")
+    .alias("down")
+    .description(
+      "Remove stacks with their services, secrets, configs, networks and releases; volumes are kept",
+    )
+    .argument("[stack...]")
+    .option("--force", "without a name, remove the stack of the compose file in this folder")
+    .option("-d, --detach", "do not wait until the tasks have ended", true)
+    .option("--no-detach", "wait for the result; the same as --detach=false")
+    .action(
+      async (names: string[], options: { detach: boolean; force?: boolean } & ProjectFlags) => {
+        const session = open();
+        const problems: string[] = [];
+        for (const given of names.length > 0 ? names : [undefined]) {
+          const name = await chosenStack(given, options);
+          // An unset variable in a script must not take production down.
+          if (!given && !options.projectName && !options.force) {
+            throw new ClusterError(
+              "INVALID_ARGUMENT",
+              `nothing was removed; to remove this project's stack, run \`skep stack rm ${name}\`, or add --force`,
+            );
+          }
+          problems.push(...(await removeStack(session, name, options.detach)));
+        }
+        if (problems.length > 0) throw new Error(problems.join("\n"));
+      },
+    );
+}
+
+/** Resolves with what has failed. Networks are removed last, with retries while stopping tasks still use them. */
+export async function removeStack(
+  session: Session,
+  name: string,
+  detach: boolean,
+): Promise<string[]> {
+  // A release that is being deployed would create services again.
+  await removeReleases(session, name);
+  const filters = filterQuery([], { label: [`${stackLabel}=${name}`] });
+  const services = await servicesOf(session, name);
+  const secrets = await session.client.get<SecretOrConfig[]>("/secrets", { filters });
+  const configs = await session.client.get<SecretOrConfig[]>("/configs", { filters });
+  const networks = await session.client.get<NetworkJson[]>("/networks", { filters });
+  if (services.length + secrets.length + configs.length + networks.length === 0) {
+    session.print(`Nothing found in stack: ${name}`);
+    return [];
+  }
+  const users = services.map(({ Spec }) => Spec.Name);
+  const volumes = users.length === 0 ? [] : await volumesIfKnown(session, { service: users });
+  const problems: string[] = [];
+  const remove = async (noun: string, path: string, objectName: string): Promise<void> => {
+    session.print(`Removing ${noun} ${objectName}`);
+    try {
+      await removeWhenFree(session, path);
+    } catch (error) {
+      problems.push(`failed to remove ${noun} ${objectName}: ${problemText(error)}`);
+    }
+  };
+  for (const { ID, Spec } of services) await remove("service", `/services/${ID}`, Spec.Name);
+  for (const { ID, Spec } of secrets) await remove("secret", `/secrets/${ID}`, Spec.Name);
+  for (const { ID, Spec } of configs) await remove("config", `/configs/${ID}`, Spec.Name);
+  for (const { Id, Name } of networks) await remove("network", `/networks/${Id}`, Name);
+  const kept = new Set(volumes.map(({ ID }) => ID));
+  for (const id of kept) session.print(escapeControl(`Keeping volume ${id}`));
+  if (kept.size > 0)
+    session.print(
+      "The next deploy finds the data again; `skep volume rm --cluster VOLUME` deletes it.",
+    );
+  if (!detach) await waitForEnd(session, name);
+  return problems;
+}
+
+interface SecretOrConfig {
+  readonly ID: string;
+  readonly Spec: { readonly Name: string };
+}
+
+async function removeWhenFree(session: Session, path: string): Promise<void> {
+  const until = session.now() + networkGoneMs;
+  for (;;) {
+    try {
+      await session.client.delete(path);
+      return;
+    } catch (error) {
+      if (error instanceof ApiError && error.status === 404) return;
+      const isInUse = hasReason(error, "in-use");
+      if (!isInUse || session.now() > until) throw error;
+      if (!(await pause(session.interrupted, pollMs))) throw error;
+    }
+  }
+}
+
+async function waitForEnd(session: Session, name: string): Promise<void> {
+  const filters = filterQuery([], { label: [`${stackLabel}=${name}`] });
+  for (;;) {
+    const tasks = await session.client.get<TaskJson[]>("/tasks", { filters });
+    const ended = ["complete", "shutdown", "failed", "rejected", "remove", "orphaned"];
+    if (tasks.every(({ Status }) => ended.includes(Status.State ?? "new"))) return;
+    if (!(await pause(session.interrupted, pollMs))) return;
+  }
+}

@@ -1,0 +1,157 @@
+import type { Command } from "commander";
+import { parse } from "yaml";
+import type { NodeJson } from "../../api/wire/node.ts";
+import type { ServiceJson } from "../../api/wire/service.ts";
+import type { TaskJson } from "../../api/wire/task.ts";
+import { explainOldDaemon } from "../../client/connection/old-daemon.ts";
+import { serviceNameOf } from "../../project/names.ts";
+import { Progress } from "../output/progress.ts";
+import { patiently } from "../patiently.ts";
+import { pacedPause } from "../pause.ts";
+import { type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
+import { namesInStack, stackAndServices } from "../project/stack-and-services.ts";
+import { convergenceOf } from "../rollout/convergence.ts";
+import { filterQuery, type OpenSession, type Session } from "../session.ts";
+import { getRelease, listReleases } from "../stacks/release-calls.ts";
+import { servicesOf } from "../stacks/stack-state.ts";
+import { timeoutOf } from "./stack-releases.ts";
+
+type Verb = "stop" | "start";
+
+interface Flags extends ProjectFlags {
+  readonly detach?: boolean;
+  readonly waitTimeout: string;
+}
+
+const pollMs = 200;
+const endedStates = ["complete", "shutdown", "failed", "rejected", "remove", "orphaned"];
+const descriptions = {
+  stop: "Stop the tasks of a stack; its services, releases, logs and data stay",
+  start: "Start the services that `stack stop` has stopped",
+};
+
+/** Adds `skep stack stop` and `start`. */
+export function addStopAndStart(stack: Command, open: OpenSession): void {
+  for (const verb of ["stop", "start"] as const) {
+    const command = stack
+      .command(verb)
+      .description(descriptions[verb])
+      .argument("[name...]", "services of the project; or a stack, and services of that")
+      .option("-d, --detach", "do not wait, and so ignore the order of depends_on")
+      .option("--wait-timeout <duration>", "maximum time to wait for the services", "10m");
+    withProjectFlags(command).action((words: string[], flags: Flags) =>
+      run(open(), verb, words, flags),
+    );
+  }
+}
+
+/** Pure: groups names so that each depends only on those of earlier groups. A circle is cut anywhere. */
+export function startOrder(
+  names: readonly string[],
+  needs: ReadonlyMap<string, readonly string[]>,
+): string[][] {
+  const depths = new Map<string, number>();
+  const depthOf = (name: string): number => {
+    if (!depths.has(name)) {
+      depths.set(name, 0);
+      depths.set(name, Math.max(-1, ...(needs.get(name) ?? []).map(depthOf)) + 1);
+    }
+    return depths.get(name) ?? 0;
+  };
+  return [...new Set(names.map(depthOf))]
+    .sort((a, b) => a - b)
+    .map((depth) => names.filter((name) => depthOf(name) === depth));
+}
+
+async function run(session: Session, verb: Verb, words: string[], flags: Flags): Promise<void> {
+  const untilMs = session.now() + timeoutOf(flags) / 1e6;
+  const { stack, names } = await stackAndServices(session, words, flags);
+  const all = (await servicesOf(session, stack)).map(({ Spec }) => Spec.Name);
+  const chosen = namesInStack(stack, names.length > 0 ? names : all, all);
+  const groups = startOrder([...new Set(chosen)], await dependenciesIn(session, stack));
+  const late: string[] = [];
+  // After Ctrl-C or the timeout the rest follows at once, so that no stack stays half stopped.
+  for (const group of verb === "start" ? groups : groups.reverse()) {
+    for (const name of group) {
+      const post = () => session.client.post(`/services/${name}/${verb}`);
+      await patiently(session, post).catch(explainOldDaemon(`skep stack ${verb}`));
+      session.print(`${verb === "stop" ? "Stopping" : "Starting"} service ${name}`);
+    }
+    for (const name of flags.detach ? [] : group) {
+      if (!(await waitFor(session, verb, name, untilMs))) late.push(name);
+    }
+  }
+  if (late.length === 0 || session.interrupted.aborted) return;
+  const hint = `see \`skep stack ps ${stack}\` and \`skep stack logs ${stack}\``;
+  throw new Error(`${late.join(", ")} did not ${verb} within ${flags.waitTimeout}; ${hint}`);
+}
+
+// The steps of a release have only the dependencies with a condition, and its compose file has all.
+async function dependenciesIn(session: Session, stack: string): Promise<Map<string, string[]>> {
+  const present = (await listReleases(session, stack)).find(({ State }) => State === "deployed");
+  const text = present && (await getRelease(session, stack, present.Number)).Compose;
+  const services: Record<string, { depends_on?: string[] | object }> =
+    parse(text ?? "", { logLevel: "silent", maxAliasCount: -1 })?.services ?? {};
+  const named = (key: string) => serviceNameOf(stack, key);
+  return new Map(
+    Object.entries(services).map(([key, { depends_on: needs = [] }]) => [
+      named(key),
+      (Array.isArray(needs) ? needs : Object.keys(needs)).map(named),
+    ]),
+  );
+}
+
+async function waitFor(
+  session: Session,
+  verb: Verb,
+  name: string,
+  untilMs: number,
+): Promise<boolean> {
+  const { client, interrupted } = session;
+  const progress = new Progress(session);
+  const pause = pacedPause(interrupted, pollMs);
+  while (!interrupted.aborted && (await pause())) {
+    const [service, tasks, nodes] = await patiently(session, () =>
+      Promise.all([
+        client.get<ServiceJson>(`/services/${name}`, { status: true }),
+        client.get<TaskJson[]>("/tasks", { filters: filterQuery([], { service: [name] }) }),
+        client.get<NodeJson[]>("/nodes"),
+      ]),
+    );
+    if (Boolean(service.Stopped) !== (verb === "stop"))
+      throw new Error(`somebody else has ${service.Stopped ? "stopped" : "started"} ${name} again`);
+    const live = tasks.filter(({ Status }) => !endedStates.includes(Status.State ?? "new"));
+    if (
+      verb === "stop" ? hasStopped(session, name, live, nodes) : hasStarted(service, tasks, nodes)
+    )
+      return true;
+    if (verb === "start")
+      progress.show(convergenceOf(service, tasks, nodes).errors.map((text) => `${name} ${text}`));
+    if (session.now() > untilMs) break;
+  }
+  return false;
+}
+
+function hasStopped(session: Session, name: string, live: TaskJson[], nodes: NodeJson[]): boolean {
+  const hosts = nodes.filter(({ ID }) => live.some(({ NodeID }) => NodeID === ID));
+  if (hosts.some(({ Status }) => Status.State !== "down")) return false;
+  for (const { Description } of hosts)
+    session.warn(`node ${Description.Hostname} is down, so ${name} may run there until it is back`);
+  return true;
+}
+
+// Jobs are not waited for, and neither is a task that has done its work and is not restarted.
+function hasStarted(service: ServiceJson, tasks: TaskJson[], nodes: NodeJson[]): boolean {
+  const { Mode, TaskTemplate } = service.Spec;
+  if (Mode.ReplicatedJob || Mode.GlobalJob) return true;
+  if (service.Standing)
+    return (
+      service.Standing.State === "running" || service.Standing.Ready >= service.Standing.Wanted
+    );
+  const mayEnd = (TaskTemplate.RestartPolicy?.Condition ?? "any") !== "any";
+  const byAge = tasks.toSorted((a, b) => Date.parse(a.CreatedAt) - Date.parse(b.CreatedAt));
+  const newest = [...new Map(byAge.map((task) => [task.Slot || task.NodeID, task])).values()];
+  const done = newest.filter(({ Status }) => mayEnd && Status.State === "complete");
+  const { running, wanted } = convergenceOf(service, tasks, nodes);
+  return running + done.length >= wanted;
+}

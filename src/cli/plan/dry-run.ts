@@ -1,0 +1,37 @@
+import type { DryRunResponseJson } from "../../api/wire/dry-run.ts";
+import { ApiError } from "../../client/connection/client.ts";
+import { type StackPlan, specToSend, startsAnew } from "../../project/plan/plan-stack.ts";
+import type { Session } from "../session.ts";
+
+/** Asks the leader where the tasks of a plan would run, and which of its secrets have other data now. */
+export async function dryRun(
+  session: Session,
+  plan: StackPlan,
+  prune: boolean,
+): Promise<DryRunResponseJson> {
+  return await session.client.post<DryRunResponseJson>("/services/dry-run", {
+    body: {
+      // A deploy leaves the other services alone, even if their specs are written in another way.
+      Services: plan.services.map((step) =>
+        startsAnew(step) ? specToSend(step) : step.present?.Spec,
+      ),
+      RemovedServices: prune ? plan.orphans.map(({ ID }) => ID) : [],
+      Secrets: plan.secrets
+        .filter(({ action }) => action === "check" || action === "labels")
+        .map(({ request }) => request),
+    },
+  });
+}
+
+/** Like `dryRun`, but resolves with undefined for dockerd, which does not have this route. */
+export async function tryDryRun(
+  ...args: Parameters<typeof dryRun>
+): Promise<DryRunResponseJson | undefined> {
+  try {
+    return await dryRun(...args);
+  } catch (error) {
+    if (error instanceof ApiError && (error.status === 404 || error.status === 405))
+      return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,159 @@
+import { Readable } from "node:stream";
+import { json } from "node:stream/consumers";
+import { sealedLabel } from "../../api/syntax/project-files/marks.ts";
+import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
+import type {
+  FilesFoundJson,
+  FilesQueryJson,
+  FilesStoredJson,
+} from "../../api/wire/project-files.ts";
+import type { SecretJson } from "../../api/wire/secret.ts";
+import type { ServiceSpecJson } from "../../api/wire/service.ts";
+import { ClusterError, isClusterError } from "../../base/errors.ts";
+import { formatBytes } from "../../base/size.ts";
+import { ApiError } from "../../client/connection/client.ts";
+import type { Disk } from "../../project/folders/disk.ts";
+import { pathReport, withMadeFolders } from "../../project/folders/host-paths.ts";
+import { localDisk } from "../../project/folders/local-disk.ts";
+import { memoryOf, type StackFacts } from "../../project/folders/memory.ts";
+import { secretNameOf } from "../../project/folders/object-names.ts";
+import { type Packed, pack } from "../../project/folders/pack.ts";
+import { placedModel, placementLine } from "../../project/folders/placed-model.ts";
+import { planFolders } from "../../project/folders/plan-folders.ts";
+import { choiceText, type Source } from "../../project/folders/sources.ts";
+import type { StackModel } from "../../project/schema/stack-model.ts";
+import { patiently } from "../patiently.ts";
+import type { Session } from "../session.ts";
+import { getRelease, listReleases } from "../stacks/release-calls.ts";
+import { servicesOf } from "../stacks/stack-state.ts";
+import { escapeControlInLines } from "../text/escape-control.ts";
+import { findPaths } from "../volumes/find-paths.ts";
+
+export interface FolderOptions {
+  readonly dryRun?: boolean;
+  readonly quiet?: boolean;
+  /** By default that of this machine. */
+  readonly disk?: Disk;
+}
+
+/**
+ * Turns the mounts of a project's paths into volumes and secrets, says what each has become, and sends the large ones
+ * that the cluster lacks. Throws INVALID_ARGUMENT before anything is sent.
+ */
+export async function placeFolders(
+  session: Session,
+  stack: string,
+  model: StackModel,
+  options: FolderOptions,
+): Promise<StackModel> {
+  const { paths } = model;
+  const hasBinds = model.services.some(({ fields }) =>
+    fields.volumes?.some(({ type }) => type === "bind"),
+  );
+  if (paths === undefined || !hasBinds) return model;
+  const { disk = localDisk(paths.folder), quiet, dryRun } = options;
+  const print = (line: string) => quiet || session.print(escapeControlInLines(line));
+  const facts = await patiently(session, () => readFacts(session, stack));
+  const placements = planFolders(stack, model, paths, memoryOf(stack, paths.folder, facts), disk);
+  const packs = new Map(
+    placements.flatMap(({ source, entries }) =>
+      entries ? [[source, pack(source, entries, disk)]] : [],
+    ),
+  );
+  const large = [...packs].flatMap(([source, { data, sealed }]) =>
+    sealed ? { source, data, sealed } : [],
+  );
+  const first = placements.find(({ kind }) => kind !== "bind")?.source;
+  const images = first ? await findImages(session, stack, first, large) : [];
+  const found = await findPaths(
+    session,
+    placements.flatMap(({ nodePath }) => nodePath ?? []),
+  );
+  const ofNodes = { stack, running: facts.running, found };
+  const placed = withMadeFolders(
+    placedModel(stack, model, placements, ({ source }) => packs.get(source)?.data),
+    ofNodes,
+  );
+  for (const placement of placements.filter(({ source }) => source.mounts.length > 0)) {
+    const start = `mount ${placement.source.shown}`;
+    const report = pathReport(placed, placement.nodePath ?? "", ofNodes);
+    if (report?.refusal) throw new ClusterError("INVALID_ARGUMENT", `${start}: ${report.refusal}`);
+    print(report ? `${start}: ${report.text}` : placementLine(placement));
+    for (const warning of [placement.warning, report?.warning])
+      if (warning) session.warn(`${start}: ${warning}`);
+  }
+  const secrets = { ...placed.secrets };
+  for (const [index, { source, sealed }] of large.entries()) {
+    let image = images[index] ?? "";
+    if (image === "")
+      print(`${dryRun ? "Would send" : "Sending"} ${source.shown} (${formatBytes(sealed.bytes)})`);
+    if (image === "" && !dryRun)
+      image = await patiently(session, () => send(session, stack, sealed));
+    const name = secretNameOf(stack, source);
+    secrets[name] = {
+      ...secrets[name],
+      labels: { ...secrets[name]?.labels, [sealedLabel]: image },
+    };
+  }
+  return { ...placed, secrets };
+}
+
+async function readFacts(session: Session, stack: string): Promise<StackFacts> {
+  const running = (await servicesOf(session, stack)).map(({ Spec }) => Spec);
+  const earlier: ServiceSpecJson[] = [];
+  const isGone = ({ Name }: { Name: string }) =>
+    ![...running, ...earlier].some((one) => one.Name === Name);
+  for (const { Number: number, State, Services } of await listReleases(session, stack)) {
+    if (State !== "deployed" || !Services.some(isGone)) continue;
+    const release = await getRelease(session, stack, number);
+    earlier.unshift(...release.Services.filter(isGone).flatMap(({ Spec }) => Spec ?? []));
+  }
+  const secrets = (await session.client.get<SecretJson[]>("/secrets")).map(({ Spec }) => Spec);
+  return {
+    running,
+    earlier,
+    secrets,
+    volumes: await session.client.get<ClusterVolumeJson[]>("/swarm/volumes"),
+  };
+}
+
+// The daemon also checks the versions of the nodes, so it is asked even if nothing is large.
+async function findImages(
+  session: Session,
+  stack: string,
+  first: Source,
+  large: readonly Packed[],
+): Promise<readonly string[]> {
+  const body: FilesQueryJson = { Keys: large.map(({ data }) => data.toString("base64")) };
+  try {
+    const ask = () =>
+      session.client.post<FilesFoundJson>(`/stacks/${stack}/files/dry-run`, { body });
+    return (await patiently(session, ask)).Images;
+  } catch (cause) {
+    if (!(cause instanceof ApiError) || ![400, 404, 409].includes(cause.status)) throw cause;
+    const old = `the manager at ${session.client.host} runs a version of Skep without files and folders of projects: upgrade the nodes to 0.4.0 or later first`;
+    const way = `${choiceText(first, "bind")} mounts that path of the nodes instead`;
+    throw new Error(`mount ${first.shown}: ${cause.status === 404 ? old : cause.message}; ${way}`, {
+      cause,
+    });
+  }
+}
+
+async function send(
+  session: Session,
+  stack: string,
+  { bytes, chunks }: NonNullable<Packed["sealed"]>,
+): Promise<string> {
+  const upload = Readable.from(chunks(), { objectMode: false });
+  const answer = await session.client
+    .stream(
+      "POST",
+      `/stacks/${stack}/files`,
+      { query: { size: bytes }, upload },
+      session.interrupted,
+    )
+    .catch((error: unknown) => {
+      throw isClusterError(upload.errored) ? upload.errored : error;
+    });
+  return ((await json(answer)) as FilesStoredJson).Image;
+}

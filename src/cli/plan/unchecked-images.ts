@@ -1,0 +1,23 @@
+import { imageLabel } from "../../project/names.ts";
+import type { StackPlan } from "../../project/plan/plan-stack.ts";
+import type { Session } from "../session.ts";
+
+/**
+ * Call it instead of saying "no changes": if that is not known, it says so and returns true. Throws if such a tag was
+ * resolved before. An image that no registry has ever answered for fails nothing.
+ */
+export function reportUnchecked(
+  session: Session,
+  { uncheckedImages: images = [], services }: StackPlan,
+): boolean {
+  if (images.length === 0) return false;
+  const text = `the files are as deployed, but it is not known whether the registry has a newer ${images.join(" or ")}: try again when it answers, or keep the present images with --resolve-image changed`;
+  const wasResolved = services.some(
+    ({ spec }) =>
+      images.includes(spec.Labels[imageLabel] ?? "") &&
+      spec.TaskTemplate.ContainerSpec?.Image?.includes("@"),
+  );
+  if (wasResolved) throw new Error(text);
+  session.warn(text);
+  return true;
+}

@@ -1,0 +1,76 @@
+import { readFileSync, statSync } from "node:fs";
+import { dirname, resolve } from "node:path";
+import { decodeText } from "../../base/decode-text.ts";
+import { ClusterError } from "../../base/errors.ts";
+import type { ComposeSource, Files } from "../../project/load/load.ts";
+import type { UpContext } from "../../project/meaning/draft.ts";
+import { readStack } from "../../project/meaning/read-stack.ts";
+import { problemLine } from "../../project/problems.ts";
+import type { Purpose } from "../../project/schema/check-project.ts";
+import type { StackModel } from "../../project/schema/stack-model.ts";
+import { checkFileSize, readBounded, readFlagFile } from "../input/flag-file.ts";
+
+/** The texts of compose files on this machine. */
+export interface ComposeFiles extends Pick<Files, "envFiles"> {
+  readonly sources: readonly ComposeSource[];
+  /** For the purpose "up". */
+  readonly context?: UpContext;
+  /** Where relative paths start. */
+  readonly folder: string;
+  /** Variables that come before those of the environment. */
+  readonly variables?: Readonly<Record<string, string>>;
+}
+
+/** Reads the values of `--compose-file`. Throws INVALID_ARGUMENT. */
+export async function readComposeFiles(values: readonly string[] = []): Promise<ComposeFiles> {
+  const paths = values.flatMap((path) => path.split(","));
+  const first = paths[0];
+  if (first === undefined) {
+    throw new ClusterError(
+      "INVALID_ARGUMENT",
+      "no compose file is given: name one with -c, or use -c - for standard input",
+    );
+  }
+  const sources: ComposeSource[] = [];
+  for (const file of paths) {
+    const text =
+      file === "-"
+        ? decodeText(await readBounded(process.stdin, "standard input"), "standard input")
+        : await readFlagFile("--compose-file", file);
+    sources.push({ file, text });
+  }
+  return { sources, folder: first === "-" ? process.cwd() : dirname(resolve(first)) };
+}
+
+/** Like `readStack`, with the environment and the files of this machine. */
+export function parseFiles(
+  { sources, folder, envFiles, variables, context }: ComposeFiles,
+  purpose: Purpose,
+): ReturnType<typeof readStack> {
+  const values = new Map(Object.entries({ ...process.env, ...variables }));
+  return readStack(
+    sources,
+    folder,
+    (name) => values.get(name),
+    { envFiles, readBytes },
+    purpose,
+    context,
+  );
+}
+
+/** Throws all errors of the files together, each with its source location. */
+export function readModel(
+  files: ComposeFiles,
+  purpose: Purpose,
+): { model: StackModel; warnings: string[] } {
+  const { model, problems } = parseFiles(files, purpose);
+  problems.check();
+  return { model, warnings: problems.warnings.map(problemLine) };
+}
+
+function readBytes(path: string): Buffer | undefined {
+  const found = statSync(path, { throwIfNoEntry: false });
+  if (found?.isFile() !== true) return undefined;
+  checkFileSize(found.size, path);
+  return readFileSync(path);
+}

@@ -1,0 +1,85 @@
+import type { Command } from "commander";
+import type { NodeJson } from "../../api/wire/node.ts";
+import { ApiError } from "../../client/connection/client.ts";
+import { noContext, type UpContext } from "../../project/meaning/draft.ts";
+import { type UpNotes, upNotes } from "../../project/plan/present-services.ts";
+import type { StackModel } from "../../project/schema/stack-model.ts";
+import { collect, type Session } from "../session.ts";
+import { servicesOf } from "../stacks/stack-state.ts";
+import type { Project } from "./open-project.ts";
+import { readModel } from "./read-files.ts";
+
+export interface UpFlags {
+  readonly profile?: readonly string[];
+  readonly asCompose?: boolean;
+  readonly prune?: boolean;
+}
+
+/** Adds `--profile` and `--as-compose`. */
+export function withUpFlags(command: Command): Command {
+  return command
+    .option(
+      "--profile <name>",
+      "also deploy the services of this profile, or with * of all (default: COMPOSE_PROFILES)",
+      collect,
+    )
+    .option(
+      "--as-compose",
+      "give Compose's meaning also to services from `stack deploy` or a version before 0.4.0, which restarts them",
+    );
+}
+
+/** Reads a project as `docker compose up` does. The `named` services are active. Throws all errors of the files together. */
+export async function readUp(
+  session: Session,
+  project: Project,
+  flags: UpFlags,
+  named: readonly string[] = [],
+): Promise<UpNotes & { readonly model: StackModel }> {
+  const { stack, setting } = project;
+  const profiles = profilesOf(setting, flags);
+  const chosen = { ...noContext, stack, profiles, named, convertsAll: flags.asCompose ?? false };
+  const [services, nodes] = await Promise.all([servicesOf(session, stack), nodesOf(session)]);
+  const context = { ...chosen, present: services.map(({ Spec }) => Spec), ...nodes };
+  if (named.length > 0 && nodes.oldManagers.length > 0) {
+    throw new Error(
+      `choosing services needs Skep 0.4.0; upgrade ${nodes.oldManagers.join(", ")} first`,
+    );
+  }
+  const { model, warnings } = readModel({ ...project, context }, "up");
+  const notes = upNotes(model, context, flags);
+  return { ...notes, model, warnings: [...warnings, ...notes.warnings] };
+}
+
+/** Reads the project as for its first deploy, without asking a cluster. */
+export function readUpOffline(project: Project): ReturnType<typeof readModel> {
+  const context = { ...noContext, stack: project.stack, profiles: profilesOf(project.setting, {}) };
+  return readModel({ ...project, context }, "up");
+}
+
+function profilesOf(setting: Project["setting"], flags: UpFlags): string[] {
+  return (flags.profile ?? [setting("COMPOSE_PROFILES") ?? ""])
+    .flatMap((list) => list.split(","))
+    .flatMap((name) => name.trim() || []);
+}
+
+async function nodesOf({ client }: Session): Promise<Pick<UpContext, "nodes" | "oldManagers">> {
+  const nodes = await client.get<NodeJson[]>("/nodes").catch((error: unknown) => {
+    if (error instanceof ApiError) return [];
+    throw error;
+  });
+  const oldManagers = nodes
+    .filter(
+      ({ ManagerStatus, Description }) =>
+        ManagerStatus && /\+skep\.0\.[0-3]\./.test(Description.Engine?.EngineVersion ?? ""),
+    )
+    .map(({ Description }) => Description.Hostname ?? "");
+  return {
+    oldManagers,
+    nodes: nodes.map(({ Description }) => ({
+      hostname: Description.Hostname ?? "",
+      architecture: Description.Platform?.Architecture ?? "",
+      allowsDevices: Description.Offers?.AllowsDevices ?? false,
+    })),
+  };
+}

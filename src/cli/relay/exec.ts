@@ -1,0 +1,120 @@
+import { once } from "node:events";
+import type { Command } from "commander";
+import type { ApiClient } from "../../client/connection/client.ts";
+import { invalid } from "../../project/values/values.ts";
+import { hasUnreadInput } from "../input/unread-input.ts";
+import { frames } from "../output/logs.ts";
+import { collect, type OpenSession, type Session } from "../session.ts";
+
+/** The kind of object in which an `exec` command runs its process. */
+export interface ExecTarget {
+  readonly description: string;
+  readonly argument: string;
+  /** The API's path of the object that the user has named. */
+  pathOf(session: Session, name: string): Promise<string>;
+}
+
+export interface ExecOptions {
+  env?: string[];
+  interactive?: boolean;
+  tty?: boolean;
+  user?: string;
+  workdir?: string;
+}
+
+/** Adds an `exec` command to `parent`. */
+export function addExec(parent: Command, open: OpenSession, target: ExecTarget): void {
+  parent
+    .command("exec")
+    .description(target.description)
+    .argument(target.argument)
+    .argument("<command...>")
+    .option("-e, --env <variable>", "set an environment variable, NAME=value", collect)
+    .option("-i, --interactive", "connect standard input")
+    .option("-t, --tty", "allocate a terminal")
+    .option("-u, --user <user>", "run as user[:group]")
+    .option("-w, --workdir <path>", "working directory")
+    .passThroughOptions()
+    .action(async (name: string, command: string[], options: ExecOptions) => {
+      checkExecOptions(options);
+      const session = open();
+      if (!options.interactive && hasUnreadInput())
+        session.warn("standard input is not read; add -i to pass it to the command");
+      process.exitCode = await exec(session, await target.pathOf(session, name), command, options);
+    });
+}
+
+/** Throws INVALID_ARGUMENT for a wrong value of a flag. */
+export function checkExecOptions(options: ExecOptions): void {
+  for (const text of options.env ?? []) {
+    if (!/^[^=]/.test(text)) throw invalid("--env", text, "NAME=value");
+  }
+  if (options.workdir?.startsWith("/") === false) {
+    throw invalid("--workdir", options.workdir, "an absolute path");
+  }
+}
+
+/** Runs a command in a container and resolves with its exit code. */
+async function exec(
+  session: Session,
+  path: string,
+  command: readonly string[],
+  options: ExecOptions,
+): Promise<number> {
+  const interactive = options.interactive ?? false;
+  const tty = options.tty ?? false;
+  const { Id } = await session.client.post<{ Id: string }>(`${path}/exec`, {
+    body: {
+      AttachStdin: interactive,
+      AttachStdout: true,
+      AttachStderr: true,
+      Tty: tty,
+      ...consoleSizeOf(tty),
+      Cmd: command,
+      Env: options.env ?? [],
+      User: options.user ?? "",
+      WorkingDir: options.workdir ?? "",
+    },
+  });
+  const streams = await session.client.hijack(`/exec/${Id}/start`, { Detach: false, Tty: tty });
+  await copyStreams(session.client, `/exec/${Id}`, streams, { interactive, tty, isFramed: !tty });
+  const { ExitCode } = await session.client.get<{ ExitCode: number | null }>(`/exec/${Id}/json`);
+  return ExitCode ?? 0;
+}
+
+/** The field that gives a command's terminal the size of this one. */
+export function consoleSizeOf(tty: boolean): { ConsoleSize?: [number, number] } {
+  const { isTTY, rows, columns } = process.stdout;
+  return tty && isTTY ? { ConsoleSize: [rows, columns] } : {};
+}
+
+/** Connects this program's standard streams with those of the command at `path`, until its output ends. */
+export async function copyStreams(
+  client: ApiClient,
+  path: string,
+  { input, output }: Awaited<ReturnType<ApiClient["hijack"]>>,
+  { interactive, tty, isFramed }: Readonly<Record<"interactive" | "tty" | "isFramed", boolean>>,
+): Promise<void> {
+  const { stdout } = process;
+  const resize = (): void => {
+    const query = { h: stdout.rows, w: stdout.columns };
+    client.post(`${path}/resize`, { query }).catch(() => {}); // The command may have ended.
+  };
+  if (tty && stdout.isTTY) stdout.on("resize", resize);
+  // In raw mode, keys such as Ctrl-C reach the container instead of ending this program.
+  const isRaw = tty && interactive && process.stdin.isTTY;
+  if (isRaw) process.stdin.setRawMode(true);
+  if (interactive) process.stdin.pipe(input);
+  try {
+    for await (const { stream, data } of frames(output, !isFramed)) {
+      const target = stream === "stderr" ? process.stderr : stdout;
+      if (data.length > 0 && !target.write(data)) await once(target, "drain");
+    }
+  } finally {
+    stdout.off("resize", resize);
+    if (isRaw) process.stdin.setRawMode(false);
+    process.stdin.unpipe(input);
+    process.stdin.pause();
+    input.end();
+  }
+}

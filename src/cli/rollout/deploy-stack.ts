@@ -1,0 +1,177 @@
+import type { IdJson } from "../../api/wire/common.ts";
+import type { FileVersionJson } from "../../api/wire/file-version.ts";
+import type { NetworkCreateResponseJson } from "../../api/wire/network.ts";
+import type {
+  ServiceCreateResponseJson,
+  ServiceJson,
+  ServiceUpdateResponseJson,
+} from "../../api/wire/service.ts";
+import { ApiError } from "../../client/connection/client.ts";
+import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
+import { withVersions } from "../../project/plan/file-versions.ts";
+import { checkOrphans, stopGivers } from "../../project/plan/handovers.ts";
+import {
+  type FileStep,
+  type ServiceStep,
+  type StackPlan,
+  specToSend,
+  startsAnew,
+} from "../../project/plan/plan-stack.ts";
+import { problemText, type Session } from "../session.ts";
+import { requirePortAddresses, withNamedAddresses } from "./bound-ports.ts";
+import { mayFailForGood } from "./jobs.ts";
+import { waitForService } from "./wait.ts";
+import { waitForDependencies } from "./wait-for.ts";
+
+export interface DeployOptions {
+  readonly prune: boolean;
+  readonly withRegistryAuth: boolean;
+  readonly detach: boolean;
+  /** Whether the outcome of jobs is awaited in spite of `detach`. */
+  readonly awaitsJobs?: boolean;
+  readonly quiet: boolean;
+  /** Maximum time to wait for each dependency, and with `detach` for the jobs. */
+  readonly waitTimeoutMs: number;
+}
+
+/**
+ * Executes a plan: removes services first, then creates networks, secrets and configs, and deploys services in the
+ * order of their dependencies.
+ */
+export async function deployStack(
+  session: Session,
+  plan: StackPlan,
+  options: DeployOptions,
+): Promise<void> {
+  await requirePortAddresses(
+    session.client,
+    plan.services.map(({ spec }) => spec),
+  );
+  const ofOrphans = options.prune ? [] : checkOrphans(plan);
+  for (const warning of [...plan.warnings, ...ofOrphans]) session.warn(warning);
+  // This may be refused, so it comes before all other changes.
+  for (const name of plan.toEncrypt ?? []) {
+    session.print(`Encrypting network ${name}`);
+    const body = { Encrypted: true };
+    await session.client.post(`/networks/${encodeURIComponent(name)}/update`, { body });
+  }
+  if (options.prune) {
+    for (const { ID, Spec } of plan.orphans) {
+      session.print(`Removing service ${Spec.Name}`);
+      await removed(session.client.delete(`/services/${ID}`));
+    }
+  }
+  for (const network of plan.networks) {
+    session.print(`Creating network ${network.Name}`);
+    await session.client.post<NetworkCreateResponseJson>("/networks/create", { body: network });
+  }
+  const ids = {
+    secrets: await putFiles(session, "secret", plan.secrets),
+    configs: await putFiles(session, "config", plan.configs),
+  };
+  const deployed = new Map<string, string>();
+  const steps = plan.services.map((step) => withVersions(step, ids));
+  const stopped = new Map<string, ServiceJson>();
+  for (const [index, step] of steps.entries()) {
+    await waitForDependencies(session, step, deployed, options.waitTimeoutMs);
+    if (session.interrupted.aborted) {
+      throw new Error(`interrupted: service ${step.name} and those after it were not deployed`);
+    }
+    await stopGivers(session, step, steps.slice(index + 1), stopped);
+    const present = stopped.get(step.name);
+    deployed.set(
+      step.name,
+      await putService(session, present ? { ...step, present } : step, options),
+    );
+  }
+  const { quiet, detach, awaitsJobs = false } = options;
+  const untilMs = detach ? session.now() + options.waitTimeoutMs : Number.POSITIVE_INFINITY;
+  // Jobs come first, because other services may never become healthy after a job has failed.
+  const jobs = steps.filter(mayFailForGood);
+  const others = steps.filter((step) => !mayFailForGood(step));
+  const awaited = detach
+    ? jobs.filter((job) => awaitsJobs && startsAnew(job))
+    : [...jobs, ...others];
+  for (const { name } of awaited) {
+    if (detach && !quiet) session.print(`Waiting for job ${name}`);
+    await waitForService(session, deployed.get(name) ?? name, { quiet, untilMs });
+  }
+}
+
+// Returns the IDs of all secrets or configs by name.
+async function putFiles(
+  session: Session,
+  noun: "secret" | "config",
+  steps: readonly FileStep[],
+): Promise<Map<string, string>> {
+  const ids = new Map<string, string>();
+  for (const { request, present, action } of steps) {
+    const { Name } = request;
+    if (present === undefined) {
+      session.print(`Creating ${noun} ${Name}`);
+      const { ID } = await session.client.post<IdJson>(`/${noun}s/create`, { body: request });
+      ids.set(Name, ID);
+      continue;
+    }
+    ids.set(Name, present.id);
+    if (action === "keep") continue;
+    const query = { version: present.version };
+    // There is an answer only if the data has changed.
+    const version = await session.client
+      .post<FileVersionJson | undefined>(`/${noun}s/${present.id}/update`, { query, body: request })
+      .catch((error: unknown) => {
+        throw new Error(`failed to update ${noun} ${Name}: ${problemText(error)}`);
+      });
+    if (!version?.ID) continue;
+    ids.set(Name, version.ID);
+    session.print(`Updating ${noun} ${Name}`);
+    for (const name of version.UpdatedServices) session.print(`Updating its user ${name}`);
+    for (const warning of version.Warnings) session.warn(warning);
+  }
+  return ids;
+}
+
+async function putService(
+  session: Session,
+  step: ServiceStep,
+  options: DeployOptions,
+): Promise<string> {
+  const { name, spec, present, changes, runsAgain } = step;
+  const image = spec.TaskTemplate.ContainerSpec?.Image ?? "";
+  const headers = options.withRegistryAuth ? await registryAuthHeaders(image) : {};
+  if (present === undefined) {
+    session.print(`Creating service ${name}`);
+    const created = await session.client.post<ServiceCreateResponseJson>("/services/create", {
+      body: spec,
+      headers,
+    });
+    for (const warning of created.Warnings ?? []) session.warn(warning);
+    return created.ID;
+  }
+  // An update without changes is needed to send new registry credentials to the nodes.
+  if (changes.length === 0 && !runsAgain && Object.keys(headers).length === 0) {
+    if (present.Stopped) await session.client.post(`/services/${present.ID}/start`);
+    session.print(present.Stopped ? `Starting service ${name}` : `Service ${name} is up to date`);
+    return present.ID;
+  }
+  session.print(
+    runsAgain
+      ? `Running service ${name} again, because it has failed`
+      : `Updating service ${name} (id: ${present.ID})`,
+  );
+  const body = withNamedAddresses(specToSend(step), present.Spec);
+  const { Warnings } = await session.client.post<ServiceUpdateResponseJson>(
+    `/services/${present.ID}/update`,
+    { query: { version: present.Version.Index, registryAuthFrom: "spec" }, body, headers },
+  );
+  for (const warning of Warnings ?? []) session.warn(warning);
+  return present.ID;
+}
+
+async function removed(call: Promise<unknown>): Promise<void> {
+  try {
+    await call;
+  } catch (error) {
+    if (!(error instanceof ApiError) || error.status !== 404) throw error;
+  }
+}

@@ -1,0 +1,35 @@
+import type { ServiceStep, StackPlan } from "../../project/plan/plan-stack.ts";
+import { isScheduled } from "../../project/values/skep-labels.ts";
+import type { Session } from "../session.ts";
+import { progressOf } from "./wait-for.ts";
+
+/**
+ * Marks the unchanged jobs that have failed for good, so that they run again. A service whose completion others wait
+ * for counts as a job.
+ */
+export async function withFailedJobs(session: Session, plan: StackPlan): Promise<StackPlan> {
+  const completion = "service_completed_successfully";
+  const awaited = plan.services
+    .flatMap(({ dependsOn }) => dependsOn)
+    .filter(({ condition }) => condition === completion)
+    .map(({ service }) => service);
+  const services: ServiceStep[] = [];
+  for (const step of plan.services) {
+    const { name, present, changes } = step;
+    const isKeptJob =
+      present !== undefined &&
+      changes.length === 0 &&
+      (mayFailForGood(step) || awaited.includes(name));
+    const hasFailed =
+      isKeptJob && typeof (await progressOf(session, present.ID, completion)) !== "string";
+    services.push(hasFailed ? { ...step, runsAgain: true } : step);
+  }
+  return { ...plan, services };
+}
+
+/** Pure: whether the service is a job that a deployment starts, and whose attempts are limited. */
+export function mayFailForGood({ spec }: Pick<ServiceStep, "spec">): boolean {
+  const { Condition, MaxAttempts = 0 } = spec.TaskTemplate.RestartPolicy ?? {};
+  const isJob = (spec.Mode.ReplicatedJob ?? spec.Mode.GlobalJob) !== undefined;
+  return isJob && !isScheduled(spec.Labels) && (Condition === "none" || MaxAttempts > 0);
+}

@@ -1,0 +1,29 @@
+import type { ReleaseJson } from "../../api/wire/release.ts";
+import type { ServiceJson } from "../../api/wire/service.ts";
+
+/** A service of a release that does not do its work now. `service` is undefined if it was removed. */
+export interface Lapse {
+  readonly name: string;
+  readonly service: ServiceJson | undefined;
+}
+
+/** Pure: what keeps the present release from serving. `services` were listed with their status. Jobs do not serve. */
+export function lapsesOf({ Services }: ReleaseJson, services: Iterable<ServiceJson>): Lapse[] {
+  const byName = new Map(Array.from(services, (service) => [service.Spec.Name, service]));
+  const runOnce = Services.flatMap(({ DependsOn }) => DependsOn)
+    .filter(({ Condition }) => Condition === "service_completed_successfully")
+    .map(({ Service }) => Service);
+  return Services.flatMap(({ Name: name, Action }) => {
+    const service = byName.get(name);
+    if (Action === "remove" || runOnce.includes(name) || service?.JobStatus) return [];
+    return service !== undefined && serves(service) ? [] : { name, service };
+  });
+}
+
+// A leader before 0.4.0 has only counts, which cannot tell a script that is done from a server that has ended.
+function serves({ Standing, ServiceStatus, Spec }: ServiceJson): boolean {
+  if (Standing !== undefined) return Standing.Serves;
+  const { RunningTasks = 0, DesiredTasks = 0 } = ServiceStatus ?? {};
+  const mayEnd = (Spec.TaskTemplate.RestartPolicy?.Condition ?? "any") !== "any";
+  return RunningTasks > 0 || DesiredTasks === 0 || mayEnd;
+}

@@ -1,0 +1,39 @@
+import type { TaskJson } from "../../api/wire/task.ts";
+import { frames } from "../output/logs.ts";
+import type { Session } from "../session.ts";
+import { escapeControlInLines } from "../text/escape-control.ts";
+
+const linesMax = 20;
+const textLengthMax = 16 * 1024;
+/** The task's node may not answer. */
+const logsTimeoutMs = 10_000;
+
+/**
+ * The error for a failure. If a task is to blame, it also has that task's error and last log lines, as far as
+ * they can be read.
+ */
+export async function taskFailure(session: Session, message: string, taskId = ""): Promise<Error> {
+  if (taskId === "") return new Error(message);
+  let text = message;
+  try {
+    const task = await session.client.get<TaskJson>(`/tasks/${taskId}`);
+    const { Err = "" } = task.Status;
+    if (!message.includes(Err)) text += `: ${Err}`;
+    const lines = await lastLines(session, task);
+    if (lines !== "") text += `\nits last log lines:\n${lines}`;
+  } catch {
+    // The failure matters more than the reason why its details are missing.
+  }
+  return new Error(escapeControlInLines(text));
+}
+
+async function lastLines(session: Session, { ID, Spec }: TaskJson): Promise<string> {
+  const query = { stdout: 1, stderr: 1, tail: linesMax };
+  const signal = AbortSignal.any([session.interrupted, AbortSignal.timeout(logsTimeoutMs)]);
+  const body = await session.client.stream("GET", `/tasks/${ID}/logs`, { query }, signal);
+  let text = "";
+  for await (const { data } of frames(body, Spec.ContainerSpec?.TTY === true)) {
+    text = (text + data.toString()).slice(-textLengthMax);
+  }
+  return text.replaceAll("\r\n", "\n").trimEnd();
+}

@@ -1,0 +1,107 @@
+import type { NodeJson } from "../../api/wire/node.ts";
+import { updateReason } from "../../api/wire/reasons.ts";
+import type { ServiceJson } from "../../api/wire/service.ts";
+import { isScheduled } from "../../project/values/skep-labels.ts";
+import { Progress } from "../output/progress.ts";
+import { patiently } from "../patiently.ts";
+import { pacedPause } from "../pause.ts";
+import type { Session } from "../session.ts";
+import { type Convergence, convergenceOf } from "./convergence.ts";
+import { taskFailure } from "./task-failure.ts";
+import { upToDateTasks } from "./up-to-date-tasks.ts";
+
+const pollMs = 200;
+const defaultMonitorMs = 5_000;
+
+export interface WaitOptions {
+  readonly quiet: boolean;
+  /** The command requested a rollback, so a rollback is not a failure. */
+  readonly rollback?: boolean;
+  /** The command forces new tasks, so a scheduled job runs immediately. */
+  readonly force?: boolean;
+  /** The time at which the waiting ends as with Ctrl-C. */
+  readonly untilMs?: number;
+}
+
+/**
+ * Waits until the service has converged and is stable, and shows the progress. Ctrl-C ends only the waiting.
+ * It does not wait for a job that runs on a schedule.
+ * Rejects when a job or task has failed for good, and when the update was paused, or rolled back without `options.rollback`.
+ */
+export async function waitForService(
+  session: Session,
+  serviceId: string,
+  options: WaitOptions,
+): Promise<void> {
+  const progress = new Progress(session);
+  let stableSince: number | undefined;
+  let rolledBackFor: string | undefined;
+  const pause = pacedPause(session.interrupted, pollMs);
+  for (;;) {
+    const observed = await patiently(session, () => observe(session, serviceId));
+    const { service, state } = observed;
+    if (service.Stopped) return session.print(`Service ${service.Spec.Name} is stopped`);
+    if (isScheduled(service.Spec.Labels ?? {}) && options.force !== true) return;
+    if (!options.quiet) progress.show(linesOf(state, session.terminal));
+    await throwFailure(session, observed);
+    stableSince = state.converged ? (stableSince ?? session.now()) : undefined;
+    const { Spec, UpdateStatus } = service;
+    // The message has the reason only while the rollback runs.
+    if (UpdateStatus?.State === "rollback_started") rolledBackFor = UpdateStatus.Message;
+    const isJob = Spec.Mode.ReplicatedJob !== undefined || Spec.Mode.GlobalJob !== undefined;
+    const monitorMs = isJob ? 0 : (Spec.UpdateConfig?.Monitor ?? defaultMonitorMs * 1e6) / 1e6;
+    const stable = stableSince !== undefined && session.now() - stableSince >= monitorMs;
+    if (state.settled && (stable || (state.converged && state.updateEnded))) {
+      if (state.rollback && options.rollback !== true) {
+        throw new Error(`service rolled back: ${rolledBackFor ?? UpdateStatus?.Message ?? ""}`);
+      }
+      if (!options.quiet) session.print(isJob ? "job complete" : `Service ${serviceId} converged`);
+      return;
+    }
+    const isLate = session.now() > (options.untilMs ?? Number.POSITIVE_INFINITY);
+    if (isLate || !(await pause())) {
+      session.print(
+        `\nOperation continuing in background.\nUse \`skep service ps ${serviceId}\` to check progress.`,
+      );
+      return;
+    }
+  }
+}
+
+async function throwFailure(
+  session: Session,
+  { service, state, hasTasks }: Observation,
+): Promise<void> {
+  if (state.failure !== undefined)
+    throw await taskFailure(session, state.failure, updateReason(service)?.taskId);
+  const { Standing, JobStatus } = service;
+  if (!Standing?.Problem || JobStatus !== undefined || !state.settled) return;
+  const hasNoNode =
+    service.Spec.Mode.Global !== undefined && !hasTasks && Standing.State === "down";
+  if (Standing.GivenUpTaskID !== "" || hasNoNode)
+    throw await taskFailure(session, Standing.Problem, Standing.GivenUpTaskID);
+}
+
+interface Observation {
+  readonly service: ServiceJson;
+  readonly state: Convergence;
+  readonly hasTasks: boolean;
+}
+
+async function observe(session: Session, serviceId: string): Promise<Observation> {
+  const service = await session.client.get<ServiceJson>(`/services/${serviceId}`, { status: true });
+  const tasks = await upToDateTasks(session, serviceId);
+  const nodes = await session.client.get<NodeJson[]>("/nodes");
+  return { service, state: convergenceOf(service, tasks, nodes), hasTasks: tasks.length > 0 };
+}
+
+// Outside a terminal, only the total, the transfers of images and the errors are printed.
+function linesOf(state: Convergence, terminal: boolean): string[] {
+  const verb = state.rollback ? "rolling back: " : "";
+  const head = `${verb}overall progress: ${state.running} out of ${state.wanted} tasks`;
+  const note = state.note?.split("; ") ?? [];
+  if (!terminal) return [head, ...state.pulls, ...state.errors, ...note];
+  const verify =
+    state.converged && note.length === 0 ? ["verify: waiting to see that tasks are stable"] : note;
+  return [head, ...(state.lines.length > 0 ? state.lines : state.pulls), ...verify];
+}

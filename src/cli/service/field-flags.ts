@@ -1,0 +1,34 @@
+import type { JsonOf, Table } from "../../project/fields/plain-field.ts";
+
+/** The parsed flags of a table, under commander's names: "--read-only" is `readOnly`. */
+export type FlagsOf<T extends Table> = {
+  -readonly [Key in keyof T as AttributeOf<UsageOf<T[Key]>>]?: UsageOf<T[Key]> extends `${string}>`
+    ? string
+    : boolean;
+};
+
+/** "dns-option" becomes "dnsOption". */
+export type CamelCase<Name> = Name extends `${infer First}-${infer Rest}`
+  ? `${First}${Capitalize<CamelCase<Rest>>}`
+  : Name & string;
+
+type UsageOf<Field> = Field extends { flag: readonly [infer Usage, string] } ? Usage : never;
+type AttributeOf<Usage> = Usage extends `${string}--${infer Rest}`
+  ? CamelCase<Rest extends `${infer Name} ${string}` ? Name : Rest>
+  : never;
+
+/** The usage and help of each flag of a table. */
+export function flagsOf(table: Table): (readonly [usage: string, help: string])[] {
+  return Object.values(table).flatMap(({ flag }) => (flag === undefined ? [] : [flag]));
+}
+
+/** Pure: the fields whose flags are given. Throws INVALID_ARGUMENT for a wrong value. */
+export function jsonOfFlags<T extends Table>(table: T, flags: object): JsonOf<T> {
+  const given = new Map<string, unknown>(Object.entries(flags));
+  const entries = Object.values(table).flatMap(({ json, kind, flag }) => {
+    const name = /--([\w-]+)/.exec(flag?.[0] ?? "")?.[1];
+    const value = name && given.get(name.replace(/-(.)/g, (_, next: string) => next.toUpperCase()));
+    return value === undefined ? [] : [[json, kind.fromFlag(`--${name}`, String(value))]];
+  });
+  return Object.fromEntries(entries) as JsonOf<T>;
+}

@@ -1,0 +1,132 @@
+import {
+  deviceSyntax,
+  gpuSyntax,
+  gpuText,
+  isDevice,
+  readDeviceMapping,
+  readGpuRequest,
+} from "../../api/syntax/privileges/device-requests.ts";
+import type { ContainerSpecJson } from "../../api/wire/service.ts";
+import { defined } from "../../base/defined.ts";
+import { ClusterError } from "../../base/errors.ts";
+import type { ApiClient } from "../../client/connection/client.ts";
+import { daemonHas } from "../../client/connection/daemon-features.ts";
+import { changedList } from "../../project/values/lists.ts";
+import { privilegeSettingsOf, setPrivileges } from "../../project/values/privilege-settings.ts";
+import {
+  normalOption,
+  optionName,
+  seccompFileOf,
+  seccompOption,
+  securitySyntax,
+} from "../../project/values/security-options.ts";
+import { invalid, parseBytes, parseChoice } from "../../project/values/values.ts";
+import { readFlagFile } from "../input/flag-file.ts";
+import type { FlagRow, ListFlags } from "./list-flags.ts";
+
+/** The parsed flags, with those of the lists `--device` and `--security-opt`. */
+export interface PrivilegeFlags extends ListFlags {
+  privileged?: boolean;
+  gpus?: string;
+  pid?: string;
+  shmSize?: string;
+}
+
+export const privilegeFlags: readonly FlagRow[] = [
+  ["--privileged", "give the containers all capabilities and devices, on nodes that allow it"],
+  ["--gpus <gpus>", "GPUs of the node's CDI files: all, a number, device=ID,ID, or none"],
+  ["--pid <word>", "PID namespace of the containers: host, or private (default)"],
+  ["--shm-size <size>", "size of /dev/shm (default 64m)"],
+];
+
+/** Applies the flags of `service create` or `service update`. Throws INVALID_ARGUMENT for a wrong value. */
+export function applyPrivilegeFlags(container: ContainerSpecJson, flags: PrivilegeFlags): void {
+  const before = privilegeSettingsOf(container);
+  const { privileged, gpus, pid, shmSize, deviceRm, securityOptRm } = flags;
+  const devices = added("--device", flags.device, flags.deviceAdd, deviceOf, deviceSyntax);
+  const { securityOpt, securityOptAdd } = flags;
+  const options = added(
+    "--security-opt",
+    securityOpt,
+    securityOptAdd,
+    normalOption,
+    securitySyntax,
+  );
+  setPrivileges(
+    container,
+    defined({
+      privileged,
+      devices: (devices ?? deviceRm) && changedList(before.devices, devices, deviceRm, deviceKey),
+      gpus: gpus === undefined ? undefined : gpusOf(gpus),
+      pid: pid === undefined ? undefined : pidOf(pid),
+      shm_size: shmSize === undefined ? undefined : String(parseBytes("--shm-size", shmSize)),
+      security_opt:
+        (options ?? securityOptRm) &&
+        changedList(before.security_opt, options, securityOptRm, optionName),
+    }),
+  );
+}
+
+/** Throws FAILED_PRECONDITION if the flags add a privilege, whose label the daemon would store and ignore. */
+export async function checkDaemonHasFlags(client: ApiClient, flags: PrivilegeFlags): Promise<void> {
+  const { privileged, gpus, pid, shmSize, device, deviceAdd, securityOpt, securityOptAdd } = flags;
+  const given = [privileged, gpus, pid, shmSize, device, deviceAdd, securityOpt, securityOptAdd];
+  if (!given.some(Boolean) || (await daemonHas(client, "privileges"))) return;
+  throw new ClusterError(
+    "FAILED_PRECONDITION",
+    `the daemon at ${client.host} has no devices, privileges or security options for services: upgrade it first`,
+  );
+}
+
+/** What `--device-rm` names: the path in the container, or the CDI name. */
+export function deviceKey(text: string): string {
+  return readDeviceMapping(text)?.path ?? text;
+}
+
+/** The options with the content of the seccomp files that they name. Throws INVALID_ARGUMENT. */
+export async function withSeccompFiles(
+  flag: string,
+  options: readonly string[] | undefined,
+): Promise<string[] | undefined> {
+  const read = async (option: string): Promise<string> => {
+    const path = seccompFileOf(option);
+    if (path === undefined) return option;
+    const content = await readFlagFile(flag, path);
+    try {
+      return seccompOption(content);
+    } catch {
+      throw invalid(flag, option, "a file with a seccomp profile in JSON");
+    }
+  };
+  return options && (await Promise.all(options.map(read)));
+}
+
+function added(
+  flag: string,
+  atCreate: readonly string[] | undefined,
+  atUpdate: readonly string[] | undefined,
+  read: (text: string) => string | undefined,
+  syntax: string,
+): string[] | undefined {
+  return (atCreate ?? atUpdate)?.map((text) => {
+    const item = read(text);
+    if (item === undefined) throw invalid(atCreate ? flag : `${flag}-add`, text, syntax);
+    return item;
+  });
+}
+
+function deviceOf(text: string): string | undefined {
+  return isDevice(text) ? text : undefined;
+}
+
+function pidOf(text: string): string {
+  return parseChoice("--pid", text, ["host", "private"]) === "host" ? "host" : "";
+}
+
+function gpusOf(text: string): string {
+  if (text === "none") return "";
+  // Docker wants a list of devices in quotes.
+  const request = readGpuRequest(text.replace(/^"(.*)"$/, "$1"));
+  if (request === undefined) throw invalid("--gpus", text, gpuSyntax);
+  return gpuText(request);
+}

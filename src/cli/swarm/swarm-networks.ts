@@ -1,0 +1,52 @@
+import { encryptedLabel, parseSenders, sendersLabel } from "../../api/syntax/network-settings.ts";
+import type { NetworkJson } from "../../api/wire/network.ts";
+import { ClusterError } from "../../base/errors.ts";
+import { daemonHas } from "../../client/connection/daemon-features.ts";
+import { parseBoolean } from "../../project/values/values.ts";
+import type { Session } from "../session.ts";
+
+export interface NetworkFlags {
+  readonly encrypted?: string | boolean;
+  readonly dataPathFrom?: string;
+}
+
+export const encryptedHelp = "send the traffic of all networks between nodes through WireGuard";
+export const sendersHelp =
+  "who may send VXLAN packets: nodes, which further subnets may follow after commas, or any";
+
+/** Pure: the labels of the swarm that the flags set. */
+export function networkLabels({ encrypted, dataPathFrom }: NetworkFlags): Record<string, string> {
+  if (dataPathFrom !== undefined) parseSenders(dataPathFrom, "--data-path-from");
+  return {
+    ...(encrypted !== undefined && { [encryptedLabel]: String(parseEncrypted(encrypted)) }),
+    ...(dataPathFrom !== undefined && { [sendersLabel]: dataPathFrom }),
+  };
+}
+
+export function parseEncrypted(value: string | boolean): boolean {
+  return parseBoolean("--encrypted", String(value));
+}
+
+/** Throws if the daemon would store the flags' labels without effect. */
+export async function requireNetworkFlags({ client }: Session, flags: NetworkFlags): Promise<void> {
+  if (Object.keys(networkLabels(flags)).length === 0) return;
+  if (await daemonHas(client, "private-traffic")) return;
+  const text = `the daemon at ${client.host} has neither --encrypted nor --data-path-from: upgrade it first`;
+  throw new ClusterError("FAILED_PRECONDITION", text);
+}
+
+/** Throws unless these overlay networks, or all, are encrypted. A leader of an earlier version ignores the request. */
+export async function checkEncrypted(
+  { client }: Session,
+  names?: readonly string[],
+): Promise<void> {
+  const plain = (await client.get<NetworkJson[]>("/networks")).find(
+    ({ Name, Driver, Options }) =>
+      Driver === "overlay" &&
+      (names?.includes(Name) ?? true) &&
+      Options?.["encrypted"] === undefined,
+  );
+  if (plain === undefined) return;
+  const text = `network ${plain.Name} is not encrypted, because the leader's version of Skep cannot change it: upgrade all nodes, and repeat this command`;
+  throw new ClusterError("FAILED_PRECONDITION", text);
+}

@@ -1,0 +1,201 @@
+import type { Command } from "commander";
+import type {
+  RepositoryJson,
+  RepositorySetJson,
+  RepositorySpecJson,
+} from "../../api/wire/swarm-repository.ts";
+import { ClusterError, errorMessage } from "../../base/errors.ts";
+import { parseCount, parseDuration } from "../../project/values/values.ts";
+import { readFlagFile } from "../input/flag-file.ts";
+import { jsonOption } from "../output/json-option.ts";
+import { outline } from "../output/outline.ts";
+import { formatAge, parseTime } from "../output/units.ts";
+import type { OpenSession, Session } from "../session.ts";
+import { escapeControl } from "../text/escape-control.ts";
+import { addCheckCommands, checkText, damageText } from "../volumes/check-repository.ts";
+
+/** The flags that `repository set` and `restore` share. */
+export interface ServerOptions {
+  s3Region?: string;
+  sftpHostKey?: string;
+}
+
+interface SetOptions extends ServerOptions {
+  passwordSecret?: string;
+  s3AccessKeySecret?: string;
+  s3SecretKeySecret?: string;
+  s3CaSecret?: string;
+  sftpKeySecret?: string;
+  swarmInterval?: string;
+  swarmKeepDays?: string;
+}
+
+const path = "/swarm/repository";
+
+/** Adds `skep swarm repository` and its commands. */
+export function addRepositoryCommands(swarm: Command, open: OpenSession): void {
+  const repository = swarm
+    .command("repository")
+    .description("Manage the restic repository for backups");
+  const set = repository
+    .command("set")
+    .description("Set the repository, create it if there is none, and save the swarm there")
+    .argument(
+      "[location]",
+      "s3:https://HOST/BUCKET, sftp:USER@HOST:PATH or a folder (default: change the present setting)",
+    )
+    .option("--password-secret <secret>", "secret with the repository's password")
+    .option("--s3-access-key-secret <secret>", "secret with the id of the S3 access key")
+    .option("--s3-secret-key-secret <secret>", "secret with the S3 secret key")
+    .option("--s3-ca-secret <secret>", "secret with the root certificate of a private S3 server")
+    .option("--sftp-key-secret <secret>", "secret with the private key of the SFTP user");
+  addServerFlags(set)
+    .option(
+      "--swarm-interval <duration>",
+      "longest time between two backups of the swarm (default: 1h)",
+    )
+    .option(
+      "--swarm-keep-days <count>",
+      "number of days of which a backup of the swarm is kept (default: 30)",
+    )
+    .action((location: string | undefined, options: SetOptions) =>
+      setRepository(open(), location, options),
+    );
+  repository
+    .command("show")
+    .description("Show the repository and the last backup of the swarm")
+    .option("--json", "print JSON")
+    .addOption(jsonOption())
+    .action((options: { json?: boolean }) => show(open(), options));
+  repository
+    .command("backup")
+    .description("Save the swarm and its images in the repository now")
+    .action(() => backUp(open(), true));
+  addCheckCommands(repository, open);
+  repository
+    .command("unset")
+    .description("Stop all backups; the repository keeps those that it has")
+    .action(async () => {
+      const session = open();
+      await session.client.delete(path);
+      session.print("The swarm has no repository now, and makes no backups.");
+    });
+}
+
+export function addServerFlags(command: Command): Command {
+  return command
+    .option("--s3-region <region>", "region of the bucket, if the server does not tell it")
+    .option("--sftp-host-key <key|file>", "public key of the SFTP server, or a file with its keys");
+}
+
+/** The fields of the server's flags that were given. */
+export async function serverFields({
+  s3Region,
+  sftpHostKey: key,
+}: ServerOptions): Promise<Pick<RepositorySpecJson, "S3Region" | "SFTPHostKeys">> {
+  const keys =
+    key === undefined || /\sAAAA/.test(key) ? key : await readFlagFile("--sftp-host-key", key);
+  return {
+    ...(s3Region === undefined ? {} : { S3Region: s3Region }),
+    ...(keys === undefined ? {} : { SFTPHostKeys: [keys] }),
+  };
+}
+
+async function setRepository(
+  session: Session,
+  location: string | undefined,
+  options: SetOptions,
+): Promise<void> {
+  const { swarmInterval, swarmKeepDays } = options;
+  const given = {
+    Location: location,
+    PasswordSecret: options.passwordSecret,
+    S3AccessKeySecret: options.s3AccessKeySecret,
+    S3SecretKeySecret: options.s3SecretKeySecret,
+    S3CASecret: options.s3CaSecret,
+    SFTPKeySecret: options.sftpKeySecret,
+    ...(await serverFields(options)),
+    SwarmInterval:
+      swarmInterval === undefined ? undefined : parseDuration("--swarm-interval", swarmInterval),
+    SwarmKeepDays:
+      swarmKeepDays === undefined ? undefined : parseCount("--swarm-keep-days", swarmKeepDays),
+  };
+  const present =
+    location === undefined ? (await session.client.get<RepositoryJson>(path)).Spec : {};
+  const changed = Object.entries(given).filter(([, value]) => value !== undefined);
+  const { Created } = await session.client.post<RepositorySetJson>(path, {
+    body: { ...present, ...Object.fromEntries(changed) },
+    onWarning: (text) => session.warn(text),
+  });
+  session.print(
+    Created
+      ? "Created the repository. Keep its password outside the swarm: no restore works without it."
+      : "The repository is set.",
+  );
+  // The first upload of all images can take hours.
+  await backUp(session, false).catch((cause: unknown) => {
+    throw new ClusterError("UNAVAILABLE", `the repository is set, but ${errorMessage(cause)}`, {
+      cause,
+    });
+  });
+}
+
+async function backUp(session: Session, awaitsImages: boolean): Promise<void> {
+  const { LastBackup, Images } = await session.client.post<RepositoryJson>(`${path}/backup`, {
+    query: { images: awaitsImages },
+  });
+  session.print(`Saved the swarm as snapshot ${LastBackup?.Snapshot.slice(0, 8)}.`);
+  if (!awaitsImages && Images && Images.Saved < Images.Needed)
+    session.print(
+      "Its images follow in the background; `skep swarm repository backup` waits for them.",
+    );
+  for (const error of Images?.Errors ?? []) session.warn(`WARNING: ${escapeControl(error)}`);
+}
+
+async function show(session: Session, { json }: { json?: boolean }): Promise<void> {
+  const repository = await session.client.get<RepositoryJson>(path);
+  if (json === true) return session.print(JSON.stringify(repository, undefined, 4));
+  const { Spec: spec, LastBackup: last, Images: images } = repository;
+  const minutes = (spec.SwarmInterval ?? 0) / 60e9;
+  const age = formatAge(session.now() - parseTime(last?.Time));
+  session.print(
+    outline([
+      ["Location", spec.Location],
+      ["ID", repository.ID.slice(0, 10)],
+      ["Snapshots' host", repository.Host],
+      ["S3 region", spec.S3Region],
+      ...(spec.SFTPHostKeys ?? []).map((key) => ["SFTP host key", key] as const),
+      ["Reading failed", repository.ListError],
+      ["Last check", repository.Check && checkText(repository.Check, session.now())],
+      ["Pruning failed", repository.PruneError],
+      [
+        "Secrets",
+        [
+          ["Password", spec.PasswordSecret],
+          ["S3 access key", spec.S3AccessKeySecret],
+          ["S3 secret key", spec.S3SecretKeySecret],
+          ["S3 root certificate", spec.S3CASecret],
+          ["SFTP key", spec.SFTPKeySecret],
+        ],
+      ],
+      [
+        "Backups of the swarm",
+        [
+          ["Interval", minutes % 60 === 0 ? `${minutes / 60}h` : `${minutes}m`],
+          ["Days kept", spec.SwarmKeepDays],
+          ["Last", last === undefined ? "none" : `${last.Snapshot.slice(0, 8)}, ${age}`],
+          ["Failed", repository.BackupError],
+        ],
+      ],
+      [
+        "Images",
+        [
+          ["Saved", images && `${images.Saved} of ${images.Needed}`],
+          ...(images?.Errors ?? []).map((error) => ["Failed", error] as const),
+        ],
+      ],
+    ]),
+  );
+  const damage = repository.Check?.Damage;
+  if (damage) session.print(`\n${damageText(damage, spec.Location, false)}`);
+}

@@ -1,0 +1,202 @@
+import { createReadStream } from "node:fs";
+import type { Command } from "commander";
+import type { NodeJson } from "../../api/wire/node.ts";
+import type { SwarmJson } from "../../api/wire/swarm.ts";
+import type { AddressJson } from "../../api/wire/swarm-address.ts";
+import { backupKeyHeader, type RestoredSwarmJson } from "../../api/wire/swarm-backup.ts";
+import type {
+  RepositoryAccessJson,
+  RepositoryRestoreJson,
+  SavedSwarmJson,
+} from "../../api/wire/swarm-repository.ts";
+import { decodeLeniently } from "../../base/decode-text.ts";
+import { ClusterError } from "../../base/errors.ts";
+import { invalid } from "../../project/values/values.ts";
+import { checkFlagFile, readFlagBytes } from "../input/flag-file.ts";
+import { readSecret } from "../input/read-secret.ts";
+import { type OpenSession, printList, type Session } from "../session.ts";
+import { escapeControl } from "../text/escape-control.ts";
+import { addServerFlags, type ServerOptions, serverFields } from "./swarm-repository.ts";
+
+interface RestoreOptions extends ServerOptions {
+  keyFile?: string;
+  advertiseAddr?: string;
+  listenAddr: string;
+  dataPathAddr?: string;
+  removeOldNodes?: boolean;
+  repository?: string;
+  passwordFile?: string;
+  s3AccessKeyFile?: string;
+  s3SecretKeyFile?: string;
+  s3CaFile?: string;
+  sftpKeyFile?: string;
+  snapshot?: string;
+  list?: boolean;
+}
+
+const repositoryOptions = /^(password|s3|sftp|snapshot|list$)/;
+
+/** Adds `skep swarm restore`, from a file or from a repository. */
+export function addRestoreCommand(swarm: Command, open: OpenSession): void {
+  const command = swarm
+    .command("restore")
+    .description("Restore a swarm from a backup, with this node as its only manager")
+    .argument("[file]", 'file of "skep swarm backup"')
+    .option("--key-file <file>", "file with the key of the backup (default: ask for the key)")
+    .option(
+      "--advertise-addr <address>",
+      "address at which other nodes reach this one: ip|interface[:port]",
+    )
+    .option("--listen-addr <address>", "address to listen on: ip|interface[:port]", "0.0.0.0:2377")
+    .option(
+      "--data-path-addr <address>",
+      "address for the traffic between containers: ip|interface",
+    )
+    .option("--remove-old-nodes", "remove all nodes of the backup, because their hosts are gone")
+    .option("--repository <location>", "restore from this restic repository instead of a file")
+    .option("--list", "only list the backups of swarms in the repository")
+    .option("--snapshot <id>", "backup in the repository (default: the latest)")
+    .option("--password-file <file>", "file with the repository's password (default: ask for it)")
+    .option("--s3-access-key-file <file>", "file with the id of the S3 access key")
+    .option("--s3-secret-key-file <file>", "file with the S3 secret key")
+    .option("--s3-ca-file <file>", "file with the root certificate of a private S3 server")
+    .option("--sftp-key-file <file>", "file with the private key of the SFTP user");
+  addServerFlags(command).action(async (file: string | undefined, options: RestoreOptions) => {
+    const isForFile = options.repository === undefined;
+    const isMixed = isForFile
+      ? Object.keys(options).some((name) => repositoryOptions.test(name))
+      : options.keyFile !== undefined;
+    if (isMixed || isForFile === (file === undefined)) {
+      throw new ClusterError(
+        "INVALID_ARGUMENT",
+        "give either a file and its key, or --repository and its password and keys",
+      );
+    }
+    const session = open();
+    if (options.list === true) return await list(session, options);
+    const restored = await (file === undefined
+      ? fromRepository(session, options)
+      : fromFile(session, file, options));
+    await finish(session, restored, options);
+  });
+}
+
+async function fromFile(
+  session: Session,
+  file: string,
+  options: RestoreOptions,
+): Promise<RestoredSwarmJson> {
+  await checkFlagFile("<file>", file, "read");
+  const key =
+    options.keyFile === undefined
+      ? await readSecret("Please enter the backup's key: ")
+      : decodeLeniently(await readFlagBytes("--key-file", options.keyFile));
+  // The key is sent as a header, which must be printable ASCII. The daemon checks the key itself.
+  if (!/^[ -~]+$/.test(key.trim())) {
+    throw invalid("--key-file", options.keyFile ?? "", "a file with the key of the backup");
+  }
+  return await session.client.post<RestoredSwarmJson>("/swarm/restore", {
+    query: {
+      advertiseAddr: options.advertiseAddr ?? "",
+      listenAddr: options.listenAddr,
+      dataPathAddr: options.dataPathAddr ?? "",
+    },
+    headers: { [backupKeyHeader]: key.trim(), "Content-Type": "application/octet-stream" },
+    upload: createReadStream(file),
+  });
+}
+
+async function fromRepository(
+  session: Session,
+  options: RestoreOptions,
+): Promise<RestoredSwarmJson> {
+  const body: RepositoryRestoreJson = {
+    ...(await accessOf(options)),
+    Snapshot: options.snapshot ?? "",
+    AdvertiseAddr: options.advertiseAddr ?? "",
+    ListenAddr: options.listenAddr,
+    DataPathAddr: options.dataPathAddr ?? "",
+  };
+  const onWarning = (text: string): void => session.warn(text);
+  return await session.client.post<RestoredSwarmJson>("/swarm/repository/restore", {
+    body,
+    onWarning,
+  });
+}
+
+async function list(session: Session, options: RestoreOptions): Promise<void> {
+  const body = await accessOf(options);
+  const saved = await session.client.post<SavedSwarmJson[]>("/swarm/repository/list", { body });
+  const columns = ["Snapshot", "Time", "Manager", "Host"].map(
+    (name) => [name.toUpperCase(), name] as const,
+  );
+  const rows = saved.map(({ Snapshot, Time, Manager, Host }) => [
+    Snapshot.slice(0, 8),
+    Time,
+    Manager,
+    Host,
+  ]);
+  printList(session, columns, rows, {});
+}
+
+async function accessOf(options: RestoreOptions): Promise<RepositoryAccessJson> {
+  const read = async (flag: string, file: string | undefined): Promise<string> =>
+    file === undefined ? "" : (await readFlagBytes(flag, file)).toString("base64");
+  const keys = {
+    S3AccessKey: await read("--s3-access-key-file", options.s3AccessKeyFile),
+    S3SecretKey: await read("--s3-secret-key-file", options.s3SecretKeyFile),
+    S3CA: await read("--s3-ca-file", options.s3CaFile),
+    SFTPKey: await read("--sftp-key-file", options.sftpKeyFile),
+    ...(await serverFields(options)),
+  };
+  const password =
+    options.passwordFile === undefined
+      ? Buffer.from(await readSecret("Please enter the repository's password: ")).toString("base64")
+      : await read("--password-file", options.passwordFile);
+  return { Location: options.repository ?? "", Password: password, ...keys };
+}
+
+async function finish(
+  session: Session,
+  restored: RestoredSwarmJson,
+  options: RestoreOptions,
+): Promise<void> {
+  session.print(`Cluster ${restored.ClusterID} is restored as of ${restored.BackupCreatedAt}.`);
+  session.print(`This node (${restored.NodeID}) is its one manager now.\n`);
+  if (options.removeOldNodes === true) await removeOldNodes(session, restored.NodeID);
+  else {
+    session.print(
+      [
+        "Workers that know this address reconnect automatically. On each of the others, run the",
+        'command that "skep swarm join-token worker" prints; their containers keep running.',
+        'On each former manager, run "skep swarm leave --force" and join the swarm again. Then',
+        'remove its old entry with "skep node rm".',
+      ].join("\n"),
+    );
+  }
+  if (options.repository !== undefined) {
+    session.print(
+      'Tasks whose volumes were on lost nodes wait until you run "skep volume restore --all".',
+    );
+  }
+  // An older daemon has no floating addresses.
+  const addresses = await session.client.get<AddressJson[]>("/swarm/addresses").catch(() => []);
+  for (const { Address, Problem } of addresses) session.warn(`address ${Address}: ${Problem}`);
+  const { Spec } = await session.client.get<SwarmJson>("/swarm");
+  if (Spec.EncryptionConfig?.AutoLockManagers === true) {
+    session.warn(
+      'autolock is on. Get the key with "skep swarm unlock-key" before this manager restarts.',
+    );
+  }
+}
+
+async function removeOldNodes(session: Session, ownId: string): Promise<void> {
+  const nodes = await session.client.get<NodeJson[]>("/nodes");
+  for (const { ID, Description, Spec } of nodes.filter((node) => node.ID !== ownId)) {
+    await session.client.delete(`/nodes/${ID}`, { force: 1 });
+    const labels = Object.entries(Spec.Labels ?? {}).map((pair) => pair.join("="));
+    const had = labels.length === 0 ? "" : `, which had the labels ${labels.join(" ")}`;
+    session.print(escapeControl(`Removed node ${Description?.Hostname ?? ID}${had}.`));
+  }
+  session.print('\nJoin the other hosts with the commands of "skep swarm join-token".');
+}

@@ -1,0 +1,81 @@
+import { Document, Scalar, visit } from "yaml";
+import { defined } from "../../base/defined.ts";
+import { backupKey } from "../schema/decode-backup.ts";
+import type { StackModel, StackService } from "../schema/stack-model.ts";
+
+/** The newest version number of Docker's compose files, for tools that require one. */
+const newestVersion = "3.13";
+
+/** Strings that some YAML parsers read as numbers, dates or times: `0o17`, `1_000`, `1e3`, `12:30`, `.5`. */
+const looksLikeNumber = /^[-+.]*\d[\w.:+-]*$/;
+
+/**
+ * Pure: prints the model as one compose file in long syntax, with the same values as `docker stack config`. Strings are
+ * quoted where any version of YAML would read them as another type.
+ */
+export function configText(model: StackModel): string {
+  const document = new Document(configOf(model), { sortMapEntries: bySection, version: "1.1" });
+  visit(document, {
+    Scalar: (_, node) => {
+      if (typeof node.value === "string" && looksLikeNumber.test(node.value)) {
+        node.type = Scalar.QUOTE_DOUBLE;
+      }
+    },
+  });
+  return document.toString({ lineWidth: 0 }).trimEnd();
+}
+
+/** Pure: the content that `configText` prints. */
+export function configOf(model: StackModel): Record<string, unknown> {
+  const files = (objects: StackModel["secrets"]) =>
+    Object.fromEntries(Object.entries(objects).map(([key, { data: _, ...rest }]) => [key, rest]));
+  const sections = {
+    networks: model.networks,
+    volumes: model.volumes,
+    secrets: files(model.secrets),
+    configs: files(model.configs),
+  };
+  return {
+    version: model.version === undefined || model.version === "3" ? newestVersion : model.version,
+    ...defined({ name: model.name, [backupKey]: model.backup }),
+    services: Object.fromEntries(
+      model.services.map((service) => [service.name, fieldsOf(service)]),
+    ),
+    ...Object.fromEntries(
+      Object.entries(sections).filter(([, objects]) => Object.keys(objects).length > 0),
+    ),
+  };
+}
+
+// A depends_on without conditions stays a list, like in Docker.
+function fieldsOf({ fields, dependsOn }: StackService): Record<string, unknown> {
+  const { depends_on: _, ...rest } = fields;
+  if (dependsOn.length === 0) return rest;
+  const plain = dependsOn.every(({ condition }) => condition === undefined);
+  return {
+    ...rest,
+    depends_on: plain
+      ? dependsOn.map(({ service }) => service)
+      : Object.fromEntries(
+          dependsOn.map(({ service, condition }) => [
+            service,
+            { condition: condition ?? "service_started" },
+          ]),
+        ),
+  };
+}
+
+const sectionOrder = ["version", "name", "services", "networks", "volumes", "secrets", "configs"];
+
+function bySection(a: { readonly key: unknown }, b: { readonly key: unknown }): number {
+  const [first, second] = [keyText(a.key), keyText(b.key)];
+  const order = sectionOrder.indexOf(first) - sectionOrder.indexOf(second);
+  const areSections = sectionOrder.includes(first) && sectionOrder.includes(second);
+  return areSections ? order : first < second ? -1 : Number(first > second);
+}
+
+function keyText(key: unknown): string {
+  return typeof key === "object" && key !== null && "value" in key
+    ? String(key.value)
+    : String(key);
+}

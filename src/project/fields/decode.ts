@@ -1,0 +1,294 @@
+import { isRow, noteSuffix, type Row, type Table, treatmentOf } from "../../api/fields/field.ts";
+import { errorMessage } from "../../base/errors.ts";
+import { type Entry, kindName, type ScalarTree, type Tree } from "../load/tree.ts";
+import type { Problems } from "../problems.ts";
+import { shellWords } from "../values/shell-words.ts";
+import { parseDuration, readNanoCpus } from "../values/values.ts";
+import type { Shape } from "./shape.ts";
+import { formatDuration } from "./units.ts";
+
+/**
+ * Decodes the value at `path` ("services.web.image"). For an invalid value it reports a problem and returns undefined.
+ */
+type Read<T> = (tree: Tree, path: string, problems: Problems) => T | undefined;
+
+/** Decodes a value, and can tell what it accepts. */
+export type Decode<T> = Read<T> & { readonly shape: Shape };
+
+/** The result type of a decoder. */
+export type Decoded<D> = D extends Decode<infer T> ? T : never;
+
+type Fields = Readonly<Record<string, Decode<unknown>>>;
+
+/** A decoded map, in which every field is optional. */
+export type RecordOf<F extends Fields> = { -readonly [K in keyof F]?: Decoded<F[K]> };
+
+/** Makes a decoder from a new function, with the shape of what the function accepts. */
+export function decoder<T>(shape: Shape, read: Read<T>): Decode<T> {
+  return Object.assign(read, { shape });
+}
+
+/** Decodes a string. It refuses numbers and booleans, because YAML may have changed them (1.10 becomes 1.1). */
+export const text: Decode<string> = decoder("a string", (tree, path, problems) => {
+  if (tree.kind === "scalar" && typeof tree.value === "string") return tree.value;
+  const hint = tree.kind === "scalar" ? `; write "${tree.text}" in quotes` : "";
+  return reportWrongType(tree, path, `a string${hint}`, problems);
+});
+
+/** Decodes a string that is not empty. */
+export const nonEmptyText: Decode<string> = decoder("a string", (tree, path, problems) => {
+  const value = text(tree, path, problems);
+  return value === "" ? reportWrongType(tree, path, "a string that is not empty", problems) : value;
+});
+
+/** Decodes a string, and skips an empty one. */
+export const optionalText: Decode<string> = decoder(
+  text.shape,
+  (tree, path, problems) => text(tree, path, problems) || undefined,
+);
+
+/** Decodes a string or number as a string. */
+export const textOrNumber: Decode<string> = decoder(
+  "a string or number",
+  (tree, path, problems) => {
+    if (tree.kind === "scalar" && tree.value !== null && typeof tree.value !== "boolean") {
+      return tree.text;
+    }
+    return reportWrongType(tree, path, "a string or number", problems);
+  },
+);
+
+/** Decodes the value of an environment variable, label or option, exactly as it is written. */
+export const anyText: Decode<string> = decoder(
+  "a string, number or boolean",
+  (tree, path, problems) =>
+    tree.kind === "scalar"
+      ? tree.text
+      : reportWrongType(tree, path, "a string, number or boolean", problems),
+);
+
+/** Decodes a boolean. It may be a string, because substituted variables are strings. */
+export const flag: Decode<boolean> = decoder("true or false", (tree, path, problems) => {
+  if (tree.kind === "scalar") {
+    if (typeof tree.value === "boolean") return tree.value;
+    if (/^(true|yes|on|1|y)$/i.test(tree.text)) return true;
+    if (/^(false|no|off|0|n)$/i.test(tree.text)) return false;
+  }
+  return reportWrongType(tree, path, "true or false", problems);
+});
+
+/** Accepts any value unchanged. */
+export const anything: Decode<unknown> = decoder("any value", (tree, path, problems) => {
+  switch (tree.kind) {
+    case "scalar":
+      return typeof tree.value === "number" ? tree.text : tree.value;
+    case "list":
+      return tree.items.map((item) => anything(item, path, problems));
+    case "map":
+      return Object.fromEntries(
+        [...tree.entries].map(([key, { value }]) => [key, anything(value, path, problems)]),
+      );
+  }
+});
+
+/** Decodes a whole number, which may be a string after substitution of variables. */
+export function integer(min = 0, max = Number.MAX_SAFE_INTEGER): Decode<number> {
+  const wanted = `a whole number from ${min}${max === Number.MAX_SAFE_INTEGER ? "" : ` to ${max}`}`;
+  return decoder(wanted, (tree, path, problems) => {
+    const value = numberOf(tree);
+    if (Number.isSafeInteger(value) && value >= min && value <= max) return value;
+    return reportWrongType(tree, path, wanted, problems);
+  });
+}
+
+/** Decodes a number from 0 to 1. */
+export const ratio: Decode<number> = decoder("a number from 0 to 1", (tree, path, problems) => {
+  const value = numberOf(tree);
+  return value >= 0 && value <= 1
+    ? value
+    : reportWrongType(tree, path, "a number from 0 to 1", problems);
+});
+
+/** Decodes permission bits. A leading zero makes them octal, like in YAML 1.1. */
+export const fileMode: Decode<number> = decoder(
+  "permission bits such as 0440",
+  (tree, path, problems) => {
+    const octal = tree.kind === "scalar" ? /^0o?([0-7]+)$/.exec(tree.text)?.[1] : undefined;
+    const isWrongOctal = octal === undefined && tree.kind === "scalar" && /^0\d/.test(tree.text);
+    const value = octal === undefined ? numberOf(tree) : Number.parseInt(octal, 8);
+    if (!isWrongOctal && Number.isInteger(value) && value >= 0 && value <= 0o7777) return value;
+    return reportWrongType(tree, path, "permission bits such as 0440", problems);
+  },
+);
+
+/** Decodes a number of CPUs as a string. */
+export const cpus: Decode<string> = decoder(
+  "a number of CPUs such as 0.5",
+  (tree, path, problems) => {
+    if (isEmptyString(tree)) return undefined;
+    if (tree.kind === "scalar" && readNanoCpus(tree.text) !== undefined) return tree.text;
+    return reportWrongType(tree, path, `a number of CPUs such as "0.5"`, problems);
+  },
+);
+
+/** Decodes a size such as 512m as bytes. */
+export const bytes: Decode<number> = decoder("a size such as 512m", (tree, path, problems) => {
+  const sizeText = tree.kind === "scalar" && typeof tree.value !== "boolean" ? tree.text : "";
+  const match = /^(\d+(?:\.\d*)?|\.\d+)\s*([kmgtp]?)(?:i?b)?$/i.exec(sizeText);
+  if (match === null) return reportWrongType(tree, path, "a size such as 512m or 1g", problems);
+  const power = ["", "k", "m", "g", "t", "p"].indexOf((match[2] ?? "").toLowerCase());
+  return Math.floor(Number(match[1]) * 1024 ** power);
+});
+
+/** Decodes a duration such as 1m30s, in Go's notation. */
+export const duration: Decode<string> = decoder(
+  "a duration such as 1m30s",
+  (tree, path, problems) => {
+    if (tree.kind === "scalar" && typeof tree.value !== "boolean" && tree.value !== null) {
+      try {
+        return formatDuration(parseDuration(path, tree.text));
+      } catch (error) {
+        if (!(error instanceof Error)) throw new Error(errorMessage(error));
+      }
+    }
+    return reportWrongType(tree, path, "a duration such as 10s or 1m30s", problems);
+  },
+);
+
+/** Decodes a command: a list of arguments, or a string that is split like in a shell. */
+export const command: Decode<string[]> = decoder(
+  "a string or a list of strings",
+  (tree, path, problems) => {
+    if (tree.kind === "list") return list(textOrNumber)(tree, path, problems);
+    if (tree.kind !== "scalar" || typeof tree.value !== "string") {
+      return reportWrongType(tree, path, "a string or a list of strings", problems);
+    }
+    const words = shellWords(tree.value);
+    // The text is not shown, because the quote is often a part of a password.
+    if (words === undefined)
+      problems.error(
+        tree.location,
+        `${path} must be a command without unclosed quotes, also in its variables`,
+      );
+    return words;
+  },
+);
+
+/** Decodes one of some lower-case words. The case of the input does not matter. */
+export function choice<const T extends string>(...words: readonly T[]): Decode<T> {
+  const wanted = `one of ${words.join(", ")}`;
+  return decoder(wanted, (tree, path, problems) => {
+    if (isEmptyString(tree)) return undefined;
+    const found = words.find((each) => tree.kind === "scalar" && each === tree.text.toLowerCase());
+    return found ?? reportWrongType(tree, path, wanted, problems);
+  });
+}
+
+export function list<T>(item: Decode<T>): Decode<T[]> {
+  return decoder({ kind: "list", item: item.shape }, (tree, path, problems) => {
+    if (tree.kind !== "list") return reportWrongType(tree, path, "a list", problems);
+    return tree.items.flatMap((each, index) => {
+      const value = item(each, `${path}[${index}]`, problems);
+      return value === undefined ? [] : [value];
+    });
+  });
+}
+
+/** Decodes a map with any keys. Keys without a value get `whenNull`. */
+export function mapOf<T, N = never>(item: Decode<T>, whenNull?: N): Decode<Record<string, T | N>> {
+  return decoder({ kind: "map", item: item.shape }, (tree, path, problems) => {
+    if (tree.kind !== "map") return reportWrongType(tree, path, "a map", problems);
+    // Users choose the keys, so "__proto__" must become an ordinary key too.
+    const values: [string, T | N][] = [];
+    for (const [key, entry] of tree.entries) {
+      const nothing = entry.value.kind === "scalar" && entry.value.value === null;
+      const value =
+        nothing && whenNull !== undefined
+          ? whenNull
+          : item(entry.value, `${path}.${key}`, problems);
+      if (value !== undefined) values.push([key, value]);
+    }
+    return Object.fromEntries(values);
+  });
+}
+
+/**
+ * Decodes a map with known keys. It skips `x-…` keys and keys without a value. It reports the keys that `table` warns of
+ * or refuses, so a map whose keys are all applied needs none.
+ */
+export function record<F extends Fields>(fields: F, table?: Table): Decode<RecordOf<F>> {
+  const rows = table?.fields ?? {};
+  const keys = Object.keys({ ...fields, ...rows });
+  return decoder({ kind: "record", fields, table }, (tree, path, problems) => {
+    if (tree.kind !== "map") return reportWrongType(tree, path, "a map", problems);
+    const values: Record<string, unknown> = {};
+    for (const [key, entry] of tree.entries) {
+      const { keyLocation, value } = entry;
+      if (!keys.includes(key)) {
+        if (!key.startsWith("x-")) problems.error(keyLocation, unknownKey(key, path, keys));
+        continue;
+      }
+      if (value.kind === "scalar" && value.value === null) continue;
+      const childPath = path === "" ? key : `${path}.${key}`;
+      const row = rows[key];
+      if (row !== undefined && isRow(row)) reportUnapplied(row, entry, childPath, problems);
+      const decoded = fields[key]?.(value, childPath, problems);
+      if (decoded !== undefined) values[key] = decoded;
+    }
+    return values as RecordOf<F>;
+  });
+}
+
+function reportUnapplied(row: Row, entry: Entry, path: string, problems: Problems): void {
+  const { keyLocation, value } = entry;
+  const treatment = treatmentOf(row, value.kind === "scalar" ? value.value : value);
+  if (treatment === "warned") problems.warn(keyLocation, `${path} is ignored${noteSuffix(row)}`);
+  if (treatment === "refused") {
+    problems.error(keyLocation, `${path} is not supported${noteSuffix(row)}`);
+  }
+}
+
+function unknownKey(key: string, path: string, keys: readonly string[]): string {
+  const near =
+    key.length > 50
+      ? undefined
+      : keys.find((each) => distance(each, key) <= (key.length > 4 ? 2 : 1));
+  const hint = near === undefined ? "" : `; did you mean ${near}?`;
+  return `${path === "" ? "the file" : path} has no key ${key}${hint}`;
+}
+
+// The Levenshtein distance: the number of letters to change, add or remove.
+function distance(a: string, b: string): number {
+  let row = Array.from({ length: b.length + 1 }, (_, index) => index);
+  for (let i = 1; i <= a.length; i += 1) {
+    const next = [i];
+    for (let j = 1; j <= b.length; j += 1) {
+      const cost = a[i - 1] === b[j - 1] ? 0 : 1;
+      next.push(Math.min((next[j - 1] ?? 0) + 1, (row[j] ?? 0) + 1, (row[j - 1] ?? 0) + cost));
+    }
+    row = next;
+  }
+  return row[b.length] ?? 0;
+}
+
+// This is what a variable without a value leaves, and Docker takes it as "not set".
+function isEmptyString(tree: Tree): boolean {
+  return tree.kind === "scalar" && tree.value === "";
+}
+
+function numberOf(tree: Tree): number {
+  if (tree.kind !== "scalar" || tree.text.trim() === "") return Number.NaN;
+  return typeof tree.value === "boolean" ? Number.NaN : Number(tree.text);
+}
+
+function reportWrongType(tree: Tree, path: string, wanted: string, problems: Problems): undefined {
+  problems.error(tree.location, `${path} must be ${wanted}, not ${shown(tree)}`);
+  return undefined;
+}
+
+function shown(tree: Tree): string {
+  if (tree.kind !== "scalar") return `a ${kindName(tree)}`;
+  const { value, text: source }: ScalarTree = tree;
+  if (value === null) return "empty";
+  return typeof value === "string" ? JSON.stringify(source) : source;
+}

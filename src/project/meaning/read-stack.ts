@@ -1,0 +1,239 @@
+import { must } from "../../base/assert.ts";
+import { decodeText } from "../../base/decode-text.ts";
+import { defined } from "../../base/defined.ts";
+import { errorMessage } from "../../base/errors.ts";
+import { assignmentsOf, type ComposeSource, type Files, loadTree } from "../load/load.ts";
+import type { Variables } from "../load/substitute.ts";
+import { Problems } from "../problems.ts";
+import { checkObjects } from "../schema/check-objects.ts";
+import { checkProject, type Purpose } from "../schema/check-project.ts";
+import type { BuildFields } from "../schema/decode-service.ts";
+import { dependenciesOf, inDeployOrder } from "../schema/dependencies.ts";
+import { decodeProject, locationOf, type Project, type ProjectService } from "../schema/project.ts";
+import { readProjectPaths } from "../schema/project-paths.ts";
+import type { StackFile, StackModel } from "../schema/stack-model.ts";
+import { seccompFileOf, seccompOption } from "../values/security-options.ts";
+import type { Surroundings } from "./container.ts";
+import { noContext, type UpContext } from "./draft.ts";
+import { decodeUpProject, finishUpModel } from "./up-project.ts";
+
+/** Access to files. */
+export interface StackFiles extends Pick<Files, "envFiles"> {
+  /** Whether mounts such as ./data mean these files, as they always do for the purpose "up". */
+  readonly mountsPaths?: boolean;
+  /** Returns the content of a file, or undefined when it does not exist. */
+  readBytes(path: string): Buffer | undefined;
+}
+
+/**
+ * Reads compose files into the model of a stack. Check the returned `problems` before you use the model. Relative paths
+ * start at `folder`.
+ */
+export function readStack(
+  sources: readonly ComposeSource[],
+  folder: string,
+  environment: Variables,
+  files: StackFiles,
+  purpose: Purpose = "deploy",
+  context: UpContext = noContext,
+): { readonly model: StackModel; readonly problems: Problems; readonly variables: Variables } {
+  const problems = new Problems(purpose === "up");
+  const texts = { read: (path: string) => textOf(files, path), envFiles: files.envFiles };
+  const { tree, variables } = loadTree(sources, folder, environment, texts, problems);
+  const reader = new ContentReader(variables, files, problems);
+  const { project, up } =
+    purpose === "up"
+      ? decodeUpProject(tree, context, reader.surroundings(), problems)
+      : { project: decodeProject(tree, problems, purpose === "build"), up: undefined };
+  if (problems.errors.length === 0) checkProject(project, problems, tree.location, purpose);
+  checkObjects(project, tree, problems);
+  const model: StackModel = {
+    ...defined({ version: project.version, name: project.name, backup: project.backup }),
+    ...(up && { isUp: true, up }),
+    ...((up || files.mountsPaths) && { paths: readProjectPaths(tree, folder, sources, problems) }),
+    services: inDeployOrder(project).map((service) => ({
+      ...reader.service(service, project),
+      ...defined({ build: buildOf(service, folder, variables) }),
+    })),
+    networks: named(project.networks),
+    volumes: named(project.volumes),
+    secrets: reader.contents("secret", named(project.secrets), project),
+    configs: reader.contents("config", named(project.configs), project),
+  };
+  return { model: up ? finishUpModel(model, context) : model, problems, variables };
+}
+
+// An argument without a value takes that of the environment, or else is left to the Dockerfile.
+function buildOf(
+  { fields: { build } }: ProjectService,
+  folder: string,
+  variables: Variables,
+): BuildFields | undefined {
+  if (build === undefined) return undefined;
+  const args = Object.entries(build.args ?? {}).map(([name, value]) => [
+    name,
+    value ?? variables(name) ?? null,
+  ]);
+  return { context: folder, ...build, args: Object.fromEntries(args) };
+}
+
+class ContentReader {
+  readonly #environment: Variables;
+  readonly #files: StackFiles;
+  readonly #problems: Problems;
+
+  constructor(environment: Variables, files: StackFiles, problems: Problems) {
+    this.#environment = environment;
+    this.#files = files;
+    this.#problems = problems;
+  }
+
+  surroundings(): Surroundings {
+    return {
+      variables: this.#environment,
+      exists: (path) => this.#files.readBytes(path) !== undefined,
+      assignments: (path) => {
+        const text = textOf(this.#files, path);
+        if (text === undefined) return undefined;
+        return Object.fromEntries(
+          this.#dotenv(text, path).map(([name, value = ""]) => [name, value]),
+        );
+      },
+    };
+  }
+
+  // The service's `environment` takes precedence over env files. Names without a value get the client's value.
+  service(service: ProjectService, project: Project): StackModel["services"][number] {
+    const { environment: ownVariables, env_file: envFiles = [], ...fields } = service.fields;
+    const environment: Record<string, string | null> = {};
+    for (const { path = "", required = true, format } of envFiles) {
+      const text = textOf(this.#files, path);
+      if (text === undefined) {
+        if (required) {
+          const location = locationOf(service, "env_file");
+          this.#problems.error(
+            location,
+            `services.${service.name}.env_file: there is no file ${path}`,
+            "missing-file",
+          );
+        }
+        continue;
+      }
+      for (const [name, value] of format === "raw" ? rawLines(text) : this.#dotenv(text, path)) {
+        const resolved = value ?? this.#environment(name);
+        if (resolved !== undefined) environment[name] = resolved;
+      }
+    }
+    for (const [name, value] of Object.entries(ownVariables ?? {})) {
+      environment[name] = value ?? this.#environment(name) ?? null;
+    }
+    return {
+      name: service.name,
+      fields: {
+        ...fields,
+        ...defined({
+          build: service.writtenBuild,
+          security_opt: fields.security_opt?.flatMap((one) => this.#option(one, service)),
+        }),
+        ...(ownVariables === undefined && envFiles.length === 0 ? {} : { environment }),
+      },
+      dependsOn: dependenciesOf(service, project),
+    };
+  }
+
+  contents(
+    noun: "secret" | "config",
+    objects: Readonly<Record<string, StackFile>>,
+    project: Project,
+  ): Record<string, StackFile> {
+    return Object.fromEntries(
+      Object.entries(objects).map(([name, object]) => {
+        const data = object.external === true ? undefined : this.#data(noun, name, object, project);
+        return [name, data === undefined ? object : { ...object, data }];
+      }),
+    );
+  }
+
+  #data(
+    noun: "secret" | "config",
+    name: string,
+    { file, environment, content }: StackFile,
+    project: Project,
+  ): Buffer | undefined {
+    if (content !== undefined) return Buffer.from(content);
+    const location = must(project.locations.get(`${noun}s.${name}`), "the place of an object");
+    if (environment !== undefined) {
+      const value = this.#environment(environment);
+      if (value !== undefined) return Buffer.from(value);
+      this.#problems.error(
+        location,
+        `${noun}s.${name}.environment: variable ${environment} is not set`,
+      );
+    } else if (file !== undefined) {
+      try {
+        const bytes = this.#files.readBytes(file);
+        if (bytes !== undefined) return bytes;
+        this.#problems.error(
+          location,
+          `${noun}s.${name}.file: there is no file ${file}`,
+          "missing-file",
+        );
+      } catch (error) {
+        this.#problems.error(location, `${noun}s.${name}.file: ${errorMessage(error)}`);
+      }
+    }
+    return undefined;
+  }
+
+  // Like any other security option that cannot be used, a missing profile is only a warning.
+  #option(option: string, service: ProjectService): string[] {
+    const path = seccompFileOf(option);
+    if (path === undefined) return [option];
+    try {
+      const content = textOf(this.#files, path);
+      if (content === undefined) throw new Error("there is no such file");
+      return [seccompOption(content)];
+    } catch (error) {
+      const message = `services.${service.name}.security_opt: ${option} is ignored: ${errorMessage(error)}`;
+      this.#problems.warn(locationOf(service, "security_opt"), message);
+      return [];
+    }
+  }
+
+  #dotenv(text: string, path: string): [string, string | undefined][] {
+    const assignments = assignmentsOf(text, path, this.#environment, this.#problems);
+    return assignments.map(({ name, value }) => [name, value]);
+  }
+}
+
+function textOf(files: StackFiles, path: string): string | undefined {
+  const bytes = files.readBytes(path);
+  return bytes === undefined ? undefined : decodeText(bytes, path);
+}
+
+// Docker's format "raw": everything after the first "=" is the value.
+function rawLines(text: string): [string, string | undefined][] {
+  return text.split("\n").flatMap((line): [string, string | undefined][] => {
+    const trimmed = line.trimStart();
+    if (trimmed === "" || trimmed.startsWith("#")) return [];
+    const index = trimmed.indexOf("=");
+    return index < 0
+      ? [[trimmed.trim(), undefined]]
+      : [[trimmed.slice(0, index), trimmed.slice(index + 1)]];
+  });
+}
+
+// An external object without a name is named after its key.
+function named<T extends { name?: string; external?: boolean }>(
+  objects: Readonly<Record<string, T>>,
+): Record<string, T> {
+  return Object.fromEntries(
+    Object.entries(objects).map(([key, object]) => {
+      if (object.external === false) {
+        const { external: _, ...rest } = object;
+        return [key, rest as T];
+      }
+      return [key, object.external === true ? { ...object, name: object.name ?? key } : object];
+    }),
+  );
+}

@@ -1,0 +1,92 @@
+import { filesInRoute } from "../../api/syntax/routes/route-files.ts";
+import { describeStorage } from "../../api/syntax/storage-path.ts";
+import { fittedKey, scopedName } from "../names.ts";
+import type { StackModel, StackService } from "../schema/stack-model.ts";
+import { writtenRoutes } from "../specs/stack-routes.ts";
+import { draftSpecs, type RunningStack } from "./check-project.ts";
+import { handedPath } from "./handovers.ts";
+
+/** The part of a project that is deployed, and the full names of the services that stay as they run. */
+export interface Choice {
+  readonly model: StackModel;
+  readonly untouched: readonly string[];
+}
+
+/**
+ * Pure: the named services and those that they depend on; all if none is named. Throws for an unknown name, and if one of
+ * them takes its data from a service that would go on writing it.
+ */
+export function chooseServices(
+  running: RunningStack,
+  model: StackModel,
+  named: readonly string[],
+  isPruning: boolean,
+): Choice {
+  if (named.length === 0) return { model, untouched: [] };
+  const { stack, releases } = running;
+  const chosen = new Set(named.map((name) => serviceNamed(stack, model, name)));
+  for (const { dependsOn } of chosen) {
+    for (const { service } of dependsOn) chosen.add(serviceNamed(stack, model, service));
+  }
+  const services = model.services.filter((one) => chosen.has(one));
+  const fullNames = (some: readonly StackService[]) =>
+    some.map(({ name }) => scopedName(stack, name));
+  const released = isPruning ? [] : releases.find(({ State }) => State === "deployed")?.Services;
+  const known = new Set([
+    ...fullNames(model.services),
+    ...(released ?? []).map(({ Name }) => Name),
+  ]);
+  const deployed = fullNames(services);
+  const untouched = [...known].filter((name) => !deployed.includes(name));
+  checkHandovers(running, model, deployed, untouched);
+  const used = (kind: "secrets" | "configs") => {
+    const references = services.flatMap(({ fields, build }) => [
+      ...(fields[kind] ?? []),
+      ...((kind === "secrets" && build?.secrets) || []),
+    ]);
+    const ofRoutes = services
+      .flatMap(writtenRoutes)
+      .flatMap((text) => filesInRoute(text, kind === "secrets" ? "secret" : "config"));
+    const isUsed = (key: string) =>
+      ofRoutes.includes(key) || references.some(({ source }) => source === key);
+    return Object.fromEntries(Object.entries(model[kind]).filter(([key]) => isUsed(key)));
+  };
+  return {
+    model: { ...model, services, secrets: used("secrets"), configs: used("configs") },
+    untouched,
+  };
+}
+
+function serviceNamed(stack: string, { services }: StackModel, given: string): StackService {
+  const found =
+    services.find(({ name }) => name === fittedKey(stack, given)) ??
+    services.find(({ name }) => scopedName(stack, name) === given);
+  if (found !== undefined) return found;
+  const names = services.map(({ name }) => name).sort();
+  throw new Error(`the project has no service ${given}; it has ${names.join(", ")}`);
+}
+
+function checkHandovers(
+  { stack, services }: RunningStack,
+  model: StackModel,
+  deployed: readonly string[],
+  untouched: readonly string[],
+): void {
+  const specs = draftSpecs(stack, model);
+  const changeOf = (name: string) => ({
+    name,
+    spec: specs.find(({ Name }) => Name === name),
+    present: services.find(({ Spec }) => Spec.Name === name),
+  });
+  const givers = untouched.map(changeOf);
+  for (const taker of deployed.map(changeOf)) {
+    for (const giver of givers) {
+      const path = handedPath(taker, giver);
+      if (path === undefined) continue;
+      const way = giver.spec === undefined ? "add --prune" : "name both";
+      throw new Error(
+        `service ${taker.name} takes ${describeStorage(path)} from ${giver.name}, which would go on writing it; ${way}, or deploy the whole project`,
+      );
+    }
+  }
+}

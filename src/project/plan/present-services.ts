@@ -1,0 +1,102 @@
+import { composeServiceLabel } from "../../api/syntax/compose-labels.ts";
+import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
+import { hasComposeMeaning, presentSpec, type UpContext } from "../meaning/draft.ts";
+import { fittedKey, scopedName } from "../names.ts";
+import type { StackModel } from "../schema/stack-model.ts";
+import type { ServiceStep, StackPlan } from "./plan-stack.ts";
+
+export interface UpNotes {
+  /** The full names of the services that stay as they are, although their profile is not active. */
+  readonly untouched: readonly string[];
+  readonly lines: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+/** Pure: what the deploy does not do to the services that exist, and how to ask for it. */
+export function upNotes(
+  { up }: StackModel,
+  context: UpContext,
+  flags: { readonly prune?: boolean; readonly profile?: readonly string[] },
+): UpNotes {
+  const [untouched, lines, warnings]: [string[], string[], string[]] = [[], [], []];
+  if (up === undefined) return { untouched, lines, warnings };
+  for (const [key, [profile]] of flags.prune ? [] : up.inactive) {
+    const spec = presentSpec(context, key);
+    if (spec === undefined) continue;
+    untouched.push(spec.Name);
+    // Nobody has asked for a service from a deploy that ignored profiles.
+    (hasComposeMeaning(spec) ? lines : warnings).push(
+      `service ${spec.Name} stays as it is, although its profile is not active; --profile ${profile} updates it, and --prune removes it`,
+    );
+  }
+  const held = [...up.services].flatMap(([key, { heldKeys }]) =>
+    heldKeys.length === 0 ? [] : `${key} (${heldKeys.join(", ")})`,
+  );
+  if (held.length > 0) {
+    warnings.push(
+      `these services were deployed with the meaning of \`docker stack deploy\`, so some keys stay without effect: ${held.join(", ")}; deploy once with --as-compose to apply them, which restarts services`,
+    );
+  }
+  // COMPOSE_PROFILES may be set for several projects, or name a profile only to turn the others off.
+  for (const profile of flags.profile ? context.profiles : []) {
+    if (profile === "*" || up.profiles.has(profile)) continue;
+    warnings.push(
+      `no service has the profile ${profile}; the files have ${[...up.profiles].join(", ") || "none"}`,
+    );
+  }
+  return { untouched, lines, warnings };
+}
+
+/**
+ * Pure: an earlier service to which Compose's meaning makes no difference gets it once its tasks are replaced anyway.
+ * The plan also warns of each restart that `depends_on` asks for.
+ */
+export function withUpSteps(stack: string, { up }: StackModel, plan: StackPlan): StackPlan {
+  const steps = new Map(plan.services.map((step) => [step.name, step]));
+  const stepOf = (key: string) => steps.get(scopedName(stack, fittedKey(stack, key)));
+  const warnings = [...plan.warnings];
+  for (const [key, { isEarlier, heldKeys, restartsWith }] of up?.services ?? []) {
+    const step = stepOf(key);
+    if (step?.present === undefined) continue;
+    if (isReplaced(step)) {
+      if (isEarlier && heldKeys.length === 0) steps.set(step.name, withLabel(step, key));
+      continue;
+    }
+    for (const other of restartsWith.filter((name) => isReplaced(stepOf(name)))) {
+      warnings.push(
+        `service ${key} is not restarted with ${other}, whose address stays; if it does not connect again, run \`skep service restart ${step.name}\``,
+      );
+    }
+  }
+  return { ...plan, services: [...steps.values()], warnings };
+}
+
+/** `stack deploy` leaves a service the label of `skep deploy`, since removing it would replace the tasks. */
+export function keepComposeLabels(
+  specs: readonly ServiceSpecJson[],
+  present: readonly ServiceJson[],
+): void {
+  const containers = new Map(
+    present.map(({ Spec }) => [Spec.Name, Spec.TaskTemplate.ContainerSpec]),
+  );
+  for (const {
+    Name,
+    TaskTemplate: { ContainerSpec: container },
+  } of specs) {
+    const key = containers.get(Name)?.Labels?.[composeServiceLabel];
+    if (container && key) container.Labels = { [composeServiceLabel]: key, ...container.Labels };
+  }
+}
+
+function isReplaced(step: ServiceStep | undefined): boolean {
+  return (
+    step?.changes.some(({ field }) => field.startsWith("TaskTemplate.ContainerSpec.")) ?? false
+  );
+}
+
+function withLabel(step: ServiceStep, key: string): ServiceStep {
+  const spec = structuredClone(step.spec);
+  const container = spec.TaskTemplate.ContainerSpec;
+  if (container) container.Labels = { [composeServiceLabel]: key, ...container.Labels };
+  return { ...step, spec };
+}

@@ -1,0 +1,124 @@
+import { deviceRequestKeys } from "../../api/fields/compose-service-keys.ts";
+import {
+  deviceSyntax,
+  gpuSyntax,
+  gpuText,
+  isCdiName,
+  isDevice,
+  readGpuRequest,
+} from "../../api/syntax/privileges/device-requests.ts";
+import { defined } from "../../base/defined.ts";
+import {
+  choice,
+  type Decoded,
+  decoder,
+  flag,
+  list,
+  nonEmptyText,
+  record,
+  textOrNumber,
+} from "../fields/decode.ts";
+import { lenient } from "../fields/lenient.ts";
+import { size } from "../fields/value-kinds.ts";
+import { textOf } from "../load/tree.ts";
+import type { PrivilegeSettings } from "../values/privilege-settings.ts";
+import { normalOption, securitySyntax } from "../values/security-options.ts";
+
+const longDevice = record({
+  source: nonEmptyText,
+  target: nonEmptyText,
+  permissions: nonEmptyText,
+});
+
+const device = decoder(
+  `${deviceSyntax}; or a map with source, target and permissions`,
+  (tree, path, problems) => {
+    const { source, target, permissions } =
+      (tree.kind === "map" && longDevice(tree, path, problems)) || {};
+    const text = textOf(tree) ?? [source, target, permissions].filter(Boolean).join(":");
+    if (isDevice(text)) return text;
+    problems.error(tree.location, `${path} must be ${deviceSyntax}`);
+    return undefined;
+  },
+);
+
+const securityOption = decoder(securitySyntax, (tree, path, problems) => {
+  const text = textOf(tree) ?? "";
+  // Skep gives containers no SELinux labels.
+  if (normalOption(text) !== undefined || /^label[=:]disable$/.test(text)) return text;
+  problems.error(tree.location, `${path} must be ${securitySyntax}`);
+  return undefined;
+});
+
+const requestFields = record(
+  {
+    driver: choice("nvidia", "amd", "cdi"),
+    count: textOrNumber,
+    device_ids: list(textOrNumber),
+    capabilities: list(nonEmptyText),
+  },
+  deviceRequestKeys,
+);
+
+type DeviceRequest = Decoded<typeof requestFields>;
+
+const deviceRequest = decoder(requestFields.shape, (tree, path, problems) => {
+  const request = requestFields(tree, path, problems);
+  if (request === undefined) return undefined;
+  const { driver, device_ids: ids = [], capabilities = [] } = request;
+  const isValid =
+    driver === "cdi"
+      ? ids.length > 0 && ids.every(isCdiName)
+      : !capabilities.includes("tpu") && readGpuRequest(gpusOf(request)) !== undefined;
+  if (isValid) return request;
+  problems.error(tree.location, `${path} must ask for GPUs, or for CDI devices by their names`);
+  return undefined;
+});
+
+/** Decodes `deploy.resources.reservations.devices`. */
+export const deviceRequests = lenient(list(lenient(deviceRequest)));
+
+const gpus = decoder<string | DeviceRequest[]>(deviceRequests.shape, (tree, path, problems) => {
+  if (tree.kind === "list") return deviceRequests(tree, path, problems);
+  const request = readGpuRequest(textOf(tree) ?? "");
+  if (request === undefined) problems.error(tree.location, `${path} must be ${gpuSyntax}`);
+  return request === undefined ? undefined : gpuText(request);
+});
+
+/** The decoders of the keys directly below a service. */
+export const privilegeDecoders = {
+  devices: lenient(list(lenient(device))),
+  gpus: lenient(gpus),
+  pid: lenient(choice("host")),
+  privileged: lenient(flag),
+  security_opt: lenient(list(lenient(securityOption))),
+  shm_size: lenient(size.decode),
+};
+
+/** Pure: the settings of a service, whose devices and GPUs may stand under several keys. */
+export function settingsOfKeys(
+  fields: Omit<PrivilegeSettings, "gpus"> & { readonly gpus?: Decoded<typeof gpus> },
+  reserved: readonly DeviceRequest[] = [],
+): PrivilegeSettings {
+  const { privileged, pid, shm_size, security_opt } = fields;
+  const requests = [...(typeof fields.gpus === "object" ? fields.gpus : []), ...reserved];
+  const named = requests.flatMap(({ driver, device_ids = [] }) =>
+    driver === "cdi" ? device_ids : [],
+  );
+  const devices = [...(fields.devices ?? []), ...named];
+  const ofGpus = requests.filter(({ driver }) => driver !== "cdi");
+  const ids = ofGpus.flatMap(({ device_ids = [] }) => device_ids);
+  const requested = ids.length > 0 ? gpuText(ids) : ofGpus[0] && gpusOf(ofGpus[0]);
+  return defined({
+    privileged,
+    devices: devices.length === 0 ? undefined : devices,
+    gpus: typeof fields.gpus === "string" ? fields.gpus : requested,
+    pid,
+    shm_size,
+    security_opt,
+  });
+}
+
+function gpusOf({ count = "all", device_ids: ids = [] }: DeviceRequest): string {
+  return ids.length > 0 ? gpuText(ids) : count === "-1" ? "all" : count;
+}

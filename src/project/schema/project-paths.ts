@@ -1,0 +1,105 @@
+import { relative } from "node:path";
+import { flag } from "../fields/decode.ts";
+import { absolute } from "../load/long-forms.ts";
+import { child, type MapTree, type Tree, textOf } from "../load/tree.ts";
+import { Problems } from "../problems.ts";
+
+export const mountsKey = "x-skep-mounts";
+export const kinds = ["release", "volume", "volume-with-files", "import", "bind"] as const;
+
+/** What a path becomes in the cluster. docs/reference/folders.md explains each. */
+export type Kind = (typeof kinds)[number];
+
+/** What the compose files say of the sources of bind mounts. All paths are absolute. */
+export interface ProjectPaths {
+  readonly folder: string;
+  /** Those that are written relative to the project. */
+  readonly own: readonly string[];
+  /** Those that begin with "~", which may mean this machine or a node. */
+  readonly ofHome: readonly string[];
+  /** Those that some service writes, even one whose profile is not active. */
+  readonly writable: readonly string[];
+  readonly choices: ReadonlyMap<string, Kind>;
+}
+
+/** Pure: `tree` is the merged content of the files. */
+export function readProjectPaths(
+  tree: MapTree,
+  folder: string,
+  files: readonly { readonly text: string }[],
+  problems: Problems,
+): ProjectPaths {
+  const sources = partsOf(child(tree, "services"))
+    .flatMap((service) => partsOf(child(service, "volumes")))
+    .flatMap((mount) => {
+      const source = child(mount, "source");
+      if (source?.kind !== "scalar" || !source.writtenPath) return [];
+      // The decoder of the service reports a wrong value.
+      const value = child(mount, "read_only");
+      const isReadOnly = value !== undefined && flag(value, "", new Problems());
+      return { path: source.text, written: source.writtenPath, isReadOnly };
+    });
+  // Some files spell "./data" as "$PWD/data".
+  const usesPwd = files.some(({ text }) => /\$\{?PWD\b/.test(text));
+  const own = sources.filter(
+    ({ path, written }) => !/^[/~]/.test(written) || (usesPwd && isWithin(path, folder)),
+  );
+  return {
+    folder,
+    own: own.map(({ path }) => path),
+    writable: sources.filter(({ isReadOnly }) => !isReadOnly).map(({ path }) => path),
+    ofHome: sources.filter(({ written }) => written.startsWith("~")).map(({ path }) => path),
+    choices: readChoices(
+      child(tree, mountsKey),
+      folder,
+      sources.map(({ path }) => path),
+      problems,
+    ),
+  };
+}
+
+/** Whether a path is the folder, or lies below it. */
+export function isWithin(path: string, folder: string): boolean {
+  return path === folder || isBelow(path, folder);
+}
+
+export function isBelow(path: string, folder: string): boolean {
+  return path !== folder && path.startsWith(folder === "/" ? folder : `${folder}/`);
+}
+
+/** A path as the project would write it, which is the same in every checkout. */
+export function shownPath(folder: string, path: string): string {
+  const rest = relative(folder, path);
+  return isBelow(path, folder) ? `./${rest}` : rest || ".";
+}
+
+function readChoices(
+  tree: Tree | undefined,
+  folder: string,
+  mounted: readonly string[],
+  problems: Problems,
+): Map<string, Kind> {
+  const choices = new Map<string, Kind>();
+  if (tree === undefined || (tree.kind === "scalar" && tree.value === null)) return choices;
+  if (tree.kind !== "map") {
+    problems.error(tree.location, `${mountsKey} must be a map, such as {./data: volume}`);
+    return choices;
+  }
+  for (const [key, { keyLocation, value }] of tree.entries) {
+    const [path, kind] = [absolute(folder, key), kinds.find((one) => one === textOf(value))];
+    if (kind === undefined)
+      problems.error(value.location, `${mountsKey}: ${key} must be one of ${kinds.join(", ")}`);
+    else if (!mounted.includes(path))
+      problems.error(
+        keyLocation,
+        `${mountsKey}: no service mounts ${key}; write the path as in its volumes`,
+      );
+    else choices.set(path, kind);
+  }
+  return choices;
+}
+
+function partsOf(tree: Tree | undefined): readonly Tree[] {
+  if (tree?.kind === "map") return [...tree.entries.values()].map(({ value }) => value);
+  return tree?.kind === "list" ? tree.items : [];
+}
