@@ -1,5 +1,4 @@
-import { createHash } from "node:crypto";
-import { posix } from "node:path";
+import { keptVolumeKey } from "../../api/syntax/kept-volume.ts";
 import { scopedName } from "../names.ts";
 import type { StackVolumeFields } from "../schema/decode-objects.ts";
 import type { VolumeFields } from "../schema/decode-service.ts";
@@ -58,12 +57,7 @@ function nameAnonymous(draft: Draft, stack: string, isShared: boolean): Volumes 
     const before = present.find(({ Type, Target }) => Type === "volume" && Target === target);
     const isNamed = before ? Boolean(before.Source) : isSingle;
     if (!isShared && (!isNamed || (deploy?.mode ?? "replicated") !== "replicated")) continue;
-    const path = posix.resolve(target);
-    const hash = createHash("sha256").update(path).digest("hex").slice(0, 6);
-    const key = `${draft.name}-${posix
-      .basename(path)
-      .replace(/[^\w.-]/g, "")
-      .slice(0, 40)}-${hash}`;
+    const key = keptVolumeKey(draft.name, target);
     const perSlot = `${scopedName(stack, key)}{{if ne .Task.Slot "1"}}-{{.Task.Slot}}{{end}}`;
     volumes[key] = isShared || isSingle ? {} : { name: perSlot };
     mount.source = key;

@@ -1,0 +1,18 @@
+import { createHash } from "node:crypto";
+import { posix } from "node:path";
+
+/**
+ * What follows the stack's prefix in the name of the volume that keeps a path for which the compose file names none:
+ * `- /data`, or a VOLUME of the image. `service` is the key in that file. Data lies under these names, so they never change.
+ */
+export function keptVolumeKey(service: string, target: string): string {
+  const path = posix.resolve("/", target);
+  const hash = createHash("sha256").update(path).digest("hex").slice(0, 6);
+  const word = posix.basename(path).replace(/[^\w.-]/g, "");
+  return `${service}-${word.slice(0, 40)}-${hash}`;
+}
+
+/** The whole name of that volume for one replica. The first has no number, and neither has a global service. */
+export function keptVolumeName(stack: string, service: string, target: string, slot = 1): string {
+  return `${stack}_${keptVolumeKey(service, target)}${slot > 1 ? `-${slot}` : ""}`;
+}
