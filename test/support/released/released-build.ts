@@ -62,7 +62,7 @@ export async function releasedPackage(version: keyof typeof releases): Promise<s
 function compileOnlyProduct(file: string): void {
   const config = JSON.parse(readFileSync(file, "utf8"));
   const compilerOptions = { ...config.compilerOptions, noCheck: true };
-  writeFileSync(file, JSON.stringify({ ...config, compilerOptions, include: ["src"] }));
+  writeFileSync(file, JSON.stringify({ ...config, compilerOptions, include: ["src", "scripts"] }));
 }
 
 // The source tree that made the build may be gone.
