@@ -92,7 +92,7 @@ export async function runMember(
   serveRaft(server, { raftId, handler: () => transport.handler });
   await server.listen(options.self.address);
   // Of no value: it only has to be the same after a restart.
-  const seal = new DataKeys([{ id: 1, key: Buffer.alloc(32, 1) }], random);
+  const cipher = new DataKeys([{ id: 1, key: Buffer.alloc(32, 1) }], random);
   const node = await RaftNode.start(
     {
       ...defaultRaftNodeOptions,
@@ -102,8 +102,8 @@ export async function runMember(
       snapshotEntries: () => snapshotEntries,
     },
     {
-      storage: await LevelLog.open(options.folder, { seal }),
-      snapshots: await FileSnapshotStore.open(`${options.folder}/snapshots`, { seal, log }),
+      storage: await LevelLog.open(options.folder, { cipher }),
+      snapshots: await FileSnapshotStore.open(`${options.folder}/snapshots`, { cipher, log }),
       transport,
       stateMachine,
       clock,

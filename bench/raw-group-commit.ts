@@ -13,7 +13,7 @@ import { encodePut } from "./kv.ts";
  */
 export async function rawGroupCommit(clients: number, durationMs: number): Promise<number> {
   const folder = mkdtempSync(join(tmpdir(), "skep-raw-"));
-  const log = await LevelLog.open(folder, { seal: DataKeys.create(systemRandom) });
+  const log = await LevelLog.open(folder, { cipher: DataKeys.create(systemRandom) });
   const data = encodePut({ key: Buffer.alloc(8, "k"), value: Buffer.alloc(256, "v") });
   const start = performance.now();
   let index = 0;

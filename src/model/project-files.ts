@@ -1,24 +1,24 @@
-import { filesTargetOf, folderLabel, sealedLabel } from "../api/syntax/project-files/marks.ts";
+import { archiveLabel, filesTargetOf, folderLabel } from "../api/syntax/project-files/marks.ts";
 import type { Secret } from "../gen/skep/Secret.ts";
 import type { TaskSpec } from "../gen/skep/TaskSpec.ts";
 
 /** The id of the image with the encrypted files to which a secret is the key. */
-export function sealedImageOf(secret: Secret | undefined): string | undefined {
-  return secret?.spec?.annotations?.labels[sealedLabel]?.match(/^sha256:[0-9a-f]{64}$/)?.[0];
+export function archiveImageOf(secret: Secret | undefined): string | undefined {
+  return secret?.spec?.annotations?.labels[archiveLabel]?.match(/^sha256:[0-9a-f]{64}$/)?.[0];
 }
 
 /** The ids of all images with files of projects. Each is needed for as long as its secret is kept. */
-export function sealedImages(view: { all(table: "secret"): Iterable<Secret> }): string[] {
-  return [...new Set([...view.all("secret")].flatMap((secret) => sealedImageOf(secret) ?? []))];
+export function archiveImages(view: { all(table: "secret"): Iterable<Secret> }): string[] {
+  return [...new Set([...view.all("secret")].flatMap((secret) => archiveImageOf(secret) ?? []))];
 }
 
 /** The ids of the images with the files of one task. */
-export function sealedImagesOfTask(
+export function archiveImagesOfTask(
   view: { get(table: "secret", id: string): Secret | undefined },
   spec: TaskSpec | null | undefined,
 ): string[] {
   return (spec?.container?.secrets ?? []).flatMap(
-    ({ secretId }) => sealedImageOf(view.get("secret", secretId)) ?? [],
+    ({ secretId }) => archiveImageOf(view.get("secret", secretId)) ?? [],
   );
 }
 

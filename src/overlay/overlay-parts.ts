@@ -56,7 +56,7 @@ export function createParts(options: OverlayOptions, hooks: OverlayHooks): Overl
   const isRouter = (path: string) => options.isRouter?.(path) === true;
   const tasks = (): Sender[] =>
     sandboxes.all().map(({ record, path }) => ({ ...record, isRouter: isRouter(path) }));
-  const guests = (): Sender<AttachedContainer>[] =>
+  const standalone = (): Sender<AttachedContainer>[] =>
     attached.withJoining().map((one) => ({ ...one, isRouter: isRouter(one.namespacePath) }));
   const egressSources = new SourceGuard({
     namespace: undefined,
@@ -73,7 +73,7 @@ export function createParts(options: OverlayOptions, hooks: OverlayHooks): Overl
     tunnel,
     folder,
     records,
-    senders: () => [...tasks(), ...guests()],
+    senders: () => [...tasks(), ...standalone()],
   });
   const host = new HostNetwork({ ...options, names, bridge, networks, records });
   const sandboxes = new SandboxSet({

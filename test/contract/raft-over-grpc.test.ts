@@ -30,7 +30,7 @@ interface Host {
 // This test uses real sockets, disks and time.
 describe("raft with gRPC and LevelDB", () => {
   const log = silentLogger;
-  const seal = DataKeys.create(systemRandom);
+  const cipher = DataKeys.create(systemRandom);
   let ca: TestCa;
   let folder: string;
   const hosts: Host[] = [];
@@ -73,9 +73,9 @@ describe("raft with gRPC and LevelDB", () => {
         ...options,
       },
       {
-        storage: await LevelLog.open(join(folder, on.member.nodeId), { seal }),
+        storage: await LevelLog.open(join(folder, on.member.nodeId), { cipher }),
         snapshots: await FileSnapshotStore.open(join(folder, on.member.nodeId, "snapshots"), {
-          seal,
+          cipher,
           log,
         }),
         transport: on.transport,

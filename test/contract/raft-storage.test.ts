@@ -21,9 +21,9 @@ const subjects: Readonly<Record<string, () => Promise<Subject>>> = {
   },
   async level() {
     const folder = await mkdtemp(join(tmpdir(), "skep-level-log-"));
-    const seal = DataKeys.create(systemRandom);
+    const cipher = DataKeys.create(systemRandom);
     return {
-      open: () => LevelLog.open(folder, { seal }),
+      open: () => LevelLog.open(folder, { cipher }),
       remove: () => rm(folder, { recursive: true, force: true }),
     };
   },

@@ -77,12 +77,12 @@ async function carryOut(
     if (action.kind === "run") await runWithVolumes(action, draft, place, deps);
     else await changeFiles(action, draft, place, deps);
     await place.folder.close();
-    const sealed = await images.content.thread.seal(paths, deps.signal);
+    const scanned = await images.content.thread.scan(paths, deps.signal);
     return await images.lease(async () => {
       const { root, outline } = paths;
       const layer =
-        sealed.entries > 0 ? await images.layers.adopt(root, outline, sealed) : undefined;
-      return images.steps.add(keys, { layer, diskBytes: sealed.diskBytes }, ended);
+        scanned.entries > 0 ? await images.layers.adopt(root, outline, scanned) : undefined;
+      return images.steps.add(keys, { layer, diskBytes: scanned.diskBytes }, ended);
     });
   } finally {
     await place.folder.close();

@@ -1,6 +1,6 @@
 import { Readable } from "node:stream";
 import { json } from "node:stream/consumers";
-import { sealedLabel } from "../../api/syntax/project-files/marks.ts";
+import { archiveLabel } from "../../api/syntax/project-files/marks.ts";
 import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
 import type {
   FilesFoundJson,
@@ -60,8 +60,8 @@ export async function placeFolders(
       entries ? [[source, pack(source, entries, disk)]] : [],
     ),
   );
-  const large = [...packs].flatMap(([source, { data, sealed }]) =>
-    sealed ? { source, data, sealed } : [],
+  const large = [...packs].flatMap(([source, { data, encrypted }]) =>
+    encrypted ? { source, data, encrypted } : [],
   );
   const first = placements.find(({ kind }) => kind !== "bind")?.source;
   const images = first ? await findImages(session, stack, first, large) : [];
@@ -83,16 +83,18 @@ export async function placeFolders(
       if (warning) session.warn(`${start}: ${warning}`);
   }
   const secrets = { ...placed.secrets };
-  for (const [index, { source, sealed }] of large.entries()) {
+  for (const [index, { source, encrypted }] of large.entries()) {
     let image = images[index] ?? "";
     if (image === "")
-      print(`${dryRun ? "Would send" : "Sending"} ${source.shown} (${formatBytes(sealed.bytes)})`);
+      print(
+        `${dryRun ? "Would send" : "Sending"} ${source.shown} (${formatBytes(encrypted.bytes)})`,
+      );
     if (image === "" && !dryRun)
-      image = await patiently(session, () => send(session, stack, sealed));
+      image = await patiently(session, () => send(session, stack, encrypted));
     const name = secretNameOf(stack, source);
     secrets[name] = {
       ...secrets[name],
-      labels: { ...secrets[name]?.labels, [sealedLabel]: image },
+      labels: { ...secrets[name]?.labels, [archiveLabel]: image },
     };
   }
   return { ...placed, secrets };
@@ -142,7 +144,7 @@ async function findImages(
 async function send(
   session: Session,
   stack: string,
-  { bytes, chunks }: NonNullable<Packed["sealed"]>,
+  { bytes, chunks }: NonNullable<Packed["encrypted"]>,
 ): Promise<string> {
   const upload = Readable.from(chunks(), { objectMode: false });
   const answer = await session.client

@@ -1,13 +1,13 @@
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
-import { sealedFileName } from "../../api/syntax/project-files/seal.ts";
+import { archiveName } from "../../api/syntax/project-files/seal.ts";
 import type { Clock } from "../../base/clock.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { createImage } from "../../image/commit/create-image.ts";
 import type { ImageStore } from "../../image/image-store.ts";
 import { canServe, Holdings } from "../../manager/images/holdings.ts";
 import { requireFeature, requireOfNodes } from "../../model/features/availability.ts";
-import { sealedImageOf } from "../../model/project-files.ts";
+import { archiveImageOf } from "../../model/project-files.ts";
 import { stackOfSpec } from "../../model/releases.ts";
 import type { ProjectArchives } from "../../rest/backend/project-files.ts";
 import type { StoreView } from "../../store/store-view.ts";
@@ -30,19 +30,16 @@ export function projectArchives(
         (secret) =>
           stackOfSpec(secret.spec) === stack &&
           holdings
-            .find(view.all("node"), sealedImageOf(secret) ?? "")
+            .find(view.all("node"), archiveImageOf(secret) ?? "")
             .some(({ node }) => canServe(node)),
       );
       return keys.map(
-        (key) => sealedImageOf(served.find(({ spec }) => spec && key.equals(spec.data))) ?? "",
+        (key) => archiveImageOf(served.find(({ spec }) => spec && key.equals(spec.data))) ?? "",
       );
     },
     async store(stack, archive, size) {
       const pack = (await import("tar-stream")).default.pack();
-      pipeline(
-        exactly(archive, size),
-        pack.entry({ name: sealedFileName, size, mode: 0o600 }),
-      ).then(
+      pipeline(exactly(archive, size), pack.entry({ name: archiveName, size, mode: 0o600 })).then(
         () => pack.finalize(),
         (error: Error) => pack.destroy(error),
       );

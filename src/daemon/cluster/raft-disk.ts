@@ -38,12 +38,12 @@ export async function openRaftDisk(
 ): Promise<RaftDisk> {
   const logFolder = join(folder, "log");
   if (await isEmpty(logFolder)) await beginLog(logFolder, vault);
-  const seal = await vault.dataKeys();
+  const cipher = await vault.dataKeys();
   const newest = vault.newestOfSeveralDataKeys();
-  const levelLog = await LevelLog.open(logFolder, { seal });
+  const levelLog = await LevelLog.open(logFolder, { cipher });
   try {
     await rm(join(logFolder, beginningName), { force: true });
-    const snapshots = await FileSnapshotStore.open(join(folder, "snapshots"), { seal, log });
+    const snapshots = await FileSnapshotStore.open(join(folder, "snapshots"), { cipher, log });
     const storage = new KeyPruningLog({ storage: levelLog, snapshots, vault, log });
     const started = (): void => {
       if (newest !== undefined) storage.pruneKeysBefore(newest);

@@ -5,8 +5,8 @@ import type { LoadedLog, LogWrite, RaftStorage } from "../../raft/storage/raft-s
 import type { KeyVault } from "./key-vault.ts";
 
 export interface KeyPruningLogDeps {
-  readonly storage: Pick<LevelLog, "load" | "write" | "compact" | "close" | "isResealed">;
-  readonly snapshots: Pick<FileSnapshotStore, "reseal">;
+  readonly storage: Pick<LevelLog, "load" | "write" | "compact" | "close" | "isRekeyed">;
+  readonly snapshots: Pick<FileSnapshotStore, "rekey">;
   readonly vault: Pick<KeyVault, "newestOfSeveralDataKeys" | "removeDataKeysBefore">;
   readonly log: Logger;
 }
@@ -54,7 +54,7 @@ export class KeyPruningLog implements RaftStorage {
   async #prune(newest: number): Promise<void> {
     const { storage, snapshots, vault, log } = this.#deps;
     try {
-      if (!(await storage.isResealed()) || !(await snapshots.reseal())) return;
+      if (!(await storage.isRekeyed()) || !(await snapshots.rekey())) return;
       await vault.removeDataKeysBefore(newest);
       log.info({}, "deleted old data keys, with which nothing is encrypted any more");
     } catch (error) {

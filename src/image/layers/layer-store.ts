@@ -11,7 +11,7 @@ import type { StoredLayer } from "../image-index.ts";
 import { decompress } from "./decompress.ts";
 import { LayerSync, type SyncTurn } from "./layer-sync.ts";
 import { layerPath } from "./outlines.ts";
-import type { SealedLayer } from "./seal.ts";
+import type { ScannedLayer } from "./seal.ts";
 
 /** The highest accepted compression ratio. gzip reaches at most 1,032. */
 const expansionMax = 1100;
@@ -82,11 +82,11 @@ export class LayerStore {
   }
 
   /**
-   * Moves the sealed files of a draft into the store, unless it has that layer. They may not be on the disk yet, so
+   * Moves the scanned files of a draft into the store, unless it has that layer. They may not be on the disk yet, so
    * `flush` must come before any file names the layer.
    */
-  async adopt(files: string, outline: string, sealed: SealedLayer): Promise<StoredLayer> {
-    const { digest, size, fileBytes } = sealed;
+  async adopt(files: string, outline: string, scanned: ScannedLayer): Promise<StoredLayer> {
+    const { digest, size, fileBytes } = scanned;
     await this.#mutex.run("rename", async () => {
       if (!(await this.has(digest))) await rename(files, this.path(digest));
       if (!(await this.#content.has(digest))) await this.#content.useOutline(outline, digest, size);

@@ -2,7 +2,7 @@ import { on } from "node:events";
 import type { MessagePort } from "node:worker_threads";
 import { serveCalls } from "../../base/async/call-thread.ts";
 import { type OutlineCursor, type OutlinePaths, readOutline } from "./outline-file.ts";
-import { sealLayer } from "./seal.ts";
+import { scanLayer } from "./seal.ts";
 import { type UnpackOptions, unpackLayer } from "./unpack.ts";
 
 // The program of the layer thread. Only its types may be imported.
@@ -19,8 +19,8 @@ export type ArchiveMessage = { readonly start: number; readonly length: number }
 const methods = {
   unpack: (call: SharedArchive & { root: string; options: UnpackOptions }) =>
     unpackLayer(chunksOf(call), call.root, call.options),
-  seal: (call: { paths: OutlinePaths; stop: Int32Array }) =>
-    sealLayer(call.paths, () => Atomics.load(call.stop, 0) !== 0),
+  scan: (call: { paths: OutlinePaths; stop: Int32Array }) =>
+    scanLayer(call.paths, () => Atomics.load(call.stop, 0) !== 0),
   assemble: (call: { paths: OutlinePaths; cursor: OutlineCursor; shared: SharedArrayBuffer }) =>
     readOutline(call.paths, call.cursor, Buffer.from(call.shared)),
 };

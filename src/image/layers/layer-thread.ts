@@ -3,7 +3,7 @@ import { MessageChannel } from "node:worker_threads";
 import { CallThread } from "../../base/async/call-thread.ts";
 import type { ArchiveMessage, LayerThreadMethods } from "./layer-thread-main.ts";
 import { type OutlinePaths, sizeBytes } from "./outline-file.ts";
-import type { SealedLayer } from "./seal.ts";
+import type { ScannedLayer } from "./seal.ts";
 import type { UnpackOptions } from "./unpack.ts";
 
 const slotBytes = 256 * 1024;
@@ -82,14 +82,14 @@ export class LayerThread {
     }
   }
 
-  /** Runs `sealLayer`. */
-  async seal(paths: OutlinePaths, signal: AbortSignal): Promise<SealedLayer> {
+  /** Runs `scanLayer`. */
+  async scan(paths: OutlinePaths, signal: AbortSignal): Promise<ScannedLayer> {
     const stop = new Int32Array(new SharedArrayBuffer(4));
     const onAbort = (): void => void Atomics.store(stop, 0, 1);
     signal.throwIfAborted();
     signal.addEventListener("abort", onAbort);
     try {
-      return await this.#thread.call("seal", { paths, stop });
+      return await this.#thread.call("scan", { paths, stop });
     } finally {
       signal.removeEventListener("abort", onAbort);
     }

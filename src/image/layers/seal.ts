@@ -28,7 +28,7 @@ const zeros = Buffer.alloc(2 * blockBytes);
 const notAscii = /[\x80-\xff]/;
 
 /** What the files of a layer are as an archive. */
-export interface SealedLayer {
+export interface ScannedLayer {
   readonly digest: string;
   readonly size: number;
   readonly fileBytes: number;
@@ -42,26 +42,26 @@ export interface SealedLayer {
  * removes what an archive cannot hold. No process may write to the folder any more. The calls block, so the daemon
  * runs this in its `LayerThread`.
  */
-export async function sealLayer(
+export async function scanLayer(
   paths: OutlinePaths,
   isStopped: () => boolean,
-): Promise<SealedLayer> {
+): Promise<ScannedLayer> {
   const outline = new OutlineWriter(paths);
   try {
-    const sealer = new Sealer(paths.root, outline);
+    const scanner = new Scanner(paths.root, outline);
     // Other layers get their turn in this thread after each buffer.
-    for (const _ of sealer.addBelow("", 1)) {
+    for (const _ of scanner.addBelow("", 1)) {
       if (isStopped()) throw new ClusterError("CANCELLED", "the build has ended");
       await setImmediate();
     }
-    return sealer.finish();
+    return scanner.finish();
   } finally {
     outline.close();
   }
 }
 
 // Names have one character for each byte.
-class Sealer {
+class Scanner {
   readonly #root: string;
   readonly #outline: OutlineWriter;
   readonly #hash = createHash("sha256");
@@ -101,7 +101,7 @@ class Sealer {
     }
   }
 
-  finish(): SealedLayer {
+  finish(): ScannedLayer {
     this.#add(zeros);
     this.#flush();
     this.#outline.finish();

@@ -38,7 +38,7 @@ export class RegistrySession {
   #hasToken = false;
   #hasAnswered = false;
   /** The anonymous tokens for other servers, by their origin. */
-  readonly #guestTokens = new Map<string, string>();
+  readonly #publicTokens = new Map<string, string>();
 
   constructor(server: string, options: SessionOptions, deps: RegistryDeps) {
     this.#server = server;
@@ -71,7 +71,7 @@ export class RegistrySession {
       response.destroy();
       const refusal = await (isOwn
         ? this.#logIn(challenge, endpoint)
-        : this.#enterAsGuest(challenge, from, endpoint));
+        : this.#enterPublicly(challenge, from, endpoint));
       if (refusal !== undefined) return { response: refusal, isFromTokenServer: true, login };
     }
   }
@@ -95,7 +95,7 @@ export class RegistrySession {
   }
 
   // The token is asked for without credentials: the target of a redirect could name a server that collects them.
-  async #enterAsGuest(
+  async #enterPublicly(
     challenge: Challenge,
     server: URL,
     { http }: Endpoint,
@@ -108,7 +108,7 @@ export class RegistrySession {
     const response = await http.follow(asked);
     if (response.statusCode !== 200) return response;
     const token = readToken(await readDocument(response, this.#options.signal), asked.url);
-    this.#guestTokens.set(server.origin, `Bearer ${token}`);
+    this.#publicTokens.set(server.origin, `Bearer ${token}`);
     return undefined;
   }
 
@@ -117,7 +117,7 @@ export class RegistrySession {
     { base, http }: Endpoint,
   ): Promise<IncomingMessage> {
     const response = await http.follow({ ...request, url: new URL(path, base) }, (url) =>
-      isSameServer(base, url) ? this.#authorization : this.#guestTokens.get(url.origin),
+      isSameServer(base, url) ? this.#authorization : this.#publicTokens.get(url.origin),
     );
     this.#hasAnswered ||= response.statusCode !== 401;
     return response;

@@ -5,7 +5,7 @@ import { stackLabel } from "../../model/validate/annotations.ts";
 import { allows } from "../../model/volumes/allowed-nodes.ts";
 import { copiesOf } from "../../model/volumes/copies.ts";
 import type { VolumeService } from "../../model/volumes/sharing.ts";
-import { namedVolumesOf, ownerOfSlot } from "../../model/volumes/task-volumes.ts";
+import { namedVolumesOf, taskOfSlot } from "../../model/volumes/task-volumes.ts";
 import { listOf, unfinishedNote } from "../../model/volumes/volume-notes.ts";
 
 /** Volumes with a name for each slot are looked at for so many. */
@@ -18,7 +18,7 @@ export function dockerWarnings(nodes: readonly Node[], service: VolumeService): 
 
 function missedVolumes(nodes: readonly Node[], service: VolumeService): string[] {
   const slots = Math.max(1, Math.min(slotsMax, desiredReplicas(service)));
-  const names = Array.from({ length: slots }, (_, at) => ownerOfSlot(service, at + 1))
+  const names = Array.from({ length: slots }, (_, at) => taskOfSlot(service, at + 1))
     .flatMap(namedVolumesOf)
     .map(({ name }) => name);
   const project = service.spec?.annotations?.labels[stackLabel] ?? "PROJECT";

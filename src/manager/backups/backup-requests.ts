@@ -15,7 +15,7 @@ import { noRepositoryText } from "../repository/no-repository.ts";
 import { listVolumes } from "../volumes/list-volumes.ts";
 import { noSuchVolume } from "../volumes/remove-volumes.ts";
 import { checkIdle, startTransfer, type TransferContext } from "../volumes/start-transfer.ts";
-import { consumersOf } from "../volumes/volume-tasks.ts";
+import { usersOf } from "../volumes/volume-tasks.ts";
 import { backupObstacle } from "./backup-obstacle.ts";
 import { companionsOf } from "./companions.ts";
 import { dueMsOf, noBackups, reportOf } from "./plan-backup.ts";
@@ -97,7 +97,7 @@ function restoredWith(
   volume: Volume,
   saved: readonly SavedVolume[],
 ): SavedVolume[] {
-  const isUnused = (one: Volume | undefined) => !one || consumersOf(view, one).length === 0;
+  const isUnused = (one: Volume | undefined) => !one || usersOf(view, one).length === 0;
   // Users often remove a stack before they restore its data.
   if (isUnused(volume)) return saved.filter(({ ref }) => isUnused(view.get("volume", ref)));
   return companionsOf(view, volume, "written").flatMap(({ id, home, labels }) => {

@@ -3,19 +3,19 @@ import type { Volume } from "../../gen/skep/Volume.ts";
 import { namedVolumesOf } from "../../model/volumes/task-volumes.ts";
 import { volumeOfUser } from "../../model/volumes/tracking.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { isGuest, ownConsumersOf, ownerOf } from "../volumes/guests.ts";
-import { residentsOf } from "../volumes/volume-group.ts";
+import { isGuest, ownerOf, ownUsersOf } from "../volumes/guests.ts";
+import { usersToMove } from "../volumes/volume-group.ts";
 
 /** Pure: the other volumes that tasks mount or write together with this one, or with one of those. They may have no home. */
 export function companionsOf(view: StoreView, first: Volume, use: "mounted" | "written"): Volume[] {
   const found = new Map([[first.id, first]]);
   for (const volume of found.values()) {
-    for (const { next, user, service } of residentsOf(view, volume)) {
+    for (const { next, service } of usersToMove(view, volume)) {
       const names = namedVolumesOf(next).flatMap(({ name, isWritable }) =>
         isWritable || use === "mounted" ? name : [],
       );
       for (const name of names.includes(volume.name) ? names : []) {
-        const other = volumeOfUser(view, user.service, name);
+        const other = volumeOfUser(view, service.spec?.annotations?.name ?? "", name);
         if (other === undefined || found.has(other.id)) continue;
         if (use === "mounted" || ties(view, service, volume, other)) found.set(other.id, other);
       }
@@ -30,6 +30,6 @@ function ties(view: StoreView, service: Service, a: Volume, b: Volume): boolean 
   if (!isGuest(view, a, service) && !isGuest(view, b, service)) return true;
   return (
     ownerOf(view, a) === ownerOf(view, b) &&
-    [a, b].every((one) => ownConsumersOf(view, one).length === 0)
+    [a, b].every((one) => ownUsersOf(view, one).length === 0)
   );
 }

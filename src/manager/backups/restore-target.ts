@@ -7,7 +7,7 @@ import { allows } from "../../model/volumes/allowed-nodes.ts";
 import { hostnameOf, inventoryOf, isDown } from "../../model/volumes/copies.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { replacementObstacle } from "../volumes/start-transfer.ts";
-import { residentsOf } from "../volumes/volume-group.ts";
+import { usersToMove } from "../volumes/volume-group.ts";
 import { companionsOf } from "./companions.ts";
 
 /** An error names the obstacles of so many nodes. */
@@ -27,8 +27,8 @@ export function restoreTarget(
   const bound =
     wanted ?? [volume, ...companionsOf(view, volume, "mounted")].flatMap(liveNodeOf(view))[0];
   // Guests cannot forbid a node, but one on which they can run comes first.
-  const residents = residentsOf(view, volume);
-  const shutOut = (node: Node) => residents.filter(({ next }) => !allows(next.spec, node)).length;
+  const users = usersToMove(view, volume);
+  const shutOut = (node: Node) => users.filter(({ next }) => !allows(next.spec, node)).length;
   const nodes = bound ? [bound] : bestFirst(view).sort((a, b) => shutOut(a) - shutOut(b));
   const reasons: string[] = [];
   for (const node of nodes) {

@@ -1,6 +1,6 @@
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Service } from "../../gen/skep/Service.ts";
-import { sealedImageOf, sealedImages } from "../../model/project-files.ts";
+import { archiveImageOf, archiveImages } from "../../model/project-files.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import { type Reconciler, restAfter } from "../../store/reconcile-loop.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
@@ -30,7 +30,7 @@ export function copyReconciler(): Reconciler {
       }
       const context = { view, holdings, nowMs };
       const services = [...view.all("service")].filter((service) => imageOf(service) === key);
-      const isNeeded = services.length > 0 || sealedImages(view).includes(key);
+      const isNeeded = services.length > 0 || archiveImages(view).includes(key);
       const plans = (isNeeded ? ownImagesNamed(context, key) : []).map((own) => ({
         reference: own.reference,
         ...planCopies(context, own, services),
@@ -54,7 +54,7 @@ export function copyReconciler(): Reconciler {
 
 function concernsCopies(event: StoreEvent): boolean {
   if (event.table === "node") return true;
-  if (event.table === "secret") return sealedImageOf(event.object) !== undefined;
+  if (event.table === "secret") return archiveImageOf(event.object) !== undefined;
   if (event.table !== "service") return false;
   return event.kind !== "update" || imageOf(event.object) !== imageOf(event.previous);
 }
@@ -62,7 +62,7 @@ function concernsCopies(event: StoreEvent): boolean {
 function keysIn(view: StoreView): string[] {
   const ordered = [...view.all("node")].flatMap(({ imageOrders }) => imageOrders);
   const keys = [...[...view.all("service")].map(imageOf), ...ordered.map(({ image }) => image)];
-  return [...new Set([...keys, ...sealedImages(view)])].filter((key) => key !== everything);
+  return [...new Set([...keys, ...archiveImages(view)])].filter((key) => key !== everything);
 }
 
 function imageOf(service: Service | undefined): string {

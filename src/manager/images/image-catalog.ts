@@ -5,7 +5,7 @@ import type { LocateImageRequest } from "../../gen/skep/LocateImageRequest.ts";
 import type { LocateImageResponse } from "../../gen/skep/LocateImageResponse.ts";
 import { isBuildNode } from "../../model/images/build-nodes.ts";
 import { imageKey } from "../../model/images/image-key.ts";
-import { sealedImageOf, sealedImagesOfTask } from "../../model/project-files.ts";
+import { archiveImageOf, archiveImagesOfTask } from "../../model/project-files.ts";
 import { imagesOfRelease, stackOfSpec } from "../../model/releases.ts";
 import { taskStateOrder } from "../../model/task-state.ts";
 import type { StoreView } from "../../store/store-view.ts";
@@ -102,7 +102,7 @@ export class ImageCatalog {
         .some(({ digest, tag }) => lostNames.has(digest || tag));
       if (isUser) return `${release.stack} (release ${release.number})`;
     }
-    const key = [...view.all("secret")].find((secret) => sealedImageOf(secret) === image.id);
+    const key = [...view.all("secret")].find((secret) => archiveImageOf(secret) === image.id);
     if (key !== undefined && (lostNames.has(image.id) || scarceNames.has(image.id)))
       return `${stackOfSpec(key.spec)} (files of its project)`;
     if (copies.some(({ node }) => node.id === nodeId)) {
@@ -127,7 +127,7 @@ export function checkReader(view: StoreView, nodeId: string, reference: string):
     .tasksOfNode(nodeId)
     .some(
       ({ spec, desiredState }) =>
-        [spec?.container?.image, ...sealedImagesOfTask(view, spec)].includes(reference) &&
+        [spec?.container?.image, ...archiveImagesOfTask(view, spec)].includes(reference) &&
         taskStateOrder(desiredState) <= taskStateOrder("COMPLETE"),
     );
   const isWanted =

@@ -1,7 +1,7 @@
 import type { HeldImage } from "../../gen/skep/HeldImage.ts";
 import { imageKey } from "../../model/images/image-key.ts";
 import { imagesOfSpec } from "../../model/images/spec-images.ts";
-import { sealedImages } from "../../model/project-files.ts";
+import { archiveImages } from "../../model/project-files.ts";
 import { imagesOfRelease } from "../../model/releases.ts";
 import { atLeast } from "../../model/task-state.ts";
 import type { StoreView } from "../../store/store-view.ts";
@@ -17,7 +17,7 @@ export function neededReferences(view: StoreView): Set<string> {
   }
   return new Set([
     ...[...specs].flatMap(imagesOfSpec),
-    ...sealedImages(view),
+    ...archiveImages(view),
     ...[...view.all("release")].flatMap(imagesOfRelease),
   ]);
 }

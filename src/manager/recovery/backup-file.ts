@@ -17,7 +17,7 @@ const tagBytes = 16;
 const cipherName = "aes-256-gcm";
 
 /** Encrypts `chunks` one by one. */
-export async function* sealBackup(
+export async function* encryptBackup(
   chunks: AsyncIterable<Uint8Array>,
   keyText: string,
   random: Random,
@@ -29,7 +29,7 @@ export async function* sealBackup(
   const header = Buffer.concat([magic, version, salt, check]);
   yield header;
   let number = 0;
-  const seal = (plain: Uint8Array, isLast: boolean): Buffer => {
+  const encrypt = (plain: Uint8Array, isLast: boolean): Buffer => {
     const head = Buffer.alloc(4);
     head.writeUInt32BE(plain.length + (isLast ? lastMark : 0));
     const cipher = createCipheriv(cipherName, cipherKey, nonceOf(number));
@@ -39,14 +39,14 @@ export async function* sealBackup(
   };
   for await (const chunk of chunks) {
     for (let offset = 0; offset < chunk.length; offset += frameBytesMax) {
-      yield seal(chunk.subarray(offset, offset + frameBytesMax), false);
+      yield encrypt(chunk.subarray(offset, offset + frameBytesMax), false);
     }
   }
-  yield seal(Buffer.alloc(0), true);
+  yield encrypt(Buffer.alloc(0), true);
 }
 
 /**
- * Decrypts a file of `sealBackup` in chunks of at most 1 MiB. Each chunk is verified, and when the stream ends without
+ * Decrypts a file of `encryptBackup` in chunks of at most 1 MiB. Each chunk is verified, and when the stream ends without
  * an error, the file was complete. Throws INVALID_ARGUMENT for an invalid or wrong key, and for a file that is damaged,
  * truncated, too long or not a backup. Throws FAILED_PRECONDITION for a newer format.
  */
@@ -73,14 +73,14 @@ export async function* openBackup(
     const isLast = head >= lastMark;
     const length = isLast ? head - lastMark : head;
     if (length > frameBytesMax) throw damaged(number);
-    const sealed = await bytes.take(length + tagBytes);
-    if (sealed === undefined) throw truncated();
+    const encrypted = await bytes.take(length + tagBytes);
+    if (encrypted === undefined) throw truncated();
     const decipher = createDecipheriv(cipherName, cipherKey, nonceOf(number), {
       authTagLength: tagBytes,
     });
     decipher.setAAD(contextOf(header, number, isLast));
-    decipher.setAuthTag(sealed.subarray(length));
-    const plain = decipher.update(sealed.subarray(0, length));
+    decipher.setAuthTag(encrypted.subarray(length));
+    const plain = decipher.update(encrypted.subarray(0, length));
     try {
       decipher.final();
     } catch {

@@ -6,7 +6,7 @@ import type { ObjectOf, TableName } from "../../store/objects.ts";
 import { SharingCodec } from "../../store/sharing-codec.ts";
 import { SnapshotReader } from "../../store/snapshot.ts";
 import type { StoreStateMachine } from "../../store/state-machine.ts";
-import { openBackup, sealBackup } from "./backup-file.ts";
+import { encryptBackup, openBackup } from "./backup-file.ts";
 
 /** Describes a backup. It is part of the file. */
 export interface BackupMetadata {
@@ -45,7 +45,7 @@ export function writeBackup(
   key: string,
   random: Random,
 ): AsyncIterable<Uint8Array> {
-  return sealBackup(content(metadata, state.snapshot()), key, random);
+  return encryptBackup(content(metadata, state.snapshot()), key, random);
 }
 
 /** Reads a backup up to its cluster and nodes. The rest is read on demand. Throws the errors of `openBackup`. */

@@ -8,7 +8,7 @@ import { copiesOn, hostnameOf, inventoryOf, isDown } from "../../model/volumes/c
 import type { StoreView } from "../../store/store-view.ts";
 import { evictedOn, guestTasksOn } from "./guests.ts";
 import { lackOf, placementObstacle, sourceObstacle, targetObstacle } from "./obstacles.ts";
-import { decidingConsumers, type GroupPlan, isOwnersMove, mustMove } from "./plan-move.ts";
+import { type GroupPlan, isOwnersMove, mustMove, usersToPlace } from "./plan-move.ts";
 import { isLive } from "./users.ts";
 import { groupOf } from "./volume-group.ts";
 import { tasksAtHome } from "./volume-tasks.ts";
@@ -124,7 +124,7 @@ function failureOf(
   const isFree = isOwnersMove(view, volumes, transfer?.isRequested === true);
   return (
     targetObstacle(view, volumes, node) ||
-    (isMove ? placementObstacle(view, isFree ? [] : decidingConsumers(view, group), node) : "")
+    (isMove ? placementObstacle(view, isFree ? [] : usersToPlace(view, group), node) : "")
   );
 }
 

@@ -1,12 +1,12 @@
 import type { Service } from "../../gen/skep/Service.ts";
 import { backupLabels, hasBackupSchedule } from "../../model/backups/backup-labels.ts";
 import { stackLabel } from "../../model/validate/annotations.ts";
-import { namedVolumesOf, ownerOfSlot } from "../../model/volumes/task-volumes.ts";
+import { namedVolumesOf, taskOfSlot } from "../../model/volumes/task-volumes.ts";
 import { ownLabelsOf, trackedVolumesOf } from "../../model/volumes/tracking.ts";
 import { policyLabel } from "../../model/volumes/volume-policy.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { noRepositoryText } from "../repository/no-repository.ts";
-import { isGuest, ownConsumersOf, withGuestSchedule } from "./guests.ts";
+import { isGuest, ownUsersOf, withGuestSchedule } from "./guests.ts";
 import { volumeFor } from "./users.ts";
 
 type Planned = Pick<Service, "id" | "spec">;
@@ -34,7 +34,7 @@ export function idleSchedulesOf(view: StoreView, service: Planned): string[] {
 }
 
 function schedulesOf(view: StoreView, service: Planned): { start: string; isKept: boolean }[] {
-  const task = ownerOfSlot(service, 1);
+  const task = taskOfSlot(service, 1);
   const mounts = task.spec?.container?.mounts ?? [];
   return mounts.flatMap((mount) => {
     const spec = task.spec?.container && {
@@ -58,7 +58,7 @@ function schedulesOf(view: StoreView, service: Planned): { start: string; isKept
 
 // A database cannot recover from data and a log of different instants.
 function apartWarnings(view: StoreView, service: Planned): string[] {
-  const written = namedVolumesOf(ownerOfSlot(service, 1)).filter(({ isWritable }) => isWritable);
+  const written = namedVolumesOf(taskOfSlot(service, 1)).filter(({ isWritable }) => isWritable);
   const own = written.find(({ labels }) => stackLabel in labels);
   return written.flatMap(({ name, labels }) => {
     if (own === undefined || stackLabel in labels) return [];
@@ -66,7 +66,7 @@ function apartWarnings(view: StoreView, service: Planned): string[] {
     const isApart =
       hasBackupSchedule(volume.labels) &&
       isGuest(view, volume, service) &&
-      ownConsumersOf(view, volume).length === 0;
+      ownUsersOf(view, volume).length === 0;
     return isApart
       ? `volume ${name} is not this stack's, so its backups do not include volume ${own.name}: if they belong together, take it over with "name" in place of "external"`
       : [];
@@ -74,11 +74,11 @@ function apartWarnings(view: StoreView, service: Planned): string[] {
 }
 
 function guestWarnings(view: StoreView, service: Planned): string[] {
-  return namedVolumesOf(ownerOfSlot(service, 1)).flatMap(({ name, labels }) => {
+  return namedVolumesOf(taskOfSlot(service, 1)).flatMap(({ name, labels }) => {
     const keys = [policyLabel, ...Object.values(backupLabels)].filter((key) => key in labels);
     const volume = keys.length > 0 ? volumeFor(view, service, name) : undefined;
     if (volume === undefined || !isGuest(view, volume, service)) return [];
-    const isOrphan = ownConsumersOf(view, volume).length === 0;
+    const isOrphan = ownUsersOf(view, volume).length === 0;
     if (isOrphan && (stackLabel in labels || !(stackLabel in volume.labels))) return [];
     const valid = withGuestSchedule(volume.labels, labels);
     const ignored = keys.filter((key) => valid[key] !== labels[key]);

@@ -17,7 +17,7 @@ import { reportOf, waitsForJob } from "./advance-transfer.ts";
 import { sizeOf } from "./obstacles.ts";
 import { mustMove } from "./plan-move.ts";
 import { groupOf } from "./volume-group.ts";
-import { consumersOf } from "./volume-tasks.ts";
+import { usersOf } from "./volume-tasks.ts";
 
 /** The `state` and `note` of a VolumeInfo. */
 export interface Condition {
@@ -31,11 +31,11 @@ export function conditionOf(view: StoreView, volume: Volume): Condition {
   const transfer = transferInfoOf(view, volume);
   if (transfer !== null) return transferCondition(view, volume, transfer);
   if (home === null) {
-    const [consumer] = consumersOf(view, volume);
-    const choice = choiceOf(view, volume, consumer?.next.spec ?? null);
+    const [user] = usersOf(view, volume);
+    const choice = choiceOf(view, volume, user?.next.spec ?? null);
     const note = undecidedNote(volume, choice);
     if (note !== undefined) return { state: "undecided", note };
-    if (consumer !== undefined) return { state: "new", note: `${noteOn(id)} has no data yet` };
+    if (user !== undefined) return { state: "new", note: `${noteOn(id)} has no data yet` };
     return volume.discardedCopyIds.length > 0
       ? { state: "removing", note: `${noteOn(id)} is removed as soon as its nodes are reached` }
       : { state: "lost", note: `${noteOn(id)} was removed, and only old copies are left` };

@@ -2,11 +2,12 @@ import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import { backupLabels, hasBackupSchedule } from "../../model/backups/backup-labels.ts";
+import { stackOfSpec } from "../../model/releases.ts";
 import { stackLabel } from "../../model/validate/annotations.ts";
 import { stackOfTask } from "../../model/volumes/guest-task.ts";
 import { namedVolumesOf } from "../../model/volumes/task-volumes.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { type Consumer, consumersOf, tasksNaming } from "./volume-tasks.ts";
+import { tasksNaming, type User, usersOf } from "./volume-tasks.ts";
 
 type Labels = Volume["labels"];
 
@@ -15,21 +16,21 @@ type Labels = Volume["labels"];
  * mounts it and another one declares it. Without a label its name decides, and then its first user.
  */
 export function ownerOf(view: StoreView, volume: Volume): string {
-  const consumers = consumersOf(view, volume);
-  const stacks = consumers.map(({ service }) => stackOf(service));
+  const users = usersOf(view, volume);
+  const stacks = users.map(({ service }) => stackOfSpec(service.spec));
   const labelled = volume.labels[stackLabel] ?? volume.ownLabels[stackLabel];
   if (labelled !== undefined && stacks.includes(labelled)) return labelled;
-  const declared = consumers.map((one) => mountLabels(one, volume)[stackLabel]).find(Boolean);
+  const declared = users.map((one) => mountLabels(one, volume)[stackLabel]).find(Boolean);
   const named = volume.users
     .flatMap(({ service }) => view.byName("service", service) ?? [])
-    .map(stackOf)
+    .map(({ spec }) => stackOfSpec(spec))
     .filter((stack) => volume.name.startsWith(`${stack}_`))
     .sort((a, b) => b.length - a.length)[0];
   // A stack that is alone with a volume does not own it if somebody else has set up its backups.
   const isOthers =
     new Set(stacks).size === 1 &&
     hasBackupSchedule(volume.labels) &&
-    !consumers.some((one) => backupLabels.schedule in mountLabels(one, volume));
+    !users.some((one) => backupLabels.schedule in mountLabels(one, volume));
   return (
     declared ?? labelled ?? named ?? (isOthers || stacks.includes("") ? "" : (stacks[0] ?? ""))
   );
@@ -37,23 +38,23 @@ export function ownerOf(view: StoreView, volume: Volume): string {
 
 /** Pure: whether the service belongs to another stack than the volume. Only administrators make services without one. */
 export function isGuest(view: StoreView, volume: Volume, service: Pick<Service, "spec">): boolean {
-  return !["", ownerOf(view, volume)].includes(stackOf(service));
+  return !["", ownerOf(view, volume)].includes(stackOfSpec(service.spec));
 }
 
-/** Pure: the consumers that are no guests. */
-export function ownConsumersOf(view: StoreView, volume: Volume): Consumer[] {
-  return consumersOf(view, volume).filter(({ service }) => !isGuest(view, volume, service));
+/** Pure: the users that are no guests. */
+export function ownUsersOf(view: StoreView, volume: Volume): User[] {
+  return usersOf(view, volume).filter(({ service }) => !isGuest(view, volume, service));
 }
 
 /** Pure: whether the volume belongs to a stack none of whose services names it now. */
-export function isLent(view: StoreView, volume: Volume): boolean {
-  return ownerOf(view, volume) !== "" && ownConsumersOf(view, volume).length === 0;
+export function isOwnerAway(view: StoreView, volume: Volume): boolean {
+  return ownerOf(view, volume) !== "" && ownUsersOf(view, volume).length === 0;
 }
 
 /** Pure: the tasks of guests that may be running on a node with its volume of this name. */
 export function guestTasksOn(view: StoreView, volume: Volume, nodeId: string): Task[] {
   const owner = ownerOf(view, volume);
-  if (owner === "" && ownConsumersOf(view, volume).length === 0) return [];
+  if (owner === "" && ownUsersOf(view, volume).length === 0) return [];
   return tasksNaming(view, nodeId, volume.name).filter(
     (task) => !["", owner].includes(stackOfTask(task)),
   );
@@ -63,19 +64,21 @@ export function guestTasksOn(view: StoreView, volume: Volume, nodeId: string): T
 export function evictedOn(view: StoreView, volume: Volume, nodeId: string): Task[] {
   const { home, transfer } = volume;
   if (transfer === null || ![home?.nodeId, transfer.toNodeId].includes(nodeId)) return [];
-  return transfer.isRequested || !isLent(view, volume) ? guestTasksOn(view, volume, nodeId) : [];
+  return transfer.isRequested || !isOwnerAway(view, volume)
+    ? guestTasksOn(view, volume, nodeId)
+    : [];
 }
 
 /** Pure: the labels of a volume. While its owner does not mount it, it keeps the last ones, so that its backups go on. */
 export function labelsOf(view: StoreView, volume: Volume): Labels {
-  const mounted = ownConsumersOf(view, volume)
+  const mounted = ownUsersOf(view, volume)
     .flatMap(({ next }) => namedVolumesOf(next))
     .filter(({ name }) => name === volume.name);
   const all =
     mounted.length === 0
       ? [volume.labels]
       : [volume.ownLabels, ...mounted.map(({ labels }) => labels)];
-  return consumersOf(view, volume)
+  return usersOf(view, volume)
     .map((one) => mountLabels(one, volume))
     .reduce(withGuestSchedule, Object.fromEntries(all.flatMap((one) => Object.entries(one))));
 }
@@ -90,10 +93,6 @@ export function withGuestSchedule(own: Labels, mount: Labels): Labels {
   return { ...own, ...Object.fromEntries(added) };
 }
 
-function mountLabels({ next }: Consumer, { name }: Volume): Labels {
+function mountLabels({ next }: User, { name }: Volume): Labels {
   return namedVolumesOf(next).find((one) => one.name === name)?.labels ?? {};
-}
-
-function stackOf({ spec }: Pick<Service, "spec">): string {
-  return spec?.annotations?.labels[stackLabel] ?? "";
 }

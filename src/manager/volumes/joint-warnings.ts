@@ -1,6 +1,6 @@
 import type { Service } from "../../gen/skep/Service.ts";
 import { allows } from "../../model/volumes/allowed-nodes.ts";
-import { namedVolumesOf, ownerOfSlot } from "../../model/volumes/task-volumes.ts";
+import { namedVolumesOf, taskOfSlot } from "../../model/volumes/task-volumes.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
 import { separateVolumes } from "./spec-warnings.ts";
 import { planUsers } from "./users.ts";
@@ -31,5 +31,5 @@ function isKeptFromHome(view: StoreView, service: Service): boolean {
 }
 
 function namesOf(service: Service): string[] {
-  return namedVolumesOf(ownerOfSlot(service, 1)).map(({ name }) => name);
+  return namedVolumesOf(taskOfSlot(service, 1)).map(({ name }) => name);
 }

@@ -10,7 +10,7 @@ import {
   inventoryOf,
   isDown,
 } from "../../model/volumes/copies.ts";
-import { namedVolumesOf, ownerOfSlot } from "../../model/volumes/task-volumes.ts";
+import { namedVolumesOf, taskOfSlot } from "../../model/volumes/task-volumes.ts";
 import { currentUsersOf } from "../../model/volumes/tracking.ts";
 import { unfinishedNote, whereIs } from "../../model/volumes/volume-notes.ts";
 import { policyOf } from "../../model/volumes/volume-policy.ts";
@@ -57,12 +57,12 @@ export function servicesByVolume(view: StoreView): ServicesByVolume {
   const found = new Map<string, Set<string>>();
   for (const service of view.all("service")) {
     if (service.pendingDelete) continue;
-    const first = ownerOfSlot(service, 1);
+    const first = taskOfSlot(service, 1);
     const isPerSlot = namedVolumesOf(first).some((volume) => volume.isPerSlot);
     const slots = isPerSlot ? Math.max(1, desiredReplicas(service)) : 1;
-    const planned = Array.from({ length: slots }, (_, at) => ownerOfSlot(service, at + 1));
-    const owners = [...planned, ...view.tasksOfService(service.id).filter(isLive)];
-    for (const { name } of owners.flatMap(namedVolumesOf)) {
+    const planned = Array.from({ length: slots }, (_, at) => taskOfSlot(service, at + 1));
+    const tasks = [...planned, ...view.tasksOfService(service.id).filter(isLive)];
+    for (const { name } of tasks.flatMap(namedVolumesOf)) {
       found.set(name, (found.get(name) ?? new Set()).add(service.spec?.annotations?.name ?? ""));
     }
   }

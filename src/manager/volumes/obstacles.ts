@@ -22,7 +22,7 @@ import { createTask } from "../orchestrator/new-task.ts";
 import { isUnassigned } from "../orchestrator/task-facts.ts";
 import { guestTasksOn } from "./guests.ts";
 import { isLive } from "./users.ts";
-import { type Consumer, tasksNaming, tasksOf } from "./volume-tasks.ts";
+import { tasksNaming, tasksOf, type User } from "./volume-tasks.ts";
 
 // Why volumes cannot go to a node. Each function is pure, and returns a clause for users, or "" if nothing is in the way.
 
@@ -94,24 +94,20 @@ export function spaceObstacle(view: StoreView, volumes: readonly Volume[], node:
   return `node ${hostnameOf(node)} has ${formatBytes(free)} free, but needs ${formatBytes(needed)}`;
 }
 
-/** What keeps the consumers' tasks from running on the node together. */
-export function placementObstacle(
-  view: StoreView,
-  consumers: readonly Consumer[],
-  node: Node,
-): string {
+/** What keeps the users' tasks from running on the node together. */
+export function placementObstacle(view: StoreView, users: readonly User[], node: Node): string {
   const host = hostnameOf(node);
   if (isUp(node) && !takesTasks(node)) {
     return `node ${host} is ${node.spec?.availability === "DRAIN" ? "drained" : "paused"}`;
   }
-  const limit = consumers
+  const limit = users
     .map(({ next }) => pathLimitOf(view, next))
     .find((one) => excludes(one, node.id));
   if (limit !== undefined) return limit.note;
-  const own = new Set(consumers.flatMap((consumer) => tasksOf(view, consumer)));
+  const own = new Set(users.flatMap((user) => tasksOf(view, user)));
   const others = view.tasksOfNode(node.id).filter((task) => !own.has(task));
-  const tasks = consumers.flatMap((consumer) =>
-    Array.from({ length: replicasOf(view, consumer) }, () => trialTask(consumer, node)),
+  const tasks = users.flatMap((user) =>
+    Array.from({ length: replicasOf(view, user) }, () => trialTask(user, node)),
   );
   const [refusal] = schedule({ tasks, nodes: [nodeInfoOf(node, others)], nowMs: 0 }).unplaced;
   if (refusal === undefined) return "";
@@ -125,13 +121,13 @@ export function sizeOf(view: StoreView, { name, home }: Volume): number {
 }
 
 // Replicas that have no room on the present node need none on the next.
-function replicasOf(view: StoreView, consumer: Consumer): number {
-  const placed = tasksOf(view, consumer).filter((task) => isLive(task) && !isUnassigned(task));
+function replicasOf(view: StoreView, user: User): number {
+  const placed = tasksOf(view, user).filter((task) => isLive(task) && !isUnassigned(task));
   const slots = new Set(placed.map(({ slot }) => slot)).size;
-  return Math.max(1, Math.min(slots, desiredReplicas(consumer.service)));
+  return Math.max(1, Math.min(slots, desiredReplicas(user.service)));
 }
 
-function trialTask({ service, next }: Consumer, node: Node): Task {
+function trialTask({ service, next }: User, node: Node): Task {
   const context = { nowMs: 0, newId: () => service.spec?.annotations?.name ?? "" };
   const { task } = createTask(service, { slot: next.slot, nodeId: node.id }, "RUNNING", context);
   return { ...task, endpoint: { spec: service.spec?.endpoint ?? null, ports: [], virtualIps: [] } };

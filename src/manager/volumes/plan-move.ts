@@ -9,7 +9,7 @@ import { homeStateOf } from "../../model/volumes/home-state.ts";
 import { batchActionsMax } from "../../store/store.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { isUnassigned } from "../orchestrator/task-facts.ts";
-import { isLent, ownerOf } from "./guests.ts";
+import { isOwnerAway, ownerOf } from "./guests.ts";
 import {
   lackOf,
   placementObstacle,
@@ -20,8 +20,8 @@ import {
 } from "./obstacles.ts";
 import { type TransferContext, withTransfer } from "./start-transfer.ts";
 import { isLive } from "./users.ts";
-import { followedBy, groupOf, residentsOfAll } from "./volume-group.ts";
-import { type Consumer, names, tasksOf } from "./volume-tasks.ts";
+import { groupOf, mountedAsGuest, usersToMoveAll } from "./volume-group.ts";
+import { names, tasksOf, type User } from "./volume-tasks.ts";
 
 /** What the leader does about the volumes of one group. */
 export interface GroupPlan {
@@ -55,7 +55,7 @@ export function planMove(
   if (!mustMove(view, group) || !group.every((volume) => isSettled(view, volume))) {
     return blockedBy("");
   }
-  if (followedBy(view, group).some((one) => isLeaving(view, one)))
+  if (mountedAsGuest(view, group).some((one) => isLeaving(view, one)))
     return blockedBy("", nowMs + lookAgainMs);
   const failure = group.find((volume) => volume.failure !== null)?.failure;
   const retryAtMs = failure ? timestampMs(failure.at) + backoffMs(retries, failure.count) : 0;
@@ -65,7 +65,7 @@ export function planMove(
   }
   const trials = byPreference(view, group).map((node) => ({
     node,
-    obstacle: lentObstacle(view, group, node) || moveObstacle(view, group, node, false),
+    obstacle: ownerObstacle(view, group, node) || moveObstacle(view, group, node, false),
   }));
   const target = trials.find(({ obstacle }) => obstacle === "")?.node;
   if (target === undefined) return blockedBy(summaryOf(trials), nowMs + lookAgainMs);
@@ -90,16 +90,16 @@ export function moved(
 
 /** Pure: whether the group's node is drained, or its services cannot run where the volumes are. */
 export function mustMove(view: StoreView, group: readonly Volume[]): boolean {
-  const consumers = decidingConsumers(view, group);
+  const users = usersToPlace(view, group);
   const [nodeId = "", ...others] = new Set(group.map(({ home }) => home?.nodeId));
   const node = view.get("node", nodeId);
-  if (consumers.length === 0) return false;
+  if (users.length === 0) return false;
   return (
     others.length > 0 ||
-    followedBy(view, group).some(({ home }) => home?.nodeId !== nodeId) ||
+    mountedAsGuest(view, group).some(({ home }) => home?.nodeId !== nodeId) ||
     node?.spec?.availability === "DRAIN" ||
-    consumers.some(({ next }) => !allows(next.spec, node)) ||
-    consumers.some((consumer) => waitsForPaths(view, consumer, nodeId))
+    users.some(({ next }) => !allows(next.spec, node)) ||
+    users.some((user) => waitsForPaths(view, user, nodeId))
   );
 }
 
@@ -113,30 +113,30 @@ export function moveObstacle(
   const moving = group.filter(({ home }) => home?.nodeId !== node.id);
   if (moving.length > batchActionsMax) return `at most ${batchActionsMax} volumes move together`;
   const isFree = isOwnersMove(view, moving, isRequested);
-  const apart = followedBy(view, group).find(({ home }) => home?.nodeId !== node.id);
+  const apart = mountedAsGuest(view, group).find(({ home }) => home?.nodeId !== node.id);
   if (apart !== undefined && !isFree)
     return `its task also mounts volume ${apart.id} of another stack, which is on node ${apart.home?.hostname}`;
   return (
     moving.map((volume) => sourceObstacle(view, volume)).find((text) => text !== "") ||
     targetObstacle(view, moving, node) ||
-    placementObstacle(view, isFree ? [] : decidingConsumers(view, group), node) ||
+    placementObstacle(view, isFree ? [] : usersToPlace(view, group), node) ||
     lackOf(node, "rsync") ||
     spaceObstacle(view, moving, node)
   );
 }
 
-/** Pure: whether a user moves volumes that only guests mount. Those then have no say. */
+/** Pure: whether a request moves volumes that only guests mount. Those then have no say. */
 export function isOwnersMove(
   view: StoreView,
   moving: readonly Volume[],
   isRequested: boolean,
 ): boolean {
-  return isRequested && moving.every((volume) => isLent(view, volume));
+  return isRequested && moving.every((volume) => isOwnerAway(view, volume));
 }
 
 /** A service that has never had the volumes does not take them from one that has, unless that one is giving them up. */
-export function decidingConsumers(view: StoreView, group: readonly Volume[]): Consumer[] {
-  const present = residentsOfAll(view, group).filter(
+export function usersToPlace(view: StoreView, group: readonly Volume[]): User[] {
+  const present = usersToMoveAll(view, group).filter(
     ({ service, next }) =>
       group.some(({ name }) => names(next, name)) || view.tasksOfService(service.id).some(isLive),
   );
@@ -145,18 +145,18 @@ export function decidingConsumers(view: StoreView, group: readonly Volume[]): Co
   );
   const all = staying.length > 0 ? staying : present;
   const [home] = group.map((volume) => view.get("node", volume.home?.nodeId ?? ""));
-  if (!all.some(({ user }) => user.hasUsed)) return all;
-  return all.filter(({ user, next }) => user.hasUsed || allows(next.spec, home));
+  if (!all.some(({ hasUsed }) => hasUsed)) return all;
+  return all.filter(({ hasUsed, next }) => hasUsed || allows(next.spec, home));
 }
 
 // A volume that only guests mount leaves its node by itself only in a drain.
-function lentObstacle(view: StoreView, group: readonly Volume[], target: Node): string {
-  const lent = group
+function ownerObstacle(view: StoreView, group: readonly Volume[], target: Node): string {
+  const kept = group
     .filter(({ home }) => home?.nodeId !== target.id)
     .filter(({ home }) => view.get("node", home?.nodeId ?? "")?.spec?.availability !== "DRAIN")
-    .find((volume) => isLent(view, volume));
-  if (lent === undefined) return "";
-  return `volume ${lent.id} belongs to stack ${ownerOf(view, lent)}, so only "skep volume move" moves it`;
+    .find((volume) => isOwnerAway(view, volume));
+  if (kept === undefined) return "";
+  return `volume ${kept.id} belongs to stack ${ownerOf(view, kept)}, so only "skep volume move" moves it`;
 }
 
 function isLeaving(view: StoreView, volume: Volume): boolean {
@@ -166,10 +166,10 @@ function isLeaving(view: StoreView, volume: Volume): boolean {
 }
 
 // A path that is away for a moment moves nothing while the tasks run.
-function waitsForPaths(view: StoreView, consumer: Consumer, nodeId: string): boolean {
-  const limit = pathLimitOf(view, consumer.next);
+function waitsForPaths(view: StoreView, user: User, nodeId: string): boolean {
+  const limit = pathLimitOf(view, user.next);
   if (!limit.nodes?.length || !excludes(limit, nodeId)) return false;
-  return tasksOf(view, consumer).some((task) => isLive(task) && isUnassigned(task));
+  return tasksOf(view, user).some((task) => isLive(task) && isUnassigned(task));
 }
 
 // A home that is unreachable, lost or not yet reported has its own explanation, or soon changes.
@@ -181,7 +181,7 @@ function isSettled(view: StoreView, { name, home }: Volume): boolean {
 
 // The nodes that lack some of the group: first those that have most of its data, last the one that failed it before.
 function byPreference(view: StoreView, group: readonly Volume[]): Node[] {
-  const services = new Set(residentsOfAll(view, group).map(({ service }) => service.id));
+  const services = new Set(usersToMoveAll(view, group).map(({ service }) => service.id));
   const targets = new Map<string, string>();
   for (const { transfer } of view.all("volume")) {
     if (transfer !== null) targets.set(transfer.id, transfer.toNodeId);

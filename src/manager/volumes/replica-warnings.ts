@@ -5,7 +5,7 @@ import {
   splitReasonOf,
   type VolumeService,
 } from "../../model/volumes/sharing.ts";
-import { ownerOfSlot } from "../../model/volumes/task-volumes.ts";
+import { taskOfSlot } from "../../model/volumes/task-volumes.ts";
 import { dataVolumesOf } from "../../model/volumes/tracking.ts";
 import { policyLabel } from "../../model/volumes/volume-policy.ts";
 import type { StoreView } from "../../store/store-view.ts";
@@ -57,7 +57,7 @@ function otherWays(name: string): string {
 function usesOf(view: StoreView, service: VolumeService): Map<string, Use> {
   const together = isSingle(service) ? "single" : "shared";
   return new Map(
-    dataVolumesOf(view, service, ownerOfSlot(service, 1))
+    dataVolumesOf(view, service, taskOfSlot(service, 1))
       .filter(({ isPerSlot }) => !isPerSlot)
       .map(({ name }) => [name, splitReasonOf(view, service, name) ?? together]),
   );

@@ -6,7 +6,7 @@ import { hostnameOf } from "../../model/volumes/copies.ts";
 import { isOlder } from "../../model/volumes/generation.ts";
 import type { Transaction } from "../../store/store-view.ts";
 import { undone } from "./advance-transfer.ts";
-import { isLent, ownerOf } from "./guests.ts";
+import { isOwnerAway, ownerOf } from "./guests.ts";
 import { isHome } from "./list-volumes.ts";
 import { moved, moveObstacle } from "./plan-move.ts";
 import { chooseCopy, copiesOfRef } from "./remove-volumes.ts";
@@ -28,7 +28,7 @@ export function requestMove(
   const volume = recordOf(tx, ref);
   // The volumes of its guests follow by themselves.
   const group = groupOf(tx, volume).filter(
-    (one) => !isLent(tx, volume) || ownerOf(tx, one) === ownerOf(tx, volume),
+    (one) => !isOwnerAway(tx, volume) || ownerOf(tx, one) === ownerOf(tx, volume),
   );
   const { transfer } = volume;
   const sharing = [...tx.all("volume")].filter(

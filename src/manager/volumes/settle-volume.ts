@@ -16,7 +16,7 @@ import type { StoreView } from "../../store/store-view.ts";
 import { isUnassigned } from "../orchestrator/task-facts.ts";
 import { labelsOf } from "./guests.ts";
 import { isLive } from "./users.ts";
-import { consumersOf, names, tasksAtHome, tasksOf } from "./volume-tasks.ts";
+import { names, tasksAtHome, tasksOf, usersOf } from "./volume-tasks.ts";
 
 /** How long the copy that a move has left behind is kept. */
 export const oldCopyKeptMs = 7 * 24 * 60 * 60 * 1000;
@@ -72,15 +72,15 @@ function withHome(view: StoreView, volume: Volume): Volume {
 }
 
 function adoptedHome(view: StoreView, volume: Volume): VolumeHome | null {
-  const consumers = consumersOf(view, volume);
-  const live = consumers
-    .flatMap((consumer) => tasksOf(view, consumer))
+  const users = usersOf(view, volume);
+  const live = users
+    .flatMap((user) => tasksOf(view, user))
     .filter((task) => isLive(task) && names(task, volume.name));
   // The node of a live task becomes the home when the volume's users are planned.
-  if (consumers.length === 0 || volume.transfer !== null || !live.every(isUnassigned)) return null;
+  if (users.length === 0 || volume.transfer !== null || !live.every(isUnassigned)) return null;
   // During an upgrade more copies may turn up, so the choice is put off until a task needs it.
   if (live.length === 0 && nodesWithoutInventory(view.all("node")).length > 0) return null;
-  const choice = choiceOf(view, volume, consumers[0]?.next.spec ?? null);
+  const choice = choiceOf(view, volume, users[0]?.next.spec ?? null);
   if (choice.kind !== "only") return null;
   const { node, copy } = choice.held;
   return { nodeId: node.id, copyId: copy.id, hostname: hostnameOf(node), isNew: false };

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { nodesWithoutInventory } from "../../model/volumes/home-state.ts";
 import { isSingle, type VolumeService } from "../../model/volumes/sharing.ts";
-import { ownerOfSlot } from "../../model/volumes/task-volumes.ts";
+import { taskOfSlot } from "../../model/volumes/task-volumes.ts";
 import { trackedVolumesOf, volumeOfUser } from "../../model/volumes/tracking.ts";
 import { listOf } from "../../model/volumes/volume-notes.ts";
 import type { StoreView } from "../../store/store-view.ts";
@@ -35,7 +35,7 @@ export function volumeWarnings(
 
 function twoWriters(view: StoreView, service: VolumeService): string[] {
   if (service.spec?.update?.order !== "START_FIRST") return [];
-  return trackedVolumesOf(view, service, ownerOfSlot(service, 1))
+  return trackedVolumesOf(view, service, taskOfSlot(service, 1))
     .filter(({ isWritable, isPerSlot }) => isWritable && (isPerSlot || isSingle(service)))
     .map(
       ({ name }) =>
@@ -46,7 +46,7 @@ function twoWriters(view: StoreView, service: VolumeService): string[] {
 /** Pure: tells of the volumes under whose name the service would get other data than their other users. */
 export function separateVolumes(view: StoreView, service: VolumeService): string[] {
   const serviceName = service.spec?.annotations?.name ?? "";
-  return trackedVolumesOf(view, service, ownerOfSlot(service, 1)).flatMap(({ name }) => {
+  return trackedVolumesOf(view, service, taskOfSlot(service, 1)).flatMap(({ name }) => {
     const { id } = volumeFor(view, service, name);
     if (id === name || volumeOfUser(view, serviceName, name)?.id === id) return [];
     const host = view.get("volume", name)?.home?.hostname;
@@ -56,7 +56,7 @@ export function separateVolumes(view: StoreView, service: VolumeService): string
 }
 
 function unseenCopies(view: StoreView, service: VolumeService): string[] {
-  const unknown = trackedVolumesOf(view, service, ownerOfSlot(service, 1)).filter(
+  const unknown = trackedVolumesOf(view, service, taskOfSlot(service, 1)).filter(
     ({ name }) => view.volumesNamed(name).length === 0,
   );
   return unknown.flatMap(({ name }) => {

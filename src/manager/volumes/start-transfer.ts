@@ -6,9 +6,9 @@ import { toTimestamp } from "../../model/time.ts";
 import { hostnameOf, isDown } from "../../model/volumes/copies.ts";
 import { completeObject } from "../../store/object-codecs.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
-import { isLent } from "./guests.ts";
+import { isOwnerAway } from "./guests.ts";
 import { lackOf, placementObstacle, targetObstacle } from "./obstacles.ts";
-import { residentsOf } from "./volume-group.ts";
+import { usersToMove } from "./volume-group.ts";
 
 /** Time and new ids for a decision. */
 export interface TransferContext {
@@ -80,7 +80,7 @@ export function replacementObstacle(
     (kind === "TRANSFER_RESTORE" ? lackOf(node, "restic") : "") ||
     (stays
       ? ""
-      : placementObstacle(view, isLent(view, volume) ? [] : residentsOf(view, volume), node))
+      : placementObstacle(view, isOwnerAway(view, volume) ? [] : usersToMove(view, volume), node))
   );
 }
 

@@ -11,7 +11,7 @@ import { stackLabel } from "../../model/validate/annotations.ts";
 import { allows } from "../../model/volumes/allowed-nodes.ts";
 import { activeCopyOn, hostnameOf } from "../../model/volumes/copies.ts";
 import { isGivingUp } from "../../model/volumes/giving-up.ts";
-import { namedVolumesOf, ownerOfSlot, type VolumeOwner } from "../../model/volumes/task-volumes.ts";
+import { namedVolumesOf, type TaskOfSlot, taskOfSlot } from "../../model/volumes/task-volumes.ts";
 import {
   dataVolumesOf,
   ownLabelsOf,
@@ -136,7 +136,7 @@ function isOnlyData(
 ): boolean {
   const [owner, stack] = [volume.labels[stackLabel], stackOfSpec(service.spec)];
   if (owner === undefined || volume.home === null || ["", owner].includes(stack)) return false;
-  const mount = namedVolumesOf(ownerOfSlot(service, 1)).find(({ name }) => name === volume.name);
+  const mount = namedVolumesOf(taskOfSlot(service, 1)).find(({ name }) => name === volume.name);
   return (
     mount?.labels[stackLabel] === undefined &&
     ![...view.all("node")].some(
@@ -170,17 +170,17 @@ function needsOf(view: StoreView, service: Service): Map<string, Need> {
     .flatMap(({ users }) => users.filter((user) => user.service === name))
     .map(({ slot }) => slot)
     .filter((slot) => slot > 0 && (replicas === 0 || slot <= replicas));
-  const planned = [...new Set([1, ...knownSlots])].map((slot) => ownerOfSlot(service, slot));
+  const planned = [...new Set([1, ...knownSlots])].map((slot) => taskOfSlot(service, slot));
   const tasks = view.tasksOfService(service.id).filter(isLive);
-  const nodeIds = new Map<VolumeOwner, string>(
+  const nodeIds = new Map<TaskOfSlot, string>(
     tasks.filter((task) => !isUnassigned(task)).map((task) => [task, task.nodeId]),
   );
   const needs = new Map<string, Need>();
-  for (const owner of [...tasks, ...planned].filter((one) => !isBarred(service, one))) {
-    for (const volume of trackedVolumesOf(view, service, owner)) {
-      const slot = volume.isPerSlot ? owner.slot : 0;
+  for (const task of [...tasks, ...planned].filter((one) => !isBarred(service, one))) {
+    for (const volume of trackedVolumesOf(view, service, task)) {
+      const slot = volume.isPerSlot ? task.slot : 0;
       const need = needs.get(volume.name) ?? { slot, nodeIds: new Set() };
-      const nodeId = nodeIds.get(owner);
+      const nodeId = nodeIds.get(task);
       if (nodeId !== undefined) need.nodeIds.add(nodeId);
       needs.set(volume.name, need);
     }
@@ -195,7 +195,7 @@ function splitVolumesOf(
   needs: ReadonlyMap<string, Need>,
 ): Volume[] {
   if (isBarred(service)) return [];
-  return dataVolumesOf(view, service, ownerOfSlot(service, 1))
+  return dataVolumesOf(view, service, taskOfSlot(service, 1))
     .filter(({ name }) => !needs.has(name))
     .map(({ name }) => volumeFor(view, service, name))
     .filter(({ home }) => home !== null);
@@ -241,15 +241,15 @@ function released(
   { service: name, slot, hasUsed }: VolumeUser,
   service: Service | undefined,
 ): Volume {
-  const names = (task: VolumeOwner): boolean =>
+  const names = (task: TaskOfSlot): boolean =>
     namedVolumesOf(task).some((one) => one.name === volume.name);
-  const owner = service && ownerOfSlot(service, slot || 1);
+  const next = service && taskOfSlot(service, slot || 1);
   const isUntracked =
     service !== undefined &&
-    owner !== undefined &&
-    names(owner) &&
+    next !== undefined &&
+    names(next) &&
     !isBarred(service) &&
-    !trackedVolumesOf(view, service, owner).some((one) => one.name === volume.name);
+    !trackedVolumesOf(view, service, next).some((one) => one.name === volume.name);
   if (isUntracked && !staysOn(view.tasksOfService(service.id), volume.home?.nodeId)) {
     const rest = without(volume, name);
     const isForgotten = rest.users.length === 0 && rest.transfer === null;

@@ -4,30 +4,29 @@ import type { Volume } from "../../gen/skep/Volume.ts";
 import type { VolumeUser } from "../../gen/skep/VolumeUser.ts";
 import { mayStillRun } from "../../model/may-still-run.ts";
 import { homeStateOf } from "../../model/volumes/home-state.ts";
-import { namedVolumesOf, ownerOfSlot, type VolumeOwner } from "../../model/volumes/task-volumes.ts";
+import { namedVolumesOf, type TaskOfSlot, taskOfSlot } from "../../model/volumes/task-volumes.ts";
 import { volumesOfTask } from "../../model/volumes/tracking.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { isUnassigned } from "../orchestrator/task-facts.ts";
 import { isLive } from "./users.ts";
 
 /** A service, or one slot of it, that needs a volume now. */
-export interface Consumer {
+export interface User extends Pick<VolumeUser, "slot" | "hasUsed"> {
   readonly service: Service;
-  readonly user: VolumeUser;
   /** Stands for the task that the service would create now. */
-  readonly next: VolumeOwner;
+  readonly next: TaskOfSlot;
 }
 
-export function consumersOf(view: StoreView, volume: Volume): Consumer[] {
+export function usersOf(view: StoreView, volume: Volume): User[] {
   return volume.users.flatMap((user) => {
     const service = user.isCurrent ? view.byName("service", user.service) : undefined;
-    return service ? { service, user, next: ownerOfSlot(service, user.slot || 1) } : [];
+    return service ? { ...user, service, next: taskOfSlot(service, user.slot || 1) } : [];
   });
 }
 
-/** The tasks of a consumer, including its history. */
-export function tasksOf(view: StoreView, { service, user }: Consumer): readonly Task[] {
-  return user.slot > 0 ? view.tasksOfSlot(service.id, user.slot) : view.tasksOfService(service.id);
+/** The tasks of a user, including its history. */
+export function tasksOf(view: StoreView, { service, slot }: User): readonly Task[] {
+  return slot > 0 ? view.tasksOfSlot(service.id, slot) : view.tasksOfService(service.id);
 }
 
 /** The tasks of any service whose containers may be running with the volume's home. */
@@ -47,14 +46,14 @@ export function tasksNaming(view: StoreView, nodeId: string, name: string): Task
 export function straysOf(view: StoreView, volume: Volume): Task[] {
   if (volume.home === null) return [];
   const isOutdated = homeStateOf(view, volume.name, volume.home).kind === "outdated";
-  return consumersOf(view, volume)
-    .filter(({ user }) => user.hasUsed)
-    .flatMap((consumer) => tasksOf(view, consumer))
+  return usersOf(view, volume)
+    .filter(({ hasUsed }) => hasUsed)
+    .flatMap((user) => tasksOf(view, user))
     .filter((task) => isLive(task) && !isUnassigned(task))
     .filter((task) => isOutdated || task.nodeId !== volume.home?.nodeId)
     .filter((task) => volumesOfTask(view, task).some(({ id }) => id === volume.id));
 }
 
-export function names(task: VolumeOwner, name: string): boolean {
+export function names(task: TaskOfSlot, name: string): boolean {
   return namedVolumesOf(task).some((one) => one.name === name);
 }

@@ -11,11 +11,11 @@ const nobody = "255.255.255.255/32";
 
 /** Whether the route needs the feature "route-options". */
 export function hasNewerOptions(route: Route): boolean {
-  return needsSeal(route) || Boolean(route.hsts || route.errorPage || route.refusesHttp2);
+  return needsMask(route) || Boolean(route.hsts || route.errorPage || route.refusesHttp2);
 }
 
 /** Whether a proxy that ignores the route's options would let the wrong requests through. */
-export function needsSeal({ login, redirectTo, stripsPrefix }: Route): boolean {
+export function needsMask({ login, redirectTo, stripsPrefix }: Route): boolean {
   return Boolean(login || redirectTo || stripsPrefix);
 }
 
@@ -23,12 +23,12 @@ export function needsSeal({ login, redirectTo, stripsPrefix }: Route): boolean {
  * The route as nodes get it if version 0.3.0 must not serve it. That version reads it as allowing no client, whatever
  * the leader believes the node's version to be.
  */
-export function sealed(route: Route): Route {
-  return { ...route, allowed: [nobody], seal: { allowed: route.allowed } };
+export function masked(route: Route): Route {
+  return { ...route, allowed: [nobody], mask: { allowed: route.allowed } };
 }
 
-export function unsealed(route: Route): Route {
-  return route.seal ? { ...route, allowed: route.seal.allowed } : route;
+export function unmasked(route: Route): Route {
+  return route.mask ? { ...route, allowed: route.mask.allowed } : route;
 }
 
 /** The secrets and configs that the routes name, each once. */

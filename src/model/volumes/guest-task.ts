@@ -1,19 +1,19 @@
 import { stackLabel } from "../validate/annotations.ts";
-import { namedVolumesOf, type VolumeOwner } from "./task-volumes.ts";
+import { namedVolumesOf, type TaskOfSlot } from "./task-volumes.ts";
 
 /** The stack of a task's service; "" for none. */
-export function stackOfTask({ serviceAnnotations }: VolumeOwner): string {
+export function stackOfTask({ serviceAnnotations }: TaskOfSlot): string {
   return serviceAnnotations?.labels[stackLabel] ?? "";
 }
 
-/** Pure: whether the two tasks alone show that `guest` mounts a volume of `host`'s stack. Nodes know no more. */
-export function isGuestOf(guest: VolumeOwner, host: VolumeOwner, name: string): boolean {
-  if (["", stackOfTask(host)].includes(stackOfTask(guest))) return false;
-  return claimOf(guest, name) < claimOf(host, name);
+/** Pure: whether the two tasks alone show that `guest` mounts a volume of `other`'s stack. Nodes know no more. */
+export function isGuestOf(guest: TaskOfSlot, other: TaskOfSlot, name: string): boolean {
+  if (["", stackOfTask(other)].includes(stackOfTask(guest))) return false;
+  return claimOf(guest, name) < claimOf(other, name);
 }
 
 // The label counts before the name. Only administrators make services without a stack.
-function claimOf(task: VolumeOwner, name: string): number {
+function claimOf(task: TaskOfSlot, name: string): number {
   const stack = stackOfTask(task);
   if (stack === "") return 1;
   const label = namedVolumesOf(task).find((one) => one.name === name)?.labels[stackLabel];

@@ -15,13 +15,13 @@ export interface NamedVolume {
 }
 
 /** What determines the names of a task's volumes. */
-export type VolumeOwner = Pick<Task, "spec" | "serviceId" | "serviceAnnotations" | "slot">;
+export type TaskOfSlot = Pick<Task, "spec" | "serviceId" | "serviceAnnotations" | "slot">;
 
 /** An error takes far longer than a step. After so many, the other templates of a task are not tried. */
 const failuresMax = 4;
 
 const none: readonly never[] = [];
-const known = new WeakMap<VolumeOwner, readonly NamedVolume[]>();
+const known = new WeakMap<TaskOfSlot, readonly NamedVolume[]>();
 
 /** Whether the spec may have a `NamedVolume`. This is cheap enough for every task. */
 export function hasNamedVolumes(spec: TaskSpec | null | undefined): boolean {
@@ -29,7 +29,7 @@ export function hasNamedVolumes(spec: TaskSpec | null | undefined): boolean {
 }
 
 /** The named volumes of a task. Names that depend on the node or on the task's id are left out. */
-export function namedVolumesOf(task: VolumeOwner): readonly NamedVolume[] {
+export function namedVolumesOf(task: TaskOfSlot): readonly NamedVolume[] {
   if (!hasNamedVolumes(task.spec)) return none;
   const volumes = known.get(task) ?? findVolumes(task);
   known.set(task, volumes);
@@ -37,7 +37,7 @@ export function namedVolumesOf(task: VolumeOwner): readonly NamedVolume[] {
 }
 
 /** Stands for the task that the service would create in a slot. */
-export function ownerOfSlot(service: Pick<Service, "id" | "spec">, slot: number): VolumeOwner {
+export function taskOfSlot(service: Pick<Service, "id" | "spec">, slot: number): TaskOfSlot {
   return {
     spec: service.spec?.task ?? null,
     serviceId: service.id,
@@ -50,7 +50,7 @@ export function ownerOfSlot(service: Pick<Service, "id" | "spec">, slot: number)
 export function nameTestsOf(
   service: Pick<Service, "id" | "spec">,
 ): (source: string) => (name: string) => boolean {
-  const fill = fillerOf(ownerOfSlot(service, 0), "\0");
+  const fill = fillerOf(taskOfSlot(service, 0), "\0");
   return (source) => {
     const [start = "", ...rest] = fill(source).split("\0");
     const end = rest.at(-1);
@@ -69,7 +69,7 @@ function isNamedAndLocal({ type, source, volume }: Mount): boolean {
   );
 }
 
-function findVolumes(task: VolumeOwner): NamedVolume[] {
+function findVolumes(task: TaskOfSlot): NamedVolume[] {
   const volumes = new Map<string, NamedVolume>();
   const [fill, fillOther] = [fillerOf(task, "a"), fillerOf(task, "b")];
   const [fillLabel, fillNext] = [
@@ -94,7 +94,7 @@ function findVolumes(task: VolumeOwner): NamedVolume[] {
 }
 
 // `varying` stands for everything that differs between the tasks of a slot.
-function fillerOf(task: VolumeOwner, varying: string): (text: string) => string {
+function fillerOf(task: TaskOfSlot, varying: string): (text: string) => string {
   const { name = "", labels = {} } = task.serviceAnnotations ?? {};
   const context: PlaceholderContext = {
     Service: { ID: task.spec?.oneOff?.serviceId ?? task.serviceId, Name: name, Labels: labels },

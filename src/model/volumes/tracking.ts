@@ -4,7 +4,7 @@ import type { Volume } from "../../gen/skep/Volume.ts";
 import { isGlobal, isGlobalJob } from "../service-mode.ts";
 import { copiesOf } from "./copies.ts";
 import { splitReasonOf, type VolumeService } from "./sharing.ts";
-import { type NamedVolume, namedVolumesOf, type VolumeOwner } from "./task-volumes.ts";
+import { type NamedVolume, namedVolumesOf, type TaskOfSlot } from "./task-volumes.ts";
 import { policyLabel, policyOf } from "./volume-policy.ts";
 import type { VolumeView } from "./volume-view.ts";
 
@@ -12,7 +12,7 @@ import type { VolumeView } from "./volume-view.ts";
 export function dataVolumesOf(
   view: VolumeView,
   service: Pick<Service, "spec">,
-  task: VolumeOwner,
+  task: TaskOfSlot,
 ): NamedVolume[] {
   if (isGlobal(service) || isGlobalJob(service)) return [];
   return namedVolumesOf(task).filter(({ name, labels }) => {
@@ -28,7 +28,7 @@ export function dataVolumesOf(
 export function trackedVolumesOf(
   view: VolumeView,
   service: VolumeService,
-  task: VolumeOwner,
+  task: TaskOfSlot,
 ): NamedVolume[] {
   return dataVolumesOf(view, service, task).filter(
     ({ name, isPerSlot }) => isPerSlot || splitReasonOf(view, service, name) === undefined,
@@ -47,7 +47,7 @@ export function volumeOfUser(
 }
 
 /** The records of the volumes that the cluster keeps with a task. */
-export function volumesOfTask(view: VolumeView, task: VolumeOwner): Volume[] {
+export function volumesOfTask(view: VolumeView, task: TaskOfSlot): Volume[] {
   if (namedVolumesOf(task).length === 0) return [];
   const service = view.get("service", task.serviceId);
   if (service === undefined || service.pendingDelete) return [];

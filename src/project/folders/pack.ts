@@ -13,7 +13,7 @@ const sentChunkBytes = 64 * 1024;
 export interface Packed {
   /** That of the secret: the archive, or else its digest, which is the key to it. */
   readonly data: Buffer;
-  readonly sealed?: { readonly bytes: number; readonly chunks: () => Iterable<Buffer> };
+  readonly encrypted?: { readonly bytes: number; readonly chunks: () => Iterable<Buffer> };
 }
 
 /** Reads all files for their hashes. Throws INVALID_ARGUMENT if one cannot be read, or changes meanwhile. */
@@ -59,10 +59,13 @@ export function pack(
   }
   if (bytes <= inlineBytesMax) return { data: Buffer.concat([...archive()]) };
   const data = digest.digest();
-  return { data, sealed: { bytes: saltBytes + bytes, chunks: () => sealed(archive(), data) } };
+  return {
+    data,
+    encrypted: { bytes: saltBytes + bytes, chunks: () => encrypted(archive(), data) },
+  };
 }
 
-function* sealed(archive: Iterable<Buffer>, key: Buffer): Generator<Buffer> {
+function* encrypted(archive: Iterable<Buffer>, key: Buffer): Generator<Buffer> {
   const salt = randomBytes(saltBytes);
   const cipher = cipherOf(key, salt);
   const pending: Buffer[] = [salt];

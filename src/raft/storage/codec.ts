@@ -3,12 +3,12 @@ import { must } from "../../base/assert.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
 import { replaceManager } from "../core/replace-manager.ts";
 import type { Entry, EntryType, HardState } from "../core/types.ts";
-import type { Seal } from "./seal.ts";
+import type { Cipher } from "./seal.ts";
 
-// Format 2. Each value is version u8 = 2 and sealed (encrypted and authenticated) bytes; the context of the seal is the
-// record's key. Numbers are big-endian. The entries of one write form one record, because sealing costs microseconds
+// Format 2. Each value is version u8 = 2 and encrypted and authenticated bytes; the context of the cipher is the
+// record's key. Numbers are big-endian. The entries of one write form one record, because encrypting costs microseconds
 // regardless of the length: checksum of the log before them u32, count u32, and for each entry 1 u8, type u8, term u48,
-// length u32, data. Checksums cover the unencrypted bytes, as in format 1. So the log can be sealed again with another
+// length u32, data. Checksums cover the unencrypted bytes, as in format 1. So the log can be encrypted again with another
 // key, and the chain of checksums continues over entries of format 1.
 const version = 2;
 const batchHeaderBytes = 8;
@@ -47,7 +47,7 @@ export function isPlain(value: Buffer): boolean {
 export function encodeBatch(
   entries: readonly Entry[],
   chain: number,
-  seal: Seal,
+  cipher: Cipher,
 ): { value: Buffer; chains: number[] } {
   const first = must(entries[0], "the first entry").index;
   let bytes = batchHeaderBytes;
@@ -73,16 +73,16 @@ export function encodeBatch(
     chains.push(last);
     offset += 12 + entry.data.length;
   }
-  return { value: sealRecord(plain, batchKey(first), seal), chains };
+  return { value: encryptRecord(plain, batchKey(first), cipher), chains };
 }
 
 /** Decodes a batch. `chain` in the result is the checksum of the log before it. Throws DATA_LOSS. */
 export function decodeBatch(
   first: number,
   value: Buffer,
-  seal: Seal,
+  cipher: Cipher,
 ): { entries: Entry[]; chain: number; chains: number[] } {
-  const plain = openRecord(`the record of entry ${first}`, value, batchKey(first), seal);
+  const plain = openRecord(`the record of entry ${first}`, value, batchKey(first), cipher);
   const chain = plain.readUInt32BE(0);
   const count = plain.readUInt32BE(4);
   const entries: Entry[] = [];
@@ -111,7 +111,7 @@ export interface StateRecord {
 
 export function encodeHardState(
   record: StateRecord & { readonly end: { readonly index: number; readonly chain: number } },
-  seal: Seal,
+  cipher: Cipher,
 ): Buffer {
   const { hardState, sequence, end } = record;
   const plain = Buffer.alloc(stateBytes);
@@ -121,12 +121,12 @@ export function encodeHardState(
   plain.writeUIntBE(sequence, 18, 6);
   plain.writeUIntBE(end.index, 24, 6);
   plain.writeUInt32BE(end.chain, 30);
-  return sealRecord(plain, hardStateKey, seal);
+  return encryptRecord(plain, hardStateKey, cipher);
 }
 
 /** Throws DATA_LOSS for damaged bytes. */
-export function decodeHardState(value: Buffer, seal: Seal): StateRecord {
-  const plain = openRecord("the hard state", value, hardStateKey, seal);
+export function decodeHardState(value: Buffer, cipher: Cipher): StateRecord {
+  const plain = openRecord("the hard state", value, hardStateKey, cipher);
   return {
     hardState: {
       term: plain.readUIntBE(0, 6),
@@ -145,17 +145,17 @@ export interface LogMeta {
   readonly chain: number;
 }
 
-export function encodeMeta(meta: LogMeta, seal: Seal): Buffer {
+export function encodeMeta(meta: LogMeta, cipher: Cipher): Buffer {
   const plain = Buffer.alloc(metaBytes);
   plain.writeUIntBE(meta.truncatedIndex, 0, 6);
   plain.writeUIntBE(meta.truncatedTerm, 6, 6);
   plain.writeUInt32BE(meta.chain, 12);
-  return sealRecord(plain, metaKey, seal);
+  return encryptRecord(plain, metaKey, cipher);
 }
 
 /** Throws DATA_LOSS for damaged bytes. */
-export function decodeMeta(value: Buffer, seal: Seal): LogMeta {
-  const plain = openRecord("the log's start record", value, metaKey, seal);
+export function decodeMeta(value: Buffer, cipher: Cipher): LogMeta {
+  const plain = openRecord("the log's start record", value, metaKey, cipher);
   return {
     truncatedIndex: plain.readUIntBE(0, 6),
     truncatedTerm: plain.readUIntBE(6, 6),
@@ -163,9 +163,9 @@ export function decodeMeta(value: Buffer, seal: Seal): LogMeta {
   };
 }
 
-/** Whether the record is sealed with the newest key. */
-export function isCurrent(value: Buffer, seal: Seal): boolean {
-  return value[0] === version && seal.isCurrent(value.subarray(1));
+/** Whether the record is encrypted with the newest key. */
+export function isCurrent(value: Buffer, cipher: Cipher): boolean {
+  return value[0] === version && cipher.isCurrent(value.subarray(1));
 }
 
 /** The type of the entry whose header starts at `offset`. */
@@ -191,14 +191,14 @@ export function damaged(problem: string, cause?: unknown): ClusterError {
   );
 }
 
-function sealRecord(plain: Buffer, context: Buffer, seal: Seal): Buffer {
-  return Buffer.concat([versionByte, seal.seal(plain, context)]);
+function encryptRecord(plain: Buffer, context: Buffer, cipher: Cipher): Buffer {
+  return Buffer.concat([versionByte, cipher.encrypt(plain, context)]);
 }
 
-function openRecord(name: string, value: Buffer, context: Buffer, seal: Seal): Buffer {
+function openRecord(name: string, value: Buffer, context: Buffer, cipher: Cipher): Buffer {
   if (value[0] !== version) throw damaged(`${name} has an unknown format`);
   try {
-    return seal.open(value.subarray(1), context);
+    return cipher.open(value.subarray(1), context);
   } catch (error) {
     throw damaged(`${name} cannot be decrypted: ${errorMessage(error)}`, error);
   }

@@ -2,7 +2,7 @@ import { createCipheriv, createDecipheriv, createSecretKey, type KeyObject } fro
 import { assert, must } from "../../base/assert.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { Random } from "../../base/random.ts";
-import type { Seal } from "./seal.ts";
+import type { Cipher } from "./seal.ts";
 
 /** A key that encrypts the records on one manager's disk. */
 export interface DataKey {
@@ -12,7 +12,7 @@ export interface DataKey {
   readonly key: Uint8Array;
 }
 
-// Format of sealed bytes: id of the key u32, nonce, ciphertext, tag.
+// Format of encrypted bytes: id of the key u32, nonce, ciphertext, tag.
 const idBytes = 4;
 const nonceBytes = 12;
 const tagBytes = 16;
@@ -21,17 +21,17 @@ const noncePrefixBytes = 7;
 const nonceCountMax = 2 ** 40 - 1;
 const keyBytes = 32;
 
-/** How many bytes sealing adds. */
-export const sealOverheadBytes: number = headerBytes + tagBytes;
+/** How many bytes encrypting adds. */
+export const cipherOverheadBytes: number = headerBytes + tagBytes;
 
 /** Maximum number of keys. After a restart only keys that are still in use on disk remain. */
 const keysMax = 32;
 
 /**
- * Seals records with AES-256-GCM. The newest key seals; all keys can open. A nonce is a random prefix and a counter,
+ * Encrypts records with AES-256-GCM. The newest key encrypts; all keys can open. A nonce is a random prefix and a counter,
  * because fully random nonces could repeat in a log that is written for years.
  */
-export class DataKeys implements Seal {
+export class DataKeys implements Cipher {
   readonly #random: Random;
   readonly #keys: DataKey[];
   readonly #objects = new Map<number, KeyObject>();
@@ -57,13 +57,13 @@ export class DataKeys implements Seal {
     return this.#keys;
   }
 
-  /** Adds a key and seals with it from now on. The caller must have stored the key before. */
+  /** Adds a key and encrypts with it from now on. The caller must have stored the key before. */
   add(key: DataKey): void {
     this.#keys.push(key);
     this.#objects.set(key.id, createSecretKey(key.key));
   }
 
-  /** Removes the keys that are older than this one. The caller must know that nothing is sealed with them any more. */
+  /** Removes the keys that are older than this one. The caller must know that nothing is encrypted with them any more. */
   forgetBefore(id: number): void {
     const count = Math.max(
       0,
@@ -72,23 +72,23 @@ export class DataKeys implements Seal {
     for (const { id: old } of this.#keys.splice(0, count)) this.#objects.delete(old);
   }
 
-  seal(plain: Uint8Array, context: Uint8Array): Buffer {
+  encrypt(plain: Uint8Array, context: Uint8Array): Buffer {
     const { id } = this.#newest();
-    const sealed = Buffer.allocUnsafe(headerBytes + plain.length + tagBytes);
-    sealed.writeUInt32BE(id, 0);
-    this.#writeNonce(sealed);
-    const nonce = sealed.subarray(idBytes, headerBytes);
+    const stored = Buffer.allocUnsafe(headerBytes + plain.length + tagBytes);
+    stored.writeUInt32BE(id, 0);
+    this.#writeNonce(stored);
+    const nonce = stored.subarray(idBytes, headerBytes);
     const cipher = createCipheriv("aes-256-gcm", must(this.#objects.get(id), "data key"), nonce);
     cipher.setAAD(context);
-    sealed.set(cipher.update(plain), headerBytes);
+    stored.set(cipher.update(plain), headerBytes);
     cipher.final(); // GCM returns no more bytes here.
-    sealed.set(cipher.getAuthTag(), headerBytes + plain.length);
-    return sealed;
+    stored.set(cipher.getAuthTag(), headerBytes + plain.length);
+    return stored;
   }
 
-  open(sealed: Uint8Array, context: Uint8Array): Buffer {
-    const bytes = Buffer.from(sealed.buffer, sealed.byteOffset, sealed.length);
-    if (bytes.length < sealOverheadBytes) throw unreadable("it is too short");
+  open(stored: Uint8Array, context: Uint8Array): Buffer {
+    const bytes = Buffer.from(stored.buffer, stored.byteOffset, stored.length);
+    if (bytes.length < cipherOverheadBytes) throw unreadable("it is too short");
     const id = bytes.readUInt32BE(0);
     const key = this.#objects.get(id);
     if (key === undefined) {
@@ -107,9 +107,9 @@ export class DataKeys implements Seal {
     return plain;
   }
 
-  isCurrent(sealed: Uint8Array): boolean {
+  isCurrent(stored: Uint8Array): boolean {
     const id = this.#newest().id;
-    const bytes = Buffer.from(sealed.buffer, sealed.byteOffset, sealed.length);
+    const bytes = Buffer.from(stored.buffer, stored.byteOffset, stored.length);
     return bytes.length >= idBytes && bytes.readUInt32BE(0) === id;
   }
 
@@ -117,14 +117,14 @@ export class DataKeys implements Seal {
     return must(this.#keys.at(-1), "data key");
   }
 
-  #writeNonce(sealed: Buffer): void {
+  #writeNonce(stored: Buffer): void {
     if (this.#nonceCount >= nonceCountMax) {
       this.#noncePrefix = this.#random.bytes(noncePrefixBytes);
       this.#nonceCount = 0;
     }
     this.#nonceCount += 1;
-    sealed.set(this.#noncePrefix, idBytes);
-    sealed.writeUIntBE(this.#nonceCount, idBytes + noncePrefixBytes, nonceBytes - noncePrefixBytes);
+    stored.set(this.#noncePrefix, idBytes);
+    stored.writeUIntBE(this.#nonceCount, idBytes + noncePrefixBytes, nonceBytes - noncePrefixBytes);
   }
 }
 

@@ -3,48 +3,48 @@ import { join } from "node:path";
 import { syncFolder } from "../../base/atomic-file.ts";
 import { ClusterError, errnoCode } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
-import type { Seal } from "./seal.ts";
+import type { Cipher } from "./seal.ts";
 import { SnapshotFileReader, SnapshotFileWriter } from "./snapshot-file.ts";
 import { decodeSnapshotInfo, encodeSnapshotInfo } from "./snapshot-info-codec.ts";
 import type { SnapshotInfo, SnapshotStore, StoredSnapshot } from "./snapshot-store.ts";
 
 /**
- * Larger frames mean fewer disk writes, and fewer messages when the snapshot is sent. Sealing one takes less than 1 ms.
+ * Larger frames mean fewer disk writes, and fewer messages when the snapshot is sent. Encrypting one takes less than 1 ms.
  */
 const frameBytes = 256 * 1024;
 const nameForm = /^([0-9a-f]{14})-([0-9a-f]{14})\.snapshot$/;
 
-/** Stores each snapshot as a sealed file in one folder. */
+/** Stores each snapshot as a encrypted file in one folder. */
 export class FileSnapshotStore implements SnapshotStore {
   readonly #folder: string;
-  readonly #seal: Seal;
+  readonly #cipher: Cipher;
   readonly #log: Logger;
   #sequence = 0;
   /**
-   * Number of files that are being written. Their first frames may be sealed with a key that is no longer the newest.
+   * Number of files that are being written. Their first frames may be encrypted with a key that is no longer the newest.
    */
   #saving = 0;
 
-  private constructor(folder: string, seal: Seal, log: Logger) {
+  private constructor(folder: string, cipher: Cipher, log: Logger) {
     this.#folder = folder;
-    this.#seal = seal;
+    this.#cipher = cipher;
     this.#log = log;
   }
 
   /**
-   * Creates the folder if needed, deletes incomplete files of a crash, and reseals files that are not encrypted (format
-   * 1) or sealed with an older key. Files that cannot be read are kept but not listed.
+   * Creates the folder if needed, deletes incomplete files of a crash, and rekeys files that are plain (format
+   * 1) or encrypted with an older key. Files that cannot be read are kept but not listed.
    */
   static async open(
     folder: string,
-    { seal, log }: { readonly seal: Seal; readonly log: Logger },
+    { cipher, log }: { readonly cipher: Cipher; readonly log: Logger },
   ): Promise<FileSnapshotStore> {
     await mkdir(folder, { recursive: true, mode: 0o700 });
-    const store = new FileSnapshotStore(folder, seal, log.child({ module: "snapshot-store" }));
+    const store = new FileSnapshotStore(folder, cipher, log.child({ module: "snapshot-store" }));
     for (const name of await readdir(folder)) {
       if (name.endsWith(".tmp")) await unlink(join(folder, name));
     }
-    await store.reseal();
+    await store.rekey();
     return store;
   }
 
@@ -58,7 +58,7 @@ export class FileSnapshotStore implements SnapshotStore {
     try {
       const file = await open(temporary, "wx", 0o600);
       try {
-        const writer = new SnapshotFileWriter(file, name, this.#seal);
+        const writer = new SnapshotFileWriter(file, name, this.#cipher);
         await writer.start(encodeSnapshotInfo(info));
         for await (const bytes of inFrames(chunks)) {
           await writer.write(bytes);
@@ -98,7 +98,7 @@ export class FileSnapshotStore implements SnapshotStore {
   async *read(snapshot: StoredSnapshot): AsyncGenerator<Uint8Array, void, void> {
     const file = await this.#open(nameOf(snapshot));
     try {
-      const reader = new SnapshotFileReader(file, nameOf(snapshot), this.#seal);
+      const reader = new SnapshotFileReader(file, nameOf(snapshot), this.#cipher);
       await reader.start();
       for (;;) {
         const bytes = await reader.next();
@@ -121,10 +121,10 @@ export class FileSnapshotStore implements SnapshotStore {
   }
 
   /**
-   * Reseals all files that are not encrypted or sealed with an older key. Returns true when no file needs an older key
+   * Rekeys all files that are plain or encrypted with an older key. Returns true when no file needs an older key
    * any more; false when one cannot be read or is being written.
    */
-  async reseal(): Promise<boolean> {
+  async rekey(): Promise<boolean> {
     let isDone = this.#saving === 0;
     for (const name of await this.#names()) {
       try {
@@ -154,7 +154,7 @@ export class FileSnapshotStore implements SnapshotStore {
   async #inFile<T>(name: string, work: (reader: SnapshotFileReader) => Promise<T>): Promise<T> {
     const file = await this.#open(name);
     try {
-      return await work(new SnapshotFileReader(file, name, this.#seal));
+      return await work(new SnapshotFileReader(file, name, this.#cipher));
     } finally {
       await file.close();
     }

@@ -14,7 +14,7 @@ import type { HighWaterMark } from "./high-water.ts";
 import { openLog } from "./log-opener.ts";
 import type { LogContents } from "./log-reader.ts";
 import type { LoadedLog, LogWrite, RaftStorage } from "./raft-storage.ts";
-import type { Seal } from "./seal.ts";
+import type { Cipher } from "./seal.ts";
 import type { Operation } from "./segment-record.ts";
 import type { WriteAhead } from "./write-ahead.ts";
 
@@ -24,10 +24,10 @@ export interface LevelLogParts {
   readonly mark: Pick<HighWaterMark, "set" | "close">;
   readonly contents: LogContents;
   /**
-   * See `LevelLog.isResealed`; `firstIndex` is the first entry of the log. Without it, the log never counts as
-   * resealed.
+   * See `LevelLog.isRekeyed`; `firstIndex` is the first entry of the log. Without it, the log never counts as
+   * rekeyed.
    */
-  readonly isResealed?: (firstIndex: number) => Promise<boolean>;
+  readonly isRekeyed?: (firstIndex: number) => Promise<boolean>;
 }
 
 const batchEntriesMax = 256;
@@ -36,7 +36,7 @@ const batchBytesMax = 1024 * 1024;
 const garbagePerWriteMax = 500;
 
 /**
- * The raft log on disk. The newest writes are in segment files, all others in LevelDB, and all records are sealed.
+ * The raft log on disk. The newest writes are in segment files, all others in LevelDB, and all records are encrypted.
  *
  * The entries of a write form one or a few records; a record replaces everything from its first entry on. LevelDB
  * silently drops damaged records. To detect that, the checksum of each entry covers the whole log before it, and the
@@ -45,8 +45,8 @@ const garbagePerWriteMax = 500;
 export class LevelLog implements RaftStorage {
   readonly #db: LevelLogParts["db"];
   readonly #mark: LevelLogParts["mark"];
-  readonly #seal: Seal;
-  readonly #isResealed: LevelLogParts["isResealed"];
+  readonly #cipher: Cipher;
+  readonly #isRekeyed: LevelLogParts["isRekeyed"];
   #loaded: LoadedLog | undefined;
   #meta: LogMeta;
   #hardState: HardState;
@@ -60,11 +60,11 @@ export class LevelLog implements RaftStorage {
   #failure: ClusterError | undefined;
 
   /** Uses files that are already open; `open` is the usual way. */
-  constructor({ db, mark, contents, isResealed }: LevelLogParts, seal: Seal) {
-    this.#isResealed = isResealed;
+  constructor({ db, mark, contents, isRekeyed }: LevelLogParts, cipher: Cipher) {
+    this.#isRekeyed = isRekeyed;
     this.#db = db;
     this.#mark = mark;
-    this.#seal = seal;
+    this.#cipher = cipher;
     this.#meta = contents.meta;
     this.#hardState = contents.hardState;
     this.#chains = contents.chains;
@@ -79,12 +79,12 @@ export class LevelLog implements RaftStorage {
   }
 
   /**
-   * Opens or creates the log in `folder`. Before this resolves, records that are not encrypted (format 1) or sealed
-   * with an older key are resealed with the newest. Throws DATA_LOSS when acknowledged data is missing or altered, and
+   * Opens or creates the log in `folder`. Before this resolves, records that are plain (format 1) or encrypted
+   * with an older key are rekeyed with the newest. Throws DATA_LOSS when acknowledged data is missing or altered, and
    * FAILED_PRECONDITION when the log is in use or has a newer format.
    */
-  static async open(folder: string, options: { readonly seal: Seal }): Promise<LevelLog> {
-    return new LevelLog(await openLog(folder, options.seal), options.seal);
+  static async open(folder: string, options: { readonly cipher: Cipher }): Promise<LevelLog> {
+    return new LevelLog(await openLog(folder, options.cipher), options.cipher);
   }
 
   load(): LoadedLog {
@@ -131,11 +131,11 @@ export class LevelLog implements RaftStorage {
   }
 
   /**
-   * Whether everything that the next start would read is sealed with the newest key, even after a crash. It reads the
+   * Whether everything that the next start would read is encrypted with the newest key, even after a crash. It reads the
    * whole log, which may be written meanwhile.
    */
-  async isResealed(): Promise<boolean> {
-    return (await this.#isResealed?.(this.#meta.truncatedIndex + 1)) ?? false;
+  async isRekeyed(): Promise<boolean> {
+    return (await this.#isRekeyed?.(this.#meta.truncatedIndex + 1)) ?? false;
   }
 
   async close(): Promise<void> {
@@ -173,7 +173,7 @@ export class LevelLog implements RaftStorage {
   }
 
   #putMeta(): Operation {
-    return { type: "put", key: metaKey, value: encodeMeta(this.#meta, this.#seal) };
+    return { type: "put", key: metaKey, value: encodeMeta(this.#meta, this.#cipher) };
   }
 
   #putEntries(entries: readonly Entry[], operations: Operation[]): void {
@@ -195,7 +195,7 @@ export class LevelLog implements RaftStorage {
       assert(entry.index === this.#lastIndex() + 1, `entry ${entry.index} leaves a gap`);
       this.#terms.push(entry.term);
     }
-    const { value, chains } = encodeBatch(entries, chain, this.#seal);
+    const { value, chains } = encodeBatch(entries, chain, this.#cipher);
     for (const each of chains) this.#chains.push(each);
     this.#batches.push(first);
     operations.push({ type: "put", key: batchKey(first), value });
@@ -210,7 +210,7 @@ export class LevelLog implements RaftStorage {
     const index = this.#lastIndex();
     const end = { index, chain: this.#chains.at(-1) ?? this.#meta.chain };
     const record = { hardState: this.#hardState, sequence: this.#sequence, end };
-    const state = encodeHardState(record, this.#seal);
+    const state = encodeHardState(record, this.#cipher);
     this.#dropGarbage(operations);
     operations.push({ type: "put", key: hardStateKey, value: state });
     try {

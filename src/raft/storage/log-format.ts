@@ -4,14 +4,14 @@ import { writeFileAtomic } from "../../base/atomic-file.ts";
 import { ClusterError, errnoCode } from "../../base/errors.ts";
 
 /**
- * The format of a log's folder. "plain": format 1, or a new log. "mixed": being converted to format 2. "sealed": format
+ * The format of a log's folder. "plain": format 1, or a new log. "mixed": being converted to format 2. "encrypted": format
  * 2, only a database. "segmented": format 3, a database and segment files.
  */
-export type LogFormat = "plain" | "mixed" | "sealed" | "segmented";
+export type LogFormat = "plain" | "mixed" | "encrypted" | "segmented";
 
 const texts: Readonly<Record<Exclude<LogFormat, "plain">, string>> = {
   mixed: "2 in the making\n",
-  sealed: "2\n",
+  encrypted: "2\n",
   segmented: "3\n",
 };
 
@@ -26,7 +26,7 @@ export async function readLogFormat(folder: string): Promise<LogFormat> {
     throw damagedFormat(path, error);
   }
   if (text === texts.segmented) return "segmented";
-  if (text === texts.sealed) return "sealed";
+  if (text === texts.encrypted) return "encrypted";
   if (text === texts.mixed) return "mixed";
   const version = /^(\d+)\n$/.exec(text)?.[1];
   if (version !== undefined && Number(version) > 3) {

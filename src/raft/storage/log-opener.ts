@@ -21,27 +21,27 @@ import { FrozenCopy } from "./frozen-copy.ts";
 import { HighWaterMark } from "./high-water.ts";
 import { type LogFormat, readLogFormat, writeLogFormat } from "./log-format.ts";
 import { type LogContents, type LogDatabase, lastPlainKey, readLog } from "./log-reader.ts";
-import { isResealed } from "./resealed.ts";
-import type { Seal } from "./seal.ts";
+import { isRekeyed } from "./resealed.ts";
+import type { Cipher } from "./seal.ts";
 import { segmentPaths } from "./segment.ts";
 import { systemFiles } from "./segment-files.ts";
 import { WriteAhead } from "./write-ahead.ts";
 
-/** Maximum bytes of entries in one record when a log is resealed. Larger records are not split. */
+/** Maximum bytes of entries in one record when a log is rekeyed. Larger records are not split. */
 const recordBytesMax = 256 * 1024;
 
 export interface OpenedLog {
   readonly db: WriteAhead;
   readonly mark: HighWaterMark;
   readonly contents: LogContents;
-  /** See `LevelLog.isResealed`; `firstIndex` is the first entry of the log. */
-  readonly isResealed: (firstIndex: number) => Promise<boolean>;
+  /** See `LevelLog.isRekeyed`; `firstIndex` is the first entry of the log. */
+  readonly isRekeyed: (firstIndex: number) => Promise<boolean>;
 }
 
 /**
  * Opens and checks the log, and converts it to the newest format and key. Throws the errors that `LevelLog.open` names.
  */
-export async function openLog(folder: string, seal: Seal): Promise<OpenedLog> {
+export async function openLog(folder: string, cipher: Cipher): Promise<OpenedLog> {
   await mkdir(folder, { recursive: true, mode: 0o700 });
   const format = await readLogFormat(folder);
   const markPath = join(folder, "high-water");
@@ -54,10 +54,10 @@ export async function openLog(folder: string, seal: Seal): Promise<OpenedLog> {
   try {
     const database = await openDatabase(folder, mayBeNew);
     db = database;
-    await fromSegments(folder, database, seal);
+    await fromSegments(folder, database, cipher);
     const mayBePlain = format === "plain" || format === "mixed";
-    const read = await readLog(database, { highWater, seal, mayBePlain });
-    const contents = await upToDate(folder, format, read, { db: database, seal });
+    const read = await readLog(database, { highWater, cipher, mayBePlain });
+    const contents = await upToDate(folder, format, read, { db: database, cipher });
     // An interrupted compaction leaves these records.
     const firstKept = contents.batches[0] ?? contents.meta.truncatedIndex + 1;
     await database.clear({ gte: batchKey(0), lt: batchKey(firstKept) });
@@ -68,9 +68,9 @@ export async function openLog(folder: string, seal: Seal): Promise<OpenedLog> {
       db: ahead,
       mark: await HighWaterMark.open(markPath),
       contents,
-      isResealed: async (firstIndex) => {
+      isRekeyed: async (firstIndex) => {
         await ahead.flush();
-        return await isResealed(database, seal, firstIndex);
+        return await isRekeyed(database, cipher, firstIndex);
       },
     };
   } catch (thrown) {
@@ -99,31 +99,31 @@ async function openDatabase(folder: string, createIfMissing: boolean): Promise<L
 }
 
 // The segments are checked regardless of the format file, which may be damaged.
-async function fromSegments(folder: string, db: LogDatabase, seal: Seal): Promise<void> {
+async function fromSegments(folder: string, db: LogDatabase, cipher: Cipher): Promise<void> {
   if (!segmentPaths(folder).some((path) => existsSync(path))) return;
   const state = await db.get(hardStateKey);
-  const sequence = state === undefined ? 0 : decodeHardState(state, seal).sequence;
+  const sequence = state === undefined ? 0 : decodeHardState(state, cipher).sequence;
   await catchUp(folder, db, sequence, systemFiles);
 }
 
-// After a crash in the middle, the next start can read the mix: first the sealed records, then those that are not
+// After a crash in the middle, the next start can read the mix: first the encrypted records, then those that are not
 // encrypted.
 async function upToDate(
   folder: string,
   format: LogFormat,
   contents: LogContents,
-  { db, seal }: { readonly db: LogDatabase; readonly seal: Seal },
+  { db, cipher }: { readonly db: LogDatabase; readonly cipher: Cipher },
 ): Promise<LogContents> {
   if (format === "segmented" && !contents.isOld) return contents;
   if (format === "plain" && contents.isOld) await writeLogFormat(folder, "mixed");
-  const batches = contents.isOld ? await reseal(contents, { db, seal }) : contents.batches;
+  const batches = contents.isOld ? await rekey(contents, { db, cipher }) : contents.batches;
   if (format !== "segmented") await writeLogFormat(folder, "segmented");
   return { ...contents, batches, isOld: false };
 }
 
-async function reseal(
+async function rekey(
   contents: LogContents,
-  { db, seal }: { readonly db: LogDatabase; readonly seal: Seal },
+  { db, cipher }: { readonly db: LogDatabase; readonly cipher: Cipher },
 ): Promise<number[]> {
   const { meta, hardState, sequence, entries, chains } = contents;
   const batches: number[] = [];
@@ -131,7 +131,7 @@ async function reseal(
   for (const group of groups(entries, new Set(contents.batches))) {
     const first = group[0]?.index ?? 0;
     const last = first + group.length - 1;
-    const encoded = encodeBatch(group, chain, seal);
+    const encoded = encodeBatch(group, chain, cipher);
     chain = encoded.chains.at(-1) ?? chain;
     const operations = contents.batches
       .filter((old) => old >= first && old <= last)
@@ -147,11 +147,11 @@ async function reseal(
   await db.clear({ gte: plainEntryKey(0), lte: lastPlainKey });
   await db.batch(
     [
-      { type: "put", key: metaKey, value: encodeMeta(meta, seal) },
+      { type: "put", key: metaKey, value: encodeMeta(meta, cipher) },
       {
         type: "put",
         key: hardStateKey,
-        value: encodeHardState({ hardState, sequence, end }, seal),
+        value: encodeHardState({ hardState, sequence, end }, cipher),
       },
     ],
     { sync: true },

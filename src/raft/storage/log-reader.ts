@@ -20,7 +20,7 @@ import {
   decodePlainMeta,
   plainEntryKey,
 } from "./codec-v1.ts";
-import type { Seal } from "./seal.ts";
+import type { Cipher } from "./seal.ts";
 
 /** The database of a raft log. */
 export type LogDatabase = Level<Buffer, Buffer>;
@@ -52,7 +52,7 @@ export interface LogContents {
   readonly chains: number[];
   /** The index in each record's key, ascending. Records are batches, or single entries of format 1. */
   readonly batches: number[];
-  /** Whether some records are not encrypted or sealed with an older key. */
+  /** Whether some records are plain or encrypted with an older key. */
   readonly isOld: boolean;
 }
 
@@ -60,14 +60,14 @@ const readChunk = 1_000;
 const start: LogMeta = { truncatedIndex: 0, truncatedTerm: 0, chain: 0 };
 
 /**
- * Reads the whole log and verifies it: each record must be sealed and continue the one before, and the log must end
+ * Reads the whole log and verifies it: each record must be encrypted and continue the one before, and the log must end
  * where the last write ended. Throws DATA_LOSS when something is missing or altered.
  */
 export async function readLog(
   db: LogRecords,
-  options: { readonly highWater: number; readonly seal: Seal; readonly mayBePlain: boolean },
+  options: { readonly highWater: number; readonly cipher: Cipher; readonly mayBePlain: boolean },
 ): Promise<LogContents> {
-  const { highWater, seal } = options;
+  const { highWater, cipher } = options;
   const stateValue = await db.get(hardStateKey);
   const metaValue = await db.get(metaKey);
   if (stateValue === undefined && (highWater > 0 || metaValue !== undefined)) {
@@ -83,13 +83,13 @@ export async function readLog(
   const meta = metaValue === undefined ? start : readMeta(metaValue, options);
   const reading = new Reading(meta);
   let isOld = [stateValue, metaValue].some(
-    (value) => value !== undefined && !isCurrent(value, seal),
+    (value) => value !== undefined && !isCurrent(value, cipher),
   );
   // Start at the first record that is needed. Deleted records before it would slow down the iteration.
   const firstKey = await firstBatchKey(db, meta.truncatedIndex + 1);
   for await (const [key, value] of records(db, firstKey, lastBatchKey)) {
-    reading.batch(indexOfKey(key), decodeBatch(indexOfKey(key), value, seal));
-    isOld ||= !isCurrent(value, seal);
+    reading.batch(indexOfKey(key), decodeBatch(indexOfKey(key), value, cipher));
+    isOld ||= !isCurrent(value, cipher);
   }
   if (options.mayBePlain) {
     for await (const [key, value] of records(db, plainEntryKey(reading.next), lastPlainKey)) {
@@ -168,16 +168,18 @@ function checkEnd({ hardState, end }: StateRecord, reading: Reading): void {
 
 function readState(
   value: Buffer,
-  { seal, mayBePlain }: { readonly seal: Seal; readonly mayBePlain: boolean },
+  { cipher, mayBePlain }: { readonly cipher: Cipher; readonly mayBePlain: boolean },
 ): StateRecord {
-  return mayBePlain && isPlain(value) ? decodePlainHardState(value) : decodeHardState(value, seal);
+  return mayBePlain && isPlain(value)
+    ? decodePlainHardState(value)
+    : decodeHardState(value, cipher);
 }
 
 function readMeta(
   value: Buffer,
-  { seal, mayBePlain }: { readonly seal: Seal; readonly mayBePlain: boolean },
+  { cipher, mayBePlain }: { readonly cipher: Cipher; readonly mayBePlain: boolean },
 ): LogMeta {
-  return mayBePlain && isPlain(value) ? decodePlainMeta(value) : decodeMeta(value, seal);
+  return mayBePlain && isPlain(value) ? decodePlainMeta(value) : decodeMeta(value, cipher);
 }
 
 /** The key of the batch that contains the entry, or of the first batch after it. */

@@ -1,23 +1,23 @@
 import { hardStateKey, isCurrent, metaKey } from "./codec.ts";
 import { firstBatchKey, type LogDatabase, lastBatchKey, records } from "./log-reader.ts";
-import type { Seal } from "./seal.ts";
+import type { Cipher } from "./seal.ts";
 
 /**
- * Whether everything that the next start would read is sealed with the newest key, if the log begins at `firstIndex`.
+ * Whether everything that the next start would read is encrypted with the newest key, if the log begins at `firstIndex`.
  * Writes that are still in the segments must have reached the database before.
  */
-export async function isResealed(
+export async function isRekeyed(
   db: LogDatabase,
-  seal: Seal,
+  cipher: Cipher,
   firstIndex: number,
 ): Promise<boolean> {
   for (const key of [hardStateKey, metaKey]) {
     const value = await db.get(key);
-    if (value !== undefined && !isCurrent(value, seal)) return false;
+    if (value !== undefined && !isCurrent(value, cipher)) return false;
   }
   const firstKey = await firstBatchKey(db, firstIndex);
   for await (const [, value] of records(db, firstKey, lastBatchKey)) {
-    if (!isCurrent(value, seal)) return false;
+    if (!isCurrent(value, cipher)) return false;
   }
   return true;
 }

@@ -13,7 +13,7 @@ export interface SegmentRecord {
 
 // Format, big-endian: checksum of everything that follows, including the padding, u32; length of the body u32; sequence
 // u64; body. The body contains for each operation its kind u8, length of the key u8, for a put also length of the value
-// u32, key, value. Values are already sealed.
+// u32, key, value. Values are already encrypted.
 const headerBytes = 16;
 const kinds = { put: 1, del: 0 } as const;
 /** Records start at multiples of this, so that intact ones can be found after a damaged one. */

@@ -2,11 +2,11 @@ import type { FileHandle } from "node:fs/promises";
 import { crc32 } from "node:zlib";
 import { ClusterError } from "../../base/errors.ts";
 import { replaceManager } from "../core/replace-manager.ts";
-import { sealOverheadBytes } from "./data-keys.ts";
-import type { Seal } from "./seal.ts";
+import { cipherOverheadBytes } from "./data-keys.ts";
+import type { Cipher } from "./seal.ts";
 import { WriteBack } from "./write-back.ts";
 
-// Format 2: magic, then frames of length u32 and sealed bytes. The highest bit of the length marks the last frame,
+// Format 2: magic, then frames of length u32 and encrypted bytes. The highest bit of the length marks the last frame,
 // which is empty. The first frame contains the metadata. A frame's context is the file's name, the frame's number and
 // whether it is the last. Format 1, which is only read: frames of length u32, crc32 u32 and unencrypted bytes. The last
 // frame is empty, and its crc covers all bytes after the metadata.
@@ -20,15 +20,15 @@ const readBytes = 1024 * 1024;
 export class SnapshotFileWriter {
   readonly #file: FileHandle;
   readonly #name: string;
-  readonly #seal: Seal;
+  readonly #cipher: Cipher;
   readonly #writeBack: WriteBack;
   #count = 0;
 
-  constructor(file: FileHandle, name: string, seal: Seal) {
+  constructor(file: FileHandle, name: string, cipher: Cipher) {
     this.#file = file;
     this.#writeBack = new WriteBack(file);
     this.#name = name;
-    this.#seal = seal;
+    this.#cipher = cipher;
   }
 
   async start(metadata: Uint8Array): Promise<void> {
@@ -45,12 +45,12 @@ export class SnapshotFileWriter {
   }
 
   async #frame(bytes: Uint8Array, isLast: boolean): Promise<void> {
-    const sealed = this.#seal.seal(bytes, contextOf(this.#name, this.#count, isLast));
+    const encrypted = this.#cipher.encrypt(bytes, contextOf(this.#name, this.#count, isLast));
     this.#count += 1;
     const header = Buffer.alloc(4);
-    header.writeUInt32BE(sealed.length + (isLast ? lastBit : 0));
-    await writeAll(this.#file, [header, sealed]);
-    await this.#writeBack.grew(header.length + sealed.length);
+    header.writeUInt32BE(encrypted.length + (isLast ? lastBit : 0));
+    await writeAll(this.#file, [header, encrypted]);
+    await this.#writeBack.grew(header.length + encrypted.length);
   }
 }
 
@@ -58,7 +58,7 @@ export class SnapshotFileWriter {
 export class SnapshotFileReader {
   readonly #file: FileHandle;
   readonly #name: string;
-  readonly #seal: Seal;
+  readonly #cipher: Cipher;
   /** A buffer that is reused, because new buffers would be freed only by a full garbage collection. */
   #memory: Buffer = Buffer.alloc(0);
   /** The range of `#memory` that was read from the file but not returned yet. */
@@ -72,13 +72,13 @@ export class SnapshotFileReader {
   /** For format 1: the checksum of all bytes after the metadata. */
   #total = 0;
 
-  constructor(file: FileHandle, name: string, seal: Seal) {
+  constructor(file: FileHandle, name: string, cipher: Cipher) {
     this.#file = file;
     this.#name = name;
-    this.#seal = seal;
+    this.#cipher = cipher;
   }
 
-  /** Whether everything that was read is sealed with the newest key. */
+  /** Whether everything that was read is encrypted with the newest key. */
   get isCurrent(): boolean {
     return !this.#isPlain && this.#isCurrent;
   }
@@ -98,7 +98,7 @@ export class SnapshotFileReader {
 
   /** Reads the next frame. Returns undefined after the last. */
   async next(): Promise<Buffer | undefined> {
-    return this.#isPlain ? await this.#nextPlain() : await this.#nextSealed();
+    return this.#isPlain ? await this.#nextPlain() : await this.#nextEncrypted();
   }
 
   /** Returns the total size of the remaining frames without reading their content. */
@@ -114,23 +114,23 @@ export class SnapshotFileReader {
       isLast = this.#isPlain ? word === 0 : word >= lastBit;
       const length = word % lastBit;
       position += header.length + length;
-      if (!isLast) sum += length - (this.#isPlain ? 0 : sealOverheadBytes);
+      if (!isLast) sum += length - (this.#isPlain ? 0 : cipherOverheadBytes);
     }
     if (position !== size) throw damagedFile(this.#name);
     return sum;
   }
 
-  async #nextSealed(): Promise<Buffer | undefined> {
+  async #nextEncrypted(): Promise<Buffer | undefined> {
     const word = (await this.#take(4)).readUInt32BE(0);
     const isLast = word >= lastBit;
     const length = word % lastBit;
     if (length > frameBytesMax) throw damagedFile(this.#name);
-    const sealed = await this.#take(length);
+    const encrypted = await this.#take(length);
     const context = contextOf(this.#name, this.#count, isLast);
     this.#count += 1;
-    this.#isCurrent &&= this.#seal.isCurrent(sealed);
+    this.#isCurrent &&= this.#cipher.isCurrent(encrypted);
     try {
-      const bytes = this.#seal.open(sealed, context);
+      const bytes = this.#cipher.open(encrypted, context);
       return isLast ? undefined : bytes;
     } catch (error) {
       throw damagedFile(this.#name, error);

@@ -1,4 +1,4 @@
-import { saltBytes, sealedBytesMax } from "../../api/syntax/project-files/seal.ts";
+import { encryptedBytesMax, saltBytes } from "../../api/syntax/project-files/seal.ts";
 import type { FilesFoundJson, FilesStoredJson } from "../../api/wire/project-files.ts";
 import { field } from "../../base/json-field.ts";
 import { detachedBody, readJson } from "../http/body.ts";
@@ -32,8 +32,8 @@ export async function storeFiles(
   { backend }: RestContext,
 ): Promise<Reply> {
   const size = queryInteger(request.query, "size", 0);
-  if (size < saltBytes || size > sealedBytesMax)
-    throw badRequest(`size must be between ${saltBytes} and ${sealedBytesMax} bytes`);
+  if (size < saltBytes || size > encryptedBytesMax)
+    throw badRequest(`size must be between ${saltBytes} and ${encryptedBytesMax} bytes`);
   const body = detachedBody(request);
   const Image = await backend.node.projectArchives
     .store(stack, body, size)

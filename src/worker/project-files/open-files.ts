@@ -1,12 +1,12 @@
 import { closeSync, createReadStream, fstatSync, readSync } from "node:fs";
 import { Readable } from "node:stream";
 import { readArchive } from "../../api/syntax/project-files/archive.ts";
-import { cipherOf, saltBytes, sealedFileName } from "../../api/syntax/project-files/seal.ts";
+import { archiveName, cipherOf, saltBytes } from "../../api/syntax/project-files/seal.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { openInRoot, openPathOnly } from "../../base/kernel/open-in-root.ts";
 import type { Secret } from "../../gen/skep/Secret.ts";
 import type { ImageStore } from "../../image/image-store.ts";
-import { sealedImageOf } from "../../model/project-files.ts";
+import { archiveImageOf } from "../../model/project-files.ts";
 import { timestampMs } from "../../model/time.ts";
 import type { TaskImages } from "../images/task-images.ts";
 import type { Files } from "./lay-files.ts";
@@ -19,16 +19,16 @@ export interface OpenFilesDeps {
 /** The files of a secret. Large ones are fetched from other nodes only when they are read. */
 export function openFiles(secret: Secret, deps: OpenFilesDeps, signal: AbortSignal): Files {
   const data = Buffer.from(secret.spec?.data ?? []);
-  const image = sealedImageOf(secret);
+  const image = archiveImageOf(secret);
   return {
     version: secret.id,
     // Web servers derive their ETags from it, so it is the same on all nodes.
     time: new Date(timestampMs(secret.meta?.createdAt)),
-    read: () => readArchive(image ? unsealed(image, data, deps, signal) : Readable.from([data])),
+    read: () => readArchive(image ? decrypted(image, data, deps, signal) : Readable.from([data])),
   };
 }
 
-async function* unsealed(
+async function* decrypted(
   id: string,
   key: Buffer,
   { images, taskImages }: OpenFilesDeps,
@@ -39,9 +39,7 @@ async function* unsealed(
   if (!(await taskImages.isInCluster(id))) throw lost();
   const fd = await images.lease(async () => {
     const [layer] = images.layerPaths(await taskImages.obtain(id, "", signal));
-    return layer !== undefined && hasSealedFile(layer)
-      ? openInRoot(layer, sealedFileName)
-      : undefined;
+    return layer !== undefined && hasArchive(layer) ? openInRoot(layer, archiveName) : undefined;
   });
   if (fd === undefined) throw lost();
   const salt = Buffer.alloc(saltBytes);
@@ -52,8 +50,8 @@ async function* unsealed(
 }
 
 // Users write the label, so it may name any image, in which that file could be a device.
-function hasSealedFile(layer: string): boolean {
-  const fd = openInRoot(layer, sealedFileName, openPathOnly);
+function hasArchive(layer: string): boolean {
+  const fd = openInRoot(layer, archiveName, openPathOnly);
   if (fd === undefined) return false;
   const isFile = fstatSync(fd).isFile();
   closeSync(fd);

@@ -128,7 +128,7 @@ describe("old data keys", function () {
     for (let count = 0; count < 5; count += 1) await disk.write();
     await disk.compact(8);
     await disk.checkAfterCrash();
-    assert.equal(await disk.keys(), 2, "entries 9 and 10 are sealed with the first");
+    assert.equal(await disk.keys(), 2, "entries 9 and 10 are encrypted with the first");
     await disk.compact(12);
     await disk.checkAfterCrash();
     await disk.disk.storage.close(); // waits for the running check

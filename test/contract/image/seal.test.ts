@@ -15,7 +15,7 @@ describe("the layer of a build step", () => {
   const open = () =>
     ImageStore.open({ root: join(root, "s"), log: silentLogger, clock: systemClock });
   beforeEach(async () => {
-    root = mkdtempSync(join(tmpdir(), "skep-seal-"));
+    root = mkdtempSync(join(tmpdir(), "skep-scan-"));
     store = await open();
   });
   afterEach(() => rmSync(root, { recursive: true }));
@@ -27,8 +27,8 @@ describe("the layer of a build step", () => {
     await runCommand("sh", ["-ec", script], { cwd: files });
     const outline = store.content.temporaryPath();
     const { signal } = new AbortController();
-    const sealed = await store.content.thread.seal({ root: files, outline }, signal);
-    return await store.layers.adopt(files, outline, sealed);
+    const scanned = await store.content.thread.scan({ root: files, outline }, signal);
+    return await store.layers.adopt(files, outline, scanned);
   }
 
   async function cache(key: string, script: string) {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { chmodSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { sealedLabel } from "../../../src/api/syntax/project-files/marks.ts";
+import { archiveLabel } from "../../../src/api/syntax/project-files/marks.ts";
 import type { SecretJson } from "../../../src/api/wire/secret.ts";
 import { must } from "../../../src/base/assert.ts";
 import { tryCommand } from "../../../src/base/command.ts";
@@ -211,7 +211,7 @@ describe("the files and folders of a project", function () {
     await idle.skep(deploy);
     const secrets = await getJson<SecretJson[]>(manager, "/secrets");
     const image = secrets.find(({ Spec }) => Spec.Name.startsWith("idle_"))?.Spec.Labels[
-      sealedLabel
+      archiveLabel
     ];
     await until("a second copy", waitMs, async () => {
       const answers = await Promise.all(

@@ -5,7 +5,7 @@ import { batchKey, decodeHardState, hardStateKey } from "../../../src/raft/stora
 import { LevelLog } from "../../../src/raft/storage/level-log.ts";
 import { type LogRecords, readLog } from "../../../src/raft/storage/log-reader.ts";
 import type { LoadedLog, LogWrite } from "../../../src/raft/storage/raft-storage.ts";
-import type { Seal } from "../../../src/raft/storage/seal.ts";
+import type { Cipher } from "../../../src/raft/storage/seal.ts";
 import type { SegmentFiles } from "../../../src/raft/storage/segment-files.ts";
 import type { Operation } from "../../../src/raft/storage/segment-record.ts";
 import { WriteAhead, type WriteAheadDatabase } from "../../../src/raft/storage/write-ahead.ts";
@@ -86,7 +86,7 @@ export class SimSegments {
   async #open(): Promise<LevelLog> {
     const database = this.#database;
     const state = await database.get(hardStateKey);
-    const sequence = state === undefined ? 0 : decodeHardState(state, noSeal).sequence;
+    const sequence = state === undefined ? 0 : decodeHardState(state, noCipher).sequence;
     const batches = this.#random.float() < 0.3 ? randomInteger(this.#random, 0, 3) : undefined;
     const recovering = database.recovering(batches);
     try {
@@ -95,7 +95,7 @@ export class SimSegments {
       if (!(error instanceof PowerLoss)) throw error;
       return await this.#open();
     }
-    const options = { highWater: this.#highWater, seal: noSeal, mayBePlain: false };
+    const options = { highWater: this.#highWater, cipher: noCipher, mayBePlain: false };
     const contents = await readLog(database, options);
     database.clearBefore(batchKey(contents.batches[0] ?? contents.meta.truncatedIndex + 1));
     const db = await WriteAhead.open(folder, database, {
@@ -106,14 +106,14 @@ export class SimSegments {
       // The file is not synced, so a power loss may leave an older one.
       if (this.#random.float() < 0.9) this.#highWater = written;
     };
-    return new LevelLog({ db, mark: { set, close: async () => {} }, contents }, noSeal);
+    return new LevelLog({ db, mark: { set, close: async () => {} }, contents }, noCipher);
   }
 }
 
 /** Encryption has tests of its own, so this cipher changes nothing. */
-const noSeal: Seal = {
-  seal: (plain) => asBuffer(plain),
-  open: (sealed) => asBuffer(sealed),
+const noCipher: Cipher = {
+  encrypt: (plain) => asBuffer(plain),
+  open: (encrypted) => asBuffer(encrypted),
   isCurrent: () => true,
 };
 

@@ -196,7 +196,7 @@ describe("the key vault", () => {
   }
 
   it("creates no new data keys when a log exists whose keys are missing", async () => {
-    await writeLogFormat(join(folder, "log"), "sealed");
+    await writeLogFormat(join(folder, "log"), "encrypted");
     rmSync(join(folder, "swarm-data-keys.json"));
     const again = await opened();
     await assert.rejects(again.dataKeys(), (error) => isClusterError(error, "DATA_LOSS"));

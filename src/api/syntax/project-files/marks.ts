@@ -27,7 +27,7 @@ export const fileLabel = "skep.folder.file";
 /** On the mount of a volume: the mode and owner with which it begins, such as "777" or "755:2000:2000". */
 export const accessLabel = "skep.folder.access";
 /** On a secret that has only a key: the id of the image with the encrypted archive. */
-export const sealedLabel = "skep.folder.image";
+export const archiveLabel = "skep.folder.image";
 
 export interface Access {
   readonly mode: number;

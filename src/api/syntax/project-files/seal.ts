@@ -5,9 +5,9 @@ import { bytesMax } from "./archive.ts";
 // with a random salt, so that the id says nothing of the content.
 
 export const saltBytes = 32;
-export const sealedFileName = "sealed";
+export const archiveName = "sealed";
 /** It leaves room for the lines of the entries. */
-export const sealedBytesMax = bytesMax + 64 * 2 ** 20;
+export const encryptedBytesMax = bytesMax + 64 * 2 ** 20;
 
 /** Encrypts and decrypts. Each salt gives another key, so the counter may begin at 0. */
 export function cipherOf(secret: Uint8Array, salt: Uint8Array): Cipher {

@@ -101,9 +101,9 @@ function movingWith(id: string, names: StackNames): VolumeInfo[] {
   const group = new Set(tracked.filter((volume) => volume.id === id));
   for (const { users, labels } of group) {
     const own = users.filter((user) => !names.isOfOtherStack(user));
-    const deciding = own.length > 0 || labels[stackLabel] ? own : users;
+    const moving = own.length > 0 || labels[stackLabel] ? own : users;
     for (const other of tracked)
-      if (other.users.some((user) => deciding.includes(user))) group.add(other);
+      if (other.users.some((user) => moving.includes(user))) group.add(other);
   }
   return [...group];
 }

@@ -1,7 +1,7 @@
 import { addressOf } from "../../../base/ip.ts";
 import type { EndpointAssignment } from "../../../gen/skep/EndpointAssignment.ts";
 import type { RouteAssignment } from "../../../gen/skep/RouteAssignment.ts";
-import { unsealed } from "../../../model/routes/route-options.ts";
+import { unmasked } from "../../../model/routes/route-options.ts";
 import { rankRoutes } from "../../../model/routes/routes-in-force.ts";
 import { defaultWeight, portOnTask } from "../../../model/routes/service-routes.ts";
 import type { AssignmentSet } from "../../agent/assignment-set.ts";
@@ -48,7 +48,7 @@ export function planSites(set: Pick<AssignmentSet, "route" | "endpoint">): Sites
   const routes = rankRoutes(set.route.values()).flatMap(({ route, service, lostTo }) => {
     if (lostTo !== undefined) return [];
     const { port, isHttp2, isSticky } = route;
-    const site = withExtras(unsealed(route), service);
+    const site = withExtras(unmasked(route), service);
     const page = site.errorPage;
     const backendKey = `${service.id}:${port}${isHttp2 ? ":h2" : ""}${isSticky ? ":sticky" : ""}${page ? `/${page.key}` : ""}`;
     if (!backends.has(backendKey)) {

@@ -12,7 +12,7 @@ import { LevelLog } from "../../../../src/raft/storage/level-log.ts";
 import { openLog } from "../../../../src/raft/storage/log-opener.ts";
 import { RaftGroup } from "../../../support/raft/raft-group.ts";
 
-const seal = DataKeys.create(systemRandom);
+const cipher = DataKeys.create(systemRandom);
 
 /** Where a write fails: before the segment has it, after that, or at the high-water mark beside the log. */
 type Point = "lost" | "kept" | "mark";
@@ -85,7 +85,7 @@ describe("a raft log on a full or broken disk", function () {
   }
 
   it("leaves no incomplete snapshot", async () => {
-    const store = await FileSnapshotStore.open(folder, { seal, log: silentLogger });
+    const store = await FileSnapshotStore.open(folder, { cipher, log: silentLogger });
     const broken: AsyncIterable<Uint8Array> = (async function* () {
       yield Buffer.alloc(100_000);
       throw Object.assign(new Error("ENOSPC: no space left on device"), { code: "ENOSPC" });
@@ -168,7 +168,7 @@ async function failingLog(
   point: Point,
   code: string,
 ): Promise<LevelLog> {
-  const { db, mark, contents } = await openLog(path, seal);
+  const { db, mark, contents } = await openLog(path, cipher);
   let count = -1;
   const fail = (): never => {
     throw Object.assign(new Error(`${code}: injected`), { code });
@@ -193,12 +193,12 @@ async function failingLog(
       },
       contents,
     },
-    seal,
+    cipher,
   );
 }
 
 async function writesOf(path: string): Promise<number> {
-  const { db, mark, contents } = await openLog(path, seal);
+  const { db, mark, contents } = await openLog(path, cipher);
   let count = 0;
   const counting = {
     async batch(...args: Parameters<LevelLogBatch>) {
@@ -207,7 +207,7 @@ async function writesOf(path: string): Promise<number> {
     },
     close: () => db.close(),
   };
-  const log = new LevelLog({ db: counting, mark, contents }, seal);
+  const log = new LevelLog({ db: counting, mark, contents }, cipher);
   assert.equal(await run(log), steps.length);
   await log.close();
   return count;
@@ -222,7 +222,7 @@ interface Found {
 }
 
 async function loaded(path: string): Promise<Found> {
-  const log = await LevelLog.open(path, { seal });
+  const log = await LevelLog.open(path, { cipher });
   const found = log.load();
   await log.close();
   return foundIn(found.truncated.index, found.entries, found.hardState.commit);
@@ -241,7 +241,7 @@ async function expected(count: number): Promise<Found> {
   if (known !== undefined) return known;
   const path = mkdtempSync(join(tmpdir(), "skep-healthy-"));
   try {
-    const log = await LevelLog.open(path, { seal });
+    const log = await LevelLog.open(path, { cipher });
     for (const step of steps.slice(0, count)) await step(log);
     await log.close();
     const found = await loaded(path);

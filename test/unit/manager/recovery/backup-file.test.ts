@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import type { ErrorCode } from "../../../../src/base/errors.ts";
 import { systemRandom } from "../../../../src/base/random.ts";
-import { openBackup, sealBackup } from "../../../../src/manager/recovery/backup-file.ts";
+import { encryptBackup, openBackup } from "../../../../src/manager/recovery/backup-file.ts";
 import { newBackupKey, parseBackupKey } from "../../../../src/manager/recovery/backup-key.ts";
 
 const mebibyte = 1024 * 1024;
@@ -18,8 +18,8 @@ async function bytesOf(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {
   return Buffer.concat(parts);
 }
 
-async function sealed(key: string, ...chunks: readonly Uint8Array[]): Promise<Buffer> {
-  return await bytesOf(sealBackup(streamOf(...chunks), key, systemRandom));
+async function encrypted(key: string, ...chunks: readonly Uint8Array[]): Promise<Buffer> {
+  return await bytesOf(encryptBackup(streamOf(...chunks), key, systemRandom));
 }
 
 describe("a backup file", () => {
@@ -29,7 +29,7 @@ describe("a backup file", () => {
     const chunkLists = fc.array(fc.uint8Array({ maxLength: 300 }), { maxLength: 6 });
     await fc.assert(
       fc.asyncProperty(chunkLists, fc.integer({ min: 1, max: 97 }), async (chunks, size) => {
-        const file = await sealed(key, ...chunks);
+        const file = await encrypted(key, ...chunks);
         const cut = Array.from({ length: Math.ceil(file.length / size) }, (_, at) =>
           file.subarray(at * size, (at + 1) * size),
         );
@@ -43,7 +43,7 @@ describe("a backup file", () => {
   it("consists of frames of at most 1 MiB", async () => {
     const long = Buffer.alloc(2 * mebibyte + 5, 7);
     const sizes: number[] = [];
-    for await (const piece of openBackup(streamOf(await sealed(key, long)), key)) {
+    for await (const piece of openBackup(streamOf(await encrypted(key, long)), key)) {
       sizes.push(piece.length);
     }
     assert.deepEqual(sizes, [mebibyte, mebibyte, 5]);
@@ -51,9 +51,9 @@ describe("a backup file", () => {
 
   it("reveals nothing of its content", async () => {
     const secret = Buffer.from("the key of the CA, many times over. ".repeat(20));
-    const file = await sealed(key, secret);
+    const file = await encrypted(key, secret);
     assert.equal(file.includes("the key of the CA"), false);
-    assert.notDeepEqual(await sealed(key, secret), file);
+    assert.notDeepEqual(await encrypted(key, secret), file);
   });
 
   const parts = [Buffer.from("first"), Buffer.from("second"), Buffer.from("third")];
@@ -147,13 +147,13 @@ describe("a backup file", () => {
   ];
   for (const { name, change, key: other = key, code = "INVALID_ARGUMENT", want } of cases) {
     it(`is rejected: ${name}`, async () => {
-      const file = change(await sealed(key, ...parts));
+      const file = change(await encrypted(key, ...parts));
       await assert.rejects(bytesOf(openBackup(streamOf(file), other)), { code, message: want });
     });
   }
 
   it("is rejected when any bit was changed", async () => {
-    const file = await sealed(key, ...parts);
+    const file = await encrypted(key, ...parts);
     for (let at = 0; at < file.length; at += 1) {
       const copy = Buffer.from(file);
       copy.writeUInt8(copy.readUInt8(at) ^ (1 << (at % 8)), at);

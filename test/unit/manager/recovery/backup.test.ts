@@ -5,7 +5,7 @@ import {
   readBackup,
   writeBackup,
 } from "../../../../src/manager/recovery/backup.ts";
-import { sealBackup } from "../../../../src/manager/recovery/backup-file.ts";
+import { encryptBackup } from "../../../../src/manager/recovery/backup-file.ts";
 import { newBackupKey } from "../../../../src/manager/recovery/backup-key.ts";
 import { aNode, aService, aTask } from "../../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
@@ -92,7 +92,7 @@ describe("a backup of the state", () => {
       { name: "nothing", chunks: contentOf({}), want: /cannot read it|cannot be used/ },
     ];
     for (const { name, chunks, want } of cases) {
-      const file = sealBackup(chunks, key, systemRandom);
+      const file = encryptBackup(chunks, key, systemRandom);
       const whole = async (): Promise<void> => {
         const { snapshot } = await readBackup(file, key);
         for await (const _ of snapshot);

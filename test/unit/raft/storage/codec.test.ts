@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { decodeBatch, encodeBatch } from "../../../../src/raft/storage/codec.ts";
-import type { Seal } from "../../../../src/raft/storage/seal.ts";
+import type { Cipher } from "../../../../src/raft/storage/seal.ts";
 
-const seal: Seal = {
-  seal: (plain) => Buffer.from(plain),
-  open: (sealed) => Buffer.from(sealed),
+const cipher: Cipher = {
+  encrypt: (plain) => Buffer.from(plain),
+  open: (encrypted) => Buffer.from(encrypted),
   isCurrent: () => true,
 };
 
@@ -24,8 +24,8 @@ describe("a record of log entries", () => {
         type: "normal" as const,
         data,
       }));
-      const { value, chains } = encodeBatch(entries, 77, seal);
-      const read = decodeBatch(7, value, seal);
+      const { value, chains } = encodeBatch(entries, 77, cipher);
+      const read = decodeBatch(7, value, cipher);
       assert.deepEqual([read.chain, read.chains], [77, chains]);
     });
   }

@@ -9,7 +9,7 @@ import { DataKeys } from "../../../../src/raft/storage/data-keys.ts";
 import { FileSnapshotStore } from "../../../../src/raft/storage/file-snapshot-store.ts";
 import type { SnapshotInfo } from "../../../../src/raft/storage/snapshot-store.ts";
 
-const seal = DataKeys.create(systemRandom);
+const cipher = DataKeys.create(systemRandom);
 
 describe("snapshot files", () => {
   let folder: string;
@@ -17,7 +17,7 @@ describe("snapshot files", () => {
 
   beforeEach(async () => {
     folder = await mkdtemp(join(tmpdir(), "skep-snapshots-"));
-    store = await FileSnapshotStore.open(folder, { seal, log: silentLogger });
+    store = await FileSnapshotStore.open(folder, { cipher, log: silentLogger });
   });
 
   afterEach(() => rm(folder, { recursive: true, force: true }));
@@ -26,7 +26,7 @@ describe("snapshot files", () => {
     const big = Buffer.alloc(3 * 1024 * 1024, 7);
     const saved = await store.save(infoAt(12), chunksOf("ab", "", big));
     assert.equal(saved.sizeBytes, 2 + big.length);
-    store = await FileSnapshotStore.open(folder, { seal, log: silentLogger });
+    store = await FileSnapshotStore.open(folder, { cipher, log: silentLogger });
     const [found] = await store.list();
     assert.deepEqual(found, saved);
     assert.deepEqual(await bytesOf(store.read(saved)), Buffer.concat([Buffer.from("ab"), big]));
@@ -58,7 +58,7 @@ describe("snapshot files", () => {
     await assert.rejects(store.save(infoAt(9), failing()), /connection lost/);
     assert.deepEqual(await readdir(folder), []);
     await writeFile(join(folder, "left.1.tmp"), "half");
-    await FileSnapshotStore.open(folder, { seal, log: silentLogger });
+    await FileSnapshotStore.open(folder, { cipher, log: silentLogger });
     assert.deepEqual(await readdir(folder), []);
   });
 

@@ -9,7 +9,7 @@ import type { Entry } from "../../../../src/raft/core/types.ts";
 import { batchKey } from "../../../../src/raft/storage/codec.ts";
 import { DataKeys } from "../../../../src/raft/storage/data-keys.ts";
 import { LevelLog } from "../../../../src/raft/storage/level-log.ts";
-import type { Seal } from "../../../../src/raft/storage/seal.ts";
+import type { Cipher } from "../../../../src/raft/storage/seal.ts";
 
 // Each record is valid by itself here, but records are missing or do not belong together.
 describe("a raft log with missing records", () => {
@@ -22,7 +22,7 @@ describe("a raft log with missing records", () => {
 
   afterEach(() => rm(folder, { recursive: true, force: true }));
 
-  const open = (seal: Seal = keys) => LevelLog.open(folder, { seal });
+  const open = (cipher: Cipher = keys) => LevelLog.open(folder, { cipher });
 
   async function forget(index: number): Promise<void> {
     const db = new Level<Buffer, Buffer>(join(folder, "log"), {
@@ -69,14 +69,14 @@ describe("a raft log with missing records", () => {
   it("opens after a crash between the records of one write", async () => {
     const entries = Array.from({ length: 600 }, (_, at) => entry(at + 1, 1));
     let left = 3; // one record with its hard state is written, and the next one fails
-    const failing: Seal = {
-      seal(plain, context) {
+    const failing: Cipher = {
+      encrypt(plain, context) {
         left -= 1;
         if (left === 0) throw new Error("crash");
-        return keys.seal(plain, context);
+        return keys.encrypt(plain, context);
       },
-      open: (sealed, context) => keys.open(sealed, context),
-      isCurrent: (sealed) => keys.isCurrent(sealed),
+      open: (encrypted, context) => keys.open(encrypted, context),
+      isCurrent: (encrypted) => keys.isCurrent(encrypted),
     };
     const log = await open(failing);
     await assert.rejects(write(log, entries, 600), /crash/);

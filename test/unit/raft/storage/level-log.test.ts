@@ -13,7 +13,7 @@ import { until } from "../../../support/until.ts";
 
 const count = 40;
 const segments = ["segment-0", "segment-1"];
-const seal = DataKeys.create(systemRandom);
+const cipher = DataKeys.create(systemRandom);
 
 describe("a damaged raft log", function () {
   this.timeout(30_000);
@@ -32,7 +32,7 @@ describe("a damaged raft log", function () {
       string,
       string,
     ];
-    const log = await LevelLog.open(closed, { seal });
+    const log = await LevelLog.open(closed, { cipher });
     for (let index = 1; index <= count; index += 1) {
       const hardState = { term: 1, vote: 1, commit: index };
       await log.write({ entries: [entryAt(index)], hardState, sync: true });
@@ -58,7 +58,7 @@ describe("a damaged raft log", function () {
     await cp(original, copy, { recursive: true });
     await change(copy);
     try {
-      const log = await LevelLog.open(copy, { seal });
+      const log = await LevelLog.open(copy, { cipher });
       const loaded = log.load();
       await log.close();
       return loaded;
@@ -135,7 +135,7 @@ describe("a damaged raft log", function () {
     await cp(killed, before, { recursive: true });
     // After a power loss during a write, the high-water mark is still that of the previous write.
     const mark = await readFile(join(killed, "high-water"));
-    const log = await LevelLog.open(before, { seal });
+    const log = await LevelLog.open(before, { cipher });
     await log.write({ entries: [entryAt(count + 1)], sync: true });
     // Nothing follows the record yet.
     const torn = await mkdtemp(join(folder, "torn-"));
@@ -144,19 +144,19 @@ describe("a damaged raft log", function () {
     const segment = join(torn, "segment-0");
     await flip(segment, usedBytes(await readFile(segment)) - 9);
     await writeFile(join(torn, "high-water"), mark);
-    const again = await LevelLog.open(torn, { seal });
+    const again = await LevelLog.open(torn, { cipher });
     assert.equal(again.load().entries.length, count);
     await again.write({ entries: [entryAt(count + 1)], sync: true });
     await again.close();
-    const whole = await LevelLog.open(torn, { seal });
+    const whole = await LevelLog.open(torn, { cipher });
     assert.equal(whole.load().entries.length, count + 1);
     await whole.close();
   });
 
   it("can be opened by one process only", async () => {
     const copy = join(folder, "held");
-    const log = await LevelLog.open(copy, { seal });
-    await assert.rejects(LevelLog.open(copy, { seal }), (error) => isClusterError(error));
+    const log = await LevelLog.open(copy, { cipher });
+    await assert.rejects(LevelLog.open(copy, { cipher }), (error) => isClusterError(error));
     await log.close();
   });
 });

@@ -8,7 +8,7 @@ import { systemRandom } from "../../../../src/base/random.ts";
 import { DataKeys, newDataKey } from "../../../../src/raft/storage/data-keys.ts";
 import { FileSnapshotStore } from "../../../../src/raft/storage/file-snapshot-store.ts";
 import { LevelLog } from "../../../../src/raft/storage/level-log.ts";
-import type { Seal } from "../../../../src/raft/storage/seal.ts";
+import type { Cipher } from "../../../../src/raft/storage/seal.ts";
 import { writeRaftFolderOfFormat1 } from "../../../support/raft/raft-v1-folder.ts";
 
 describe("raft files of format 1", () => {
@@ -23,12 +23,12 @@ describe("raft files of format 1", () => {
 
   afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-  async function read(seal: Seal = keys) {
-    const log = await LevelLog.open(join(folder, "log"), { seal });
+  async function read(cipher: Cipher = keys) {
+    const log = await LevelLog.open(join(folder, "log"), { cipher });
     const { hardState, truncated, entries } = log.load();
     await log.close();
     const snapshots = await FileSnapshotStore.open(join(folder, "snapshots"), {
-      seal,
+      cipher,
       log: silentLogger,
     });
     const [snapshot] = await snapshots.list();
@@ -63,7 +63,7 @@ describe("raft files of format 1", () => {
   });
 
   it("can be written after that", async () => {
-    const log = await LevelLog.open(join(folder, "log"), { seal: keys });
+    const log = await LevelLog.open(join(folder, "log"), { cipher: keys });
     log.load();
     const entry = { index: 33, term: 4, type: "normal" as const, data: Buffer.from("new") };
     await log.write({ entries: [entry], sync: true });
@@ -74,7 +74,7 @@ describe("raft files of format 1", () => {
     assert.deepEqual(entries, [...want.entries.slice(8, 20), "4 normal new"]);
   });
 
-  it("are sealed again with each new key, so that the old one can be removed", async () => {
+  it("are encrypted again with each new key, so that the old one can be removed", async () => {
     assert.deepEqual(await read(), want);
     keys.add(newDataKey(systemRandom));
     assert.deepEqual(await read(), want);
@@ -86,7 +86,7 @@ describe("raft files of format 1", () => {
   it("can be converted after an interruption between two records", async () => {
     const path = join(folder, "big");
     const count = 30;
-    const log = await LevelLog.open(path, { seal: keys });
+    const log = await LevelLog.open(path, { cipher: keys });
     for (let index = 1; index <= count; index += 1) {
       const data = Buffer.alloc(30_000, index);
       const hardState = { term: 1, vote: 1, commit: index };
@@ -102,7 +102,7 @@ describe("raft files of format 1", () => {
     let crashes = 0;
     for (let records = 0; ; records += 1) {
       try {
-        const opened = await LevelLog.open(path, { seal: failingAfter(records, keys) });
+        const opened = await LevelLog.open(path, { cipher: failingAfter(records, keys) });
         await opened.close();
         break;
       } catch (error) {
@@ -112,7 +112,7 @@ describe("raft files of format 1", () => {
     }
     assert.ok(crashes >= 5, `${crashes} crashes`);
     keys.forgetBefore(must(keys.keys.at(-1), "a key").id);
-    const opened = await LevelLog.open(path, { seal: keys });
+    const opened = await LevelLog.open(path, { cipher: keys });
     const { entries, truncated } = opened.load();
     await opened.close();
     assert.equal(truncated.index, 3);
@@ -124,7 +124,7 @@ describe("raft files of format 1", () => {
 
   it("can be converted after an interruption behind a long record", async () => {
     const path = join(folder, "wide");
-    const log = await LevelLog.open(path, { seal: keys });
+    const log = await LevelLog.open(path, { cipher: keys });
     for (const first of [1, 31]) {
       const entries = Array.from({ length: 30 }, (_, at) => {
         return { index: first + at, term: 1, type: "normal" as const, data: Buffer.alloc(30_000) };
@@ -135,9 +135,9 @@ describe("raft files of format 1", () => {
     await log.close();
     keys.add(newDataKey(systemRandom));
     for (let records = 0; records < 4; records += 1) {
-      await assert.rejects(LevelLog.open(path, { seal: failingAfter(records, keys) }), /crash/);
+      await assert.rejects(LevelLog.open(path, { cipher: failingAfter(records, keys) }), /crash/);
     }
-    const opened = await LevelLog.open(path, { seal: keys });
+    const opened = await LevelLog.open(path, { cipher: keys });
     assert.equal(opened.load().entries.length, 60);
     await opened.close();
   });
@@ -150,8 +150,8 @@ describe("raft files of format 1", () => {
       try {
         const failing = failingAfter(records, keys);
         const path = join(copy, "log");
-        if (records < 3) await assert.rejects(LevelLog.open(path, { seal: failing }), /crash/);
-        const log = await LevelLog.open(path, { seal: keys });
+        if (records < 3) await assert.rejects(LevelLog.open(path, { cipher: failing }), /crash/);
+        const log = await LevelLog.open(path, { cipher: keys });
         assert.equal(log.load().entries.length, want.entries.length, `after ${records}`);
         await log.close();
       } finally {
@@ -162,16 +162,16 @@ describe("raft files of format 1", () => {
 });
 
 /** Fails after the given number of records, to simulate a crash there. */
-function failingAfter(records: number, keys: DataKeys): Seal {
+function failingAfter(records: number, keys: DataKeys): Cipher {
   let left = records;
   return {
-    seal(plain, context) {
+    encrypt(plain, context) {
       left -= 1;
       if (left < 0) throw new Error("crash");
-      return keys.seal(plain, context);
+      return keys.encrypt(plain, context);
     },
-    open: (sealed, context) => keys.open(sealed, context),
-    isCurrent: (sealed) => keys.isCurrent(sealed),
+    open: (encrypted, context) => keys.open(encrypted, context),
+    isCurrent: (encrypted) => keys.isCurrent(encrypted),
   };
 }
 
