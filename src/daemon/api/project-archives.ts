@@ -1,6 +1,6 @@
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
-import { archiveName } from "../../api/syntax/project-files/seal.ts";
+import { archiveName } from "../../api/syntax/project-files/cipher.ts";
 import type { Clock } from "../../base/clock.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { createImage } from "../../image/commit/create-image.ts";

@@ -11,7 +11,7 @@ import type { StoredLayer } from "../image-index.ts";
 import { decompress } from "./decompress.ts";
 import { LayerSync, type SyncTurn } from "./layer-sync.ts";
 import { layerPath } from "./outlines.ts";
-import type { ScannedLayer } from "./seal.ts";
+import type { ScannedLayer } from "./scan.ts";
 
 /** The highest accepted compression ratio. gzip reaches at most 1,032. */
 const expansionMax = 1100;

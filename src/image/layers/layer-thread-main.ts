@@ -2,7 +2,7 @@ import { on } from "node:events";
 import type { MessagePort } from "node:worker_threads";
 import { serveCalls } from "../../base/async/call-thread.ts";
 import { type OutlineCursor, type OutlinePaths, readOutline } from "./outline-file.ts";
-import { scanLayer } from "./seal.ts";
+import { scanLayer } from "./scan.ts";
 import { type UnpackOptions, unpackLayer } from "./unpack.ts";
 
 // The program of the layer thread. Only its types may be imported.

@@ -3,7 +3,7 @@ import { MessageChannel } from "node:worker_threads";
 import { CallThread } from "../../base/async/call-thread.ts";
 import type { ArchiveMessage, LayerThreadMethods } from "./layer-thread-main.ts";
 import { type OutlinePaths, sizeBytes } from "./outline-file.ts";
-import type { ScannedLayer } from "./seal.ts";
+import type { ScannedLayer } from "./scan.ts";
 import type { UnpackOptions } from "./unpack.ts";
 
 const slotBytes = 256 * 1024;

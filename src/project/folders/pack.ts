@@ -1,7 +1,7 @@
 import { createHash, randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { type Entry, entryLine } from "../../api/syntax/project-files/archive.ts";
-import { cipherOf, saltBytes } from "../../api/syntax/project-files/seal.ts";
+import { cipherOf, saltBytes } from "../../api/syntax/project-files/cipher.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
 import type { Disk } from "./disk.ts";
 import type { Source } from "./sources.ts";

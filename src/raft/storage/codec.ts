@@ -3,7 +3,7 @@ import { must } from "../../base/assert.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
 import { replaceManager } from "../core/replace-manager.ts";
 import type { Entry, EntryType, HardState } from "../core/types.ts";
-import type { Cipher } from "./seal.ts";
+import type { Cipher } from "./cipher.ts";
 
 // Format 2. Each value is version u8 = 2 and encrypted and authenticated bytes; the context of the cipher is the
 // record's key. Numbers are big-endian. The entries of one write form one record, because encrypting costs microseconds

@@ -2,7 +2,7 @@ import { createCipheriv, createDecipheriv, createSecretKey, type KeyObject } fro
 import { assert, must } from "../../base/assert.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { Random } from "../../base/random.ts";
-import type { Cipher } from "./seal.ts";
+import type { Cipher } from "./cipher.ts";
 
 /** A key that encrypts the records on one manager's disk. */
 export interface DataKey {

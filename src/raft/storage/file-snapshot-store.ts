@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { syncFolder } from "../../base/atomic-file.ts";
 import { ClusterError, errnoCode } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
-import type { Cipher } from "./seal.ts";
+import type { Cipher } from "./cipher.ts";
 import { SnapshotFileReader, SnapshotFileWriter } from "./snapshot-file.ts";
 import { decodeSnapshotInfo, encodeSnapshotInfo } from "./snapshot-info-codec.ts";
 import type { SnapshotInfo, SnapshotStore, StoredSnapshot } from "./snapshot-store.ts";

@@ -1,6 +1,7 @@
 import { assert, must } from "../../base/assert.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
 import type { Entry, HardState } from "../core/types.ts";
+import type { Cipher } from "./cipher.ts";
 import {
   batchKey,
   encodeBatch,
@@ -14,7 +15,6 @@ import type { HighWaterMark } from "./high-water.ts";
 import { openLog } from "./log-opener.ts";
 import type { LogContents } from "./log-reader.ts";
 import type { LoadedLog, LogWrite, RaftStorage } from "./raft-storage.ts";
-import type { Cipher } from "./seal.ts";
 import type { Operation } from "./segment-record.ts";
 import type { WriteAhead } from "./write-ahead.ts";
 

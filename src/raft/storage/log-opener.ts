@@ -6,6 +6,7 @@ import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts
 import { findDamagedTable } from "../../base/leveldb-tables.ts";
 import type { Entry } from "../core/types.ts";
 import { catchUp } from "./catch-up.ts";
+import type { Cipher } from "./cipher.ts";
 import {
   batchKey,
   damaged,
@@ -21,8 +22,7 @@ import { FrozenCopy } from "./frozen-copy.ts";
 import { HighWaterMark } from "./high-water.ts";
 import { type LogFormat, readLogFormat, writeLogFormat } from "./log-format.ts";
 import { type LogContents, type LogDatabase, lastPlainKey, readLog } from "./log-reader.ts";
-import { isRekeyed } from "./resealed.ts";
-import type { Cipher } from "./seal.ts";
+import { isRekeyed } from "./rekeyed.ts";
 import { segmentPaths } from "./segment.ts";
 import { systemFiles } from "./segment-files.ts";
 import { WriteAhead } from "./write-ahead.ts";

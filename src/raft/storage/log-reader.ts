@@ -1,5 +1,6 @@
 import type { Level } from "level";
 import type { Entry, HardState } from "../core/types.ts";
+import type { Cipher } from "./cipher.ts";
 import {
   batchKey,
   damaged,
@@ -20,7 +21,6 @@ import {
   decodePlainMeta,
   plainEntryKey,
 } from "./codec-v1.ts";
-import type { Cipher } from "./seal.ts";
 
 /** The database of a raft log. */
 export type LogDatabase = Level<Buffer, Buffer>;

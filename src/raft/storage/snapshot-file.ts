@@ -2,8 +2,8 @@ import type { FileHandle } from "node:fs/promises";
 import { crc32 } from "node:zlib";
 import { ClusterError } from "../../base/errors.ts";
 import { replaceManager } from "../core/replace-manager.ts";
+import type { Cipher } from "./cipher.ts";
 import { cipherOverheadBytes } from "./data-keys.ts";
-import type { Cipher } from "./seal.ts";
 import { WriteBack } from "./write-back.ts";
 
 // Format 2: magic, then frames of length u32 and encrypted bytes. The highest bit of the length marks the last frame,

@@ -1,4 +1,4 @@
-import { encryptedBytesMax, saltBytes } from "../../api/syntax/project-files/seal.ts";
+import { encryptedBytesMax, saltBytes } from "../../api/syntax/project-files/cipher.ts";
 import type { FilesFoundJson, FilesStoredJson } from "../../api/wire/project-files.ts";
 import { field } from "../../base/json-field.ts";
 import { detachedBody, readJson } from "../http/body.ts";

@@ -1,7 +1,7 @@
 import { closeSync, createReadStream, fstatSync, readSync } from "node:fs";
 import { Readable } from "node:stream";
 import { readArchive } from "../../api/syntax/project-files/archive.ts";
-import { archiveName, cipherOf, saltBytes } from "../../api/syntax/project-files/seal.ts";
+import { archiveName, cipherOf, saltBytes } from "../../api/syntax/project-files/cipher.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { openInRoot, openPathOnly } from "../../base/kernel/open-in-root.ts";
 import type { Secret } from "../../gen/skep/Secret.ts";

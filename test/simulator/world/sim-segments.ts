@@ -1,11 +1,11 @@
 import { constants } from "node:fs";
 import { type Random, randomInteger } from "../../../src/base/random.ts";
 import { catchUp } from "../../../src/raft/storage/catch-up.ts";
+import type { Cipher } from "../../../src/raft/storage/cipher.ts";
 import { batchKey, decodeHardState, hardStateKey } from "../../../src/raft/storage/codec.ts";
 import { LevelLog } from "../../../src/raft/storage/level-log.ts";
 import { type LogRecords, readLog } from "../../../src/raft/storage/log-reader.ts";
 import type { LoadedLog, LogWrite } from "../../../src/raft/storage/raft-storage.ts";
-import type { Cipher } from "../../../src/raft/storage/seal.ts";
 import type { SegmentFiles } from "../../../src/raft/storage/segment-files.ts";
 import type { Operation } from "../../../src/raft/storage/segment-record.ts";
 import { WriteAhead, type WriteAheadDatabase } from "../../../src/raft/storage/write-ahead.ts";

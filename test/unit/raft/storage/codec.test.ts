@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
+import type { Cipher } from "../../../../src/raft/storage/cipher.ts";
 import { decodeBatch, encodeBatch } from "../../../../src/raft/storage/codec.ts";
-import type { Cipher } from "../../../../src/raft/storage/seal.ts";
 
 const cipher: Cipher = {
   encrypt: (plain) => Buffer.from(plain),

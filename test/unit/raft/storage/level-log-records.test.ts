@@ -6,10 +6,10 @@ import { Level } from "level";
 import { isClusterError } from "../../../../src/base/errors.ts";
 import { systemRandom } from "../../../../src/base/random.ts";
 import type { Entry } from "../../../../src/raft/core/types.ts";
+import type { Cipher } from "../../../../src/raft/storage/cipher.ts";
 import { batchKey } from "../../../../src/raft/storage/codec.ts";
 import { DataKeys } from "../../../../src/raft/storage/data-keys.ts";
 import { LevelLog } from "../../../../src/raft/storage/level-log.ts";
-import type { Cipher } from "../../../../src/raft/storage/seal.ts";
 
 // Each record is valid by itself here, but records are missing or do not belong together.
 describe("a raft log with missing records", () => {

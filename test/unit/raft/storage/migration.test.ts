@@ -5,10 +5,10 @@ import { join } from "node:path";
 import { must } from "../../../../src/base/assert.ts";
 import { silentLogger } from "../../../../src/base/log.ts";
 import { systemRandom } from "../../../../src/base/random.ts";
+import type { Cipher } from "../../../../src/raft/storage/cipher.ts";
 import { DataKeys, newDataKey } from "../../../../src/raft/storage/data-keys.ts";
 import { FileSnapshotStore } from "../../../../src/raft/storage/file-snapshot-store.ts";
 import { LevelLog } from "../../../../src/raft/storage/level-log.ts";
-import type { Cipher } from "../../../../src/raft/storage/seal.ts";
 import { writeRaftFolderOfFormat1 } from "../../../support/raft/raft-v1-folder.ts";
 
 describe("raft files of format 1", () => {

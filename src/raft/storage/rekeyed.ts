@@ -1,6 +1,6 @@
+import type { Cipher } from "./cipher.ts";
 import { hardStateKey, isCurrent, metaKey } from "./codec.ts";
 import { firstBatchKey, type LogDatabase, lastBatchKey, records } from "./log-reader.ts";
-import type { Cipher } from "./seal.ts";
 
 /**
  * Whether everything that the next start would read is encrypted with the newest key, if the log begins at `firstIndex`.
