@@ -30,7 +30,7 @@ delete process.env.NODE_EXTRA_CA_CERTS;
 
 const ci = wantedNames().includes("ci") ? ciFiles(testFiles()) : undefined;
 const leftOut = [...(ci?.leftOut ?? [])];
-const files = plan.chooseFiles(testFiles(), ci ? [] : wantedNames()).filter(({ path }) => !leftOut.includes(path));
+const files = plan.chooseFiles(testFiles(), ci ? ["test", "test-full"] : wantedNames()).filter(({ path }) => !leftOut.includes(path));
 const has = (name) => files.some(({ path }) => plan.suiteOf(path).name === name);
 const usesClients = files.some(({ path }) => /^(integration|app)\//.test(path) && plan.targetOf(path) === "test-full");
 if (usesClients) await provideNewDocker();

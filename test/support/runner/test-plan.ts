@@ -1,6 +1,6 @@
 // Which test files `make test` and `make test-full` run, and in which order. scripts/run-tests.mjs follows this plan.
 
-export const targets = ["test", "test-full"] as const;
+export const targets = ["test", "test-full", "test-arm64"] as const;
 export type Target = (typeof targets)[number];
 
 /** The test files of one folder in test/. */
@@ -53,6 +53,7 @@ export const phases: readonly Phase[] = [
   },
   // Emulated machines miss Skep's default deadlines if they have to share the processor.
   { lanes: 1, suites: [{ name: "host", target: "test-full", repeated: true }] },
+  { lanes: 1, suites: [{ name: "arm64", target: "test-arm64" }] },
 ];
 
 /** The background suites of a phase, as a phase that runs one process at a time. */

@@ -17,6 +17,7 @@ import {
   suiteOf,
   type TestFile,
   targetOf,
+  targets,
 } from "../../support/runner/test-plan.ts";
 
 const folder = join(projectRoot, "test");
@@ -32,10 +33,10 @@ describe("the plan of the tests", () => {
     .map((path) => ({ path: path.replace(/ts$/, "js"), bytes: 0 }));
   const pathsFor = (...names: string[]) => jobsFor(all, ...names).flatMap(({ paths }) => paths);
 
-  it("runs each file in exactly one of make test and make test-full", () => {
+  it("runs each file in exactly one target of make", () => {
     const want = sorted(all.map(({ path }) => path));
     assert.ok(want.includes("unit/support/test-plan.test.js"));
-    assert.deepEqual(sorted([...pathsFor("test"), ...pathsFor("test-full")]), want);
+    assert.deepEqual(sorted(targets.flatMap((target) => pathsFor(target))), want);
     assert.deepEqual(sorted(pathsFor()), want);
   });
 
