@@ -1,6 +1,6 @@
 # Each target first installs what it uses, so root on a bare Debian 12 with Node 20 is enough: `deps-GROUP` installs a
 # group of scripts/install-deps. `make help` prints the targets that have a comment with "##".
-.PHONY: $(shell sed -n 's/^\([a-z-]*\):.*/\1/p' Makefile)
+.PHONY: $(shell sed -n 's/^\([a-z0-9-]*\):.*/\1/p' Makefile)
 .NOTPARALLEL:
 
 ## Lists the targets.
@@ -26,6 +26,10 @@ test-full: deps-test-full compile
 ## Runs `make test` and a third of `make test-full`, which the latest commits choose.
 test-ci: deps-test-full compile
 	@node scripts/run-tests.mjs ci
+
+## Boots the arm64 package in an emulated machine, and runs a build, a container, a route and a volume's move.
+test-arm64: deps-arm64 compile
+	@node scripts/run-tests.mjs test-arm64
 
 ## Runs the linter.
 lint: deps-npm
@@ -151,6 +155,11 @@ build: deps-host compile
 ## Writes skep_VERSION_ARCH.deb, and needs no root. `make package ARCH=arm64` chooses the architecture.
 package: compile
 	@node scripts/make-package.mjs $(ARCH)
+
+## Writes the npm archive, both Debian packages, the list of parts and their checksums to release/.
+release: deps-release
+	@rm -rf release
+	@node scripts/make-release.mjs
 
 ## Installs what all tests need.
 deps: deps-test-full

@@ -1,7 +1,7 @@
 // Writes V8's code cache of the command line's bundle beside it, for the Node that runs this script. The cache contains
 // only functions that were used, so some commands run first. They fail at their first request.
 // Usage: cache-cli-code.mjs BUNDLE
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import nodeModule, { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
@@ -14,7 +14,9 @@ const file = join(project, "compose.yaml");
 writeFileSync(file, 'services:\n  web:\n    image: "web:1"\n    ports: [8080:80]\n    deploy: { replicas: 2 }\n');
 process.on("exit", () => {
   rmSync(project, { recursive: true });
-  writeFileSync(`${bundle}.code`, script.createCachedData());
+  // V8 does not notice every damage of a cache, so the file gets its name only when it is on the disk.
+  writeFileSync(`${bundle}.new.code`, script.createCachedData(), { flush: true });
+  renameSync(`${bundle}.new.code`, `${bundle}.code`);
   process.exitCode = 0;
 });
 process.stderr.write = () => true;

@@ -1,6 +1,6 @@
 // Writes V8's code cache of the daemon's bundle beside it, for the Node that runs this script.
 // Usage: cache-daemon-code.mjs BUNDLE
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import nodeModule from "node:module";
 import { setFlagsFromString } from "node:v8";
 import { Script } from "node:vm";
@@ -12,4 +12,5 @@ setFlagsFromString("--no-lazy");
 const script = new Script(source, { filename: bundle });
 // A cache is only accepted under the flags with which it was written.
 setFlagsFromString("--lazy");
-writeFileSync(`${bundle}.code`, script.createCachedData());
+writeFileSync(`${bundle}.new.code`, script.createCachedData(), { flush: true });
+renameSync(`${bundle}.new.code`, `${bundle}.code`);

@@ -6,7 +6,12 @@ import { fileURLToPath } from "node:url";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
-const [commit = "", time = ""] = git("log", "-1", "--format=%h %cI").trim().split(" ");
+const [id, seconds] = git("log", "-1", "--no-show-signature", "--format=%H %ct").trim().split(" ");
+// For a git address, npm may build sources without their history. prepare.mjs then passes on the address.
+const resolved = /#([\da-f]{40})$/.exec(process.env.SKEP_BUILD_SOURCE ?? "")?.[1];
+// Git's own short forms depend on its version and on the size of the clone.
+const commit = (id || resolved || "").slice(0, 8);
+const time = seconds === undefined ? "" : new Date(seconds * 1000).toISOString().replace(".000", "");
 
 const names = { version, commit, time };
 mkdirSync(join(root, "src/gen"), { recursive: true });

@@ -1,27 +1,15 @@
 // npm runs this script before it packs the sources, for `npm pack` and for an installation from git. It also runs it
 // after `npm install` in a checkout, where there is nothing to do.
-import { execFileSync } from "node:child_process";
-import { existsSync, lstatSync, mkdirSync, readFileSync, realpathSync, rmSync } from "node:fs";
+import { lstatSync, mkdirSync, readFileSync, realpathSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { copyNativeParts, processors } from "./native-parts.mjs";
+import { buildPrograms, root } from "./npm-archive.mjs";
 
 const { env } = process;
 // The first variable is set only while npm packs. The second one marks the `npm install` that npm runs before that.
 if (env.npm_package_resolved !== undefined && env._PACOTE_NO_PREPARE_ === undefined) {
-  const own = Object.fromEntries(
-    Object.entries(env).filter(
-      ([name]) => !/^npm_(config_(global|location|.*prefix)$|package_)/.test(name),
-    ),
-  );
-  const npm = (...words) =>
-    execFileSync("npm", words, { env: own, stdio: ["ignore", "ignore", "inherit"] });
-  if (!existsSync("node_modules/.bin/tsc"))
-    npm("install", "--no-save", "--ignore-scripts", "--include=dev");
-  npm("run", "--silent", "generate");
-  rmSync("dist", { recursive: true, force: true });
-  // Checking the types would take most of an installation's time.
-  execFileSync("node_modules/.bin/tsc", ["--noCheck"], { stdio: "inherit" });
-  npm("run", "--silent", "bundle");
+  env.SKEP_BUILD_SOURCE = env.npm_package_resolved;
+  buildPrograms(root);
   // The package may be installed on a machine with another processor.
   if (env.npm_command !== "install")
     for (const cpu of processors) copyNativeParts(cpu, "dist/skep/native");

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
-import { mkdir } from "node:fs/promises";
+import { mkdir, readFile, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { runCommand } from "../../../src/base/command.ts";
+import { runCommand, tryCommand } from "../../../src/base/command.ts";
 import { skepVersion } from "../../../src/base/version.ts";
 import { binaries } from "../../support/cluster/test-daemon.ts";
 import { createHosts, type TestHost, type TestNetwork } from "../../support/cluster/test-hosts.ts";
@@ -11,6 +11,8 @@ import { npmEnvironment } from "../../support/programs/npm-environment.ts";
 import { until } from "../../support/until.ts";
 
 const root = dirname(dirname(binaries.skep));
+/** An installation from git takes a minute alone, and several times as long beside six other test files. */
+const timeoutMs = 1_200_000;
 
 describe("the npm package", function () {
   this.timeout(1_300_000);
@@ -99,15 +101,62 @@ describe("the npm package", function () {
     await works(await install("from-tarball", "--offline", join(packed, filename)));
   });
 
+  it("can be installed as the README says, while npm blocks scripts and git addresses", async function () {
+    if (!existsSync(join(root, ".git"))) this.skip();
+    const [clone, prefix] = [join(host.stateDir, "skep"), join(host.stateDir, "from-clone")];
+    await runCommand("git", ["clone", "--quiet", root, clone]);
+    const env = { ...cachedNpm(), npm_config_ignore_scripts: "true", npm_config_allow_git: "none" };
+    await runCommand("node", [join(clone, "scripts/install.mjs"), prefix], { env, timeoutMs });
+    await rm(clone, { recursive: true });
+    await works(join(prefix, "bin"));
+    await assertNamesCommit(join(prefix, "bin"));
+  });
+
+  it("is released with the same bytes each time", async function () {
+    if (!existsSync(join(root, ".git"))) this.skip();
+    const sums: string[] = [];
+    const cwd = join(host.stateDir, "release");
+    for (const setting of ["umask 022; TZ=UTC", "umask 077; TZ=Asia/Tokyo"]) {
+      const script = `${setting} node "$0/scripts/make-release.mjs" "$1"`;
+      await runCommand("sh", ["-c", script, root, cwd], { env: cachedNpm(), timeoutMs });
+      sums.push(await readFile(join(cwd, "SHA256SUMS"), "utf8"));
+    }
+    assert.equal(sums[0], sums[1]);
+    const archive = `skep-${skepVersion}.tgz`;
+    const packages = ["amd64", "arm64"].map((name) => `skep_${skepVersion}_${name}.deb`);
+    assert.equal(
+      (await runCommand("sha256sum", ["--check", "SHA256SUMS"], { cwd })).stdout,
+      [archive, ...packages, "skep.cdx.json"].map((name) => `${name}: OK\n`).join(""),
+    );
+    const bin = await install("from-release", "--offline", join(cwd, archive));
+    await works(bin);
+    await assertNamesCommit(bin);
+  });
+
   it("can be installed from git", async function () {
     if (!existsSync(join(root, ".git"))) this.skip();
     // The packages for the build are in npm's cache, since this checkout has installed the same.
-    await works(await install("from-git", "--prefer-offline", `git+file://${root}`));
+    const bin = await install(
+      "from-git",
+      "--prefer-offline",
+      "--allow-git=all",
+      `git+file://${root}`,
+    );
+    await works(bin);
+    await assertNamesCommit(bin);
   });
 });
 
-// An installation from git takes a minute alone, and several times as long beside six other test files.
+async function assertNamesCommit(bin: string): Promise<void> {
+  const head = await runCommand("git", ["-C", root, "rev-parse", "HEAD"]);
+  const told = await tryCommand(join(bin, "skep"), ["-H", `unix://${bin}/none`, "version"]);
+  assert.match(told.stdout, new RegExp(`Git commit: +${head.stdout.slice(0, 8)}\n`));
+}
+
+function cachedNpm(): NodeJS.ProcessEnv {
+  return { ...npmEnvironment(), npm_config_prefer_offline: "true" };
+}
+
 async function npm(cwd: string, ...words: string[]): Promise<string> {
-  return (await runCommand("npm", words, { cwd, env: npmEnvironment(), timeoutMs: 1_200_000 }))
-    .stdout;
+  return (await runCommand("npm", words, { cwd, env: npmEnvironment(), timeoutMs })).stdout;
 }

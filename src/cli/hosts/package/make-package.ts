@@ -1,10 +1,8 @@
-import { execFile } from "node:child_process";
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { promisify } from "node:util";
 import { must } from "../../../base/assert.ts";
+import { buildCommit } from "../../../base/version.ts";
 import { debArchive } from "./deb-archive.ts";
 import { type Download, downloadFiles } from "./download.ts";
 
@@ -17,7 +15,6 @@ type Downloads = Readonly<Record<string, { readonly node: Download; readonly kof
 
 const program = "usr/lib/skep";
 const kit = "dist/skep/package";
-const codeCacheMsMax = 300_000;
 
 /** Makes the Debian package from the installation that runs: a checkout, the npm package or the Debian package. */
 export async function makePackage(architecture: Architecture): Promise<Buffer> {
@@ -29,13 +26,13 @@ export async function makePackage(architecture: Architecture): Promise<Buffer> {
     ...(await processorFiles(root, cpu)),
     ["etc/skep/", Buffer.alloc(0)],
   ]);
-  if (process.platform === "linux" && cpu === process.arch) await addCodeCaches(root, data);
   const kib = [...data.values()].reduce((sum, { length }) => sum + Math.ceil(length / 1024), 0);
   const control = new Map(filesIn(join(root, kit, "control"), ""));
   const fields = String(control.get("control"))
     .replace("@ARCHITECTURE@", architecture)
     .replace("@INSTALLED_SIZE@", String(kib));
-  return await debArchive(control.set("control", Buffer.from(fields)), data, new Date());
+  const time = new Date(buildCommit.time || Date.now());
+  return await debArchive(control.set("control", Buffer.from(fields)), data, time);
 }
 
 // This code runs either in the bundle in dist/skep, or as a module in dist/src/cli/hosts/package.
@@ -74,34 +71,6 @@ async function processorFiles(root: string, cpu: string): Promise<[string, Buffe
   if (existsSync(join(root, koffi))) return files;
   const native = (await downloadFiles(wanted.koffi)).get(`linux_${cpu}/koffi.node`);
   return [...files, [`${program}/${koffi}`, must(native, "koffi's native code")]];
-}
-
-/** Only the package's own Node can write V8's code caches. Where it cannot run, the programs only start more slowly. */
-async function addCodeCaches(root: string, data: Map<string, Buffer>): Promise<void> {
-  const folder = await mkdtemp(join(tmpdir(), "skep-package-"));
-  const put = async (path: string, name: string): Promise<string> => {
-    await writeFile(join(folder, name), must(data.get(path), path), { mode: 0o755 });
-    return join(folder, name);
-  };
-  try {
-    const node = await put(`${program}/node`, "node");
-    for (const [name, script] of [
-      ["skep", "cache-cli-code.mjs"],
-      ["skepd", "cache-daemon-code.mjs"],
-    ] as const) {
-      const path = `${program}/dist/skep/${name}.cjs`;
-      const bundle = await put(path, `${name}.cjs`);
-      const code = await promisify(execFile)(node, [join(root, kit, script), bundle], {
-        timeout: codeCacheMsMax,
-      }).then(
-        () => readFile(`${bundle}.code`),
-        () => undefined,
-      );
-      if (code !== undefined) data.set(`${path}.code`, code);
-    }
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
 }
 
 function filesIn(folder: string, prefix: string): [string, Buffer][] {

@@ -1,0 +1,62 @@
+# Tests each change, and attaches the files of `make release` to each tag vVERSION.
+# actionlint accepts this workflow, but it has not run on GitHub yet.
+name: CI
+
+on:
+  push:
+    branches: [main]
+    tags: ["v*"]
+  pull_request:
+
+permissions:
+  contents: read
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    # The tests need Debian's packages, namespaces, cgroups, and a /tmp that is no overlay.
+    container:
+      image: node:20-bookworm
+      options: --init --privileged --cgroupns=host --volume /tmp --volume /lib/modules:/lib/modules:ro
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # Tests of upgrades build the released versions.
+          persist-credentials: false
+      - run: git config --global --add safe.directory '*'
+      - run: make lint test
+
+  build:
+    if: github.ref_type == 'tag'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    container: node:20-bookworm
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: git config --global --add safe.directory '*'
+      - name: Compare the tag with the version
+        run: test "$GITHUB_REF_NAME" = "v$(node -p 'require("./package.json").version')"
+      - run: make release
+      - uses: actions/upload-artifact@v4
+        with:
+          name: release
+          path: release/
+
+  publish:
+    needs: [test, build]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    permissions:
+      contents: write
+    env:
+      GH_TOKEN: ${{ github.token }}
+      GH_REPO: ${{ github.repository }}
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          name: release
+      - run: gh release view "$GITHUB_REF_NAME" || gh release create "$GITHUB_REF_NAME" --verify-tag --notes "See CHANGELOG.md."
+      - run: gh release upload --clobber "$GITHUB_REF_NAME" ./*
