@@ -1,6 +1,6 @@
 import type { Duplex } from "node:stream";
 import type { Command } from "commander";
-import { assumeUser } from "../access/assume-user.ts";
+import { assumeUser } from "../../client/connection/assume-user.ts";
 import { checkUserName } from "../access/user-name.ts";
 import type { OpenSession } from "../session.ts";
 import { addDiskCommands } from "./system-disks.ts";
