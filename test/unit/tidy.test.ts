@@ -47,13 +47,14 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   disk: ["base", "model", "gen", "image", "runtime", "worker", "rest/backend", "rest/backend.ts"],
   doctor: ["base", "model", "gen", "runtime", "network", "overlay", "worker", "rest/backend"],
   client: ["base", "api", "cli"],
-  project: ["base", "api", "client", "cli"],
+  project: ["base", "api"],
   cli: ["base", "api", "client", "project"],
   dashboard: [
     "base",
     "api",
     "cli/output/units.ts",
     "cli/volumes/volume-texts.ts",
+    "cli/rollout/judge.ts",
     "cli/rollout/lapses.ts",
   ],
   daemon: [
@@ -108,6 +109,12 @@ const innerLayers: Readonly<Record<string, readonly (readonly string[])[]>> = {
     ["cache"],
     ["deploys", "run"],
   ],
+  project: [
+    ["names.ts", "problems.ts", "values"],
+    ...["load", "fields", "schema", "meaning", "folders", "specs", "export", "plan"].map((part) => [
+      part,
+    ]),
+  ],
   network: [["names.ts"], ["kernel"], ["walls"], ["firewall", "ports"]],
   overlay: [
     ["state"],
@@ -128,7 +135,7 @@ const banned = [
   /\bprocess\.env\b/,
   /\bprocess\.exit\b/,
 ];
-const mayUseBanned = ["base", "daemon", "cli", "client", "project", "dashboard"];
+const mayUseBanned = ["base", "daemon", "cli", "client", "dashboard"];
 
 const matchesMessage = [
   /\.(test|exec)\([^()]*\b(message|err|errorMessage)\b/i,
@@ -177,6 +184,14 @@ describe("the source tree", () => {
     );
     assert.deepEqual(wrong, []);
   });
+
+  for (const room of ["api", "client", "project", "cli", "builder"])
+    it(`has no circle between the folders of ${room}`, () => {
+      const imports = files
+        .filter(({ path }) => folderOf(path) === room)
+        .flatMap(({ path, text }) => importsOf(path, text).map((target) => `${path} ${target}`));
+      assert.deepEqual(inCircles(imports), []);
+    });
 
   it("takes time, chance and the process from what it is passed", () => {
     const wrong = files
@@ -235,6 +250,9 @@ describe("the tidy test", () => {
     assert.equal(runsUpward("manager/logs/x.ts", "manager/exec/a.ts"), true);
     assert.equal(runsUpward("manager/control/x.ts", "manager/manager.ts"), true);
     assert.equal(runsUpward("manager/unlisted/x.ts", "manager/common/a.ts"), true);
+    const circle = ["r/a/1.ts r/b/deep/1.ts", "r/b/2.ts r/c.ts", "r/c.ts r/a/2.ts"];
+    assert.deepEqual(inCircles([...circle, "r/d/1.ts r/a/1.ts", "r/a/1.ts r/a/2.ts"]), circle);
+    assert.deepEqual(inCircles(circle.slice(1)), []);
     assert.ok(banned.some((word) => word.test(" setTimeout(f, 1)")));
     assert.ok(!banned.some((word) => word.test("clock.setTimer(1, f); socket.setTimeout(5)")));
     for (const code of ["/x/.test(status.err)", 'Message?.includes("x")', 'e.message === "a b"'])
@@ -274,6 +292,21 @@ function runsUpward(path: string, target: string): boolean {
   const rowOf = (part: string): number => rows.findIndex((row) => row.includes(part));
   if (below.length === 0 && rowOf(from) < 0) return false;
   return rowOf(to) < 0 || rowOf(to) >= rowOf(from);
+}
+
+/** The imports, each as "FILE TARGET", that lie on a circle between the entries of one folder, at any depth. */
+function inCircles(imports: readonly string[]): string[] {
+  const edges = imports.map((text) => {
+    const [from = [], to = []] = text.split(" ").map((path) => path.split("/"));
+    const depth = from.findIndex((name, index) => name !== to[index]) + 1;
+    return { text, from: from.slice(0, depth).join("/"), to: to.slice(0, depth).join("/") };
+  });
+  return edges.flatMap(({ text, from, to }) => {
+    const reached = new Set([to]);
+    for (const part of reached)
+      for (const edge of edges) if (edge.from === part) reached.add(edge.to);
+    return reached.has(from) ? text : [];
+  });
 }
 
 function longestMatch(prefixes: readonly string[], path: string): string | undefined {

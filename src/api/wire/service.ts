@@ -245,3 +245,8 @@ export interface ServiceCreateResponseJson {
 export interface ServiceUpdateResponseJson {
   Warnings: string[] | null;
 }
+
+/** Whether its slots are numbered (from 1, or from 0 for jobs). A global service has one slot on each node. */
+export function hasSlots({ Spec: { Mode } }: ServiceJson): boolean {
+  return Mode.Replicated !== undefined || Mode.ReplicatedJob !== undefined;
+}

@@ -19,7 +19,7 @@ import {
 } from "../deploy/stack-releases.ts";
 import { Interrupted } from "../exit-code.ts";
 import { patiently } from "../patiently.ts";
-import { makePlan } from "../plan/make-plan.ts";
+import { makePlan, readLogins } from "../plan/make-plan.ts";
 import { placeFolders } from "../plan/place-folders.ts";
 import { gitCommitOf, placeOf } from "../project/git-commit.ts";
 import { openProject, type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
@@ -98,8 +98,9 @@ export async function deploy(
     makePlan(session, stack, built.model, when, built.images),
   );
   for (const warning of plan.warnings) session.warn(warning);
+  const logins = flags.withRegistryAuth ? await readLogins(built) : undefined;
   const request = {
-    ...(await releaseContent(stack, plan, built, flags.withRegistryAuth ?? false)),
+    ...releaseContent(stack, plan, built, logins),
     GitCommit: await commit,
     Files: sources.map(({ file }) => (file === "-" ? file : relative(folder, file))),
     Place,

@@ -13,7 +13,7 @@ import { releaseContent } from "../../project/plan/release-request.ts";
 import { carryOut } from "../deploy/stack-releases.ts";
 import { removeStack } from "../deploy/stack-removal.ts";
 import { tryDryRun } from "../plan/dry-run.ts";
-import { makePlan } from "../plan/make-plan.ts";
+import { makePlan, readLogins } from "../plan/make-plan.ts";
 import { deployStack } from "../rollout/deploy-stack.ts";
 import { createRelease, lacksReleases } from "../stacks/release-calls.ts";
 import { readState } from "../stacks/stack-state.ts";
@@ -101,12 +101,9 @@ async function planDraft(
   const refusals = (result?.Services ?? []).flatMap(({ Name, Refusal }) =>
     Refusal === "" ? [] : [`service ${Name} would be refused: ${Refusal}`],
   );
-  const content = await releaseContent(
-    draft.name,
-    unchecked,
-    { model, images: new Map() },
-    draft.withRegistryAuth,
-  );
+  const built = { model, images: new Map() };
+  const logins = draft.withRegistryAuth ? await readLogins(built) : undefined;
+  const content = releaseContent(draft.name, unchecked, built, logins);
   const release = { ...content, Prune: draft.prune ? ("all" as const) : ("none" as const) };
   const error = await createRelease(session, draft.name, release, { isDryRun: true }).then(
     () => undefined,

@@ -11,7 +11,7 @@ import {
   planBuilds,
   withImageNames,
 } from "../../project/plan/plan-builds.ts";
-import type { BuiltImage } from "../../project/plan/resolve-images.ts";
+import type { BuiltImage, BuiltStack } from "../../project/plan/resolve-images.ts";
 import type { StackModel } from "../../project/schema/stack-model.ts";
 import { secretsHeaders } from "../build/build-call.ts";
 import { type BuildCall, sendBuild } from "../build/send-build.ts";
@@ -25,13 +25,6 @@ export interface BuildFlags {
   readonly pull?: boolean;
   readonly quiet?: boolean;
   readonly dryRun?: boolean;
-}
-
-export interface BuiltStack {
-  /** Each of its services has an image. */
-  readonly model: StackModel;
-  /** By the names of images in the model. */
-  readonly images: ReadonlyMap<string, BuiltImage>;
 }
 
 /** Builds the images of a stack on the daemon, each after its base images. If one build fails, the others are ended. `whole` is the project, if only a part of it is deployed. */

@@ -11,6 +11,7 @@ import { pacedPause } from "../pause.ts";
 import { type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
 import { namesInStack, stackAndServices } from "../project/stack-and-services.ts";
 import { convergenceOf } from "../rollout/convergence.ts";
+import { isJob } from "../rollout/judge.ts";
 import { filterQuery, type OpenSession, type Session } from "../session.ts";
 import { getRelease, listReleases } from "../stacks/release-calls.ts";
 import { servicesOf } from "../stacks/stack-state.ts";
@@ -121,12 +122,10 @@ async function waitFor(
     if (Boolean(service.Stopped) !== (verb === "stop"))
       throw new Error(`somebody else has ${service.Stopped ? "stopped" : "started"} ${name} again`);
     const live = tasks.filter(({ Status }) => !endedStates.includes(Status.State ?? "new"));
-    if (
-      verb === "stop" ? hasStopped(session, name, live, nodes) : hasStarted(service, tasks, nodes)
-    )
-      return true;
-    if (verb === "start")
-      progress.show(convergenceOf(service, tasks, nodes).errors.map((text) => `${name} ${text}`));
+    const { isUp, errors } = convergenceOf(service, tasks, nodes);
+    const hasStarted = isUp || isJob(service.Spec);
+    if (verb === "stop" ? hasStopped(session, name, live, nodes) : hasStarted) return true;
+    if (verb === "start") progress.show(errors.map((text) => `${name} ${text}`));
     if (session.now() > untilMs) break;
   }
   return false;
@@ -138,20 +137,4 @@ function hasStopped(session: Session, name: string, live: TaskJson[], nodes: Nod
   for (const { Description } of hosts)
     session.warn(`node ${Description.Hostname} is down, so ${name} may run there until it is back`);
   return true;
-}
-
-// Jobs are not waited for, and neither is a task that has done its work and is not restarted.
-function hasStarted(service: ServiceJson, tasks: TaskJson[], nodes: NodeJson[]): boolean {
-  const { Mode, TaskTemplate } = service.Spec;
-  if (Mode.ReplicatedJob || Mode.GlobalJob) return true;
-  if (service.Standing)
-    return (
-      service.Standing.State === "running" || service.Standing.Ready >= service.Standing.Wanted
-    );
-  const mayEnd = (TaskTemplate.RestartPolicy?.Condition ?? "any") !== "any";
-  const byAge = tasks.toSorted((a, b) => Date.parse(a.CreatedAt) - Date.parse(b.CreatedAt));
-  const newest = [...new Map(byAge.map((task) => [task.Slot || task.NodeID, task])).values()];
-  const done = newest.filter(({ Status }) => mayEnd && Status.State === "complete");
-  const { running, wanted } = convergenceOf(service, tasks, nodes);
-  return running + done.length >= wanted;
 }

@@ -1,11 +1,10 @@
 import { isAboutVolume, isPull } from "../../api/syntax/reasons/kinds.ts";
 import type { NodeJson } from "../../api/wire/node.ts";
 import { pullNoteOf, taskReason } from "../../api/wire/reasons.ts";
-import type { ServiceJson } from "../../api/wire/service.ts";
+import { hasSlots, type ServiceJson } from "../../api/wire/service.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
 import { elapsedInWords } from "../../base/elapsed.ts";
 import { formatPort } from "../../project/values/ports.ts";
-import { hasSlots } from "../rollout/convergence.ts";
 import { printList, type Session } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
 import { parseTime, shortId } from "./units.ts";

@@ -1,17 +1,21 @@
-import { fittedKey, scopedName } from "../../project/names.ts";
+import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
+import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
 import { missingExternals, planStack, type StackPlan } from "../../project/plan/plan-stack.ts";
-import { keepComposeLabels, withUpSteps } from "../../project/plan/present-services.ts";
+import { serviceSpecs, withUpSteps } from "../../project/plan/present-services.ts";
 import {
   type BuiltImage,
+  type BuiltStack,
+  imageChoices,
+  imageOf,
   type ResolveImage,
-  resolveImages,
+  withKnownImage,
+  withPinnedImage,
 } from "../../project/plan/resolve-images.ts";
 import type { StackModel } from "../../project/schema/stack-model.ts";
-import type { FileIds } from "../../project/specs/stack-container.ts";
-import { serviceSpecOf } from "../../project/specs/stack-service.ts";
 import { withFailedJobs } from "../rollout/jobs.ts";
+import { pinImage } from "../service/pin-image.ts";
 import type { Session } from "../session.ts";
-import { readState, type StackState } from "../stacks/stack-state.ts";
+import { readState } from "../stacks/stack-state.ts";
 import { warnOfMissingVolumes } from "./external-volumes.ts";
 import { requireSwitch } from "./require-switch.ts";
 import { withholdPrivileges } from "./withhold.ts";
@@ -28,18 +32,9 @@ export async function makePlan(
   const missing = missingExternals(model, state);
   if (missing.length > 0) throw new Error(missing.join("\n"));
   await warnOfMissingVolumes(session, model);
-  const ids = fileIds(state);
-  const specs = model.services.map((service) => serviceSpecOf(stack, service, model, ids));
-  keepComposeLabels(specs, state.services);
+  const specs = serviceSpecs(stack, model, state);
   const withheld = await withholdPrivileges(session.client, specs);
-  const policies = new Map(
-    [...(model.up?.services ?? [])].map(([key, service]) => [
-      scopedName(stack, fittedKey(stack, key)),
-      service.resolveImage,
-    ]),
-  );
-  const when = ({ Name }: { Name: string }) =>
-    (resolveImage === "always" && policies.get(Name)) || resolveImage;
+  const when = imageChoices(stack, model, resolveImage);
   const unchecked = new Set<string>();
   const resolved = await resolveImages(session, specs, state.services, when, built, unchecked);
   const plan = withUpSteps(stack, model, planStack(stack, model, resolved, state));
@@ -51,9 +46,41 @@ export async function makePlan(
   });
 }
 
-function fileIds({ secrets, configs }: StackState): FileIds {
-  return {
-    secrets: new Map(secrets.map(({ ID, Spec }) => [Spec.Name, ID])),
-    configs: new Map(configs.map(({ ID, Spec }) => [Spec.Name, ID])),
+/**
+ * Replaces tags by digests, like `docker stack deploy --resolve-image`. Each image is resolved once, so that its services
+ * get the same digest. The images whose registry has failed are added to `unchecked`.
+ */
+export async function resolveImages(
+  session: Session,
+  specs: readonly ServiceSpecJson[],
+  services: readonly ServiceJson[],
+  choice: ResolveImage | ((spec: ServiceSpecJson) => ResolveImage),
+  built: ReadonlyMap<string, BuiltImage> = new Map(),
+  unchecked = new Set<string>(),
+): Promise<ServiceSpecJson[]> {
+  const resolved: ServiceSpecJson[] = [];
+  const pinnedSpecs = new Map<string, ServiceSpecJson>();
+  const pin = async (spec: ServiceSpecJson, image: string) => {
+    const pinned =
+      pinnedSpecs.get(image) ??
+      (await pinImage(session, spec, await registryAuthHeaders(image), () => unchecked.add(image)));
+    pinnedSpecs.set(image, pinned);
+    return pinned;
   };
+  for (const spec of specs) {
+    const current = services.find((service) => service.Spec.Name === spec.Name)?.Spec;
+    const when = typeof choice === "string" ? choice : choice(spec);
+    const known = withKnownImage(spec, current, when, built.get(imageOf(spec)));
+    resolved.push(known ?? withPinnedImage(spec, current, await pin(spec, imageOf(spec))));
+  }
+  return resolved;
+}
+
+/** The user's registry credentials for each image that was not built. */
+export async function readLogins({ model, images }: BuiltStack): Promise<Map<string, string>> {
+  const logins = new Map<string, string>();
+  for (const { image = "" } of model.services.map(({ fields }) => fields))
+    if (!images.has(image))
+      logins.set(image, Object.values(await registryAuthHeaders(image))[0] ?? "");
+  return logins;
 }

@@ -1,3 +1,5 @@
+import { autoscaleLabel } from "../../api/syntax/autoscale/policy.ts";
+import { describeStorage } from "../../api/syntax/storage-path.ts";
 import type { IdJson } from "../../api/wire/common.ts";
 import type { FileVersionJson } from "../../api/wire/file-version.ts";
 import type { NetworkCreateResponseJson } from "../../api/wire/network.ts";
@@ -9,7 +11,7 @@ import type {
 import { ApiError } from "../../client/connection/client.ts";
 import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
 import { withVersions } from "../../project/plan/file-versions.ts";
-import { checkOrphans, stopGivers } from "../../project/plan/handovers.ts";
+import { checkOrphans, handedPath } from "../../project/plan/handovers.ts";
 import {
   type FileStep,
   type ServiceStep,
@@ -173,5 +175,32 @@ async function removed(call: Promise<unknown>): Promise<void> {
     await call;
   } catch (error) {
     if (!(error instanceof ApiError) || error.status !== 404) throw error;
+  }
+}
+
+/** Scales to 0 those of the later services that hand data to this one, and adds them to `stopped` as they are then. */
+async function stopGivers(
+  session: Session,
+  taker: ServiceStep,
+  later: readonly ServiceStep[],
+  stopped: Map<string, ServiceJson>,
+): Promise<void> {
+  for (const giver of later) {
+    const path = handedPath(taker, giver);
+    if (path === undefined || giver.present === undefined || stopped.has(giver.name)) continue;
+    const { ID, Spec, Version } = giver.present;
+    const what = `service ${giver.name}, which hands ${describeStorage(path)} to ${taker.name}`;
+    if (Spec.Mode.Replicated === undefined || autoscaleLabel in Spec.Labels) {
+      session.warn(
+        `${what}, may write it until its own update has ended; \`skep deploy\` stops it first`,
+      );
+      continue;
+    }
+    session.print(`Stopping ${what}`);
+    await session.client.post(`/services/${ID}/update`, {
+      query: { version: Version.Index, registryAuthFrom: "spec" },
+      body: { ...Spec, Mode: { Replicated: { Replicas: 0 } } },
+    });
+    stopped.set(giver.name, await session.client.get<ServiceJson>(`/services/${ID}`));
   }
 }

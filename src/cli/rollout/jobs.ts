@@ -1,6 +1,7 @@
 import type { ServiceStep, StackPlan } from "../../project/plan/plan-stack.ts";
 import { isScheduled } from "../../project/values/skep-labels.ts";
 import type { Session } from "../session.ts";
+import { isJob } from "./judge.ts";
 import { progressOf } from "./wait-for.ts";
 
 /**
@@ -30,6 +31,5 @@ export async function withFailedJobs(session: Session, plan: StackPlan): Promise
 /** Pure: whether the service is a job that a deployment starts, and whose attempts are limited. */
 export function mayFailForGood({ spec }: Pick<ServiceStep, "spec">): boolean {
   const { Condition, MaxAttempts = 0 } = spec.TaskTemplate.RestartPolicy ?? {};
-  const isJob = (spec.Mode.ReplicatedJob ?? spec.Mode.GlobalJob) !== undefined;
-  return isJob && !isScheduled(spec.Labels) && (Condition === "none" || MaxAttempts > 0);
+  return isJob(spec) && !isScheduled(spec.Labels) && (Condition === "none" || MaxAttempts > 0);
 }

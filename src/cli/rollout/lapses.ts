@@ -1,5 +1,6 @@
 import type { ReleaseJson } from "../../api/wire/release.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
+import { judge } from "./judge.ts";
 
 /** A service of a release that does not do its work now. `service` is undefined if it was removed. */
 export interface Lapse {
@@ -16,14 +17,6 @@ export function lapsesOf({ Services }: ReleaseJson, services: Iterable<ServiceJs
   return Services.flatMap(({ Name: name, Action }) => {
     const service = byName.get(name);
     if (Action === "remove" || runOnce.includes(name) || service?.JobStatus) return [];
-    return service !== undefined && serves(service) ? [] : { name, service };
+    return service !== undefined && judge(service).serves ? [] : { name, service };
   });
-}
-
-// A leader before 0.4.0 has only counts, which cannot tell a script that is done from a server that has ended.
-function serves({ Standing, ServiceStatus, Spec }: ServiceJson): boolean {
-  if (Standing !== undefined) return Standing.Serves;
-  const { RunningTasks = 0, DesiredTasks = 0 } = ServiceStatus ?? {};
-  const mayEnd = (Spec.TaskTemplate.RestartPolicy?.Condition ?? "any") !== "any";
-  return RunningTasks > 0 || DesiredTasks === 0 || mayEnd;
 }

@@ -8,7 +8,7 @@ import type { Dependency } from "../../project/schema/dependencies.ts";
 import { Progress as ShownProgress } from "../output/progress.ts";
 import { pause } from "../pause.ts";
 import { filterQuery, type Session } from "../session.ts";
-import { type Convergence, convergenceOf, hasSlots, ofCurrentRun } from "./convergence.ts";
+import { convergenceOf } from "./convergence.ts";
 import { taskFailure } from "./task-failure.ts";
 import { upToDateTasks } from "./up-to-date-tasks.ts";
 
@@ -80,84 +80,25 @@ export async function progressOf(
   return conditionProgress(condition, service, tasks, nodes);
 }
 
-/**
- * Pure: whether a service fulfils a condition. It is started when a task runs or has run. It is healthy when all tasks
- * run, which requires healthy containers, and no update is in progress. It is completed when all tasks have ended
- * successfully.
- */
+/** Pure: whether a service fulfils a condition. */
 export function conditionProgress(
   condition: NonNullable<Dependency["condition"]>,
   service: ServiceJson,
-  allTasks: readonly TaskJson[],
+  tasks: readonly TaskJson[],
   nodes: readonly NodeJson[],
 ): Progress {
-  const tasks = ofCurrentRun(service, allTasks);
   const state = convergenceOf(service, tasks, nodes);
   if (state.failure !== undefined)
     return { failed: state.failure, ...defined({ taskId: updateReason(service)?.taskId }) };
-  const { Standing } = service;
-  if (Standing === undefined) return countedProgress(condition, service, tasks, state);
   const isFulfilled = {
-    service_started: Standing.HasStarted,
-    service_healthy: state.converged && state.settled,
-    service_completed_successfully: Standing.Completed >= Standing.Wanted,
+    service_started: state.hasStarted,
+    service_healthy: state.isHealthy,
+    service_completed_successfully: state.hasCompleted,
   }[condition];
   if (isFulfilled) return "fulfilled";
-  const givenUp = tasks.find(({ ID }) => ID === Standing.GivenUpTaskID);
-  return givenUp !== undefined && state.settled ? failedBy(givenUp) : "waiting";
-}
-
-// dockerd and older leaders do not judge their services.
-function countedProgress(
-  condition: NonNullable<Dependency["condition"]>,
-  service: ServiceJson,
-  tasks: readonly TaskJson[],
-  state: Convergence,
-): Progress {
-  const jobMode = service.Spec.Mode.ReplicatedJob ?? service.Spec.Mode.GlobalJob;
-  const ended = tasks.filter(({ Status }) => Status.State === "complete").length;
-  switch (condition) {
-    case "service_started": {
-      const runs = tasks.some(({ Status }) => Status.State === "running");
-      return state.wanted === 0 || runs || ended > 0 ? "fulfilled" : "waiting";
-    }
-    case "service_healthy":
-      return state.converged && state.settled && (state.wanted > 0 || isEmptyOnPurpose(service))
-        ? "fulfilled"
-        : "waiting";
-    case "service_completed_successfully": {
-      if (jobMode !== undefined)
-        return state.converged ? "fulfilled" : waitingOrFailed(service, tasks);
-      const wanted = service.Spec.Mode.Replicated?.Replicas ?? Math.max(1, tasks.length);
-      return ended >= wanted ? "fulfilled" : waitingOrFailed(service, tasks);
-    }
-  }
-}
-
-// A service without tasks is healthy only with 0 replicas. A global service has no tasks shortly after its creation.
-function isEmptyOnPurpose({ Spec: { Mode } }: ServiceJson): boolean {
-  return Mode.Replicated?.Replicas === 0;
-}
-
-// Whether the service is still waiting for its tasks, or has failed because a failed task gets no replacement.
-function waitingOrFailed(service: ServiceJson, tasks: readonly TaskJson[]): Progress {
-  const { Condition, MaxAttempts = 0 } = service.Spec.TaskTemplate.RestartPolicy ?? {};
-  // A task that was rejected for a fault of its node is replaced whatever the policy says.
-  const failed = tasks.filter(
-    (task) =>
-      task.Status.State === "failed" ||
-      (task.Status.State === "rejected" && taskReason(task) !== "node-fault"),
-  );
-  const slotted = hasSlots(service);
-  const slotOf = ({ Slot = 0, NodeID = "" }: TaskJson): string => (slotted ? String(Slot) : NodeID);
-  const last = failed.find((task) => {
-    if (Condition === "none") return true;
-    const attempts = failed.filter((other) => slotOf(other) === slotOf(task)).length;
-    return MaxAttempts > 0 && attempts > MaxAttempts;
-  });
-  return last === undefined ? "waiting" : failedBy(last);
-}
-
-function failedBy({ ID, Status }: TaskJson): Progress {
+  // Counted attempts end only the wait for a completion.
+  const isFinal = service.Standing !== undefined || condition === "service_completed_successfully";
+  if (state.givenUp === undefined || !isFinal) return "waiting";
+  const { ID, Status } = state.givenUp;
   return { failed: `task ${ID} failed: ${Status.Err ?? "no reason given"}`, taskId: ID };
 }

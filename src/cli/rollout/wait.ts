@@ -7,6 +7,7 @@ import { patiently } from "../patiently.ts";
 import { pacedPause } from "../pause.ts";
 import type { Session } from "../session.ts";
 import { type Convergence, convergenceOf } from "./convergence.ts";
+import { isJob } from "./judge.ts";
 import { taskFailure } from "./task-failure.ts";
 import { upToDateTasks } from "./up-to-date-tasks.ts";
 
@@ -48,14 +49,16 @@ export async function waitForService(
     const { Spec, UpdateStatus } = service;
     // The message has the reason only while the rollback runs.
     if (UpdateStatus?.State === "rollback_started") rolledBackFor = UpdateStatus.Message;
-    const isJob = Spec.Mode.ReplicatedJob !== undefined || Spec.Mode.GlobalJob !== undefined;
-    const monitorMs = isJob ? 0 : (Spec.UpdateConfig?.Monitor ?? defaultMonitorMs * 1e6) / 1e6;
+    const monitorMs = isJob(Spec)
+      ? 0
+      : (Spec.UpdateConfig?.Monitor ?? defaultMonitorMs * 1e6) / 1e6;
     const stable = stableSince !== undefined && session.now() - stableSince >= monitorMs;
     if (state.settled && (stable || (state.converged && state.updateEnded))) {
       if (state.rollback && options.rollback !== true) {
         throw new Error(`service rolled back: ${rolledBackFor ?? UpdateStatus?.Message ?? ""}`);
       }
-      if (!options.quiet) session.print(isJob ? "job complete" : `Service ${serviceId} converged`);
+      if (!options.quiet)
+        session.print(isJob(Spec) ? "job complete" : `Service ${serviceId} converged`);
       return;
     }
     const isLate = session.now() > (options.untilMs ?? Number.POSITIVE_INFINITY);

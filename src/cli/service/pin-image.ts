@@ -2,6 +2,7 @@ import type { DistributionJson } from "../../api/wire/image.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
 import { errorMessage, isClusterError } from "../../base/errors.ts";
 import { ApiError } from "../../client/connection/client.ts";
+import { withDigest } from "../../project/plan/resolve-images.ts";
 import type { Session } from "../session.ts";
 
 /** A registry that does not answer must not block the command for longer. */
@@ -44,22 +45,4 @@ export async function pinImage(
     onUnchecked();
     return spec;
   }
-}
-
-/** Pure: sets the digest and the platforms of the image. */
-export function withDigest(
-  spec: ServiceSpecJson,
-  digest: string,
-  platforms: DistributionJson["Platforms"],
-): ServiceSpecJson {
-  const pinned = structuredClone(spec);
-  const task = pinned.TaskTemplate;
-  task.ContainerSpec = { ...task.ContainerSpec, Image: `${task.ContainerSpec?.Image}@${digest}` };
-  if (platforms.length > 0) {
-    task.Placement = {
-      ...task.Placement,
-      Platforms: platforms.map(({ os, architecture }) => ({ OS: os, Architecture: architecture })),
-    };
-  }
-  return pinned;
 }

@@ -1,4 +1,3 @@
-import { routesLabel } from "../../api/syntax/routes/route-text.ts";
 import type { ServiceSpecJson, TaskSpecJson, UpdateConfigJson } from "../../api/wire/service.ts";
 import {
   limitFields,
@@ -8,6 +7,7 @@ import {
   rollbackFields,
   updateFields,
 } from "../../project/fields/service-fields.ts";
+import { defaultOrderOf } from "../../project/values/route-flags.ts";
 import { parseLabels } from "../../project/values/values.ts";
 import { jsonOfFlags } from "./field-flags.ts";
 import type { ServiceFlags } from "./flags.ts";
@@ -53,11 +53,6 @@ export function updateConfigOf(
       : spec.RollbackConfig),
     ...changes,
   };
-}
-
-/** Docker's default order. For a service with routes, the daemon chooses. */
-export function defaultOrderOf({ Labels = {} }: ServiceSpecJson): Pick<UpdateConfigJson, "Order"> {
-  return routesLabel in Labels ? {} : { Order: "stop-first" };
 }
 
 function isEmpty(object: object): boolean {

@@ -3,17 +3,8 @@ import type { NetworkJson } from "../../api/wire/network.ts";
 import type { SecretJson } from "../../api/wire/secret.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import { stackLabel } from "../../project/names.ts";
+import type { StackState } from "../../project/specs/stack-state.ts";
 import { filterQuery, type Session } from "../session.ts";
-
-/** The objects of the cluster that matter for a stack. */
-export interface StackState {
-  /** Only the services of the stack. */
-  readonly services: readonly ServiceJson[];
-  /** All networks, because services may use external ones. */
-  readonly networks: readonly NetworkJson[];
-  readonly secrets: readonly SecretJson[];
-  readonly configs: readonly ConfigJson[];
-}
 
 /** Requests the state from the daemon. */
 export async function readState(session: Session, stack: string): Promise<StackState> {

@@ -1,11 +1,10 @@
 import type { FoundPathJson } from "../../api/wire/cluster-volume.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
 import { ApiError } from "../../client/connection/client.ts";
+import type { FoundPaths } from "../../project/folders/host-paths.ts";
 import { objectNames, taskLabel } from "../output/tasks.ts";
 import { patiently } from "../patiently.ts";
 import { filterQuery, type Session } from "../session.ts";
-
-export type FoundPaths = ReadonlyMap<string, FoundPathJson>;
 
 /** So many paths go into the address of one request. */
 const pathsPerRequest = 32;

@@ -4,7 +4,6 @@ import type {
   ServiceModeJson,
   ServiceSpecJson,
 } from "../../api/wire/service.ts";
-import { defaultOrderOf } from "../../cli/service/task-flags.ts";
 import { keysOfJson } from "../fields/field-keys.ts";
 import {
   containerFields,
@@ -19,6 +18,7 @@ import {
 import { imageLabel } from "../names.ts";
 import { isSameReference } from "../values/image-names.ts";
 import { privilegeSettingsOf } from "../values/privilege-settings.ts";
+import { defaultOrderOf } from "../values/route-flags.ts";
 import { compact, ownLabels, unless } from "./export-values.ts";
 
 /** The image as the compose file named it, unless `service update` has set another one since. */

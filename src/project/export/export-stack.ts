@@ -6,8 +6,8 @@ import type {
   MountJson,
   ServiceSpecJson,
 } from "../../api/wire/service.ts";
-import type { StackState } from "../../cli/stacks/stack-state.ts";
 import { scopedName, stackLabel } from "../names.ts";
+import type { StackState } from "../specs/stack-state.ts";
 import { recursiveWordOf } from "../values/bind-recursive.ts";
 import { containerKeys, deployFields, imageOf, portsOf } from "./export-fields.ts";
 import { compact, ownLabels, unless } from "./export-values.ts";

@@ -1,4 +1,3 @@
-import { durationText, sizeText } from "../export/export-values.ts";
 import {
   invalid,
   parseBoolean,
@@ -11,6 +10,7 @@ import {
   parseRatio,
 } from "../values/values.ts";
 import * as decode from "./decode.ts";
+import { durationText, sizeText } from "./units.ts";
 
 type FailureAction = "pause" | "continue" | "rollback";
 

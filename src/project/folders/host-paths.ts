@@ -1,9 +1,10 @@
 import type { FoundPathJson } from "../../api/wire/cluster-volume.ts";
 import type { MountJson, ServiceSpecJson } from "../../api/wire/service.ts";
-import type { FoundPaths } from "../../cli/volumes/find-paths.ts";
 import { scopedName } from "../names.ts";
 import type { VolumeFields } from "../schema/decode-service.ts";
 import type { StackModel } from "../schema/stack-model.ts";
+
+export type FoundPaths = ReadonlyMap<string, FoundPathJson>;
 
 /** What a deploy says of a path of the nodes. */
 export interface PathReport {

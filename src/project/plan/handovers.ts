@@ -1,10 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
-import { autoscaleLabel } from "../../api/syntax/autoscale/policy.ts";
 import { programOf } from "../../api/syntax/image-program.ts";
 import { describeStorage, overlapsAny, storagePathOf } from "../../api/syntax/storage-path.ts";
 import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
-import type { Session } from "../../cli/session.ts";
-import type { ServiceStep, StackPlan } from "./plan-stack.ts";
+import type { StackPlan } from "./plan-stack.ts";
 
 // The leader keeps a new writer away from a service that has given the volume up. It cannot do so for one whose change it
 // has not seen yet.
@@ -38,33 +36,6 @@ export function checkOrphans({ services, orphans }: StackPlan): string[] {
       throw new Error(`${message}; to run both, put both into the files`);
     }),
   );
-}
-
-/** Scales to 0 those of the later services that hand data to this one, and adds them to `stopped` as they are then. */
-export async function stopGivers(
-  session: Session,
-  taker: ServiceStep,
-  later: readonly ServiceStep[],
-  stopped: Map<string, ServiceJson>,
-): Promise<void> {
-  for (const giver of later) {
-    const path = handedPath(taker, giver);
-    if (path === undefined || giver.present === undefined || stopped.has(giver.name)) continue;
-    const { ID, Spec, Version } = giver.present;
-    const what = `service ${giver.name}, which hands ${describeStorage(path)} to ${taker.name}`;
-    if (Spec.Mode.Replicated === undefined || autoscaleLabel in Spec.Labels) {
-      session.warn(
-        `${what}, may write it until its own update has ended; \`skep deploy\` stops it first`,
-      );
-      continue;
-    }
-    session.print(`Stopping ${what}`);
-    await session.client.post(`/services/${ID}/update`, {
-      query: { version: Version.Index, registryAuthFrom: "spec" },
-      body: { ...Spec, Mode: { Replicated: { Replicas: 0 } } },
-    });
-    stopped.set(giver.name, await session.client.get<ServiceJson>(`/services/${ID}`));
-  }
 }
 
 function pathsOf(spec: ServiceSpecJson | undefined): string[] {

@@ -4,7 +4,6 @@ import { hasOwnEncryption } from "../../api/syntax/network-settings.ts";
 import type { NetworkJson } from "../../api/wire/network.ts";
 import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
 import { defined } from "../../base/defined.ts";
-import type { StackState } from "../../cli/stacks/stack-state.ts";
 import { scopedName, stackLabel } from "../names.ts";
 import type { Dependency } from "../schema/dependencies.ts";
 import type { StackModel } from "../schema/stack-model.ts";
@@ -16,6 +15,7 @@ import {
   type NetworkRequest,
   networkRequests,
 } from "../specs/stack-objects.ts";
+import type { StackState } from "../specs/stack-state.ts";
 import { compareSpecs, type FieldChange } from "./compare-specs.ts";
 
 /** The action for one secret or config. */

@@ -1,8 +1,10 @@
 import { composeServiceLabel } from "../../api/syntax/compose-labels.ts";
-import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
+import type { ServiceSpecJson } from "../../api/wire/service.ts";
 import { hasComposeMeaning, presentSpec, type UpContext } from "../meaning/draft.ts";
-import { fittedKey, scopedName } from "../names.ts";
+import { serviceNameOf } from "../names.ts";
 import type { StackModel } from "../schema/stack-model.ts";
+import { serviceSpecOf } from "../specs/stack-service.ts";
+import type { StackState } from "../specs/stack-state.ts";
 import type { ServiceStep, StackPlan } from "./plan-stack.ts";
 
 export interface UpNotes {
@@ -53,13 +55,14 @@ export function upNotes(
  */
 export function withUpSteps(stack: string, { up }: StackModel, plan: StackPlan): StackPlan {
   const steps = new Map(plan.services.map((step) => [step.name, step]));
-  const stepOf = (key: string) => steps.get(scopedName(stack, fittedKey(stack, key)));
+  const stepOf = (key: string) => steps.get(serviceNameOf(stack, key));
   const warnings = [...plan.warnings];
   for (const [key, { isEarlier, heldKeys, restartsWith }] of up?.services ?? []) {
     const step = stepOf(key);
     if (step?.present === undefined) continue;
     if (isReplaced(step)) {
-      if (isEarlier && heldKeys.length === 0) steps.set(step.name, withLabel(step, key));
+      if (isEarlier && heldKeys.length === 0)
+        steps.set(step.name, { ...step, spec: withLabel(step.spec, key) });
       continue;
     }
     for (const other of restartsWith.filter((name) => isReplaced(stepOf(name)))) {
@@ -71,21 +74,22 @@ export function withUpSteps(stack: string, { up }: StackModel, plan: StackPlan):
   return { ...plan, services: [...steps.values()], warnings };
 }
 
-/** `stack deploy` leaves a service the label of `skep deploy`, since removing it would replace the tasks. */
-export function keepComposeLabels(
-  specs: readonly ServiceSpecJson[],
-  present: readonly ServiceJson[],
-): void {
-  const containers = new Map(
-    present.map(({ Spec }) => [Spec.Name, Spec.TaskTemplate.ContainerSpec]),
-  );
-  for (const {
-    Name,
-    TaskTemplate: { ContainerSpec: container },
-  } of specs) {
-    const key = containers.get(Name)?.Labels?.[composeServiceLabel];
-    if (container && key) container.Labels = { [composeServiceLabel]: key, ...container.Labels };
-  }
+/** Pure: the specs of the model. `stack deploy` leaves a service the label of `skep deploy`, or its tasks would be replaced. */
+export function serviceSpecs(
+  stack: string,
+  model: StackModel,
+  state: StackState,
+): ServiceSpecJson[] {
+  const ids = {
+    secrets: new Map(state.secrets.map(({ ID, Spec }) => [Spec.Name, ID])),
+    configs: new Map(state.configs.map(({ ID, Spec }) => [Spec.Name, ID])),
+  };
+  return model.services.map((service) => {
+    const spec = serviceSpecOf(stack, service, model, ids);
+    const present = state.services.find(({ Spec }) => Spec.Name === spec.Name)?.Spec;
+    const key = present?.TaskTemplate.ContainerSpec?.Labels?.[composeServiceLabel];
+    return key ? withLabel(spec, key) : spec;
+  });
 }
 
 function isReplaced(step: ServiceStep | undefined): boolean {
@@ -94,9 +98,9 @@ function isReplaced(step: ServiceStep | undefined): boolean {
   );
 }
 
-function withLabel(step: ServiceStep, key: string): ServiceStep {
-  const spec = structuredClone(step.spec);
+function withLabel(given: ServiceSpecJson, key: string): ServiceSpecJson {
+  const spec = structuredClone(given);
   const container = spec.TaskTemplate.ContainerSpec;
   if (container) container.Labels = { [composeServiceLabel]: key, ...container.Labels };
-  return { ...step, spec };
+  return spec;
 }

@@ -1,33 +1,30 @@
 import type { ReleaseRequestJson } from "../../api/wire/release.ts";
-import type { BuiltStack } from "../../cli/deploy/build-images.ts";
-import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
 import { configText } from "../export/print-config.ts";
 import { imageLabel } from "../names.ts";
 import type { StackModel } from "../schema/stack-model.ts";
 import { networkRequests } from "../specs/stack-objects.ts";
 import type { StackPlan } from "./plan-stack.ts";
 import { inReleaseOrder } from "./release-order.ts";
+import type { BuiltStack } from "./resolve-images.ts";
 
-/** The content of the release that carries out a plan. */
-export async function releaseContent(
+/** Pure: the content of the release that carries out a plan. `logins` has registry credentials by image. */
+export function releaseContent(
   stack: string,
   plan: StackPlan,
   { model, images }: BuiltStack,
-  withRegistryAuth: boolean,
-): Promise<ReleaseRequestJson> {
+  logins?: ReadonlyMap<string, string>,
+): ReleaseRequestJson {
   const Services = [];
   for (const { spec, present, changes, dependsOn } of inReleaseOrder(plan.services)) {
     const image = spec.Labels[imageLabel] ?? "";
-    const built = images.get(image);
-    const login = withRegistryAuth && built === undefined ? await registryAuthHeaders(image) : {};
     Services.push({
       // Another client may have written the same settings in another way, and that difference would replace the tasks.
       Spec: present !== undefined && changes.length === 0 ? present.Spec : spec,
       DependsOn: dependsOn.flatMap(({ service, condition }) =>
         condition === undefined ? [] : { Service: service, Condition: condition },
       ),
-      RegistryAuth: Object.values(login)[0] ?? "",
-      BuildKey: built?.key ?? "",
+      RegistryAuth: logins?.get(image) ?? "",
+      BuildKey: images.get(image)?.key ?? "",
     });
   }
   return {

@@ -1,9 +1,8 @@
-import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
-import { pinImage, withDigest } from "../../cli/service/pin-image.ts";
-import type { Session } from "../../cli/session.ts";
-import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
+import type { DistributionJson } from "../../api/wire/image.ts";
+import type { ServiceSpecJson } from "../../api/wire/service.ts";
 import { imageOf as exportedImageOf } from "../export/export-fields.ts";
-import { imageLabel } from "../names.ts";
+import { imageLabel, serviceNameOf } from "../names.ts";
+import type { StackModel } from "../schema/stack-model.ts";
 import { isSameReference } from "../values/image-names.ts";
 
 /** When to ask the registry for the current digest of a tag. */
@@ -19,59 +18,72 @@ export interface BuiltImage {
   readonly architecture: string;
 }
 
-/**
- * Replaces the tags of images in `specs` by digests, like `docker stack deploy --resolve-image`. A service whose image
- * has the same name as before keeps its digest with "changed" and "never", and when the registry does not answer. Each
- * image is resolved only once, so that services with the same image get the same digest. `services` are the existing
- * ones. The images whose registry has failed are added to `unchecked`.
- */
-export async function resolveImages(
-  session: Session,
-  specs: readonly ServiceSpecJson[],
-  services: readonly ServiceJson[],
-  choice: ResolveImage | ((spec: ServiceSpecJson) => ResolveImage),
-  built: ReadonlyMap<string, BuiltImage> = new Map(),
-  unchecked = new Set<string>(),
-): Promise<ServiceSpecJson[]> {
-  const resolved: ServiceSpecJson[] = [];
-  const pinnedSpecs = new Map<string, ServiceSpecJson>();
-  for (const spec of specs) {
-    const current = services.find((service) => service.Spec.Name === spec.Name)?.Spec;
-    const image = imageOf(spec);
-    const own = built.get(image);
-    if (own !== undefined) {
-      // The tag is not asked for, because another build may have moved it already.
-      const platforms = own.architecture ? [{ os: "linux", architecture: own.architecture }] : [];
-      resolved.push(own.id === "" ? spec : withDigest(spec, own.id, platforms));
-      continue;
-    }
-    const when = typeof choice === "string" ? choice : choice(spec);
-    if (when === "edited" && current !== undefined && exportedImageOf(current) === image) {
-      resolved.push(withImageOf(spec, current));
-      continue;
-    }
-    const isSame = current !== undefined && current.Labels[imageLabel] === image;
-    if (when === "never" || (when === "changed" && isSame)) {
-      resolved.push(isSame ? withImageOf(spec, current) : spec);
-      continue;
-    }
-    const earlier = pinnedSpecs.get(image);
-    const pinned =
-      earlier === undefined
-        ? await pinImage(session, spec, await registryAuthHeaders(image), () =>
-            unchecked.add(image),
-          )
-        : withImageOf(spec, earlier);
-    pinnedSpecs.set(image, pinned);
-    // Docker spells the same image differently, and another spelling would replace all tasks.
-    const isKept =
-      isSame && (imageOf(pinned) === image || isSameReference(imageOf(pinned), imageOf(current)));
-    resolved.push(isKept ? withImageOf(spec, current) : pinned);
-  }
-  return resolved;
+export interface BuiltStack {
+  /** Each of its services has an image. */
+  readonly model: StackModel;
+  /** By the names of images in the model. */
+  readonly images: ReadonlyMap<string, BuiltImage>;
 }
 
-function imageOf({ TaskTemplate }: ServiceSpecJson): string {
+/** Pure: when the image of each spec is resolved. A service's `pull_policy` narrows "always". */
+export function imageChoices(stack: string, { up }: StackModel, given: ResolveImage) {
+  const byName = new Map(
+    [...(up?.services ?? [])].map(([key, one]) => [serviceNameOf(stack, key), one]),
+  );
+  return ({ Name }: ServiceSpecJson) =>
+    (given === "always" && byName.get(Name)?.resolveImage) || given;
+}
+
+/** Pure: the spec with its final image, or undefined if the registry must be asked. `current` is the spec that runs. */
+export function withKnownImage(
+  spec: ServiceSpecJson,
+  current: ServiceSpecJson | undefined,
+  when: ResolveImage,
+  own: BuiltImage | undefined,
+): ServiceSpecJson | undefined {
+  if (own !== undefined) {
+    // The tag is not asked for, because another build may have moved it already.
+    const platforms = own.architecture ? [{ os: "linux", architecture: own.architecture }] : [];
+    return own.id === "" ? spec : withDigest(spec, own.id, platforms);
+  }
+  const named =
+    current && when === "edited" ? exportedImageOf(current) : current?.Labels[imageLabel];
+  if (current && when !== "always" && named === imageOf(spec)) return withImageOf(spec, current);
+  return when === "never" ? spec : undefined;
+}
+
+/** Pure: the spec with the image of `pinned`. If the registry has not answered, an unchanged name keeps its digest. */
+export function withPinnedImage(
+  spec: ServiceSpecJson,
+  current: ServiceSpecJson | undefined,
+  pinned: ServiceSpecJson,
+): ServiceSpecJson {
+  // Docker spells the same image differently, and another spelling would replace all tasks.
+  const isKept =
+    current?.Labels[imageLabel] === imageOf(spec) &&
+    (imageOf(pinned) === imageOf(spec) || isSameReference(imageOf(pinned), imageOf(current)));
+  return withImageOf(spec, isKept ? current : pinned);
+}
+
+/** Pure: sets the digest and the platforms of the image. */
+export function withDigest(
+  spec: ServiceSpecJson,
+  digest: string,
+  platforms: DistributionJson["Platforms"],
+): ServiceSpecJson {
+  const pinned = structuredClone(spec);
+  const task = pinned.TaskTemplate;
+  task.ContainerSpec = { ...task.ContainerSpec, Image: `${task.ContainerSpec?.Image}@${digest}` };
+  if (platforms.length > 0) {
+    task.Placement = {
+      ...task.Placement,
+      Platforms: platforms.map(({ os, architecture }) => ({ OS: os, Architecture: architecture })),
+    };
+  }
+  return pinned;
+}
+
+export function imageOf({ TaskTemplate }: ServiceSpecJson): string {
   return TaskTemplate.ContainerSpec?.Image ?? "";
 }
 

@@ -9,7 +9,6 @@ import type {
   UpdateConfigJson,
 } from "../../api/wire/service.ts";
 import { defined } from "../../base/defined.ts";
-import { defaultOrderOf } from "../../cli/service/task-flags.ts";
 import { jsonOfKeys } from "../fields/field-keys.ts";
 import {
   limitFields,
@@ -25,7 +24,7 @@ import { servicePorts } from "../schema/service-ports.ts";
 import type { StackModel, StackService } from "../schema/stack-model.ts";
 import { withKeepSource } from "../values/keep-source.ts";
 import type { PortRequest } from "../values/ports.ts";
-import { withRoutes } from "../values/route-flags.ts";
+import { defaultOrderOf, withRoutes } from "../values/route-flags.ts";
 import { withSkepLabels } from "../values/skep-labels.ts";
 import { containerOf, type FileIds } from "./stack-container.ts";
 import { stackRoutes } from "./stack-routes.ts";

@@ -4,6 +4,7 @@ import {
   routesLabel,
   routeTexts,
 } from "../../api/syntax/routes/route-text.ts";
+import type { ServiceSpecJson, UpdateConfigJson } from "../../api/wire/service.ts";
 import { changedList } from "./lists.ts";
 
 /** Pure: the labels of a service after routes were added by `flag`, and removed. A route replaces one of its name. */
@@ -18,4 +19,9 @@ export function withRoutes(
   const { [routesLabel]: label, ...others } = labels;
   const texts = changedList(routeTexts(label), added, removed.map(routeNameIn), routeNameIn);
   return texts.length === 0 ? others : { ...others, [routesLabel]: texts.join(";") };
+}
+
+/** Docker's default order. For a service with routes, the daemon chooses. */
+export function defaultOrderOf({ Labels = {} }: ServiceSpecJson): Pick<UpdateConfigJson, "Order"> {
+  return routesLabel in Labels ? {} : { Order: "stop-first" };
 }

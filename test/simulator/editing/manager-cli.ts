@@ -52,7 +52,7 @@ export class ManagerCli extends ApiClient {
     );
     problems.check();
     const plan = await makePlan(this.#session, stack, model, "never");
-    const content = await releaseContent(stack, plan, { model, images: new Map() }, false);
+    const content = releaseContent(stack, plan, { model, images: new Map() });
     return [...plan.warnings, ...(await this.#release("releases", content, timeoutMs))];
   }
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import type { ServiceJson, ServiceSpecJson } from "../../../src/api/wire/service.ts";
+import { resolveImages } from "../../../src/cli/plan/make-plan.ts";
 import type { Session } from "../../../src/cli/session.ts";
 import { ApiClient } from "../../../src/client/connection/client.ts";
-import { resolveImages } from "../../../src/project/plan/resolve-images.ts";
 
 function aSpec(name: string, image: string): ServiceSpecJson {
   return {

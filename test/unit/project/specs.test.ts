@@ -4,7 +4,6 @@ import type { NetworkJson } from "../../../src/api/wire/network.ts";
 import type { ServiceJson, ServiceSpecJson } from "../../../src/api/wire/service.ts";
 import type { TaskJson, TaskStateJson } from "../../../src/api/wire/task.ts";
 import { conditionProgress } from "../../../src/cli/rollout/wait-for.ts";
-import type { StackState } from "../../../src/cli/stacks/stack-state.ts";
 import { configText } from "../../../src/project/export/print-config.ts";
 import { readStack } from "../../../src/project/meaning/read-stack.ts";
 import { compareSpecs } from "../../../src/project/plan/compare-specs.ts";
@@ -17,6 +16,7 @@ import {
   networkRequests,
 } from "../../../src/project/specs/stack-objects.ts";
 import { serviceSpecOf } from "../../../src/project/specs/stack-service.ts";
+import type { StackState } from "../../../src/project/specs/stack-state.ts";
 import { read } from "./helpers.ts";
 
 const noIds = { secrets: new Map<string, string>(), configs: new Map<string, string>() };

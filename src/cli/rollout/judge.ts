@@ -1,0 +1,159 @@
+import type { NodeJson } from "../../api/wire/node.ts";
+import { taskReason } from "../../api/wire/reasons.ts";
+import { hasSlots, type ServiceJson, type ServiceSpecJson } from "../../api/wire/service.ts";
+import type { TaskJson, TaskStateJson } from "../../api/wire/task.ts";
+
+const stateOrder: readonly TaskStateJson[] = [
+  "new",
+  "pending",
+  "assigned",
+  "accepted",
+  "preparing",
+  "ready",
+  "starting",
+  "running",
+  "complete",
+];
+
+/** How a service stands. Only the first three fields are known without its tasks and the nodes. */
+export interface Verdict {
+  /** One word of the leader's. Without it, a job that runs no task is "idle". */
+  readonly state: string;
+  readonly serves: boolean;
+  readonly hasFault: boolean;
+  readonly wanted: number;
+  /** The slots that run, or of a job have completed. */
+  readonly running: number;
+  /** Every slot or node runs exactly one task, and that task has the current spec. */
+  readonly converged: boolean;
+  /** A task runs or has run. */
+  readonly hasStarted: boolean;
+  /** Every slot runs, or has done its work and is not restarted. */
+  readonly isUp: boolean;
+  /** It has converged, and no update is in progress. */
+  readonly isHealthy: boolean;
+  readonly hasCompleted: boolean;
+  /** A task that gets no replacement, so that the service never completes. */
+  readonly givenUp: TaskJson | undefined;
+}
+
+/** Pure: the leader's judgement of a service. Only for dockerd and leaders before 0.4.0 are tasks counted here. */
+export function judge(
+  service: ServiceJson,
+  allTasks: readonly TaskJson[] = [],
+  nodes: readonly NodeJson[] = [],
+): Verdict {
+  const { Standing, Spec } = service;
+  const { tasks, bySlot, goal } = runOf(service, allTasks, nodes);
+  const wanted = Standing?.Wanted ?? wantedTasks(service, nodes, bySlot.size);
+  const running = Standing?.Ready ?? count(bySlot.values(), goal);
+  const converged = running >= wanted && (!hasSlots(service) || bySlot.size <= wanted);
+  const shared = { wanted, running, converged, isHealthy: converged && isSettled(service) };
+  if (Standing !== undefined)
+    return {
+      ...shared,
+      state: Standing.State,
+      serves: Standing.Serves,
+      hasFault: Standing.Problem !== "",
+      hasStarted: Standing.HasStarted,
+      isUp: Standing.State === "running" || running >= wanted,
+      hasCompleted: Standing.Completed >= wanted,
+      givenUp: tasks.find(({ ID }) => isSettled(service) && ID === Standing.GivenUpTaskID),
+    };
+  const state = countedState(service);
+  const replicas = Spec.Mode.Replicated?.Replicas;
+  const ended = count(tasks, "complete");
+  // Counts cannot tell a script that is done from a server that has ended.
+  const mayEnd = (Spec.TaskTemplate.RestartPolicy?.Condition ?? "any") !== "any";
+  return {
+    ...shared,
+    state,
+    serves: state !== "down" || mayEnd,
+    hasFault: state === "down",
+    hasStarted: wanted === 0 || count(tasks, "running") + ended > 0,
+    isUp:
+      running + (mayEnd ? count(newestBySlot(service, tasks).values(), "complete") : 0) >= wanted,
+    // A global service has no tasks shortly after its creation.
+    isHealthy: shared.isHealthy && (wanted > 0 || replicas === 0),
+    hasCompleted: isJob(Spec) ? converged : ended >= (replicas ?? Math.max(1, tasks.length)),
+    givenUp: lastAttempt(service, tasks),
+  };
+}
+
+/** Pure: the tasks without those of a job's earlier runs, the one that stands for each slot, and the state that they shall reach. */
+export function runOf(service: ServiceJson, all: readonly TaskJson[], nodes: readonly NodeJson[]) {
+  const iteration = service.JobStatus?.JobIteration.Index ?? 0;
+  const tasks = all.filter((task) => (task.JobIteration?.Index ?? 0) === iteration);
+  const goal: TaskStateJson = isJob(service.Spec) ? "complete" : "running";
+  const bySlot = new Map<string, TaskJson>();
+  for (const task of tasks) {
+    if (goal === "running" && task.DesiredState !== goal && task.DesiredState !== "ready") continue;
+    if (nodes.some(({ ID, Status }) => ID === task.NodeID && Status.State === "down")) continue;
+    const other = bySlot.get(slotOf(service, task));
+    if (other === undefined || rank(task) < rank(other)) bySlot.set(slotOf(service, task), task);
+  }
+  return { tasks, bySlot, goal };
+}
+
+export function newestBySlot(service: ServiceJson, tasks: TaskJson[]): Map<string, TaskJson> {
+  const byAge = tasks.toSorted((a, b) => Date.parse(a.CreatedAt) - Date.parse(b.CreatedAt));
+  return new Map(byAge.map((task) => [slotOf(service, task), task]));
+}
+
+/** Whether no update is in progress. */
+export function isSettled({ UpdateStatus }: ServiceJson): boolean {
+  return [undefined, "completed", "rollback_completed"].includes(UpdateStatus?.State);
+}
+
+export function isJob({ Mode }: ServiceSpecJson): boolean {
+  return (Mode.ReplicatedJob ?? Mode.GlobalJob) !== undefined;
+}
+
+function countedState({ Spec, ServiceStatus, JobStatus }: ServiceJson): string {
+  const { RunningTasks = 0, DesiredTasks = 0 } = ServiceStatus ?? {};
+  if (JobStatus !== undefined) return RunningTasks > 0 ? "running" : "idle";
+  // The API does not count the tasks of a global service while they wait for a restart.
+  if (DesiredTasks === 0) return Spec.Mode.Global ? "no running tasks" : "stopped";
+  return RunningTasks >= DesiredTasks ? "running" : RunningTasks === 0 ? "down" : "degraded";
+}
+
+// Constraints and paused nodes decide where a global service runs, so the existing tasks tell how many are wanted.
+function wantedTasks(service: ServiceJson, nodes: readonly NodeJson[], slotCount: number): number {
+  const { Replicated, ReplicatedJob, GlobalJob } = service.Spec.Mode;
+  if (Replicated !== undefined) return Replicated.Replicas ?? 1;
+  if (ReplicatedJob !== undefined) return ReplicatedJob.TotalCompletions ?? 1;
+  const constrained = (service.Spec.TaskTemplate.Placement?.Constraints?.length ?? 0) > 0;
+  // A job has no monitor time, so without a task it would count as complete before it started.
+  if (constrained) return GlobalJob === undefined ? slotCount : Math.max(1, slotCount);
+  const eligible = nodes.filter(
+    ({ Status, Spec }) => Status.State === "ready" && Spec.Availability === "active",
+  ).length;
+  return Math.max(eligible, slotCount);
+}
+
+function lastAttempt(service: ServiceJson, tasks: readonly TaskJson[]): TaskJson | undefined {
+  const { Condition, MaxAttempts = 0 } = service.Spec.TaskTemplate.RestartPolicy ?? {};
+  // A task that was rejected for a fault of its node is replaced whatever the policy says.
+  const failed = tasks.filter(
+    (task) =>
+      task.Status.State === "failed" ||
+      (task.Status.State === "rejected" && taskReason(task) !== "node-fault"),
+  );
+  return failed.find((task) => {
+    const attempts = failed.filter((other) => slotOf(service, other) === slotOf(service, task));
+    return Condition === "none" || (MaxAttempts > 0 && attempts.length > MaxAttempts);
+  });
+}
+
+function slotOf(service: ServiceJson, task: TaskJson): string {
+  return hasSlots(service) ? String(task.Slot ?? 0) : (task.NodeID ?? task.ID);
+}
+
+function count(tasks: Iterable<TaskJson>, state: TaskStateJson): number {
+  return [...tasks].filter(({ Status }) => Status.State === state).length;
+}
+
+function rank(task: TaskJson): number {
+  const order = stateOrder.indexOf(task.Status.State ?? "new");
+  return order < 0 ? stateOrder.length : -order;
+}
