@@ -1,5 +1,5 @@
 import { type FileHandle, open } from "node:fs/promises";
-import { syncFileSystem } from "./linux-files.ts";
+import { syncFileSystem } from "../../base/kernel/sync-file-system.ts";
 
 const stepBytes = 32 * 2 ** 20;
 

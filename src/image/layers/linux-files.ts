@@ -18,7 +18,6 @@ const sysSyncFileRange = libc.func(
   "int sync_file_range(int fd, int64_t offset, int64_t bytes, unsigned int flags)",
 );
 const syncFileRangeWrite = 2;
-const sysSyncfs = libc.func("int syncfs(int fd)");
 
 /** Overlayfs does not show the lower layers of a folder that has this attribute with the value "y". */
 export const opaqueXattr = "trusted.overlay.opaque";
@@ -73,15 +72,4 @@ export function readXattrs(fd: number): Map<string, Buffer> {
 /** Has the kernel begin to write a file to the disk, and does not wait for that. */
 export function beginWriteback(fd: number): void {
   sysSyncFileRange(fd, 0, 0, syncFileRangeWrite);
-}
-
-/** Writes all pending data of a file system to the disk, without blocking this thread. */
-export function syncFileSystem(fd: number): Promise<void> {
-  return new Promise((resolve, reject) => {
-    sysSyncfs.async(fd, (error: unknown, result: number) => {
-      if (error || result !== 0)
-        reject(new ClusterError("INTERNAL", "cannot sync the file system"));
-      else resolve();
-    });
-  });
 }

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { isEntryPath, type Owner } from "../../api/syntax/project-files/archive.ts";
 import { syncFolder } from "../../base/atomic-file.ts";
 import { field } from "../../base/json-field.ts";
-import { syncFileSystemOf } from "../volumes/copies/files.ts";
+import { syncFileSystemOf } from "../../base/kernel/sync-file-system.ts";
 import { createEntry, readFlags, statOf, withOpen } from "./entry-files.ts";
 import type { Laid } from "./next-lay-step.ts";
 

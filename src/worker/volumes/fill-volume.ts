@@ -5,8 +5,8 @@ import { syncFolder } from "../../base/atomic-file.ts";
 import { runCommand } from "../../base/command.ts";
 import { unmount } from "../../base/kernel/linux.ts";
 import { openInRoot, openPathOnly } from "../../base/kernel/open-in-root.ts";
+import { syncFileSystemOf } from "../../base/kernel/sync-file-system.ts";
 import { mountOverlay } from "../../runtime/rootfs/mount-overlay.ts";
-import { syncFileSystemOf } from "./copies/files.ts";
 
 const copyTimeoutMs = 600_000;
 

@@ -1,14 +1,15 @@
 import { createHash } from "node:crypto";
 import { mkdir, readdir, stat, utimes } from "node:fs/promises";
 import { join } from "node:path";
-import { syncFolder } from "../../../base/atomic-file.ts";
+import { setMarker, syncFolder } from "../../../base/atomic-file.ts";
 import { bytesToBase36 } from "../../../base/ids.ts";
+import { syncFileSystemOf } from "../../../base/kernel/sync-file-system.ts";
 import { optionsDigestOf } from "../../../model/volumes/other-options.ts";
 import { isAnonymous, isVolumeName, needsMount, type Volume } from "../volume.ts";
 import { checkNotDockers, readRecord, writeRecord } from "../volume-records.ts";
 import { readAdoptionMark } from "./adoption-mark.ts";
 import { type Copy, isCopyId, isUnderName, type NewCopy } from "./copy.ts";
-import { ifPresent, isEmptyFolder, moveFolder, setMarker, syncFileSystemOf } from "./files.ts";
+import { ifPresent, isEmptyFolder, moveFolder } from "./files.ts";
 import { readGeneration } from "./generation-file.ts";
 import type { Trash } from "./trash.ts";
 

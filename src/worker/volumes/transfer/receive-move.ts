@@ -1,10 +1,10 @@
 import { withDeadline } from "../../../base/async/deadline.ts";
 import { type Clock, sleep } from "../../../base/clock.ts";
+import { syncFileSystemOf } from "../../../base/kernel/sync-file-system.ts";
 import type { Random } from "../../../base/random.ts";
 import type { DescribeCopyResponse } from "../../../gen/skep/DescribeCopyResponse.ts";
 import type { ChannelPool } from "../../../rpc/channel-pool.ts";
 import type { TaskImages } from "../../images/task-images.ts";
-import { syncFileSystemOf } from "../copies/files.ts";
 import type { Filling } from "./filling.ts";
 import { patiently } from "./patiently.ts";
 import { describeRemote, remoteSender, sourceOf } from "./remote-sender.ts";

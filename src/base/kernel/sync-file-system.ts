@@ -1,0 +1,26 @@
+import { open } from "node:fs/promises";
+import koffi from "koffi";
+import { ClusterError } from "../errors.ts";
+
+const sysSyncfs = koffi.load(null).func("int syncfs(int fd)");
+
+/** Writes all pending data of a file system to the disk, without blocking this thread. */
+export function syncFileSystem(fd: number): Promise<void> {
+  return new Promise((resolve, reject) => {
+    sysSyncfs.async(fd, (error: unknown, result: number) => {
+      if (error || result !== 0)
+        reject(new ClusterError("INTERNAL", "cannot sync the file system"));
+      else resolve();
+    });
+  });
+}
+
+/** The same for the file system of a folder. For a large tree, it is much quicker than a sync of each file. */
+export async function syncFileSystemOf(path: string): Promise<void> {
+  const folder = await open(path, "r");
+  try {
+    await syncFileSystem(folder.fd);
+  } finally {
+    await folder.close();
+  }
+}
