@@ -1,5 +1,5 @@
 import { isClusterError } from "../base/errors.ts";
-import { ApiError } from "../client/connection/client.ts";
+import { ApiError } from "../client/routes/api-error.ts";
 import { pause } from "./pause.ts";
 import type { Session } from "./session.ts";
 

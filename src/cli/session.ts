@@ -1,5 +1,6 @@
 import { errorMessage } from "../base/errors.ts";
-import { type ApiClient, ApiError } from "../client/connection/client.ts";
+import type { ApiClient } from "../client/connection/client.ts";
+import { ApiError } from "../client/routes/api-error.ts";
 import { invalid } from "../project/values/values.ts";
 import { escapeControlInLines } from "./text/escape-control.ts";
 import { type Column, formatList, isTemplate } from "./text/list.ts";

@@ -1,5 +1,5 @@
 import type { Readable } from "node:stream";
-import { hasReason } from "../api/syntax/reasons/from-texts.ts";
+import { reasonHeader } from "../api/syntax/reasons/kinds.ts";
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/log.ts";
 import type { Random } from "../base/random.ts";
@@ -90,7 +90,7 @@ export class RestApp {
     const found =
       this.#router.find(request.method, path) ??
       (request.method === "HEAD" ? this.#router.find("GET", path) : undefined);
-    if (found === undefined) throw new HttpError(404, "page not found");
+    if (found === undefined) throw new HttpError(404, "page not found", "unknown-route");
     const restRequest: RestRequest = {
       method: request.method,
       path,
@@ -129,9 +129,10 @@ export class RestApp {
   #errorReply(request: AppRequest, shown: HttpError, error: unknown): Reply {
     const fields = { method: request.method, status: shown.status, err: error };
     // An update of an outdated version is an error of the client, although Docker's status for it is 500.
-    const isServerError = shown.status === 500 && !hasReason(shown, "out-of-date");
+    const isServerError = shown.status === 500 && shown.reason !== "out-of-date";
     if (isServerError) this.#context.log.warn(fields, "request failed");
     else this.#context.log.debug(fields, "request refused");
-    return { kind: "json", status: shown.status, body: { message: shown.message } };
+    const headers = shown.reason === undefined ? {} : { [reasonHeader]: shown.reason };
+    return { kind: "json", status: shown.status, body: { message: shown.message }, headers };
   }
 }

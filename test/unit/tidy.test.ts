@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
+import { allRoutes } from "../../src/rest/routes/all-routes.ts";
 
 /**
  * What each folder of src/ may import besides itself: the table of docs/internals/architecture.md.
@@ -46,12 +47,13 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   rest: ["base", "api", "model", "gen"],
   disk: ["base", "model", "gen", "image", "runtime", "worker", "rest/backend", "rest/backend.ts"],
   doctor: ["base", "model", "gen", "runtime", "network", "overlay", "worker", "rest/backend"],
-  client: ["base", "api", "cli"],
+  client: ["base", "api"],
   project: ["base", "api"],
   cli: ["base", "api", "client", "project"],
   dashboard: [
     "base",
     "api",
+    "client/routes",
     "cli/output/units.ts",
     "cli/volumes/volume-texts.ts",
     "cli/rollout/judge.ts",
@@ -166,6 +168,10 @@ const folders = [...new Set(files.map(({ path }) => folderOf(path)))].filter(
   (name) => name !== undefined,
 );
 
+const resources = new Set(allRoutes.map(({ pattern }) => pattern.split("/")[1]));
+const apiPath = new RegExp(`["\`]/(api/)?(${[...resources].join("|")})[/?$"\`]`);
+const rawCall = /\b(client|api|separate\(\))\s*\.(get|post|delete|stream|hijack)[<(]/i;
+
 describe("the source tree", () => {
   it("imports only downward", () => {
     const wrong = files.flatMap(({ path, text }) =>
@@ -208,6 +214,15 @@ describe("the source tree", () => {
       .map(({ path }) => path)
       .filter((path) => !mayMatchMessages.includes(path));
     assert.deepEqual(wrong, []);
+  });
+
+  it("leaves the paths of the API to the client", () => {
+    // The console's proxy passes on the paths that the client has built in the page.
+    const wrong = files
+      .filter(({ path }) => /^(cli|project|dashboard)\//.test(path))
+      .filter(({ text }) => apiPath.test(text) || rawCall.test(text))
+      .map(({ path }) => path);
+    assert.deepEqual(wrong, ["cli/dashboard/proxy.ts"]);
   });
 
   it("has files of a readable length", () => {
@@ -260,6 +275,7 @@ describe("the tidy test", () => {
         matchesMessage.some((pattern) => pattern.test(code)),
         code,
       );
+    assert.ok(apiPath.test('ask("/nodes/" + id)') && !apiPath.test('"/console/stream"'));
     assert.equal(withoutComments("a // Date.now\n/* x */b"), "a \nb");
   });
 });

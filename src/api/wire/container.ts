@@ -15,5 +15,5 @@ export interface ContainerSummaryJson {
   Status: string;
   HostConfig: { NetworkMode: string };
   NetworkSettings: { Networks: Record<string, object> };
-  Mounts: object[];
+  Mounts: { Name?: string; Source?: string }[];
 }

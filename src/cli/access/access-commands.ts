@@ -1,7 +1,6 @@
 import { isIP } from "node:net";
 import { join, resolve } from "node:path";
 import type { Command } from "commander";
-import type { WhoAmIJson } from "../../api/wire/access.ts";
 import { invalid, parseCount } from "../../project/values/values.ts";
 import type { OpenSession } from "../session.ts";
 import { caDays, ensureCa, issueClient, issueServer } from "./api-certificates.ts";
@@ -54,7 +53,7 @@ export function addAccessCommands(program: Command, open: OpenSession): void {
     .description("Show your name and rights at the daemon")
     .action(async () => {
       const session = open();
-      const { User, Via, Rights } = await session.client.get<WhoAmIJson>("/access/whoami");
+      const { User, Via, Rights } = await session.client.system.whoAmI();
       session.print(`${User} (${Via}): ${Rights.join(", ")}`);
     });
 }

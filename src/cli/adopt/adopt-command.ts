@@ -18,8 +18,8 @@ export function addAdoptCommand(program: Command, open: OpenSession): void {
 async function adopt(session: Session, name: string, secrets: boolean): Promise<void> {
   const again = `run "skep adopt ${name}" again to continue`;
   session.setUnfinished?.(again);
-  const answer = await session.client
-    .stream("POST", "/swarm/adopt", { query: { name, secrets } }, session.interrupted)
+  const answer = await session.client.swarm
+    .adopt({ name, secrets, signal: session.interrupted })
     .catch(explainOldDaemon("skep adopt"));
   const items = new Map<string, AdoptionItemJson>();
   for await (const line of linesOf(answer)) {

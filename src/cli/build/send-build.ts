@@ -1,14 +1,10 @@
 import { stat } from "node:fs/promises";
 import type { Readable } from "node:stream";
 import type { BuildLineJson } from "../../api/wire/build.ts";
-import {
-  buildSessionPath,
-  folderContext,
-  imageContextPrefix,
-} from "../../api/wire/build-session.ts";
+import { folderContext, imageContextPrefix } from "../../api/wire/build-session.ts";
 import { ClusterError } from "../../base/errors.ts";
-import { ApiError } from "../../client/connection/client.ts";
 import { linesOf } from "../../client/connection/lines-of.ts";
+import { ApiError } from "../../client/routes/api-error.ts";
 import type { Session } from "../session.ts";
 import { type LocalContext, openContext } from "./context-files.ts";
 
@@ -83,12 +79,10 @@ async function inSession(
   const query = new URLSearchParams(call.query);
   query.set("contexts", JSON.stringify(Object.fromEntries(named)));
   if (call.isLocal) query.set("local", "true");
-  const socket = await client
-    .upgradeToHttp2(`${buildSessionPath}?${query}`, interrupted)
-    .catch((error) => {
-      if (error instanceof ApiError && withoutSession.includes(error.status)) return undefined;
-      throw error;
-    });
+  const socket = await client.buildSession(query, interrupted).catch((error) => {
+    if (error instanceof ApiError && withoutSession.includes(error.status)) return undefined;
+    throw error;
+  });
   return socket && serveBuild(socket, { ...call, contexts, agents }, interrupted);
 }
 
@@ -105,7 +99,7 @@ async function asArchive(
   const { packContext } = await import("./pack-context.ts");
   const upload = packContext(context, dockerfile);
   return await client
-    .stream("POST", `/build?${query}`, { headers, upload }, interrupted)
+    .build(query, { headers, upload, signal: interrupted })
     .catch((error: unknown) => {
       throw upload.errored ?? error;
     });

@@ -46,7 +46,7 @@ export function addBuildCommands(program: Command, open: OpenSession): void {
     .description("Remove the build cache, unless a build is running")
     .action(async () => {
       const session = open();
-      const pruned = await session.client.post<{ SpaceReclaimed: number }>("/build/prune");
+      const pruned = await session.client.images.pruneBuildCache();
       session.print(`Total reclaimed space: ${formatBytes(pruned.SpaceReclaimed)}`);
     });
 }

@@ -13,26 +13,6 @@ import {
 } from "../session.ts";
 import { formatHelp } from "../text/list.ts";
 
-interface ContainerSummary {
-  readonly Id: string;
-  readonly Names: readonly string[];
-  readonly Image: string;
-  readonly Command: string;
-  /** Unix seconds. */
-  readonly Created: number;
-  readonly Status: string;
-  readonly State: string;
-  readonly Labels: Readonly<Record<string, string>>;
-  readonly Mounts: readonly { Name?: string; Source?: string }[];
-  readonly NetworkSettings: { readonly Networks: Readonly<Record<string, object>> };
-  readonly Ports: readonly {
-    PrivatePort: number;
-    PublicPort?: number;
-    Type: string;
-    IP?: string;
-  }[];
-}
-
 interface ListOptions {
   all?: boolean;
   filter?: string[];
@@ -70,7 +50,7 @@ export function addContainerCommands(program: Command, open: OpenSession): void 
   addExec(program, open, {
     description: "Run a command in a running container of this node",
     argument: "<container>",
-    pathOf: async (_session, name) => `/containers/${encodeURIComponent(name)}`,
+    find: async (_session, id) => ({ kind: "containers", id }),
   });
   program
     .command("logs")
@@ -84,19 +64,18 @@ export function addContainerCommands(program: Command, open: OpenSession): void 
     .option("--details", "show the attributes that the logging driver adds")
     .action(async (name: string, options: LogFlags) => {
       const session = open();
-      const path = `/containers/${encodeURIComponent(name)}`;
-      const { Config } = await session.client.get<{ Config: { Tty: boolean } }>(`${path}/json`);
-      await copyLogs(session, `${path}/logs`, { ...options, tty: Config.Tty });
+      const { Config } = await session.client.containers.inspect(name);
+      await copyLogs(session, { kind: "containers", id: name }, { ...options, tty: Config.Tty });
     });
   addInspect(program, open, {
     description: "Show details of containers on this node",
     argument: "<container...>",
-    get: (session, name) => session.client.get(`/containers/${encodeURIComponent(name)}/json`),
+    get: (session, name) => session.client.containers.inspect(name),
   });
 }
 
 async function list(session: Session, options: ListOptions): Promise<void> {
-  const containers = await session.client.get<ContainerSummary[]>("/containers/json", {
+  const containers = await session.client.containers.list({
     all: options.all ? 1 : 0,
     filters: filterQuery(options.filter),
   });

@@ -1,7 +1,5 @@
 import { relative } from "node:path";
 import type { Command } from "commander";
-import type { NodeJson } from "../../api/wire/node.ts";
-import type { RouteListJson } from "../../api/wire/route.ts";
 import { pruneOf } from "../../project/load/locate-project.ts";
 import { checkSameProject } from "../../project/plan/check-project.ts";
 import { chooseServices } from "../../project/plan/choose-services.ts";
@@ -123,7 +121,7 @@ async function warnOfArchitectures(
   images: ReadonlyMap<string, BuiltImage>,
 ): Promise<void> {
   if (images.size === 0) return;
-  const nodes = await session.client.get<NodeJson[]>("/nodes").catch(() => []);
+  const nodes = await session.client.nodes.list().catch(() => []);
   const goNames: Readonly<Record<string, string>> = { x86_64: "amd64", aarch64: "arm64" };
   const present = nodes
     .map(({ Description }) => Description.Platform?.Architecture ?? "")
@@ -137,7 +135,7 @@ async function warnOfArchitectures(
 
 // The release has succeeded, whether or not this can be shown.
 async function printRoutes(session: Session, stack: string): Promise<void> {
-  const list = await session.client.get<RouteListJson>("/routes").catch(() => undefined);
+  const list = await session.client.routes.list().catch(() => undefined);
   const routes = list?.Routes.filter(({ Stack }) => Stack === stack) ?? [];
   for (const { Host, Path, ServiceName, Options, Maintenance } of routes) {
     const target =

@@ -1,4 +1,3 @@
-import type { ConfigJson } from "../../api/wire/config.ts";
 import { invalid, parseLabels } from "../../project/values/values.ts";
 import type { Session } from "../session.ts";
 
@@ -18,16 +17,15 @@ export async function updateLabels(
   const pair = labelRm.find((key) => key.includes("="));
   if (pair !== undefined) throw invalid("--label-rm", pair, "a key, without =value");
   const { client } = session;
-  const { ID, Version, Spec } = await client.get<ConfigJson>(
-    `/${noun}s/${encodeURIComponent(name)}`,
-  );
+  const { ID, Version, Spec } = await client[`${noun}s`].inspect(name);
   const present = Object.entries(Spec.Labels ?? {});
   const missing = labelRm.find((key) => !present.some(([other]) => other === key));
   if (missing !== undefined) throw invalid("--label-rm", missing, `a label of ${noun} ${name}`);
   const kept = Object.fromEntries(present.filter(([key]) => !labelRm.includes(key)));
-  await client.post(`/${noun}s/${ID}/update`, {
-    query: { version: Version.Index },
-    body: { Name: Spec.Name, Labels: { ...kept, ...added } },
-  });
+  await client[`${noun}s`].update(
+    ID,
+    { Name: Spec.Name, Labels: { ...kept, ...added } },
+    { version: Version.Index },
+  );
   session.print(name);
 }

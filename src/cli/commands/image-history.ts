@@ -1,5 +1,4 @@
 import type { Command } from "commander";
-import type { ImageHistoryJson } from "../../api/wire/image.ts";
 import { formatBytes } from "../../base/size.ts";
 import { formatAge, shortId } from "../output/units.ts";
 import { type OpenSession, printList } from "../session.ts";
@@ -25,7 +24,7 @@ export function addHistory(parent: Command, open: OpenSession): void {
     .option("--format <format>", formatHelp)
     .action(async (name: string, options: { quiet?: boolean; trunc: boolean; format?: string }) => {
       const session = open();
-      const steps = await session.client.get<ImageHistoryJson[]>(`/images/${name}/history`);
+      const steps = await session.client.images.history(name);
       const rows = steps.map(({ Id, Created, CreatedBy, Size, Comment }) => {
         const command = CreatedBy.replace(/\s+/g, " ");
         return [

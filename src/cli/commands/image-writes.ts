@@ -6,7 +6,7 @@ import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
 import { checkPlatformFlag, splitReference } from "../../project/values/image-names.ts";
 import { invalid } from "../../project/values/values.ts";
 import { checkFlagFile } from "../input/flag-file.ts";
-import { followProgress } from "../output/image-progress.ts";
+import { followProgress, tarHeaders } from "../output/image-progress.ts";
 import { collect, type OpenSession } from "../session.ts";
 
 interface NewImageOptions {
@@ -34,8 +34,13 @@ export function addPush(parent: Command, open: OpenSession): void {
         const [repository, tag] = splitReference(name);
         if (allTags && repository !== name)
           throw new ClusterError("INVALID_ARGUMENT", "tag can't be used with --all-tags/-a");
-        const options = { query: allTags ? {} : { tag }, headers: await registryAuthHeaders(name) };
-        await followProgress(open(), `/images/${repository}/push`, options, quiet);
+        const options = {
+          tag: allTags ? undefined : tag,
+          headers: await registryAuthHeaders(name),
+        };
+        await followProgress(open(), quiet, (images, signal) =>
+          images.push(repository, { ...options, signal }),
+        );
       },
     );
 }
@@ -58,7 +63,7 @@ export function addCommit(parent: Command, open: OpenSession): void {
         pause: Number(pause),
       };
       const session = open();
-      const body = await session.client.stream("POST", "/commit", { query }, session.interrupted);
+      const body = await session.client.images.commit({ ...query, signal: session.interrupted });
       session.print(((await json(body)) as { Id: string }).Id);
     });
 }
@@ -86,8 +91,13 @@ export function addImport(parent: Command, open: OpenSession): void {
         };
         const body = isUrl
           ? {}
-          : { upload: source === "-" ? process.stdin : createReadStream(source) };
-        await followProgress(open(), "/images/create", { query, ...body }, false);
+          : {
+              upload: source === "-" ? process.stdin : createReadStream(source),
+              headers: tarHeaders,
+            };
+        await followProgress(open(), false, (images, signal) =>
+          images.create({ ...query, ...body, signal }),
+        );
       },
     );
 }

@@ -7,7 +7,7 @@ import { formatBytes } from "../../base/size.ts";
 import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
 import { checkPlatformFlag, splitReference } from "../../project/values/image-names.ts";
 import { checkFlagFile } from "../input/flag-file.ts";
-import { followProgress } from "../output/image-progress.ts";
+import { followProgress, tarHeaders } from "../output/image-progress.ts";
 import { addInspect } from "../output/inspect.ts";
 import { formatAge, shortId } from "../output/units.ts";
 import {
@@ -66,7 +66,7 @@ export function addImageCommands(program: Command, open: OpenSession): void {
   addInspect(image, open, {
     description: "Show details of images",
     argument: "<image...>",
-    get: (session, name) => session.client.get(`/images/${name}/json`),
+    get: (session, name) => session.client.images.inspect(name),
   });
 }
 
@@ -100,11 +100,8 @@ function addLoad(parent: Command, open: OpenSession): void {
       }
       if (input !== undefined) await checkFlagFile("--input", input, "read");
       const upload = input === undefined ? process.stdin : createReadStream(input);
-      await followProgress(
-        open(),
-        "/images/load",
-        { query: { quiet: quiet ? 1 : 0 }, upload },
-        quiet,
+      await followProgress(open(), quiet, (images, signal) =>
+        images.load({ quiet: quiet ? 1 : 0, upload, headers: tarHeaders, signal }),
       );
     });
 }
@@ -119,11 +116,10 @@ function addPull(parent: Command, open: OpenSession): void {
     .action(async (name: string, { quiet = false, platform }: PullOptions) => {
       checkPlatformFlag(platform);
       const [fromImage, tag] = splitReference(name);
-      const options = {
-        query: { fromImage, tag, platform },
-        headers: await registryAuthHeaders(name),
-      };
-      await followProgress(open(), "/images/create", options, quiet);
+      const options = { fromImage, tag, platform, headers: await registryAuthHeaders(name) };
+      await followProgress(open(), quiet, (images, signal) =>
+        images.create({ ...options, signal }),
+      );
     });
 }
 
@@ -136,9 +132,7 @@ function addRemove(parent: Command, name: string, open: OpenSession): Command {
     .action(async (names: string[], options: { force?: boolean }) => {
       const session = open();
       await forEachName(session, names, async (name) => {
-        const removed = await session.client.delete<ImageDeleteJson[]>(`/images/${name}`, {
-          force: options.force ? 1 : 0,
-        });
+        const removed = await session.client.images.remove(name, { force: options.force ? 1 : 0 });
         return removed.map(deletedLine).join("\n");
       });
     });
@@ -154,10 +148,7 @@ function addPrune(parent: Command, open: OpenSession): void {
     .action(async ({ all = false, filter }: { all?: boolean; filter?: string[] }) => {
       const filters = filterQuery(filter, { dangling: [String(!all)] });
       const session = open();
-      const { ImagesDeleted, SpaceReclaimed } = await session.client.post<{
-        ImagesDeleted: ImageDeleteJson[] | null;
-        SpaceReclaimed: number;
-      }>("/images/prune", { query: { filters } });
+      const { ImagesDeleted, SpaceReclaimed } = await session.client.images.prune({ filters });
       for (const entry of ImagesDeleted ?? []) session.print(deletedLine(entry));
       session.print(`Total reclaimed space: ${formatBytes(SpaceReclaimed)}`);
     });
@@ -175,8 +166,7 @@ function addSave(parent: Command, open: OpenSession): void {
     .requiredOption("-o, --output <file>", "archive file to write")
     .action(async (names: string[], options: { output: string }) => {
       await checkFlagFile("--output", options.output, "written");
-      const query = new URLSearchParams(names.map((name): [string, string] => ["names", name]));
-      const body = await open().client.stream("GET", `/images/get?${query}`);
+      const body = await open().client.images.save({ names });
       await pipeline(body, createWriteStream(options.output));
     });
 }
@@ -189,7 +179,7 @@ function addTag(parent: Command, open: OpenSession): void {
     .argument("<name>")
     .action(async (name: string, target: string) => {
       const [repo, tag] = splitReference(target);
-      await open().client.post(`/images/${name}/tag`, { query: { repo, tag } });
+      await open().client.images.tag(name, { repo, tag });
     });
 }
 
@@ -199,9 +189,7 @@ async function list(
   options: ListOptions,
 ): Promise<void> {
   const more = repository === undefined ? {} : { reference: [repository] };
-  const images = await session.client.get<ImageSummaryJson[]>("/images/json", {
-    filters: filterQuery(options.filter, more),
-  });
+  const images = await session.client.images.list({ filters: filterQuery(options.filter, more) });
   const id = ({ Id }: ImageSummaryJson): string => (options.trunc ? shortId(Id) : Id);
   if (options.quiet === true) {
     for (const image of images) session.print(id(image));

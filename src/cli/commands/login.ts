@@ -58,7 +58,7 @@ async function login(
   const password = await readPassword(options);
   if (password === "") throw invalid("--password", "", "given and not empty");
   const credentials = { username, password, serveraddress };
-  await session.client.post("/auth", { body: credentials });
+  await session.client.system.logIn(credentials);
   if ((await storeCredentials(credentials)) === "file") {
     session.warn(
       `Warning: the password is stored unencrypted in ${dockerConfigPath()}; a credential helper in "credsStore" avoids that`,

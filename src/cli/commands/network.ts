@@ -1,7 +1,6 @@
 import type { Command } from "commander";
-import type { NetworkCreateResponseJson, NetworkJson } from "../../api/wire/network.ts";
 import { ClusterError } from "../../base/errors.ts";
-import { ApiError } from "../../client/connection/client.ts";
+import { ApiError } from "../../client/routes/api-error.ts";
 import { invalid, parseLabels } from "../../project/values/values.ts";
 import { addNetworkCheckCommand } from "../hosts/network-check.ts";
 import { ipamConfigs, type SubnetFlags } from "../input/subnets.ts";
@@ -91,14 +90,13 @@ export function addNetworkCommands(program: Command, open: OpenSession): void {
         throw invalid("--scope", scope, "swarm, or local for a driver other than overlay");
       }
       if (configFrom === "") throw invalid("--config-from", "", "the name of a network");
-      const { Id } = await session.client.post<NetworkCreateResponseJson>("/networks/create", {
-        onWarning: session.warn,
-        body: {
+      const { Id } = await session.client.networks.create(
+        {
           Name: name,
           Driver: options.driver,
           Scope: scope,
           ConfigOnly: options.configOnly,
-          ConfigFrom: configFrom && { Network: configFrom },
+          ConfigFrom: configFrom === undefined ? undefined : { Network: configFrom },
           EnableIPv6: options.ipv6 ?? false,
           Internal: options.internal ?? false,
           Attachable: options.attachable ?? false,
@@ -111,7 +109,8 @@ export function addNetworkCommands(program: Command, open: OpenSession): void {
             Config: ipamConfigs(options),
           },
         },
-      });
+        { onWarning: session.warn },
+      );
       session.print(Id);
     });
   network
@@ -125,7 +124,7 @@ export function addNetworkCommands(program: Command, open: OpenSession): void {
     .action(async (options: ListOptions) => {
       const session = open();
       const filters = filterQuery(options.filter);
-      const networks = await session.client.get<NetworkJson[]>("/networks", { filters });
+      const networks = await session.client.networks.list({ filters });
       networks.sort((a, b) => a.Name.localeCompare(b.Name));
       const rows = networks.map((each) => [
         options.trunc ? shortId(each.Id) : each.Id,
@@ -142,8 +141,7 @@ export function addNetworkCommands(program: Command, open: OpenSession): void {
   addInspect(network, open, {
     description: "Show details of networks",
     argument: "<network...>",
-    get: (session, name, { verbose = false }) =>
-      session.client.get(`/networks/${encodeURIComponent(name)}`, { verbose }),
+    get: (session, name, { verbose = false }) => session.client.networks.inspect(name, { verbose }),
   }).option("-v, --verbose", "include services and tasks");
   network
     .command("update")
@@ -158,7 +156,7 @@ export function addNetworkCommands(program: Command, open: OpenSession): void {
       await requireNetworkFlags(session, { encrypted });
       await forEachName(session, names, async (name) => {
         const body = { Encrypted: encrypted };
-        await session.client.post(`/networks/${encodeURIComponent(name)}/update`, { body });
+        await session.client.networks.update(name, body);
         return name;
       });
     });
@@ -172,7 +170,7 @@ export function addNetworkCommands(program: Command, open: OpenSession): void {
       const session = open();
       await forEachName(session, names, async (name) => {
         try {
-          await session.client.delete(`/networks/${encodeURIComponent(name)}`);
+          await session.client.networks.remove(name);
         } catch (error) {
           const isMissing = error instanceof ApiError && error.status === 404;
           if (!isMissing || options.force !== true) throw error;

@@ -3,7 +3,6 @@ import { drainLabel, stopsBlocked } from "../../api/syntax/drain-label.ts";
 import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
 import type { NodeJson } from "../../api/wire/node.ts";
 import { taskReason } from "../../api/wire/reasons.ts";
-import type { TaskJson } from "../../api/wire/task.ts";
 import { daemonHas } from "../../client/connection/daemon-features.ts";
 import { parseDuration } from "../../project/values/values.ts";
 import { Progress } from "../output/progress.ts";
@@ -61,8 +60,8 @@ export function addNodeDrain(
       await warnOfLocalData(session, (await getNode(session, name)).ID, name);
       const { ID, Spec, Version } = await getNode(session, name);
       const Labels = { ...Spec.Labels, [drainLabel.key]: drainLabel.value };
-      const body = { ...Spec, Availability: "drain", ...(stopBlocked && { Labels }) };
-      await session.client.post(`/nodes/${ID}/update`, { query: { version: Version.Index }, body });
+      const body = { ...Spec, Availability: "drain" as const, ...(stopBlocked && { Labels }) };
+      await session.client.nodes.update(ID, body, { version: Version.Index });
       if (wait === true) await waitUntilEmpty(session, ID, name, timeoutMs);
       else await reportVolumes(session, ID, name);
       session.print(name);
@@ -143,7 +142,7 @@ async function waitUntilEmpty(
 
 async function observe(session: Session, nodeId: string) {
   const filters = filterQuery([], { node: [nodeId] });
-  const tasks = await session.client.get<TaskJson[]>("/tasks", { filters });
+  const tasks = await session.client.tasks.list({ filters });
   const running = tasks.filter(({ Status }) => !ended.includes(Status.State ?? "new"));
   const volumes = await readLeavingVolumes(session, nodeId);
   const held = new Set(
@@ -152,9 +151,7 @@ async function observe(session: Session, nodeId: string) {
       .map(({ Status }) => Status.Err ?? ""),
   );
   const stuck = [...volumes.stuck, ...[...held].map((Note) => ({ Note, State: "blocked" }))];
-  const node = stuck.some(isBlocked)
-    ? await session.client.get<NodeJson>(`/nodes/${nodeId}`)
-    : undefined;
+  const node = stuck.some(isBlocked) ? await session.client.nodes.inspect(nodeId) : undefined;
   const stays = (one: { State: string }) => isBlocked(one) && stopsBlocked(node?.Spec.Labels ?? {});
   return {
     running,
@@ -194,7 +191,7 @@ function namesOf(volumes: readonly ClusterVolumeJson[]): string {
 
 // Warns of tasks that had to leave the node and do not fit on any other.
 async function warnOfUnplaced(session: Session, services: ReadonlySet<string>): Promise<void> {
-  const tasks = await session.client.get<TaskJson[]>("/tasks", {
+  const tasks = await session.client.tasks.list({
     filters: filterQuery([], { "desired-state": ["running"] }),
   });
   const unplaced = tasks.filter(

@@ -1,6 +1,5 @@
 import type { Command } from "commander";
-import type { NodeJson } from "../../api/wire/node.ts";
-import type { InfoJson } from "../../api/wire/system.ts";
+import type { NodeJson, NodeSpecJson } from "../../api/wire/node.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
 import { defined } from "../../base/defined.ts";
 import { invalid, parseChoice, parseLabels } from "../../project/values/values.ts";
@@ -22,8 +21,8 @@ import { warnOfLocalData } from "../volumes/find-paths.ts";
 import { addNodeDrain, reportVolumes } from "./node-drain.ts";
 
 interface UpdateOptions {
-  availability?: string;
-  role?: string;
+  availability?: NodeSpecJson["Availability"];
+  role?: NodeSpecJson["Role"];
   labelAdd?: string[];
   labelRm?: string[];
 }
@@ -79,7 +78,7 @@ export function addNodeCommands(program: Command, open: OpenSession): void {
       for (const name of names.length > 0 ? names : ["self"]) {
         const { ID } = await getNode(session, name);
         const filters = filterQuery(options.filter, { node: [ID] });
-        tasks.push(...(await session.client.get<TaskJson[]>("/tasks", { filters })));
+        tasks.push(...(await session.client.tasks.list({ filters })));
       }
       await printTasks(session, tasks, options);
     });
@@ -130,22 +129,22 @@ export function addNodeCommands(program: Command, open: OpenSession): void {
     .action(async (names: string[], options: { force?: boolean }) => {
       const session = open();
       await forEachName(session, names, async (name) => {
-        const path = `/nodes/${encodeURIComponent(await nodeRefOf(session, name))}`;
-        await session.client.delete(path, { force: options.force ? 1 : 0 });
+        await session.client.nodes.remove(await nodeRefOf(session, name), {
+          force: options.force ? 1 : 0,
+        });
         return name;
       });
     });
 }
 
 async function list(session: Session, options: ListOptions): Promise<void> {
-  const nodes = await session.client.get<NodeJson[]>(
-    "/nodes",
-    { filters: filterQuery(options.filter) },
-    { onWarning: (text) => session.warn(text) },
-  );
+  const nodes = await session.client.nodes.list({
+    filters: filterQuery(options.filter),
+    onWarning: session.warn,
+  });
   const hostname = ({ Description }: NodeJson): string => Description.Hostname ?? "";
   nodes.sort((a, b) => hostname(a).localeCompare(hostname(b), "en", { numeric: true }));
-  const { NodeID: self, Cluster: cluster } = (await session.client.get<InfoJson>("/info")).Swarm;
+  const { NodeID: self, Cluster: cluster } = (await session.client.system.info()).Swarm;
   const tlsStatus = ({ Description }: NodeJson): string => {
     const { TrustRoot: root = "" } = Description.TLSInfo;
     if (root === "") return "Unknown";
@@ -180,7 +179,7 @@ function pressureOf({ Description }: NodeJson): string {
 
 async function getNode(session: Session, name: string): Promise<NodeJson> {
   const ref = await nodeRefOf(session, name);
-  return await session.client.get<NodeJson>(`/nodes/${encodeURIComponent(ref)}`);
+  return await session.client.nodes.inspect(ref);
 }
 
 // Resolves with the node's ID.
@@ -199,11 +198,7 @@ async function update(session: Session, name: string, options: UpdateOptions): P
     Labels: labels,
     ...defined({ Role: options.role, Availability: options.availability }),
   };
-  await session.client.post(`/nodes/${ID}/update`, {
-    query: { version: Version.Index },
-    body,
-    onWarning: session.warn,
-  });
+  await session.client.nodes.update(ID, body, { version: Version.Index, onWarning: session.warn });
   return ID;
 }
 

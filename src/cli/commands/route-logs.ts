@@ -18,9 +18,9 @@ export function addRouteLogs(route: Command, open: OpenSession): void {
         const remedy = `skep service update --access-log on ${Spec.Name}`;
         session.warn(`the access log of ${Spec.Name} is off; turn it on with \`${remedy}\``);
       }
-      const path = `/services/${ID}/logs`;
-      if (flags.format) await printLines(session, { path, query: [["access", "1"]] }, flags);
-      else await copyLogs(session, path, { ...flags, merged: true, access: true });
+      const source = { kind: "services", id: ID } as const;
+      if (flags.format) await printLines(session, { ...source, query: { access: 1 } }, flags);
+      else await copyLogs(session, source, { ...flags, merged: true, access: true });
     });
   takeShortNames([command], "service", open);
 }

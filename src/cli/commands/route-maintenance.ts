@@ -1,10 +1,7 @@
 import type { Command } from "commander";
 import { readPage } from "../../api/syntax/routes/route-files.ts";
-import type { MaintenanceJson } from "../../api/wire/route.ts";
 import { readFlagBytes } from "../input/flag-file.ts";
 import { collect, type OpenSession } from "../session.ts";
-
-const path = "/routes/maintenance";
 
 /** Adds `skep route maintenance on` and `off`. */
 export function addRouteMaintenance(route: Command, open: OpenSession): void {
@@ -23,10 +20,7 @@ export function addRouteMaintenance(route: Command, open: OpenSession): void {
       const Page =
         page === undefined ? "" : readPage(await readFlagBytes("--page", page), `--page ${page}`);
       const { client, print } = open();
-      await client.post(path, {
-        query: { names: names.join(",") },
-        body: { Page, Allow: allow } satisfies MaintenanceJson,
-      });
+      await client.routes.startMaintenance({ Page, Allow: allow }, { names: names.join(",") });
       for (const host of names) print(`${host} is in maintenance`);
     });
   maintenance
@@ -35,7 +29,7 @@ export function addRouteMaintenance(route: Command, open: OpenSession): void {
     .argument("<host...>", "host of a route")
     .action(async (names: string[]) => {
       const { client, print } = open();
-      await client.delete(path, { names: names.join(",") });
+      await client.routes.endMaintenance({ names: names.join(",") });
       for (const host of names) print(`${host} is open to visitors`);
     });
 }

@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import type { RouteCertificateJson, RouteListJson } from "../../api/wire/route.ts";
+import type { RouteCertificateJson } from "../../api/wire/route.ts";
 import { collect, filterQuery, type OpenSession, printList, type Session } from "../session.ts";
 import { checkFormat, formatHelp } from "../text/list.ts";
 import { addRouteLogs } from "./route-logs.ts";
@@ -39,7 +39,7 @@ export function addRouteCommands(program: Command, open: OpenSession): void {
 
 async function list(session: Session, options: ListOptions): Promise<void> {
   checkFormat(options.format);
-  const { Routes, Proxies, Warnings } = await session.client.get<RouteListJson>("/routes", {
+  const { Routes, Proxies, Warnings } = await session.client.routes.list({
     filters: filterQuery(options.filter),
   });
   const serving = Proxies.filter(({ Ports }) => Ports.length > 0).length;

@@ -1,5 +1,4 @@
 import type { Command } from "commander";
-import type { IdJson } from "../../api/wire/common.ts";
 import { invalid, parseLabels } from "../../project/values/values.ts";
 import { checkFlagFile, readBounded, readFlagBytes } from "../input/flag-file.ts";
 import { readHiddenLine, type SecretInput } from "../input/read-secret.ts";
@@ -63,7 +62,6 @@ export function addConfigCommands(program: Command, open: OpenSession): void {
 
 function addSecretOrConfigCommands(program: Command, noun: Noun, open: OpenSession): void {
   const command = program.command(noun).description(`Manage ${noun}s`);
-  const path = `/${noun}s`;
   const create = command.command("create");
   // skepd has no secret drivers and refuses them, but a dockerd may have some.
   if (noun === "secret")
@@ -99,7 +97,7 @@ function addSecretOrConfigCommands(program: Command, noun: Noun, open: OpenSessi
           : { Templating: { Name: options.templateDriver } }),
       };
       session.print(
-        (await session.client.post<IdJson>(`${path}/create`, { body, onWarning: session.warn })).ID,
+        (await session.client[`${noun}s`].create(body, { onWarning: session.warn })).ID,
       );
     });
   command
@@ -129,7 +127,7 @@ function addSecretOrConfigCommands(program: Command, noun: Noun, open: OpenSessi
     .action(async (options: ListOptions) => {
       const session = open();
       const filters = filterQuery(options.filter);
-      const found = await session.client.get<SecretOrConfigJson[]>(path, { filters });
+      const found = await session.client[`${noun}s`].list({ filters });
       found.sort((a, b) => a.Spec.Name.localeCompare(b.Spec.Name, "en", { numeric: true }));
       const age = (time: string): string => formatAge(session.now() - parseTime(time));
       const rows = found.map((object) => [
@@ -144,7 +142,7 @@ function addSecretOrConfigCommands(program: Command, noun: Noun, open: OpenSessi
   addInspect<SecretOrConfigJson>(command, open, {
     description: `Show details of ${noun}s`,
     argument: `<${noun}...>`,
-    get: (session, name) => session.client.get(`${path}/${encodeURIComponent(name)}`),
+    get: (session, name) => session.client[`${noun}s`].inspect(name),
     pretty: prettySecretOrConfig,
   });
   command
@@ -155,7 +153,7 @@ function addSecretOrConfigCommands(program: Command, noun: Noun, open: OpenSessi
     .action(async (names: string[]) => {
       const session = open();
       await forEachName(session, names, async (name) => {
-        await session.client.delete(`${path}/${encodeURIComponent(name)}`);
+        await session.client[`${noun}s`].remove(name);
         return name;
       });
     });

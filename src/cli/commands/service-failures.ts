@@ -16,8 +16,8 @@ export function addServiceFailures(service: Command, open: OpenSession): void {
     .addOption(jsonOption())
     .action(async (name: string, { json }: { json?: boolean }) => {
       const session = open();
-      const failures = await session.client
-        .get<FailureJson[]>(`/services/${encodeURIComponent(name)}/failures`)
+      const failures = await session.client.services
+        .failures(name)
         .catch(explainOldDaemon("skep service failures"));
       if (json === true) return session.print(JSON.stringify(failures, undefined, 4));
       const texts = failures.map((failure) => failureText(failure, session.now()));

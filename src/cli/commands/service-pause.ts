@@ -12,7 +12,7 @@ export function addServicePause(service: Command, open: OpenSession): void {
     .action(async (names: string[]) => {
       const session = open();
       await forEachName(session, names, async (name) => {
-        await session.client.post(`/services/${encodeURIComponent(name)}/pause`);
+        await session.client.services.pause(name);
         return name;
       });
     });
@@ -31,7 +31,7 @@ export function addServicePause(service: Command, open: OpenSession): void {
       ) => {
         const session = open();
         const { ID, UpdateStatus } = await getService(session, name);
-        await session.client.post(`/services/${ID}/resume`);
+        await session.client.services.resume(ID);
         session.print(name);
         const rollback = UpdateStatus?.State?.startsWith("rollback") === true;
         if (!detach) await waitForService(session, ID, { quiet, rollback });

@@ -18,7 +18,7 @@ export function addServiceRebalance(service: Command, open: OpenSession): void {
       const session = open();
       await forEachName(session, names, async (name) => {
         const { ID } = await getService(session, name);
-        await session.client.post(`/services/${ID}/rebalance`);
+        await session.client.services.rebalance(ID);
         if (options.detach !== true) await waitUntilRebalanced(session, ID);
         return name;
       });

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { ClusterError } from "../../base/errors.ts";
-import { ApiError } from "../../client/connection/client.ts";
+import { ApiError } from "../../client/routes/api-error.ts";
 import { invalid } from "../../project/values/values.ts";
 import { withTool } from "../deploy/run-tool.ts";
 import type { ProjectFlags } from "../project/open-project.ts";
@@ -69,7 +69,6 @@ async function run(
   options: RunOptions,
 ): Promise<number> {
   const [, service = name, slot = "0"] = /^(.+)\.([1-9]\d{0,8})$/.exec(name) ?? [];
-  const path = `/services/${encodeURIComponent(service)}`;
   const interactive = options.interactive ?? true;
   const tty = options.tty ?? (interactive && Boolean(process.stdin.isTTY && process.stdout.isTTY));
   const body = {
@@ -83,29 +82,29 @@ async function run(
     Tty: tty,
     ...consoleSizeOf(tty),
   };
-  const { Id } = await client.post<{ Id: string }>(`${path}/run`, { body }).catch(async (error) => {
+  const { Id } = await client.services.run(service, body).catch(async (error) => {
     if (!(error instanceof ApiError) || error.status !== 404) throw error;
-    await client.get(path); // It throws if the service is unknown, rather than the route.
+    await client.services.inspect(service); // It throws if the service is unknown, rather than the route.
     const text = "this daemon has no one-off tasks: it needs Skep 0.3.0 or later";
     throw new ClusterError("UNIMPLEMENTED", text);
   });
   if (interrupted.aborted) return interruptedExitCode;
-  const streams = await client.hijack(`/runs/${Id}/start`, {});
+  const streams = await client.attach({ kind: "runs", id: Id });
   let hasLeft = false;
   // A command that has not started cannot be interrupted. Leaving removes its task.
   const leave = (): void => {
     hasLeft = true;
     streams.output.destroy();
   };
-  const interrupt = (): void => void client.post(`/runs/${Id}/interrupt`).catch(leave);
+  const interrupt = (): void => void client.runs.interrupt(Id).catch(leave);
   interrupted.addEventListener("abort", interrupt, { once: true });
   const modes = { interactive, tty, isFramed: true };
-  const isWhole = await copyStreams(client, `/runs/${Id}`, streams, modes).then(
+  const isWhole = await copyStreams(client, { kind: "runs", id: Id }, streams, modes).then(
     () => true,
     () => false,
   );
   if (hasLeft) return interruptedExitCode;
-  const ended = await client.get<{ ExitCode: number | null }>(`/runs/${Id}/json`).catch(() => null);
+  const ended = await client.runs.inspect(Id).catch(() => null);
   if (isWhole && typeof ended?.ExitCode === "number") return ended.ExitCode;
   process.stderr.write("\r\nThe command was ended: the connection to the daemon was lost\r\n");
   return lostExitCode;

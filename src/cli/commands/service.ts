@@ -1,6 +1,5 @@
 import type { Command } from "commander";
 import type { ServiceJson } from "../../api/wire/service.ts";
-import type { TaskJson } from "../../api/wire/task.ts";
 import { formatPort } from "../../project/values/ports.ts";
 import { withLogFlags } from "../logs/print-lines.ts";
 import { autoscaleLines } from "../output/autoscale.ts";
@@ -92,7 +91,7 @@ export function addServiceCommands(program: Command, open: OpenSession): void {
     .action(async (names: string[]) => {
       const session = open();
       await forEachName(session, names, async (name) => {
-        await session.client.delete(`/services/${encodeURIComponent(name)}`);
+        await session.client.services.remove(name);
         return name;
       });
     });
@@ -131,7 +130,7 @@ function addQueries(service: Command, open: OpenSession): void {
       const services: ServiceJson[] = [];
       for (const name of names) services.push(await getService(session, name));
       const filters = filterQuery(options.filter, { service: services.map(({ ID }) => ID) });
-      const tasks = await session.client.get<TaskJson[]>("/tasks", { filters });
+      const tasks = await session.client.tasks.list({ filters });
       await printTasks(session, tasks, options);
       if (options.quiet === true || options.format !== undefined) return;
       for (const line of services.flatMap((one) => autoscaleLines(one, session.now()))) {
@@ -160,11 +159,11 @@ function addQueries(service: Command, open: OpenSession): void {
 }
 
 async function list(session: Session, options: ServiceListOptions): Promise<void> {
-  const services = await session.client.get<ServiceJson[]>(
-    "/services",
-    { status: true, filters: filterQuery(options.filter) },
-    { onWarning: (text) => session.warn(text) },
-  );
+  const services = await session.client.services.list({
+    status: true,
+    filters: filterQuery(options.filter),
+    onWarning: session.warn,
+  });
   printServices(session, services, options);
 }
 
@@ -211,7 +210,7 @@ function replicasText({
 
 // Replaces the IDs of networks by names. A removed network keeps its ID.
 async function withNetworkNames(session: Session, service: ServiceJson): Promise<ServiceJson> {
-  const networks = await session.client.get<{ Id: string; Name: string }[]>("/networks");
+  const networks = await session.client.networks.list();
   const names = new Map(networks.map(({ Id, Name }) => [Id, Name]));
   const { TaskTemplate } = service.Spec;
   const Networks = (TaskTemplate.Networks ?? []).map((one) => ({

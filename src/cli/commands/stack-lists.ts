@@ -1,6 +1,5 @@
 import type { Command } from "commander";
 import type { ServiceJson } from "../../api/wire/service.ts";
-import type { TaskJson } from "../../api/wire/task.ts";
 import { checkStackName, stackLabel } from "../../project/names.ts";
 import { invalid, splitPair } from "../../project/values/values.ts";
 import { printTasks, type TaskListOptions } from "../output/tasks.ts";
@@ -39,7 +38,7 @@ export function addStackLists(stack: Command, open: OpenSession): void {
       const session = open();
       const parts = nameParts(options.filter);
       const filters = filterQuery([], { label: [stackLabel] });
-      const services = await session.client.get<ServiceJson[]>("/services", { filters });
+      const services = await session.client.services.list({ filters });
       const rows = stackRows(services).filter(([name = ""]) =>
         parts.every((part) => name.includes(part)),
       );
@@ -59,7 +58,7 @@ export function addStackLists(stack: Command, open: OpenSession): void {
       const session = open();
       const filters = stackFilters(name, options.filter);
       const query = { status: true, filters };
-      const services = await session.client.get<ServiceJson[]>("/services", query);
+      const services = await session.client.services.list(query);
       if (services.length === 0) {
         // Like in docker, only `stack ps` fails in this case.
         session.warn(`Nothing found in stack: ${name}`);
@@ -85,7 +84,7 @@ export function addStackLists(stack: Command, open: OpenSession): void {
         checkFormat(options.format);
         const session = open();
         const filters = stackFilters(name, options.filter);
-        const tasks = await session.client.get<TaskJson[]>("/tasks", { filters });
+        const tasks = await session.client.tasks.list({ filters });
         if (tasks.length === 0) throw new Error(`nothing found in stack: ${name}`);
         await printTasks(session, tasks, options);
       },

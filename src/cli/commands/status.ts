@@ -13,8 +13,7 @@ export function addStatusCommand(program: Command, open: OpenSession): void {
     .option("-f, --format <format>", "json, or a Go template: '{{len .Problems}}'")
     .action(async ({ format = "" }: { format?: string }) => {
       const session = open();
-      const load = () =>
-        session.client.get<ProblemsJson>("/swarm/problems").catch(explainOldDaemon("skep status"));
+      const load = () => session.client.swarm.problems().catch(explainOldDaemon("skep status"));
       await printReport(session, format, load, statusText);
     });
 }

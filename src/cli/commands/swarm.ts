@@ -1,11 +1,8 @@
 import type { Command } from "commander";
 import { prometheusLabel } from "../../api/syntax/autoscale/policy.ts";
-import { hasReason } from "../../api/syntax/reasons/from-texts.ts";
-import type { NodeJson } from "../../api/wire/node.ts";
-import type { SwarmJson, SwarmSpecJson } from "../../api/wire/swarm.ts";
-import type { InfoJson } from "../../api/wire/system.ts";
+import type { SwarmSpecJson } from "../../api/wire/swarm.ts";
 import { ClusterError } from "../../base/errors.ts";
-import { ApiError } from "../../client/connection/client.ts";
+import { ApiError, hasReason } from "../../client/routes/api-error.ts";
 import { invalid, parseChoice, parseCount, parseDuration } from "../../project/values/values.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
 import { addAcmeCommands } from "../swarm/swarm-acme.ts";
@@ -188,7 +185,7 @@ export function addSwarmCommands(program: Command, open: OpenSession): void {
     .option("-f, --force", "leave even if this node is a manager")
     .action(async (options: { force?: boolean }) => {
       const session = open();
-      await session.client.post("/swarm/leave", { query: { force: options.force ? 1 : 0 } });
+      await session.client.swarm.leave({ force: options.force ? 1 : 0 });
       session.print("Node left the swarm.");
     });
 }
@@ -222,11 +219,11 @@ async function init(session: Session, options: InitOptions): Promise<void> {
   }
   await requireNetworkFlags(session, options);
   const nodeId = await withAddressHint(
-    session.client.post<string>("/swarm/init", { body, onWarning: session.warn }),
+    session.client.swarm.init(body, { onWarning: session.warn }),
   );
   session.print(`Swarm initialized: current node (${nodeId}) is now a manager.\n`);
-  const swarm = await session.client.get<SwarmJson>("/swarm");
-  const node = await session.client.get<NodeJson>(`/nodes/${nodeId}`);
+  const swarm = await session.client.swarm.inspect();
+  const node = await session.client.nodes.inspect(nodeId);
   session.print("To add a worker to this swarm, run the following command:\n");
   session.print(joinCommand(swarm.JoinTokens.Worker, node.ManagerStatus?.Addr ?? ""));
   session.print(
@@ -245,8 +242,8 @@ async function join(session: Session, remote: string, options: JoinOptions): Pro
     DataPathAddr: options.dataPathAddr ?? "",
     Availability: parseChoice("--availability", options.availability, availabilities),
   };
-  await withAddressHint(session.client.post("/swarm/join", { body, onWarning: session.warn }));
-  const info = await session.client.get<InfoJson>("/info");
+  await withAddressHint(session.client.swarm.join(body, { onWarning: session.warn }));
+  const info = await session.client.system.info();
   const role = info.Swarm.ControlAvailable ? "manager" : "worker";
   session.print(`This node joined a swarm as a ${role}.`);
 }
@@ -275,10 +272,10 @@ async function joinToken(
   options: { rotate?: boolean; quiet?: boolean },
 ): Promise<void> {
   const role = parseChoice("the role", text, ["worker", "manager"]);
-  let swarm = await session.client.get<SwarmJson>("/swarm");
+  let swarm = await session.client.swarm.inspect();
   if (options.rotate === true) {
     await updateSwarm(session, swarm, swarm.Spec, `${role}-token`);
-    swarm = await session.client.get<SwarmJson>("/swarm");
+    swarm = await session.client.swarm.inspect();
     if (options.quiet !== true) session.print(`Successfully rotated ${role} join token.\n`);
   }
   const token = role === "worker" ? swarm.JoinTokens.Worker : swarm.JoinTokens.Manager;
@@ -286,8 +283,8 @@ async function joinToken(
     session.print(token);
     return;
   }
-  const info = await session.client.get<InfoJson>("/info");
-  const node = await session.client.get<NodeJson>(`/nodes/${info.Swarm.NodeID}`);
+  const info = await session.client.system.info();
+  const node = await session.client.nodes.inspect(info.Swarm.NodeID);
   session.print(`To add a ${role} to this swarm, run the following command:\n`);
   session.print(joinCommand(token, node.ManagerStatus?.Addr ?? ""));
   session.print("");
@@ -298,7 +295,7 @@ function joinCommand(token: string, address: string): string {
 }
 
 async function update(session: Session, options: UpdateOptions): Promise<void> {
-  const swarm = await session.client.get<SwarmJson>("/swarm");
+  const swarm = await session.client.swarm.inspect();
   const spec = withSettings(swarm.Spec, options);
   const changed = options.externalCa === undefined ? {} : { externalCa: options.externalCa };
   const body = { ...spec, CAConfig: { ...spec.CAConfig, ...(await readCaFlags(changed)) } };

@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import type { DiskUseJson, NodeDiskJson, NodePruneJson } from "../../api/wire/disks.ts";
+import type { DiskUseJson, NodeDiskJson } from "../../api/wire/disks.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { formatBytes } from "../../base/size.ts";
 import { type OpenSession, printList, type Session } from "../session.ts";
@@ -89,10 +89,7 @@ async function showUsage(
   { local = false, verbose = false, format = "table" }: UsageOptions,
 ): Promise<void> {
   checkFormat(format);
-  const all = await session.client.get<NodeDiskJson[]>("/system/disks", {
-    local,
-    largest: verbose,
-  });
+  const all = await session.client.system.disks({ local, largest: verbose });
   const nodes = all.filter((node) => node.Error === "");
   const rows = usageRows(nodes);
   // Scripts get one row for each node.
@@ -121,9 +118,7 @@ async function prune(
       "this removes all images that no container or service needs, also those that no registry has; confirm it with --force",
     );
   }
-  const nodes = await session.client.post<NodePruneJson[]>("/system/prune", {
-    query: { local, all },
-  });
+  const nodes = await session.client.system.prune({ local, all });
   const rows = nodes
     .filter(({ DiskSize }) => DiskSize > 0)
     .map((node) => [

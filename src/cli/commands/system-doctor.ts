@@ -12,7 +12,7 @@ export function addDoctorCommand(system: Command, open: OpenSession): void {
     .option("-f, --format <format>", "json, or a Go template: '{{json .Problems}}'")
     .action(async ({ format = "" }: { format?: string }) => {
       const session = open();
-      const examine = () => session.client.get<HostReportJson>("/system/doctor");
+      const examine = () => session.client.system.doctor();
       await printReport(session, format, examine, reportText);
     });
 }

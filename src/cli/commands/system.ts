@@ -1,5 +1,4 @@
 import type { Command } from "commander";
-import type { InfoJson, VersionInfoJson } from "../../api/wire/system.ts";
 import { buildCommit, skepVersion } from "../../base/version.ts";
 import { linesOf } from "../../client/connection/lines-of.ts";
 import { timeSeconds } from "../output/logs.ts";
@@ -56,7 +55,7 @@ export function addSystemCommands(program: Command, open: OpenSession): void {
         until: time("--until", options.until),
         filters: filterQuery(options.filter),
       };
-      const body = await session.client.stream("GET", "/events", { query }, session.interrupted);
+      const body = await session.client.system.events({ ...query, signal: session.interrupted });
       try {
         for await (const line of linesOf(body)) {
           session.print(show(line), isTemplate(options.format));
@@ -97,7 +96,7 @@ async function version(session: Session, show: ObjectPrinter | undefined): Promi
       ].join("\n"),
     );
   }
-  const version = await session.client.get<VersionInfoJson>("/version");
+  const version = await session.client.system.version();
   if (show !== undefined) {
     const Client = {
       Version: skepVersion,
@@ -120,7 +119,7 @@ async function version(session: Session, show: ObjectPrinter | undefined): Promi
 }
 
 async function info(session: Session, show: ObjectPrinter | undefined): Promise<void> {
-  const info = await session.client.get<InfoJson>("/info");
+  const info = await session.client.system.info();
   if (show !== undefined) {
     show(session, info);
     return;

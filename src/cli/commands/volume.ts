@@ -2,7 +2,7 @@ import { type Command, Option } from "commander";
 import type { VolumeJson } from "../../api/wire/volume.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { formatBytes } from "../../base/size.ts";
-import { ApiError } from "../../client/connection/client.ts";
+import { ApiError } from "../../client/routes/api-error.ts";
 import { invalid, parseLabels } from "../../project/values/values.ts";
 import { addInspect } from "../output/inspect.ts";
 import { takeShortNames } from "../project/short-names.ts";
@@ -75,14 +75,7 @@ export function addVolumeCommands(program: Command, open: OpenSession): void {
         Labels: parseLabels("--label", options.label ?? []),
       };
       const session = open();
-      session.print(
-        (
-          await session.client.post<VolumeJson>("/volumes/create", {
-            body,
-            onWarning: session.warn,
-          })
-        ).Name,
-      );
+      session.print((await session.client.volumes.create(body, { onWarning: session.warn })).Name);
     });
   volume
     .command("ls")
@@ -103,9 +96,7 @@ export function addVolumeCommands(program: Command, open: OpenSession): void {
       const session = open();
       if (options.cluster === true) return await listClusterVolumes(session, options);
       const filters = filterQuery(options.filter);
-      const { Volumes } = await session.client.get<{ Volumes: VolumeJson[] | null }>("/volumes", {
-        filters,
-      });
+      const { Volumes } = await session.client.volumes.list({ filters });
       const rows = (Volumes ?? [])
         .sort((a, b) => a.Name.localeCompare(b.Name, "en", { numeric: true }))
         .map((each) => [
@@ -137,7 +128,7 @@ export function addVolumeCommands(program: Command, open: OpenSession): void {
 
 async function getLocal(session: Session, name: string): Promise<VolumeJson> {
   try {
-    return await session.client.get(`/volumes/${encodeURIComponent(name)}`);
+    return await session.client.volumes.inspect(name);
   } catch (error) {
     const text = isMissing(error) ? await elsewhereText(session, name, "inspect") : undefined;
     throw text === undefined ? error : new Error(text);
@@ -146,7 +137,7 @@ async function getLocal(session: Session, name: string): Promise<VolumeJson> {
 
 async function removeLocal(session: Session, name: string, force: boolean): Promise<string> {
   try {
-    await session.client.delete(`/volumes/${encodeURIComponent(name)}`, { force: Number(force) });
+    await session.client.volumes.remove(name, { force: Number(force) });
   } catch (error) {
     if (!isMissing(error)) throw error;
     if (!force) {
@@ -203,10 +194,7 @@ function addRemovals(volume: Command, open: OpenSession): void {
         );
       }
       const session = open();
-      const { VolumesDeleted, SpaceReclaimed } = await session.client.post<{
-        VolumesDeleted: string[] | null;
-        SpaceReclaimed: number;
-      }>("/volumes/prune", { query: { filters } });
+      const { VolumesDeleted, SpaceReclaimed } = await session.client.volumes.prune({ filters });
       for (const name of VolumesDeleted ?? []) session.print(name);
       session.print(`Total reclaimed space: ${formatBytes(SpaceReclaimed)}`);
     });

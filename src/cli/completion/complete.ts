@@ -19,35 +19,34 @@ interface Named {
 }
 
 const sources: Readonly<Record<string, NameSource>> = {
-  service: namesAt("/services"),
-  node: async (session) => ["self", ...(await namesAt("/nodes")(session))],
-  secret: namesAt("/secrets"),
-  config: namesAt("/configs"),
-  network: namesAt("/networks"),
+  service: namesOf("services"),
+  node: async (session) => ["self", ...(await namesOf("nodes")(session))],
+  secret: namesOf("secrets"),
+  config: namesOf("configs"),
+  network: namesOf("networks"),
   stack: async (session) => {
     const label = "com.docker.stack.namespace";
-    const services =
-      await session.client.get<{ Spec: { Labels?: Record<string, string> } }[]>("/services");
+    const services = await session.client.services.list();
     return [...new Set(services.flatMap(({ Spec }) => Spec.Labels?.[label] ?? []))];
   },
   context: async () => {
     return [defaultContext, ...Object.keys(readContexts(contextsPath(process.env)).known)];
   },
   volume: async (session) => {
-    const { Volumes } = await session.client.get<{ Volumes: Named[] | null }>("/volumes");
+    const { Volumes } = await session.client.volumes.list();
     // Only managers know the volumes of other nodes.
-    const ofCluster = await session.client
-      .get<{ ID: string }[]>("/swarm/volumes", {}, { signal: AbortSignal.timeout(1_000) })
+    const ofCluster = await session.client.clusterVolumes
+      .list({ signal: AbortSignal.timeout(1_000) })
       .catch(() => []);
     const local = (Volumes ?? []).flatMap(({ Name }) => Name ?? []);
     return [...new Set([...local, ...ofCluster.map(({ ID }) => ID)])];
   },
   image: async (session) => {
-    const images = await session.client.get<{ RepoTags: string[] }[]>("/images/json");
+    const images = await session.client.images.list();
     return images.flatMap(({ RepoTags }) => RepoTags);
   },
   container: async (session) => {
-    const found = await session.client.get<{ Names: string[] }[]>("/containers/json", { all: 1 });
+    const found = await session.client.containers.list({ all: 1 });
     return found.flatMap(({ Names }) => Names.map((name) => name.replace(/^\//, "")));
   },
 };
@@ -183,9 +182,9 @@ async function namesFrom(source: NameSource, open: () => Session): Promise<Candi
   }
 }
 
-function namesAt(path: string): NameSource {
+function namesOf(kind: "services" | "nodes" | "secrets" | "configs" | "networks"): NameSource {
   return async (session) => {
-    const found = await session.client.get<Named[]>(path);
+    const found: Named[] = await session.client[kind].list();
     return found.flatMap(
       ({ Name, Spec, Description }) => Name ?? Description?.Hostname ?? Spec?.Name ?? [],
     );

@@ -1,5 +1,5 @@
 import { field } from "../../base/json-field.ts";
-import { ApiError } from "../../client/connection/client.ts";
+import { ApiError } from "../../client/routes/api-error.ts";
 
 /** Throws an ApiError unless the field is a string. */
 export function textField(body: unknown, name: string): string {

@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { ApiError } from "../../client/connection/client.ts";
+import { ApiError } from "../../client/routes/api-error.ts";
 
 /** Parses the body of a request. An empty body gives undefined. Throws an ApiError. */
 export async function readJson(request: IncomingMessage, bytesMax: number): Promise<unknown> {

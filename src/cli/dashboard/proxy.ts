@@ -1,6 +1,6 @@
 import type { ServerResponse } from "node:http";
 import { pipeline } from "node:stream/promises";
-import { ApiError } from "../../client/connection/client.ts";
+import { ApiError } from "../../client/routes/api-error.ts";
 import { type JsonCall, type SocketCall, sendAll } from "./route.ts";
 
 /** Passes a request to the daemon. None of the browser's headers reach it, so it never sees the token. */
@@ -13,7 +13,7 @@ export async function forwardToApi(
   if (method !== "GET" && method !== "POST" && method !== "DELETE") {
     throw new ApiError(405, "The console forwards only GET, POST and DELETE requests.");
   }
-  const answer = await client.stream(method, path, { body }, signal);
+  const answer = await client.stream(method, path, { body, signal });
   response.writeHead(answer.statusCode ?? 502, { "Content-Type": "application/json" });
   await pipeline(answer, response);
 }
@@ -23,6 +23,6 @@ export async function followApi({ client, query, socket, signal }: SocketCall): 
   const path = query.get("path") ?? "";
   if (!path.startsWith("/")) throw new ApiError(400, "The path must begin with a slash.");
   // Over ssh, a client has few connections, and endless responses would occupy all of them.
-  const options = { headers: { Connection: "close" } };
-  await sendAll(socket, await client.separate().stream("GET", path, options, signal));
+  const options = { headers: { Connection: "close" }, signal };
+  await sendAll(socket, await client.separate().stream("GET", path, options));
 }

@@ -3,7 +3,8 @@ import type { NodeJson } from "../../api/wire/node.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import type { InfoJson } from "../../api/wire/system.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
-import { type ApiClient, ApiError } from "../../client/connection/client.ts";
+import type { ApiClient } from "../../client/connection/client.ts";
+import { ApiError } from "../../client/routes/api-error.ts";
 import { failureOf } from "./route.ts";
 
 /** The cluster as it was last read. With a problem, the objects are those from before it. */
@@ -29,19 +30,18 @@ export async function readCluster(
 ): Promise<ClusterReading> {
   const { signal } = cancel;
   const timer = setTimeout(() => cancel.abort(), deadlineMs);
-  const get = <T>(path: string): Promise<T> => client.get<T>(path, {}, { signal });
   try {
     let { daemon } = before;
     if (daemon === undefined || before.problem !== undefined) {
-      const info = await get<InfoJson>("/info");
+      const info = await client.system.info({ signal });
       const problem = swarmProblem(info);
       if (problem !== undefined) return { ...before, problem };
       daemon = { host: client.host, name: info.Name, nodeId: info.Swarm.NodeID };
     }
     // One request after the other needs only one connection, which saves logins over ssh.
-    const nodes = await get<NodeJson[]>("/nodes");
-    const services = await get<ServiceJson[]>("/services?status=true");
-    return { daemon, nodes, services, tasks: await get<TaskJson[]>("/tasks") };
+    const nodes = await client.nodes.list({ signal });
+    const services = await client.services.list({ status: true, signal });
+    return { daemon, nodes, services, tasks: await client.tasks.list({ signal }) };
   } catch (error) {
     if (signal.aborted) return { ...before, problem: noAnswer(client.host) };
     const title =

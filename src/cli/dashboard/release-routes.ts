@@ -1,7 +1,7 @@
 import type { RollbackJson } from "../../api/wire/console-stack.ts";
 import type { ReleaseCreatedJson } from "../../api/wire/release.ts";
 import { field } from "../../base/json-field.ts";
-import { ApiError } from "../../client/connection/client.ts";
+import { ApiError } from "../../client/routes/api-error.ts";
 import { checkStackName } from "../../project/names.ts";
 import { betweenText, changesText } from "../deploy/release-texts.ts";
 import { cancelRelease, createRelease, getRelease } from "../stacks/release-calls.ts";

@@ -1,5 +1,3 @@
-import type { NetworkJson } from "../../api/wire/network.ts";
-import type { ServiceJson } from "../../api/wire/service.ts";
 import { compareSpecs } from "../../project/plan/compare-specs.ts";
 import { withCurrentReplicas } from "../../project/plan/plan-stack.ts";
 import { changeLine } from "../../project/plan/print-diff.ts";
@@ -11,10 +9,9 @@ export async function rollbackDiff({
   client,
   body,
 }: Pick<JsonCall, "client" | "body">): Promise<string> {
-  const path = `/services/${encodeURIComponent(textField(body, "id"))}`;
-  const service = await client.get<ServiceJson>(path);
+  const service = await client.services.inspect(textField(body, "id"));
   const restored = withCurrentReplicas(service.PreviousSpec ?? service.Spec, service);
-  const networks = await client.get<NetworkJson[]>("/networks");
+  const networks = await client.networks.list();
   const nameOf = (id: string) => networks.find(({ Id }) => Id === id)?.Name;
   return compareSpecs(service.Spec, restored, nameOf).map(changeLine).join("\n");
 }

@@ -1,7 +1,8 @@
 import type { WebSocket } from "ws";
 import type { SocketErrorJson } from "../../api/wire/console.ts";
 import { errorMessage, isClusterError } from "../../base/errors.ts";
-import { type ApiClient, ApiError } from "../../client/connection/client.ts";
+import type { ApiClient } from "../../client/connection/client.ts";
+import { ApiError } from "../../client/routes/api-error.ts";
 
 export interface JsonCall {
   readonly client: ApiClient;

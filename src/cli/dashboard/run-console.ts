@@ -10,7 +10,7 @@ import { ConsoleServer } from "./server.ts";
 /** Serves the console until Ctrl-C. */
 export async function runConsole(session: Session, port: number, open: boolean): Promise<void> {
   const { client, interrupted } = session;
-  await client.get("/_ping");
+  await client.system.ping().then((answer) => answer.resume());
   const server = new ConsoleServer(client, readAssets());
   await server.listen(port).catch((error: unknown) => {
     const reason = errnoCode(error) === "EADDRINUSE" ? "it is in use" : errorMessage(error);

@@ -3,7 +3,9 @@ import { createServer, type IncomingMessage, type ServerResponse } from "node:ht
 import type { AddressInfo } from "node:net";
 import type { Duplex } from "node:stream";
 import { type WebSocket, WebSocketServer } from "ws";
-import { type ApiClient, ApiError } from "../../client/connection/client.ts";
+import { reasonHeader } from "../../api/syntax/reasons/kinds.ts";
+import type { ApiClient } from "../../client/connection/client.ts";
+import { ApiError } from "../../client/routes/api-error.ts";
 import { Keys, originProblem } from "./access.ts";
 import type { Asset } from "./assets.ts";
 import { ClusterFeed } from "./cluster-feed.ts";
@@ -48,8 +50,10 @@ export class ConsoleServer {
     this.#http.on("request", (request, response) => {
       this.#answer(request, response).catch((error: unknown) => {
         const { status, message } = failureOf(error);
-        if (response.headersSent) response.destroy();
-        else sendJson(response, status, { message });
+        if (response.headersSent) return void response.destroy();
+        if (error instanceof ApiError && error.reason)
+          response.setHeader(reasonHeader, error.reason);
+        sendJson(response, status, { message });
       });
     });
   }

@@ -1,7 +1,6 @@
-import type { ServiceUpdateResponseJson } from "../../api/wire/service.ts";
 import { field } from "../../base/json-field.ts";
-import { ApiError } from "../../client/connection/client.ts";
 import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
+import { ApiError } from "../../client/routes/api-error.ts";
 import { pinImage } from "../service/pin-image.ts";
 import { updatedSpec } from "../service/update-spec.ts";
 import { getService } from "../service/write.ts";
@@ -31,9 +30,9 @@ export async function changeImage(call: JsonCall): Promise<string[]> {
     const reason = /\((.*)\)$/s.exec(warning)?.[1] ?? warning;
     throw new ApiError(400, `Nothing was changed, because the image cannot be found: ${reason}`);
   }
-  const { Warnings } = await client.post<ServiceUpdateResponseJson>(`/services/${ID}/update`, {
-    query: { version: Version.Index, registryAuthFrom: "spec" },
-    body: spec,
+  const { Warnings } = await client.services.update(ID, spec, {
+    version: Version.Index,
+    registryAuthFrom: "spec",
     headers: field(body, "withRegistryAuth") === true ? auth : {},
   });
   return Warnings ?? [];

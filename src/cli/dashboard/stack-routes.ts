@@ -3,7 +3,7 @@ import type { StackDraftJson, StackPreviewJson } from "../../api/wire/console-st
 import type { ReleaseRequestJson } from "../../api/wire/release.ts";
 import { decodeText } from "../../base/decode-text.ts";
 import { errorMessage } from "../../base/errors.ts";
-import { ApiError } from "../../client/connection/client.ts";
+import { ApiError } from "../../client/routes/api-error.ts";
 import { exportStack } from "../../project/export/export-stack.ts";
 import { checkStackName } from "../../project/names.ts";
 import { withChangedSecrets } from "../../project/plan/file-versions.ts";

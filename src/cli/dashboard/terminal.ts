@@ -28,30 +28,27 @@ export async function serveTerminal(call: SocketCall): Promise<void> {
     if (kind !== "size") return;
     const query = { h: first, w: second };
     // A resize fails only when the shell does not run.
-    resized = resized.then(() => client.post(`/exec/${id}/resize`, { query })).catch(() => {});
+    resized = resized.then(() => client.execs.resize(id, query)).catch(() => {});
   });
   // The API cannot hang up a terminal. Ctrl-C ends the program in the foreground, and the closed input ends the shell.
   const hangUp = () => input.end("\x03", () => output.destroy());
   if (signal.aborted) hangUp();
   signal.addEventListener("abort", hangUp);
   await sendOutput(call, output, progress).finally(() => socket.resume());
-  const { ExitCode } = await client.get<{ ExitCode: number | null }>(`/exec/${id}/json`);
+  const { ExitCode } = await client.execs.inspect(id);
   socket.send(Buffer.from(`\r\n[exit code ${ExitCode ?? "unknown"}]\r\n`));
 }
 
 async function startShell({ client, query }: SocketCall) {
-  const path = `/tasks/${encodeURIComponent(query.get("task") ?? "")}/exec`;
-  const { Id } = await client.post<{ Id: string }>(path, {
-    body: {
-      AttachStdin: true,
-      AttachStdout: true,
-      Tty: true,
-      Cmd: query.get("command")?.match(/\S+/g) ?? bestShell,
-      Env: ["TERM=xterm-256color"],
-      ConsoleSize: [Number(query.get("rows")), Number(query.get("columns"))],
-    },
+  const { Id } = await client.tasks.exec(query.get("task") ?? "", {
+    AttachStdin: true,
+    AttachStdout: true,
+    Tty: true,
+    Cmd: query.get("command")?.match(/\S+/g) ?? bestShell,
+    Env: ["TERM=xterm-256color"],
+    ConsoleSize: [Number(query.get("rows")), Number(query.get("columns"))],
   });
-  return { id: Id, ...(await client.separate().hijack(`/exec/${Id}/start`, { Tty: true })) };
+  return { id: Id, ...(await client.separate().attach({ kind: "execs", id: Id }, { Tty: true })) };
 }
 
 async function sendOutput(

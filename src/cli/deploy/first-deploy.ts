@@ -1,6 +1,5 @@
 import { withAddress } from "../../api/syntax/port-addresses/address-text.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
-import type { InfoJson } from "../../api/wire/system.ts";
 import type { Session } from "../session.ts";
 
 /** Further items of a line are only counted. */
@@ -8,7 +7,7 @@ const itemsMax = 6;
 
 /** Says where a stack goes, so that a wrong context is noticed before the builds. */
 export async function printCluster(session: Session, stack: string): Promise<void> {
-  const { Name, Swarm } = await session.client.get<InfoJson>("/info");
+  const { Name, Swarm } = await session.client.system.info();
   const size = Swarm.Nodes === 1 ? "1 node" : `${Swarm.Nodes} nodes`;
   session.print(
     `Stack ${stack} goes to the cluster of ${Name} (${size}), at ${session.client.host}`,

@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { must } from "../../base/assert.ts";
-import { ApiError } from "../../client/connection/client.ts";
+import { ApiError } from "../../client/routes/api-error.ts";
 import { toolModel } from "../../project/meaning/tool-model.ts";
 import { fittedKey, scopedName } from "../../project/names.ts";
 import { withImageNames } from "../../project/plan/plan-builds.ts";
@@ -42,20 +42,19 @@ export async function withTool<T>(
     return await run(service);
   } finally {
     const files = (["secrets", "configs"] as const).flatMap((kind) =>
-      plan[kind].map(({ request }) => `/${kind}/${request.Name}`),
+      plan[kind].map(({ request }) => [kind, request.Name] as const),
     );
-    for (const path of [`/services/${service}`, ...files]) {
-      await session.client.delete(path).catch((error: unknown) => {
+    for (const [kind, name] of [["services", service] as const, ...files]) {
+      await session.client[kind].remove(name).catch((error: unknown) => {
         if (!isMissing(error))
-          session.warn(`${path.slice(1)} was not removed: ${problemText(error)}`);
+          session.warn(`${kind}/${name} was not removed: ${problemText(error)}`);
       });
     }
   }
 }
 
 async function findTool({ client }: Session, name: string, flags: ProjectFlags) {
-  const lacks = (service: string) =>
-    client.get(`/services/${encodeURIComponent(service)}`).then(() => false, isMissing);
+  const lacks = (service: string) => client.services.inspect(service).then(() => false, isMissing);
   // Outside a project, the daemon's error about the name is the right one.
   const project = (await lacks(name)) ? await openProject(flags).catch(() => undefined) : undefined;
   if (project === undefined) return undefined;

@@ -125,7 +125,5 @@ function lapseText({ name, service }: Lapse): string {
 
 function readServices(session: Session, { Stack }: ReleaseJson): Promise<ServiceJson[]> {
   const filters = filterQuery([], { label: [`${stackLabel}=${Stack}`] });
-  return patiently(session, () =>
-    session.client.get<ServiceJson[]>("/services", { filters, status: true }),
-  );
+  return patiently(session, () => session.client.services.list({ filters, status: true }));
 }

@@ -1,9 +1,6 @@
 import type { Command } from "commander";
-import { hasReason } from "../../api/syntax/reasons/from-texts.ts";
-import type { NetworkJson } from "../../api/wire/network.ts";
-import type { TaskJson } from "../../api/wire/task.ts";
 import { ClusterError } from "../../base/errors.ts";
-import { ApiError } from "../../client/connection/client.ts";
+import { ApiError, hasReason } from "../../client/routes/api-error.ts";
 import { stackLabel } from "../../project/names.ts";
 import { pause } from "../pause.ts";
 import { chosenStack, type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
@@ -58,9 +55,9 @@ export async function removeStack(
   await removeReleases(session, name);
   const filters = filterQuery([], { label: [`${stackLabel}=${name}`] });
   const services = await servicesOf(session, name);
-  const secrets = await session.client.get<SecretOrConfig[]>("/secrets", { filters });
-  const configs = await session.client.get<SecretOrConfig[]>("/configs", { filters });
-  const networks = await session.client.get<NetworkJson[]>("/networks", { filters });
+  const secrets = await session.client.secrets.list({ filters });
+  const configs = await session.client.configs.list({ filters });
+  const networks = await session.client.networks.list({ filters });
   if (services.length + secrets.length + configs.length + networks.length === 0) {
     session.print(`Nothing found in stack: ${name}`);
     return [];
@@ -68,18 +65,18 @@ export async function removeStack(
   const users = services.map(({ Spec }) => Spec.Name);
   const volumes = users.length === 0 ? [] : await volumesIfKnown(session, { service: users });
   const problems: string[] = [];
-  const remove = async (noun: string, path: string, objectName: string): Promise<void> => {
+  const remove = async (noun: Noun, id: string, objectName: string): Promise<void> => {
     session.print(`Removing ${noun} ${objectName}`);
     try {
-      await removeWhenFree(session, path);
+      await removeWhenFree(session, noun, id);
     } catch (error) {
       problems.push(`failed to remove ${noun} ${objectName}: ${problemText(error)}`);
     }
   };
-  for (const { ID, Spec } of services) await remove("service", `/services/${ID}`, Spec.Name);
-  for (const { ID, Spec } of secrets) await remove("secret", `/secrets/${ID}`, Spec.Name);
-  for (const { ID, Spec } of configs) await remove("config", `/configs/${ID}`, Spec.Name);
-  for (const { Id, Name } of networks) await remove("network", `/networks/${Id}`, Name);
+  for (const { ID, Spec } of services) await remove("service", ID, Spec.Name);
+  for (const { ID, Spec } of secrets) await remove("secret", ID, Spec.Name);
+  for (const { ID, Spec } of configs) await remove("config", ID, Spec.Name);
+  for (const { Id, Name } of networks) await remove("network", Id, Name);
   const kept = new Set(volumes.map(({ ID }) => ID));
   for (const id of kept) session.print(escapeControl(`Keeping volume ${id}`));
   if (kept.size > 0)
@@ -90,16 +87,13 @@ export async function removeStack(
   return problems;
 }
 
-interface SecretOrConfig {
-  readonly ID: string;
-  readonly Spec: { readonly Name: string };
-}
+type Noun = "service" | "secret" | "config" | "network";
 
-async function removeWhenFree(session: Session, path: string): Promise<void> {
+async function removeWhenFree(session: Session, noun: Noun, id: string): Promise<void> {
   const until = session.now() + networkGoneMs;
   for (;;) {
     try {
-      await session.client.delete(path);
+      await session.client[`${noun}s`].remove(id);
       return;
     } catch (error) {
       if (error instanceof ApiError && error.status === 404) return;
@@ -113,7 +107,7 @@ async function removeWhenFree(session: Session, path: string): Promise<void> {
 async function waitForEnd(session: Session, name: string): Promise<void> {
   const filters = filterQuery([], { label: [`${stackLabel}=${name}`] });
   for (;;) {
-    const tasks = await session.client.get<TaskJson[]>("/tasks", { filters });
+    const tasks = await session.client.tasks.list({ filters });
     const ended = ["complete", "shutdown", "failed", "rejected", "remove", "orphaned"];
     if (tasks.every(({ Status }) => ended.includes(Status.State ?? "new"))) return;
     if (!(await pause(session.interrupted, pollMs))) return;

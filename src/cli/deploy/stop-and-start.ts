@@ -1,7 +1,6 @@
 import type { Command } from "commander";
 import { parse } from "yaml";
 import type { NodeJson } from "../../api/wire/node.ts";
-import type { ServiceJson } from "../../api/wire/service.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
 import { explainOldDaemon } from "../../client/connection/old-daemon.ts";
 import { serviceNameOf } from "../../project/names.ts";
@@ -74,7 +73,7 @@ async function run(session: Session, verb: Verb, words: string[], flags: Flags):
   // After Ctrl-C or the timeout the rest follows at once, so that no stack stays half stopped.
   for (const group of verb === "start" ? groups : groups.reverse()) {
     for (const name of group) {
-      const post = () => session.client.post(`/services/${name}/${verb}`);
+      const post = () => session.client.services[verb](name);
       await patiently(session, post).catch(explainOldDaemon(`skep stack ${verb}`));
       session.print(`${verb === "stop" ? "Stopping" : "Starting"} service ${name}`);
     }
@@ -114,9 +113,9 @@ async function waitFor(
   while (!interrupted.aborted && (await pause())) {
     const [service, tasks, nodes] = await patiently(session, () =>
       Promise.all([
-        client.get<ServiceJson>(`/services/${name}`, { status: true }),
-        client.get<TaskJson[]>("/tasks", { filters: filterQuery([], { service: [name] }) }),
-        client.get<NodeJson[]>("/nodes"),
+        client.services.inspect(name, { status: true }),
+        client.tasks.list({ filters: filterQuery([], { service: [name] }) }),
+        client.nodes.list(),
       ]),
     );
     if (Boolean(service.Stopped) !== (verb === "stop"))

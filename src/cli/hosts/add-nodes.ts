@@ -1,7 +1,4 @@
 import { encryptedLabel } from "../../api/syntax/network-settings.ts";
-import type { HostReportJson } from "../../api/wire/host-report.ts";
-import type { NetworkCheckJson } from "../../api/wire/network-check.ts";
-import type { SwarmJson } from "../../api/wire/swarm.ts";
 import { must } from "../../base/assert.ts";
 import { formatHostPort } from "../../base/ip.ts";
 import type { ApiClient } from "../../client/connection/client.ts";
@@ -118,7 +115,7 @@ async function warnOfEncryption(
   swarm: ApiClient,
   isWanted: boolean,
 ): Promise<void> {
-  const { Spec } = await ask<SwarmJson>(swarm, "/swarm");
+  const { Spec } = await ask(swarm.swarm.inspect);
   if ((Spec.Labels[encryptedLabel] === "true") === isWanted) return;
   const change = `skep swarm update --encrypted=${isWanted}`;
   session.warn(
@@ -163,12 +160,12 @@ async function checkSwarm(
   hosts: readonly ExaminedHost[],
 ): Promise<void> {
   await eachHost(session, hosts, async ({ name, remote }) => {
-    const { Problems } = await ask<HostReportJson>(remote.client, "/system/doctor");
+    const { Problems } = await ask(remote.client.system.doctor);
     for (const { Problem, Remedy } of Problems)
       session.warn(`${name}: ${Problem}\n  To fix it: ${Remedy}`);
   });
   session.print("Checking the network\n");
-  const report = await swarm.post<NetworkCheckJson>("/networks/check");
+  const report = await swarm.networks.check();
   session.print(reportText(report));
   // A swarm works over a slow path too.
   if (report.Problems.some(({ Kind }) => Kind !== "latency" && Kind !== "loss"))

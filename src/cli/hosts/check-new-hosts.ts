@@ -39,7 +39,7 @@ export async function checkNewHosts(
   swarm: ApiClient | undefined,
   { offer, managers: wanted, addresses }: Wishes,
 ): Promise<NewHost[]> {
-  const nodes = swarm === undefined ? [] : await ask<NodeJson[]>(swarm, "/nodes");
+  const nodes = swarm === undefined ? [] : await ask(swarm.nodes.list);
   const fresh = hosts.filter(({ daemon }) => !nodes.some(({ ID }) => ID === daemon?.nodeId));
   if (fresh.length > 0) checkVersions(nodes, offer);
   const present = managerPorts(nodes);

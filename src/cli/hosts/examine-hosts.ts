@@ -59,7 +59,7 @@ export async function examineHosts(
 
 /** Throws if the daemon does not answer, or is Docker's. */
 export async function readDaemon(client: ApiClient): Promise<DaemonFacts> {
-  const { ServerVersion, Swarm } = await ask<InfoJson>(client, "/info");
+  const { ServerVersion, Swarm } = await ask(client.system.info);
   const version = versionOf(ServerVersion);
   if (version === undefined)
     throw new Error(`the daemon at ${client.host} is not Skep 0.2.0 or later`);
@@ -67,7 +67,7 @@ export async function readDaemon(client: ApiClient): Promise<DaemonFacts> {
   return { version, state, nodeId, nodeIp: Swarm.NodeAddr, isManager };
 }
 
-/** A GET request with a deadline. */
-export function ask<T>(client: ApiClient, path: string): Promise<T> {
-  return client.get<T>(path, {}, { signal: AbortSignal.timeout(answerMsMax) });
+/** Makes a call with a deadline. */
+export function ask<T>(call: (options: { signal: AbortSignal }) => Promise<T>): Promise<T> {
+  return call({ signal: AbortSignal.timeout(answerMsMax) });
 }

@@ -1,5 +1,3 @@
-import type { NodeJson } from "../../api/wire/node.ts";
-import type { SwarmJson } from "../../api/wire/swarm.ts";
 import { errorMessage } from "../../base/errors.ts";
 import { formatHostPort } from "../../base/ip.ts";
 import type { ApiClient } from "../../client/connection/client.ts";
@@ -23,9 +21,9 @@ export async function initSwarm(host: NewHost, isEncrypted: boolean): Promise<vo
 
 /** Joins the host to the swarm. The token travels in a request's body, where other users cannot see it. */
 export async function joinSwarm(session: Session, swarm: ApiClient, host: NewHost): Promise<void> {
-  const managers = managerPorts(await ask<NodeJson[]>(swarm, "/nodes"));
+  const managers = managerPorts(await ask(swarm.nodes.list));
   await checkPorts(host.remote, managers);
-  const { JoinTokens } = await ask<SwarmJson>(swarm, "/swarm");
+  const { JoinTokens } = await ask(swarm.swarm.inspect);
   const body = {
     ...addressesOf(host),
     RemoteAddrs: managers.map(({ ip, port }) => formatHostPort(ip, port)),
@@ -33,7 +31,7 @@ export async function joinSwarm(session: Session, swarm: ApiClient, host: NewHos
   };
   const { client } = host.remote;
   const onWarning = (text: string): void => session.warn(`${host.name}: ${text}`);
-  await client.post("/swarm/join", { body, onWarning }).catch(async (cause: unknown) => {
+  await client.swarm.join(body, { onWarning }).catch(async (cause: unknown) => {
     // A slow attempt goes on in the background.
     if ((await readDaemon(client)).state !== "inactive") return;
     throw new Error(`it cannot join: ${errorMessage(cause)}\n${doctorHint}`, { cause });
@@ -49,14 +47,15 @@ export async function awaitNode(
   const address = hostText(host.remote.address);
   const node = await persistently(session, readyMsMax, async () => {
     const { nodeId } = await readDaemon(host.remote.client);
-    const node = (await ask<NodeJson[]>(swarm, "/nodes")).find(({ ID }) => ID === nodeId);
+    const node = (await ask(swarm.nodes.list)).find(({ ID }) => ID === nodeId);
     if (node === undefined || !isWorking(node))
       throw new Error(`its node has not become ready.\n${doctorHint}`);
     if (node.Spec.Labels[sshLabel] === address) return node;
-    await swarm.post(`/nodes/${node.ID}/update`, {
-      query: { version: node.Version.Index },
-      body: { ...node.Spec, Labels: { ...node.Spec.Labels, [sshLabel]: address } },
-    });
+    await swarm.nodes.update(
+      node.ID,
+      { ...node.Spec, Labels: { ...node.Spec.Labels, [sshLabel]: address } },
+      { version: node.Version.Index },
+    );
     return node;
   });
   session.print(`${host.name}: ${node.Description.Hostname} is ready as a ${node.Spec.Role}`);

@@ -16,10 +16,7 @@ export function addNetworkCheckCommand(network: Command, open: OpenSession): voi
     .option("-f, --format <format>", "json, or a Go template: '{{json .Problems}}'")
     .action(async (name: string | undefined, { format = "" }: { format?: string }) => {
       const session = open();
-      const check = () =>
-        session.client.post<NetworkCheckJson>("/networks/check", {
-          query: { network: name ?? "" },
-        });
+      const check = () => session.client.networks.check({ network: name ?? "" });
       await printReport(session, format, check, reportText);
     });
 }

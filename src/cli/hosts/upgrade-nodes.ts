@@ -1,7 +1,6 @@
 import { mkdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { NodeJson } from "../../api/wire/node.ts";
-import type { SwarmJson, UnlockKeyJson } from "../../api/wire/swarm.ts";
 import { must } from "../../base/assert.ts";
 import { errorMessage } from "../../base/errors.ts";
 import { contextsPath } from "../../client/connection/contexts.ts";
@@ -39,7 +38,7 @@ export async function upgradeNodes(
   const offer = choosePackages(flags.package);
   const installer = new Installer(session, aptTimeoutMs(flags));
   await readDaemon(session.client); // It throws for Docker's.
-  const nodes = await ask<NodeJson[]>(session.client, "/nodes");
+  const nodes = await ask(session.client.nodes.list);
   const isDue = (node: NodeJson) => flags.reinstall === true || nodeVersion(node) !== offer.version;
   const context = parseAddress(session.client.host);
   const login = context.kind === "ssh" ? context : {};
@@ -104,7 +103,7 @@ function checkHosts(
 async function backUp(session: Session): Promise<void> {
   const folder = join(dirname(contextsPath(process.env)), "backups");
   await mkdir(folder, { recursive: true, mode: 0o700 });
-  const { ID } = await ask<SwarmJson>(session.client, "/swarm");
+  const { ID } = await ask(session.client.swarm.inspect);
   const time = new Date(session.now()).toISOString().replace(/[-:]|\.\d+/g, "");
   const stem = join(folder, `${ID.replace(/\W/g, "").slice(0, 12)}-${time}`);
   await backup(session, `${stem}.backup`, { keyFile: `${stem}.key` });
@@ -116,7 +115,7 @@ async function replaceDaemons(
   hosts: readonly ExaminedHost[],
   version: string,
 ): Promise<void> {
-  const { UnlockKey } = await ask<UnlockKeyJson>(session.client, "/swarm/unlockkey");
+  const { UnlockKey } = await ask(session.client.swarm.unlockKey);
   const waiting = new Map(hosts.map((host) => [host.daemon?.nodeId ?? "", host]));
   for (;;) {
     // Each step chooses anew, because another manager may have become the leader.
@@ -130,7 +129,7 @@ async function replaceDaemons(
       await installer.install(remote, version);
       await persistently(session, returnMsMax, async () => {
         const { state } = await readDaemon(remote.client);
-        if (state === "locked") await remote.client.post("/swarm/unlock", { body: { UnlockKey } });
+        if (state === "locked") await remote.client.swarm.unlock({ UnlockKey });
         const now = (await readNodes(session)).find(({ ID }) => ID === node.ID);
         if (state === "active" && now && isWorking(now) && nodeVersion(now) === version) return;
         throw new Error('it has not returned to the swarm.\n"skep info" there says why.');
@@ -142,7 +141,7 @@ async function replaceDaemons(
 }
 
 function readNodes(session: Session): Promise<NodeJson[]> {
-  return persistently(session, electionMsMax, () => ask<NodeJson[]>(session.client, "/nodes"));
+  return persistently(session, electionMsMax, () => ask(session.client.nodes.list));
 }
 
 async function printStanding(session: Session, summary: string): Promise<void> {

@@ -1,8 +1,7 @@
-import type { InfoJson } from "../../api/wire/system.ts";
 import type { Session } from "../session.ts";
 
 /** Replaces "self" by the ID of this node, because not all requests accept "self". */
 export async function nodeRefOf(session: Session, name: string): Promise<string> {
   if (name !== "self") return name;
-  return (await session.client.get<InfoJson>("/info")).Swarm.NodeID || name;
+  return (await session.client.system.info()).Swarm.NodeID || name;
 }

@@ -1,6 +1,8 @@
 import type { LogErrorJson, LogLineJson } from "../../api/wire/log-line.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { explainOldDaemon } from "../../client/connection/old-daemon.ts";
+import type { LogQuery, Ref } from "../../client/routes/api.ts";
+import type { Options } from "../../client/routes/caller.ts";
 import { type LogFlags, logRange } from "../output/logs.ts";
 import { patiently } from "../patiently.ts";
 import { pause } from "../pause.ts";
@@ -12,9 +14,8 @@ import { sortedByTime } from "./sort-lines.ts";
 const retryMs = 1_000;
 
 /** A route with logs, and the parameters that choose among them. */
-export interface LogRoute {
-  readonly path: string;
-  readonly query?: readonly [string, string][];
+export interface LogRoute extends Ref<"services" | "tasks" | "stacks"> {
+  readonly query?: Options<LogQuery>;
 }
 
 /**
@@ -65,14 +66,12 @@ type Lines = AsyncIterable<LogLineJson | LogErrorJson>;
 async function request(
   { client, interrupted }: Session,
   route: LogRoute,
-  range: Readonly<Record<string, string | number | undefined>>,
+  { since, until, ...range }: Options<LogQuery>,
 ): Promise<Lines> {
-  const query = new URLSearchParams(route.query);
-  for (const [key, value] of Object.entries({ ...range, stdout: 1, stderr: 1, json: 1, kept: 1 })) {
-    if (value) query.set(key, String(value));
-  }
-  const body = await client
-    .stream("GET", `${route.path}?${query}`, {}, AbortSignal.any([interrupted]))
+  const period = { since: since || undefined, until: until || undefined };
+  const query = { ...route.query, ...range, ...period, stdout: 1, stderr: 1, json: 1, kept: 1 };
+  const body = await client[route.kind]
+    .logs(route.id, { ...query, signal: AbortSignal.any([interrupted]) })
     .catch(explainOldDaemon("skep stack logs"));
   if (body.headers["content-type"]?.includes("json")) return jsonLines(body);
   body.destroy();

@@ -1,7 +1,6 @@
 import { once } from "node:events";
 import type { Command } from "commander";
 import type { LogLineJson } from "../../api/wire/log-line.ts";
-import type { NodeJson } from "../../api/wire/node.ts";
 import { jsonOption } from "../output/json-option.ts";
 import type { LogFlags } from "../output/logs.ts";
 import { shortId } from "../output/units.ts";
@@ -31,7 +30,7 @@ export async function printLines(
   flags: LineFlags,
   prefix = "",
 ): Promise<void> {
-  const nodes = await session.client.get<NodeJson[]>("/nodes");
+  const nodes = await session.client.nodes.list();
   const hosts = new Map(nodes.map(({ ID, Description }) => [ID, Description.Hostname]));
   for (const { ID, Status } of nodes) {
     if (Status.State === "down")

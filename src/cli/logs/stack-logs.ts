@@ -33,7 +33,7 @@ export async function stackLogRoute(
   stack: string,
   names: readonly string[],
 ): Promise<LogRoute> {
-  const path = `/stacks/${stack}/logs`;
+  const route = { kind: "stacks", id: stack } as const;
   const releases = await listReleases(session, stack).catch(() => []);
   const known = new Set([
     ...(await servicesOf(session, stack)).map(({ Spec }) => Spec.Name),
@@ -41,8 +41,7 @@ export async function stackLogRoute(
   ]);
   const isKnown = (name: string) => known.has(name) || known.has(serviceNameOf(stack, name));
   if (known.size === 0 || !names.every(isKnown)) {
-    for await (const { Service } of mergedLines(session, { path }, { tail: "1" }))
-      known.add(Service);
+    for await (const { Service } of mergedLines(session, route, { tail: "1" })) known.add(Service);
   }
-  return { path, query: namesInStack(stack, names, [...known]).map((name) => ["service", name]) };
+  return { ...route, query: { service: namesInStack(stack, names, [...known]) } };
 }

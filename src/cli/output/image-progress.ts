@@ -1,25 +1,18 @@
+import type { Readable } from "node:stream";
 import type { ProgressJson } from "../../api/wire/image.ts";
-import { defined } from "../../base/defined.ts";
-import type { CallOptions } from "../../client/connection/client.ts";
 import { linesOf } from "../../client/connection/lines-of.ts";
 import type { Session } from "../session.ts";
 
-/** Sends a POST request and prints the progress lines of its response. Throws for a line with an error. */
+/** The headers of a request that uploads an archive. */
+export const tarHeaders = { "Content-Type": "application/x-tar" };
+
+/** Makes a call and prints the progress lines of its response. Throws for a line with an error. */
 export async function followProgress(
   session: Session,
-  path: string,
-  options: CallOptions,
   quiet: boolean,
+  call: (images: Session["client"]["images"], signal: AbortSignal) => Promise<Readable>,
 ): Promise<void> {
-  const headers =
-    options.upload === undefined ? options.headers : { "Content-Type": "application/x-tar" };
-  const body = await session.client.stream(
-    "POST",
-    path,
-    { ...options, ...defined({ headers }) },
-    session.interrupted,
-  );
-  for await (const line of linesOf(body)) {
+  for await (const line of linesOf(await call(session.client.images, session.interrupted))) {
     const { error, stream, status, id, progressDetail } = JSON.parse(line) as ProgressJson;
     if (error !== undefined) throw new Error(error);
     if (stream !== undefined) session.print(stream.trimEnd());

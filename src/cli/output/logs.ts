@@ -1,4 +1,5 @@
 import type { Readable } from "node:stream";
+import type { Ref } from "../../client/routes/api.ts";
 import { invalid, parseDuration } from "../../project/values/values.ts";
 import type { Session } from "../session.ts";
 
@@ -22,8 +23,12 @@ export interface LogFlags {
   readonly kept?: boolean;
 }
 
-/** Copies the logs at `path` to standard output and standard error, until they end or Ctrl-C is pressed. */
-export async function copyLogs(session: Session, path: string, flags: LogFlags): Promise<void> {
+/** Copies an object's logs to standard output and standard error, until they end or Ctrl-C is pressed. */
+export async function copyLogs(
+  session: Session,
+  { kind, id }: Ref<"services" | "tasks" | "stacks" | "containers">,
+  flags: LogFlags,
+): Promise<void> {
   const { prefix, timestamps = false, details = false } = flags;
   const isOrdered = flags.merged === true && flags.tty !== true && flags.follow !== true;
   const query = {
@@ -36,7 +41,7 @@ export async function copyLogs(session: Session, path: string, flags: LogFlags):
     ...(flags.kept && { kept: 1 }),
     ...(flags.access && { access: 1 }),
   };
-  const body = await session.client.stream("GET", path, { query }, session.interrupted);
+  const body = await session.client[kind].logs(id, { ...query, signal: session.interrupted });
   try {
     const read = frames(body, flags.tty === true);
     for await (const frame of isOrdered ? inTimeOrder(read) : read) {

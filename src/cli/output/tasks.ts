@@ -1,7 +1,6 @@
 import { isAboutVolume, isPull } from "../../api/syntax/reasons/kinds.ts";
-import type { NodeJson } from "../../api/wire/node.ts";
 import { pullNoteOf, taskReason } from "../../api/wire/reasons.ts";
-import { hasSlots, type ServiceJson } from "../../api/wire/service.ts";
+import { hasSlots } from "../../api/wire/service.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
 import { elapsedInWords } from "../../base/elapsed.ts";
 import { formatPort } from "../../project/values/ports.ts";
@@ -99,8 +98,8 @@ export const noNames: ObjectNames = { services: new Map(), nodes: new Map() };
 
 /** Requests the names of all services and nodes. */
 export async function objectNames(session: Session): Promise<ObjectNames> {
-  const services = await session.client.get<ServiceJson[]>("/services");
-  const nodes = await session.client.get<NodeJson[]>("/nodes");
+  const services = await session.client.services.list();
+  const nodes = await session.client.nodes.list();
   return {
     services: new Map(
       services.map((service) => [

@@ -1,5 +1,5 @@
 import type { DryRunResponseJson } from "../../api/wire/dry-run.ts";
-import { ApiError } from "../../client/connection/client.ts";
+import { ApiError } from "../../client/routes/api-error.ts";
 import { type StackPlan, specToSend, startsAnew } from "../../project/plan/plan-stack.ts";
 import type { Session } from "../session.ts";
 
@@ -9,17 +9,15 @@ export async function dryRun(
   plan: StackPlan,
   prune: boolean,
 ): Promise<DryRunResponseJson> {
-  return await session.client.post<DryRunResponseJson>("/services/dry-run", {
-    body: {
-      // A deploy leaves the other services alone, even if their specs are written in another way.
-      Services: plan.services.map((step) =>
-        startsAnew(step) ? specToSend(step) : step.present?.Spec,
-      ),
-      RemovedServices: prune ? plan.orphans.map(({ ID }) => ID) : [],
-      Secrets: plan.secrets
-        .filter(({ action }) => action === "check" || action === "labels")
-        .map(({ request }) => request),
-    },
+  return await session.client.services.dryRun({
+    // A deploy leaves the other services alone, even if their specs are written in another way.
+    Services: plan.services.map((step) =>
+      startsAnew(step) ? specToSend(step) : step.present?.Spec,
+    ),
+    RemovedServices: prune ? plan.orphans.map(({ ID }) => ID) : [],
+    Secrets: plan.secrets
+      .filter(({ action }) => action === "check" || action === "labels")
+      .map(({ request }) => request),
   });
 }
 

@@ -1,5 +1,4 @@
-import { hasReason } from "../../api/syntax/reasons/from-texts.ts";
-import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
+import { hasReason } from "../../client/routes/api-error.ts";
 import type { StackModel } from "../../project/schema/stack-model.ts";
 import type { Session } from "../session.ts";
 
@@ -9,13 +8,11 @@ export async function warnOfMissingVolumes(session: Session, model: StackModel):
     external === true && !name.includes("{{") ? name : [],
   );
   for (const name of new Set(names)) {
-    const isMissing = await session.client
-      .get<ClusterVolumeJson[]>(`/swarm/volumes/${encodeURIComponent(name)}`)
-      .then(
-        () => false,
-        // An older daemon cannot tell, and a deployer may not see the volume.
-        (error: unknown) => hasReason(error, "no-volume"),
-      );
+    const isMissing = await session.client.clusterVolumes.inspect(name).then(
+      () => false,
+      // An older daemon cannot tell, and a deployer may not see the volume.
+      (error: unknown) => hasReason(error, "no-volume"),
+    );
     if (isMissing)
       session.warn(
         `volume ${name} is external, but no node has it: its tasks begin with an empty one`,

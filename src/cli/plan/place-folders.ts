@@ -1,17 +1,11 @@
 import { Readable } from "node:stream";
 import { json } from "node:stream/consumers";
 import { archiveLabel } from "../../api/syntax/project-files/marks.ts";
-import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
-import type {
-  FilesFoundJson,
-  FilesQueryJson,
-  FilesStoredJson,
-} from "../../api/wire/project-files.ts";
-import type { SecretJson } from "../../api/wire/secret.ts";
+import type { FilesQueryJson, FilesStoredJson } from "../../api/wire/project-files.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
 import { ClusterError, isClusterError } from "../../base/errors.ts";
 import { formatBytes } from "../../base/size.ts";
-import { ApiError } from "../../client/connection/client.ts";
+import { ApiError } from "../../client/routes/api-error.ts";
 import type { Disk } from "../../project/folders/disk.ts";
 import { pathReport, withMadeFolders } from "../../project/folders/host-paths.ts";
 import { localDisk } from "../../project/folders/local-disk.ts";
@@ -110,12 +104,12 @@ async function readFacts(session: Session, stack: string): Promise<StackFacts> {
     const release = await getRelease(session, stack, number);
     earlier.unshift(...release.Services.filter(isGone).flatMap(({ Spec }) => Spec ?? []));
   }
-  const secrets = (await session.client.get<SecretJson[]>("/secrets")).map(({ Spec }) => Spec);
+  const secrets = (await session.client.secrets.list()).map(({ Spec }) => Spec);
   return {
     running,
     earlier,
     secrets,
-    volumes: await session.client.get<ClusterVolumeJson[]>("/swarm/volumes"),
+    volumes: await session.client.clusterVolumes.list(),
   };
 }
 
@@ -128,8 +122,7 @@ async function findImages(
 ): Promise<readonly string[]> {
   const body: FilesQueryJson = { Keys: large.map(({ data }) => data.toString("base64")) };
   try {
-    const ask = () =>
-      session.client.post<FilesFoundJson>(`/stacks/${stack}/files/dry-run`, { body });
+    const ask = () => session.client.stacks.findFiles(stack, body);
     return (await patiently(session, ask)).Images;
   } catch (cause) {
     if (!(cause instanceof ApiError) || ![400, 404, 409].includes(cause.status)) throw cause;
@@ -147,13 +140,8 @@ async function send(
   { bytes, chunks }: NonNullable<Packed["encrypted"]>,
 ): Promise<string> {
   const upload = Readable.from(chunks(), { objectMode: false });
-  const answer = await session.client
-    .stream(
-      "POST",
-      `/stacks/${stack}/files`,
-      { query: { size: bytes }, upload },
-      session.interrupted,
-    )
+  const answer = await session.client.stacks
+    .storeFiles(stack, { size: bytes, upload, signal: session.interrupted })
     .catch((error: unknown) => {
       throw isClusterError(upload.errored) ? upload.errored : error;
     });

@@ -1,7 +1,8 @@
 import { privilegeKeys } from "../../api/syntax/privileges/privilege-labels.ts";
-import { privilegesDryRunPath, type WithheldKeysJson } from "../../api/wire/privileges.ts";
+import type { WithheldKeysJson } from "../../api/wire/privileges.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
-import { type ApiClient, ApiError } from "../../client/connection/client.ts";
+import type { ApiClient } from "../../client/connection/client.ts";
+import { ApiError } from "../../client/routes/api-error.ts";
 import { privilegeSettingsOf, removePrivilege } from "../../project/values/privilege-settings.ts";
 
 type Withheld = WithheldKeysJson["Withheld"];
@@ -23,7 +24,7 @@ export async function withholdPrivileges(
 async function askDaemon(client: ApiClient, Services: ServiceSpecJson[]): Promise<Withheld> {
   try {
     const body = { Services };
-    return (await client.post<WithheldKeysJson>(privilegesDryRunPath, { body })).Withheld;
+    return (await client.services.withheld(body)).Withheld;
   } catch (error) {
     if (!(error instanceof ApiError) || ![404, 405].includes(error.status)) throw error;
     const Reason = "this daemon does not support it for services";

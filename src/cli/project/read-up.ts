@@ -1,6 +1,5 @@
 import type { Command } from "commander";
-import type { NodeJson } from "../../api/wire/node.ts";
-import { ApiError } from "../../client/connection/client.ts";
+import { ApiError } from "../../client/routes/api-error.ts";
 import { noContext, type UpContext } from "../../project/meaning/draft.ts";
 import { type UpNotes, upNotes } from "../../project/plan/present-services.ts";
 import type { StackModel } from "../../project/schema/stack-model.ts";
@@ -64,7 +63,7 @@ function profilesOf(setting: Project["setting"], flags: UpFlags): string[] {
 }
 
 async function nodesOf({ client }: Session): Promise<Pick<UpContext, "nodes" | "oldManagers">> {
-  const nodes = await client.get<NodeJson[]>("/nodes").catch((error: unknown) => {
+  const nodes = await client.nodes.list().catch((error: unknown) => {
     if (error instanceof ApiError) return [];
     throw error;
   });

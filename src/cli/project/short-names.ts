@@ -1,8 +1,7 @@
 import type { Command } from "commander";
-import type { ServiceJson } from "../../api/wire/service.ts";
 import { scopedName, serviceNameOf, stackLabel } from "../../project/names.ts";
 import { type OpenSession, problemText, type Session } from "../session.ts";
-import { volumePath, volumesIfKnown } from "../volumes/volume-calls.ts";
+import { volumesIfKnown } from "../volumes/volume-calls.ts";
 import { type ProjectFlags, projectStack, withProjectFlags } from "./open-project.ts";
 
 /** The project in which a command runs. */
@@ -55,7 +54,7 @@ export async function fullServiceNames(
   const scope = await scopeOf(open, flags);
   if (scope === undefined) return words;
   const session = open();
-  const services = await session.client.get<ServiceJson[]>("/services");
+  const services = await session.client.services.list();
   const existing = new Map(services.map(({ Spec }) => [Spec.Name, Spec.Labels[stackLabel] ?? ""]));
   return words.map((word) => {
     const key = word.replace(/\.\d+$|=.*/, "");
@@ -78,8 +77,7 @@ export async function fullVolumeNames(
   const existing = new Map(volumes.map(({ ID, Labels }) => [ID, Labels[stackLabel] ?? ""]));
   for (const name of names.filter((one) => !existing.has(one))) {
     // A volume that is gone lives on in its backups, and a restore must not replace another one for it.
-    const path = `${volumePath(name)}/backups`;
-    const backups = await session.client.get<unknown[]>(path).catch(() => []);
+    const backups = await session.client.backups.list(name).catch(() => []);
     if (backups.length > 0) existing.set(name, "");
   }
   return names.map((name) => meant(session, name, scope, existing));

@@ -1,4 +1,3 @@
-import type { ServiceJson } from "../../api/wire/service.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { byText, scopedName, serviceNameOf, stackLabel } from "../../project/names.ts";
 import type { Session } from "../session.ts";
@@ -36,7 +35,7 @@ export async function stackAndServices(
   const own = first === undefined ? undefined : await projectStack(flags);
   if (first === undefined || own === undefined)
     return { stack: await chosenStack(first, flags), names: rest };
-  const specs = (await session.client.get<ServiceJson[]>("/services")).map(({ Spec }) => Spec);
+  const specs = (await session.client.services.list()).map(({ Spec }) => Spec);
   const isService = specs.some(({ Name }) => Name === serviceNameOf(own, first));
   const isOther = !flags.projectName && specs.some(({ Labels }) => Labels[stackLabel] === first);
   return !isService && (first === own || isOther)

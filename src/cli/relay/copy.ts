@@ -8,7 +8,6 @@ import { ClusterError, errnoCode } from "../../base/errors.ts";
 import { type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
 import { fullVolumeNames } from "../project/short-names.ts";
 import type { OpenSession, Session } from "../session.ts";
-import { volumePath } from "../volumes/volume-calls.ts";
 import { CopyProgress } from "./copy-progress.ts";
 import { packPath, sizeOfPath, unpackTo } from "./local-files.ts";
 import { prepareRelay, relayed } from "./relayed.ts";
@@ -125,7 +124,7 @@ async function copyIn(
 
 function asking({ client, interrupted }: Session, volume: string, node: string | undefined): Ask {
   return async function* (action, path, input) {
-    const run = await prepareRelay(client, `${volumePath(volume)}/files`, { action, path, node });
+    const run = await prepareRelay(client.clusterVolumes.files(volume, { action, path, node }));
     try {
       yield* relayed(client, run, input, interrupted);
     } finally {

@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import type { Command } from "commander";
-import type { ApiClient } from "../../client/connection/client.ts";
+import type { ApiClient, CommandStreams } from "../../client/connection/client.ts";
+import type { Ref } from "../../client/routes/api.ts";
 import { invalid } from "../../project/values/values.ts";
 import { hasUnreadInput } from "../input/unread-input.ts";
 import { frames } from "../output/logs.ts";
@@ -10,8 +11,8 @@ import { collect, type OpenSession, type Session } from "../session.ts";
 export interface ExecTarget {
   readonly description: string;
   readonly argument: string;
-  /** The API's path of the object that the user has named. */
-  pathOf(session: Session, name: string): Promise<string>;
+  /** The object that the user has named. */
+  find(session: Session, name: string): Promise<Ref<"containers" | "tasks">>;
 }
 
 export interface ExecOptions {
@@ -40,7 +41,7 @@ export function addExec(parent: Command, open: OpenSession, target: ExecTarget):
       const session = open();
       if (!options.interactive && hasUnreadInput())
         session.warn("standard input is not read; add -i to pass it to the command");
-      process.exitCode = await exec(session, await target.pathOf(session, name), command, options);
+      process.exitCode = await exec(session, await target.find(session, name), command, options);
     });
 }
 
@@ -57,28 +58,27 @@ export function checkExecOptions(options: ExecOptions): void {
 /** Runs a command in a container and resolves with its exit code. */
 async function exec(
   session: Session,
-  path: string,
+  { kind, id }: Ref<"containers" | "tasks">,
   command: readonly string[],
   options: ExecOptions,
 ): Promise<number> {
   const interactive = options.interactive ?? false;
   const tty = options.tty ?? false;
-  const { Id } = await session.client.post<{ Id: string }>(`${path}/exec`, {
-    body: {
-      AttachStdin: interactive,
-      AttachStdout: true,
-      AttachStderr: true,
-      Tty: tty,
-      ...consoleSizeOf(tty),
-      Cmd: command,
-      Env: options.env ?? [],
-      User: options.user ?? "",
-      WorkingDir: options.workdir ?? "",
-    },
+  const { Id } = await session.client[kind].exec(id, {
+    AttachStdin: interactive,
+    AttachStdout: true,
+    AttachStderr: true,
+    Tty: tty,
+    ...consoleSizeOf(tty),
+    Cmd: command,
+    Env: options.env ?? [],
+    User: options.user ?? "",
+    WorkingDir: options.workdir ?? "",
   });
-  const streams = await session.client.hijack(`/exec/${Id}/start`, { Detach: false, Tty: tty });
-  await copyStreams(session.client, `/exec/${Id}`, streams, { interactive, tty, isFramed: !tty });
-  const { ExitCode } = await session.client.get<{ ExitCode: number | null }>(`/exec/${Id}/json`);
+  const started = { kind: "execs", id: Id } as const;
+  const streams = await session.client.attach(started, { Detach: false, Tty: tty });
+  await copyStreams(session.client, started, streams, { interactive, tty, isFramed: !tty });
+  const { ExitCode } = await session.client.execs.inspect(Id);
   return ExitCode ?? 0;
 }
 
@@ -88,17 +88,17 @@ export function consoleSizeOf(tty: boolean): { ConsoleSize?: [number, number] } 
   return tty && isTTY ? { ConsoleSize: [rows, columns] } : {};
 }
 
-/** Connects this program's standard streams with those of the command at `path`, until its output ends. */
+/** Connects this program's standard streams with those of a command, until its output ends. */
 export async function copyStreams(
   client: ApiClient,
-  path: string,
-  { input, output }: Awaited<ReturnType<ApiClient["hijack"]>>,
+  { kind, id }: Ref<"execs" | "runs">,
+  { input, output }: CommandStreams,
   { interactive, tty, isFramed }: Readonly<Record<"interactive" | "tty" | "isFramed", boolean>>,
 ): Promise<void> {
   const { stdout } = process;
   const resize = (): void => {
     const query = { h: stdout.rows, w: stdout.columns };
-    client.post(`${path}/resize`, { query }).catch(() => {}); // The command may have ended.
+    client[kind].resize(id, query).catch(() => {}); // The command may have ended.
   };
   if (tty && stdout.isTTY) stdout.on("resize", resize);
   // In raw mode, keys such as Ctrl-C reach the container instead of ending this program.

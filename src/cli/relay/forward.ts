@@ -39,7 +39,7 @@ async function forward(session: Session, name: string, all: readonly Ports[]): P
   // Each connection looks for the task again, so the command outlasts a deploy.
   const prepare = async (port: number) => {
     const taskId = encodeURIComponent(await taskIdOf(session, name));
-    return await prepareRelay(client, `/tasks/${taskId}/forward`, { port });
+    return await prepareRelay(client.tasks.forward(taskId, { port }));
   };
   const servers: Server[] = [];
   const sockets = new Set<Socket>();

@@ -1,16 +1,11 @@
 import { addAbortSignal, type Readable } from "node:stream";
-import type { ApiClient, CallOptions } from "../../client/connection/client.ts";
+import type { ApiClient } from "../../client/connection/client.ts";
 import { explainOldDaemon } from "../../client/connection/old-daemon.ts";
 import { frames } from "../output/logs.ts";
 
-/** Asks for a run on some node, and resolves with its path. Rejects if the user or the cluster cannot have it. */
-export async function prepareRelay(
-  client: ApiClient,
-  path: string,
-  query: NonNullable<CallOptions["query"]>,
-): Promise<string> {
-  const answer = client.post<{ Id: string }>(path, { query });
-  return `/runs/${(await answer.catch(explainOldDaemon("this command"))).Id}`;
+/** Awaits the request for a run on some node, and resolves with its ID. Rejects if the user or the cluster cannot have it. */
+export async function prepareRelay(answer: Promise<{ Id: string }>): Promise<string> {
+  return (await answer.catch(explainOldDaemon("this command"))).Id;
 }
 
 /** Starts a run, sends it `source`, and yields its output. Throws at the end unless the node has confirmed its success. */
@@ -20,7 +15,7 @@ export async function* relayed(
   source: Readable | undefined,
   signal: AbortSignal,
 ): AsyncGenerator<Buffer> {
-  const { input, output } = await client.hijack(`${run}/start`, {});
+  const { input, output } = await client.attach({ kind: "runs", id: run });
   let reason = "";
   try {
     addAbortSignal(
@@ -42,7 +37,7 @@ export async function* relayed(
     output.destroy();
   }
   if (reason !== "") throw new Error(reason.trim().replace(/^The command was ended: /, ""));
-  const { ExitCode } = await client.get<{ ExitCode: number | null }>(`${run}/json`);
+  const { ExitCode } = await client.runs.inspect(run);
   if (ExitCode !== 0 || (source === undefined && !output.readableEnded))
     throw new Error("the connection to the daemon ended early");
 }

@@ -1,7 +1,6 @@
 import type { Command } from "commander";
-import type { TaskJson } from "../../api/wire/task.ts";
 import { ClusterError } from "../../base/errors.ts";
-import { ApiError } from "../../client/connection/client.ts";
+import { ApiError } from "../../client/routes/api-error.ts";
 import { filterQuery, type OpenSession, type Session } from "../session.ts";
 import { addExec } from "./exec.ts";
 
@@ -11,7 +10,7 @@ export function addServiceExec(service: Command, open: OpenSession): void {
     description:
       "Run a command in a task on any node; name a service, a slot such as web.2, or a task's ID",
     argument: "<service>",
-    pathOf: async (session, name) => `/tasks/${encodeURIComponent(await taskIdOf(session, name))}`,
+    find: async (session, name) => ({ kind: "tasks", id: await taskIdOf(session, name) }),
   });
 }
 
@@ -20,11 +19,9 @@ export async function taskIdOf({ client }: Session, name: string): Promise<strin
   const [service = "", slot, taskId] = name.split(".");
   if (taskId !== undefined) return taskId;
   const filters = filterQuery([], { service: [service] });
-  const tasks = await client.get<TaskJson[]>("/tasks", { filters }).catch(unlessMissing);
+  const tasks = await client.tasks.list({ filters }).catch(unlessMissing);
   if (tasks === undefined) {
-    const task = await client
-      .get<TaskJson>(`/tasks/${encodeURIComponent(name)}`)
-      .catch(unlessMissing);
+    const task = await client.tasks.inspect(name).catch(unlessMissing);
     if (task === undefined) throw new ApiError(404, `no such task or service: ${name}`);
     return task.ID;
   }

@@ -1,15 +1,8 @@
 import { autoscaleLabel } from "../../api/syntax/autoscale/policy.ts";
 import { describeStorage } from "../../api/syntax/storage-path.ts";
-import type { IdJson } from "../../api/wire/common.ts";
-import type { FileVersionJson } from "../../api/wire/file-version.ts";
-import type { NetworkCreateResponseJson } from "../../api/wire/network.ts";
-import type {
-  ServiceCreateResponseJson,
-  ServiceJson,
-  ServiceUpdateResponseJson,
-} from "../../api/wire/service.ts";
-import { ApiError } from "../../client/connection/client.ts";
+import type { ServiceJson } from "../../api/wire/service.ts";
 import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
+import { ApiError } from "../../client/routes/api-error.ts";
 import { withVersions } from "../../project/plan/file-versions.ts";
 import { checkOrphans, handedPath } from "../../project/plan/handovers.ts";
 import {
@@ -55,17 +48,17 @@ export async function deployStack(
   for (const name of plan.toEncrypt ?? []) {
     session.print(`Encrypting network ${name}`);
     const body = { Encrypted: true };
-    await session.client.post(`/networks/${encodeURIComponent(name)}/update`, { body });
+    await session.client.networks.update(name, body);
   }
   if (options.prune) {
     for (const { ID, Spec } of plan.orphans) {
       session.print(`Removing service ${Spec.Name}`);
-      await removed(session.client.delete(`/services/${ID}`));
+      await removed(session.client.services.remove(ID));
     }
   }
   for (const network of plan.networks) {
     session.print(`Creating network ${network.Name}`);
-    await session.client.post<NetworkCreateResponseJson>("/networks/create", { body: network });
+    await session.client.networks.create(network);
   }
   const ids = {
     secrets: await putFiles(session, "secret", plan.secrets),
@@ -111,7 +104,7 @@ async function putFiles(
     const { Name } = request;
     if (present === undefined) {
       session.print(`Creating ${noun} ${Name}`);
-      const { ID } = await session.client.post<IdJson>(`/${noun}s/create`, { body: request });
+      const { ID } = await session.client[`${noun}s`].create(request);
       ids.set(Name, ID);
       continue;
     }
@@ -119,8 +112,8 @@ async function putFiles(
     if (action === "keep") continue;
     const query = { version: present.version };
     // There is an answer only if the data has changed.
-    const version = await session.client
-      .post<FileVersionJson | undefined>(`/${noun}s/${present.id}/update`, { query, body: request })
+    const version = await session.client[`${noun}s`]
+      .update(present.id, request, query)
       .catch((error: unknown) => {
         throw new Error(`failed to update ${noun} ${Name}: ${problemText(error)}`);
       });
@@ -143,16 +136,13 @@ async function putService(
   const headers = options.withRegistryAuth ? await registryAuthHeaders(image) : {};
   if (present === undefined) {
     session.print(`Creating service ${name}`);
-    const created = await session.client.post<ServiceCreateResponseJson>("/services/create", {
-      body: spec,
-      headers,
-    });
+    const created = await session.client.services.create(spec, { headers });
     for (const warning of created.Warnings ?? []) session.warn(warning);
     return created.ID;
   }
   // An update without changes is needed to send new registry credentials to the nodes.
   if (changes.length === 0 && !runsAgain && Object.keys(headers).length === 0) {
-    if (present.Stopped) await session.client.post(`/services/${present.ID}/start`);
+    if (present.Stopped) await session.client.services.start(present.ID);
     session.print(present.Stopped ? `Starting service ${name}` : `Service ${name} is up to date`);
     return present.ID;
   }
@@ -162,10 +152,11 @@ async function putService(
       : `Updating service ${name} (id: ${present.ID})`,
   );
   const body = withNamedAddresses(specToSend(step), present.Spec);
-  const { Warnings } = await session.client.post<ServiceUpdateResponseJson>(
-    `/services/${present.ID}/update`,
-    { query: { version: present.Version.Index, registryAuthFrom: "spec" }, body, headers },
-  );
+  const { Warnings } = await session.client.services.update(present.ID, body, {
+    version: present.Version.Index,
+    registryAuthFrom: "spec",
+    headers,
+  });
   for (const warning of Warnings ?? []) session.warn(warning);
   return present.ID;
 }
@@ -197,10 +188,11 @@ async function stopGivers(
       continue;
     }
     session.print(`Stopping ${what}`);
-    await session.client.post(`/services/${ID}/update`, {
-      query: { version: Version.Index, registryAuthFrom: "spec" },
-      body: { ...Spec, Mode: { Replicated: { Replicas: 0 } } },
-    });
-    stopped.set(giver.name, await session.client.get<ServiceJson>(`/services/${ID}`));
+    await session.client.services.update(
+      ID,
+      { ...Spec, Mode: { Replicated: { Replicas: 0 } } },
+      { version: Version.Index, registryAuthFrom: "spec" },
+    );
+    stopped.set(giver.name, await session.client.services.inspect(ID));
   }
 }

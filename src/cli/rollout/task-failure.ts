@@ -16,7 +16,7 @@ export async function taskFailure(session: Session, message: string, taskId = ""
   if (taskId === "") return new Error(message);
   let text = message;
   try {
-    const task = await session.client.get<TaskJson>(`/tasks/${taskId}`);
+    const task = await session.client.tasks.inspect(taskId);
     const { Err = "" } = task.Status;
     if (!message.includes(Err)) text += `: ${Err}`;
     const lines = await lastLines(session, task);
@@ -30,7 +30,7 @@ export async function taskFailure(session: Session, message: string, taskId = ""
 async function lastLines(session: Session, { ID, Spec }: TaskJson): Promise<string> {
   const query = { stdout: 1, stderr: 1, tail: linesMax };
   const signal = AbortSignal.any([session.interrupted, AbortSignal.timeout(logsTimeoutMs)]);
-  const body = await session.client.stream("GET", `/tasks/${ID}/logs`, { query }, signal);
+  const body = await session.client.tasks.logs(ID, { ...query, signal });
   let text = "";
   for await (const { data } of frames(body, Spec.ContainerSpec?.TTY === true)) {
     text = (text + data.toString()).slice(-textLengthMax);

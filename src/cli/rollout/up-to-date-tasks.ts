@@ -1,5 +1,5 @@
-import { hasReason } from "../../api/syntax/reasons/from-texts.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
+import { hasReason } from "../../client/routes/api-error.ts";
 import { filterQuery, type Session } from "../session.ts";
 
 /**
@@ -11,9 +11,7 @@ export async function upToDateTasks(
   serviceId: string,
 ): Promise<TaskJson[]> {
   const list = (name: string) =>
-    client.get<TaskJson[]>("/tasks", {
-      filters: filterQuery([], { service: [serviceId], [name]: ["true"] }),
-    });
+    client.tasks.list({ filters: filterQuery([], { service: [serviceId], [name]: ["true"] }) });
   try {
     return await list("up-to-date");
   } catch (error) {

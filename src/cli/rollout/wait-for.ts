@@ -60,7 +60,7 @@ export async function waitForDependencies(
 
 async function notesOf(session: Session, id: string) {
   const filters = filterQuery([], { service: [id], "desired-state": ["running", "ready"] });
-  const tasks = await session.client.get<TaskJson[]>("/tasks", { filters });
+  const tasks = await session.client.tasks.list({ filters });
   const ofVolumes = tasks.filter((task) => isAboutVolume(taskReason(task)));
   const errors = new Set(ofVolumes.map(({ Status }) => Status.Err ?? ""));
   const pulls = tasks.flatMap((task) => pullNoteOf(task) ?? []);
@@ -74,9 +74,9 @@ export async function progressOf(
   id: string,
   condition: NonNullable<Dependency["condition"]>,
 ): Promise<Progress> {
-  const service = await session.client.get<ServiceJson>(`/services/${id}`, { status: true });
+  const service = await session.client.services.inspect(id, { status: true });
   const tasks = await upToDateTasks(session, id);
-  const nodes = await session.client.get<NodeJson[]>("/nodes");
+  const nodes = await session.client.nodes.list();
   return conditionProgress(condition, service, tasks, nodes);
 }
 

@@ -1,4 +1,3 @@
-import type { NodeJson } from "../../api/wire/node.ts";
 import { updateReason } from "../../api/wire/reasons.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import { isScheduled } from "../../project/values/skep-labels.ts";
@@ -92,9 +91,9 @@ interface Observation {
 }
 
 async function observe(session: Session, serviceId: string): Promise<Observation> {
-  const service = await session.client.get<ServiceJson>(`/services/${serviceId}`, { status: true });
+  const service = await session.client.services.inspect(serviceId, { status: true });
   const tasks = await upToDateTasks(session, serviceId);
-  const nodes = await session.client.get<NodeJson[]>("/nodes");
+  const nodes = await session.client.nodes.list();
   return { service, state: convergenceOf(service, tasks, nodes), hasTasks: tasks.length > 0 };
 }
 

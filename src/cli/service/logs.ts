@@ -1,6 +1,6 @@
 import type { ServiceJson } from "../../api/wire/service.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
-import { ApiError } from "../../client/connection/client.ts";
+import { ApiError } from "../../client/routes/api-error.ts";
 import type { LogRoute } from "../logs/merged-lines.ts";
 import { printLines } from "../logs/print-lines.ts";
 import { stackLogRoute } from "../logs/stack-logs.ts";
@@ -44,7 +44,7 @@ export async function showLogs(
     return route;
   });
   if (!("tasks" in source) || options.format) return await printLines(session, source, options);
-  const { path, tasks, tty } = source;
+  const { tasks, tty } = source;
   const { resolve, taskIds, trunc, raw, ...flags } = options;
   let names = resolve ? await objectNames(session) : noNames;
   const tasksById = new Map(tasks.map((task) => [task.ID, task] as const));
@@ -53,7 +53,7 @@ export async function showLogs(
   const fetchTask = async (taskId: string): Promise<void> => {
     if (!resolve || tasksById.has(taskId) || requested.has(taskId)) return;
     requested.add(taskId);
-    const task = await session.client.get<TaskJson>(`/tasks/${taskId}`).catch(() => undefined);
+    const task = await session.client.tasks.inspect(taskId).catch(() => undefined);
     if (task === undefined) return;
     tasksById.set(taskId, task);
     if (!names.nodes.has(task.NodeID ?? "")) names = await objectNames(session);
@@ -63,7 +63,7 @@ export async function showLogs(
     return sourceLabel(details, tasksById, names, { resolve, taskIds, trunc });
   };
   const framed = raw === true || tty ? {} : { prefix };
-  await copyLogs(session, path, { ...flags, tty, merged: true, kept: true, ...framed });
+  await copyLogs(session, source, { ...flags, tty, merged: true, kept: true, ...framed });
 }
 
 // A failed first deploy removes its services again, and then their logs are needed most.
@@ -105,23 +105,21 @@ export function sourceLabel(
 async function findSource(
   session: Session,
   name: string,
-): Promise<{ path: string; tasks: readonly TaskJson[]; tty: boolean }> {
+): Promise<LogRoute & { tasks: readonly TaskJson[]; tty: boolean }> {
   try {
     const service: ServiceJson = await getService(session, name);
     const filters = JSON.stringify({ service: { [service.ID]: true } });
-    const tasks = await session.client.get<TaskJson[]>("/tasks", { filters });
+    const tasks = await session.client.tasks.list({ filters });
     const tty = service.Spec.TaskTemplate.ContainerSpec?.TTY ?? false;
-    return { path: `/services/${service.ID}/logs`, tasks, tty };
+    return { kind: "services", id: service.ID, tasks, tty };
   } catch (error) {
     if (!(error instanceof ApiError) || error.status !== 404) throw error;
-    const task = await session.client
-      .get<TaskJson>(`/tasks/${encodeURIComponent(name)}`)
-      .catch((cause: unknown) => {
-        throw cause instanceof ApiError && cause.status === 404
-          ? new ApiError(404, `no such task or service: ${name}`)
-          : cause;
-      });
+    const task = await session.client.tasks.inspect(name).catch((cause: unknown) => {
+      throw cause instanceof ApiError && cause.status === 404
+        ? new ApiError(404, `no such task or service: ${name}`)
+        : cause;
+    });
     const tty = task.Spec.ContainerSpec?.TTY ?? false;
-    return { path: `/tasks/${task.ID}/logs`, tasks: [task], tty };
+    return { kind: "tasks", id: task.ID, tasks: [task], tty };
   }
 }

@@ -1,7 +1,6 @@
-import type { DistributionJson } from "../../api/wire/image.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
 import { errorMessage, isClusterError } from "../../base/errors.ts";
-import { ApiError } from "../../client/connection/client.ts";
+import { ApiError } from "../../client/routes/api-error.ts";
 import { withDigest } from "../../project/plan/resolve-images.ts";
 import type { Session } from "../session.ts";
 
@@ -23,11 +22,7 @@ export async function pinImage(
   if (image === "" || image.includes("@")) return spec;
   const signal = AbortSignal.any([session.interrupted, AbortSignal.timeout(answerMs)]);
   try {
-    const found = await session.client.get<DistributionJson>(
-      `/distribution/${image}/json`,
-      {},
-      { headers, signal },
-    );
+    const found = await session.client.images.resolve(image, { headers, signal });
     if (found.RegistryError) {
       session.warn(
         `the registry of ${image} has failed, so the tag may have moved since the swarm pushed it (${found.RegistryError})`,

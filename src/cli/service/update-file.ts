@@ -1,6 +1,4 @@
-import type { FileVersionJson } from "../../api/wire/file-version.ts";
-import type { ServiceJson } from "../../api/wire/service.ts";
-import { ApiError } from "../../client/connection/client.ts";
+import { ApiError } from "../../client/routes/api-error.ts";
 import { waitForService } from "../rollout/wait.ts";
 import { problemText, type Session } from "../session.ts";
 
@@ -18,20 +16,19 @@ export async function updateFile(
   { detach = false, quiet = false }: UpdateFileOptions,
 ): Promise<void> {
   const { client } = session;
-  const path = `/${noun}s/${encodeURIComponent(name)}`;
   const body = { Data: (await read()).toString("base64") };
-  const { Changed, UpdatedServices, Warnings } = await client
-    .post<FileVersionJson>(`${path}/versions`, { body })
+  const { Changed, UpdatedServices, Warnings } = await client[`${noun}s`]
+    .addVersion(name, body)
     .catch(async (error: unknown) => {
       if (!(error instanceof ApiError) || error.status !== 404) throw error;
-      await client.get(path); // It throws if the name is unknown, rather than the route.
+      await client[`${noun}s`].inspect(name); // It throws if the name is unknown, rather than the route.
       throw new Error(`this daemon cannot change a ${noun}: it needs Skep 0.3.0 or later`);
     });
   session.print(`${noun} ${name} ${Changed ? "has a new version" : "has this content already"}`);
   for (const warning of Warnings) session.warn(warning);
   const problems: string[] = [];
   for (const service of UpdatedServices) {
-    const { Spec } = await client.get<ServiceJson>(`/services/${service}`);
+    const { Spec } = await client.services.inspect(service);
     if (Spec.Mode.ReplicatedJob !== undefined || Spec.Mode.GlobalJob !== undefined) {
       session.print(`Job ${service} has it from its next run on`);
       continue;

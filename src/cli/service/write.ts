@@ -1,12 +1,4 @@
-import type { ConfigJson } from "../../api/wire/config.ts";
-import type { NetworkJson } from "../../api/wire/network.ts";
-import type { SecretJson } from "../../api/wire/secret.ts";
-import type {
-  ServiceCreateResponseJson,
-  ServiceJson,
-  ServiceSpecJson,
-  ServiceUpdateResponseJson,
-} from "../../api/wire/service.ts";
+import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
 import { defined } from "../../base/defined.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
@@ -49,12 +41,9 @@ export async function createService(
   const spec = specOfFlags(image, args, complete, files);
   await requirePortAddresses(session.client, [spec]);
   await checkDaemonHasFlags(session.client, flags);
-  const { ID, Warnings } = await session.client.post<ServiceCreateResponseJson>(
-    "/services/create",
-    {
-      body: flags.resolveImage === false ? spec : await pinImage(session, spec, auth),
-      headers: flags.withRegistryAuth === true ? auth : {},
-    },
+  const { ID, Warnings } = await session.client.services.create(
+    flags.resolveImage === false ? spec : await pinImage(session, spec, auth),
+    { headers: flags.withRegistryAuth === true ? auth : {} },
   );
   for (const warning of Warnings ?? []) session.warn(warning);
   session.print(ID);
@@ -97,10 +86,10 @@ export async function rollbackService(
 ): Promise<void> {
   checkRollback(flags);
   const service = await getService(session, name);
-  const { Warnings } = await session.client.post<ServiceUpdateResponseJson>(
-    `/services/${service.ID}/update`,
-    { query: { version: service.Version.Index, rollback: "previous" }, body: service.Spec },
-  );
+  const { Warnings } = await session.client.services.update(service.ID, service.Spec, {
+    version: service.Version.Index,
+    rollback: "previous",
+  });
   for (const warning of Warnings ?? []) session.warn(warning);
   session.print(name);
   if (flags.detach !== true) {
@@ -162,7 +151,7 @@ export async function scaleServices(
 
 /** Finds a service by ID, name or unique ID prefix. */
 export async function getService(session: Session, name: string): Promise<ServiceJson> {
-  return await session.client.get<ServiceJson>(`/services/${encodeURIComponent(name)}`);
+  return await session.client.services.inspect(name);
 }
 
 async function putSpec(
@@ -178,14 +167,11 @@ async function putSpec(
   const auth = await registryAuthHeaders(image);
   const pins = flags.image !== undefined && flags.resolveImage !== false;
   const spec = pins ? await pinImage(session, changed, auth) : changed;
-  const { Warnings } = await session.client.post<ServiceUpdateResponseJson>(
-    `/services/${service.ID}/update`,
-    {
-      query: { version: service.Version.Index, registryAuthFrom: "spec" },
-      body: spec,
-      headers: flags.withRegistryAuth === true ? auth : {},
-    },
-  );
+  const { Warnings } = await session.client.services.update(service.ID, spec, {
+    version: service.Version.Index,
+    registryAuthFrom: "spec",
+    headers: flags.withRegistryAuth === true ? auth : {},
+  });
   for (const warning of Warnings ?? []) session.warn(warning);
   return service;
 }
@@ -211,15 +197,13 @@ async function resolveFiles(
   const secrets: FileReferences["secrets"][number][] = [];
   for (const text of secretTexts) {
     const request = parseFileRequest(secretFlag, text);
-    const path = `/secrets/${encodeURIComponent(request.source)}`;
-    const { ID, Spec } = await session.client.get<SecretJson>(path);
+    const { ID, Spec } = await session.client.secrets.inspect(request.source);
     secrets.push(secretReference({ ...request, source: Spec.Name }, ID));
   }
   const configs: FileReferences["configs"][number][] = [];
   for (const text of configTexts) {
     const request = parseFileRequest(configFlag, text);
-    const path = `/configs/${encodeURIComponent(request.source)}`;
-    const { ID, Spec } = await session.client.get<ConfigJson>(path);
+    const { ID, Spec } = await session.client.configs.inspect(request.source);
     configs.push(configReference({ ...request, source: Spec.Name }, ID));
   }
   return { secrets, configs };
@@ -228,8 +212,7 @@ async function resolveFiles(
 async function networkIds(session: Session, names: readonly string[]): Promise<string[]> {
   const ids: string[] = [];
   for (const name of names) {
-    const path = `/networks/${encodeURIComponent(name)}`;
-    const { Id, Driver } = await session.client.get<NetworkJson>(path);
+    const { Id, Driver } = await session.client.networks.inspect(name);
     // Each node has its own ID for the host's network, so services refer to it by name.
     ids.push(Driver === "host" ? "host" : Id);
   }

@@ -1,20 +1,19 @@
 import { randomUUID } from "node:crypto";
 import { hostname, userInfo } from "node:os";
-import { hasReason } from "../../api/syntax/reasons/from-texts.ts";
 import type {
   ReleaseCreatedJson,
   ReleaseJson,
   ReleaseOptionsJson,
   ReleaseRequestJson,
 } from "../../api/wire/release.ts";
-import { ApiError } from "../../client/connection/client.ts";
+import { ApiError, hasReason } from "../../client/routes/api-error.ts";
 import { patiently } from "../patiently.ts";
 import type { Session } from "../session.ts";
 
 /** The releases of a stack without their specs, newest first. */
 export async function listReleases(session: Session, stack: string): Promise<ReleaseJson[]> {
   try {
-    return await session.client.get<ReleaseJson[]>(`/stacks/${stack}/releases`);
+    return await session.client.releases.list(stack);
   } catch (cause) {
     if (!lacksReleases(cause)) throw cause;
     const message = `the swarm at ${session.client.host} keeps no releases; upgrade its managers, or use \`skep stack deploy\``;
@@ -28,7 +27,7 @@ export function getRelease(
   number: number,
   isBrief = false,
 ): Promise<ReleaseJson> {
-  return session.client.get(`/stacks/${stack}/releases/${number}`, { brief: isBrief });
+  return session.client.releases.inspect(stack, String(number), { brief: isBrief });
 }
 
 /** Asks for a deploy, or with `to` for a rollback. The request is repeated if the leader changes, and counts once. */
@@ -38,19 +37,23 @@ export async function createRelease(
   request: ReleaseRequestJson | ReleaseOptionsJson,
   { isDryRun, to }: { readonly isDryRun: boolean; readonly to?: number },
 ): Promise<ReleaseCreatedJson> {
-  const path = `/stacks/${stack}/${to === undefined ? "releases" : "rollback"}${isDryRun ? "/dry-run" : ""}`;
+  const { deploy, tryDeploy, rollBack, tryRollBack } = session.client.releases;
   const body = { ...request, RequestID: randomUUID(), Client: clientName() };
-  return await patiently(session, () => session.client.post(path, { body, query: { to } }));
+  return await patiently(session, () =>
+    "Services" in body
+      ? (isDryRun ? tryDeploy : deploy)(stack, body)
+      : (isDryRun ? tryRollBack : rollBack)(stack, body, { to }),
+  );
 }
 
 /** Undoes the release that is being deployed. */
 export async function cancelRelease(session: Session, stack: string): Promise<void> {
-  await session.client.post(`/stacks/${stack}/cancel`, { body: { Client: clientName() } });
+  await session.client.releases.cancel(stack, { Client: clientName() });
 }
 
 /** Forgets the releases of a stack, which also ends one that is being deployed. */
 export async function removeReleases(session: Session, stack: string): Promise<void> {
-  await session.client.delete(`/stacks/${stack}/releases`).catch((error: unknown) => {
+  await session.client.releases.removeAll(stack).catch((error: unknown) => {
     if (!lacksReleases(error)) throw error;
   });
 }

@@ -1,6 +1,3 @@
-import type { ConfigJson } from "../../api/wire/config.ts";
-import type { NetworkJson } from "../../api/wire/network.ts";
-import type { SecretJson } from "../../api/wire/secret.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import { stackLabel } from "../../project/names.ts";
 import type { StackState } from "../../project/specs/stack-state.ts";
@@ -11,15 +8,15 @@ export async function readState(session: Session, stack: string): Promise<StackS
   const { client } = session;
   return {
     services: await servicesOf(session, stack),
-    networks: await client.get<NetworkJson[]>("/networks"),
-    secrets: await client.get<SecretJson[]>("/secrets"),
-    configs: await client.get<ConfigJson[]>("/configs"),
+    networks: await client.networks.list(),
+    secrets: await client.secrets.list(),
+    configs: await client.configs.list(),
   };
 }
 
 /** The services of a stack, sorted by name. */
 export async function servicesOf(session: Session, stack: string): Promise<ServiceJson[]> {
   const filters = filterQuery([], { label: [`${stackLabel}=${stack}`] });
-  const services = await session.client.get<ServiceJson[]>("/services", { filters });
+  const services = await session.client.services.list({ filters });
   return services.sort((a, b) => (a.Spec.Name < b.Spec.Name ? -1 : 1));
 }

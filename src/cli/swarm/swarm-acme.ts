@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import type { AcmeJson, AcmeSetJson, SiteCaJson } from "../../api/wire/swarm-acme.ts";
+import type { AcmeJson, AcmeSetJson } from "../../api/wire/swarm-acme.ts";
 import { cleanPem } from "../../base/decode-text.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { invalid } from "../../project/values/values.ts";
@@ -23,7 +23,6 @@ interface SetOptions {
   eabKeyFile?: string;
 }
 
-const path = "/swarm/acme";
 const letsEncrypt = "https://acme-v02.api.letsencrypt.org/directory";
 /** Longer than the leader waits for an answer of the authority. */
 const waitMsMax = 45_000;
@@ -67,7 +66,7 @@ export function addAcmeCommands(swarm: Command, open: OpenSession): void {
     .description("Try failed orders again now")
     .action(async () => {
       const session = open();
-      await confirmed(session, await session.client.post<AcmeJson>(`${path}/retry`));
+      await confirmed(session, await session.client.acme.retry());
       session.print('Failed orders are tried again. "skep route ls" shows the outcome.');
     });
   acme
@@ -75,7 +74,7 @@ export function addAcmeCommands(swarm: Command, open: OpenSession): void {
     .description("Turn ACME off; its certificates are served until they expire")
     .action(async () => {
       const session = open();
-      await session.client.delete(path);
+      await session.client.acme.unset();
       session.print("ACME is off. The swarm's own CA signs where a certificate is needed.");
     });
   swarm
@@ -85,8 +84,8 @@ export function addAcmeCommands(swarm: Command, open: OpenSession): void {
     .action(async ({ rotate }: { rotate?: boolean }) => {
       const { client, print } = open();
       const { Certificate } = await (rotate === true
-        ? client.post<SiteCaJson>("/swarm/site-ca/rotate")
-        : client.get<SiteCaJson>("/swarm/site-ca"));
+        ? client.acme.rotateSiteCa()
+        : client.acme.siteCa());
       print(Certificate.trimEnd());
     });
 }
@@ -105,7 +104,7 @@ async function set(session: Session, options: SetOptions): Promise<void> {
   if (ca === "") throw invalid("--ca", options.ca ?? "", "a file with a certificate as PEM");
   if (options.dnsHook === "") throw invalid("--dns-hook", "", "the name of a service");
   const binding = await bindingOf(options);
-  const { Spec: present, DNS } = await session.client.get<AcmeJson>(path);
+  const { Spec: present, DNS } = await session.client.acme.inspect();
   const Directory = directory ? new URL(directory).href : (present?.Directory ?? letsEncrypt);
   const body: AcmeSetJson = {
     Directory,
@@ -117,7 +116,7 @@ async function set(session: Session, options: SetOptions): Promise<void> {
     ...dnsOf(options, DNS),
     ...binding,
   };
-  const answer = await session.client.post<AcmeJson>(path, { body });
+  const answer = await session.client.acme.set(body);
   if ((body.DNS?.Hook && !answer.DNS) || (body.Binding?.KeyID && !answer.Binding)) {
     const text =
       "ACME is on, but without --dns-hook and --eab-kid: upgrade all managers to 0.4.0, and run this again";
@@ -162,7 +161,7 @@ async function confirmed(session: Session, first: AcmeJson): Promise<AcmeJson> {
   const untilMs = session.now() + waitMsMax;
   let acme = first;
   while (acme.Account === "" && acme.Error === "" && session.now() < untilMs && (await pause())) {
-    acme = await session.client.get<AcmeJson>(path);
+    acme = await session.client.acme.inspect();
   }
   if (acme.Account !== "" && acme.Error === "") return acme;
   const reason = acme.Error || "the authority has not answered yet";
@@ -173,7 +172,7 @@ async function confirmed(session: Session, first: AcmeJson): Promise<AcmeJson> {
 }
 
 async function show(session: Session, { json }: { json?: boolean }): Promise<void> {
-  const acme = await session.client.get<AcmeJson>(path);
+  const acme = await session.client.acme.inspect();
   if (json === true) return session.print(JSON.stringify(acme, undefined, 4));
   if (acme.Spec === null) {
     return session.print('ACME is off. "skep swarm acme set --agree-terms" turns it on.');

@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import type { AddressJson, AddressSpecJson } from "../../api/wire/swarm-address.ts";
-import { ApiError } from "../../client/connection/client.ts";
 import { explainOldDaemon } from "../../client/connection/old-daemon.ts";
+import { ApiError } from "../../client/routes/api-error.ts";
 import { invalid, parseDuration } from "../../project/values/values.ts";
 import { patiently } from "../patiently.ts";
 import { pause } from "../pause.ts";
@@ -18,7 +18,6 @@ interface ListOptions {
   readonly format?: string;
 }
 
-const path = "/swarm/addresses";
 const explain = explainOldDaemon("skep swarm address");
 const pollMs = 200;
 /** The wait for a move, beyond the time of its hook. */
@@ -58,7 +57,7 @@ export function addAddressCommands(swarm: Command, open: OpenSession): void {
     .action(async (ip: string) => {
       if (!/^[\da-f.:]{3,}$/i.test(ip)) throw invalid("the address", ip, "an IP address");
       const session = open();
-      await session.client.delete(`${path}/${encodeURIComponent(ip)}`).catch(explain);
+      await session.client.addresses.remove(ip).catch(explain);
       session.print(ip);
     });
 }
@@ -86,7 +85,7 @@ async function add(session: Session, ip: string, { hook, hookTimeout }: AddOptio
   if (hook === "") throw invalid("--hook", hook, "the name of a service");
   if (HookTimeout === 0) throw invalid("--hook-timeout", String(hookTimeout), "from 1s to 10m");
   const body: AddressSpecJson = { Address: ip, Hook: hook, HookTimeout };
-  const { Address } = await session.client.post<AddressJson>(path, { body }).catch(explain);
+  const { Address } = await session.client.addresses.add(body).catch(explain);
   const [added] = await afterMoves(session, (one) => one.Address === Address);
   if (added === undefined) throw new Error(`address ${ip} was removed meanwhile`);
   if (added.State !== "held") {
@@ -100,7 +99,7 @@ async function add(session: Session, ip: string, { hook, hookTimeout }: AddOptio
 
 async function list(session: Session, options: ListOptions): Promise<void> {
   checkFormat(options.format);
-  const all = await session.client.get<AddressJson[]>(path).catch(explain);
+  const all = await session.client.addresses.list().catch(explain);
   const rows = all.map((one) => [
     one.Address,
     one.Hostname,
@@ -122,7 +121,7 @@ async function afterMoves(
   const isAwaited = ({ State, HookTimeout = 0 }: AddressJson) =>
     State === "moving" && session.now() - startMs < moveMs + HookTimeout / 1e6;
   for (;;) {
-    const all = await patiently(session, () => session.client.get<AddressJson[]>(path));
+    const all = await patiently(session, () => session.client.addresses.list());
     const selected = all.filter(isSelected);
     if (!selected.some(isAwaited) || !(await pause(session.interrupted, pollMs))) return selected;
   }

@@ -32,7 +32,7 @@ export async function backup(
   await mustNotExist("<file>", file);
   if (options.keyFile !== undefined) await mustNotExist("--key-file", options.keyFile);
   const query = { stale: options.stale === true ? 1 : undefined };
-  const answer = await session.client.stream("POST", "/swarm/backup", { query });
+  const answer = await session.client.swarm.backUp(query);
   const key = String(answer.headers[backupKeyHeader.toLowerCase()] ?? "");
   // The key is written first, because the backup is useless without it.
   if (options.keyFile !== undefined) await writePrivate(options.keyFile, `${key}\n`);

@@ -56,7 +56,7 @@ async function ca(session: Session, options: CaOptions): Promise<void> {
         throw new Error(`\`${flag}\` flag requires the \`--rotate\` flag to update the CA`);
       }
     }
-    showRoot(session, await session.client.get<SwarmJson>("/swarm"));
+    showRoot(session, await session.client.swarm.inspect());
     return;
   }
   if (options.externalCa !== undefined && options.caCert === undefined) {
@@ -65,11 +65,11 @@ async function ca(session: Session, options: CaOptions): Promise<void> {
     );
   }
   const changes = await readCaFlags(options);
-  const swarm = await session.client.get<SwarmJson>("/swarm");
+  const swarm = await session.client.swarm.inspect();
   await updateSwarm(session, swarm, rotatedSpec(swarm.Spec, changes));
   if (options.detach === true) return;
   if (!(await waitUntilRotated(session, options.quiet === true))) return;
-  showRoot(session, await session.client.get<SwarmJson>("/swarm"));
+  showRoot(session, await session.client.swarm.inspect());
 }
 
 /** Converts the flags to the API's fields, and reads their files. Each error names its flag. */
@@ -148,8 +148,8 @@ function showRoot(session: Session, { TLSInfo }: SwarmJson): void {
 async function waitUntilRotated(session: Session, isQuiet: boolean): Promise<boolean> {
   let last = "";
   for (;;) {
-    const swarm = await session.client.get<SwarmJson>("/swarm");
-    const nodes = await session.client.get<NodeJson[]>("/nodes");
+    const swarm = await session.client.swarm.inspect();
+    const nodes = await session.client.nodes.list();
     const text = progressText(swarm, nodes);
     if (text !== last && !isQuiet) session.print(text);
     last = text;

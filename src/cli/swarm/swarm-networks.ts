@@ -1,5 +1,4 @@
 import { encryptedLabel, parseSenders, sendersLabel } from "../../api/syntax/network-settings.ts";
-import type { NetworkJson } from "../../api/wire/network.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { daemonHas } from "../../client/connection/daemon-features.ts";
 import { parseBoolean } from "../../project/values/values.ts";
@@ -40,7 +39,7 @@ export async function checkEncrypted(
   { client }: Session,
   names?: readonly string[],
 ): Promise<void> {
-  const plain = (await client.get<NetworkJson[]>("/networks")).find(
+  const plain = (await client.networks.list()).find(
     ({ Name, Driver, Options }) =>
       Driver === "overlay" &&
       (names?.includes(Name) ?? true) &&

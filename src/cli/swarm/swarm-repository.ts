@@ -1,9 +1,5 @@
 import type { Command } from "commander";
-import type {
-  RepositoryJson,
-  RepositorySetJson,
-  RepositorySpecJson,
-} from "../../api/wire/swarm-repository.ts";
+import type { RepositorySpecJson } from "../../api/wire/swarm-repository.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
 import { parseCount, parseDuration } from "../../project/values/values.ts";
 import { readFlagFile } from "../input/flag-file.ts";
@@ -29,8 +25,6 @@ interface SetOptions extends ServerOptions {
   swarmInterval?: string;
   swarmKeepDays?: string;
 }
-
-const path = "/swarm/repository";
 
 /** Adds `skep swarm repository` and its commands. */
 export function addRepositoryCommands(swarm: Command, open: OpenSession): void {
@@ -77,7 +71,7 @@ export function addRepositoryCommands(swarm: Command, open: OpenSession): void {
     .description("Stop all backups; the repository keeps those that it has")
     .action(async () => {
       const session = open();
-      await session.client.delete(path);
+      await session.client.repository.unset();
       session.print("The swarm has no repository now, and makes no backups.");
     });
 }
@@ -120,13 +114,12 @@ async function setRepository(
     SwarmKeepDays:
       swarmKeepDays === undefined ? undefined : parseCount("--swarm-keep-days", swarmKeepDays),
   };
-  const present =
-    location === undefined ? (await session.client.get<RepositoryJson>(path)).Spec : {};
+  const present = location === undefined ? (await session.client.repository.inspect()).Spec : {};
   const changed = Object.entries(given).filter(([, value]) => value !== undefined);
-  const { Created } = await session.client.post<RepositorySetJson>(path, {
-    body: { ...present, ...Object.fromEntries(changed) },
-    onWarning: (text) => session.warn(text),
-  });
+  const { Created } = await session.client.repository.set(
+    { ...present, ...Object.fromEntries(changed) },
+    { onWarning: session.warn },
+  );
   session.print(
     Created
       ? "Created the repository. Keep its password outside the swarm: no restore works without it."
@@ -141,9 +134,7 @@ async function setRepository(
 }
 
 async function backUp(session: Session, awaitsImages: boolean): Promise<void> {
-  const { LastBackup, Images } = await session.client.post<RepositoryJson>(`${path}/backup`, {
-    query: { images: awaitsImages },
-  });
+  const { LastBackup, Images } = await session.client.repository.backUp({ images: awaitsImages });
   session.print(`Saved the swarm as snapshot ${LastBackup?.Snapshot.slice(0, 8)}.`);
   if (!awaitsImages && Images && Images.Saved < Images.Needed)
     session.print(
@@ -153,7 +144,7 @@ async function backUp(session: Session, awaitsImages: boolean): Promise<void> {
 }
 
 async function show(session: Session, { json }: { json?: boolean }): Promise<void> {
-  const repository = await session.client.get<RepositoryJson>(path);
+  const repository = await session.client.repository.inspect();
   if (json === true) return session.print(JSON.stringify(repository, undefined, 4));
   const { Spec: spec, LastBackup: last, Images: images } = repository;
   const minutes = (spec.SwarmInterval ?? 0) / 60e9;

@@ -1,13 +1,9 @@
 import { createReadStream } from "node:fs";
 import type { Command } from "commander";
-import type { NodeJson } from "../../api/wire/node.ts";
-import type { SwarmJson } from "../../api/wire/swarm.ts";
-import type { AddressJson } from "../../api/wire/swarm-address.ts";
 import { backupKeyHeader, type RestoredSwarmJson } from "../../api/wire/swarm-backup.ts";
 import type {
   RepositoryAccessJson,
   RepositoryRestoreJson,
-  SavedSwarmJson,
 } from "../../api/wire/swarm-repository.ts";
 import { decodeLeniently } from "../../base/decode-text.ts";
 import { ClusterError } from "../../base/errors.ts";
@@ -95,12 +91,10 @@ async function fromFile(
   if (!/^[ -~]+$/.test(key.trim())) {
     throw invalid("--key-file", options.keyFile ?? "", "a file with the key of the backup");
   }
-  return await session.client.post<RestoredSwarmJson>("/swarm/restore", {
-    query: {
-      advertiseAddr: options.advertiseAddr ?? "",
-      listenAddr: options.listenAddr,
-      dataPathAddr: options.dataPathAddr ?? "",
-    },
+  return await session.client.swarm.restore({
+    advertiseAddr: options.advertiseAddr ?? "",
+    listenAddr: options.listenAddr,
+    dataPathAddr: options.dataPathAddr ?? "",
     headers: { [backupKeyHeader]: key.trim(), "Content-Type": "application/octet-stream" },
     upload: createReadStream(file),
   });
@@ -118,15 +112,12 @@ async function fromRepository(
     DataPathAddr: options.dataPathAddr ?? "",
   };
   const onWarning = (text: string): void => session.warn(text);
-  return await session.client.post<RestoredSwarmJson>("/swarm/repository/restore", {
-    body,
-    onWarning,
-  });
+  return await session.client.repository.restore(body, { onWarning });
 }
 
 async function list(session: Session, options: RestoreOptions): Promise<void> {
   const body = await accessOf(options);
-  const saved = await session.client.post<SavedSwarmJson[]>("/swarm/repository/list", { body });
+  const saved = await session.client.repository.list(body);
   const columns = ["Snapshot", "Time", "Manager", "Host"].map(
     (name) => [name.toUpperCase(), name] as const,
   );
@@ -180,9 +171,9 @@ async function finish(
     );
   }
   // An older daemon has no floating addresses.
-  const addresses = await session.client.get<AddressJson[]>("/swarm/addresses").catch(() => []);
+  const addresses = await session.client.addresses.list().catch(() => []);
   for (const { Address, Problem } of addresses) session.warn(`address ${Address}: ${Problem}`);
-  const { Spec } = await session.client.get<SwarmJson>("/swarm");
+  const { Spec } = await session.client.swarm.inspect();
   if (Spec.EncryptionConfig?.AutoLockManagers === true) {
     session.warn(
       'autolock is on. Get the key with "skep swarm unlock-key" before this manager restarts.',
@@ -191,9 +182,9 @@ async function finish(
 }
 
 async function removeOldNodes(session: Session, ownId: string): Promise<void> {
-  const nodes = await session.client.get<NodeJson[]>("/nodes");
+  const nodes = await session.client.nodes.list();
   for (const { ID, Description, Spec } of nodes.filter((node) => node.ID !== ownId)) {
-    await session.client.delete(`/nodes/${ID}`, { force: 1 });
+    await session.client.nodes.remove(ID, { force: 1 });
     const labels = Object.entries(Spec.Labels ?? {}).map((pair) => pair.join("="));
     const had = labels.length === 0 ? "" : `, which had the labels ${labels.join(" ")}`;
     session.print(escapeControl(`Removed node ${Description?.Hostname ?? ID}${had}.`));

@@ -17,5 +17,5 @@ export async function updateSwarm(
     rotateManagerToken: rotation === "manager-token",
     rotateManagerUnlockKey: rotation === "unlock-key",
   };
-  await session.client.post("/swarm/update", { query, body: spec });
+  await session.client.swarm.update(spec, query);
 }

@@ -1,6 +1,4 @@
 import type { Command } from "commander";
-import type { SwarmJson, UnlockKeyJson } from "../../api/wire/swarm.ts";
-import type { InfoJson } from "../../api/wire/system.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { parseBoolean } from "../../project/values/values.ts";
 import { readSecret } from "../input/read-secret.ts";
@@ -23,14 +21,14 @@ export function addUnlockCommands(swarm: Command, open: OpenSession): void {
 
 /** Unlocks this manager. `read` asks the user for the key, and is called only when the manager is locked. */
 export async function unlock(session: Session, read: () => Promise<string>): Promise<void> {
-  const { Swarm } = await session.client.get<InfoJson>("/info");
+  const { Swarm } = await session.client.system.info();
   if (Swarm.LocalNodeState === "inactive") {
     throw new ClusterError("FAILED_PRECONDITION", "this node is not part of a swarm");
   }
   if (Swarm.LocalNodeState !== "locked") {
     throw new ClusterError("FAILED_PRECONDITION", "swarm is not locked");
   }
-  await session.client.post("/swarm/unlock", { body: { UnlockKey: await read() } });
+  await session.client.swarm.unlock({ UnlockKey: await read() });
 }
 
 /** Parses `--autolock`, `--autolock=true` and `--autolock=false`. Throws INVALID_ARGUMENT for other values. */
@@ -41,7 +39,7 @@ export function parseAutolock(value: string | boolean): boolean {
 
 /** Prints the unlock key, and tells the user to store it. */
 export async function printUnlockKey(session: Session): Promise<void> {
-  const { UnlockKey } = await session.client.get<UnlockKeyJson>("/swarm/unlockkey");
+  const { UnlockKey } = await session.client.swarm.unlockKey();
   session.print(
     `\nA manager stays locked after a restart until you run 'skep swarm unlock' and enter this key:\n\n    ${UnlockKey}\n\nKeep it in a password manager: without it, a manager cannot be unlocked after a restart.`,
   );
@@ -52,7 +50,7 @@ async function unlockKey(
   { quiet = false, rotate = false }: { quiet?: boolean; rotate?: boolean },
 ): Promise<void> {
   if (rotate) await rotateKey(session);
-  const { UnlockKey } = await session.client.get<UnlockKeyJson>("/swarm/unlockkey");
+  const { UnlockKey } = await session.client.swarm.unlockKey();
   if (UnlockKey === "") throw new ClusterError("FAILED_PRECONDITION", "no unlock key is set");
   if (quiet) {
     session.print(UnlockKey);
@@ -63,7 +61,7 @@ async function unlockKey(
 }
 
 async function rotateKey(session: Session): Promise<void> {
-  const swarm = await session.client.get<SwarmJson>("/swarm");
+  const swarm = await session.client.swarm.inspect();
   if (!swarm.Spec.EncryptionConfig.AutoLockManagers) {
     throw new ClusterError(
       "FAILED_PRECONDITION",

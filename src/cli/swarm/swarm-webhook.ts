@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import type { WebhookJson, WebhookSpecJson } from "../../api/wire/problem.ts";
+import type { WebhookSpecJson } from "../../api/wire/problem.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { explainOldDaemon } from "../../client/connection/old-daemon.ts";
 import { invalid, parseChoice, parseDuration } from "../../project/values/values.ts";
@@ -16,7 +16,6 @@ interface SetOptions {
   heartbeat?: string;
 }
 
-const path = "/swarm/webhook";
 const kinds = ["slack", "mattermost", "discord", "teams", "ntfy"] as const;
 const explain = explainOldDaemon("skep swarm webhook");
 
@@ -48,9 +47,7 @@ export function addWebhookCommands(swarm: Command, open: OpenSession): void {
     .description("Let the leader send a test message")
     .action(async () => {
       const session = open();
-      const { Server, HeartbeatServer } = await session.client
-        .post<WebhookJson>(`${path}/test`)
-        .catch(explain);
+      const { Server, HeartbeatServer } = await session.client.webhook.test().catch(explain);
       if (Server) session.print(`${Server} has taken the test message.`);
       if (HeartbeatServer) session.print(`${HeartbeatServer} has taken the heartbeat.`);
     });
@@ -59,7 +56,7 @@ export function addWebhookCommands(swarm: Command, open: OpenSession): void {
     .description("Remove the webhook")
     .action(async () => {
       const session = open();
-      await session.client.delete(path).catch(explain);
+      await session.client.webhook.unset().catch(explain);
       session.print("The swarm has no webhook now.");
     });
 }
@@ -78,9 +75,7 @@ async function setWebhook(
   };
   if (body.URL === "") throw new ClusterError("INVALID_ARGUMENT", "the webhook's URL is empty");
   if (heartbeat === "") throw invalid("--heartbeat", heartbeat, 'a URL or "off"');
-  const { Server, Kind, HeartbeatServer } = await session.client
-    .post<WebhookJson>(path, { body })
-    .catch(explain);
+  const { Server, Kind, HeartbeatServer } = await session.client.webhook.set(body).catch(explain);
   if (body.HeartbeatURL && !HeartbeatServer)
     throw new Error(
       "the webhook is set without its heartbeat: upgrade all managers to 0.4.0 first",
@@ -96,7 +91,7 @@ async function setWebhook(
 }
 
 async function show(session: Session, { json }: { json?: boolean }): Promise<void> {
-  const webhook = await session.client.get<WebhookJson>(path).catch(explain);
+  const webhook = await session.client.webhook.inspect().catch(explain);
   if (json === true) return session.print(JSON.stringify(webhook, undefined, 4));
   const { DeliveredAt } = webhook;
   session.print(

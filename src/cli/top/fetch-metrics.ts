@@ -1,11 +1,11 @@
-import { hasReason } from "../../api/syntax/reasons/from-texts.ts";
 import type { ClusterMetricsJson } from "../../api/wire/metrics.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { ApiClient } from "../../client/connection/client.ts";
+import { hasReason } from "../../client/routes/api-error.ts";
 import type { Selection } from "./selection.ts";
 
 /** The query for the values that a selection needs. */
-export function queryOf({ view, service, node }: Selection): Record<string, string | boolean> {
+export function queryOf({ view, service, node }: Selection) {
   return { service, node, tasks: view === "tasks" };
 }
 
@@ -16,7 +16,7 @@ export async function fetchMetrics(
   signal: AbortSignal,
 ): Promise<ClusterMetricsJson | undefined> {
   try {
-    return await client.get<ClusterMetricsJson>("/swarm/metrics", queryOf(selection), { signal });
+    return await client.swarm.metrics({ ...queryOf(selection), signal });
   } catch (error) {
     if (signal.aborted) return undefined;
     if (!hasReason(error, "unknown-route")) throw error;

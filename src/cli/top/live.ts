@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { ClusterMetricsJson } from "../../api/wire/metrics.ts";
-import { ApiError } from "../../client/connection/client.ts";
+import { ApiError } from "../../client/routes/api-error.ts";
 import { pause } from "../pause.ts";
 import { problemText, type Session } from "../session.ts";
 import { fetchMetrics, queryOf } from "./fetch-metrics.ts";

@@ -1,10 +1,9 @@
-import type { BackupStartedJson, BackupStatusJson } from "../../api/wire/volume-backup.ts";
 import { Progress } from "../output/progress.ts";
 import { patiently } from "../patiently.ts";
 import { pacedPause } from "../pause.ts";
 import type { Session } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
-import { knowingVolumes, volumePath } from "./volume-calls.ts";
+import { knowingVolumes } from "./volume-calls.ts";
 import { runningText } from "./volume-texts.ts";
 
 export interface BackUpOptions {
@@ -20,13 +19,12 @@ export async function backUpVolume(
   name: string,
   { detach, quiet }: BackUpOptions,
 ): Promise<void> {
-  const path = `${volumePath(name)}/backup`;
-  const { ID } = await knowingVolumes(session.client.post<BackupStartedJson>(path));
+  const { ID } = await knowingVolumes(session.client.backups.start(name));
   if (detach === true) return session.print(name);
   const progress = new Progress(session);
   const pause = pacedPause(session.interrupted, pollMs);
   for (;;) {
-    const status = await patiently(session, () => session.client.get<BackupStatusJson>(path));
+    const status = await patiently(session, () => session.client.backups.status(name));
     const { Pending, Last, Running } = status;
     if (!Pending.includes(ID)) {
       if (status.Error !== "" || Last === undefined) {

@@ -3,7 +3,6 @@ import type {
   CheckOrderJson,
   RepositoryCheckJson,
   RepositoryDamageJson,
-  RepositoryJson,
 } from "../../api/wire/swarm-repository.ts";
 import { formatAge, parseTime } from "../output/units.ts";
 import { patiently } from "../patiently.ts";
@@ -12,7 +11,6 @@ import type { OpenSession, Session } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
 import { timeText } from "./back-up-volume.ts";
 
-const path = "/swarm/repository";
 const repair = "skep swarm repository repair";
 const pollMs = 500;
 
@@ -91,14 +89,12 @@ function stepsOf(damage: RepositoryDamageJson, location: string, isAfterRepair: 
 
 // Ctrl-C ends only the waiting.
 async function check(session: Session, order: CheckOrderJson): Promise<void> {
-  const before = await session.client.get<RepositoryJson>(path);
-  await session.client.post(`${path}/check`, { body: order });
+  const before = await session.client.repository.inspect();
+  await session.client.repository.check(order);
   session.print("The leader reads all data in the repository.");
   const pause = pacedPause(session.interrupted, pollMs);
   while (await pause()) {
-    const { ID, Check, Spec } = await patiently(session, () =>
-      session.client.get<RepositoryJson>(path),
-    );
+    const { ID, Check, Spec } = await patiently(session, () => session.client.repository.inspect());
     if (Check?.Pending) continue;
     if (Check === undefined || Check.Error !== "" || ID !== before.ID) {
       const reason = Check?.Error || "another repository was set";

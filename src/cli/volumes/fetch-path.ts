@@ -11,7 +11,7 @@ import { checkFlagFile } from "../input/flag-file.ts";
 import type { Session } from "../session.ts";
 import { timeText } from "./back-up-volume.ts";
 import { parseBackupChoice } from "./backup-choice.ts";
-import { knowingRestores, volumePath } from "./volume-calls.ts";
+import { knowingRestores } from "./volume-calls.ts";
 
 export interface FetchRequest {
   readonly volume: string;
@@ -31,7 +31,7 @@ export async function fetchPath(
   const target =
     destination === "-" ? undefined : await targetOf(destination, names.at(-1) ?? volume);
   const answer = await knowingRestores(
-    session.client.stream("POST", `${volumePath(volume)}/fetch`, { query }, session.interrupted),
+    session.client.backups.fetch(volume, { ...query, signal: session.interrupted }),
   );
   const fetched = JSON.parse(String(answer.headers[fetchedHeader.toLowerCase()])) as FetchedJson;
   try {

@@ -1,6 +1,5 @@
 import type { FoundPathJson } from "../../api/wire/cluster-volume.ts";
-import type { TaskJson } from "../../api/wire/task.ts";
-import { ApiError } from "../../client/connection/client.ts";
+import { ApiError } from "../../client/routes/api-error.ts";
 import type { FoundPaths } from "../../project/folders/host-paths.ts";
 import { objectNames, taskLabel } from "../output/tasks.ts";
 import { patiently } from "../patiently.ts";
@@ -16,7 +15,7 @@ export async function findPaths(session: Session, given: readonly string[]): Pro
   try {
     while (paths.length > 0) {
       const filters = filterQuery([], { path: paths.splice(0, pathsPerRequest) });
-      const ask = () => session.client.get<FoundPathJson[]>("/swarm/paths", { filters });
+      const ask = () => session.client.swarm.paths({ filters });
       for (const one of await patiently(session, ask)) found.set(one.Path, one);
     }
   } catch (error) {
@@ -32,7 +31,7 @@ export async function warnOfLocalData(
   name: string,
 ): Promise<void> {
   const filters = filterQuery([], { node: [nodeId], "desired-state": ["running"] });
-  const tasks = await session.client.get<TaskJson[]>("/tasks", { filters });
+  const tasks = await session.client.tasks.list({ filters });
   // The task of a global service has no slot, and goes to no other node.
   const writes = tasks
     .filter(({ Slot }) => Slot)

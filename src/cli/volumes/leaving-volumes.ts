@@ -1,5 +1,4 @@
 import { type ClusterVolumeJson, isTracked } from "../../api/wire/cluster-volume.ts";
-import type { ServiceJson } from "../../api/wire/service.ts";
 import type { Session } from "../session.ts";
 import { volumesIfKnown } from "./volume-calls.ts";
 
@@ -20,7 +19,7 @@ export async function readLeavingVolumes(
   nodeId: string,
 ): Promise<LeavingVolumes> {
   const volumes = await volumesIfKnown(session, { node: [nodeId] });
-  const services = volumes.length === 0 ? [] : await session.client.get<ServiceJson[]>("/services");
+  const services = volumes.length === 0 ? [] : await session.client.services.list();
   return leavingVolumes(nodeId, volumes, new Set(services.map(({ Spec }) => Spec.Name)));
 }
 

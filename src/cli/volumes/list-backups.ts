@@ -1,13 +1,12 @@
-import type { BackupStatusJson, VolumeBackupJson } from "../../api/wire/volume-backup.ts";
 import { formatBytes } from "../../base/size.ts";
-import { ApiError } from "../../client/connection/client.ts";
+import { ApiError } from "../../client/routes/api-error.ts";
 import { formatAge, parseTime } from "../output/units.ts";
 import { printList, type Session } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
 import { checkFormat } from "../text/list.ts";
 import { timeText } from "./back-up-volume.ts";
 import { verifyNotes } from "./verify-volume.ts";
-import { knowingVolumes, volumePath } from "./volume-calls.ts";
+import { knowingVolumes } from "./volume-calls.ts";
 import { runningText } from "./volume-texts.ts";
 
 export interface ListBackupsOptions {
@@ -32,9 +31,9 @@ export async function listBackups(
   options: ListBackupsOptions,
 ): Promise<void> {
   checkFormat(options.format);
-  const path = name === undefined ? "/swarm/backups" : `${volumePath(name)}/backups`;
+  const [{ client }, { all }] = [session, options];
   const backups = await knowingVolumes(
-    session.client.get<VolumeBackupJson[]>(path, { all: options.all }),
+    name === undefined ? client.backups.listAll({ all }) : client.backups.list(name, { all }),
   );
   const notes = name === undefined ? [] : await notesOf(session, name, backups.length > 0);
   for (const { ID, KeptUntil } of name === undefined ? [] : backups) {
@@ -56,7 +55,7 @@ export async function listBackups(
 
 async function notesOf(session: Session, name: string, hasBackups: boolean): Promise<string[]> {
   try {
-    const status = await session.client.get<BackupStatusJson>(`${volumePath(name)}/backup`);
+    const status = await session.client.backups.status(name);
     const { Running, Last, Next } = status;
     return [
       ...(Running ? [`a backup is running: ${runningText(Running)}`] : []),

@@ -29,9 +29,7 @@ const columns = [
 export async function listClusterVolumes(session: Session, options: ListOptions): Promise<void> {
   checkFormat(options.format);
   const filters = filterQuery(options.filter);
-  const volumes = await knowingVolumes(
-    session.client.get<ClusterVolumeJson[]>("/swarm/volumes", { filters }),
-  );
+  const volumes = await knowingVolumes(session.client.clusterVolumes.list({ filters }));
   const key = ({ ID, Hostname }: ClusterVolumeJson): string => `${ID} ${Hostname}`;
   volumes.sort((a, b) => key(a).localeCompare(key(b), "en", { numeric: true }));
   const nowMs = session.now();

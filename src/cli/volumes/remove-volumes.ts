@@ -1,13 +1,13 @@
-import type { ClusterVolumeJson, RemovedCopiesJson } from "../../api/wire/cluster-volume.ts";
+import type { RemovedCopiesJson } from "../../api/wire/cluster-volume.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { formatBytes } from "../../base/size.ts";
-import { ApiError } from "../../client/connection/client.ts";
+import { ApiError } from "../../client/routes/api-error.ts";
 import { invalid } from "../../project/values/values.ts";
 import { nodeRefOf } from "../input/node-ref.ts";
 import { shortId } from "../output/units.ts";
 import { forEachName, type Session } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
-import { knowingVolumes, volumePath } from "./volume-calls.ts";
+import { knowingVolumes } from "./volume-calls.ts";
 
 /** A command about this node's volumes does not wait longer for the leader. */
 const lookupMsMax = 3_000;
@@ -21,9 +21,7 @@ export async function removeClusterVolumes(
   const copy = parseCopy(options.copy);
   await forEachName(session, names, async (name) => {
     try {
-      const { Copies } = await knowingVolumes(
-        session.client.delete<RemovedCopiesJson>(volumePath(name), { copy }),
-      );
+      const { Copies } = await knowingVolumes(session.client.clusterVolumes.remove(name, { copy }));
       return copy === undefined ? name : Copies.map(copyLine).join("\n");
     } catch (error) {
       if (options.force === true && error instanceof ApiError && error.status === 404) return name;
@@ -39,9 +37,7 @@ export async function pruneClusterVolumes(
   force: boolean,
 ): Promise<void> {
   const query = { all, dryRun: !force };
-  const { Copies } = await knowingVolumes(
-    session.client.post<RemovedCopiesJson>("/swarm/volumes/prune", { query }),
-  );
+  const { Copies } = await knowingVolumes(session.client.clusterVolumes.prune(query));
   for (const copy of Copies) session.print(copyLine(copy));
   const total = formatBytes(Copies.reduce((sum, { Size }) => sum + Size, 0));
   if (!force && Copies.length > 0) {
@@ -67,7 +63,7 @@ export async function elsewhereText(
 ): Promise<string | undefined> {
   try {
     const signal = AbortSignal.timeout(lookupMsMax);
-    const volumes = await session.client.get<ClusterVolumeJson[]>(volumePath(name), {}, { signal });
+    const volumes = await session.client.clusterVolumes.inspect(name, { signal });
     const self = await nodeRefOf(session, "self");
     const hosts = volumes
       .flatMap<{ NodeID: string; Hostname: string }>((volume) =>

@@ -1,11 +1,10 @@
 import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
-import type { RestoreStartedJson } from "../../api/wire/volume-backup.ts";
 import { invalid } from "../../project/values/values.ts";
 import { nodeRefOf } from "../input/node-ref.ts";
 import { problemText, type Session } from "../session.ts";
 import { timeText } from "./back-up-volume.ts";
 import { parseBackupChoice } from "./backup-choice.ts";
-import { knowingRestores, knowingVolumes, volumePath } from "./volume-calls.ts";
+import { knowingRestores, knowingVolumes } from "./volume-calls.ts";
 import { waitForTransfer } from "./wait-for-transfer.ts";
 
 export interface RestoreOptions {
@@ -37,7 +36,7 @@ export async function restoreVolumes(
   if (at !== undefined && !at.includes(":")) {
     throw invalid("--at", at, "a time, because an ID names the backup of only one volume");
   }
-  const volumes = await knowingVolumes(session.client.get<ClusterVolumeJson[]>("/swarm/volumes"));
+  const volumes = await knowingVolumes(session.client.clusterVolumes.list());
   const gone = volumes.filter(hasLostItsData);
   if (gone.length === 0 && options.quiet !== true) {
     session.print("no volume needs a restore: none is unreachable or lost");
@@ -69,15 +68,12 @@ async function restore(
   options: RestoreOptions,
   begun: Set<string>,
 ): Promise<void> {
-  const alone = options.alone === true ? "1" : undefined;
+  const alone = options.alone === true ? 1 : undefined;
   const { into = name } = options;
-  const post = (path: string) =>
-    session.client.post<RestoreStartedJson>(`${volumePath(name)}/${path}`, {
-      query: { ...query, alone },
-    });
+  const { backups } = session.client;
   const started = await (into === name
-    ? knowingVolumes(post("restore"))
-    : knowingRestores(post(`restore/${encodeURIComponent(into)}`)));
+    ? knowingVolumes(backups.restore(name, { ...query, alone }))
+    : knowingRestores(backups.restoreInto(name, into, { ...query, alone })));
   const { ID, Time } = started.Backup;
   for (const id of started.Volumes) begun.add(id);
   if (options.quiet !== true) {

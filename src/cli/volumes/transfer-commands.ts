@@ -1,10 +1,9 @@
 import { type Command, Option } from "commander";
-import type { TransferStartedJson } from "../../api/wire/cluster-volume.ts";
 import { nodeRefOf } from "../input/node-ref.ts";
 import type { OpenSession, Session } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
 import { parseCopy } from "./remove-volumes.ts";
-import { getVolumes, knowingVolumes, volumePath } from "./volume-calls.ts";
+import { getVolumes, knowingVolumes } from "./volume-calls.ts";
 import { progressLine, waitForTransfer } from "./wait-for-transfer.ts";
 
 interface TransferOptions {
@@ -35,16 +34,14 @@ export function addTransferCommands(volume: Command, open: OpenSession): void {
 
 async function transfer(
   session: Session,
-  verb: string,
+  verb: "move" | "use",
   name: string,
   node: string,
   options: TransferOptions,
 ): Promise<void> {
   const copy = parseCopy(options.copy);
   const query = { node: await nodeRefOf(session, node), copy, empty: options.empty };
-  const started = await knowingVolumes(
-    session.client.post<TransferStartedJson>(`${volumePath(name)}/${verb}`, { query }),
-  );
+  const started = await knowingVolumes(session.client.clusterVolumes[verb](name, query));
   if (started.TransferID === "") {
     if (options.quiet === true) return;
     for (const volume of await getVolumes(session, name))

@@ -1,10 +1,10 @@
-import type { BackupStatusJson, VerifyStartedJson } from "../../api/wire/volume-backup.ts";
+import type { BackupStatusJson } from "../../api/wire/volume-backup.ts";
 import { patiently } from "../patiently.ts";
 import { pacedPause } from "../pause.ts";
 import type { Session } from "../session.ts";
 import { timeText } from "./back-up-volume.ts";
 import { parseBackupChoice } from "./backup-choice.ts";
-import { knowingRestores, volumePath } from "./volume-calls.ts";
+import { knowingRestores } from "./volume-calls.ts";
 
 export interface VerifyOptions {
   readonly at?: string;
@@ -21,15 +21,12 @@ export async function verifyVolume(
   { at, detach, quiet }: VerifyOptions,
 ): Promise<void> {
   const query = { at: at === undefined ? undefined : parseBackupChoice(at, session.now()) };
-  const { ID, Backup } = await knowingRestores(
-    session.client.post<VerifyStartedJson>(`${volumePath(name)}/verify`, { query }),
-  );
+  const { ID, Backup } = await knowingRestores(session.client.backups.verify(name, query));
   const backup = `backup ${Backup.ID.slice(0, 8)}`;
   const say = (text: string) => quiet === true || session.print(`volume ${name}: ${text}`);
   say(`restoring ${backup} of ${timeText(Backup.Time)} beside the volume`);
   if (detach === true) return;
-  const read = async () =>
-    (await session.client.get<BackupStatusJson>(`${volumePath(name)}/backup`)).Verification;
+  const read = async () => (await session.client.backups.status(name)).Verification;
   const pause = pacedPause(session.interrupted, pollMs);
   do {
     const { Running, Last } = (await patiently(session, read)) ?? {};

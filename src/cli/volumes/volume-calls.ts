@@ -1,18 +1,12 @@
-import { hasReason } from "../../api/syntax/reasons/from-texts.ts";
 import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
-import { ApiError } from "../../client/connection/client.ts";
+import { ApiError, hasReason } from "../../client/routes/api-error.ts";
 import { filterQuery, type Session } from "../session.ts";
 
 type FilterValues = Readonly<Record<string, readonly string[]>>;
 
-/** The path of a volume among those of the cluster. */
-export function volumePath(name: string): string {
-  return `/swarm/volumes/${encodeURIComponent(name)}`;
-}
-
 /** The volume with this name. There are several if nodes have their own. */
 export function getVolumes(session: Session, name: string): Promise<ClusterVolumeJson[]> {
-  return knowingVolumes(session.client.get(volumePath(name)));
+  return knowingVolumes(session.client.clusterVolumes.inspect(name));
 }
 
 /** For commands that also work without: no volumes if the daemon or the leader is too old to know them. */
@@ -21,7 +15,7 @@ export async function volumesIfKnown(
   filters: FilterValues,
 ): Promise<ClusterVolumeJson[]> {
   try {
-    return await session.client.get("/swarm/volumes", { filters: filterQuery([], filters) });
+    return await session.client.clusterVolumes.list({ filters: filterQuery([], filters) });
   } catch (error) {
     if (error instanceof ApiError && [404, 501].includes(error.status)) return [];
     throw error;

@@ -1,35 +1,22 @@
 import type { ClientRequest, IncomingMessage } from "node:http";
 import type { Duplex, Readable, Writable } from "node:stream";
+import { reasonHeader } from "../../api/syntax/reasons/kinds.ts";
+import { buildSessionPath } from "../../api/wire/build-session.ts";
 import { decodeWarnings, warningHeader } from "../../api/wire/warning-header.ts";
 import { ClusterError, errnoCode } from "../../base/errors.ts";
+import { Api, type Ref } from "../routes/api.ts";
+import { ApiError } from "../routes/api-error.ts";
+import { type Extras, type Query, type RequestParts, withQuery } from "../routes/caller.ts";
 import { type Address, parseAddress, type TlsSettings } from "./endpoint.ts";
 import { openTransport } from "./open-transport.ts";
 import { permissionDeniedText } from "./permission-denied.ts";
 import type { Transport } from "./transport.ts";
 
-/** An error response of the daemon. */
-export class ApiError extends Error {
-  readonly status: number;
-
-  constructor(status: number, message: string) {
-    super(message);
-    this.name = "ApiError";
-    this.status = status;
-  }
-}
-
-export interface CallOptions {
-  readonly query?: Readonly<Record<string, string | number | boolean | undefined>>;
-  readonly body?: unknown;
-  /** A stream that becomes the request body, such as an image archive. */
-  readonly upload?: Readable;
-  readonly headers?: Readonly<Record<string, string>>;
-  /** Called for each warning in a successful response. */
-  readonly onWarning?: (text: string) => void;
-}
+export type CallOptions = RequestParts<Readable>;
+export type CommandStreams = { readonly input: NodeJS.WritableStream; readonly output: Readable };
 
 /** A client of the Docker Engine API, over a unix socket, TCP, TLS or ssh. */
-export class ApiClient {
+export class ApiClient extends Api<Promise<IncomingMessage>, Readable> {
   readonly #host: string;
   readonly #address: Address;
   readonly #tls: TlsSettings | undefined;
@@ -37,6 +24,7 @@ export class ApiClient {
 
   /** Takes the parts of an Endpoint, and a transport if not the usual one. Throws INVALID_ARGUMENT for a malformed `host`. */
   constructor(host: string, tls?: TlsSettings, transport?: Transport) {
+    super();
     this.#transport = transport;
     this.#address = parseAddress(host);
     this.#tls = tls;
@@ -52,47 +40,47 @@ export class ApiClient {
     return new ApiClient(this.#host, this.#tls);
   }
 
-  async get<T>(
-    path: string,
-    query: CallOptions["query"] = {},
-    options: Pick<CallOptions, "headers" | "onWarning"> & { readonly signal?: AbortSignal } = {},
-  ): Promise<T> {
-    const { signal, ...rest } = options;
-    return (await this.#json("GET", path, { ...rest, query }, signal)) as T;
+  async get<T>(path: string, query: Query = {}, extras: Extras = {}): Promise<T> {
+    return (await this.#json("GET", path, { ...extras, query })) as T;
   }
 
   async post<T>(path: string, options: CallOptions = {}): Promise<T> {
     return (await this.#json("POST", path, options)) as T;
   }
 
-  async delete<T>(path: string, query: CallOptions["query"] = {}): Promise<T> {
-    return (await this.#json("DELETE", path, { query })) as T;
+  async delete<T>(path: string, query: Query = {}, extras: Extras = {}): Promise<T> {
+    return (await this.#json("DELETE", path, { ...extras, query })) as T;
   }
 
-  /** Returns the response as a stream. Aborting `signal` ends it. */
-  async stream(
-    method: "GET" | "POST" | "DELETE",
-    path: string,
-    options: CallOptions = {},
-    signal?: AbortSignal,
-  ): Promise<IncomingMessage> {
-    const answer = await this.#send(method, path, options, signal);
+  /** Returns the response as a stream. Aborting the signal ends it. */
+  async stream(method: string, path: string, options: CallOptions = {}): Promise<IncomingMessage> {
+    const answer = await this.#send(method, path, options);
     if ((answer.statusCode ?? 500) >= 400) throw apiError(answer, await readAll(answer));
     return answer;
   }
 
-  /** Upgrades a request to a raw two-way connection, for exec and attach. */
-  async hijack(
-    path: string,
-    body: unknown,
-  ): Promise<{ readonly input: NodeJS.WritableStream; readonly output: Readable }> {
+  /** Starts the command of an exec or a run, and connects to its standard streams. */
+  attach(
+    { kind, id }: Ref<"execs" | "runs">,
+    body: { Detach?: false; Tty?: boolean } = {},
+  ): Promise<CommandStreams> {
+    return this.hijack(kind === "execs" ? `/exec/${id}/start` : `/runs/${id}/start`, body);
+  }
+
+  /** Upgrades a request to a raw two-way connection. */
+  async hijack(path: string, body: unknown): Promise<CommandStreams> {
     const socket = await this.#upgrade(path, "tcp", JSON.stringify(body));
     return { input: socket, output: socket };
   }
 
-  /** Upgrades a request to a connection for HTTP/2. Aborting `signal` ends the wait for it. */
-  async upgradeToHttp2(path: string, signal: AbortSignal): Promise<Duplex> {
-    const socket = await this.#upgrade(path, "h2c", "", signal);
+  /** Builds an image from an uploaded archive. */
+  build(query: URLSearchParams, options: Extras & { upload: Readable }): Promise<IncomingMessage> {
+    return this.stream("POST", `/build?${query}`, options);
+  }
+
+  /** Starts a build whose files the daemon fetches over HTTP/2. Aborting `signal` ends the wait for the connection. */
+  async buildSession(query: URLSearchParams, signal: AbortSignal): Promise<Duplex> {
+    const socket = await this.#upgrade(`${buildSessionPath}?${query}`, "h2c", "", signal);
     // Node aborts the process if HTTP/2 takes over a socket whose last write is not yet complete.
     await new Promise((resolve) => socket.on("error", resolve).write("", resolve));
     return socket;
@@ -149,13 +137,8 @@ export class ApiClient {
     });
   }
 
-  async #json(
-    method: string,
-    path: string,
-    options: CallOptions,
-    signal?: AbortSignal,
-  ): Promise<unknown> {
-    const answer = await this.#send(method, path, options, signal);
+  async #json(method: string, path: string, options: CallOptions): Promise<unknown> {
+    const answer = await this.#send(method, path, options);
     const bytes = await readAll(answer);
     if ((answer.statusCode ?? 500) >= 400) throw apiError(answer, bytes);
     const added = answer.headers[warningHeader];
@@ -173,17 +156,11 @@ export class ApiClient {
   async #send(
     method: string,
     path: string,
-    { query = {}, body, upload, headers = {} }: CallOptions,
-    signal?: AbortSignal,
+    { query, body, upload, headers, signal }: CallOptions,
   ): Promise<IncomingMessage> {
-    const search = new URLSearchParams();
-    for (const [key, value] of Object.entries(query)) {
-      if (value !== undefined) search.set(key, String(value));
-    }
-    const full = search.size === 0 ? path : `${path}?${search}`;
     const request = await this.#requester();
     return await new Promise((resolve, reject) => {
-      const call = request(method, full, {
+      const call = request(method, withQuery(path, query), {
         ...(body === undefined ? {} : { "Content-Type": "application/json" }),
         ...headers,
       });
@@ -258,7 +235,8 @@ function apiError(answer: IncomingMessage, bytes: Buffer): ApiError {
   } catch {
     // The body is not JSON, so it is shown unchanged.
   }
-  return new ApiError(answer.statusCode ?? 500, withOwnCommands(message));
+  const reason = answer.headers[reasonHeader]?.toString();
+  return new ApiError(answer.statusCode ?? 500, withOwnCommands(message), reason);
 }
 
 /** Pure: replaces "docker" by "skep" in the commands that error messages suggest. The API sends Docker's own texts. */

@@ -1,16 +1,5 @@
-import { hasReason } from "../../api/syntax/reasons/from-texts.ts";
-
-export type Query = Readonly<Record<string, string | number | boolean | undefined>>;
-
-/** An error response of the daemon or of the console's server. Status 0 means that there was no response. */
-export class ApiError extends Error {
-  readonly status: number;
-
-  constructor(status: number, message: string) {
-    super(message);
-    this.status = status;
-  }
-}
+import { reasonHeader } from "../../api/syntax/reasons/kinds.ts";
+import { ApiError, hasReason } from "../../client/routes/api-error.ts";
 
 /** Whether the user lacks a right. */
 export function isRefusal(error: unknown): boolean {
@@ -28,15 +17,6 @@ const tokenName = "skep-token";
 const readMs = 30_000;
 const writeMs = 300_000;
 
-/** The Docker Engine API of the daemon. */
-export const api = {
-  get: <T>(path: string, query: Query = {}) => request<T>("GET", withQuery(`/api${path}`, query)),
-  post: <T>(path: string, body?: unknown, query: Query = {}) =>
-    request<T>("POST", withQuery(`/api${path}`, query), body),
-  remove: (path: string, query: Query = {}) =>
-    request<unknown>("DELETE", withQuery(`/api${path}`, query)),
-};
-
 /** Calls a route of the console's own server, such as "/console/session". */
 export function callConsole<T>(path: string, body?: unknown): Promise<T> {
   return request<T>("POST", path, body);
@@ -51,14 +31,8 @@ export function token(): string {
   return localStorage.getItem(tokenName) ?? "none";
 }
 
-export function withQuery(path: string, query: Query): string {
-  const pairs = Object.entries(query).flatMap(([key, value]) =>
-    value === undefined ? [] : [[key, String(value)]],
-  );
-  return pairs.length === 0 ? path : `${path}?${new URLSearchParams(pairs)}`;
-}
-
-async function request<T>(method: string, path: string, body?: unknown): Promise<T> {
+/** Makes a request to the console's server. */
+export async function request<T>(method: string, path: string, body?: unknown): Promise<T> {
   const signal = AbortSignal.timeout(method === "GET" ? readMs : writeMs);
   const lost = (): never => {
     throw new ApiError(
@@ -76,6 +50,7 @@ async function request<T>(method: string, path: string, body?: unknown): Promise
   }).catch(lost);
   const text = await response.text().catch(lost);
   const value: unknown = text === "" ? undefined : JSON.parse(text);
-  if (!response.ok) throw new ApiError(response.status, (value as { message: string }).message);
-  return value as T;
+  if (response.ok) return value as T;
+  const reason = response.headers.get(reasonHeader) ?? undefined;
+  throw new ApiError(response.status, (value as { message: string }).message, reason);
 }

@@ -1,5 +1,7 @@
 import type { SocketErrorJson } from "../../api/wire/console.ts";
-import { ApiError, type Query, serverGone, token, withQuery } from "./client.ts";
+import { ApiError } from "../../client/routes/api-error.ts";
+import { type Query, withQuery } from "../../client/routes/caller.ts";
+import { serverGone, token } from "./client.ts";
 
 export interface ConsoleSocket {
   /** Messages that are sent before the socket has opened wait for that. */
@@ -8,7 +10,7 @@ export interface ConsoleSocket {
   readonly ended: Promise<void>;
 }
 
-type OnData = (bytes: Uint8Array) => void;
+export type OnData = (bytes: Uint8Array) => void;
 
 /** Opens a WebSocket of the console's server. Aborting `signal` closes it. */
 export function openSocket(
@@ -40,14 +42,4 @@ export function openSocket(
       socket.addEventListener("open", () => socket.send(data), { once: true });
   };
   return { send, ended };
-}
-
-/** Follows the response to a GET request of the daemon's API, such as logs, until it ends. */
-export function streamApi(
-  path: string,
-  query: Query,
-  onData: OnData,
-  signal: AbortSignal,
-): Promise<void> {
-  return openSocket("/console/stream", { path: withQuery(path, query) }, onData, signal).ended;
 }

@@ -2,7 +2,7 @@ import { useEffect, useState } from "preact/hooks";
 import type { EventJson } from "../../api/wire/event.ts";
 import { errorMessage } from "../../base/errors.ts";
 import { isRefusal } from "../api/client.ts";
-import { streamApi } from "../api/socket.ts";
+import { api } from "../api/daemon.ts";
 import { whenVisible } from "../state/visible.ts";
 import { type EventRow, eventRow } from "./event-row.ts";
 
@@ -41,9 +41,10 @@ export function useEvents(): Events {
       const take = reader((all) => {
         changed = all;
       });
-      const cause = await streamApi("/events", query, take, ending.signal).catch(
-        (reason: unknown) => reason,
-      );
+      const cause = await api.system
+        .events(query)
+        .follow(take, ending.signal)
+        .catch((reason: unknown) => reason);
       clearTimeout(timer);
       if (!active) return;
       if (cause !== undefined) setError(errorMessage(cause));

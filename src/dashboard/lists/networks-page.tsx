@@ -1,7 +1,9 @@
 import type { NetworkJson } from "../../api/wire/network.ts";
-import { withQuery } from "../api/client.ts";
+import { api } from "../api/daemon.ts";
 import { none, Tags } from "../components/values.tsx";
 import { ObjectList } from "./object-list.tsx";
+
+const list = () => api.networks.list({ filters: JSON.stringify({ scope: ["swarm"] }) });
 
 export function NetworksPage() {
   return (
@@ -9,7 +11,7 @@ export function NetworksPage() {
       kind="network"
       title="Networks"
       subtitle="Tasks in the same network reach each other by the names of their services."
-      query={withQuery("", { filters: JSON.stringify({ scope: ["swarm"] }) })}
+      list={list}
       identify={({ Id, Name, Created }) => ({ id: Id, name: Name, created: Created })}
       columns={{
         Driver: ({ Driver }) => Driver,

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from "preact";
 import type { ServiceJson } from "../../api/wire/service.ts";
-import { api } from "../api/client.ts";
+import { api } from "../api/daemon.ts";
 import { ConfirmButton } from "../components/dialog.tsx";
 import { useFilter } from "../components/filter.tsx";
 import { Empty, Page, Problem } from "../components/page.tsx";
@@ -15,8 +15,7 @@ interface Props<T> {
   readonly kind: "network" | "secret" | "config";
   readonly title: string;
   readonly subtitle: string;
-  /** The query of the request for the list, with its question mark. */
-  readonly query?: string;
+  readonly list: () => Promise<T[]>;
   readonly identify: (object: T) => { id: string; name: string; created: string };
   readonly columns: Columns<T>;
   /** Whether the swarm itself needs the object, so that the page does not offer to remove it. */
@@ -29,15 +28,15 @@ interface Props<T> {
 
 /** A page that lists, creates and removes objects that services refer to. */
 export function ObjectList<T>(props: Props<T>) {
-  const { kind, title, identify, query = "" } = props;
+  const { kind, title, identify } = props;
   const { services, problem } = useCluster();
-  const { value, error, reload } = usePolled<T[]>(`/${kind}s${query}`);
+  const { value, error, reload } = usePolled(props.list, []);
   const filter = useFilter(`Filter ${kind}s`);
   const nameOf = (object: T): string => identify(object).name;
   const idOf = (object: T): string => identify(object).id;
   const rows = sortedByName(value ?? [], nameOf).filter((each) => filter.matches(nameOf(each)));
   const create = async (fields: FormData): Promise<void> => {
-    await api.post(`/${kind}s/create`, { Name: fields.get("name"), ...props.specOf(fields) });
+    await api[`${kind}s`].create({ Name: String(fields.get("name")), ...props.specOf(fields) });
     reload();
   };
   const columns: Columns<T> = {
@@ -57,7 +56,7 @@ export function ObjectList<T>(props: Props<T>) {
           label="Remove"
           title={`Remove the ${kind} ${nameOf(object)}?`}
           danger
-          action={() => api.remove(`/${kind}s/${idOf(object)}`).then(reload)}
+          action={() => api[`${kind}s`].remove(idOf(object)).then(reload)}
         >
           <p>This cannot be undone. It is refused while a service uses the {kind}.</p>
         </ConfirmButton>

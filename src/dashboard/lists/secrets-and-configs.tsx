@@ -1,6 +1,7 @@
 import { useState } from "preact/hooks";
 import type { ConfigJson } from "../../api/wire/config.ts";
 import type { SecretJson } from "../../api/wire/secret.ts";
+import { api } from "../api/daemon.ts";
 import { Dialog } from "../components/dialog.tsx";
 import { labelTexts, Tags } from "../components/values.tsx";
 import { ObjectList } from "./object-list.tsx";
@@ -9,6 +10,7 @@ export function SecretsPage() {
   return (
     <ObjectList<SecretJson>
       kind="secret"
+      list={api.secrets.list}
       title="Secrets"
       subtitle="Only the tasks that use a secret can read its value."
       identify={identify}
@@ -29,6 +31,7 @@ export function ConfigsPage() {
   return (
     <ObjectList<ConfigJson>
       kind="config"
+      list={api.configs.list}
       title="Configs"
       subtitle="A config appears as a file in the tasks that use it."
       identify={identify}

@@ -1,3 +1,4 @@
+import type { Ref } from "../../client/routes/api.ts";
 import "./logs.css";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { Card, Problem } from "../components/page.tsx";
@@ -10,17 +11,16 @@ const clock = new Intl.DateTimeFormat(undefined, { timeStyle: "medium", hourCycl
 
 interface Props {
   readonly title: string;
-  /** Such as "/services/ID" or "/tasks/ID". */
-  readonly path: string;
+  readonly source: Ref<"services" | "tasks">;
   readonly tty: boolean;
   /** The names of the tasks that write the log, by ID. */
   readonly names: ReadonlyMap<string, string>;
 }
 
 /** A log that follows its end, and stands still while the user has scrolled up. */
-export function Logs({ title, path, tty, names }: Props) {
+export function Logs({ title, source, tty, names }: Props) {
   const [tail] = useState(Math.ceil(linesMax / Math.max(4, names.size)));
-  const { lines, error } = useLog(path, tty, tail);
+  const { lines, error } = useLog(source, tty, tail);
   const [held, setHeld] = useState<readonly LogLine[]>();
   const [filter, setFilter] = useState("");
   const view = useRef<HTMLDivElement>(null);

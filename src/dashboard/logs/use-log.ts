@@ -1,14 +1,15 @@
 import { useEffect, useState } from "preact/hooks";
 import { errorMessage } from "../../base/errors.ts";
-import { streamApi } from "../api/socket.ts";
+import type { Ref } from "../../client/routes/api.ts";
+import { api } from "../api/daemon.ts";
 import { LogBuffer, type LogLine } from "./log-buffer.ts";
 
 const drawEveryMs = 250;
 const retryMs = 3000;
 
-/** Follows the log of the service or task at `path`. After an interruption it reads the last `tail` lines again. */
+/** Follows the log of a service or task. After an interruption it reads the last `tail` lines again. */
 export function useLog(
-  path: string,
+  { kind, id }: Ref<"services" | "tasks">,
   tty: boolean,
   tail: number,
 ): { lines: readonly LogLine[]; error: string | undefined } {
@@ -27,10 +28,10 @@ export function useLog(
       };
       // A silent log gives no sign that it works, except that it stays open.
       timer = setTimeout(() => setError(undefined), retryMs);
-      const why = await streamApi(`${path}/logs`, query, take, closed.signal).then(
-        () => buffer.error,
-        errorMessage,
-      );
+      const why = await api[kind]
+        .logs(id, query)
+        .follow(take, closed.signal)
+        .then(() => buffer.error, errorMessage);
       clearTimeout(timer);
       if (closed.signal.aborted) return;
       setError(`The log cannot be read; the console keeps trying.\n${why ?? ""}`);
@@ -46,6 +47,6 @@ export function useLog(
       clearInterval(drawing);
       clearTimeout(timer);
     };
-  }, [path, tty, tail]);
+  }, [kind, id, tty, tail]);
   return { lines, error };
 }

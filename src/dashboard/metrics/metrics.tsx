@@ -1,7 +1,8 @@
+import type { Ref } from "../../client/routes/api.ts";
+import { api } from "../api/daemon.ts";
 import "uplot/dist/uPlot.min.css";
 import "./metrics.css";
 import { useState } from "preact/hooks";
-import type { MetricsHistoryJson } from "../../api/wire/metrics.ts";
 import type { ResourcesJson } from "../../api/wire/service.ts";
 import { formatMemory } from "../../base/size.ts";
 import { Card, Empty, Problem } from "../components/page.tsx";
@@ -21,16 +22,16 @@ const latency: Unit = { format: (value) => `${rounded(value)} ms`, top: 10 };
 const count: Unit = { format: String, top: 2, steps: powersOfTwo };
 
 interface Props {
-  readonly path: string;
+  readonly source: Ref<"services" | "tasks" | "nodes">;
   readonly title?: string;
   /** Those of one task. */
   readonly limits?: ResourcesJson | undefined;
 }
 
-/** The curves of the service, node or task at `path`, such as "/nodes/ID". */
-export function Metrics({ path, title = "Metrics", limits = {} }: Props) {
+/** The curves of a service, node or task. */
+export function Metrics({ source, title = "Metrics", limits = {} }: Props) {
   const [seconds, setSeconds] = useState("900");
-  const { value, error } = usePolled<MetricsHistoryJson>(`${path}/metrics?seconds=${seconds}`);
+  const { value, error } = usePolled(api[source.kind].metrics, [source.id, { seconds }]);
   const times = value?.Times ?? [];
   // The curves are sums, so the limit is that of all measured tasks together.
   const limit = (ofOne = 0) =>

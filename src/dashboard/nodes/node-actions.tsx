@@ -1,5 +1,5 @@
 import type { NodeJson, NodeSpecJson } from "../../api/wire/node.ts";
-import { api } from "../api/client.ts";
+import { api } from "../api/daemon.ts";
 import { ConfirmButton } from "../components/dialog.tsx";
 import { navigate } from "../shell/location.ts";
 import { nodeName } from "../state/cluster.ts";
@@ -70,7 +70,7 @@ export function NodeActions({ node }: { readonly node: NodeJson }) {
           label="Remove"
           title={`Remove ${nodeName(node)}?`}
           danger
-          action={() => api.remove(`/nodes/${ID}`).then(() => navigate("nodes"))}
+          action={() => api.nodes.remove(ID).then(() => navigate("nodes"))}
         >
           <p>To return, the host will have to join the swarm again.</p>
         </ConfirmButton>

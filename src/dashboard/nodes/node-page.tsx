@@ -61,7 +61,7 @@ export function NodePage({ id }: { readonly id: string }) {
       <div class="card">
         <Facts facts={facts} />
       </div>
-      <Metrics path={`/nodes/${node.ID}`} />
+      <Metrics source={{ kind: "nodes", id: node.ID }} />
       <NodeLabels node={node} />
       <Card title="Tasks">
         {cells.length === 0 ? (

@@ -1,6 +1,6 @@
-import { hasReason } from "../../api/syntax/reasons/from-texts.ts";
-import type { NodeJson, NodeSpecJson } from "../../api/wire/node.ts";
-import { api } from "../api/client.ts";
+import type { NodeSpecJson } from "../../api/wire/node.ts";
+import { hasReason } from "../../client/routes/api-error.ts";
+import { api } from "../api/daemon.ts";
 
 /** Changes the node's current spec, so that changes of other users stay. */
 export async function updateNode(
@@ -8,9 +8,9 @@ export async function updateNode(
   change: (spec: NodeSpecJson) => Partial<NodeSpecJson>,
   retries = 3,
 ): Promise<void> {
-  const { Spec, Version } = await api.get<NodeJson>(`/nodes/${id}`);
+  const { Spec, Version } = await api.nodes.inspect(id);
   try {
-    await api.post(`/nodes/${id}/update`, { ...Spec, ...change(Spec) }, { version: Version.Index });
+    await api.nodes.update(id, { ...Spec, ...change(Spec) }, { version: Version.Index });
   } catch (error) {
     // The node's version also changes with its status.
     if (retries === 0 || !hasReason(error, "out-of-date")) throw error;

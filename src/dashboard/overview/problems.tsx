@@ -1,4 +1,5 @@
-import type { ProblemJson, ProblemsJson } from "../../api/wire/problem.ts";
+import type { ProblemJson } from "../../api/wire/problem.ts";
+import { api } from "../api/daemon.ts";
 import { Card } from "../components/page.tsx";
 import { href } from "../shell/location.ts";
 import { usePolled } from "../state/use-polled.ts";
@@ -8,7 +9,7 @@ const shownMax = 6;
 
 /** The list of `skep status`. It is left out while it is empty or cannot be read. */
 export function Problems({ matches }: { readonly matches: (text: string) => boolean }) {
-  const { value, error } = usePolled<ProblemsJson>("/swarm/problems");
+  const { value, error } = usePolled(api.swarm.problems, []);
   const all = error === undefined ? (value?.Problems ?? []) : [];
   const problems = all.filter(({ Text }) => matches(Text));
   if (problems.length === 0) return null;

@@ -4,6 +4,7 @@ import type {
   ReleaseProgressJson,
   ReleaseServiceJson,
 } from "../../api/wire/release.ts";
+import { api } from "../api/daemon.ts";
 import { LogLines } from "../components/log-lines.tsx";
 import { Card, Empty, Facts, Page } from "../components/page.tsx";
 import { ReadProblem } from "../components/read-problem.tsx";
@@ -16,7 +17,6 @@ import { useCluster } from "../state/live.ts";
 import { useLoaded, usePolled } from "../state/use-polled.ts";
 import { ReleaseChanges } from "./release-changes.tsx";
 import { isUnderWay, releaseHealth } from "./release-state.ts";
-import { releasesPath } from "./releases-page.tsx";
 import { GoBack } from "./roll-back.tsx";
 
 const actions: Readonly<Record<ReleaseServiceJson["Action"], string>> = {
@@ -43,7 +43,7 @@ export function ReleasePage({
   readonly number: string;
 }) {
   const { services } = useCluster();
-  const polled = usePolled<ReleaseJson[]>(releasesPath(stack), 2000);
+  const polled = usePolled(api.releases.list, [stack], 2000);
   const releases = polled.value ?? [];
   const release = releases.find((one) => String(one.Number) === number);
   const subtitle = (
@@ -76,12 +76,13 @@ interface Props {
 
 function Release({ release, releases }: Props) {
   const { Stack, State, User, CreatedAt, EndedAt, GitCommit, Files, Failure } = release;
-  const path = `${releasesPath(Stack)}/${release.Number}`;
-  const compose = useLoaded<ReleaseJson>(path, "").value?.Compose;
+  const number = String(release.Number);
+  const compose = useLoaded(api.releases.inspect, [Stack, number], "").value?.Compose;
   // After a failure, the services may still be on their way back.
   const [isWorking, setWorking] = useState(false);
   const everyMs = isUnderWay(release) || isWorking ? 1000 : undefined;
-  const { Progress = [] } = useLoaded<ReleaseJson>(`${path}?brief=1`, State, everyMs).value ?? {};
+  const { Progress = [] } =
+    useLoaded(api.releases.inspect, [Stack, number, { brief: 1 }], State, everyMs).value ?? {};
   useEffect(() => setWorking(Progress.some((step) => step.State === "working")));
   const progress = new Map(State === "deployed" ? [] : Progress.map((step) => [step.Name, step]));
   return (

@@ -1,4 +1,5 @@
 import type { ReleaseJson } from "../../api/wire/release.ts";
+import { api } from "../api/daemon.ts";
 import { useFilter } from "../components/filter.tsx";
 import { Empty, Page } from "../components/page.tsx";
 import { ReadProblem } from "../components/read-problem.tsx";
@@ -12,15 +13,13 @@ import { usePolled } from "../state/use-polled.ts";
 import { changedNames, releaseHealth } from "./release-state.ts";
 import { GoBack } from "./roll-back.tsx";
 
-/** The API's path for the releases of a stack. */
-export function releasesPath(stack: string): string {
-  return `/stacks/${encodeURIComponent(stack)}/releases`;
-}
+const list = (stack?: string) =>
+  stack === undefined ? api.releases.listAll() : api.releases.list(stack);
 
 /** The releases of one stack, or of all. */
 export function ReleasesPage({ stack }: { readonly stack: string | undefined }) {
   const { services } = useCluster();
-  const polled = usePolled<ReleaseJson[]>(stack === undefined ? "/releases" : releasesPath(stack));
+  const polled = usePolled(list, [stack]);
   const all = polled.value ?? [];
   const filter = useFilter("Filter releases");
   const matching = all

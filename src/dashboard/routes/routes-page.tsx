@@ -1,4 +1,5 @@
-import type { ProxyJson, RouteJson, RouteListJson } from "../../api/wire/route.ts";
+import type { ProxyJson, RouteJson } from "../../api/wire/route.ts";
+import { api } from "../api/daemon.ts";
 import { useFilter } from "../components/filter.tsx";
 import { Card, Empty, Page } from "../components/page.tsx";
 import { ReadProblem } from "../components/read-problem.tsx";
@@ -13,7 +14,7 @@ import { certificateHealth, routeHealth } from "./route-health.ts";
 
 /** What `skep route ls` shows. */
 export function RoutesPage() {
-  const polled = usePolled<RouteListJson>("/routes");
+  const polled = usePolled(api.routes.list, []);
   const { Routes = [], Proxies = [], Warnings = [] } = polled.value ?? {};
   const filter = useFilter("Filter routes");
   const matching = Routes.filter((route) =>

@@ -1,12 +1,13 @@
-import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
-import { api, type Query } from "../api/client.ts";
+import type { ServiceSpecJson } from "../../api/wire/service.ts";
+import type { UpdateQuery } from "../../client/routes/api.ts";
+import { api } from "../api/daemon.ts";
 
 /** Changes the newest spec of a service, which may be newer than the page's. */
 export async function changeService(
   id: string,
   change: (spec: ServiceSpecJson) => ServiceSpecJson,
-  query: Query = {},
+  query: Partial<UpdateQuery> = {},
 ): Promise<void> {
-  const { Spec, Version } = await api.get<ServiceJson>(`/services/${id}`);
-  await api.post(`/services/${id}/update`, change(Spec), { ...query, version: Version.Index });
+  const { Spec, Version } = await api.services.inspect(id);
+  await api.services.update(id, change(Spec), { ...query, version: Version.Index });
 }

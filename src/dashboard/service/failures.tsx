@@ -1,5 +1,6 @@
 import type { FailureJson } from "../../api/wire/problem.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
+import { api } from "../api/daemon.ts";
 import { LogLines } from "../components/log-lines.tsx";
 import { Card } from "../components/page.tsx";
 import { ReadProblem } from "../components/read-problem.tsx";
@@ -10,7 +11,7 @@ import { useLoaded } from "../state/use-polled.ts";
 /** What `skep service failures` shows, newest first. It is left out without any. */
 export function Failures({ service: { ID, Version } }: { readonly service: ServiceJson }) {
   // The records are part of the service, so a new one changes its version.
-  const loaded = useLoaded<FailureJson[]>(`/services/${ID}/failures`, Version.Index);
+  const loaded = useLoaded(api.services.failures, [ID], Version.Index);
   const { rows, more } = useFirstRows((loaded.value ?? []).toReversed(), 4);
   if (loaded.isMissing || (rows.length === 0 && loaded.error === undefined)) return null;
   return (

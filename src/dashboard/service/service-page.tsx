@@ -74,7 +74,7 @@ function Service({ service, taskId, hasTerminal }: Props) {
   const rows = taskRows(service, useCluster());
   const named = rows.find(({ task }) => task.ID === taskId);
   const selected = named && lastStarted(rows, named);
-  const path = selected ? `/tasks/${selected.task.ID}` : `/services/${ID}`;
+  const source = { kind: selected ? "tasks" : "services", id: selected?.task.ID ?? ID } as const;
   const of = selected ? ` of ${selected.name} (${selected.task.ID.slice(0, 12)})` : "";
   const names = new Map((selected ? [selected] : rows).map(({ task, name }) => [task.ID, name]));
   const task = selected?.task.Spec ?? Spec.TaskTemplate;
@@ -99,8 +99,8 @@ function Service({ service, taskId, hasTerminal }: Props) {
       <Tasks rows={rows} selected={selected} />
       <Failures service={service} />
       {Spec.TaskTemplate.ContainerSpec?.Mounts && <VolumesCard of="service" name={Spec.Name} />}
-      <Metrics title={`Metrics${of}`} path={path} limits={task.Resources?.Limits} />
-      <Logs key={path} title={`Logs${of}`} path={path} tty={tty} names={names} />
+      <Metrics title={`Metrics${of}`} source={source} limits={task.Resources?.Limits} />
+      <Logs key={source.id} title={`Logs${of}`} source={source} tty={tty} names={names} />
       <Settings task={task} />
     </Page>
   );

@@ -1,8 +1,7 @@
 import { useState } from "preact/hooks";
 import { updateReason } from "../../api/wire/reasons.ts";
 import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
-import type { TaskJson } from "../../api/wire/task.ts";
-import { api, withQuery } from "../api/client.ts";
+import { api } from "../api/daemon.ts";
 import { Dialog } from "../components/dialog.tsx";
 import { Diff } from "../components/diff.tsx";
 import { Card, Problem } from "../components/page.tsx";
@@ -21,7 +20,7 @@ export function UpdateProgress({ service }: Props) {
   const { ID, UpdateStatus = {}, ServiceStatus } = service;
   const { State = "", Message } = UpdateStatus;
   const filters = JSON.stringify({ service: [ID], "up-to-date": ["true"] });
-  const { value: tasks = [] } = usePolled<TaskJson[]>(withQuery("/tasks", { filters }), 1500);
+  const { value: tasks = [] } = usePolled(api.tasks.list, [{ filters }], 1500);
   const { busy, error, run } = useAction();
   const done = tasks.filter((task) => taskHealth(task).tone === "good").length;
   const total = Math.max(done, ServiceStatus?.DesiredTasks ?? 0);
@@ -32,7 +31,7 @@ export function UpdateProgress({ service }: Props) {
       key={at}
       type="button"
       aria-disabled={busy}
-      onClick={() => run(() => api.post(`/services/${ID}/${verb.toLowerCase()}`))}
+      onClick={() => run(() => api.services[verb === "Pause" ? "pause" : "resume"](ID))}
     >
       {verb}
     </button>

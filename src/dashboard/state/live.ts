@@ -1,5 +1,6 @@
 import type { ClusterChangesJson } from "../../api/wire/console.ts";
-import { ApiError, callConsole, serverGone } from "../api/client.ts";
+import { ApiError } from "../../client/routes/api-error.ts";
+import { callConsole, serverGone } from "../api/client.ts";
 import { openSocket } from "../api/socket.ts";
 import { applyChanges, type Cluster, emptyCluster } from "./cluster.ts";
 import { Store, useStore } from "./store.ts";

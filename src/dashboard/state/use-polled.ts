@@ -1,6 +1,6 @@
-import { useEffect, useState } from "preact/hooks";
+import { useCallback, useEffect, useState } from "preact/hooks";
 import { errorMessage } from "../../base/errors.ts";
-import { api, isRefusal, lacksRoute } from "../api/client.ts";
+import { isRefusal, lacksRoute } from "../api/client.ts";
 import { whenVisible } from "./visible.ts";
 
 /** The pause after an error of a request that is not repeated anyway, or that needs an upgrade of the daemon. */
@@ -16,20 +16,28 @@ export interface Polled<T> {
   reload(): void;
 }
 
+type Read<T, Args extends unknown[]> = (...args: Args) => Promise<T>;
+
 interface State<T> {
-  readonly path: string;
+  readonly call: unknown;
   readonly value?: T;
   readonly cause?: unknown;
 }
 
-/** Repeats a GET request of the daemon's API while the tab is visible. `path` may have a query. */
-export function usePolled<T>(path: string, everyMs = 3000): Polled<T> {
-  return useLoaded(path, "", everyMs);
+/** Repeats a method of `api` while the tab is visible. `read` must not be made anew for each rendering. */
+export function usePolled<T, A extends unknown[]>(read: Read<T, A>, args: NoInfer<A>, ms = 3000) {
+  return useLoaded(read, args, "", ms);
 }
 
-/** Makes a GET request once for each `revision`, and also every `everyMs` if that is given. */
-export function useLoaded<T>(path: string, revision: string | number, everyMs?: number): Polled<T> {
-  const [state, setState] = useState<State<T>>({ path });
+/** Calls `read` once for each `revision`, and also every `everyMs` if that is given. */
+export function useLoaded<T, A extends unknown[]>(
+  read: Read<T, A>,
+  args: NoInfer<A>,
+  revision: string | number,
+  everyMs?: number,
+): Polled<T> {
+  const call = useCallback(() => read(...args), [read, JSON.stringify(args)]);
+  const [state, setState] = useState<State<T>>({ call });
   const [round, setRound] = useState(0);
   useEffect(() => {
     let active = true;
@@ -39,10 +47,10 @@ export function useLoaded<T>(path: string, revision: string | number, everyMs?: 
       if (!active) return;
       let pauseMs = everyMs;
       try {
-        const value = await api.get<T>(path);
-        if (active) setState({ path, value });
+        const value = await call();
+        if (active) setState({ call, value });
       } catch (cause) {
-        if (active) setState((old) => (old.path === path ? { ...old, cause } : { path, cause }));
+        if (active) setState((old) => (old.call === call ? { ...old, cause } : { call, cause }));
         // Each refusal adds a line to the audit log.
         if (isRefusal(cause)) return;
         if (pauseMs === undefined || lacksRoute(cause)) pauseMs = slowRetryMs;
@@ -54,8 +62,8 @@ export function useLoaded<T>(path: string, revision: string | number, everyMs?: 
       active = false;
       clearTimeout(timer);
     };
-  }, [path, everyMs, revision, round]);
-  const { value, cause }: State<T> = state.path === path ? state : { path };
+  }, [call, everyMs, revision, round]);
+  const { value, cause }: State<T> = state.call === call ? state : { call };
   const isMissing = lacksRoute(cause);
   const error = cause === undefined ? undefined : isMissing ? tooOld : errorMessage(cause);
   return { value, error, isMissing, reload: () => setRound((n) => n + 1) };

@@ -1,5 +1,6 @@
 import { useMemo } from "preact/hooks";
-import type { ClusterMetricsJson, TrafficJson, UsageJson } from "../../api/wire/metrics.ts";
+import type { TrafficJson, UsageJson } from "../../api/wire/metrics.ts";
+import { api } from "../api/daemon.ts";
 import { usePolled } from "./use-polled.ts";
 
 /** What the tasks of each node and each service use, by its ID. Null or missing without a measurement. */
@@ -10,7 +11,7 @@ export type TrafficById = ReadonlyMap<string, TrafficJson>;
 
 /** The latest measurements. They are empty while they cannot be read, as with dockerd. */
 export function useUsage(): { readonly usage: UsageById; readonly traffic: TrafficById } {
-  const { value, error } = usePolled<ClusterMetricsJson>("/swarm/metrics?tasks=false", 5000);
+  const { value, error } = usePolled(api.swarm.metrics, [{ tasks: false }], 5000);
   return useMemo(() => {
     const rows = value && error === undefined ? [...value.Nodes, ...value.Services] : [];
     return {

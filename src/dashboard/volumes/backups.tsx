@@ -1,8 +1,8 @@
 import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
-import type { BackupStatusJson, VolumeBackupJson } from "../../api/wire/volume-backup.ts";
+import type { VolumeBackupJson } from "../../api/wire/volume-backup.ts";
 import { formatBytes } from "../../base/size.ts";
 import { runningText } from "../../cli/volumes/volume-texts.ts";
-import { api } from "../api/client.ts";
+import { api } from "../api/daemon.ts";
 import { ConfirmButton } from "../components/dialog.tsx";
 import { Card, Empty, Facts } from "../components/page.tsx";
 import { ReadProblem } from "../components/read-problem.tsx";
@@ -14,17 +14,17 @@ import { useLoaded, usePolled } from "../state/use-polled.ts";
 
 interface Props {
   readonly volume: ClusterVolumeJson;
-  /** The volume's path in the API. */
-  readonly path: string;
+  /** The name by which the page has found the volume. */
+  readonly name: string;
   readonly onChange: () => void;
 }
 
 /** What `skep volume backups` shows, with buttons for `volume backup` and `volume restore`. */
 export function Backups(props: Props) {
   const { ID, Labels } = props.volume;
-  const status = usePolled<BackupStatusJson>(`${props.path}/backup`, 2000);
+  const status = usePolled(api.backups.status, [props.name], 2000);
   const { Pending = [], Running, Last, Next } = status.value ?? {};
-  const backUp = () => api.post(`${props.path}/backup`).then(status.reload);
+  const backUp = () => api.backups.start(props.name).then(status.reload);
   const button = (
     <ConfirmButton label="Back up now" title={`Back up ${ID}`} action={backUp}>
       <p>Its containers are frozen for a moment, while the last changes are copied.</p>
@@ -56,8 +56,8 @@ export function Backups(props: Props) {
 }
 
 // Each listing runs restic on the repository, so the list is read only when a backup has changed it.
-function BackupList({ volume, path, onChange, revision }: Props & { readonly revision: string }) {
-  const loaded = useLoaded<VolumeBackupJson[]>(`${path}/backups`, revision);
+function BackupList({ volume, name, onChange, revision }: Props & { readonly revision: string }) {
+  const loaded = useLoaded(api.backups.list, [name], revision);
   const { rows, more } = useFirstRows((loaded.value ?? []).toReversed(), 15);
   const columns: Columns<VolumeBackupJson> = {
     Time: ({ Time }) => timeText(Time),
@@ -70,7 +70,7 @@ function BackupList({ volume, path, onChange, revision }: Props & { readonly rev
         label="Restore"
         title={`Restore ${volume.ID}`}
         danger
-        action={() => api.post(`${path}/restore`, undefined, { at: ID }).then(onChange)}
+        action={() => api.backups.restore(name, { at: ID }).then(onChange)}
       >
         <p>
           Its tasks restart with the data of <strong>{timeText(Time)}</strong>, also in the other

@@ -1,5 +1,5 @@
 import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
-import { api } from "../api/client.ts";
+import { api } from "../api/daemon.ts";
 import { ConfirmButton } from "../components/dialog.tsx";
 import { nodeName } from "../state/cluster.ts";
 import { useCluster } from "../state/live.ts";
@@ -16,8 +16,7 @@ export function MoveVolume({ volume: { ID, NodeID, Hostname, Policy, State }, on
     (node) =>
       node.ID !== NodeID && node.Status.State === "ready" && node.Spec.Availability === "active",
   );
-  const moveTo = (node: string) =>
-    api.post(`/swarm/volumes/${encodeURIComponent(ID)}/move`, undefined, { node }).then(onChange);
+  const moveTo = (node: string) => api.clusterVolumes.move(ID, { node }).then(onChange);
   if (State === "moving") {
     return (
       <ConfirmButton

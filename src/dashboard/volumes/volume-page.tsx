@@ -1,4 +1,5 @@
-import { type ClusterVolumeJson, isTracked } from "../../api/wire/cluster-volume.ts";
+import { isTracked } from "../../api/wire/cluster-volume.ts";
+import { api } from "../api/daemon.ts";
 import { Page } from "../components/page.tsx";
 import { ReadProblem } from "../components/read-problem.tsx";
 import { href } from "../shell/location.ts";
@@ -8,8 +9,7 @@ import { VolumeTable } from "./volume-table.tsx";
 
 /** A volume with its backups. */
 export function VolumePage({ id }: { readonly id: string }) {
-  const path = `/swarm/volumes/${encodeURIComponent(id)}`;
-  const polled = usePolled<ClusterVolumeJson[]>(path, 2000);
+  const polled = usePolled(api.clusterVolumes.inspect, [id], 2000);
   const volume = polled.value?.find(isTracked);
   return (
     <Page title={id} subtitle={<a href={href("volumes")}>All volumes</a>}>
@@ -19,7 +19,7 @@ export function VolumePage({ id }: { readonly id: string }) {
           <VolumeTable volumes={polled.value} onChange={polled.reload} />
         </div>
       )}
-      {volume && <Backups volume={volume} path={path} onChange={polled.reload} />}
+      {volume && <Backups volume={volume} name={id} onChange={polled.reload} />}
     </Page>
   );
 }

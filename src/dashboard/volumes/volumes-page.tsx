@@ -1,5 +1,4 @@
-import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
-import { withQuery } from "../api/client.ts";
+import { api } from "../api/daemon.ts";
 import { useFilter } from "../components/filter.tsx";
 import { Card, Empty, Page } from "../components/page.tsx";
 import { ReadProblem } from "../components/read-problem.tsx";
@@ -10,7 +9,7 @@ import { VolumeTable } from "./volume-table.tsx";
 const everyMs = 2000;
 
 export function VolumesPage() {
-  const polled = usePolled<ClusterVolumeJson[]>("/swarm/volumes", everyMs);
+  const polled = usePolled(api.clusterVolumes.list, [], everyMs);
   const { value, reload } = polled;
   const filter = useFilter("Filter volumes");
   const volumes = (value ?? []).filter(({ ID, Hostname, State, Users }) =>
@@ -47,8 +46,8 @@ export function VolumesCard({
   readonly of: "service" | "node";
   readonly name: string;
 }) {
-  const path = withQuery("/swarm/volumes", { filters: JSON.stringify({ [of]: [name] }) });
-  const { value = [], reload } = usePolled<ClusterVolumeJson[]>(path, everyMs);
+  const filters = JSON.stringify({ [of]: [name] });
+  const { value = [], reload } = usePolled(api.clusterVolumes.list, [{ filters }], everyMs);
   if (value.length === 0) return null;
   return (
     <Card title="Volumes">

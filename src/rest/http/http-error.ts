@@ -1,20 +1,23 @@
+import type { ErrorReason } from "../../api/syntax/reasons/kinds.ts";
 import { ClusterError, type ErrorCode, errorMessage, isClusterError } from "../../base/errors.ts";
 import type { SwarmStateData } from "../backend/node-info.ts";
 
 /** An error response. Clients show `message` to users. */
 export class HttpError extends Error {
   readonly status: number;
+  readonly reason: ErrorReason | undefined;
 
-  constructor(status: number, message: string) {
+  constructor(status: number, message: string, reason?: ErrorReason) {
     super(message);
     this.name = "HttpError";
     this.status = status;
+    this.reason = reason;
   }
 }
 
 /** An error with status 400. */
-export function badRequest(message: string): HttpError {
-  return new HttpError(400, message);
+export function badRequest(message: string, reason?: ErrorReason): HttpError {
+  return new HttpError(400, message, reason);
 }
 
 /** An error with status 404. */
@@ -24,7 +27,7 @@ export function notFound(message: string): HttpError {
 
 /** An error with status 501, for features of Docker that this daemon does not have. `feature` is a noun phrase. */
 export function notImplemented(feature: string): HttpError {
-  return new HttpError(501, `${feature} is not supported by this daemon`);
+  return new HttpError(501, `${feature} is not supported by this daemon`, "unsupported-field");
 }
 
 const statusOf: Readonly<Record<ErrorCode, number>> = {
@@ -79,9 +82,9 @@ export function fromCluster(error: unknown): HttpError {
   const status = statusOf[error.code];
   if (error.code === "NOT_LEADER") return new HttpError(status, prefixed("Unknown", noLeaderText));
   if (error.code === "OUT_OF_DATE") {
-    return new HttpError(status, prefixed("Unknown", "update out of sequence"));
+    return new HttpError(status, prefixed("Unknown", "update out of sequence"), reasonOf(error));
   }
-  return new HttpError(status, prefixed(grpcName[error.code], error.message));
+  return new HttpError(status, prefixed(grpcName[error.code], error.message), reasonOf(error));
 }
 
 /** Converts an error of this node to Docker's response. A wrong state of an object becomes 409. */
@@ -89,7 +92,7 @@ export function fromLocal(error: unknown): HttpError {
   if (error instanceof HttpError) return error;
   if (error instanceof ClusterError) {
     const status = error.code === "FAILED_PRECONDITION" ? 409 : statusOf[error.code];
-    return new HttpError(status, error.message);
+    return new HttpError(status, error.message, reasonOf(error));
   }
   return new HttpError(500, errorMessage(error));
 }
@@ -144,6 +147,11 @@ export function notManagerError(state: SwarmStateData): HttpError | undefined {
     'This node is not a swarm manager. Use "docker swarm init" or "docker swarm join" to ' +
       "connect this node to swarm and try again.",
   );
+}
+
+// The details come from the leader too, if the call was forwarded.
+function reasonOf({ code, details }: ClusterError): ErrorReason | undefined {
+  return code === "OUT_OF_DATE" ? "out-of-date" : (details["reason"] as ErrorReason | undefined);
 }
 
 function prefixed(code: string, message: string): string {

@@ -1,7 +1,7 @@
 import { type Clock, sleep } from "../../../src/base/clock.ts";
 import { errorMessage, isClusterError } from "../../../src/base/errors.ts";
 import { type Random, randomInteger } from "../../../src/base/random.ts";
-import { ApiError } from "../../../src/client/connection/client.ts";
+import { ApiError } from "../../../src/client/routes/api-error.ts";
 import type { Release } from "../../../src/gen/skep/Release.ts";
 import { choiceOf } from "../../../src/model/volumes/home-state.ts";
 import type { StoreView } from "../../../src/store/store-view.ts";

@@ -57,7 +57,7 @@ describe("cli: a response of lines that has not ended", () => {
   let folder: string;
   const server = createServer((_request, response) => void response.write("one\n\ntwo\n"));
   const open = (signal?: AbortSignal) =>
-    new ApiClient(`unix://${join(folder, "s")}`).stream("POST", "/build", {}, signal);
+    new ApiClient(`unix://${join(folder, "s")}`).stream("POST", "/build", { signal });
 
   before(async () => {
     folder = mkdtempSync(join(tmpdir(), "skep-client-"));

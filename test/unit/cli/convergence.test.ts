@@ -5,7 +5,8 @@ import type { TaskJson, TaskStateJson } from "../../../src/api/wire/task.ts";
 import { convergenceOf } from "../../../src/cli/rollout/convergence.ts";
 import { waitForService } from "../../../src/cli/rollout/wait.ts";
 import type { Session } from "../../../src/cli/session.ts";
-import { type ApiClient, ApiError } from "../../../src/client/connection/client.ts";
+import { ApiClient } from "../../../src/client/connection/client.ts";
+import { ApiError } from "../../../src/client/routes/api-error.ts";
 
 const object = { Version: { Index: 1 }, CreatedAt: "", UpdatedAt: "" };
 
@@ -223,7 +224,7 @@ describe("waiting for a service", () => {
       return aService(two, states[Math.min(look - 1, states.length - 1)]);
     };
     const made: Session = {
-      client: { get } as Partial<ApiClient> as ApiClient,
+      client: Object.assign(new ApiClient("unix:///unused"), { get }),
       print: (text) => void printed.push(text),
       warn: (text) => void printed.push(text),
       terminal: false,

@@ -4,7 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { withTool } from "../../../src/cli/deploy/run-tool.ts";
 import type { Session } from "../../../src/cli/session.ts";
-import { ApiError, type CallOptions } from "../../../src/client/connection/client.ts";
+import { ApiClient, type CallOptions } from "../../../src/client/connection/client.ts";
+import { ApiError } from "../../../src/client/routes/api-error.ts";
 
 describe("running a service of an inactive profile", () => {
   const configBefore = process.env["DOCKER_CONFIG"];
@@ -41,7 +42,7 @@ describe("running a service of an inactive profile", () => {
       delete: () => Promise.resolve(),
     };
     const session = {
-      client,
+      client: Object.assign(new ApiClient("unix:///unused"), client),
       now: () => 0,
       interrupted: new AbortController().signal,
     } as unknown as Session;

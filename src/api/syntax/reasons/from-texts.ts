@@ -1,4 +1,4 @@
-import type { TaskReasonFacts, TaskReasonKind, UpdateReasonFacts } from "./kinds.ts";
+import type { ErrorReason, TaskReasonFacts, TaskReasonKind, UpdateReasonFacts } from "./kinds.ts";
 
 // dockerd and Skep before 0.4.0 give their reasons only as English. This is the one file that reads it. The patterns
 // describe released programs, so they do not follow changes of our own messages.
@@ -10,21 +10,21 @@ const byMessage = new Map<string, TaskReasonKind>([
 ]);
 const pullNote = /^(pulling|unpacking) [\d.]+[kMGT]?B($|\/)/;
 
-/** An error of Docker's API has only a status and a text. Released clients match these, so our daemon keeps them too. */
-const refusals = {
-  "unknown-route": /^page not found/,
-  "unknown-filter": /invalid filter/i,
-  "unsupported-field": /not supported by this daemon/,
-  "no-releases": /version of Skep without releases/,
-  "no-address": /could not (find the system's|choose an) IP address/,
-  "no-volume": /no node has a volume/,
-  "out-of-date": /out of sequence/,
-  "in-use": /in use/,
-};
+/** Errors have had reasons since 0.5.0. Older clients match these texts, so our daemon keeps them too. */
+const refusals: readonly [ErrorReason, RegExp][] = [
+  ["unknown-route", /^page not found/],
+  ["unknown-filter", /invalid filter/i],
+  ["unsupported-field", /not supported by this daemon/],
+  ["no-releases", /version of Skep without releases/],
+  ["no-address", /could not (find the system's|choose an) IP address/],
+  ["no-volume", /no node has a volume/],
+  ["out-of-date", /out of sequence/],
+  ["in-use", /in use/],
+];
 
-/** Pure: whether an error of the API has this reason. */
-export function hasReason(error: unknown, reason: keyof typeof refusals): boolean {
-  return error instanceof Error && refusals[reason].test(error.message);
+/** Pure: the reason of an error of the API that has none of its own. */
+export function errorReasonFromText(message: string): ErrorReason | undefined {
+  return refusals.find(([, pattern]) => pattern.test(message))?.[0];
 }
 
 /** Pure: the reason of a task that has none of its own. `state` may have either case. */

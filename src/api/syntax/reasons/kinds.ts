@@ -31,6 +31,20 @@ export type TaskReasonKind =
 /** Why an update waits, was paused or was rolled back. */
 export type UpdateReasonKind = "on-request" | "canary" | "traffic" | "task-failed" | "bad-answers";
 
+/** Why a request has failed, where a client acts on it and the status does not tell. */
+export type ErrorReason =
+  | "unknown-route"
+  | "unknown-filter"
+  | "unsupported-field"
+  | "no-releases"
+  | "no-address"
+  | "no-volume"
+  | "out-of-date"
+  | "in-use";
+
+/** The header of a response that has its ErrorReason. The body stays as Docker's. */
+export const reasonHeader = "skep-reason";
+
 export interface TaskReasonFacts {
   readonly kind: TaskReasonKind;
   readonly fullSubnets?: string[] | undefined;

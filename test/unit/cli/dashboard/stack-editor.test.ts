@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseDraft, placeDraft, readDraft } from "../../../../src/cli/dashboard/read-draft.ts";
+import { ApiClient } from "../../../../src/client/connection/client.ts";
 import { exportStack } from "../../../../src/project/export/export-stack.ts";
 import { readStack } from "../../../../src/project/meaning/read-stack.ts";
 import { flatFields } from "../../../../src/project/plan/compare-specs.ts";
@@ -16,7 +17,8 @@ const web = (fields: string) => `services:\n  web:\n    image: a\n    ${fields}\
 describe("a draft of the stack editor", () => {
   const place = (text: string, more = {}) => {
     const draft = parseDraft({ name: "shop", text, variables: "", ...more });
-    const client = { get: async () => [], post: async () => ({ Images: [] }) };
+    const calls = { get: async () => [], post: async () => ({ Images: [] }) };
+    const client = Object.assign(new ApiClient("unix:///unused"), calls);
     return placeDraft({ client, now: () => 0 } as never, draft, readDraft(draft).model, true);
   };
 

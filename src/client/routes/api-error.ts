@@ -1,0 +1,20 @@
+import { errorReasonFromText } from "../../api/syntax/reasons/from-texts.ts";
+import type { ErrorReason } from "../../api/syntax/reasons/kinds.ts";
+
+/** An error response of the daemon or of the console's server. In the browser, status 0 means that none came. */
+export class ApiError extends Error {
+  override readonly name = "ApiError";
+  readonly status: number;
+  /** An ErrorReason, or a word that only a newer daemon knows. */
+  readonly reason: string | undefined;
+
+  constructor(status: number, message: string, reason?: string) {
+    super(message);
+    this.status = status;
+    this.reason = reason ?? errorReasonFromText(message);
+  }
+}
+
+export function hasReason(error: unknown, reason: ErrorReason): boolean {
+  return error instanceof ApiError && error.reason === reason;
+}

@@ -1,0 +1,310 @@
+import type { WhoAmIJson } from "../../api/wire/access.ts";
+import type {
+  ClusterVolumeJson,
+  FoundPathJson,
+  RemovedCopiesJson,
+  TransferStartedJson,
+} from "../../api/wire/cluster-volume.ts";
+import type { IdJson } from "../../api/wire/common.ts";
+import type { ConfigJson } from "../../api/wire/config.ts";
+import type { ContainerSummaryJson } from "../../api/wire/container.ts";
+import type { NodeDiskJson, NodePruneJson } from "../../api/wire/disks.ts";
+import type { DryRunResponseJson } from "../../api/wire/dry-run.ts";
+import type { FileVersionJson } from "../../api/wire/file-version.ts";
+import type { HostReportJson } from "../../api/wire/host-report.ts";
+import type {
+  DistributionJson,
+  ImageDeleteJson,
+  ImageHistoryJson,
+  ImageSummaryJson,
+} from "../../api/wire/image.ts";
+import type { ClusterMetricsJson, MetricsHistoryJson } from "../../api/wire/metrics.ts";
+import type { NetworkCreateResponseJson, NetworkJson } from "../../api/wire/network.ts";
+import type { NetworkCheckJson } from "../../api/wire/network-check.ts";
+import type { NodeJson, NodeSpecJson } from "../../api/wire/node.ts";
+import { privilegesDryRunPath, type WithheldKeysJson } from "../../api/wire/privileges.ts";
+import type {
+  FailureJson,
+  ProblemsJson,
+  WebhookJson,
+  WebhookSpecJson,
+} from "../../api/wire/problem.ts";
+import type { FilesFoundJson, FilesQueryJson } from "../../api/wire/project-files.ts";
+import type {
+  ReleaseCreatedJson,
+  ReleaseJson,
+  ReleaseOptionsJson,
+  ReleaseRequestJson,
+} from "../../api/wire/release.ts";
+import type * as body from "../../api/wire/requests.ts";
+import type { MaintenanceJson, RouteListJson } from "../../api/wire/route.ts";
+import type { SecretJson } from "../../api/wire/secret.ts";
+import type {
+  ServiceCreateResponseJson,
+  ServiceJson,
+  ServiceSpecJson,
+  ServiceUpdateResponseJson,
+} from "../../api/wire/service.ts";
+import type { SwarmJson, SwarmSpecJson, UnlockKeyJson } from "../../api/wire/swarm.ts";
+import type { AcmeJson, AcmeSetJson, SiteCaJson } from "../../api/wire/swarm-acme.ts";
+import type { AddressJson, AddressSpecJson } from "../../api/wire/swarm-address.ts";
+import type { RestoredSwarmJson } from "../../api/wire/swarm-backup.ts";
+import type {
+  CheckOrderJson,
+  RepositoryAccessJson,
+  RepositoryJson,
+  RepositoryRestoreJson,
+  RepositorySetJson,
+  RepositorySpecJson,
+  SavedSwarmJson,
+} from "../../api/wire/swarm-repository.ts";
+import type { InfoJson, VersionInfoJson } from "../../api/wire/system.ts";
+import type { TaskJson } from "../../api/wire/task.ts";
+import type { VolumeJson } from "../../api/wire/volume.ts";
+import type {
+  BackupStartedJson,
+  BackupStatusJson,
+  RestoreStartedJson,
+  VerifyStartedJson,
+  VolumeBackupJson,
+} from "../../api/wire/volume-backup.ts";
+import { Caller } from "./caller.ts";
+
+/** A typed method for each route that Skep's clients call. `Caller.at` says which arguments they take. */
+export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
+  readonly system = {
+    ping: this.at("/_ping").getStream<Stream>,
+    version: this.at("/version").get<VersionInfoJson>,
+    info: this.at("/info").get<InfoJson>,
+    events: this.at("/events").getStream<Stream, Filtered & Period>,
+    logIn: this.at("/auth").send<void, Texts<"username" | "password" | "serveraddress">>,
+    whoAmI: this.at("/access/whoami").get<WhoAmIJson>,
+    doctor: this.at("/system/doctor").get<HostReportJson>,
+    disks: this.at("/system/disks").get<NodeDiskJson[], Flags<"local" | "largest">>,
+    prune: this.at("/system/prune").post<NodePruneJson[], Flags<"local" | "all">>,
+  };
+  readonly swarm = {
+    inspect: this.at("/swarm").get<SwarmJson>,
+    init: this.at("/swarm/init").send<string, body.InitJson>,
+    join: this.at("/swarm/join").send<void, body.JoinJson>,
+    leave: this.at("/swarm/leave").post<void, Force>,
+    update: this.at("/swarm/update").send<void, SwarmSpecJson, Versioned & Rotations>,
+    unlock: this.at("/swarm/unlock").send<void, UnlockKeyJson>,
+    unlockKey: this.at("/swarm/unlockkey").get<UnlockKeyJson>,
+    backUp: this.at("/swarm/backup").postStream<Stream, Flags<"stale">>,
+    restore: this.at("/swarm/restore").post<RestoredSwarmJson, Addresses & { upload: Upload }>,
+    adopt: this.at("/swarm/adopt").postStream<Stream, { name: string; secrets: boolean }>,
+    problems: this.at("/swarm/problems").get<ProblemsJson>,
+    metrics: this.at("/swarm/metrics").get<ClusterMetricsJson, MetricsQuery>,
+    paths: this.at("/swarm/paths").get<FoundPathJson[], Filtered>,
+  };
+  readonly acme = {
+    inspect: this.at("/swarm/acme").get<AcmeJson>,
+    set: this.at("/swarm/acme").send<AcmeJson, AcmeSetJson>,
+    unset: this.at("/swarm/acme").delete<void>,
+    retry: this.at("/swarm/acme/retry").post<AcmeJson>,
+    siteCa: this.at("/swarm/site-ca").get<SiteCaJson>,
+    rotateSiteCa: this.at("/swarm/site-ca/rotate").post<SiteCaJson>,
+  };
+  readonly addresses = {
+    list: this.at("/swarm/addresses").get<AddressJson[]>,
+    add: this.at("/swarm/addresses").send<AddressJson, AddressSpecJson>,
+    remove: this.at("/swarm/addresses/{name}").delete<void>,
+  };
+  readonly webhook = {
+    inspect: this.at("/swarm/webhook").get<WebhookJson>,
+    set: this.at("/swarm/webhook").send<WebhookJson, WebhookSpecJson>,
+    unset: this.at("/swarm/webhook").delete<void>,
+    test: this.at("/swarm/webhook/test").post<WebhookJson>,
+  };
+  readonly repository = {
+    inspect: this.at("/swarm/repository").get<RepositoryJson>,
+    set: this.at("/swarm/repository").send<RepositorySetJson, Partial<RepositorySpecJson>>,
+    unset: this.at("/swarm/repository").delete<void>,
+    backUp: this.at("/swarm/repository/backup").post<RepositoryJson, Flags<"images">>,
+    check: this.at("/swarm/repository/check").send<void, CheckOrderJson>,
+    list: this.at("/swarm/repository/list").send<SavedSwarmJson[], RepositoryAccessJson>,
+    restore: this.at("/swarm/repository/restore").send<RestoredSwarmJson, RepositoryRestoreJson>,
+  };
+  readonly nodes = {
+    list: this.at("/nodes").get<NodeJson[], Filtered>,
+    inspect: this.at("/nodes/{id}").get<NodeJson>,
+    update: this.at("/nodes/{id}/update").send<void, NodeSpecJson, Versioned>,
+    remove: this.at("/nodes/{id}").delete<void, Force>,
+    metrics: this.at("/nodes/{id}/metrics").get<MetricsHistoryJson, Texts<"seconds">>,
+  };
+  readonly services = {
+    list: this.at("/services").get<ServiceJson[], Filtered & Flags<"status">>,
+    inspect: this.at("/services/{id}").get<ServiceJson, Flags<"status">>,
+    create: this.at("/services/create").send<ServiceCreateResponseJson, ServiceSpecJson>,
+    update: this.at("/services/{id}/update").send<
+      ServiceUpdateResponseJson,
+      ServiceSpecJson,
+      UpdateQuery
+    >,
+    remove: this.at("/services/{id}").delete<void>,
+    rebalance: this.at("/services/{id}/rebalance").post<void>,
+    pause: this.at("/services/{id}/pause").post<void>,
+    resume: this.at("/services/{id}/resume").post<void>,
+    stop: this.at("/services/{id}/stop").post<void>,
+    start: this.at("/services/{id}/start").post<void>,
+    run: this.at("/services/{id}/run").send<Created, body.RunJson>,
+    logs: this.at("/services/{id}/logs").getStream<Stream, LogQuery>,
+    failures: this.at("/services/{id}/failures").get<FailureJson[]>,
+    metrics: this.at("/services/{id}/metrics").get<MetricsHistoryJson, Texts<"seconds">>,
+    dryRun: this.at("/services/dry-run").send<DryRunResponseJson, body.DryRunJson>,
+    withheld: this.at(privilegesDryRunPath).send<WithheldKeysJson, { Services: ServiceSpecJson[] }>,
+  };
+  readonly tasks = {
+    list: this.at("/tasks").get<TaskJson[], Filtered>,
+    inspect: this.at("/tasks/{id}").get<TaskJson>,
+    logs: this.at("/tasks/{id}/logs").getStream<Stream, LogQuery>,
+    metrics: this.at("/tasks/{id}/metrics").get<MetricsHistoryJson, Texts<"seconds">>,
+    exec: this.at("/tasks/{id}/exec").send<Created, body.ExecJson>,
+    forward: this.at("/tasks/{id}/forward").post<Created, { port: number }>,
+  };
+  readonly stacks = {
+    logs: this.at("/stacks/{name}/logs").getStream<Stream, LogQuery>,
+    findFiles: this.at("/stacks/{name}/files/dry-run").send<FilesFoundJson, FilesQueryJson>,
+    storeFiles: this.at("/stacks/{name}/files").postStream<
+      Stream,
+      { size: number; upload: Upload }
+    >,
+  };
+  readonly releases = {
+    listAll: this.at("/releases").get<ReleaseJson[]>,
+    list: this.at("/stacks/{name}/releases").get<ReleaseJson[]>,
+    inspect: this.at("/stacks/{name}/releases/{number}").get<ReleaseJson, Flags<"brief">>,
+    deploy: this.at("/stacks/{name}/releases").send<ReleaseCreatedJson, ReleaseRequestJson>,
+    tryDeploy: this.at("/stacks/{name}/releases/dry-run").send<
+      ReleaseCreatedJson,
+      ReleaseRequestJson
+    >,
+    rollBack: this.at("/stacks/{name}/rollback").send<ReleaseCreatedJson, ReleaseOptionsJson, To>,
+    tryRollBack: this.at("/stacks/{name}/rollback/dry-run").send<
+      ReleaseCreatedJson,
+      ReleaseOptionsJson,
+      To
+    >,
+    cancel: this.at("/stacks/{name}/cancel").send<void, { Client: string }>,
+    removeAll: this.at("/stacks/{name}/releases").delete<void>,
+  };
+  readonly routes = {
+    list: this.at("/routes").get<RouteListJson, Filtered>,
+    startMaintenance: this.at("/routes/maintenance").send<void, MaintenanceJson, Texts<"names">>,
+    endMaintenance: this.at("/routes/maintenance").delete<void, Texts<"names">>,
+  };
+  readonly networks = {
+    list: this.at("/networks").get<NetworkJson[], Filtered>,
+    inspect: this.at("/networks/{id}").get<NetworkJson, Flags<"verbose">>,
+    create: this.at("/networks/create").send<NetworkCreateResponseJson, body.NetworkCreateJson>,
+    update: this.at("/networks/{id}/update").send<void, { Encrypted: boolean }>,
+    remove: this.at("/networks/{id}").delete<void>,
+    check: this.at("/networks/check").post<NetworkCheckJson, Texts<"network">>,
+  };
+  readonly secrets = this.#files<SecretJson>("secrets");
+  readonly configs = this.#files<ConfigJson>("configs");
+  readonly volumes = {
+    list: this.at("/volumes").get<{ Volumes: VolumeJson[] | null }, Filtered>,
+    inspect: this.at("/volumes/{name}").get<VolumeJson>,
+    create: this.at("/volumes/create").send<VolumeJson, body.VolumeCreateJson>,
+    remove: this.at("/volumes/{name}").delete<void, Force>,
+    prune: this.at("/volumes/prune").post<Pruned<"VolumesDeleted", string>, Filtered>,
+  };
+  readonly clusterVolumes = {
+    list: this.at("/swarm/volumes").get<ClusterVolumeJson[], Filtered>,
+    inspect: this.at("/swarm/volumes/{name}").get<ClusterVolumeJson[]>,
+    remove: this.at("/swarm/volumes/{name}").delete<RemovedCopiesJson, Texts<"copy">>,
+    prune: this.at("/swarm/volumes/prune").post<RemovedCopiesJson, Flags<"all" | "dryRun">>,
+    move: this.at("/swarm/volumes/{name}/move").post<TransferStartedJson, Texts<"node">>,
+    use: this.at("/swarm/volumes/{name}/use").post<TransferStartedJson, UseQuery>,
+    files: this.at("/swarm/volumes/{name}/files").post<Created, Texts<"action" | "path" | "node">>,
+  };
+  readonly backups = {
+    listAll: this.at("/swarm/backups").get<VolumeBackupJson[], Flags<"all">>,
+    list: this.at("/swarm/volumes/{name}/backups").get<VolumeBackupJson[], Flags<"all">>,
+    status: this.at("/swarm/volumes/{name}/backup").get<BackupStatusJson>,
+    start: this.at("/swarm/volumes/{name}/backup").post<BackupStartedJson>,
+    restore: this.at("/swarm/volumes/{name}/restore").post<RestoreStartedJson, Restore>,
+    restoreInto: this.at("/swarm/volumes/{name}/restore/{target}").post<
+      RestoreStartedJson,
+      Restore
+    >,
+    verify: this.at("/swarm/volumes/{name}/verify").post<VerifyStartedJson, Texts<"at">>,
+    fetch: this.at("/swarm/volumes/{name}/fetch").postStream<Stream, Texts<"at" | "path">>,
+  };
+  readonly images = {
+    list: this.at("/images/json").get<ImageSummaryJson[], Filtered>,
+    inspect: this.at("/images/{name*}/json").get<object>,
+    history: this.at("/images/{name*}/history").get<ImageHistoryJson[]>,
+    resolve: this.at("/distribution/{name*}/json").get<DistributionJson>,
+    create: this.at("/images/create").postStream<Stream, ImageSource & { upload: Upload }>,
+    commit: this.at("/commit").postStream<Stream, CommitQuery>,
+    load: this.at("/images/load").postStream<Stream, Flags<"quiet"> & { upload: Upload }>,
+    save: this.at("/images/get").getStream<Stream, { names: readonly string[] }>,
+    push: this.at("/images/{name*}/push").postStream<Stream, Texts<"tag">>,
+    tag: this.at("/images/{name*}/tag").post<void, Texts<"repo" | "tag">>,
+    remove: this.at("/images/{name*}").delete<ImageDeleteJson[], Force>,
+    prune: this.at("/images/prune").post<Pruned<"ImagesDeleted", ImageDeleteJson>, Filtered>,
+    pruneBuildCache: this.at("/build/prune").post<Pruned<"CachesDeleted", string>>,
+  };
+  readonly containers = {
+    list: this.at("/containers/json").get<ContainerSummaryJson[], Filtered & Flags<"all">>,
+    inspect: this.at("/containers/{id}/json").get<{ Config: { Tty: boolean } }>,
+    logs: this.at("/containers/{id}/logs").getStream<Stream, LogQuery>,
+    exec: this.at("/containers/{id}/exec").send<Created, body.ExecJson>,
+  };
+  readonly execs = {
+    inspect: this.at("/exec/{id}/json").get<{ ExitCode: number | null }>,
+    resize: this.at("/exec/{id}/resize").post<void, TerminalSize>,
+  };
+  readonly runs = {
+    inspect: this.at("/runs/{id}/json").get<{ ExitCode: number | null }>,
+    resize: this.at("/runs/{id}/resize").post<void, TerminalSize>,
+    interrupt: this.at("/runs/{id}/interrupt").post<void>,
+  };
+
+  #files<T>(kind: "secrets" | "configs") {
+    return {
+      list: this.at(`/${kind}`).get<T[], Filtered>,
+      inspect: this.at(`/${kind}/{id}`).get<T>,
+      create: this.at(`/${kind}/create`).send<IdJson, body.FileSpecJson>,
+      update: this.at(`/${kind}/{id}/update`).send<
+        FileVersionJson | undefined,
+        body.FileSpecJson,
+        Versioned
+      >,
+      addVersion: this.at(`/${kind}/{id}/versions`).send<FileVersionJson, { Data: string }>,
+      remove: this.at(`/${kind}/{id}`).delete<void>,
+    };
+  }
+}
+
+/** An object among several kinds that have the same method, as in `api[kind].logs(id)`. */
+export type Ref<Kind> = { readonly kind: Kind; readonly id: string };
+export type UpdateQuery = Versioned & { registryAuthFrom: "spec"; rollback: "previous" };
+export type LogQuery = Period & { tail: string | number; service: readonly string[] } & LogFlags;
+
+type Texts<Name extends string> = Record<Name, string>;
+type Flags<Name extends string> = Record<Name, boolean | number>;
+type Filtered = Texts<"filters">;
+type Force = Flags<"force">;
+type Versioned = { version: number };
+type To = { to: number };
+/** In seconds since 1970. */
+type Period = { since: number; until: number };
+type TerminalSize = Record<"h" | "w", number | string>;
+type LogFlags = Flags<
+  "stdout" | "stderr" | "follow" | "timestamps" | "details" | "json" | "kept" | "access"
+>;
+type Rotations = Flags<"rotateWorkerToken" | "rotateManagerToken" | "rotateManagerUnlockKey">;
+type Addresses = Texts<"advertiseAddr" | "listenAddr" | "dataPathAddr">;
+type MetricsQuery = Texts<"service" | "node"> & Flags<"tasks">;
+type UseQuery = Texts<"node" | "copy"> & Flags<"empty">;
+type Restore = Texts<"at" | "node"> & Flags<"alone">;
+type ImageSource = Texts<
+  "fromImage" | "tag" | "fromSrc" | "repo" | "message" | "platform" | "changes"
+>;
+type CommitQuery = Texts<"container" | "repo" | "author" | "comment" | "changes"> & Flags<"pause">;
+type Created = { Id: string };
+type Pruned<Key extends string, T> = Record<Key, T[] | null> & { SpaceReclaimed: number };

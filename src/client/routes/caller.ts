@@ -1,0 +1,69 @@
+/** A list repeats its parameter. */
+export type Query = Readonly<
+  Record<string, string | number | boolean | readonly string[] | undefined>
+>;
+
+/** What every call takes besides the parameters of its route. */
+export interface Extras {
+  readonly headers?: Readonly<Record<string, string>> | undefined;
+  /** Called for each warning in a successful response of JSON. */
+  readonly onWarning?: ((text: string) => void) | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface RequestParts<Upload> extends Extras {
+  readonly query?: Query;
+  readonly body?: unknown;
+  /** A stream that becomes the request body, such as an image archive. */
+  readonly upload?: Upload | undefined;
+}
+
+/** How requests reach the daemon. Node and the browser have their own types of streams. */
+export abstract class Caller<Stream, Upload> {
+  abstract get<T>(path: string, query?: Query, extras?: Extras): Promise<T>;
+  abstract post<T>(path: string, parts?: RequestParts<Upload>): Promise<T>;
+  abstract delete<T>(path: string, query?: Query, extras?: Extras): Promise<T>;
+  abstract stream(method: "GET" | "POST", path: string, parts?: RequestParts<Upload>): Stream;
+
+  /**
+   * The ways to call a pattern of the daemon's router, by the types of Result, Body and Query. Each takes the names
+   * for the pattern's braces, then the body if it has one, and then the query and the extras in one object.
+   */
+  protected at<P extends string>(pattern: P) {
+    type Args<Q, Body extends unknown[] = []> = [...Names<P>, ...Body, options?: Options<Q>];
+    const parse = (args: unknown[], hasBody = false) => {
+      // Only the names of images have a star. Their slashes are part of the path.
+      const path = pattern.replaceAll(/\{\w+(\*?)\}/g, (_, star) =>
+        star ? String(args.shift()) : encodeURIComponent(String(args.shift())),
+      );
+      const body = hasBody ? args.shift() : undefined;
+      const options = (args[0] ?? {}) as Options<{ upload: Upload }>;
+      const { headers, onWarning, signal, upload, ...query } = options;
+      return [path, { query, body, headers, onWarning, signal, upload }] as const;
+    };
+    const plain = <R>(verb: "get" | "delete", [path, parts]: ReturnType<typeof parse>) =>
+      this[verb]<R>(path, parts.query, parts);
+    return {
+      get: <R, Q = Extras>(...args: Args<Q>) => plain<R>("get", parse(args)),
+      delete: <R, Q = Extras>(...args: Args<Q>) => plain<R>("delete", parse(args)),
+      post: <R, Q = Extras>(...args: Args<Q>) => this.post<R>(...parse(args)),
+      /** A POST with a body of JSON. */
+      send: <R, B, Q = Extras>(...args: Args<Q, [body: B]>) => this.post<R>(...parse(args, true)),
+      getStream: <R extends Stream, Q = Extras>(...args: Args<Q>) =>
+        this.stream("GET", ...parse(args)) as R,
+      postStream: <R extends Stream, Q = Extras>(...args: Args<Q>) =>
+        this.stream("POST", ...parse(args)) as R,
+    };
+  }
+}
+
+/** Pure: appends the parameters that have a value. */
+export function withQuery(path: string, query: Query = {}): string {
+  const search = new URLSearchParams();
+  for (const [key, value = []] of Object.entries(query))
+    for (const one of [value].flat()) search.append(key, String(one));
+  return String(search) === "" ? path : `${path}?${search}`;
+}
+
+export type Options<Q> = { readonly [K in keyof Q]?: Q[K] | undefined } & Extras;
+type Names<P> = P extends `${string}}${infer Rest}` ? [name: string, ...Names<Rest>] : [];

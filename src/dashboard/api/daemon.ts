@@ -1,0 +1,22 @@
+import { Api } from "../../client/routes/api.ts";
+import { type Query, type RequestParts, withQuery } from "../../client/routes/caller.ts";
+import { request } from "./client.ts";
+import { type OnData, openSocket } from "./socket.ts";
+
+/** The response to a GET request that may be endless, such as logs. */
+type Stream = { follow(onData: OnData, signal: AbortSignal): Promise<void> };
+
+class PageApi extends Api<Stream, never> {
+  get = <T>(path: string, query?: Query) => request<T>("GET", withQuery(`/api${path}`, query));
+  post = <T>(path: string, { query, body }: RequestParts<never> = {}) =>
+    request<T>("POST", withQuery(`/api${path}`, query), body);
+  delete = <T>(path: string, query?: Query) =>
+    request<T>("DELETE", withQuery(`/api${path}`, query));
+  stream = (_method: string, path: string, { query }: RequestParts<never> = {}): Stream => ({
+    follow: (onData, signal) =>
+      openSocket("/console/stream", { path: withQuery(path, query) }, onData, signal).ended,
+  });
+}
+
+/** The daemon's API, through the console's server. That passes on no extras, and streams only GET requests. */
+export const api = new PageApi();
