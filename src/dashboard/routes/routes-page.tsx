@@ -8,6 +8,7 @@ import { Status } from "../components/status.tsx";
 import { type Columns, Table } from "../components/table.tsx";
 import { none, Tags, timeText } from "../components/values.tsx";
 import { href } from "../shell/location.ts";
+import { useCluster } from "../state/live.ts";
 import { sortedByName } from "../state/sort.ts";
 import { usePolled } from "../state/use-polled.ts";
 import { certificateHealth, routeHealth } from "./route-health.ts";
@@ -16,9 +17,11 @@ import { certificateHealth, routeHealth } from "./route-health.ts";
 export function RoutesPage() {
   const polled = usePolled(api.routes.list, []);
   const { Routes = [], Proxies = [], Warnings = [] } = polled.value ?? {};
+  const { services } = useCluster();
+  const healthOf = (route: RouteJson) => routeHealth(route, Proxies, services.get(route.ServiceID));
   const filter = useFilter("Filter routes");
   const matching = Routes.filter((route) =>
-    filter.matches(route.Host + route.Path, route.ServiceName, routeHealth(route, Proxies).text),
+    filter.matches(route.Host + route.Path, route.ServiceName, healthOf(route).text),
   );
   const { rows, more } = useFirstRows(matching, 100);
   const columns: Columns<RouteJson> = {
@@ -32,7 +35,7 @@ export function RoutesPage() {
       ),
     State: (route) => (
       <>
-        <Status {...routeHealth(route, Proxies)} />
+        <Status {...healthOf(route)} />
         {route.Problem && <p class="note">{route.Problem}</p>}
       </>
     ),

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import type { ReleaseJson } from "../../../src/api/wire/release.ts";
 import type { RouteJson } from "../../../src/api/wire/route.ts";
+import type { ServiceJson } from "../../../src/api/wire/service.ts";
 import { eventRow } from "../../../src/dashboard/events/event-row.ts";
 import { lastGood, releaseHealth } from "../../../src/dashboard/releases/release-state.ts";
 import { certificateHealth, routeHealth } from "../../../src/dashboard/routes/route-health.ts";
@@ -74,6 +75,15 @@ describe("a route in the console", () => {
       assert.equal(routeHealth({ Problem, ServingTasks } as RouteJson, [proxy]).text, want);
     });
   }
+
+  it("is not serving while the leader sees an outage, although its tasks run", () => {
+    const route = { Problem: "", ServingTasks: 2 } as RouteJson;
+    const proxies = [{ NodeID: "", Hostname: "", Ports: [443], Problems: [] }];
+    const healthIf = (Serves: boolean) =>
+      routeHealth(route, proxies, { Spec: { Mode: {} }, Standing: { Serves, Wanted: 2 } } as ServiceJson);
+    assert.deepEqual(healthIf(false), { tone: "bad", text: "not serving" });
+    assert.deepEqual(healthIf(true), { tone: "good", text: "serving" });
+  });
 
   it("tells a certificate that is being ordered from one that needs help", () => {
     const toneOf = (Note: string, IsProblem: boolean) =>
