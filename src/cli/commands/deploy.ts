@@ -36,21 +36,31 @@ interface DeployFlags extends ReleaseFlags, BuildFlags, ProjectFlags, UpFlags {
 /** Adds `skep deploy`. */
 export function addDeployCommand(program: Command, open: OpenSession): void {
   withReleaseFlags(
-    withUpFlags(withProjectFlags(program.command("deploy")))
+    withImageFlags(withBuildFlags(withUpFlags(withProjectFlags(program.command("deploy")))))
       .description("Build and deploy the project in this folder, and go back if that fails")
       .argument("[service...]", "deploy only these services, and those that they depend on")
-      .option("-c, --compose-file <file>", "the same as --file", collect)
-      .option("--no-cache", "run all steps of the builds again")
-      .option("--pull", "pull base images even if the node has them")
-      .option(
-        "--resolve-image <when>",
-        "when to ask the registry for image digests: always, changed or never",
-        "always",
-      )
-      .option("--with-registry-auth", "send the registry credentials to the nodes"),
+      .option("-c, --compose-file <file>", "the same as --file", collect),
   ).action((named: string[], flags: DeployFlags) =>
     deploy(diffSession(open(), flags), flags, named),
   );
+}
+
+/** Adds the flags for builds that `deploy` and `stack diff` share. */
+export function withBuildFlags(command: Command): Command {
+  return command
+    .option("--no-cache", "run all steps of the builds again")
+    .option("--pull", "pull base images even if the node has them");
+}
+
+/** Adds the flags for registries, which `stack deploy` has too. */
+export function withImageFlags(command: Command): Command {
+  return command
+    .option(
+      "--resolve-image <when>",
+      "when to ask the registry for image digests: always, changed or never",
+      "always",
+    )
+    .option("--with-registry-auth", "send the registry credentials to the nodes");
 }
 
 /** Runs `skep deploy`. */

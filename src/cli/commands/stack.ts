@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import { Command } from "commander";
 import type { DryRunServiceJson } from "../../api/wire/dry-run.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { configOf, configText } from "../../project/export/print-config.ts";
@@ -27,21 +27,21 @@ import {
   withProjectFlags,
 } from "../project/open-project.ts";
 import { type ComposeFiles, readComposeFiles, readModel } from "../project/read-files.ts";
-import { readUpOffline } from "../project/read-up.ts";
+import { readUpOffline, type UpFlags, withUpFlags } from "../project/read-up.ts";
 import { ofProject, stackAndReleases } from "../project/stack-and-services.ts";
 import { deployStack } from "../rollout/deploy-stack.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
 import { checkNoneUnderWay, listReleases } from "../stacks/release-calls.ts";
 import { escapeControlInLines } from "../text/escape-control.ts";
-import { deploy as deployProject } from "./deploy.ts";
+import { deploy as deployProject, withBuildFlags, withImageFlags } from "./deploy.ts";
 import { addStackLists } from "./stack-lists.ts";
 
-interface FileOptions extends ProjectFlags {
+interface FileOptions extends ProjectFlags, UpFlags {
   readonly composeFile?: readonly string[];
 }
 
 interface DiffOptions extends FileOptions, ValueFlags {
-  readonly prune?: boolean;
+  readonly service?: readonly string[];
   readonly resolveImage: string;
 }
 
@@ -54,6 +54,11 @@ interface DeployFlags extends DiffOptions {
   readonly waitTimeout: string;
 }
 
+const composeFileFlag = "-c, --compose-file <file>";
+const composeFileHelp = "compose file, or - for standard input; repeat the flag to merge several";
+const readingsHelp =
+  "-c and -f read a file differently: -f as `skep deploy` and Compose do, -c as `stack deploy` does";
+
 /** Adds `skep stack …` */
 export function addStackCommands(program: Command, open: OpenSession): void {
   const stack = program
@@ -64,13 +69,13 @@ export function addStackCommands(program: Command, open: OpenSession): void {
       .command("deploy")
       .alias("up")
       .description("Create a stack, or update it to match its compose files")
-      .argument("<stack>"),
+      .argument("<stack>")
+      .option(composeFileFlag, `${composeFileHelp} files`, collect),
   )
     .option("--build", "first build the images of the services that have `build`")
     .option("-d, --detach", "do not wait for anything but dependencies (default: wait for jobs)")
     .option("--no-detach", "wait for the result; the same as --detach=false")
     .option("-q, --quiet", "do not show progress")
-    .option("--with-registry-auth", "send the registry credentials to the nodes")
     .option(
       "--dry-run",
       "only show the changes and where tasks would run (exit code 2 if there are changes)",
@@ -84,7 +89,8 @@ export function addStackCommands(program: Command, open: OpenSession): void {
       deploy(diffSession(open(), flags), name, flags),
     );
   withPlanFlags(
-    withProjectFlags(stack.command("diff"))
+    withDryDeployFlags(withProjectFlags(stack.command("diff")))
+      .option(composeFileFlag, `${composeFileHelp}. If a stack is named, ${readingsHelp}`, collect)
       .description(
         "Show what deploy would change, or what differs between two releases (exit code 2 if anything does)",
       )
@@ -97,13 +103,20 @@ export function addStackCommands(program: Command, open: OpenSession): void {
       second: string | undefined,
       third: string | undefined,
       options: DiffOptions,
+      command: Command,
     ) => {
       const session = diffSession(open(), { ...options, dryRun: true });
       const dryDeploy = (name: ProjectFlags) =>
-        deployProject(session, { ...options, ...name, dryRun: true, waitTimeout: "10m" });
+        deployProject(
+          session,
+          { ...options, ...name, dryRun: true, waitTimeout: "10m" },
+          options.service,
+        );
       if (first === undefined) return await dryDeploy({});
-      if (options.composeFile && second === undefined)
+      if (options.composeFile && second === undefined) {
+        refuseDeployFlags(command, "-c");
         return await diff(session, await chosenStack(first, options), options);
+      }
       const { stack: name, numbers } = await stackAndReleases(
         session,
         [first, second, third],
@@ -111,6 +124,7 @@ export function addStackCommands(program: Command, open: OpenSession): void {
       );
       const [from, to] = numbers;
       if (from === undefined) return await dryDeploy({ projectName: name });
+      refuseDeployFlags(command, "releases");
       if (options.composeFile === undefined && !options.prune && options.resolveImage === "always")
         return await diffReleases(session, name, from, to, options);
       throw new ClusterError(
@@ -119,18 +133,24 @@ export function addStackCommands(program: Command, open: OpenSession): void {
       );
     },
   );
-  withFiles(
-    withProjectFlags(stack.command("config"))
-      .addOption(jsonOption())
-      .description("Print the merged compose files with variables replaced, in long syntax"),
-  ).action(async (options: FileOptions & { json?: boolean }) => {
-    const { model, warnings } = options.composeFile
-      ? readModel(await filesOf(options), "print")
-      : readUpOffline(await openProject(options));
-    for (const warning of warnings)
-      process.stderr.write(`WARNING: ${escapeControlInLines(warning)}\n`);
-    process.stdout.write(`${options.json ? JSON.stringify(configOf(model)) : configText(model)}\n`);
-  });
+  withUpFlags(withProjectFlags(stack.command("config")))
+    .description("Print the merged compose files with variables replaced, in long syntax")
+    .argument("[service...]", "print only these services, and those that they depend on")
+    .option(composeFileFlag, `${composeFileHelp}; ${readingsHelp}`, collect)
+    .addOption(jsonOption())
+    .action(
+      async (named: string[], options: FileOptions & { json?: boolean }, command: Command) => {
+        if (options.composeFile) refuseDeployFlags(command, "-c", named);
+        const { model, warnings } = options.composeFile
+          ? readModel(await filesOf(options), "print")
+          : readUpOffline(await openProject(options), options, named);
+        for (const warning of warnings)
+          process.stderr.write(`WARNING: ${escapeControlInLines(warning)}\n`);
+        process.stdout.write(
+          `${options.json ? JSON.stringify(configOf(model)) : configText(model)}\n`,
+        );
+      },
+    );
   addStackRemoval(stack, open);
   addStackReleases(stack, open);
   addStackLists(stack, open);
@@ -146,23 +166,34 @@ function filesOf({ composeFile = [], ...flags }: FileOptions): Promise<ComposeFi
   return openProject({ ...flags, file: [...(file ?? []), ...composeFile] });
 }
 
-function withFiles(command: Command): Command {
-  return command.option(
-    "-c, --compose-file <file>",
-    "compose file, or - for standard input; repeat the flag to merge several files",
-    collect,
+/** Adds the flags that only the meaning of `skep deploy` has. The arguments of a diff name releases, so services need a flag. */
+function withDryDeployFlags(command: Command): Command {
+  return withBuildFlags(withUpFlags(command))
+    .option(
+      "--service <name>",
+      "only this service and those that it depends on; repeat the flag for several",
+      collect,
+    )
+    .option("-q, --quiet", "show only the changes");
+}
+
+function refuseDeployFlags(
+  command: Command,
+  source: string,
+  [service]: readonly string[] = [],
+): void {
+  const flag = withDryDeployFlags(new Command()).options.find(
+    (one) => command.getOptionValueSource(one.attributeName()) === "cli",
   );
+  if (flag === undefined && service === undefined) return;
+  const message = `${flag?.long ?? `naming the service ${service}`} does not go with ${source}; name the files with -f instead, which reads them as \`skep deploy\` does`;
+  throw new ClusterError("INVALID_ARGUMENT", message);
 }
 
 function withPlanFlags(command: Command): Command {
-  return withValueFlag(withFiles(command))
+  return withValueFlag(withImageFlags(command))
     .addOption(jsonOption())
-    .option("--prune", "remove services that are no longer in the compose files")
-    .option(
-      "--resolve-image <when>",
-      "when to ask the registry for image digests: always, changed or never",
-      "always",
-    );
+    .option("--prune", "remove services that are no longer in the compose files");
 }
 
 async function deploy(session: Session, name: string, flags: DeployFlags): Promise<void> {

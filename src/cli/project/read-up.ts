@@ -1,6 +1,7 @@
 import type { Command } from "commander";
 import { ApiError } from "../../client/routes/api-error.ts";
 import { noContext, type UpContext } from "../../project/meaning/draft.ts";
+import { chooseServices } from "../../project/plan/choose-services.ts";
 import { type UpNotes, upNotes } from "../../project/plan/present-services.ts";
 import type { StackModel } from "../../project/schema/stack-model.ts";
 import { collect, type Session } from "../session.ts";
@@ -19,7 +20,7 @@ export function withUpFlags(command: Command): Command {
   return command
     .option(
       "--profile <name>",
-      "also deploy the services of this profile, or with * of all (default: COMPOSE_PROFILES)",
+      "include the services of this profile, or with * of all (default: COMPOSE_PROFILES)",
       collect,
     )
     .option(
@@ -51,9 +52,18 @@ export async function readUp(
 }
 
 /** Reads the project as for its first deploy, without asking a cluster. */
-export function readUpOffline(project: Project): ReturnType<typeof readModel> {
-  const context = { ...noContext, stack: project.stack, profiles: profilesOf(project.setting, {}) };
-  return readModel({ ...project, context }, "up");
+export function readUpOffline(
+  project: Project,
+  flags: UpFlags,
+  named: readonly string[],
+): ReturnType<typeof readModel> {
+  const { stack, setting } = project;
+  const context = { ...noContext, stack, profiles: profilesOf(setting, flags), named };
+  const { model, warnings } = readModel({ ...project, context }, "up");
+  return {
+    model: chooseServices({ stack, services: [], releases: [] }, model, named, false).model,
+    warnings: [...warnings, ...upNotes(model, context, flags).warnings],
+  };
 }
 
 function profilesOf(setting: Project["setting"], flags: UpFlags): string[] {

@@ -80,7 +80,10 @@ describe("a route in the console", () => {
     const route = { Problem: "", ServingTasks: 2 } as RouteJson;
     const proxies = [{ NodeID: "", Hostname: "", Ports: [443], Problems: [] }];
     const healthIf = (Serves: boolean) =>
-      routeHealth(route, proxies, { Spec: { Mode: {} }, Standing: { Serves, Wanted: 2 } } as ServiceJson);
+      routeHealth(route, proxies, {
+        Spec: { Mode: {} },
+        Standing: { Serves, Wanted: 2 },
+      } as ServiceJson);
     assert.deepEqual(healthIf(false), { tone: "bad", text: "not serving" });
     assert.deepEqual(healthIf(true), { tone: "good", text: "serving" });
   });

@@ -329,13 +329,18 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
   "stack diff": {
     rest: ["shop"],
     rows: {
+      "--profile": { none: "only the compose files say which profiles there are" },
+      "--service": { none: "only the compose files say which services there are" },
       "--compose-file": [bad("--compose-file", "/does/not/exist", file)],
       "--resolve-image": [bad("--resolve-image", "often", "always, changed, never")],
     },
   },
   "stack config": {
     rest: [],
-    rows: { "--compose-file": [bad("--compose-file", "/does/not/exist", file)] },
+    rows: {
+      "--profile": { none: "only the compose files say which profiles there are" },
+      "--compose-file": [bad("--compose-file", "/does/not/exist", file)],
+    },
   },
   "stack ls": {
     rest: [],

@@ -1,0 +1,74 @@
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { ControlDaemon } from "../../support/cluster/control-daemon.ts";
+import { allCommands, flagNames } from "../../support/manual/cli-commands.ts";
+
+const main = fileURLToPath(new URL("../../../src/cli/main.js", import.meta.url));
+const compose = `name: shop
+services:
+  db: {image: images.test/a}
+  web: {image: images.test/a, depends_on: [db]}
+  tool: {image: images.test/a, profiles: [tools]}`;
+
+describe("stack config and stack diff", function () {
+  this.timeout(60_000);
+  let daemon: ControlDaemon;
+  let folder: string;
+  const file = () => join(folder, "compose.yaml");
+
+  before(async () => {
+    daemon = await ControlDaemon.start();
+    folder = mkdtempSync(join(tmpdir(), "skep-previews-"));
+    writeFileSync(file(), compose);
+  });
+  after(async () => {
+    process.exitCode = 0; // `stack diff` sets it.
+    rmSync(folder, { recursive: true, force: true });
+    await daemon.stop();
+  });
+
+  it("leave to deploy only the flags that concern the rollout", async () => {
+    const flags = new Map((await allCommands()).map((one) => [one.path, flagNames(one.command)]));
+    const own = flags.get("deploy")?.filter((flag) => !flags.get("stack diff")?.includes(flag));
+    assert.deepEqual(own?.sort(), ["--detach", "--dry-run", "--wait-timeout"]);
+  });
+
+  for (const [words, want] of [
+    [["--as-compose"], ["db", "web"]],
+    [["--profile=tools"], ["db", "tool", "web"]],
+    [["tool"], ["tool"]],
+  ] as const) {
+    it(`show ${want} for ${words.join(" ")}`, async () => {
+      const args = [main, "stack", "config", "--format=json", "-f", file(), ...words];
+      const { services } = JSON.parse(execFileSync(process.execPath, args, { encoding: "utf8" }));
+      assert.deepEqual(new Set(Object.keys(services)), new Set(want));
+      const flags = words.map((word) => (word.startsWith("-") ? word : `--service=${word}`));
+      const { output } = await daemon.skep(
+        "stack",
+        "diff",
+        "--resolve-image=never",
+        "-f",
+        file(),
+        ...flags,
+      );
+      assert.deepEqual(output.match(/(?<=\+ service shop_)\w+/g)?.sort(), want, output);
+    });
+  }
+
+  for (const line of [
+    "config -c x --profile a",
+    "config -c x web",
+    "diff -c x --no-cache shop",
+    "diff --pull shop 1",
+  ]) {
+    it(`refuse ${line}`, async () => {
+      const { output, exitCode } = await daemon.skep("stack", ...line.split(" "));
+      assert.match(output, /does not go with (-c|releases); name the files with -f/);
+      assert.equal(exitCode, 125);
+    });
+  }
+});
