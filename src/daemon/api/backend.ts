@@ -139,7 +139,6 @@ function makeLocalNode(deps: BackendDeps): Omit<LocalNode, "carryOutDiskOrder"> 
           ...host.otherPorts.warnings,
           ...host.overlay.warnings(),
           ...host.localNetworks.warnings(),
-          ...repository.warnings().map((text) => `WARNING: ${text}`),
         ],
       }),
     examineHost: () =>

@@ -22,6 +22,7 @@ import { repositoryWarnings } from "../../manager/repository/schedule.ts";
 import { checkAccess } from "../../manager/repository/spec.ts";
 import { backupsAmong, seriesTags, type VolumeBackup } from "../../model/backups/backup-series.ts";
 import { requireFeature } from "../../model/features/availability.ts";
+import type { IsShown } from "../../model/shown.ts";
 import type {
   BackupFile,
   RepositoryData,
@@ -150,9 +151,9 @@ export class NodeRepository implements SwarmRepository {
     return { ...restored, warnings };
   }
 
-  warnings(): readonly string[] {
+  warnings(isShown?: IsShown): readonly string[] {
     const manager = this.#deps.swarm.member()?.manager();
-    return manager === undefined ? [] : repositoryWarnings(manager.store.view());
+    return manager === undefined ? [] : repositoryWarnings(manager.store.view(), isShown);
   }
 
   #known(): RepositoryData {

@@ -9,6 +9,7 @@ import { refusesBackups } from "../../model/backups/backup-labels.ts";
 import { toTimestamp } from "../../model/time.ts";
 import { stackLabel } from "../../model/validate/annotations.ts";
 import { hostnameOf } from "../../model/volumes/copies.ts";
+import { declaredOwnerOf } from "../../model/volumes/owner.ts";
 import { completeObject } from "../../store/object-codecs.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
 import { noRepositoryText } from "../repository/no-repository.ts";
@@ -75,18 +76,19 @@ export function requestRestore(
   const transferId = context.newId();
   for (const { ref, snapshotId } of all) {
     startTransfer(tx, ref, { kind: "TRANSFER_RESTORE", node, snapshotId }, context, transferId);
-    if (request.stack) labelIfNew(tx, ref, request.stack);
+    if (request.stack) returnToOwner(tx, ref, request.stack);
   }
   return { transferId, volumeIds: all.map(({ ref }) => ref) };
 }
 
 // A volume that was removed returns to its stack.
-function labelIfNew(tx: Transaction, id: string, stack: string): void {
+function returnToOwner(tx: Transaction, id: string, stack: string): void {
   const volume = tx.get("volume", id);
-  if (volume === undefined || volume.home !== null || stackLabel in volume.labels) return;
+  if (volume === undefined || volume.home !== null || declaredOwnerOf(volume) !== "") return;
   const own = { [stackLabel]: stack };
   tx.update("volume", {
     ...volume,
+    owner: { stack, claim: "CLAIM_LABEL" },
     labels: { ...volume.labels, ...own },
     ownLabels: { ...volume.ownLabels, ...own },
   });

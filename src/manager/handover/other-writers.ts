@@ -4,6 +4,7 @@ import { ClusterError } from "../../base/errors.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { stackOfSpec } from "../../model/releases.ts";
 import { stackLabel } from "../../model/validate/annotations.ts";
+import { declaredOwnerOf } from "../../model/volumes/owner.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { areAlike, type Edit, nameOf, type Use, usesOf } from "./edit.ts";
 
@@ -38,7 +39,7 @@ export function checkOtherStacks(
       const stack = stackOfSpec(other.spec);
       return `${start}, which service ${nameOf(other.spec)}${stack && ` of stack ${stack}`} writes too: ${way}`;
     }
-    const owner = volumes[0]?.ownLabels[stackLabel] ?? volumes[0]?.labels[stackLabel] ?? edit.stack;
+    const owner = volumes.map(declaredOwnerOf)[0] || edit.stack;
     const isTaken = !hasRun && isDefined(use) && owner !== edit.stack;
     return isTaken ? `${start}, which has the data of stack ${owner}: ${way}` : [];
   });

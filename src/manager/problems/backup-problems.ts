@@ -3,8 +3,8 @@ import type { Problem } from "../../gen/skep/Problem.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import { hasBackupSchedule } from "../../model/backups/backup-labels.ts";
 import { durationMs, timestampMs } from "../../model/time.ts";
-import { stackLabel } from "../../model/validate/annotations.ts";
 import { isDown } from "../../model/volumes/copies.ts";
+import { volumeSubject } from "../../model/volumes/owner.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { backupObstacle } from "../backups/backup-obstacle.ts";
 import { dueMsOf } from "../backups/plan-backup.ts";
@@ -18,7 +18,7 @@ const runMsMax = 6 * 3_600_000;
 /** Pure: that a scheduled backup fails or is overdue, or a backup is lost. Who asks for a single one sees its outcome. */
 export function volumeBackupProblems(view: StoreView, volume: Volume, nowMs: number): Problem[] {
   const { id, labels, backups, home } = volume;
-  const subject = { object: "volume", objectId: id, name: id, stack: labels[stackLabel] ?? "" };
+  const subject = volumeSubject(volume);
   const isWanted = hasBackupSchedule(labels) || (backups?.missing && home);
   const fault = isWanted ? backupFault(view, volume, nowMs) : undefined;
   const problems = fault

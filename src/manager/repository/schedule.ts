@@ -1,7 +1,9 @@
 import { createHash } from "node:crypto";
 import type { Repository } from "../../gen/skep/Repository.ts";
 import { hasBackupSchedule } from "../../model/backups/backup-labels.ts";
+import type { IsShown } from "../../model/shown.ts";
 import { durationMs, timestampMs } from "../../model/time.ts";
+import { volumeSubject } from "../../model/volumes/owner.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { savedImagesOf } from "./image-snapshots.ts";
 
@@ -79,25 +81,26 @@ export function hasNewerVolumeBackup(view: StoreView): boolean {
   return [...view.all("volume")].some(({ backups }) => timestampMs(backups?.lastAt) > savedMs);
 }
 
-/** Pure: what users must know about the repository. Every role may read it, so it gives no details. */
-export function repositoryWarnings(view: StoreView): string[] {
-  const status = view.cluster()?.repository?.status;
+/** Pure: what users must know about the repository. Readers see it too, so it gives no details. */
+export function repositoryWarnings(view: StoreView, isShown: IsShown = () => true): string[] {
+  const showsSwarm = isShown({ kind: "backup", object: "swarm", stack: "" });
+  const status = showsSwarm ? view.cluster()?.repository?.status : undefined;
   const advice = '"skep swarm repository show" says why';
   return [
     ...(status?.backupError ? [`the last backup of the swarm has failed: ${advice}`] : []),
     ...(status?.damage
       ? ['the repository for backups is damaged: run "skep swarm repository repair"']
       : []),
-    ...failingVolumes(view),
+    ...failingVolumes(view, isShown),
     ...(status?.pruneError ? [`old backups could not be removed: ${advice}`] : []),
   ];
 }
 
 /** One warning for all volumes whose schedule is failing, for the lists that users see every day. */
-function failingVolumes(view: StoreView): string[] {
-  const [first, ...more] = [...view.all("volume")].filter(
-    ({ labels, backups }) => backups?.error && hasBackupSchedule(labels),
-  );
+function failingVolumes(view: StoreView, isShown: IsShown): string[] {
+  const [first, ...more] = [...view.all("volume")]
+    .filter(({ labels, backups }) => backups?.error && hasBackupSchedule(labels))
+    .filter((volume) => isShown({ kind: "backup", ...volumeSubject(volume) }));
   if (first === undefined) return [];
   const which = `volume ${first.id}${more.length > 0 ? ` and ${more.length} more` : ""}`;
   return [`the last backup of ${which} has failed: "skep volume ls --cluster" says why`];

@@ -3,7 +3,7 @@ import type { VolumeOrder } from "../../gen/skep/VolumeOrder.ts";
 import { clockAheadMs, confirmedMs } from "../../model/agreed-time.ts";
 import { backupLabels, maxPauseMsOf } from "../../model/backups/backup-labels.ts";
 import { hasFeature } from "../../model/features/features.ts";
-import { stackLabel } from "../../model/validate/annotations.ts";
+import { declaredOwnerOf } from "../../model/volumes/owner.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { repositoryAccess } from "../repository/access.ts";
 
@@ -28,7 +28,7 @@ export function backupOrderFor(
       maxPauseMs: maxPauseMsOf(labels),
       keep: (knowsHolds && keepRuleOf(view, volume)) || "",
       dataId: run.dataId ?? "",
-      stack: labels[stackLabel] ?? "",
+      stack: declaredOwnerOf(volume),
       confirmedMs: confirmedMs(view),
       clockAheadMs: clockAheadMs(view, nodeId),
       ...(run.group && { group: run.group }),

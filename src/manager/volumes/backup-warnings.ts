@@ -1,6 +1,7 @@
 import type { Service } from "../../gen/skep/Service.ts";
 import { backupLabels, hasBackupSchedule } from "../../model/backups/backup-labels.ts";
 import { stackLabel } from "../../model/validate/annotations.ts";
+import { declaredOwnerOf } from "../../model/volumes/owner.ts";
 import { namedVolumesOf, taskOfSlot } from "../../model/volumes/task-volumes.ts";
 import { ownLabelsOf, trackedVolumesOf } from "../../model/volumes/tracking.ts";
 import { policyLabel } from "../../model/volumes/volume-policy.ts";
@@ -79,7 +80,7 @@ function guestWarnings(view: StoreView, service: Planned): string[] {
     const volume = keys.length > 0 ? volumeFor(view, service, name) : undefined;
     if (volume === undefined || !isGuest(view, volume, service)) return [];
     const isOrphan = ownUsersOf(view, volume).length === 0;
-    if (isOrphan && (stackLabel in labels || !(stackLabel in volume.labels))) return [];
+    if (isOrphan && (stackLabel in labels || declaredOwnerOf(volume) === "")) return [];
     const valid = withGuestSchedule(volume.labels, labels);
     const ignored = keys.filter((key) => valid[key] !== labels[key]);
     const wayOut = isOrphan

@@ -5,36 +5,13 @@ import { backupLabels, hasBackupSchedule } from "../../model/backups/backup-labe
 import { stackOfSpec } from "../../model/releases.ts";
 import { stackLabel } from "../../model/validate/annotations.ts";
 import { stackOfTask } from "../../model/volumes/guest-task.ts";
+import { declaredOwnerOf } from "../../model/volumes/owner.ts";
 import { namedVolumesOf } from "../../model/volumes/task-volumes.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { tasksNaming, type User, usersOf } from "./volume-tasks.ts";
+import { ownerOf } from "./owner.ts";
+import { mountLabels, tasksNaming, type User, usersOf } from "./volume-tasks.ts";
 
 type Labels = Volume["labels"];
-
-/**
- * Pure: the stack to which a volume belongs; "" for none. It stays with the stack of its label, until that no longer
- * mounts it and another one declares it. Without a label its name decides, and then its first user.
- */
-export function ownerOf(view: StoreView, volume: Volume): string {
-  const users = usersOf(view, volume);
-  const stacks = users.map(({ service }) => stackOfSpec(service.spec));
-  const labelled = volume.labels[stackLabel] ?? volume.ownLabels[stackLabel];
-  if (labelled !== undefined && stacks.includes(labelled)) return labelled;
-  const declared = users.map((one) => mountLabels(one, volume)[stackLabel]).find(Boolean);
-  const named = volume.users
-    .flatMap(({ service }) => view.byName("service", service) ?? [])
-    .map(({ spec }) => stackOfSpec(spec))
-    .filter((stack) => volume.name.startsWith(`${stack}_`))
-    .sort((a, b) => b.length - a.length)[0];
-  // A stack that is alone with a volume does not own it if somebody else has set up its backups.
-  const isOthers =
-    new Set(stacks).size === 1 &&
-    hasBackupSchedule(volume.labels) &&
-    !users.some((one) => backupLabels.schedule in mountLabels(one, volume));
-  return (
-    declared ?? labelled ?? named ?? (isOthers || stacks.includes("") ? "" : (stacks[0] ?? ""))
-  );
-}
 
 /** Pure: whether the service belongs to another stack than the volume. Only administrators make services without one. */
 export function isGuest(view: StoreView, volume: Volume, service: Pick<Service, "spec">): boolean {
@@ -78,6 +55,8 @@ export function labelsOf(view: StoreView, volume: Volume): Labels {
     mounted.length === 0
       ? [volume.labels]
       : [volume.ownLabels, ...mounted.map(({ labels }) => labels)];
+  const stack = declaredOwnerOf(volume);
+  if (stack !== "") all.push({ [stackLabel]: stack });
   return usersOf(view, volume)
     .map((one) => mountLabels(one, volume))
     .reduce(withGuestSchedule, Object.fromEntries(all.flatMap((one) => Object.entries(one))));
@@ -91,8 +70,4 @@ export function withGuestSchedule(own: Labels, mount: Labels): Labels {
     ([key]) => isOfBackups(key) && key !== backupLabels.keep,
   );
   return { ...own, ...Object.fromEntries(added) };
-}
-
-function mountLabels({ next }: User, { name }: Volume): Labels {
-  return namedVolumesOf(next).find((one) => one.name === name)?.labels ?? {};
 }

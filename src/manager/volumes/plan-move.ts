@@ -9,7 +9,7 @@ import { homeStateOf } from "../../model/volumes/home-state.ts";
 import { batchActionsMax } from "../../store/store.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { isUnassigned } from "../orchestrator/task-facts.ts";
-import { isOwnerAway, ownerOf } from "./guests.ts";
+import { isOwnerAway } from "./guests.ts";
 import {
   lackOf,
   placementObstacle,
@@ -18,6 +18,7 @@ import {
   spaceObstacle,
   targetObstacle,
 } from "./obstacles.ts";
+import { ownerOf } from "./owner.ts";
 import { type TransferContext, withTransfer } from "./start-transfer.ts";
 import { isLive } from "./users.ts";
 import { groupOf, mountedAsGuest, usersToMoveAll } from "./volume-group.ts";

@@ -15,6 +15,7 @@ import { choiceOf, homeStateOf, nodesWithoutInventory } from "../../model/volume
 import type { StoreView } from "../../store/store-view.ts";
 import { isUnassigned } from "../orchestrator/task-facts.ts";
 import { labelsOf } from "./guests.ts";
+import { withOwner } from "./owner.ts";
 import { isLive } from "./users.ts";
 import { names, tasksAtHome, tasksOf, usersOf } from "./volume-tasks.ts";
 
@@ -23,9 +24,10 @@ export const oldCopyKeptMs = 7 * 24 * 60 * 60 * 1000;
 
 /** Pure: the volume after what its nodes have reported; undefined when there is nothing left to remember. */
 export function settleVolume(view: StoreView, stored: Volume): Volume | undefined {
+  const owned = withOwner(view, stored);
   const volume = withCopiesTidied(
     view,
-    withHome(view, { ...stored, labels: labelsOf(view, stored) }),
+    withHome(view, { ...owned, labels: labelsOf(view, owned) }),
   );
   const isNeeded =
     volume.home !== null ||

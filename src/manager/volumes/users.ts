@@ -11,6 +11,7 @@ import { stackLabel } from "../../model/validate/annotations.ts";
 import { allows } from "../../model/volumes/allowed-nodes.ts";
 import { activeCopyOn, hostnameOf } from "../../model/volumes/copies.ts";
 import { isGivingUp } from "../../model/volumes/giving-up.ts";
+import { declaredOwnerOf } from "../../model/volumes/owner.ts";
 import { namedVolumesOf, type TaskOfSlot, taskOfSlot } from "../../model/volumes/task-volumes.ts";
 import {
   dataVolumesOf,
@@ -134,8 +135,8 @@ function isOnlyData(
   volume: Volume,
   service: Pick<Service, "id" | "spec">,
 ): boolean {
-  const [owner, stack] = [volume.labels[stackLabel], stackOfSpec(service.spec)];
-  if (owner === undefined || volume.home === null || ["", owner].includes(stack)) return false;
+  const [owner, stack] = [declaredOwnerOf(volume), stackOfSpec(service.spec)];
+  if (owner === "" || volume.home === null || ["", owner].includes(stack)) return false;
   const mount = namedVolumesOf(taskOfSlot(service, 1)).find(({ name }) => name === volume.name);
   return (
     mount?.labels[stackLabel] === undefined &&
@@ -147,8 +148,8 @@ function isOnlyData(
 
 // Guests do not keep a new service of the owner from its data.
 function withoutGuests(view: StoreView, volume: Volume, { spec }: Pick<Service, "spec">): Volume {
-  const owner = volume.labels[stackLabel];
-  if (stackOfSpec(spec) !== owner) return volume;
+  const owner = declaredOwnerOf(volume);
+  if (owner === "" || stackOfSpec(spec) !== owner) return volume;
   const isOwn = (name: string) =>
     ["", owner].includes(stackOfSpec(view.byName("service", name)?.spec));
   return { ...volume, users: volume.users.filter(({ service }) => isOwn(service)) };

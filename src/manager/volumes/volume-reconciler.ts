@@ -8,6 +8,7 @@ import { batchActionsMax } from "../../store/store.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
 import { advanceTransfer } from "./advance-transfer.ts";
 import { assertVolumeChange } from "./invariants.ts";
+import { withOwner } from "./owner.ts";
 import { type GroupPlan, planMove } from "./plan-move.ts";
 import { settleVolume } from "./settle-volume.ts";
 import type { TransferContext } from "./start-transfer.ts";
@@ -30,7 +31,8 @@ export const volumeReconciler: Reconciler = {
     if (!isFeatureAvailable(view, "volumes")) return { changes: [] };
     const id = key.slice(key.indexOf("/") + 1);
     if (key.startsWith("volume/")) return reconcileVolume(view, id, context);
-    return { changes: planUsers(view, id).map((volume) => (tx) => write(tx, [volume], [])) };
+    const volumes = planUsers(view, id).map((volume) => withOwner(view, volume));
+    return { changes: volumes.map((volume) => (tx) => write(tx, [volume], [])) };
   },
 };
 

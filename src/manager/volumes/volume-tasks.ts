@@ -57,3 +57,8 @@ export function straysOf(view: StoreView, volume: Volume): Task[] {
 export function names(task: TaskOfSlot, name: string): boolean {
   return namedVolumesOf(task).some((one) => one.name === name);
 }
+
+/** The labels with which the user mounts the volume. */
+export function mountLabels({ next }: User, { name }: Volume): Volume["labels"] {
+  return namedVolumesOf(next).find((one) => one.name === name)?.labels ?? {};
+}

@@ -55,6 +55,7 @@ export interface NodeInfoData {
   /** The default of containers: a file, "unconfined" or "builtin". */
   readonly seccompProfile?: string;
   readonly noNewPrivileges?: boolean;
+  /** Only about the host, since every role sees them. */
   readonly warnings: readonly string[];
   readonly genericResources: readonly { readonly kind: string; readonly value: string | number }[];
 }

@@ -3,6 +3,7 @@ import type { Repository } from "../../gen/skep/Repository.ts";
 import type { RepositoryAccess } from "../../gen/skep/RepositoryAccess.ts";
 import type { RepositorySpec } from "../../gen/skep/RepositorySpec.ts";
 import type { VolumeBackup } from "../../model/backups/backup-series.ts";
+import type { IsShown } from "../../model/shown.ts";
 import type { RestoredSwarm, RestoreSwarmOptions } from "./swarm-backup.ts";
 
 /** The repository that is set, and the name under which this swarm's snapshots lie there. */
@@ -55,5 +56,5 @@ export interface SwarmRepository {
     signal: AbortSignal,
   ): Promise<RestoredSwarm & { warnings: string[] }>;
   /** Backups that fail; none on other nodes than managers. */
-  warnings(): readonly string[];
+  warnings(isShown?: IsShown): readonly string[];
 }

@@ -64,9 +64,10 @@ async function info(_: RestRequest, context: RestContext): Promise<Reply> {
     node.images.list(),
   ]);
   const parts = await clusterParts(context);
+  const ofBackups = node.repository.warnings().map((text) => `WARNING: ${text}`);
   return ok(
     infoJson({
-      data,
+      data: { ...data, warnings: [...data.warnings, ...ofBackups] },
       version: node.version(),
       swarm: node.swarmState(),
       containers,

@@ -47,6 +47,11 @@ export class Deployer {
     for (const need of needs) if (!this.#rights.has(need.right)) throw lacks(this.user, need);
   }
 
+  /** Throws a Refusal unless the stack is one of the user's. */
+  requireStack(stack: string): void {
+    this.require([{ right: `deploy=${stack}`, action: `access the stack ${stack}` }]);
+  }
+
   /** Throws a Refusal unless the object is in one of the user's stacks. `verb` is such as "remove the service". */
   requireOwn(verb: string, spec: Annotated): void {
     const [stack, action] = [stackOf(spec), `${verb} ${nameOf(spec)}`];

@@ -4,7 +4,7 @@ import { lacks } from "../refusal.ts";
 import type { Deployer } from "./deployer.ts";
 import { judgeBuild } from "./judge-build.ts";
 import { judgeSpec } from "./judge-service.ts";
-import { stackReads } from "./stack-reads.ts";
+import { shownTo, stackReads } from "./stack-reads.ts";
 import { stackReleases } from "./stack-releases.ts";
 import { ownBackups, stackVolumes } from "./stack-volumes.ts";
 import { stackWrites } from "./stack-writes.ts";
@@ -25,7 +25,7 @@ export function stackBackend({ cluster, node }: Backend, deployer: Deployer): Ba
     });
   const { networks, images, containers, swarmImages, builder } = node;
   const own = (stack: string): string => {
-    deployer.require([{ right: `deploy=${stack}`, action: `access the stack ${stack}` }]);
+    deployer.requireStack(stack);
     return stack;
   };
   const manageNode = "manage this node";
@@ -37,8 +37,7 @@ export function stackBackend({ cluster, node }: Backend, deployer: Deployer): Ba
     // The routes read a service or task first. A stack may have nothing left but its logs.
     serviceLogs(request, signal) {
       const stack = request.stack?.name;
-      if (stack !== undefined)
-        deployer.require([{ right: `deploy=${stack}`, action: `access the stack ${stack}` }]);
+      if (stack !== undefined) deployer.requireStack(stack);
       return node.serviceLogs(request, signal);
     },
     // The command can do what the spec allows, so the user must be able to deploy that spec.
@@ -54,7 +53,7 @@ export function stackBackend({ cluster, node }: Backend, deployer: Deployer): Ba
     repository: only(
       node.repository,
       {
-        warnings: () => node.repository.warnings(),
+        warnings: () => node.repository.warnings(shownTo(deployer)),
         volumeBackups: (id, signal) =>
           ownBackups(cluster, deployer, id, () => node.repository.volumeBackups(id, signal)),
         openBackup: (...args) => node.repository.openBackup(...args), // The route lists the backups first.

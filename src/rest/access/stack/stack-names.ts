@@ -2,6 +2,7 @@ import type { Mount } from "../../../gen/skep/Mount.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { VolumeInfo } from "../../../gen/skep/VolumeInfo.ts";
 import { stackLabel } from "../../../model/validate/annotations.ts";
+import { declaredOwnerOf } from "../../../model/volumes/owner.ts";
 import type { Need } from "../refusal.ts";
 import { type Annotated, type Deployer, nameOf, stackOf } from "./deployer.ts";
 
@@ -54,7 +55,7 @@ export class StackNames {
     const existing = this.volumes.filter(({ name }) =>
       overlap(wanted, { start: name, isOpen: false }),
     );
-    const stacks = existing.flatMap(({ labels }) => labels[stackLabel] || []);
+    const stacks = existing.flatMap((volume) => declaredOwnerOf(volume) || []);
     if (!stacks.every((stack) => this.#deployer.deploys(stack))) return false;
     // A device may be any folder of the host.
     const isLabelled =

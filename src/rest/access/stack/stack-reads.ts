@@ -1,15 +1,27 @@
 import type { ListFiltersInput } from "../../../gen/skep/ListFilters.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
+import type { VolumeInfo } from "../../../gen/skep/VolumeInfo.ts";
+import type { IsShown } from "../../../model/shown.ts";
 import { stackLabel } from "../../../model/validate/annotations.ts";
 import type { ClusterApi } from "../../backend/cluster-api.ts";
 import { type Annotated, type Deployer, nameOf, stackOf } from "./deployer.ts";
+import { readStackNames } from "./judge-service.ts";
+import { volumeNeeds } from "./stack-volumes.ts";
 
 /** The problems of the swarm that concern every stack. */
 const ofAllStacks = ["no-leader", "quorum", "route", "more"];
 
+/** Which problems and warnings a deployer is shown. */
+export function shownTo(deployer: Deployer): IsShown {
+  return ({ kind, object, stack }) =>
+    deployer.deploys(stack) ||
+    object === "node" ||
+    (object === "swarm" && ofAllStacks.includes(kind));
+}
+
 /**
- * What a deployer sees: the services, tasks and config data of the own stacks. Nodes, networks and the names of secrets
- * and configs are not hidden, because clients look them up for a deployment.
+ * What a deployer sees of the cluster: the objects of the own stacks. Every list is filtered here. Nodes, networks and
+ * the names of secrets and configs are not hidden, because clients look them up for a deployment.
  */
 export function stackReads(cluster: ClusterApi, deployer: Deployer): Partial<ClusterApi> {
   const checkVisible = (kind: string, spec: Annotated): void => {
@@ -21,8 +33,7 @@ export function stackReads(cluster: ClusterApi, deployer: Deployer): Partial<Clu
   // An empty list would wrongly tell that the stack does not exist.
   const checkFilters = (filters: ListFiltersInput | null | undefined): void => {
     for (const [key, stack] of filters?.labels?.map((label) => label.split("=")) ?? []) {
-      if (key === stackLabel && stack)
-        deployer.require([{ right: `deploy=${stack}`, action: `access the stack ${stack}` }]);
+      if (key === stackLabel && stack) deployer.requireStack(stack);
     }
   };
   const serviceOf = (task: Task | null) => ({ annotations: task?.serviceAnnotations ?? null });
@@ -76,13 +87,22 @@ export function stackReads(cluster: ClusterApi, deployer: Deployer): Partial<Clu
       return cluster.listFailures({ ref: service?.id ?? "" });
     },
     async listProblems(request) {
-      const problems = (await cluster.listProblems(request)).problems.filter(
-        ({ kind, object, stack }) =>
-          deployer.deploys(stack) ||
-          object === "node" ||
-          (object === "swarm" && ofAllStacks.includes(kind)),
-      );
-      return { problems };
+      const { problems } = await cluster.listProblems(request);
+      return { problems: problems.filter(shownTo(deployer)) };
+    },
+    async listVolumes(request) {
+      const { volumes } = await cluster.listVolumes(request);
+      const names = await readStackNames(cluster, deployer);
+      const needs = (volume: VolumeInfo) => volumeNeeds("access", volume, names);
+      const own = volumes.filter((volume) => deployer.has(needs(volume)));
+      if (request.ref && own.length === 0) deployer.require(volumes.flatMap(needs));
+      return { volumes: own };
+    },
+    async listReleases(request) {
+      if (request.stack) deployer.requireStack(request.stack);
+      const answer = await cluster.listReleases(request);
+      const releases = answer.releases.filter(({ stack }) => deployer.deploys(stack));
+      return request.stack ? answer : { releases, progress: [] };
     },
     async getConfig(request) {
       const answer = await cluster.getConfig(request);

@@ -24,15 +24,10 @@ const attemptsMax = 3;
 export function stackReleases(cluster: ClusterApi, deployer: Deployer): Partial<ClusterApi> {
   const own = <R extends { stack?: string }>(request: R): R => {
     const { stack = "" } = request;
-    deployer.require([{ right: `deploy=${stack}`, action: `access the stack ${stack}` }]);
+    deployer.requireStack(stack);
     return request;
   };
   return {
-    async listReleases(request) {
-      if (request.stack) return cluster.listReleases(own(request));
-      const { releases } = await cluster.listReleases(request);
-      return { releases: releases.filter(({ stack }) => deployer.deploys(stack)), progress: [] };
-    },
     async listBuiltImages(request) {
       const { images } = await cluster.listBuiltImages(own(request));
       return { images: images.map(withPlainKey) };

@@ -1,23 +1,16 @@
 import type { VolumeInfo } from "../../../gen/skep/VolumeInfo.ts";
 import type { VolumeBackup } from "../../../model/backups/backup-series.ts";
 import { stackLabel } from "../../../model/validate/annotations.ts";
+import { declaredOwnerOf } from "../../../model/volumes/owner.ts";
 import type { ClusterApi } from "../../backend/cluster-api.ts";
 import type { Need } from "../refusal.ts";
 import type { Deployer } from "./deployer.ts";
 import { readStackNames } from "./judge-service.ts";
 import type { StackNames } from "./stack-names.ts";
 
-/** What a deployer may do with the cluster's volumes: see, move, choose, back up, restore and remove those of the own stacks. */
+/** What a deployer may do with the cluster's volumes: move, choose, back up, restore and remove those of the own stacks. */
 export function stackVolumes(cluster: ClusterApi, deployer: Deployer): Partial<ClusterApi> {
   return {
-    async listVolumes(request) {
-      const { volumes } = await cluster.listVolumes(request);
-      const names = await readStackNames(cluster, deployer);
-      const needs = (volume: VolumeInfo) => volumeNeeds("access", volume, names);
-      const own = volumes.filter((volume) => deployer.has(needs(volume)));
-      if (request.ref && own.length === 0) deployer.require(volumes.flatMap(needs));
-      return { volumes: own };
-    },
     async moveVolume(request) {
       const ref = await ownVolume(cluster, deployer, request.ref);
       const names = await readStackNames(cluster, deployer);
@@ -81,15 +74,15 @@ function needsOfId(verb: string, id: string, lastStack: string, names: StackName
   return volumes.flatMap((volume) => volumeNeeds(verb, volume, names));
 }
 
-// A deployer can give the label of a stack only to the own volumes, so it counts before the name.
-function volumeNeeds(
+/** The rights for a volume: those of the stack that has declared it, or else of the one whose name it has. */
+export function volumeNeeds(
   verb: string,
   { id, labels }: Pick<VolumeInfo, "id" | "labels">,
   names: StackNames,
 ): Need[] {
   const action = `${verb} the volume ${id}`;
   const [name = "", ...service] = id.split("@");
-  const labelled = labels[stackLabel];
+  const labelled = declaredOwnerOf({ labels });
   const owners = [labelled ? [labelled] : names.owners(name), ...service.map(names.owners, names)];
   if (owners.some((stacks) => stacks.length === 0)) return [{ right: "admin", action }];
   return owners.flat().map((stack) => ({ right: `deploy=${stack}`, action }));
@@ -101,7 +94,7 @@ function movingWith(id: string, names: StackNames): VolumeInfo[] {
   const group = new Set(tracked.filter((volume) => volume.id === id));
   for (const { users, labels } of group) {
     const own = users.filter((user) => !names.isOfOtherStack(user));
-    const moving = own.length > 0 || labels[stackLabel] ? own : users;
+    const moving = own.length > 0 || declaredOwnerOf({ labels }) ? own : users;
     for (const other of tracked)
       if (other.users.some((user) => moving.includes(user))) group.add(other);
   }
