@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import { because } from "../api/syntax/reasons/kinds.ts";
 import { must } from "../base/assert.ts";
 import { KeyedMutex } from "../base/async/keyed-mutex.ts";
 import type { Clock } from "../base/clock.ts";
@@ -171,6 +172,7 @@ export class NetworkRegistry {
         throw new ClusterError(
           "PERMISSION_DENIED",
           `configuration network "${network.name}" is in use by network ${derived.name}`,
+          because("in-use"),
         );
       }
       const users = this.usersOf(network.id);

@@ -4,7 +4,7 @@ import type { BuildLineJson } from "../../api/wire/build.ts";
 import { folderContext, imageContextPrefix } from "../../api/wire/build-session.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { linesOf } from "../../client/connection/lines-of.ts";
-import { ApiError } from "../../client/routes/api-error.ts";
+import { ignoring } from "../../client/routes/api-error.ts";
 import type { Session } from "../session.ts";
 import { type LocalContext, openContext } from "./context-files.ts";
 
@@ -79,10 +79,7 @@ async function inSession(
   const query = new URLSearchParams(call.query);
   query.set("contexts", JSON.stringify(Object.fromEntries(named)));
   if (call.isLocal) query.set("local", "true");
-  const socket = await client.buildSession(query, interrupted).catch((error) => {
-    if (error instanceof ApiError && withoutSession.includes(error.status)) return undefined;
-    throw error;
-  });
+  const socket = await client.buildSession(query, interrupted).catch(ignoring(...withoutSession));
   return socket && serveBuild(socket, { ...call, contexts, agents }, interrupted);
 }
 

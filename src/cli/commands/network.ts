@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { ClusterError } from "../../base/errors.ts";
-import { ApiError } from "../../client/routes/api-error.ts";
+import { ignoring } from "../../client/routes/api-error.ts";
 import { invalid, parseLabels } from "../../project/values/values.ts";
 import { addNetworkCheckCommand } from "../hosts/network-check.ts";
 import { ipamConfigs, type SubnetFlags } from "../input/subnets.ts";
@@ -169,12 +169,7 @@ export function addNetworkCommands(program: Command, open: OpenSession): void {
     .action(async (names: string[], options: { force?: boolean }) => {
       const session = open();
       await forEachName(session, names, async (name) => {
-        try {
-          await session.client.networks.remove(name);
-        } catch (error) {
-          const isMissing = error instanceof ApiError && error.status === 404;
-          if (!isMissing || options.force !== true) throw error;
-        }
+        await session.client.networks.remove(name).catch(options.force ? ignoring(404) : undefined);
         return name;
       });
     });

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { ClusterError } from "../../base/errors.ts";
-import { ApiError } from "../../client/routes/api-error.ts";
+import { hasStatus } from "../../client/routes/api-error.ts";
 import { invalid } from "../../project/values/values.ts";
 import { withTool } from "../deploy/run-tool.ts";
 import type { ProjectFlags } from "../project/open-project.ts";
@@ -83,7 +83,7 @@ async function run(
     ...consoleSizeOf(tty),
   };
   const { Id } = await client.services.run(service, body).catch(async (error) => {
-    if (!(error instanceof ApiError) || error.status !== 404) throw error;
+    if (!hasStatus(error, 404)) throw error;
     await client.services.inspect(service); // It throws if the service is unknown, rather than the route.
     const text = "this daemon has no one-off tasks: it needs Skep 0.3.0 or later";
     throw new ClusterError("UNIMPLEMENTED", text);

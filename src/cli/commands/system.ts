@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import type { EventJson } from "../../api/wire/event.ts";
 import { buildCommit, skepVersion } from "../../base/version.ts";
 import { linesOf } from "../../client/connection/lines-of.ts";
 import { timeSeconds } from "../output/logs.ts";
@@ -11,14 +12,6 @@ interface EventOptions {
   readonly until?: string;
   readonly filter?: string[];
   readonly format?: string;
-}
-
-interface EventJson {
-  readonly Type: string;
-  readonly Action: string;
-  readonly Actor: { readonly ID: string; readonly Attributes: Record<string, string> };
-  /** Nanoseconds since 1970. */
-  readonly timeNano: number;
 }
 
 const objectFormatHelp = "json, or a Go template: '{{json .}}'";

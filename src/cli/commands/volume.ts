@@ -2,7 +2,7 @@ import { type Command, Option } from "commander";
 import type { VolumeJson } from "../../api/wire/volume.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { formatBytes } from "../../base/size.ts";
-import { ApiError } from "../../client/routes/api-error.ts";
+import { hasStatus } from "../../client/routes/api-error.ts";
 import { invalid, parseLabels } from "../../project/values/values.ts";
 import { addInspect } from "../output/inspect.ts";
 import { takeShortNames } from "../project/short-names.ts";
@@ -130,7 +130,7 @@ async function getLocal(session: Session, name: string): Promise<VolumeJson> {
   try {
     return await session.client.volumes.inspect(name);
   } catch (error) {
-    const text = isMissing(error) ? await elsewhereText(session, name, "inspect") : undefined;
+    const text = hasStatus(error, 404) ? await elsewhereText(session, name, "inspect") : undefined;
     throw text === undefined ? error : new Error(text);
   }
 }
@@ -139,7 +139,7 @@ async function removeLocal(session: Session, name: string, force: boolean): Prom
   try {
     await session.client.volumes.remove(name, { force: Number(force) });
   } catch (error) {
-    if (!isMissing(error)) throw error;
+    if (!hasStatus(error, 404)) throw error;
     if (!force) {
       const text = await elsewhereText(session, name, "rm");
       throw text === undefined ? error : new Error(text);
@@ -148,10 +148,6 @@ async function removeLocal(session: Session, name: string, force: boolean): Prom
   const remaining = force ? await elsewhereText(session, name, "rm") : undefined;
   if (remaining !== undefined) session.warn(remaining);
   return name;
-}
-
-function isMissing(error: unknown): boolean {
-  return error instanceof ApiError && error.status === 404;
 }
 
 function addRemovals(volume: Command, open: OpenSession): void {

@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { must } from "../../base/assert.ts";
-import { ApiError } from "../../client/routes/api-error.ts";
+import { hasStatus } from "../../client/routes/api-error.ts";
 import { toolModel } from "../../project/meaning/tool-model.ts";
 import { fittedKey, scopedName } from "../../project/names.ts";
 import { withImageNames } from "../../project/plan/plan-builds.ts";
@@ -46,7 +46,7 @@ export async function withTool<T>(
     );
     for (const [kind, name] of [["services", service] as const, ...files]) {
       await session.client[kind].remove(name).catch((error: unknown) => {
-        if (!isMissing(error))
+        if (!hasStatus(error, 404))
           session.warn(`${kind}/${name} was not removed: ${problemText(error)}`);
       });
     }
@@ -54,7 +54,11 @@ export async function withTool<T>(
 }
 
 async function findTool({ client }: Session, name: string, flags: ProjectFlags) {
-  const lacks = (service: string) => client.services.inspect(service).then(() => false, isMissing);
+  const lacks = (service: string) =>
+    client.services.inspect(service).then(
+      () => false,
+      (error) => hasStatus(error, 404),
+    );
   // Outside a project, the daemon's error about the name is the right one.
   const project = (await lacks(name)) ? await openProject(flags).catch(() => undefined) : undefined;
   if (project === undefined) return undefined;
@@ -101,8 +105,4 @@ async function planTool(session: Session, project: Project, key: string): Promis
     `run-${randomBytes(3).toString("hex")}`,
   );
   return await makePlan(session, stack, alone, "never", built.images);
-}
-
-function isMissing(error: unknown): boolean {
-  return error instanceof ApiError && error.status === 404;
 }

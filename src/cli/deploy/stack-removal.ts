@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { ClusterError } from "../../base/errors.ts";
-import { ApiError, hasReason } from "../../client/routes/api-error.ts";
+import { hasReason, ignoring } from "../../client/routes/api-error.ts";
 import { stackLabel } from "../../project/names.ts";
 import { pause } from "../pause.ts";
 import { chosenStack, type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
@@ -93,12 +93,9 @@ async function removeWhenFree(session: Session, noun: Noun, id: string): Promise
   const until = session.now() + networkGoneMs;
   for (;;) {
     try {
-      await session.client[`${noun}s`].remove(id);
-      return;
+      return await session.client[`${noun}s`].remove(id).catch(ignoring(404));
     } catch (error) {
-      if (error instanceof ApiError && error.status === 404) return;
-      const isInUse = hasReason(error, "in-use");
-      if (!isInUse || session.now() > until) throw error;
+      if (!hasReason(error, "in-use") || session.now() > until) throw error;
       if (!(await pause(session.interrupted, pollMs))) throw error;
     }
   }

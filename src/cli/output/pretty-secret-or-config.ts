@@ -1,14 +1,9 @@
 import type { ObjectJson } from "../../api/wire/common.ts";
+import type { FileSpecJson } from "../../api/wire/requests.ts";
 import { labelLines, outline } from "./outline.ts";
 
 /** A secret or config from `inspect`. Only configs include their data. */
-export interface SecretOrConfigJson extends ObjectJson {
-  readonly Spec: {
-    readonly Name: string;
-    readonly Labels?: Record<string, string>;
-    readonly Data?: string;
-  };
-}
+export type SecretOrConfigJson = ObjectJson & { readonly Spec: FileSpecJson };
 
 /** Formats a secret or config for `inspect --pretty`. */
 export function prettySecretOrConfig(object: SecretOrConfigJson): string {

@@ -1,5 +1,5 @@
 import type { DryRunResponseJson } from "../../api/wire/dry-run.ts";
-import { ApiError } from "../../client/routes/api-error.ts";
+import { ignoring } from "../../client/routes/api-error.ts";
 import { type StackPlan, specToSend, startsAnew } from "../../project/plan/plan-stack.ts";
 import type { Session } from "../session.ts";
 
@@ -25,11 +25,5 @@ export async function dryRun(
 export async function tryDryRun(
   ...args: Parameters<typeof dryRun>
 ): Promise<DryRunResponseJson | undefined> {
-  try {
-    return await dryRun(...args);
-  } catch (error) {
-    if (error instanceof ApiError && (error.status === 404 || error.status === 405))
-      return undefined;
-    throw error;
-  }
+  return await dryRun(...args).catch(ignoring(404, 405));
 }

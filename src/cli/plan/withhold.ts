@@ -2,7 +2,7 @@ import { privilegeKeys } from "../../api/syntax/privileges/privilege-labels.ts";
 import type { WithheldKeysJson } from "../../api/wire/privileges.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
 import type { ApiClient } from "../../client/connection/client.ts";
-import { ApiError } from "../../client/routes/api-error.ts";
+import { ignoring } from "../../client/routes/api-error.ts";
 import { privilegeSettingsOf, removePrivilege } from "../../project/values/privilege-settings.ts";
 
 type Withheld = WithheldKeysJson["Withheld"];
@@ -22,16 +22,12 @@ export async function withholdPrivileges(
 }
 
 async function askDaemon(client: ApiClient, Services: ServiceSpecJson[]): Promise<Withheld> {
-  try {
-    const body = { Services };
-    return (await client.services.withheld(body)).Withheld;
-  } catch (error) {
-    if (!(error instanceof ApiError) || ![404, 405].includes(error.status)) throw error;
-    const Reason = "this daemon does not support it for services";
-    return Services.flatMap((spec) =>
-      keysOf(spec).map((Key) => ({ Service: spec.Name, Key, Reason })),
-    );
-  }
+  const answer = await client.services.withheld({ Services }).catch(ignoring(404, 405));
+  if (answer !== undefined) return answer.Withheld;
+  const Reason = "this daemon does not support it for services";
+  return Services.flatMap((spec) =>
+    keysOf(spec).map((Key) => ({ Service: spec.Name, Key, Reason })),
+  );
 }
 
 function keysOf({ TaskTemplate }: ServiceSpecJson) {

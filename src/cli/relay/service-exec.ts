@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { ClusterError } from "../../base/errors.ts";
-import { ApiError } from "../../client/routes/api-error.ts";
+import { ApiError, ignoring } from "../../client/routes/api-error.ts";
 import { filterQuery, type OpenSession, type Session } from "../session.ts";
 import { addExec } from "./exec.ts";
 
@@ -19,9 +19,9 @@ export async function taskIdOf({ client }: Session, name: string): Promise<strin
   const [service = "", slot, taskId] = name.split(".");
   if (taskId !== undefined) return taskId;
   const filters = filterQuery([], { service: [service] });
-  const tasks = await client.tasks.list({ filters }).catch(unlessMissing);
+  const tasks = await client.tasks.list({ filters }).catch(ignoring(404));
   if (tasks === undefined) {
-    const task = await client.tasks.inspect(name).catch(unlessMissing);
+    const task = await client.tasks.inspect(name).catch(ignoring(404));
     if (task === undefined) throw new ApiError(404, `no such task or service: ${name}`);
     return task.ID;
   }
@@ -38,9 +38,4 @@ export async function taskIdOf({ client }: Session, name: string): Promise<strin
     "FAILED_PRECONDITION",
     `${name} has no running task; see \`skep service ps ${service}\``,
   );
-}
-
-function unlessMissing(error: unknown): undefined {
-  if (error instanceof ApiError && error.status === 404) return undefined;
-  throw error;
 }

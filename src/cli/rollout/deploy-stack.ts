@@ -2,7 +2,7 @@ import { autoscaleLabel } from "../../api/syntax/autoscale/policy.ts";
 import { describeStorage } from "../../api/syntax/storage-path.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
-import { ApiError } from "../../client/routes/api-error.ts";
+import { ignoring } from "../../client/routes/api-error.ts";
 import { withVersions } from "../../project/plan/file-versions.ts";
 import { checkOrphans, handedPath } from "../../project/plan/handovers.ts";
 import {
@@ -53,7 +53,7 @@ export async function deployStack(
   if (options.prune) {
     for (const { ID, Spec } of plan.orphans) {
       session.print(`Removing service ${Spec.Name}`);
-      await removed(session.client.services.remove(ID));
+      await session.client.services.remove(ID).catch(ignoring(404));
     }
   }
   for (const network of plan.networks) {
@@ -159,14 +159,6 @@ async function putService(
   });
   for (const warning of Warnings ?? []) session.warn(warning);
   return present.ID;
-}
-
-async function removed(call: Promise<unknown>): Promise<void> {
-  try {
-    await call;
-  } catch (error) {
-    if (!(error instanceof ApiError) || error.status !== 404) throw error;
-  }
 }
 
 /** Scales to 0 those of the later services that hand data to this one, and adds them to `stopped` as they are then. */

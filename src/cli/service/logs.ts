@@ -1,6 +1,6 @@
 import type { ServiceJson } from "../../api/wire/service.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
-import { ApiError } from "../../client/routes/api-error.ts";
+import { ApiError, hasStatus, ignoring } from "../../client/routes/api-error.ts";
 import type { LogRoute } from "../logs/merged-lines.ts";
 import { printLines } from "../logs/print-lines.ts";
 import { stackLogRoute } from "../logs/stack-logs.ts";
@@ -38,7 +38,7 @@ export async function showLogs(
   options: ServiceLogOptions,
 ): Promise<void> {
   const source = await findSource(session, name).catch(async (error: unknown) => {
-    const isMissing = error instanceof ApiError && error.status === 404;
+    const isMissing = hasStatus(error, 404);
     const route = isMissing ? await routeOfRemoved(session, name, options) : undefined;
     if (route === undefined) throw error;
     return route;
@@ -113,12 +113,9 @@ async function findSource(
     const tty = service.Spec.TaskTemplate.ContainerSpec?.TTY ?? false;
     return { kind: "services", id: service.ID, tasks, tty };
   } catch (error) {
-    if (!(error instanceof ApiError) || error.status !== 404) throw error;
-    const task = await session.client.tasks.inspect(name).catch((cause: unknown) => {
-      throw cause instanceof ApiError && cause.status === 404
-        ? new ApiError(404, `no such task or service: ${name}`)
-        : cause;
-    });
+    if (!hasStatus(error, 404)) throw error;
+    const task = await session.client.tasks.inspect(name).catch(ignoring(404));
+    if (task === undefined) throw new ApiError(404, `no such task or service: ${name}`);
     const tty = task.Spec.ContainerSpec?.TTY ?? false;
     return { kind: "tasks", id: task.ID, tasks: [task], tty };
   }

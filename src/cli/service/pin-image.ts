@@ -1,6 +1,6 @@
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
 import { errorMessage, isClusterError } from "../../base/errors.ts";
-import { ApiError } from "../../client/routes/api-error.ts";
+import { hasStatus } from "../../client/routes/api-error.ts";
 import { withDigest } from "../../project/plan/resolve-images.ts";
 import type { Session } from "../session.ts";
 
@@ -33,7 +33,7 @@ export async function pinImage(
   } catch (error) {
     // Without a daemon the command cannot work, so this is not only a warning about the registry.
     if (isClusterError(error, "UNAVAILABLE") && !signal.aborted) throw error;
-    if (error instanceof ApiError && error.status === 409) throw error;
+    if (hasStatus(error, 409)) throw error;
     session.warn(
       `image ${image} could not be accessed on a registry to record its digest; nodes may run different versions of it (${errorMessage(error)})`,
     );

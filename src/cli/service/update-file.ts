@@ -1,4 +1,4 @@
-import { ApiError } from "../../client/routes/api-error.ts";
+import { hasStatus } from "../../client/routes/api-error.ts";
 import { waitForService } from "../rollout/wait.ts";
 import { problemText, type Session } from "../session.ts";
 
@@ -20,7 +20,7 @@ export async function updateFile(
   const { Changed, UpdatedServices, Warnings } = await client[`${noun}s`]
     .addVersion(name, body)
     .catch(async (error: unknown) => {
-      if (!(error instanceof ApiError) || error.status !== 404) throw error;
+      if (!hasStatus(error, 404)) throw error;
       await client[`${noun}s`].inspect(name); // It throws if the name is unknown, rather than the route.
       throw new Error(`this daemon cannot change a ${noun}: it needs Skep 0.3.0 or later`);
     });

@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import type { AddressJson, AddressSpecJson } from "../../api/wire/swarm-address.ts";
 import { explainOldDaemon } from "../../client/connection/old-daemon.ts";
-import { ApiError } from "../../client/routes/api-error.ts";
+import { ignoring } from "../../client/routes/api-error.ts";
 import { invalid, parseDuration } from "../../project/values/values.ts";
 import { patiently } from "../patiently.ts";
 import { pause } from "../pause.ts";
@@ -65,11 +65,8 @@ export function addAddressCommands(swarm: Command, open: OpenSession): void {
 /** Waits until the floating addresses have left a node that was drained. Throws if the move of one fails. */
 export async function awaitAddressesGone(session: Session, nodeId: string): Promise<void> {
   const isHere = ({ NodeID, FormerNodeID }: AddressJson) => [NodeID, FormerNodeID].includes(nodeId);
-  const left = await afterMoves(session, isHere).catch((error: unknown) => {
-    // An older daemon or leader has no such addresses.
-    if (error instanceof ApiError && [404, 501].includes(error.status)) return [];
-    throw error;
-  });
+  // An older daemon or leader has no such addresses.
+  const left = (await afterMoves(session, isHere).catch(ignoring(404, 501))) ?? [];
   for (const { Address, NodeID, Hostname, Problem } of left) {
     if (NodeID !== nodeId)
       throw new Error(`address ${Address}: ${Problem || "it is still moving"}`);

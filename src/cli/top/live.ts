@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { ClusterMetricsJson } from "../../api/wire/metrics.ts";
-import { ApiError } from "../../client/routes/api-error.ts";
+import { hasStatus } from "../../client/routes/api-error.ts";
 import { pause } from "../pause.ts";
 import { problemText, type Session } from "../session.ts";
 import { fetchMetrics, queryOf } from "./fetch-metrics.ts";
@@ -52,7 +52,7 @@ export async function showLive(
       const fetched = await fetchMetrics(session.client, state, round.signal);
       if (fetched !== undefined) content = { metrics: fetched, problem: "" };
     } catch (error) {
-      const isRemoved = error instanceof ApiError && error.status === 404;
+      const isRemoved = hasStatus(error, 404);
       content = { ...content, problem: isRemoved ? removedText : problemText(error) };
     }
     clearTimeout(timeout);

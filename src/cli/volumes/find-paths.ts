@@ -1,5 +1,5 @@
 import type { FoundPathJson } from "../../api/wire/cluster-volume.ts";
-import { ApiError } from "../../client/routes/api-error.ts";
+import { hasStatus } from "../../client/routes/api-error.ts";
 import type { FoundPaths } from "../../project/folders/host-paths.ts";
 import { objectNames, taskLabel } from "../output/tasks.ts";
 import { patiently } from "../patiently.ts";
@@ -19,7 +19,7 @@ export async function findPaths(session: Session, given: readonly string[]): Pro
       for (const one of await patiently(session, ask)) found.set(one.Path, one);
     }
   } catch (error) {
-    if (!(error instanceof ApiError && [403, 404, 501].includes(error.status))) throw error;
+    if (!hasStatus(error, 403, 404, 501)) throw error;
   }
   return found;
 }

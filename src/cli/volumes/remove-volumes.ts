@@ -1,7 +1,7 @@
 import type { RemovedCopiesJson } from "../../api/wire/cluster-volume.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { formatBytes } from "../../base/size.ts";
-import { ApiError } from "../../client/routes/api-error.ts";
+import { hasStatus } from "../../client/routes/api-error.ts";
 import { invalid } from "../../project/values/values.ts";
 import { nodeRefOf } from "../input/node-ref.ts";
 import { shortId } from "../output/units.ts";
@@ -24,7 +24,7 @@ export async function removeClusterVolumes(
       const { Copies } = await knowingVolumes(session.client.clusterVolumes.remove(name, { copy }));
       return copy === undefined ? name : Copies.map(copyLine).join("\n");
     } catch (error) {
-      if (options.force === true && error instanceof ApiError && error.status === 404) return name;
+      if (options.force === true && hasStatus(error, 404)) return name;
       throw error;
     }
   });

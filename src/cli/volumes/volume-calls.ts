@@ -1,5 +1,5 @@
 import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
-import { ApiError, hasReason } from "../../client/routes/api-error.ts";
+import { hasReason, ignoring } from "../../client/routes/api-error.ts";
 import { filterQuery, type Session } from "../session.ts";
 
 type FilterValues = Readonly<Record<string, readonly string[]>>;
@@ -14,12 +14,8 @@ export async function volumesIfKnown(
   session: Session,
   filters: FilterValues,
 ): Promise<ClusterVolumeJson[]> {
-  try {
-    return await session.client.clusterVolumes.list({ filters: filterQuery([], filters) });
-  } catch (error) {
-    if (error instanceof ApiError && [404, 501].includes(error.status)) return [];
-    throw error;
-  }
+  const call = session.client.clusterVolumes.list({ filters: filterQuery([], filters) });
+  return (await call.catch(ignoring(404, 501))) ?? [];
 }
 
 /** Awaits a call below /swarm/volumes, and explains the answer of a daemon that lacks the route. */

@@ -18,3 +18,14 @@ export class ApiError extends Error {
 export function hasReason(error: unknown, reason: ErrorReason): boolean {
   return error instanceof ApiError && error.reason === reason;
 }
+
+export function hasStatus(error: unknown, ...statuses: number[]): boolean {
+  return error instanceof ApiError && statuses.includes(error.status);
+}
+
+/** For `catch`: turns an error with one of the statuses into undefined, and passes others on. */
+export function ignoring(...statuses: number[]): (error: unknown) => undefined {
+  return (error) => {
+    if (!hasStatus(error, ...statuses)) throw error;
+  };
+}

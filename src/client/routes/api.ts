@@ -1,10 +1,5 @@
 import type { WhoAmIJson } from "../../api/wire/access.ts";
-import type {
-  ClusterVolumeJson,
-  FoundPathJson,
-  RemovedCopiesJson,
-  TransferStartedJson,
-} from "../../api/wire/cluster-volume.ts";
+import type * as volume from "../../api/wire/cluster-volume.ts";
 import type { IdJson } from "../../api/wire/common.ts";
 import type { ConfigJson } from "../../api/wire/config.ts";
 import type { ContainerSummaryJson } from "../../api/wire/container.ts";
@@ -12,62 +7,28 @@ import type { NodeDiskJson, NodePruneJson } from "../../api/wire/disks.ts";
 import type { DryRunResponseJson } from "../../api/wire/dry-run.ts";
 import type { FileVersionJson } from "../../api/wire/file-version.ts";
 import type { HostReportJson } from "../../api/wire/host-report.ts";
-import type {
-  DistributionJson,
-  ImageDeleteJson,
-  ImageHistoryJson,
-  ImageSummaryJson,
-} from "../../api/wire/image.ts";
+import type * as image from "../../api/wire/image.ts";
 import type { ClusterMetricsJson, MetricsHistoryJson } from "../../api/wire/metrics.ts";
 import type { NetworkCreateResponseJson, NetworkJson } from "../../api/wire/network.ts";
 import type { NetworkCheckJson } from "../../api/wire/network-check.ts";
 import type { NodeJson, NodeSpecJson } from "../../api/wire/node.ts";
 import { privilegesDryRunPath, type WithheldKeysJson } from "../../api/wire/privileges.ts";
-import type {
-  FailureJson,
-  ProblemsJson,
-  WebhookJson,
-  WebhookSpecJson,
-} from "../../api/wire/problem.ts";
+import type * as problem from "../../api/wire/problem.ts";
 import type { FilesFoundJson, FilesQueryJson } from "../../api/wire/project-files.ts";
-import type {
-  ReleaseCreatedJson,
-  ReleaseJson,
-  ReleaseOptionsJson,
-  ReleaseRequestJson,
-} from "../../api/wire/release.ts";
+import type * as release from "../../api/wire/release.ts";
 import type * as body from "../../api/wire/requests.ts";
 import type { MaintenanceJson, RouteListJson } from "../../api/wire/route.ts";
 import type { SecretJson } from "../../api/wire/secret.ts";
-import type {
-  ServiceCreateResponseJson,
-  ServiceJson,
-  ServiceSpecJson,
-  ServiceUpdateResponseJson,
-} from "../../api/wire/service.ts";
+import type * as service from "../../api/wire/service.ts";
 import type { SwarmJson, SwarmSpecJson, UnlockKeyJson } from "../../api/wire/swarm.ts";
 import type { AcmeJson, AcmeSetJson, SiteCaJson } from "../../api/wire/swarm-acme.ts";
 import type { AddressJson, AddressSpecJson } from "../../api/wire/swarm-address.ts";
 import type { RestoredSwarmJson } from "../../api/wire/swarm-backup.ts";
-import type {
-  CheckOrderJson,
-  RepositoryAccessJson,
-  RepositoryJson,
-  RepositoryRestoreJson,
-  RepositorySetJson,
-  RepositorySpecJson,
-  SavedSwarmJson,
-} from "../../api/wire/swarm-repository.ts";
+import type * as repo from "../../api/wire/swarm-repository.ts";
 import type { InfoJson, VersionInfoJson } from "../../api/wire/system.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
 import type { VolumeJson } from "../../api/wire/volume.ts";
-import type {
-  BackupStartedJson,
-  BackupStatusJson,
-  RestoreStartedJson,
-  VerifyStartedJson,
-  VolumeBackupJson,
-} from "../../api/wire/volume-backup.ts";
+import type * as backup from "../../api/wire/volume-backup.ts";
 import { Caller } from "./caller.ts";
 
 /** A typed method for each route that Skep's clients call. `Caller.at` says which arguments they take. */
@@ -94,9 +55,9 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
     backUp: this.at("/swarm/backup").postStream<Stream, Flags<"stale">>,
     restore: this.at("/swarm/restore").post<RestoredSwarmJson, Addresses & { upload: Upload }>,
     adopt: this.at("/swarm/adopt").postStream<Stream, { name: string; secrets: boolean }>,
-    problems: this.at("/swarm/problems").get<ProblemsJson>,
+    problems: this.at("/swarm/problems").get<problem.ProblemsJson>,
     metrics: this.at("/swarm/metrics").get<ClusterMetricsJson, MetricsQuery>,
-    paths: this.at("/swarm/paths").get<FoundPathJson[], Filtered>,
+    paths: this.at("/swarm/paths").get<volume.FoundPathJson[], Filtered>,
   };
   readonly acme = {
     inspect: this.at("/swarm/acme").get<AcmeJson>,
@@ -112,19 +73,25 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
     remove: this.at("/swarm/addresses/{name}").delete<void>,
   };
   readonly webhook = {
-    inspect: this.at("/swarm/webhook").get<WebhookJson>,
-    set: this.at("/swarm/webhook").send<WebhookJson, WebhookSpecJson>,
+    inspect: this.at("/swarm/webhook").get<problem.WebhookJson>,
+    set: this.at("/swarm/webhook").send<problem.WebhookJson, problem.WebhookSpecJson>,
     unset: this.at("/swarm/webhook").delete<void>,
-    test: this.at("/swarm/webhook/test").post<WebhookJson>,
+    test: this.at("/swarm/webhook/test").post<problem.WebhookJson>,
   };
   readonly repository = {
-    inspect: this.at("/swarm/repository").get<RepositoryJson>,
-    set: this.at("/swarm/repository").send<RepositorySetJson, Partial<RepositorySpecJson>>,
+    inspect: this.at("/swarm/repository").get<repo.RepositoryJson>,
+    set: this.at("/swarm/repository").send<
+      repo.RepositorySetJson,
+      Partial<repo.RepositorySpecJson>
+    >,
     unset: this.at("/swarm/repository").delete<void>,
-    backUp: this.at("/swarm/repository/backup").post<RepositoryJson, Flags<"images">>,
-    check: this.at("/swarm/repository/check").send<void, CheckOrderJson>,
-    list: this.at("/swarm/repository/list").send<SavedSwarmJson[], RepositoryAccessJson>,
-    restore: this.at("/swarm/repository/restore").send<RestoredSwarmJson, RepositoryRestoreJson>,
+    backUp: this.at("/swarm/repository/backup").post<repo.RepositoryJson, Flags<"images">>,
+    check: this.at("/swarm/repository/check").send<void, repo.CheckOrderJson>,
+    list: this.at("/swarm/repository/list").send<repo.SavedSwarmJson[], repo.RepositoryAccessJson>,
+    restore: this.at("/swarm/repository/restore").send<
+      RestoredSwarmJson,
+      repo.RepositoryRestoreJson
+    >,
   };
   readonly nodes = {
     list: this.at("/nodes").get<NodeJson[], Filtered>,
@@ -134,14 +101,10 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
     metrics: this.at("/nodes/{id}/metrics").get<MetricsHistoryJson, Texts<"seconds">>,
   };
   readonly services = {
-    list: this.at("/services").get<ServiceJson[], Filtered & Flags<"status">>,
-    inspect: this.at("/services/{id}").get<ServiceJson, Flags<"status">>,
-    create: this.at("/services/create").send<ServiceCreateResponseJson, ServiceSpecJson>,
-    update: this.at("/services/{id}/update").send<
-      ServiceUpdateResponseJson,
-      ServiceSpecJson,
-      UpdateQuery
-    >,
+    list: this.at("/services").get<service.ServiceJson[], Filtered & Flags<"status">>,
+    inspect: this.at("/services/{id}").get<service.ServiceJson, Flags<"status">>,
+    create: this.at("/services/create").send<service.ServiceCreateResponseJson, Spec>,
+    update: this.at("/services/{id}/update").send<Updated, Spec, UpdateQuery>,
     remove: this.at("/services/{id}").delete<void>,
     rebalance: this.at("/services/{id}/rebalance").post<void>,
     pause: this.at("/services/{id}/pause").post<void>,
@@ -150,10 +113,10 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
     start: this.at("/services/{id}/start").post<void>,
     run: this.at("/services/{id}/run").send<Created, body.RunJson>,
     logs: this.at("/services/{id}/logs").getStream<Stream, LogQuery>,
-    failures: this.at("/services/{id}/failures").get<FailureJson[]>,
+    failures: this.at("/services/{id}/failures").get<problem.FailureJson[]>,
     metrics: this.at("/services/{id}/metrics").get<MetricsHistoryJson, Texts<"seconds">>,
     dryRun: this.at("/services/dry-run").send<DryRunResponseJson, body.DryRunJson>,
-    withheld: this.at(privilegesDryRunPath).send<WithheldKeysJson, { Services: ServiceSpecJson[] }>,
+    withheld: this.at(privilegesDryRunPath).send<WithheldKeysJson, { Services: Spec[] }>,
   };
   readonly tasks = {
     list: this.at("/tasks").get<TaskJson[], Filtered>,
@@ -172,20 +135,13 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
     >,
   };
   readonly releases = {
-    listAll: this.at("/releases").get<ReleaseJson[]>,
-    list: this.at("/stacks/{name}/releases").get<ReleaseJson[]>,
-    inspect: this.at("/stacks/{name}/releases/{number}").get<ReleaseJson, Flags<"brief">>,
-    deploy: this.at("/stacks/{name}/releases").send<ReleaseCreatedJson, ReleaseRequestJson>,
-    tryDeploy: this.at("/stacks/{name}/releases/dry-run").send<
-      ReleaseCreatedJson,
-      ReleaseRequestJson
-    >,
-    rollBack: this.at("/stacks/{name}/rollback").send<ReleaseCreatedJson, ReleaseOptionsJson, To>,
-    tryRollBack: this.at("/stacks/{name}/rollback/dry-run").send<
-      ReleaseCreatedJson,
-      ReleaseOptionsJson,
-      To
-    >,
+    listAll: this.at("/releases").get<release.ReleaseJson[]>,
+    list: this.at("/stacks/{name}/releases").get<release.ReleaseJson[]>,
+    inspect: this.at("/stacks/{name}/releases/{number}").get<release.ReleaseJson, Flags<"brief">>,
+    deploy: this.at("/stacks/{name}/releases").send<Released, Deploy>,
+    tryDeploy: this.at("/stacks/{name}/releases/dry-run").send<Released, Deploy>,
+    rollBack: this.at("/stacks/{name}/rollback").send<Released, Rollback, To>,
+    tryRollBack: this.at("/stacks/{name}/rollback/dry-run").send<Released, Rollback, To>,
     cancel: this.at("/stacks/{name}/cancel").send<void, { Client: string }>,
     removeAll: this.at("/stacks/{name}/releases").delete<void>,
   };
@@ -212,40 +168,37 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
     prune: this.at("/volumes/prune").post<Pruned<"VolumesDeleted", string>, Filtered>,
   };
   readonly clusterVolumes = {
-    list: this.at("/swarm/volumes").get<ClusterVolumeJson[], Filtered>,
-    inspect: this.at("/swarm/volumes/{name}").get<ClusterVolumeJson[]>,
-    remove: this.at("/swarm/volumes/{name}").delete<RemovedCopiesJson, Texts<"copy">>,
-    prune: this.at("/swarm/volumes/prune").post<RemovedCopiesJson, Flags<"all" | "dryRun">>,
-    move: this.at("/swarm/volumes/{name}/move").post<TransferStartedJson, Texts<"node">>,
-    use: this.at("/swarm/volumes/{name}/use").post<TransferStartedJson, UseQuery>,
+    list: this.at("/swarm/volumes").get<volume.ClusterVolumeJson[], Filtered>,
+    inspect: this.at("/swarm/volumes/{name}").get<volume.ClusterVolumeJson[]>,
+    remove: this.at("/swarm/volumes/{name}").delete<volume.RemovedCopiesJson, Texts<"copy">>,
+    prune: this.at("/swarm/volumes/prune").post<volume.RemovedCopiesJson, Flags<"all" | "dryRun">>,
+    move: this.at("/swarm/volumes/{name}/move").post<volume.TransferStartedJson, Texts<"node">>,
+    use: this.at("/swarm/volumes/{name}/use").post<volume.TransferStartedJson, UseQuery>,
     files: this.at("/swarm/volumes/{name}/files").post<Created, Texts<"action" | "path" | "node">>,
   };
   readonly backups = {
-    listAll: this.at("/swarm/backups").get<VolumeBackupJson[], Flags<"all">>,
-    list: this.at("/swarm/volumes/{name}/backups").get<VolumeBackupJson[], Flags<"all">>,
-    status: this.at("/swarm/volumes/{name}/backup").get<BackupStatusJson>,
-    start: this.at("/swarm/volumes/{name}/backup").post<BackupStartedJson>,
-    restore: this.at("/swarm/volumes/{name}/restore").post<RestoreStartedJson, Restore>,
-    restoreInto: this.at("/swarm/volumes/{name}/restore/{target}").post<
-      RestoreStartedJson,
-      Restore
-    >,
-    verify: this.at("/swarm/volumes/{name}/verify").post<VerifyStartedJson, Texts<"at">>,
+    listAll: this.at("/swarm/backups").get<backup.VolumeBackupJson[], Flags<"all">>,
+    list: this.at("/swarm/volumes/{name}/backups").get<backup.VolumeBackupJson[], Flags<"all">>,
+    status: this.at("/swarm/volumes/{name}/backup").get<backup.BackupStatusJson>,
+    start: this.at("/swarm/volumes/{name}/backup").post<backup.BackupStartedJson>,
+    restore: this.at("/swarm/volumes/{name}/restore").post<Restoring, Restore>,
+    restoreInto: this.at("/swarm/volumes/{name}/restore/{target}").post<Restoring, Restore>,
+    verify: this.at("/swarm/volumes/{name}/verify").post<backup.VerifyStartedJson, Texts<"at">>,
     fetch: this.at("/swarm/volumes/{name}/fetch").postStream<Stream, Texts<"at" | "path">>,
   };
   readonly images = {
-    list: this.at("/images/json").get<ImageSummaryJson[], Filtered>,
+    list: this.at("/images/json").get<image.ImageSummaryJson[], Filtered>,
     inspect: this.at("/images/{name*}/json").get<object>,
-    history: this.at("/images/{name*}/history").get<ImageHistoryJson[]>,
-    resolve: this.at("/distribution/{name*}/json").get<DistributionJson>,
+    history: this.at("/images/{name*}/history").get<image.ImageHistoryJson[]>,
+    resolve: this.at("/distribution/{name*}/json").get<image.DistributionJson>,
     create: this.at("/images/create").postStream<Stream, ImageSource & { upload: Upload }>,
     commit: this.at("/commit").postStream<Stream, CommitQuery>,
     load: this.at("/images/load").postStream<Stream, Flags<"quiet"> & { upload: Upload }>,
     save: this.at("/images/get").getStream<Stream, { names: readonly string[] }>,
     push: this.at("/images/{name*}/push").postStream<Stream, Texts<"tag">>,
     tag: this.at("/images/{name*}/tag").post<void, Texts<"repo" | "tag">>,
-    remove: this.at("/images/{name*}").delete<ImageDeleteJson[], Force>,
-    prune: this.at("/images/prune").post<Pruned<"ImagesDeleted", ImageDeleteJson>, Filtered>,
+    remove: this.at("/images/{name*}").delete<image.ImageDeleteJson[], Force>,
+    prune: this.at("/images/prune").post<Pruned<"ImagesDeleted", image.ImageDeleteJson>, Filtered>,
     pruneBuildCache: this.at("/build/prune").post<Pruned<"CachesDeleted", string>>,
   };
   readonly containers = {
@@ -308,3 +261,9 @@ type ImageSource = Texts<
 type CommitQuery = Texts<"container" | "repo" | "author" | "comment" | "changes"> & Flags<"pause">;
 type Created = { Id: string };
 type Pruned<Key extends string, T> = Record<Key, T[] | null> & { SpaceReclaimed: number };
+type Spec = service.ServiceSpecJson;
+type Updated = service.ServiceUpdateResponseJson;
+type Released = release.ReleaseCreatedJson;
+type Rollback = release.ReleaseOptionsJson;
+type Deploy = release.ReleaseRequestJson;
+type Restoring = backup.RestoreStartedJson;

@@ -1,4 +1,5 @@
 import type { NetworkInterfaceInfo } from "node:os";
+import { because } from "../../api/syntax/reasons/kinds.ts";
 import { ClusterError } from "../../base/errors.ts";
 import {
   canonicalIp,
@@ -31,7 +32,11 @@ function chooseAdvertiseAddress(wanted: string, interfaces: Interfaces): Address
   const found = ownAddresses(interfaces);
   const [first, second] = found;
   if (first === undefined) {
-    throw new ClusterError("INVALID_ARGUMENT", "could not find the system's IP address");
+    throw new ClusterError(
+      "INVALID_ARGUMENT",
+      "could not find the system's IP address",
+      because("no-address"),
+    );
   }
   if (second !== undefined) {
     const list =
@@ -41,6 +46,7 @@ function chooseAdvertiseAddress(wanted: string, interfaces: Interfaces): Address
     throw new ClusterError(
       "INVALID_ARGUMENT",
       `could not choose an IP address to advertise since this system has multiple addresses ${list}`,
+      because("no-address"),
     );
   }
   return { ip: first.address, port: defaultSwarmPort };

@@ -1,9 +1,9 @@
 import { reasonHeader } from "../../api/syntax/reasons/kinds.ts";
-import { ApiError, hasReason } from "../../client/routes/api-error.ts";
+import { ApiError, hasReason, hasStatus } from "../../client/routes/api-error.ts";
 
 /** Whether the user lacks a right. */
 export function isRefusal(error: unknown): boolean {
-  return error instanceof ApiError && error.status === 403;
+  return hasStatus(error, 403);
 }
 
 /** Whether the daemon or the leader is too old for a request, or is not Skep's. */

@@ -1,5 +1,5 @@
 import type { ClusterChangesJson } from "../../api/wire/console.ts";
-import { ApiError } from "../../client/routes/api-error.ts";
+import { hasStatus } from "../../client/routes/api-error.ts";
 import { callConsole, serverGone } from "../api/client.ts";
 import { openSocket } from "../api/socket.ts";
 import { applyChanges, type Cluster, emptyCluster } from "./cluster.ts";
@@ -28,7 +28,7 @@ export async function followCluster(): Promise<never> {
       await receiveWhileVisible();
     } catch (error) {
       const problem = { title: "The console has lost its connection", detail: serverGone };
-      if (error instanceof ApiError && error.status === 401) refused.set(true);
+      if (hasStatus(error, 401)) refused.set(true);
       else cluster.set({ ...cluster.value, problem });
       await new Promise((resolve) => setTimeout(resolve, retryMs));
     }

@@ -1,7 +1,8 @@
+import { because } from "../../api/syntax/reasons/kinds.ts";
+import { ClusterError } from "../../base/errors.ts";
 import type { SitePair } from "../../gen/skep/SitePair.ts";
 import { stackOfSpec } from "../../model/releases.ts";
 import { timestampMs } from "../../model/time.ts";
-import { invalid } from "../../model/validate/common-checks.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import {
   certificateLabel,
@@ -26,9 +27,7 @@ export function checkNotServed(view: StoreView, name: string, nowMs: number): vo
     const served = view.get("certificate", host)?.served;
     if (served?.issuer !== "ISSUER_SECRET" || served.origin !== name) continue;
     if (ownFor(others, host, stackOfSpec(service.spec)).length > 0) continue;
-    throw invalid(
-      `secret '${name}' is in use as the certificate of ${host}`,
-      `remove that route first, or run "skep secret update --label-rm ${certificateLabel} ${name}"`,
-    );
+    const text = `secret '${name}' is in use as the certificate of ${host}: remove that route first, or run "skep secret update --label-rm ${certificateLabel} ${name}"`;
+    throw new ClusterError("INVALID_ARGUMENT", text, because("in-use"));
   }
 }

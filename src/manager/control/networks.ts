@@ -1,3 +1,4 @@
+import { because } from "../../api/syntax/reasons/kinds.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { newId } from "../../base/ids.ts";
 import type { Network } from "../../gen/skep/Network.ts";
@@ -109,6 +110,7 @@ function checkUnused(view: StoreView, network: Network): void {
     throw new ClusterError(
       "FAILED_PRECONDITION",
       `network ${network.id} is in use by service ${user.service.id}${user.note}`,
+      because("in-use"),
     );
   }
   for (const task of view.tasksOfService("")) {
@@ -117,6 +119,7 @@ function checkUnused(view: StoreView, network: Network): void {
       throw new ClusterError(
         "FAILED_PRECONDITION",
         `network ${network.id} is in use by task ${task.id}`,
+        because("in-use"),
       );
     }
   }

@@ -1,3 +1,4 @@
+import { because } from "../../api/syntax/reasons/kinds.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { newId } from "../../base/ids.ts";
 import type { ContentOutcome } from "../../gen/skep/ContentOutcome.ts";
@@ -163,5 +164,6 @@ function checkUnused(table: FileTable, name: string, services: readonly User[]):
   throw new ClusterError(
     "INVALID_ARGUMENT",
     `${table} '${name}' is in use by the following ${noun}: ${users.join(", ")}`,
+    because("in-use"),
   );
 }

@@ -1,3 +1,5 @@
+import { because } from "../../api/syntax/reasons/kinds.ts";
+import { ClusterError } from "../../base/errors.ts";
 import { keyText, parseHostKeys, parseLocation } from "../../base/restic/access.ts";
 import type { RepositoryAccess } from "../../gen/skep/RepositoryAccess.ts";
 import type { RepositorySpec } from "../../gen/skep/RepositorySpec.ts";
@@ -87,10 +89,8 @@ export function checkAccess(access: RepositoryAccess, suffix: "secret" | "file")
 export function checkNotForRepository(view: StoreView, name: string): void {
   const spec = view.cluster()?.repository?.spec;
   if (!Object.values(secretFields).some((field) => spec?.[field] === name)) return;
-  throw invalid(
-    `secret '${name}' is in use by the repository for backups`,
-    'name another one with "skep swarm repository set", or unset the repository',
-  );
+  const text = `secret '${name}' is in use by the repository for backups: name another one with "skep swarm repository set", or unset the repository`;
+  throw new ClusterError("INVALID_ARGUMENT", text, because("in-use"));
 }
 
 function problemOf(flag: string, text: string): string | undefined {

@@ -1,3 +1,4 @@
+import { because } from "../../api/syntax/reasons/kinds.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { RemovedCopy } from "../../gen/skep/RemovedCopy.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
@@ -71,7 +72,7 @@ export function copiesOfRef(view: StoreView, ref: string, services = servicesByV
 
 export function noSuchVolume(ref: string): ClusterError {
   const text = `no node has a volume ${ref.slice(0, 300)}: "skep volume ls --cluster" lists them`;
-  return new ClusterError("NOT_FOUND", text);
+  return new ClusterError("NOT_FOUND", text, because("no-volume"));
 }
 
 /** The one copy whose id begins with `copyRef`. Throws NOT_FOUND or INVALID_ARGUMENT. */

@@ -1,3 +1,4 @@
+import { because } from "../../api/syntax/reasons/kinds.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { Cluster } from "../../gen/skep/Cluster.ts";
 import type { Node } from "../../gen/skep/Node.ts";
@@ -39,6 +40,7 @@ export function requireOfNodes(nodes: Iterable<Node>, feature: Feature, subject:
   throw new ClusterError(
     "FAILED_PRECONDITION",
     `${subject}: ${who} a version of Skep without ${title}: upgrade ${them} to ${since} or later first`,
+    feature === "releases" ? because("no-releases") : {},
   );
 }
 

@@ -1,31 +1,12 @@
+import type { FileSpecJson, NetworkCreateJson } from "../../api/wire/requests.ts";
 import { defined } from "../../base/defined.ts";
 import { byText, objectName, stackLabels } from "../names.ts";
 import type { NetworkFields } from "../schema/decode-objects.ts";
 import type { StackFile, StackModel } from "../schema/stack-model.ts";
 
-/** Body of POST /networks/create. */
-export interface NetworkRequest {
-  readonly Name: string;
-  readonly Driver: string;
-  readonly Options: Readonly<Record<string, string>>;
-  readonly Internal: boolean;
-  readonly Attachable: boolean;
-  readonly EnableIPv6?: boolean;
-  readonly Labels: Readonly<Record<string, string>>;
-  readonly IPAM?: {
-    readonly Driver: string;
-    readonly Config: readonly { Subnet: string; Gateway?: string; IPRange?: string }[];
-  };
-}
-
-/** Body of POST /secrets/create and /configs/create. */
-export interface FileRequestJson {
-  readonly Name: string;
-  readonly Labels: Readonly<Record<string, string>>;
-  /** The content in base64. */
-  readonly Data: string;
-  readonly Templating?: { readonly Name: string };
-}
+export type NetworkRequest = With<NetworkCreateJson, "Driver" | "Options" | "Labels">;
+export type FileRequestJson = With<FileSpecJson, "Labels" | "Data">;
+type With<T, Key extends keyof T> = T & { readonly [K in Key]-?: NonNullable<T[K]> };
 
 /** Pure: the networks that the stack creates, which are those that its services use and that are not external. */
 export function networkRequests(stack: string, model: StackModel): NetworkRequest[] {

@@ -13,7 +13,7 @@ export function parseFilters(query: URLSearchParams, accepted: readonly string[]
   if (text === null || text.trim() === "") return filters;
   for (const [name, values] of Object.entries(parseObject(text))) {
     if (!accepted.includes(name))
-      throw badRequest(`invalid filter '${name}': use ${choicesOf(accepted)}`);
+      throw badRequest(`invalid filter '${name}': use ${choicesOf(accepted)}`, "unknown-filter");
     const list = filterValues(text, values);
     if (list.length > 0) filters.set(name, list);
   }

@@ -7,7 +7,7 @@ export function plainly(handler: Handler): Handler {
   return (request, context) =>
     handler(request, context).catch((error: unknown) => {
       throw isClusterError(error, "FAILED_PRECONDITION")
-        ? badRequest(error.message)
+        ? badRequest(error.message, fromLocal(error).reason)
         : fromLocal(error);
     });
 }

@@ -45,6 +45,9 @@ export type ErrorReason =
 /** The header of a response that has its ErrorReason. The body stays as Docker's. */
 export const reasonHeader = "skep-reason";
 
+/** The options of a ClusterError whose reason reaches the client, also from the leader. */
+export const because = (reason: ErrorReason) => ({ details: { reason } });
+
 export interface TaskReasonFacts {
   readonly kind: TaskReasonKind;
   readonly fullSubnets?: string[] | undefined;

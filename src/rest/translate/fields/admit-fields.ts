@@ -42,6 +42,7 @@ function refusal(path: string, row: Row, value: unknown): HttpError {
   return new HttpError(
     501,
     `${fieldWithFlag(shown(path))}${asked} is not supported by this daemon${why}`,
+    "unsupported-field",
   );
 }
 
