@@ -125,3 +125,7 @@ export interface ReleaseCreatedJson {
   readonly Unchanged: boolean;
   readonly Warnings: readonly string[];
 }
+
+export function isUnderWay({ State }: ReleaseJson): boolean {
+  return State === "deploying" || State === "undoing";
+}

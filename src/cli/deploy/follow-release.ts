@@ -1,11 +1,11 @@
-import type { ReleaseJson, ReleaseProgressJson } from "../../api/wire/release.ts";
+import { isUnderWay, type ReleaseJson, type ReleaseProgressJson } from "../../api/wire/release.ts";
 import { errorMessage } from "../../base/errors.ts";
 import { Interrupted } from "../exit-code.ts";
 import { Progress } from "../output/progress.ts";
 import { patiently } from "../patiently.ts";
 import { pacedPause } from "../pause.ts";
 import type { Session } from "../session.ts";
-import { getRelease, isUnderWay, listReleases } from "../stacks/release-calls.ts";
+import { getRelease, listReleases } from "../stacks/release-calls.ts";
 import { escapeControlInLines } from "../text/escape-control.ts";
 import { readLapses } from "./serving.ts";
 

@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import type { ReleaseCreatedJson } from "../../api/wire/release.ts";
+import { isUnderWay, type ReleaseCreatedJson } from "../../api/wire/release.ts";
 import { changesBetween, changesOfRelease } from "../../project/plan/object-changes.ts";
 import type { StackPlan } from "../../project/plan/plan-stack.ts";
 import { invalid, parseDuration } from "../../project/values/values.ts";
@@ -9,13 +9,7 @@ import { reportUnchecked } from "../plan/unchecked-images.ts";
 import { chosenStack, type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
 import { ofProject, stackAndReleases } from "../project/stack-and-services.ts";
 import { type OpenSession, printList, type Session } from "../session.ts";
-import {
-  cancelRelease,
-  createRelease,
-  getRelease,
-  isUnderWay,
-  listReleases,
-} from "../stacks/release-calls.ts";
+import { cancelRelease, createRelease, getRelease, listReleases } from "../stacks/release-calls.ts";
 import { escapeControlInLines } from "../text/escape-control.ts";
 import { checkFormat, formatHelp } from "../text/list.ts";
 import { type DiffSession, diffSession } from "./diff-json.ts";

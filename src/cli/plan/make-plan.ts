@@ -1,4 +1,5 @@
 import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
+import { requireFeature } from "../../client/connection/daemon-features.ts";
 import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
 import { missingExternals, planStack, type StackPlan } from "../../project/plan/plan-stack.ts";
 import { serviceSpecs, withUpSteps } from "../../project/plan/present-services.ts";
@@ -17,7 +18,6 @@ import { pinImage } from "../service/pin-image.ts";
 import type { Session } from "../session.ts";
 import { readState } from "../stacks/stack-state.ts";
 import { warnOfMissingVolumes } from "./external-volumes.ts";
-import { requireSwitch } from "./require-switch.ts";
 import { withholdPrivileges } from "./withhold.ts";
 
 /** Reads the state of the cluster and plans the deployment of the model. Rejects when an external object is missing. */
@@ -38,7 +38,10 @@ export async function makePlan(
   const unchecked = new Set<string>();
   const resolved = await resolveImages(session, specs, state.services, when, built, unchecked);
   const plan = withUpSteps(stack, model, planStack(stack, model, resolved, state));
-  await requireSwitch(session.client, plan.toEncrypt ?? []);
+  if (plan.toEncrypt !== undefined) {
+    const text = `network ${plan.toEncrypt[0]} exists without encryption, and the daemon at ${session.client.host} cannot change that: upgrade the swarm first`;
+    await requireFeature(session.client, "private-traffic", text);
+  }
   return await withFailedJobs(session, {
     ...plan,
     uncheckedImages: [...unchecked],

@@ -1,9 +1,8 @@
 import { addressLabel } from "../../api/syntax/port-addresses/address-label.ts";
 import { addressesOverlap } from "../../api/syntax/port-addresses/port-address.ts";
 import type { PortJson, ServiceSpecJson } from "../../api/wire/service.ts";
-import { ClusterError } from "../../base/errors.ts";
 import type { ApiClient } from "../../client/connection/client.ts";
-import { daemonHas } from "../../client/connection/daemon-features.ts";
+import { requireFeature } from "../../client/connection/daemon-features.ts";
 
 /** Throws FAILED_PRECONDITION if a spec has ports with addresses, and the daemon would open them on all addresses. */
 export async function requirePortAddresses(
@@ -11,11 +10,9 @@ export async function requirePortAddresses(
   specs: readonly ServiceSpecJson[],
 ): Promise<void> {
   const bound = specs.find((spec) => hasAddresses(spec) || addressLabel in (spec.Labels ?? {}));
-  if (bound === undefined || (await daemonHas(client, "port-addresses"))) return;
-  throw new ClusterError(
-    "FAILED_PRECONDITION",
-    `service ${bound.Name} has a port with an address, which the daemon at ${client.host} would publish on all addresses: upgrade it first`,
-  );
+  if (bound === undefined) return;
+  const text = `service ${bound.Name} has a port with an address, which the daemon at ${client.host} would publish on all addresses: upgrade it first`;
+  await requireFeature(client, "port-addresses", text);
 }
 
 /** Pure: the spec for an update of `present`. The daemon keeps the addresses of ports unless the spec names some. */

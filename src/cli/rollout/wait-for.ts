@@ -9,8 +9,8 @@ import { Progress as ShownProgress } from "../output/progress.ts";
 import { pause } from "../pause.ts";
 import { filterQuery, type Session } from "../session.ts";
 import { convergenceOf } from "./convergence.ts";
+import { observe } from "./observe.ts";
 import { taskFailure } from "./task-failure.ts";
-import { upToDateTasks } from "./up-to-date-tasks.ts";
 
 const pollMs = 300;
 
@@ -74,9 +74,7 @@ export async function progressOf(
   id: string,
   condition: NonNullable<Dependency["condition"]>,
 ): Promise<Progress> {
-  const service = await session.client.services.inspect(id, { status: true });
-  const tasks = await upToDateTasks(session, id);
-  const nodes = await session.client.nodes.list();
+  const { service, tasks, nodes } = await observe(session, id);
   return conditionProgress(condition, service, tasks, nodes);
 }
 

@@ -7,8 +7,8 @@ import { pacedPause } from "../pause.ts";
 import type { Session } from "../session.ts";
 import { type Convergence, convergenceOf } from "./convergence.ts";
 import { isJob } from "./judge.ts";
+import { observe } from "./observe.ts";
 import { taskFailure } from "./task-failure.ts";
-import { upToDateTasks } from "./up-to-date-tasks.ts";
 
 const pollMs = 200;
 const defaultMonitorMs = 5_000;
@@ -38,12 +38,12 @@ export async function waitForService(
   let rolledBackFor: string | undefined;
   const pause = pacedPause(session.interrupted, pollMs);
   for (;;) {
-    const observed = await patiently(session, () => observe(session, serviceId));
-    const { service, state } = observed;
+    const { service, tasks, nodes } = await patiently(session, () => observe(session, serviceId));
+    const state = convergenceOf(service, tasks, nodes);
     if (service.Stopped) return session.print(`Service ${service.Spec.Name} is stopped`);
     if (isScheduled(service.Spec.Labels ?? {}) && options.force !== true) return;
     if (!options.quiet) progress.show(linesOf(state, session.terminal));
-    await throwFailure(session, observed);
+    await throwFailure(session, service, state, tasks.length > 0);
     stableSince = state.converged ? (stableSince ?? session.now()) : undefined;
     const { Spec, UpdateStatus } = service;
     // The message has the reason only while the rollback runs.
@@ -72,7 +72,9 @@ export async function waitForService(
 
 async function throwFailure(
   session: Session,
-  { service, state, hasTasks }: Observation,
+  service: ServiceJson,
+  state: Convergence,
+  hasTasks: boolean,
 ): Promise<void> {
   if (state.failure !== undefined)
     throw await taskFailure(session, state.failure, updateReason(service)?.taskId);
@@ -82,19 +84,6 @@ async function throwFailure(
     service.Spec.Mode.Global !== undefined && !hasTasks && Standing.State === "down";
   if (Standing.GivenUpTaskID !== "" || hasNoNode)
     throw await taskFailure(session, Standing.Problem, Standing.GivenUpTaskID);
-}
-
-interface Observation {
-  readonly service: ServiceJson;
-  readonly state: Convergence;
-  readonly hasTasks: boolean;
-}
-
-async function observe(session: Session, serviceId: string): Promise<Observation> {
-  const service = await session.client.services.inspect(serviceId, { status: true });
-  const tasks = await upToDateTasks(session, serviceId);
-  const nodes = await session.client.nodes.list();
-  return { service, state: convergenceOf(service, tasks, nodes), hasTasks: tasks.length > 0 };
 }
 
 // Outside a terminal, only the total, the transfers of images and the errors are printed.

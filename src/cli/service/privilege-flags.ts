@@ -8,9 +8,8 @@ import {
 } from "../../api/syntax/privileges/device-requests.ts";
 import type { ContainerSpecJson } from "../../api/wire/service.ts";
 import { defined } from "../../base/defined.ts";
-import { ClusterError } from "../../base/errors.ts";
 import type { ApiClient } from "../../client/connection/client.ts";
-import { daemonHas } from "../../client/connection/daemon-features.ts";
+import { requireFeature } from "../../client/connection/daemon-features.ts";
 import { changedList } from "../../project/values/lists.ts";
 import { privilegeSettingsOf, setPrivileges } from "../../project/values/privilege-settings.ts";
 import {
@@ -71,11 +70,9 @@ export function applyPrivilegeFlags(container: ContainerSpecJson, flags: Privile
 export async function checkDaemonHasFlags(client: ApiClient, flags: PrivilegeFlags): Promise<void> {
   const { privileged, gpus, pid, shmSize, device, deviceAdd, securityOpt, securityOptAdd } = flags;
   const given = [privileged, gpus, pid, shmSize, device, deviceAdd, securityOpt, securityOptAdd];
-  if (!given.some(Boolean) || (await daemonHas(client, "privileges"))) return;
-  throw new ClusterError(
-    "FAILED_PRECONDITION",
-    `the daemon at ${client.host} has no devices, privileges or security options for services: upgrade it first`,
-  );
+  if (!given.some(Boolean)) return;
+  const text = `the daemon at ${client.host} has no devices, privileges or security options for services: upgrade it first`;
+  await requireFeature(client, "privileges", text);
 }
 
 /** What `--device-rm` names: the path in the container, or the CDI name. */

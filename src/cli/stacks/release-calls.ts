@@ -1,10 +1,11 @@
 import { randomUUID } from "node:crypto";
 import { hostname, userInfo } from "node:os";
-import type {
-  ReleaseCreatedJson,
-  ReleaseJson,
-  ReleaseOptionsJson,
-  ReleaseRequestJson,
+import {
+  isUnderWay,
+  type ReleaseCreatedJson,
+  type ReleaseJson,
+  type ReleaseOptionsJson,
+  type ReleaseRequestJson,
 } from "../../api/wire/release.ts";
 import { ApiError, hasReason } from "../../client/routes/api-error.ts";
 import { patiently } from "../patiently.ts";
@@ -65,10 +66,6 @@ export function checkNoneUnderWay([newest]: readonly ReleaseJson[]): void {
   throw new Error(
     `release ${number} of stack ${Stack}, by ${User}, is being deployed; try again when it has ended, or undo it with \`skep stack rollback ${Stack}\``,
   );
-}
-
-export function isUnderWay({ State }: ReleaseJson): boolean {
-  return State === "deploying" || State === "undoing";
 }
 
 /** Whether an error says that the daemon or one of the managers has no releases. */

@@ -1,6 +1,6 @@
 import { encryptedLabel, parseSenders, sendersLabel } from "../../api/syntax/network-settings.ts";
 import { ClusterError } from "../../base/errors.ts";
-import { daemonHas } from "../../client/connection/daemon-features.ts";
+import { requireFeature } from "../../client/connection/daemon-features.ts";
 import { parseBoolean } from "../../project/values/values.ts";
 import type { Session } from "../session.ts";
 
@@ -29,9 +29,8 @@ export function parseEncrypted(value: string | boolean): boolean {
 /** Throws if the daemon would store the flags' labels without effect. */
 export async function requireNetworkFlags({ client }: Session, flags: NetworkFlags): Promise<void> {
   if (Object.keys(networkLabels(flags)).length === 0) return;
-  if (await daemonHas(client, "private-traffic")) return;
   const text = `the daemon at ${client.host} has neither --encrypted nor --data-path-from: upgrade it first`;
-  throw new ClusterError("FAILED_PRECONDITION", text);
+  await requireFeature(client, "private-traffic", text);
 }
 
 /** Throws unless these overlay networks, or all, are encrypted. A leader of an earlier version ignores the request. */

@@ -1,8 +1,9 @@
 import { useEffect, useState } from "preact/hooks";
-import type {
-  ReleaseJson,
-  ReleaseProgressJson,
-  ReleaseServiceJson,
+import {
+  isUnderWay,
+  type ReleaseJson,
+  type ReleaseProgressJson,
+  type ReleaseServiceJson,
 } from "../../api/wire/release.ts";
 import { api } from "../api/daemon.ts";
 import { LogLines } from "../components/log-lines.tsx";
@@ -16,7 +17,7 @@ import { href } from "../shell/location.ts";
 import { useCluster } from "../state/live.ts";
 import { useLoaded, usePolled } from "../state/use-polled.ts";
 import { ReleaseChanges } from "./release-changes.tsx";
-import { isUnderWay, releaseHealth } from "./release-state.ts";
+import { releaseHealth } from "./release-state.ts";
 import { GoBack } from "./roll-back.tsx";
 
 const actions: Readonly<Record<ReleaseServiceJson["Action"], string>> = {

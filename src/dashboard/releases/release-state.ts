@@ -29,10 +29,6 @@ export function releaseHealth(
   return isServing ? { tone: "good", text: "serving" } : { tone: "bad", text: "not serving" };
 }
 
-export function isUnderWay({ State }: ReleaseJson): boolean {
-  return State === "deploying" || State === "undoing";
-}
-
 /** Pure: the services, secrets and configs that a release has created (+), removed (−) or changed. */
 export function changedNames({ Stack, Services, Secrets, Configs }: ReleaseJson): string[] {
   const short = (name: string) =>
