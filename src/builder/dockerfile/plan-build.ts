@@ -1,7 +1,7 @@
 import { declareArguments, predefinedArguments, undeclaredArguments } from "./arguments.ts";
-import { contextPaths, coveringPaths } from "./context-paths.ts";
 import { type Dockerfile, parseDockerfile } from "./instructions.ts";
 import type { Action, BuildPlan, Mount, PlanOptions, Root, Stage } from "./plan.ts";
+import { contextPaths, coveringPaths } from "./reads.ts";
 import { atLine, Effort, quoted } from "./refusals.ts";
 import { StagePlanner } from "./stage-planner.ts";
 import { expandWord } from "./variables.ts";

@@ -1,10 +1,10 @@
 import { ClusterError } from "../../base/errors.ts";
+import { PathFilter } from "../../base/file-selection/glob.ts";
 import { readTextInRoot } from "../../base/kernel/open-in-root.ts";
 import type { CopyAction, MkdirAction } from "../dockerfile/plan.ts";
 import { copySource, type Destination } from "./copy-source.ts";
 import { digestSources } from "./digest-sources.ts";
 import type { SourceRoot } from "./file-operations.ts";
-import { PathFilter } from "./glob.ts";
 import { KnownDigests } from "./known-digests.ts";
 import { fileError, makeFolders } from "./open-folders.ts";
 import { lookupOwner } from "./owners.ts";

@@ -1,8 +1,8 @@
 import { closeSync, lstatSync, readdirSync } from "node:fs";
 import { posix } from "node:path";
 import { ClusterError } from "../../base/errors.ts";
+import { Glob, hasWildcard, PathFilter } from "../../base/file-selection/glob.ts";
 import type { SourceRoot } from "./file-operations.ts";
-import { Glob, hasWildcard, PathFilter } from "./glob.ts";
 import { inFolder, openFolder } from "./open-folders.ts";
 import { type BytePath, resolveBytePath, statInRoot, textOf, toBytePath } from "./resolve-path.ts";
 

@@ -3,8 +3,8 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { EntryJson } from "../../api/wire/build-session.ts";
 import { decodeLeniently } from "../../base/decode-text.ts";
-import { Dockerignore } from "../../base/dockerignore.ts";
 import { ClusterError, errnoCode, errorMessage } from "../../base/errors.ts";
+import { Dockerignore } from "../../base/file-selection/dockerignore.ts";
 
 /** A folder with the text of its ignore file. */
 export interface LocalContext {

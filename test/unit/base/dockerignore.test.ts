@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Dockerignore } from "../../../src/base/dockerignore.ts";
+import { Dockerignore } from "../../../src/base/file-selection/dockerignore.ts";
 
 describe(".dockerignore", () => {
   for (const { rules, ignored, sent } of [

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { variableValue } from "../../../src/api/syntax/secret-value.ts";
 import { cleanPem, decodeLeniently } from "../../../src/base/decode-text.ts";
-import { ignorePatterns } from "../../../src/base/dockerignore.ts";
+import { ignorePatterns } from "../../../src/base/file-selection/dockerignore.ts";
 import { splitPem } from "../../../src/ca/x509/pem.ts";
 import { OutsideCa } from "../../support/certificates/site-certificates.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
+import { Glob, PathFilter } from "../../../src/base/file-selection/glob.ts";
 import { changeMode } from "../../../src/builder/files/change-mode.ts";
 import { findRevision } from "../../../src/builder/files/git-repository.ts";
-import { Glob, PathFilter } from "../../../src/builder/files/glob.ts";
 import { lookupOwner } from "../../../src/builder/files/owners.ts";
 
 describe("the patterns of COPY", () => {

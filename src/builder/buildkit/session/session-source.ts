@@ -1,8 +1,8 @@
 import { posix } from "node:path";
 import { Duplex, Readable } from "node:stream";
 import { decodeLeniently } from "../../../base/decode-text.ts";
-import { ignorePatterns } from "../../../base/dockerignore.ts";
 import { ClusterError } from "../../../base/errors.ts";
+import { ignorePatterns } from "../../../base/file-selection/dockerignore.ts";
 import { type BuildSource, buildTextBytesMax } from "../../../model/images/build-request.ts";
 import type { OfferedEntry as Entry, OfferedFolder } from "../../../model/images/offered-folder.ts";
 import type { RegistryAuth } from "../../../model/images/registry-auth.ts";

@@ -1,5 +1,5 @@
 import { posix } from "node:path";
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError } from "../errors.ts";
 
 interface Token {
   readonly accepts: (character: string) => boolean;

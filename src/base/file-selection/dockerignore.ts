@@ -1,5 +1,5 @@
 import { posix } from "node:path";
-import { ClusterError } from "./errors.ts";
+import { ClusterError } from "../errors.ts";
 
 interface Rule {
   /** Whether the line begins with "!", and so includes files again. */
