@@ -19,128 +19,140 @@ interface Group {
 const flagsWithValue = ["-H", "--host", "-c", "--context", "--tlscacert", "--tlscert", "--tlskey"];
 
 // Only the group that the command line names is loaded, which keeps `skep --help` fast.
-const groups: readonly Group[] = [
-  {
-    words: { deploy: "Build and deploy the project in this folder, and go back if that fails" },
-    load: async () => (await import("./commands/deploy.ts")).addDeployCommand,
-  },
-  {
-    words: { rollback: "Return the project's stack to an earlier release" },
-    load: async () => (await import("./deploy/stack-releases.ts")).addRollback,
-  },
-  {
-    words: { adopt: "Copy a Compose project or a stack from the Docker on the nodes' hosts" },
-    load: async () => (await import("./adopt/adopt-command.ts")).addAdoptCommand,
-  },
-  {
-    words: { swarm: "Manage the swarm" },
-    load: async () => (await import("./commands/swarm.ts")).addSwarmCommands,
-  },
-  {
-    words: { node: "Manage the nodes of the swarm" },
-    load: async () => (await import("./commands/node.ts")).addNodeCommands,
-  },
-  {
-    words: { service: "Manage services" },
-    load: async () => (await import("./commands/service.ts")).addServiceCommands,
-  },
-  {
-    words: { stack: "Manage stacks of services from compose files" },
-    load: async () => (await import("./commands/stack.ts")).addStackCommands,
-  },
-  {
-    words: { status: "List what is wrong in the swarm, and exit with 1 if anything is" },
-    load: async () => (await import("./commands/status.ts")).addStatusCommand,
-  },
-  {
-    words: { top: "Show the resource usage and traffic of services, nodes and tasks" },
-    load: async () => (await import("./commands/top.ts")).addTopCommand,
-  },
-  {
-    words: { network: "Manage networks" },
-    load: async () => (await import("./commands/network.ts")).addNetworkCommands,
-  },
-  {
-    words: { route: "Show the host names that lead to services" },
-    load: async () => (await import("./commands/route.ts")).addRouteCommands,
-  },
-  {
-    words: { secret: "Manage secrets" },
-    load: async () => (await import("./commands/secrets-and-configs.ts")).addSecretCommands,
-  },
-  {
-    words: { config: "Manage configs" },
-    load: async () => (await import("./commands/secrets-and-configs.ts")).addConfigCommands,
-  },
-  {
-    words: { volume: "Manage the volumes of this node and of the cluster" },
-    load: async () => (await import("./commands/volume.ts")).addVolumeCommands,
-  },
-  {
-    words: {
-      image: "Manage the images of this node",
-      images: "List images",
-      load: "Load images from an archive",
-      pull: "Pull an image from its registry",
-      push: "Push an image to its registry",
-      save: "Write images to an archive",
-      import: "Make an image from a tar archive of files",
-      commit: "Make an image from a container of this node",
-      tag: "Add a name to an image",
-      history: "Show the steps that made an image",
-      rmi: "Remove images",
+const groupsByPurpose: Readonly<Record<string, readonly Group[]>> = {
+  "Deploy a project:": [
+    {
+      words: { deploy: "Build and deploy the project in this folder, and go back if that fails" },
+      load: async () => (await import("./commands/deploy.ts")).addDeployCommand,
     },
-    load: async () => (await import("./commands/image.ts")).addImageCommands,
-  },
-  {
-    words: {
-      build: "Build an image from a Dockerfile",
-      builder: "Manage the build cache of this node",
+    {
+      words: { rollback: "Return the project's stack to an earlier release" },
+      load: async () => (await import("./deploy/stack-releases.ts")).addRollback,
     },
-    load: async () => (await import("./commands/build.ts")).addBuildCommands,
-  },
-  {
-    words: { login: "Log in to a registry", logout: "Log out of a registry" },
-    load: async () => (await import("./commands/login.ts")).addLoginCommands,
-  },
-  {
-    words: {
-      ps: "List the containers of this node",
-      exec: "Run a command in a running container of this node",
-      logs: "Show the logs of a container of this node",
-      inspect: "Show details of containers on this node",
+    {
+      words: { stack: "Manage stacks of services from compose files" },
+      load: async () => (await import("./commands/stack.ts")).addStackCommands,
     },
-    load: async () => (await import("./commands/container.ts")).addContainerCommands,
-  },
-  {
-    words: {
-      version: "Show the versions of the client and the daemon",
-      info: "Show information about this node",
-      events: "Show events of this node and the swarm as they happen",
+    {
+      words: { adopt: "Copy a Compose project or a stack from the Docker on the nodes' hosts" },
+      load: async () => (await import("./adopt/adopt-command.ts")).addAdoptCommand,
     },
-    load: async () => (await import("./commands/system.ts")).addSystemCommands,
-  },
-  {
-    words: { dashboard: "Open the console of the swarm in a browser" },
-    load: async () => (await import("./commands/dashboard.ts")).addDashboardCommand,
-  },
-  {
-    words: { system: "Diagnose this node, or connect to its API" },
-    load: async () => (await import("./commands/system-group.ts")).addSystemGroup,
-  },
-  {
-    words: { access: "Make certificates for the API, and show your rights" },
-    load: async () => (await import("./access/access-commands.ts")).addAccessCommands,
-  },
-  {
-    words: { context: "Manage contexts, which are named connections to daemons" },
-    load: async () => (await import("./commands/context.ts")).addContextCommands,
-  },
-  {
-    words: { completion: "Print a script for shell completion" },
-    load: async () => (await import("./commands/completion.ts")).addCompletionCommands,
-  },
-];
+  ],
+  "Set up a cluster:": [
+    {
+      words: { swarm: "Manage the swarm" },
+      load: async () => (await import("./commands/swarm.ts")).addSwarmCommands,
+    },
+    {
+      words: { node: "Manage the nodes of the swarm" },
+      load: async () => (await import("./commands/node.ts")).addNodeCommands,
+    },
+    {
+      words: { context: "Manage contexts, which are named connections to daemons" },
+      load: async () => (await import("./commands/context.ts")).addContextCommands,
+    },
+    {
+      words: { access: "Make certificates for the API, and show your rights" },
+      load: async () => (await import("./access/access-commands.ts")).addAccessCommands,
+    },
+  ],
+  "Run services:": [
+    {
+      words: { service: "Manage services" },
+      load: async () => (await import("./commands/service.ts")).addServiceCommands,
+    },
+    {
+      words: { route: "Show the host names that lead to services" },
+      load: async () => (await import("./commands/route.ts")).addRouteCommands,
+    },
+    {
+      words: { volume: "Manage the volumes of this node and of the cluster" },
+      load: async () => (await import("./commands/volume.ts")).addVolumeCommands,
+    },
+    {
+      words: { network: "Manage networks" },
+      load: async () => (await import("./commands/network.ts")).addNetworkCommands,
+    },
+    {
+      words: { secret: "Manage secrets" },
+      load: async () => (await import("./commands/secrets-and-configs.ts")).addSecretCommands,
+    },
+    {
+      words: { config: "Manage configs" },
+      load: async () => (await import("./commands/secrets-and-configs.ts")).addConfigCommands,
+    },
+  ],
+  "See what is going on:": [
+    {
+      words: { status: "List what is wrong in the swarm, and exit with 1 if anything is" },
+      load: async () => (await import("./commands/status.ts")).addStatusCommand,
+    },
+    {
+      words: { top: "Show the resource usage and traffic of services, nodes and tasks" },
+      load: async () => (await import("./commands/top.ts")).addTopCommand,
+    },
+    {
+      words: { dashboard: "Open the console of the swarm in a browser" },
+      load: async () => (await import("./commands/dashboard.ts")).addDashboardCommand,
+    },
+    {
+      words: {
+        ps: "List the containers of this node",
+        exec: "Run a command in a service, or in a container of this node",
+        logs: "Show the logs of a service, or of a container of this node",
+        inspect: "Show details of containers on this node",
+      },
+      load: async () => (await import("./commands/container.ts")).addContainerCommands,
+    },
+    {
+      words: {
+        version: "Show the versions of the client and the daemon",
+        info: "Show information about this node",
+        events: "Show events of this node and the swarm as they happen",
+      },
+      load: async () => (await import("./commands/system.ts")).addSystemCommands,
+    },
+    {
+      words: { system: "Diagnose this node, or connect to its API" },
+      load: async () => (await import("./commands/system-group.ts")).addSystemGroup,
+    },
+  ],
+  "Work with images:": [
+    {
+      words: {
+        build: "Build an image from a Dockerfile",
+        builder: "Manage the build cache of this node",
+      },
+      load: async () => (await import("./commands/build.ts")).addBuildCommands,
+    },
+    {
+      words: {
+        image: "Manage the images of this node",
+        images: "List images",
+        load: "Load images from an archive",
+        pull: "Pull an image from its registry",
+        push: "Push an image to its registry",
+        save: "Write images to an archive",
+        import: "Make an image from a tar archive of files",
+        commit: "Make an image from a container of this node",
+        tag: "Add a name to an image",
+        history: "Show the steps that made an image",
+        rmi: "Remove images",
+      },
+      load: async () => (await import("./commands/image.ts")).addImageCommands,
+    },
+    {
+      words: { login: "Log in to a registry", logout: "Log out of a registry" },
+      load: async () => (await import("./commands/login.ts")).addLoginCommands,
+    },
+  ],
+  "Get help:": [
+    {
+      words: { completion: "Print a script for shell completion" },
+      load: async () => (await import("./commands/completion.ts")).addCompletionCommands,
+    },
+  ],
+};
 
 /**
  * Builds the program with the commands that `argv` needs. Other commands have only a name and help, for suggestions.
@@ -168,15 +180,19 @@ export async function makeProgram(
     .exitOverride();
   const chosen = firstWord(argv);
   const openSession = (): ReturnType<OpenSession> => open(endpointOf(program));
-  for (const group of groups) {
-    if (chosen !== undefined && Object.hasOwn(group.words, chosen)) {
-      (await group.load())(program, openSession);
-    } else {
-      for (const [word, text] of Object.entries(group.words)) {
-        program.command(word).description(text);
+  for (const [purpose, groups] of Object.entries(groupsByPurpose)) {
+    program.commandsGroup(purpose);
+    for (const group of groups) {
+      if (chosen !== undefined && Object.hasOwn(group.words, chosen)) {
+        (await group.load())(program, openSession);
+      } else {
+        for (const [word, text] of Object.entries(group.words)) {
+          program.command(word).description(text);
+        }
       }
     }
   }
+  program.helpCommand(true);
   if (chosen !== undefined && hintForDockerCommand(chosen, "") !== undefined) {
     const hint = (): string => hintForDockerCommand(chosen, endpointOf(program).host) ?? "";
     program.addCommand(dockerOnlyCommand(chosen, hint), { hidden: true });

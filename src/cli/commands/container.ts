@@ -2,7 +2,10 @@ import type { Command } from "commander";
 import { addInspect } from "../output/inspect.ts";
 import { copyLogs, type LogFlags } from "../output/logs.ts";
 import { formatAge, shortId } from "../output/units.ts";
+import { serviceInsteadOfContainer } from "../project/short-names.ts";
 import { addExec } from "../relay/exec.ts";
+import { taskIdOf } from "../relay/service-exec.ts";
+import { showLogs } from "../service/logs.ts";
 import {
   collect,
   filterQuery,
@@ -48,13 +51,17 @@ export function addContainerCommands(program: Command, open: OpenSession): void 
     .option("-q, --quiet", "print only IDs")
     .action(async (options: ListOptions) => list(open(), options));
   addExec(program, open, {
-    description: "Run a command in a running container of this node",
+    description: "Run a command in a service, or in a container of this node",
     argument: "<container>",
-    find: async (_session, id) => ({ kind: "containers", id }),
+    async find(session, name) {
+      const service = await serviceInsteadOfContainer(session, name);
+      if (service === undefined) return { kind: "containers", id: name };
+      return { kind: "tasks", id: await taskIdOf(session, service) };
+    },
   });
   program
     .command("logs")
-    .description("Show the logs of a container of this node")
+    .description("Show the logs of a service, or of a container of this node")
     .argument("<container>")
     .option("-f, --follow", "keep showing new lines")
     .option("--since <time>", "first time to show: RFC 3339, or a duration before now such as 10m")
@@ -62,8 +69,18 @@ export function addContainerCommands(program: Command, open: OpenSession): void 
     .option("-n, --tail <n>", "number of lines to show from the end", "all")
     .option("-t, --timestamps", "show timestamps")
     .option("--details", "show the attributes that the logging driver adds")
-    .action(async (name: string, options: LogFlags) => {
+    .action(async (name: string, options: LogFlags & { tail: string }) => {
       const session = open();
+      const service = await serviceInsteadOfContainer(session, name);
+      if (service !== undefined) {
+        const source = service.includes(".") ? await taskIdOf(session, service) : service;
+        return await showLogs(session, source, {
+          ...options,
+          resolve: true,
+          taskIds: true,
+          trunc: true,
+        });
+      }
       const { Config } = await session.client.containers.inspect(name);
       await copyLogs(session, { kind: "containers", id: name }, { ...options, tty: Config.Tty });
     });

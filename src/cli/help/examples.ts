@@ -246,8 +246,8 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   "builder prune": ["skep builder prune"],
   rmi: ["skep rmi --force nginx:1.26"],
   ps: ["skep ps", "skep ps -a --filter label=com.docker.swarm.service.name=web"],
-  exec: ["skep exec -it web.1.4xmq1v2dgexlmpuj0e0hk1shr sh"],
-  logs: ["skep logs --tail 20 -f web.1.4xmq1v2dgexlmpuj0e0hk1shr"],
+  exec: ["skep exec -it web sh", "skep exec -it web.1.4xmq1v2dgexlmpuj0e0hk1shr sh"],
+  logs: ["skep logs -f web", "skep logs --tail 20 web.1.4xmq1v2dgexlmpuj0e0hk1shr"],
   inspect: ["skep inspect -f '{{.State.Pid}}' web.1.4xmq1v2dgexlmpuj0e0hk1shr"],
   version: ["skep version", "skep version --format '{{.Server.Version}}'"],
   info: ["skep info", "skep info --format '{{.Swarm.LocalNodeState}}'"],
@@ -287,8 +287,9 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
 /** The examples of `skep --help`, which does not load the commands. */
 const firstSteps: readonly string[] = [
   "skep swarm init --advertise-addr 10.0.0.1",
+  "skep deploy",
   "skep service create --name web --replicas 3 -p 8080:80 nginx:1.27",
-  "skep node ls",
+  "skep status",
 ];
 const shownOfGroup = 4;
 

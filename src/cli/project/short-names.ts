@@ -65,6 +65,22 @@ export async function fullServiceNames(
   });
 }
 
+/** The service or slot that `name` means in a command for containers, unless a container has exactly that name. */
+export async function serviceInsteadOfContainer(
+  session: Session,
+  name: string,
+): Promise<string | undefined> {
+  const { containers, services } = session.client;
+  // The daemon also finds a container whose ID merely starts with "db".
+  const container = await containers.inspect(name).catch(() => undefined);
+  if (container?.Name === `/${name}`) return undefined;
+  // A worker knows no services. The caller's own request then reports what is wrong.
+  const all = await services.list().catch(() => []);
+  if (all.length === 0) return undefined;
+  const [full = name] = await fullServiceNames(() => session, [name], {});
+  return all.some(({ Spec }) => Spec.Name === full.replace(/\.\d+$/, "")) ? full : undefined;
+}
+
 export async function fullVolumeNames(
   open: OpenSession,
   names: readonly string[],

@@ -100,6 +100,16 @@ describe("the day's work in a project's folder", function () {
     assert.match(await sh("cd /; skep service ps -p shop web"), /shop_web\.1/);
   });
 
+  it("takes a service for logs and exec, unless a container has that name", async () => {
+    assert.match(await sh("skep logs web"), /shop_web\.1\S* +\| web is up/);
+    assert.match(await sh("skep logs web.2"), /^shop_web\.2\S* +\| web is up\n$/);
+    assert.equal(await sh("skep exec db ls -d /data"), "/data\n");
+    assert.match(await sh("skep logs wbe", 1), /No such container: wbe/);
+    await docker(cluster.first, "run", "--name", "web", "skep-test", "echo", "alone");
+    assert.equal(await sh("skep logs web"), "alone\n");
+    await docker(cluster.first, "rm", "web");
+  });
+
   it("warns of input that exec does not read", async () => {
     assert.match(
       await sh("skep service exec db cat < compose.yaml"),

@@ -60,6 +60,12 @@ describe("every command", () => {
     }
   });
 
+  it("stands under a purpose in the help of skep, which begins with deploy", async () => {
+    const help = helpOf(await makeProgram([], () => assert.fail("nothing is run")));
+    assert.match(help, /\nDeploy a project:\n {2}deploy .*\nExamples:.*\n {2}skep deploy\n/s);
+    assert.doesNotMatch(help, /^Commands:/m);
+  });
+
   it("has --filter, --format, --quiet and --no-trunc if it is a list", () => {
     const missing = all.filter(isList).flatMap(({ path, command }) => {
       const wanted = ["--filter", "--format", "--quiet"];
