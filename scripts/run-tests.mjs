@@ -1,18 +1,20 @@
 // Runs tests in separate processes, as test/support/runner/test-plan.ts plans them. At the end it prints the time of each
 // phase, the failed and flaky tests, and the number of all tests.
-// Usage: run-tests.mjs [test|test-full|ci|quick|SUITE …]; without arguments it runs everything.
+// Usage: run-tests.mjs [test|test-full|ci|quick|portable|SUITE …]; without arguments it runs everything.
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { readdirSync, readFileSync, statSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { stripVTControlCharacters } from "node:util";
 import { provideNewDocker } from "../dist/test/support/programs/docker-on-path.js";
+import { lackOf } from "../dist/test/support/runner/portable.js";
 import * as plan from "../dist/test/support/runner/test-plan.js";
 import { concludeRuns, hasFailed } from "../dist/test/support/runner/test-runs.js";
 import { ciFiles } from "./ci-files.mjs";
 
 const built = "dist/test";
+const namedFilesMax = 100;
 const measureMs = 1_500;
 /** After this time CI starts no further file that only chance has chosen. */
 const drawnUntilS = 25 * 60;
@@ -20,7 +22,8 @@ const drawnUntilS = 25 * 60;
 const hostUntilS = 40 * 60;
 // Linux shares processor time between sessions first, so the session needs a low priority as well (sched(7)).
 const atLowestPriority = [
-  ...["setsid", "setpriv", "--pdeathsig", "KILL", "sh", "-c"],
+  ...(hasProgram("setpriv") ? ["setsid", "setpriv", "--pdeathsig", "KILL"] : []),
+  ...["sh", "-c"],
   '{ echo 19 >/proc/self/autogroup; } 2>/dev/null; exec nice -n 19 "$0" "$@"',
 ];
 // Node would read these certificates at the start of hundreds of processes, which takes 60 to 90 ms of CPU each. Only
@@ -29,8 +32,11 @@ process.env.SKEP_TEST_EXTRA_CA_CERTS = process.env.NODE_EXTRA_CA_CERTS ?? "";
 delete process.env.NODE_EXTRA_CA_CERTS;
 
 const ci = wantedNames().includes("ci") ? ciFiles(testFiles()) : undefined;
-const leftOut = [...(ci?.leftOut ?? [])];
-const files = plan.chooseFiles(testFiles(), ci ? ["test", "test-full"] : wantedNames()).filter(({ path }) => !leftOut.includes(path));
+const isPortable = wantedNames().includes("portable");
+const lacks = isPortable ? lacksOfMachine() : new Map();
+const leftOut = [...(ci?.leftOut ?? []), ...[...lacks.values()].flat()];
+const names = ci || isPortable ? ["test", "test-full"] : wantedNames();
+const files = plan.chooseFiles(testFiles(), names).filter(({ path }) => !leftOut.includes(path));
 const has = (name) => files.some(({ path }) => plan.suiteOf(path).name === name);
 const usesClients = files.some(({ path }) => /^(integration|app)\//.test(path) && plan.targetOf(path) === "test-full");
 if (usesClients) await provideNewDocker();
@@ -58,6 +64,11 @@ if (toRepeat.length > 0) {
 
 const { total, failures, flaky } = concludeRuns(runs, repeated);
 if (ci) console.log(`\n=== ${leftOut.length} files left out, which make test-full runs ===\n${namesOf(leftOut)}`);
+for (const [lack, paths] of lacks) {
+  const shown = paths.length > namedFilesMax ? [...new Set(paths.map((path) => `test/${plan.suiteOf(path).name}`))] : paths;
+  console.log(`\n=== left out, for lack of ${lack}: ${paths.length} of the files ===\n${namesOf(shown)}`);
+}
+if (isPortable) console.log("\nCONTRIBUTING.md says how to get a machine for them.");
 console.log(`\n=== times ===\n${[...times, `in all: ${Math.round(process.uptime())} s`].join("\n")}`);
 if (warnings.length + flaky.length > 0) console.log(`\n${[...warnings, ...flaky].join("\n")}`);
 if (failures.length > 0) console.log(`\n=== failed ===\n${failures.join("\n")}`);
@@ -66,7 +77,7 @@ process.exitCode = total.failed === 0 ? 0 : 1; // process.exit would lose what a
 
 function wantedNames() {
   const wanted = process.argv.slice(2);
-  const known = [...plan.targets, "ci", "quick", ...plan.suites.map(({ name }) => name)];
+  const known = [...plan.targets, "ci", "quick", "portable", ...plan.suites.map(({ name }) => name)];
   const unknown = wanted.filter((name) => !known.includes(name));
   if (unknown.length === 0) return wanted;
   console.error(`there is no test suite ${unknown.join(", ")}; choose from ${known.join(", ")}`);
@@ -84,8 +95,23 @@ function testFiles() {
     .map((path) => ({ path, bytes: statSync(join(built, path)).size }));
 }
 
+/** The files that cannot run here, by what they lack. */
+function lacksOfMachine() {
+  const machine = { isRoot: process.getuid() === 0, hasProc: existsSync("/proc/self"), hasProgram };
+  const found = new Map();
+  for (const { path } of testFiles()) {
+    const lack = lackOf(path, machine);
+    if (lack !== undefined) found.set(lack, [...(found.get(lack) ?? []), path]);
+  }
+  return found;
+}
+
+function hasProgram(name) {
+  return spawnSync("sh", ["-c", 'command -v "$0"', name]).status === 0;
+}
+
 function missingPrograms() {
-  if (!usesClients || spawnSync("sh", ["-c", "command -v micromamba"]).status === 0) return [];
+  if (!usesClients || hasProgram("micromamba")) return [];
   return [
     "micromamba is missing, so the tests with today's clients from conda-forge are skipped unless those are in the " +
       "cache; put micromamba on the PATH to run them",
@@ -168,7 +194,8 @@ function shareSince(before, kind) {
 }
 
 function processorTicks() {
-  const ticks = readFileSync("/proc/stat", "utf8").split(/\s+/).slice(1, 9).map(Number);
+  const line = existsSync("/proc/stat") ? readFileSync("/proc/stat", "utf8") : "cpu 0 0 0 0 0";
+  const ticks = line.split(/\s+/).slice(1, 9).map(Number);
   const [, nice, , idle, ioWait] = ticks;
   return { all: ticks.reduce((sum, count) => sum + count), nice, idle: idle + ioWait };
 }
