@@ -1,12 +1,5 @@
 import assert from "node:assert/strict";
-import {
-  copyFileSync,
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  writeFileSync,
-} from "node:fs";
+import { copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import { runCommand } from "../../../src/base/command.ts";
@@ -15,11 +8,13 @@ import { failed, nodesOf, serviceOf, skep } from "../../support/cluster/test-clu
 import { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { createHosts, type TestHost, type TestNetwork } from "../../support/cluster/test-hosts.ts";
 import { buildTestImage } from "../../support/images/test-image.ts";
+import { checkWiki, floatingIp, wikiOn } from "../../support/released/released-project.ts";
 import {
   checkSite,
   releasedRepository,
   repositoryPassword,
   untilNotes,
+  untilServed,
 } from "../../support/released/released-site.ts";
 import { releasedFolder } from "../../support/testdata.ts";
 import { until } from "../../support/until.ts";
@@ -27,16 +22,19 @@ import { until } from "../../support/until.ts";
 // The daemons of each version have written a folder of test/released (test/support/released/make-released-state.ts). The hosts
 // must have the same addresses as then: the manager the first one and the worker the second.
 
-/** These versions had no builds, autoscaling or encrypted networks. */
-const firstVersions = ["9b044b9", "5997d44"];
+/** The first versions had no builds, autoscaling or encrypted networks. 0.3.0 added the site, and 0.4.0 the wiki. */
+function contentOf(version: string) {
+  const isFirst = ["9b044b9", "5997d44"].includes(version);
+  const hasSite = !isFirst && version !== "9787e61";
+  return { isFirst, hasSite, hasWiki: hasSite && version !== "7687929" };
+}
 
 for (const version of readdirSync(releasedFolder)) {
   describe(`the state of version ${version}`, function () {
     this.timeout(300_000);
     const folder = join(releasedFolder, version);
-    const isFirst = firstVersions.includes(version);
+    const { isFirst, hasSite, hasWiki } = contentOf(version);
     const repository = join(folder, "repository.tar.xz");
-    const hasSite = existsSync(repository);
     /** Gives a daemon its own view of the folder in which the state expects the repository. */
     let prefix: string[] = [];
     let network: TestNetwork;
@@ -62,7 +60,7 @@ for (const version of readdirSync(releasedFolder)) {
         const nodes = await nodesOf(must(manager, "the manager")).catch(() => []);
         return nodes.filter(({ Status }) => Status.State === "ready").length === 2;
       });
-      await checkCluster(must(manager, "the manager"), isFirst, hasSite);
+      await checkCluster(must(manager, "the manager"), version);
       await checkNode(must(worker, "the worker"));
       await until("two tasks of the service run", 60_000, async () => {
         const running = "{{.CurrentState}} {{.DesiredState}}";
@@ -71,6 +69,14 @@ for (const version of readdirSync(releasedFolder)) {
       });
       if (!isFirst) await checkVolume(must(manager, "the manager"), must(worker, "the worker"));
       if (hasSite) await checkSite(must(manager, "the manager"), join(folder, "site-root.pem"));
+      if (!hasWiki) return;
+      await untilServed(
+        must(worker, "the worker"),
+        join(folder, "site-root.pem"),
+        "one",
+        floatingIp,
+      );
+      await checkWiki(wikiOn(must(manager, "the manager")));
     });
 
     it("can be a locked manager, which its unlock key unlocks", async () => {
@@ -81,7 +87,7 @@ for (const version of readdirSync(releasedFolder)) {
       const answer = await daemon.api("POST", "/swarm/unlock", { UnlockKey: key.trim() });
       assert.equal(answer.status, 200, JSON.stringify(answer.body));
       await until("a leader", 30_000, async () => (await daemon.skep("node", "ls")).exitCode === 0);
-      await checkCluster(daemon, isFirst, hasSite);
+      await checkCluster(daemon, version);
     });
 
     it("can be a backup, which can be restored", async () => {
@@ -92,7 +98,7 @@ for (const version of readdirSync(releasedFolder)) {
       const address = ["--advertise-addr", daemon.host.ip];
       const restore = ["swarm", "restore", join(folder, "cluster.backup"), "--key-file", key];
       await skep(daemon, ...restore, ...address);
-      await checkCluster(daemon, isFirst, hasSite);
+      await checkCluster(daemon, version);
     });
 
     if (hasSite) {
@@ -113,7 +119,7 @@ for (const version of readdirSync(releasedFolder)) {
           "--advertise-addr",
           daemon.host.ip,
         );
-        await checkCluster(daemon, isFirst, hasSite);
+        await checkCluster(daemon, version);
         // This machine's busybox may give the image another digest than it had.
         await skep(
           daemon,
@@ -155,11 +161,8 @@ function moveRecords(data: string): void {
   }
 }
 
-async function checkCluster(
-  manager: TestDaemon,
-  isFirst: boolean,
-  hasSite: boolean,
-): Promise<void> {
+async function checkCluster(manager: TestDaemon, version: string): Promise<void> {
+  const { isFirst, hasSite, hasWiki } = contentOf(version);
   const list = async (...args: string[]) =>
     (await skep(manager, ...args)).trim().split("\n").sort();
   assert.deepEqual(await list("service", "ls", "--format", "{{.Name}} {{.Mode}}"), [
@@ -167,15 +170,25 @@ async function checkCluster(
     ...(isFirst ? [] : ["db replicated", "scaled replicated"]),
     ...(hasSite ? ["site_notes replicated", "site_web replicated"] : []),
     "web replicated",
+    ...(hasWiki ? ["app", "db", "editor"].map((name) => `wiki_${name} replicated`) : []),
+    ...(hasWiki ? ["wiki_report replicated job"] : []),
   ]);
+  if (hasWiki) {
+    const option = ["network", "inspect", "--format", "{{.Options.encrypted}}", "back"];
+    assert.deepEqual(await list(...option), ["swarm"]);
+    assert.ok((await skep(manager, "swarm", "address", "ls")).includes(floatingIp));
+  }
   if (!isFirst) {
     const policy = '{{index .Spec.Labels "skep.autoscale"}}';
     assert.match(await skep(manager, "service", "inspect", "--format", policy, "scaled"), /max=3/);
     const options = await list("network", "inspect", "--format", "{{json .Options}}", "secure");
     assert.match(String(options), /"encrypted"/);
   }
+  const secrets = await list("secret", "ls", "--format", "{{.Name}}");
+  const ofWiki = secrets.filter((name) => name.startsWith("wiki_"));
+  assert.equal(ofWiki.length, hasWiki ? 4 : 0, "one for each path whose files travel");
   assert.deepEqual(
-    await list("secret", "ls", "--format", "{{.Name}}"),
+    secrets.filter((name) => !ofWiki.includes(name)),
     hasSite ? ["certificate", "password", "restic", "site_key"] : ["password"],
   );
   assert.deepEqual(await list("config", "ls", "--format", "{{.Name}}"), ["settings"]);

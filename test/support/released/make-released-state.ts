@@ -7,15 +7,15 @@ import { projectRoot } from "../cluster/test-daemon.ts";
 import { buildTestImage } from "../images/test-image.ts";
 import { until } from "../until.ts";
 import type * as Interfaces from "./interfaces.ts";
+import { floatingIp, makeWiki, wikiOn } from "./released-project.ts";
 import { makeSite, releasedRepository } from "./released-site.ts";
 
 // Creates a cluster and saves its state folders for test/released. BUILD is a built checkout of the release, by default
-// this one. Run it as root for each release:
+// this one. Write the folder's stack.yml first, then run this as root:
 //   node dist/test/support/released/make-released-state.js test/released/VERSION [BUILD]
 // The certificates are valid for ten years, since the folders could not be opened after the usual 90 days.
 
 const folder = resolve(must(process.argv[2], "the folder to write to"));
-mkdirSync(folder, { recursive: true });
 const build = resolve(process.argv[3] ?? projectRoot);
 const ofBuild: typeof Interfaces = await import(
   join(build, "dist/test/support/released/interfaces.js")
@@ -44,11 +44,17 @@ async function make(manager: Daemon, worker: Daemon): Promise<void> {
   await skep(manager, "swarm", "update", "--snapshot-interval", "5");
   await joinSwarm(worker, "worker", manager);
   await skep(manager, "node", "update", "--label-add", "skep.image-tags=trust", "h2");
+  const odd = ["-c", join(folder, "stack.yml"), "--resolve-image", "never", "--detach"];
+  await skep(manager, "stack", "deploy", ...odd, "odd");
+  await skep(manager, "stack", "rm", "odd");
   await makeClusterObjects(manager);
   await makeNodeObjects(worker);
   await makeStatefulService(manager, worker);
   writeFileSync(join(folder, "site-root.pem"), await makeSite(manager, releasedRepository));
-  await skep(manager, "builder", "prune");
+  await makeWiki(wikiOn(manager));
+  await skep(manager, "swarm", "update", "--encrypted");
+  await skep(manager, "swarm", "address", "add", floatingIp);
+  await skep(manager, "swarm", "repository", "backup");
   await until("two running tasks", 30_000, async () => {
     return (await cluster.containersOf("web", [worker])).length === 2;
   });

@@ -91,11 +91,12 @@ export async function checkSite(manager: TestDaemon, rootFile: string): Promise<
   await untilNotes(manager, "moved\nsaved\n");
 }
 
-/** Waits until the node serves this page and secret by HTTPS. */
+/** Waits until the node, or another address, serves this page and secret by HTTPS. */
 export async function untilServed(
   { host }: TestDaemon,
   rootFile: string,
   word: string,
+  ip = host.ip,
 ): Promise<void> {
   const options = [
     "-sm",
@@ -105,7 +106,7 @@ export async function untilServed(
     "--cacert",
     rootFile,
     "--resolve",
-    `site.test:443:${host.ip}`,
+    `site.test:443:${ip}`,
   ];
   const get = () =>
     host
